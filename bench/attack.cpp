@@ -29,18 +29,19 @@ const std::vector<Attack>& attacks() {
       {"long-answers", "a desk repeats a request with an answer of 520 KB and reads all", desks, "", "", 1},
       {"bad-votes", "a backup sends 4 MB of votes a second with invalid signatures", backup, "bad-votes",
        "kb_per_s=4000"},
-      {"stuffed-view-changes", "a backup asks for ever higher views, with hundreds of old certificates", stand_in},
-      {"far-behind", "a backup claims in every tick to lack 64 large slots, and reads none", stand_in, "", "", 1},
+      {"stuffed-view-changes", "a backup asks for ever higher views, with hundreds of old certificates", impersonator},
+      {"far-behind", "a backup claims in every tick to lack 64 large slots, and reads none", impersonator, "", "", 1},
       {"greedy-desks", "eight desks with full windows beside modest ones", desks, "", "", 8, 0, 16},
       {"connections", "a desk opens 600 connections to each replica, and closes none", desks, "", "", 1, 0, 0, true},
-      {"handshakes", "strangers begin 4,000 connections a second and finish none", strangers, "", "", 0, 0, 0, true},
+      {"handshakes", "strangers begin 4,000 connections a second and finish none", unauthenticated, "", "", 0, 0, 0,
+       true},
   };
   return all;
 }
 
 std::vector<Attack> choose_attacks(const std::string& pattern) {
   std::vector<Attack> chosen = attacks();
-  std::erase_if(chosen, [&](const Attack& attack) { return !is_part_of(pattern, attack.name); });
+  std::erase_if(chosen, [&](const Attack& attack) { return !matches_pattern(pattern, attack.name); });
   return chosen;
 }
 
@@ -65,7 +66,7 @@ std::string p99_ms(std::uint64_t us) { return figure(static_cast<double>(us) / 1
 
 // A lying primary stops the group until it is replaced, so only the time after that counts. No other attacker may stop
 // the group at all.
-void judge_service(const AttackResult& r, std::vector<std::string>& broken) {
+void check_service(const AttackResult& r, std::vector<std::string>& broken) {
   const bool is_replaced = r.attack.attacker == Attacker::primary;
   if (is_replaced && !r.impact.settled_per_s) {
     broken.push_back("the group did not recover in time");
@@ -85,9 +86,9 @@ void judge_service(const AttackResult& r, std::vector<std::string>& broken) {
 
 }  // namespace
 
-std::vector<std::string> broken_promises(const AttackResult& r) {
+std::vector<std::string> violated_guarantees(const AttackResult& r) {
   std::vector<std::string> broken;
-  judge_service(r, broken);
+  check_service(r, broken);
   if (r.memory_growth_bytes > kMaxMemoryGrowth) {
     broken.push_back("a replica grew by " + std::to_string(r.memory_growth_bytes >> 20) + " MiB");
   }

@@ -10,11 +10,11 @@
 namespace breakwater::bench {
 
 enum class Attacker {
-  primary,    // the first primary lies; the group is judged after it has replaced the liar
-  backup,     // the last replica lies, and never leads; the group is judged from the start of the attack
-  stand_in,   // a process (bench/live/attacks/attacker.hpp) takes the last replica's place; judged like `backup`
-  desks,      // clients attack from such a process; judged like `backup`
-  strangers,  // such a process attacks without a known key; judged like `backup`
+  primary,          // the first primary lies; the group is judged after it has replaced the liar
+  backup,           // the last replica lies, and never leads; the group is judged from the start of the attack
+  impersonator,     // a process (bench/live/attacks/attacker.hpp) takes the last replica's place; judged like `backup`
+  desks,            // clients attack from such a process; judged like `backup`
+  unauthenticated,  // such a process attacks without a known key; judged like `backup`
 };
 
 struct Attack {
@@ -30,8 +30,8 @@ struct Attack {
   bool needs_newcomers = false;  // a new client and a restarted replica must get in during the attack
 
   bool is_replica() const { return attacker < Attacker::desks; }
-  bool is_told_strategy() const { return attacker <= Attacker::backup; }
-  bool has_process() const { return !is_told_strategy() || desks > 0; }  // the attacker needs its own process
+  bool uses_strategy() const { return attacker <= Attacker::backup; }
+  bool has_process() const { return !uses_strategy() || desks > 0; }  // the attacker needs its own process
 };
 const std::vector<Attack>& attacks();
 // The attacks whose names match `pattern` (see Choice).
@@ -96,6 +96,6 @@ inline constexpr double kMinThroughputShare = 0.5;
 inline constexpr double kMaxLatencyRatio = 3;
 inline constexpr std::uint64_t kMaxMemoryGrowth = 256ull << 20;
 // Describes each broken promise briefly, with its figures. Empty if the group kept all promises.
-std::vector<std::string> broken_promises(const AttackResult& result);
+std::vector<std::string> violated_guarantees(const AttackResult& result);
 
 }  // namespace breakwater::bench

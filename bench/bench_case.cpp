@@ -12,17 +12,17 @@ const std::vector<Kind> kKinds = {
     {Protocol::pbft, 4, false, false}, {Protocol::pbft, 4, true, false}, {Protocol::pbft, 4, true, true},
     {Protocol::pbft, 7, true, true},   {Protocol::pbft, 10, true, true},
 };
-constexpr Kind kTrusting{Protocol::raft, 3, false, false};
+constexpr Kind kUnsignedRaft{Protocol::raft, 3, false, false};
 const std::vector<std::uint32_t> kLoadsOverDistance = {1, 64, 256, 512, 1024};
 
 // Whether `pattern` matches all of `text`. A * matches any text.
-bool fits(std::string_view pattern, std::string_view text) {
+bool glob_matches(std::string_view pattern, std::string_view text) {
   if (pattern.empty()) return text.empty();
   if (pattern.front() != '*') {
-    return !text.empty() && text.front() == pattern.front() && fits(pattern.substr(1), text.substr(1));
+    return !text.empty() && text.front() == pattern.front() && glob_matches(pattern.substr(1), text.substr(1));
   }
   for (std::size_t skipped = 0; skipped <= text.size(); ++skipped) {
-    if (fits(pattern.substr(1), text.substr(skipped))) return true;
+    if (glob_matches(pattern.substr(1), text.substr(skipped))) return true;
   }
   return false;
 }
@@ -44,7 +44,7 @@ std::vector<Kind> chosen_kinds(const Choice& choice) {
   }
   for (const std::uint32_t n : choice.replicas) {
     if (std::ranges::find(chosen, n, &Kind::replicas) != chosen.end()) continue;
-    Kind kind = choice.protocol == Protocol::raft ? kTrusting : product().kind;
+    Kind kind = choice.protocol == Protocol::raft ? kUnsignedRaft : product().kind;
     kind.replicas = n;
     chosen.push_back(kind);
   }
@@ -69,7 +69,7 @@ std::vector<BenchCase> combine(const std::vector<Kind>& kinds, const std::vector
   return all;
 }
 
-std::vector<BenchCase> by_hand(const Choice& choice) {
+std::vector<BenchCase> custom_cases(const Choice& choice) {
   const auto or_else = [](const std::vector<std::uint32_t>& given, std::uint32_t otherwise) {
     return given.empty() ? std::vector{otherwise} : given;
   };
@@ -90,9 +90,10 @@ std::vector<BenchCase> by_hand(const Choice& choice) {
   return cases;
 }
 
-std::vector<BenchCase> far_cases() {
+std::vector<BenchCase> wide_area_cases() {
   constexpr std::uint32_t kUsualRoundTripMs = 40;
-  std::vector<BenchCase> cases = combine({kTrusting, product().kind}, {true}, {1}, kLoadsOverDistance, {kPayloads[0]});
+  std::vector<BenchCase> cases =
+      combine({kUnsignedRaft, product().kind}, {true}, {1}, kLoadsOverDistance, {kPayloads[0]});
   for (BenchCase& bench_case : cases) bench_case.round_trip_ms = kUsualRoundTripMs;
   return cases;
 }
@@ -146,8 +147,8 @@ std::vector<BenchCase> default_cases() {
     }));
   };
   for (const Kind& kind : kKinds) add(kind, [](BenchCase&) {});
-  for (const Kind& kind : {kTrusting, product().kind}) add(kind, [](BenchCase& r) { r.durable = false; });
-  for (const Kind& kind : {kTrusting, product().kind}) {
+  for (const Kind& kind : {kUnsignedRaft, product().kind}) add(kind, [](BenchCase& r) { r.durable = false; });
+  for (const Kind& kind : {kUnsignedRaft, product().kind}) {
     for (const std::uint32_t outstanding : {1u, 16u, 64u})
       add(kind, [&](BenchCase& r) { r.outstanding = outstanding; });
   }
@@ -158,31 +159,32 @@ std::vector<BenchCase> default_cases() {
     });
   }
   add(product().kind, [](BenchCase& r) { r.payload_bytes = 1024; });
-  std::ranges::copy(far_cases(), std::back_inserter(cases));
+  std::ranges::copy(wide_area_cases(), std::back_inserter(cases));
   return cases;
 }
 
 std::vector<BenchCase> all_cases() {
   const auto list = [](const auto& figures) { return std::vector(std::begin(figures), std::end(figures)); };
   std::vector<BenchCase> cases = combine(kKinds, {true, false}, list(kBundles), list(kOutstanding), list(kPayloads));
-  std::ranges::copy(far_cases(), std::back_inserter(cases));
+  std::ranges::copy(wide_area_cases(), std::back_inserter(cases));
   return cases;
 }
 
-bool is_part_of(std::string_view pattern, std::string_view name) {
-  return fits("*" + std::string(pattern) + "*", name);
+bool matches_pattern(std::string_view pattern, std::string_view name) {
+  return glob_matches("*" + std::string(pattern) + "*", name);
 }
 
-bool Choice::is_by_hand() const {
+bool Choice::is_custom() const {
   return protocol || !replicas.empty() || !bundles.empty() || !outstanding.empty() || !payloads.empty() || in_memory ||
          !round_trips_ms.empty() || loss_ppm > 0;
 }
 
 std::vector<BenchCase> choose(const Choice& choice) {
-  std::vector<BenchCase> cases = choice.is_by_hand()                      ? by_hand(choice)
+  std::vector<BenchCase> cases = choice.is_custom()                       ? custom_cases(choice)
                                  : choice.full || !choice.pattern.empty() ? all_cases()
                                                                           : default_cases();
-  std::erase_if(cases, [&](const BenchCase& bench_case) { return !is_part_of(choice.pattern, bench_case.name()); });
+  std::erase_if(cases,
+                [&](const BenchCase& bench_case) { return !matches_pattern(choice.pattern, bench_case.name()); });
   return cases;
 }
 

@@ -60,7 +60,7 @@ std::vector<BenchCase> default_cases();
 std::vector<BenchCase> all_cases();
 
 // Whether `pattern` matches a part of `name`. A * matches any text. An empty pattern matches every name.
-bool is_part_of(std::string_view pattern, std::string_view name);
+bool matches_pattern(std::string_view pattern, std::string_view name);
 
 // The user's choice of cases.
 struct Choice {
@@ -73,7 +73,7 @@ struct Choice {
   bool in_memory = false;  // instead of durable
   std::string pattern;     // a part of a case's name, in which * stands for anything; empty: all
 
-  bool is_by_hand() const;
+  bool is_custom() const;
 };
 // If the user chose kinds or parameters, combines each kind (by default the product) with each parameter value.
 // Otherwise takes the default cases, or all cases if a pattern or `full` is set. Returns those that match the pattern.

@@ -40,15 +40,15 @@ double thread_cpu_us() {
 
 // The processor time of one call, in microseconds. It is the median of several rounds, which together last `time`.
 double time_of(const std::function<void()>& operation, std::chrono::milliseconds time) {
-  constexpr int kRounds = 5, kCallsBetweenLooks = 16;
+  constexpr int kRounds = 5, kCallsPerClockRead = 16;
   std::vector<double> rounds;
   for (int round = 0; round < kRounds; ++round) {
     const auto from = Clock::now();
     const double before = thread_cpu_us();
     std::uint64_t calls = 0;
     while (Clock::now() - from < time / kRounds) {
-      for (int i = 0; i < kCallsBetweenLooks; ++i) operation();
-      calls += kCallsBetweenLooks;
+      for (int i = 0; i < kCallsPerClockRead; ++i) operation();
+      calls += kCallsPerClockRead;
     }
     rounds.push_back((thread_cpu_us() - before) / static_cast<double>(calls));
   }
@@ -87,7 +87,7 @@ class Signatures {
   void sign() { key_.sign(messages_[next()]); }
   void verify() {
     const std::size_t i = next();
-    BW_ASSERT(ed25519_holds(public_key_, messages_[i], signatures_[i]));
+    BW_ASSERT(verify_ed25519(public_key_, messages_[i], signatures_[i]));
   }
 
  private:

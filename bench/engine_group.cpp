@@ -122,12 +122,12 @@ void EngineGroup::order(const std::vector<RequestPtr>& requests) {
 
 void EngineGroup::run() {
   for (const auto& member : members_) take(*member);
-  while (!letters_.empty()) {
-    const Letter letter = std::move(letters_.front());
-    letters_.pop_front();
-    Member& to = *members_[letter.to.value];
-    if (to.engine->admit(*letter.message)) continue;
-    Authenticated result = members_[to.id.value]->gate->authenticate(letter.message, letter.from);
+  while (!deliveries_.empty()) {
+    const Delivery delivery = std::move(deliveries_.front());
+    deliveries_.pop_front();
+    Member& to = *members_[delivery.to.value];
+    if (to.engine->admit(*delivery.message)) continue;
+    Authenticated result = members_[to.id.value]->gate->authenticate(delivery.message, delivery.from);
     BW_ASSERT(result.good);
     {
       const Stopwatch watch(spent_.step_ns);
@@ -151,7 +151,7 @@ void EngineGroup::take(Member& member) {
     for (const Outbound& outbound : ready.send) {
       for (const auto& other : members_) {
         const bool is_meant = outbound.to ? *outbound.to == other->id : other->id != member.id;
-        if (is_meant) letters_.push_back({member.id, other->id, outbound.message});
+        if (is_meant) deliveries_.push_back({member.id, other->id, outbound.message});
       }
     }
     for (const Committed& slot : ready.execute) {

@@ -35,11 +35,11 @@ class EngineGroup {
   sim::FakeCrypto crypto_;
   std::unique_ptr<sim::Protocol> protocol_;
   std::vector<std::unique_ptr<Member>> members_;
-  struct Letter {
+  struct Delivery {
     ReplicaId from, to;
     MessagePtr message;
   };
-  std::deque<Letter> letters_;
+  std::deque<Delivery> deliveries_;
   std::uint64_t next_request_ = 1;
   std::uint64_t now_us_ = 1'700'000'000'000'000;
   Spent spent_;

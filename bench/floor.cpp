@@ -41,34 +41,34 @@ SignatureCounts signatures_per_slot(const Kind& kind, double requests, double ch
 // 2. verifies the prepares that it lacks, signs a commit and makes it durable;
 // 3. verifies the commits that it lacks, and signs the reply.
 // Raft: the leader and the follower make the entry durable at the same time.
-Chain chain_of_a_request(const Kind& kind) {
+CriticalPath critical_path_of(const Kind& kind) {
   const double others = kind.quorums().quorum - 1.0;
-  Chain chain;
+  CriticalPath path;
   if (kind.protocol == Protocol::raft) {
-    if (kind.signed_requests) chain.signatures = {1, 1};
-    chain.commits = 1;
-    chain.round_trips = 2;
-    return chain;
+    if (kind.signed_requests) path.signatures = {1, 1};
+    path.commits = 1;
+    path.round_trips = 2;
+    return path;
   }
-  if (kind.signed_votes) chain.signatures = {4, 1 + (others - 1) + others};
+  if (kind.signed_votes) path.signatures = {4, 1 + (others - 1) + others};
   if (kind.signed_requests) {
-    chain.signatures.signs += 1;
-    chain.signatures.verifies += 1;
+    path.signatures.signs += 1;
+    path.signatures.verifies += 1;
   }
-  chain.commits = 2;
-  chain.round_trips = 2.5;
-  return chain;
+  path.commits = 2;
+  path.round_trips = 2.5;
+  return path;
 }
 
 Floor floor_of(const BenchCase& bench_case, double requests_per_slot, double checkpoint_interval, const UnitCosts& unit,
                std::uint32_t cores) {
   const SignatureCounts slot = signatures_per_slot(bench_case.kind, requests_per_slot, checkpoint_interval);
-  const Chain chain = chain_of_a_request(bench_case.kind);
+  const CriticalPath path = critical_path_of(bench_case.kind);
   Floor floor;
   floor.cpu_us_per_command = slot.cost_us(unit) / (requests_per_slot * bench_case.bundle);
   if (floor.cpu_us_per_command > 0) floor.throughput_per_s = cores * 1e6 / floor.cpu_us_per_command;
-  floor.latency_us = chain.signatures.cost_us(unit) + (bench_case.durable ? chain.commits * unit.commit_us : 0) +
-                     chain.round_trips * 1000 * bench_case.round_trip_ms;
+  floor.latency_us = path.signatures.cost_us(unit) + (bench_case.durable ? path.commits * unit.commit_us : 0) +
+                     path.round_trips * 1000 * bench_case.round_trip_ms;
   return floor;
 }
 

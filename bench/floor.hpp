@@ -23,12 +23,12 @@ struct SignatureCounts {
 SignatureCounts signatures_per_slot(const Kind& kind, double requests, double checkpoint_interval);
 
 // The operations that must run in sequence between a client's request and its answer. Parallel work is not counted.
-struct Chain {
+struct CriticalPath {
   SignatureCounts signatures;
   double commits = 0;  // synced transactions
   double round_trips = 0;
 };
-Chain chain_of_a_request(const Kind& kind);
+CriticalPath critical_path_of(const Kind& kind);
 
 struct Floor {
   double cpu_us_per_command = 0;           // for signatures, at replicas and clients together

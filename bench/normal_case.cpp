@@ -6,7 +6,7 @@
 namespace breakwater::bench {
 
 namespace {
-constexpr std::uint64_t kPatienceMs = 60'000;  // of virtual time
+constexpr std::uint64_t kTimeoutMs = 60'000;  // of virtual time
 }
 
 void run(const NormalCase& normal) {
@@ -19,7 +19,7 @@ void run(const NormalCase& normal) {
   options.whole_rounds = true;
   sim::Cluster world(options);
   world.submit(0, booking::Open{"V", "A", normal.commands, {}});
-  BW_ASSERT(world.run_until([&] { return world.all_answered(); }, kPatienceMs));
+  BW_ASSERT(world.run_until([&] { return world.all_answered(); }, kTimeoutMs));
   std::uint32_t sent = 0, answered = 0;
   while (answered < normal.commands) {
     for (; sent < normal.commands && sent - answered < normal.outstanding; ++sent) {
@@ -27,7 +27,7 @@ void run(const NormalCase& normal) {
       world.submit(desk, booking::Reserve{{"V", std::nullopt, "A"}, 1 + sent});
     }
     const auto next_is_answered = [&] { return world.call(1 + answered).result.has_value(); };
-    BW_ASSERT(world.run_until(next_is_answered, kPatienceMs));
+    BW_ASSERT(world.run_until(next_is_answered, kTimeoutMs));
     BW_ASSERT(world.call(1 + answered).result->accepted);
     ++answered;
   }

@@ -62,7 +62,7 @@ CpuParts parts_of(const BenchCase& bench_case, const std::vector<const Window*>&
 
 std::size_t Measurement::valid_windows() const {
   return static_cast<std::size_t>(
-      std::ranges::count_if(windows, [](const JudgedWindow& w) { return !w.invalid.has_value(); }));
+      std::ranges::count_if(windows, [](const CheckedWindow& w) { return !w.invalid.has_value(); }));
 }
 
 std::optional<std::string> Measurement::invalid_reason() const {
@@ -70,7 +70,7 @@ std::optional<std::string> Measurement::invalid_reason() const {
   if (windows.empty()) return "no window was measured";
   if (2 * valid_windows() > windows.size()) return std::nullopt;
   std::map<std::string, int> reasons;
-  for (const JudgedWindow& w : windows) {
+  for (const CheckedWindow& w : windows) {
     if (w.invalid) ++reasons[*w.invalid];
   }
   return std::ranges::max_element(reasons, {}, [](const auto& reason) { return reason.second; })->first;
@@ -83,7 +83,7 @@ std::optional<double> CaseResult::share_of_floor() const {
 
 double CaseResult::verifications_per_request() const {
   std::uint64_t verifications = 0, requests = 0;
-  for (const JudgedWindow& w : windows) {
+  for (const CheckedWindow& w : windows) {
     verifications += w.window.verifications;
     requests += w.window.requests;
   }
@@ -95,7 +95,7 @@ CaseResult summarize(Measurement measurement, const Calibration& calibration) {
   static_cast<Measurement&>(result) = std::move(measurement);
   const BenchCase& bench_case = result.bench_case;
   std::vector<const Window*> counted;
-  for (const JudgedWindow& w : result.windows) {
+  for (const CheckedWindow& w : result.windows) {
     if (!w.invalid || result.valid_windows() == 0) counted.push_back(&w.window);
   }
   if (counted.empty()) return result;

@@ -19,7 +19,7 @@ struct CpuParts {
   double sum() const { return verify + sign + hash + store + network + client + rest; }
 };
 
-struct JudgedWindow {
+struct CheckedWindow {
   Window window;
   std::optional<std::string> invalid;  // why the window is invalid
 };
@@ -27,7 +27,7 @@ struct JudgedWindow {
 // The observations of one case.
 struct Measurement {
   BenchCase bench_case;
-  std::vector<JudgedWindow> windows;
+  std::vector<CheckedWindow> windows;
   std::optional<std::string> failure;  // why the measurement failed or ended early
   double open_loop_per_s = 0;          // commands; 0: closed loop
   double checkpoint_interval = 128;    // of its group, in slots

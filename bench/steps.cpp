@@ -84,14 +84,14 @@ std::vector<Step> steps_of(const std::vector<CaseResult>& results) {
       if (const auto from = step.from(to.bench_case)) add(step.what, *from, to);
     }
   }
-  const auto is_of_the_product = [](const Step& step) {
+  const auto is_of_default_case = [](const Step& step) {
     BenchCase plain = step.to->bench_case;
     plain.kind = product().kind;
     return plain == product();
   };
   std::vector<Step> in_order;
-  std::ranges::copy_if(steps, std::back_inserter(in_order), is_of_the_product);
-  std::ranges::copy_if(steps, std::back_inserter(in_order), std::not_fn(is_of_the_product));
+  std::ranges::copy_if(steps, std::back_inserter(in_order), is_of_default_case);
+  std::ranges::copy_if(steps, std::back_inserter(in_order), std::not_fn(is_of_default_case));
   return in_order;
 }
 

@@ -18,11 +18,11 @@ std::vector<double> windows_of(const Timeline& timeline, std::size_t first, std:
   return figures;
 }
 
-// Finds the first bucket, from `first` on, where `is_so` holds for both the bucket and the window that starts there.
-template <class Judge>
-std::optional<std::size_t> first_of(const Timeline& timeline, std::size_t first, std::size_t window, Judge is_so) {
+// Finds the first bucket, from `first` on, where `holds` holds for both the bucket and the window that starts there.
+template <class Predicate>
+std::optional<std::size_t> first_of(const Timeline& timeline, std::size_t first, std::size_t window, Predicate holds) {
   for (std::size_t at = first; at + window <= timeline.size(); ++at) {
-    if (is_so(timeline.throughput_per_s(at, at + 1)) && is_so(timeline.throughput_per_s(at, at + window))) return at;
+    if (holds(timeline.throughput_per_s(at, at + 1)) && holds(timeline.throughput_per_s(at, at + window))) return at;
   }
   return std::nullopt;
 }

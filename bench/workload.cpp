@@ -21,10 +21,10 @@ std::string name_of(char letter, std::size_t bytes) { return std::string(bytes, 
 // Builds an `open` of the class with enough suites to fill `bytes`. Each suite's name has a four-byte length prefix.
 Bytes open_of(const std::string& voyage, const std::string& suite_class, std::uint32_t bytes) {
   booking::Open open{voyage, suite_class, 0, {}};
-  const std::size_t room = bytes - booking::encode(open).size();
-  const std::size_t names = (room + booking::kMaxNameBytes + 3) / (booking::kMaxNameBytes + 4);
+  const std::size_t space = bytes - booking::encode(open).size();
+  const std::size_t names = (space + booking::kMaxNameBytes + 3) / (booking::kMaxNameBytes + 4);
   for (std::size_t i = 0; i < names; ++i) {
-    const std::size_t share = room / names + (i < room % names ? 1 : 0);
+    const std::size_t share = space / names + (i < space % names ? 1 : 0);
     std::string name = std::to_string(i);
     name.resize(share - 4, 'S');
     open.names.push_back(std::move(name));

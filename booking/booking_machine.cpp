@@ -13,7 +13,7 @@ namespace {
 
 bool guards_ownership() { return !mutant(Mutant::bookings_for_all); }
 bool limits_holds() { return !mutant(Mutant::holds_uncounted); }
-bool keeps_desks_from_barring() { return !mutant(Mutant::any_desk_bars); }
+bool keeps_desks_from_fencing() { return !mutant(Mutant::any_desk_bars); }
 bool counts_listed_work() { return !mutant(Mutant::work_uncharged); }
 
 std::optional<Command> decode_under(ByteView bytes, const CommandContext& context) {
@@ -25,7 +25,7 @@ std::optional<Command> decode_under(ByteView bytes, const CommandContext& contex
 template <class C>
 constexpr bool kOnlyReads = C::kKind.effect == Effect::reads;
 template <class C>
-constexpr bool kBarsOthers = C::kKind.effect == Effect::bars_others;
+constexpr bool kFencesOthers = C::kKind.effect == Effect::fences_others;
 
 static_assert(kMaxSuitesPerVoyage * kWorkPerSuiteListed <= kMaxExtraWork, "any voyage can be shown");
 static_assert(kMaxSuitesPerClass * kWorkPerSuiteOpened <= kMaxExtraWork, "any class can be opened");
@@ -127,13 +127,13 @@ Result BookingMachine::read_command(const Command& command, const CommandContext
 Result BookingMachine::apply_command(const Command& command, const CommandContext& context) {
   expire_holds(context.now);
   if (context.role == ClientRole::reader) {
-    const bool only_asks = std::visit([]<class C>(const C&) { return kOnlyReads<C>; }, command);
-    if (!only_asks) return refused(Reason::not_permitted);
+    const bool is_read_only = std::visit([]<class C>(const C&) { return kOnlyReads<C>; }, command);
+    if (!is_read_only) return refused(Reason::not_permitted);
   }
   return std::visit(
       [&]<class C>(const C& c) {
-        if constexpr (kBarsOthers<C>) {
-          if (context.role == ClientRole::desk && keeps_desks_from_barring()) return refused(Reason::not_permitted);
+        if constexpr (kFencesOthers<C>) {
+          if (context.role == ClientRole::writer && keeps_desks_from_fencing()) return refused(Reason::not_permitted);
         }
         if constexpr (requires { control_.on(c, context.now); }) return control_.on(c, context.now);
         else return on(c, context);
@@ -147,7 +147,7 @@ void BookingMachine::expire_holds(AgreedTime now) {
     Booking& booking = *bookings_.find(number);
     end_hold(number, booking);
     booking.state = BookingState::expired;
-    tell(Event::Type::hold_expired, number, booking);
+    emit(Event::Type::hold_expired, number, booking);
     release(booking.voyage, booking.suite);
     expired_.emplace(expires_us, number);
     note_change(number, booking);
@@ -202,8 +202,8 @@ Result BookingMachine::take(const Target& target, BookingNumber number, const Gu
                             std::optional<std::uint64_t> ttl_seconds, const CommandContext& context) {
   const std::expected<Choice, Result> choice = choose(target);
   if (!choice) return choice.error();
-  Reason reason = exists(number) ? Reason::booking_exists : judge_suite(*choice);
-  if (reason == Reason::none) reason = judge_newcomers({&number, 1}, guard, ttl_seconds.has_value(), context);
+  Reason reason = exists(number) ? Reason::booking_exists : check_suite(*choice);
+  if (reason == Reason::none) reason = check_new_bookings({&number, 1}, guard, ttl_seconds.has_value(), context);
   return reason == Reason::none ? accepted(sell(number, *choice, ttl_seconds, context)) : refused(reason);
 }
 
@@ -222,23 +222,25 @@ std::expected<BookingMachine::Choice, Result> BookingMachine::choose(const Targe
   return Choice{*at, found->second, all.free.empty() ? std::nullopt : std::optional(all.suites[all.free.lowest()])};
 }
 
-Reason BookingMachine::judge_suite(const Choice& choice) const {
+Reason BookingMachine::check_suite(const Choice& choice) const {
   if (!choice.suite) return Reason::sold_out;
   const Suite& suite = inventory_.voyage(choice.voyage).suite(*choice.suite);
   return suite.is_closed ? Reason::suite_closed : suite.booking ? Reason::suite_taken : Reason::none;
 }
 
 // The last checks before new bookings are made.
-Reason BookingMachine::judge_newcomers(std::span<const BookingNumber> numbers, const Guard& guard, bool are_held,
-                                       const CommandContext& context) const {
-  if (const Reason stale = control_.judge(guard, context.now); stale != Reason::none) return stale;
+Reason BookingMachine::check_new_bookings(std::span<const BookingNumber> numbers, const Guard& guard, bool are_held,
+                                          const CommandContext& context) const {
+  if (const Reason stale = control_.check_guard(guard, context.now); stale != Reason::none) return stale;
   if (are_held && limits_holds()) {
     const auto held = holds_of_.find(context.client);
     const std::uint64_t holds = held == holds_of_.end() ? 0 : held->second;
     if (holds + numbers.size() > context.rules.max_holds_per_client) return Reason::too_many_holds;
   }
-  const auto has_room = [&](BookingNumber number) { return spread_.has_room(context.client, bucket_of(number)); };
-  return std::ranges::all_of(numbers, has_room) ? Reason::none : Reason::crowded_number;
+  const auto has_capacity = [&](BookingNumber number) {
+    return bucket_quota_.has_capacity(context.client, bucket_of(number));
+  };
+  return std::ranges::all_of(numbers, has_capacity) ? Reason::none : Reason::crowded_number;
 }
 
 bool BookingMachine::exists(BookingNumber number) const {
@@ -250,7 +252,7 @@ bool BookingMachine::exists(BookingNumber number) const {
 BookingMachine::Booking& BookingMachine::create(BookingNumber number, VoyageIndex voyage, ClientId owner) {
   if (bookings_.contains(number)) forget(number);
   Booking& booking = bookings_[number] = {.voyage = voyage, .owner = owner, .bucket = bucket_of(number)};
-  spread_.add(owner, booking.bucket);
+  bucket_quota_.add(owner, booking.bucket);
   note_creation(number, booking);
   return booking;
 }
@@ -267,7 +269,7 @@ BookingView BookingMachine::sell(BookingNumber number, const Choice& choice, std
     view.hold_expires_us = booking.expires_us = context.now.value + *ttl_seconds * 1'000'000;
     begin_hold(number, booking);
   }
-  tell(ttl_seconds ? Event::Type::held : Event::Type::reserved, number, booking);
+  emit(ttl_seconds ? Event::Type::held : Event::Type::reserved, number, booking);
   return view;
 }
 
@@ -281,17 +283,17 @@ BookingView BookingMachine::view_of(BookingNumber number, const Booking& booking
 }
 
 // Returns the reason why the client may not confirm or cancel the booking, or Reason::none if it may.
-Reason BookingMachine::judge_change(const Booking* booking, const Guard& guard, const CommandContext& context) const {
+Reason BookingMachine::check_change(const Booking* booking, const Guard& guard, const CommandContext& context) const {
   if (booking == nullptr) return Reason::unknown_booking;
   const bool is_own = booking->owner == context.client || context.role == ClientRole::operator_role;
   if (!is_own && guards_ownership()) return Reason::not_permitted;
   if (booking->state == BookingState::expired) return Reason::hold_expired;
-  return control_.judge(guard, context.now);
+  return control_.check_guard(guard, context.now);
 }
 
 Result BookingMachine::on(const Confirm& confirm, const CommandContext& context) {
   Booking* const booking = bookings_.find(confirm.booking);
-  if (const Reason reason = judge_change(booking, confirm.guard, context); reason != Reason::none) {
+  if (const Reason reason = check_change(booking, confirm.guard, context); reason != Reason::none) {
     return refused(reason);
   }
   if (booking->state == BookingState::waiting) return refused(Reason::still_waiting);
@@ -299,21 +301,21 @@ Result BookingMachine::on(const Confirm& confirm, const CommandContext& context)
   booking->expires_us = 0;
   if (std::exchange(booking->state, BookingState::confirmed) != BookingState::confirmed) {
     note_change(confirm.booking, *booking);
-    tell(Event::Type::confirmed, confirm.booking, *booking);
+    emit(Event::Type::confirmed, confirm.booking, *booking);
   }
   return accepted(view_of(confirm.booking, *booking));
 }
 
 Result BookingMachine::on(const Cancel& cancel, const CommandContext& context) {
   const Booking* const booking = bookings_.find(cancel.booking);
-  if (const Reason reason = judge_change(booking, cancel.guard, context); reason != Reason::none) {
+  if (const Reason reason = check_change(booking, cancel.guard, context); reason != Reason::none) {
     return refused(reason);
   }
-  tell(Event::Type::cancelled, cancel.booking, *booking);
+  emit(Event::Type::cancelled, cancel.booking, *booking);
   Result result;
   if (booking->state == BookingState::waiting) {
     result = accepted(wait_view_of(cancel.booking, *booking));
-    inventory_.voyage(booking->voyage).step_out(booking->suite, {booking->expires_us, cancel.booking});
+    inventory_.voyage(booking->voyage).leave_waitlist(booking->suite, {booking->expires_us, cancel.booking});
   } else {
     result = accepted(view_of(cancel.booking, *booking));
     release(booking->voyage, booking->suite);
@@ -371,48 +373,48 @@ void BookingMachine::forget(BookingNumber number) {
   expired_.erase({booking.expires_us, number});
   if (booking.change != Change::none) --changes_;
   if (booking.change != Change::created) gone_.insert(number);
-  spread_.remove(booking.owner, booking.bucket);
+  bucket_quota_.remove(booking.owner, booking.bucket);
   bookings_.erase(number);
 }
 
 void BookingMachine::note_change(BookingNumber number, Booking& booking) {
   if (booking.change != Change::none) return;
   booking.change = Change::changed;
-  noted_.push_back(number);
+  dirty_.push_back(number);
   ++changes_;
 }
 
 void BookingMachine::note_creation(BookingNumber number, Booking& booking) {
-  constexpr std::size_t kNotedBesides = 16384;
-  if (noted_.size() >= 2 * changes_ + kNotedBesides) sweep_noted();
+  constexpr std::size_t kDirtySlack = 16384;
+  if (dirty_.size() >= 2 * changes_ + kDirtySlack) compact_dirty();
   booking.change = gone_.erase(number) > 0 ? Change::changed : Change::created;
-  noted_.push_back(number);
+  dirty_.push_back(number);
   ++changes_;
 }
 
-// Sorts `noted_`, and removes duplicates and the bookings that are unchanged or gone.
-void BookingMachine::sweep_noted() {
-  std::ranges::sort(noted_);
-  const auto repeated = std::ranges::unique(noted_);
-  noted_.erase(repeated.begin(), repeated.end());
-  std::erase_if(noted_, [&](BookingNumber number) {
+// Sorts `dirty_`, and removes duplicates and the bookings that are unchanged or gone.
+void BookingMachine::compact_dirty() {
+  std::ranges::sort(dirty_);
+  const auto repeated = std::ranges::unique(dirty_);
+  dirty_.erase(repeated.begin(), repeated.end());
+  std::erase_if(dirty_, [&](BookingNumber number) {
     const Booking* const booking = bookings_.find(number);
     return booking == nullptr || booking->change == Change::none;
   });
 }
 
-std::optional<BookingMachine::Glance> BookingMachine::glance_at(std::string_view name, std::size_t limit,
-                                                                AgreedTime now) const {
+std::optional<BookingMachine::VoyageSummary> BookingMachine::summarize_voyage(std::string_view name, std::size_t limit,
+                                                                              AgreedTime now) const {
   if (inventory_.latest() == nullptr) return std::nullopt;
   const Voyage& voyage = inventory_.find(name) ? *inventory_.find_voyage(name) : *inventory_.latest();
-  Glance glance{{voyage.name(), {}}, voyage.size()};
+  VoyageSummary summary{{voyage.name(), {}}, voyage.size()};
   for (const auto& [class_name, position] : voyage.classes()) {
     for (const SuiteIndex index : voyage.suite_class(position).suites) {
-      if (glance.first.suites.size() == limit) return glance;
-      glance.first.suites.push_back(line_of(voyage, voyage.suite(index), now));
+      if (summary.first.suites.size() == limit) return summary;
+      summary.first.suites.push_back(line_of(voyage, voyage.suite(index), now));
     }
   }
-  return glance;
+  return summary;
 }
 
 std::vector<BookingMachine::Occupied> BookingMachine::occupied() const {

@@ -63,7 +63,7 @@ class BookingMachine final : public StateMachine {
   // Called with each change, in order. It stays after clear().
   std::function<void(Event)> on_event;
   // Tells the present state, as events that would lead to it.
-  void tell_state(const std::function<void(Event)>& tell) const;
+  void replay_state(const std::function<void(Event)>& emit) const;
   // Like `show`, but a hold counts until a command has ended it. So the result agrees with the events so far.
   Result look(const Show& show) const { return on(show, CommandContext{}); }
   const Inventory& inventory() const { return inventory_; }
@@ -81,11 +81,11 @@ class BookingMachine final : public StateMachine {
   std::vector<Occupied> occupied() const;
   // The first `most` suites of a voyage, and how many it has. An unknown name stands for the voyage that this machine
   // added last. Returns nothing if there is no voyage.
-  struct Glance {
+  struct VoyageSummary {
     VoyageView first;
     std::size_t suites;
   };
-  std::optional<Glance> glance_at(std::string_view name, std::size_t limit, AgreedTime now) const;
+  std::optional<VoyageSummary> summarize_voyage(std::string_view name, std::size_t limit, AgreedTime now) const;
 
  private:
   enum class BookingState : std::uint8_t { held = 1, reserved = 2, confirmed = 3, expired = 4, waiting = 5 };
@@ -123,11 +123,11 @@ class BookingMachine final : public StateMachine {
     std::optional<SuiteIndex> suite;
   };
   std::expected<Choice, Result> choose(const Target& target) const;
-  Reason judge_suite(const Choice& choice) const;
+  Reason check_suite(const Choice& choice) const;
   Result take(const Target& target, BookingNumber number, const Guard& guard, std::optional<std::uint64_t> ttl_seconds,
               const CommandContext& context);
-  Reason judge_newcomers(std::span<const BookingNumber> numbers, const Guard& guard, bool are_held,
-                         const CommandContext& context) const;
+  Reason check_new_bookings(std::span<const BookingNumber> numbers, const Guard& guard, bool are_held,
+                            const CommandContext& context) const;
   bool exists(BookingNumber number) const;
   Booking& create(BookingNumber number, VoyageIndex voyage, ClientId owner);
   BookingView sell(BookingNumber number, const Choice& choice, std::optional<std::uint64_t> ttl_seconds,
@@ -139,7 +139,7 @@ class BookingMachine final : public StateMachine {
   static std::vector<std::string> names_of(const std::string& suite_class, std::uint32_t suites,
                                            const std::vector<std::string>& names);
   Event event_of(Event::Type type, BookingNumber number, const Booking& booking) const;
-  void tell(Event::Type type, BookingNumber number, const Booking& booking) const {
+  void emit(Event::Type type, BookingNumber number, const Booking& booking) const {
     if (on_event) on_event(event_of(type, number, booking));
   }
   WaitView wait_view_of(BookingNumber number, const Booking& booking) const;
@@ -148,7 +148,7 @@ class BookingMachine final : public StateMachine {
   template <class Run>
   Applied answer(ByteView bytes, const CommandContext& context, const Run& run) const;
   std::uint64_t extra_work(const Command& command, const CommandContext& context) const;
-  Reason judge_change(const Booking* booking, const Guard& guard, const CommandContext& context) const;
+  Reason check_change(const Booking* booking, const Guard& guard, const CommandContext& context) const;
   SuiteView line_of(const Voyage& voyage, const Suite& suite, AgreedTime now) const;
   void expire_holds(AgreedTime now);
   void begin_hold(BookingNumber number, const Booking& booking);
@@ -164,7 +164,7 @@ class BookingMachine final : public StateMachine {
   void forget(BookingNumber number);
   void note_change(BookingNumber number, Booking& booking);
   void note_creation(BookingNumber number, Booking& booking);
-  void sweep_noted();
+  void compact_dirty();
   static Bytes class_key(const std::string& voyage, const std::string& suite_class);
   static Bytes closed_suite_key(const std::string& voyage, const std::string& suite);
   static Bytes closed_voyage_key(const std::string& voyage);
@@ -178,11 +178,11 @@ class BookingMachine final : public StateMachine {
   ByExpiry holds_;                              // current holds
   std::map<ClientId, std::uint64_t> holds_of_;  // the number of current holds per owner; never zero
   ByExpiry expired_;                            // at most kExpiredHoldsKept
-  BucketQuota spread_;
+  BucketQuota bucket_quota_;
   ControlPlane control_;
   // These track changes since the last take_changed(): a list that includes every booking with a Change (and may
   // include others and duplicates), the number of such bookings, and the bookings that existed then but are now gone.
-  std::vector<BookingNumber> noted_;
+  std::vector<BookingNumber> dirty_;
   std::size_t changes_ = 0;
   std::set<BookingNumber> gone_;
   std::set<Bytes> changed_;  // other leaves

@@ -15,12 +15,12 @@ namespace breakwater::booking {
 // the room of another. The counts are derived from the bookings, and need no leaves. One thread.
 class BucketQuota {
  public:
-  static constexpr std::uint64_t kMinRoom = 64;
+  static constexpr std::uint64_t kMinQuota = 64;
 
-  bool has_room(ClientId owner, std::uint16_t bucket) const {
+  bool has_capacity(ClientId owner, std::uint16_t bucket) const {
     const auto found = owned_.find(owner);
     if (found == owned_.end()) return true;
-    return found->second.in_bucket[bucket] < kMinRoom + 2 * found->second.all / StateTree::kBuckets;
+    return found->second.in_bucket[bucket] < kMinQuota + 2 * found->second.all / StateTree::kBuckets;
   }
   void add(ClientId owner, std::uint16_t bucket) {
     Owned& owned = owned_[owner];

@@ -10,9 +10,9 @@
 namespace breakwater::booking {
 
 enum class Effect {
-  reads,        // changes nothing, and an engine may answer it without a slot
-  needs_slot,   // the usual case
-  bars_others,  // takes a lease or a shard, or ends an epoch, so that other writers are refused
+  reads,          // changes nothing, and an engine may answer it without a slot
+  needs_slot,     // the usual case
+  fences_others,  // takes a lease or a shard, or ends an epoch, so that other writers are refused
 };
 
 struct Kind {

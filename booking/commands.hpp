@@ -226,7 +226,7 @@ struct AssignShard {
   std::string shard, owner;
   Epoch expect_epoch = 0;
 
-  static constexpr Kind kKind{8, "assign-shard", Effect::bars_others, "shard",
+  static constexpr Kind kKind{8, "assign-shard", Effect::fences_others, "shard",
                               "give a shard to an owner, if its epoch is the expected one"};
   static void fields(auto& c, const auto& visit) {
     visit(field("shard"), c.shard);
@@ -239,7 +239,7 @@ struct Acquire {
   std::string job, candidate;
   std::uint64_t ttl_seconds = 0;
 
-  static constexpr Kind kKind{9, "acquire", Effect::bars_others, "job",
+  static constexpr Kind kKind{9, "acquire", Effect::fences_others, "job",
                               "take the lease of a job, and get a new fencing token"};
   static void fields(auto& c, const auto& visit) {
     visit(field("job"), c.job);
@@ -253,7 +253,7 @@ struct Renew {
   Token token = 0;
   std::optional<std::uint64_t> ttl_seconds;  // if absent, the same as last time
 
-  static constexpr Kind kKind{10, "renew", Effect::bars_others, "job", "extend a lease, counted from now"};
+  static constexpr Kind kKind{10, "renew", Effect::fences_others, "job", "extend a lease, counted from now"};
   static void fields(auto& c, const auto& visit) {
     visit(field("job"), c.job);
     visit(field("token", "the fencing token from `acquire`"), c.token);
@@ -265,7 +265,7 @@ struct Release {
   std::string job;
   Token token = 0;
 
-  static constexpr Kind kKind{11, "release", Effect::bars_others, "job", "give up a lease"};
+  static constexpr Kind kKind{11, "release", Effect::fences_others, "job", "give up a lease"};
   static void fields(auto& c, const auto& visit) {
     visit(field("job"), c.job);
     visit(field("token", "the fencing token from `acquire`"), c.token);
@@ -286,7 +286,7 @@ struct CheckFence {
 struct BumpEpoch {
   Epoch expect = 0;
 
-  static constexpr Kind kKind{13, "bump-epoch", Effect::bars_others, "epoch",
+  static constexpr Kind kKind{13, "bump-epoch", Effect::fences_others, "epoch",
                               "start the next epoch, if the current one is the expected one"};
   static void fields(auto& c, const auto& visit) { visit(field("expect", "the current epoch; 0 at first"), c.expect); }
   bool operator==(const BumpEpoch&) const = default;

@@ -93,7 +93,7 @@ Result ControlPlane::on(const ShowJob& show, AgreedTime now) const {
 
 Result ControlPlane::on(const ShowEpoch&, AgreedTime) const { return accepted(EpochView{epoch_}); }
 
-Reason ControlPlane::judge(const Guard& guard, AgreedTime now) const {
+Reason ControlPlane::check_guard(const Guard& guard, AgreedTime now) const {
   if (guard.fence && is_stale(*guard.fence, now) && checks_fence()) return Reason::stale_token;
   if (guard.epoch && *guard.epoch != epoch_) return Reason::stale_epoch;
   return Reason::none;

@@ -36,7 +36,7 @@ class ControlPlane {
   Result on(const ShowEpoch& show, AgreedTime now) const;
 
   // Returns the reason to refuse a command with this guard now, or Reason::none.
-  Reason judge(const Guard& guard, AgreedTime now) const;
+  Reason check_guard(const Guard& guard, AgreedTime now) const;
 
   // See StateMachine. `owns` is true for any key of a control plane leaf, even a malformed one.
   static bool owns(ByteView key);

@@ -13,28 +13,28 @@ Event BookingMachine::event_of(Event::Type type, BookingNumber number, const Boo
   return event;
 }
 
-void BookingMachine::tell_state(const std::function<void(Event)>& tell) const {
+void BookingMachine::replay_state(const std::function<void(Event)>& emit) const {
   using enum Event::Type;
-  for (const std::string& name : inventory_.closed()) tell({closed, name});
+  for (const std::string& name : inventory_.closed()) emit({closed, name});
   for (const auto& [name, at] : inventory_.voyages()) {
     const Voyage& voyage = inventory_.voyage(at);
     for (const auto& [class_name, position] : voyage.classes()) {
       const SuiteClass& suite_class = voyage.suite_class(position);
       Event opening{opened, name, class_name};
       for (const SuiteIndex index : suite_class.suites) opening.suites.push_back(voyage.suite(index).name);
-      tell(std::move(opening));
+      emit(std::move(opening));
       for (const SuiteIndex index : suite_class.suites) {
         const Suite& suite = voyage.suite(index);
-        if (suite.is_closed) tell({suite_closed, name, class_name, suite.name});
+        if (suite.is_closed) emit({suite_closed, name, class_name, suite.name});
         if (!suite.booking) continue;
         const Booking& booking = *bookings_.find(*suite.booking);
         const Event::Type type = booking.state == BookingState::held       ? held
                                  : booking.state == BookingState::reserved ? reserved
                                                                            : confirmed;
-        tell(event_of(type, *suite.booking, booking));
+        emit(event_of(type, *suite.booking, booking));
       }
       for (const Waiter& waiter : suite_class.waitlist)
-        tell(event_of(waitlisted, waiter.booking, *bookings_.find(waiter.booking)));
+        emit(event_of(waitlisted, waiter.booking, *bookings_.find(waiter.booking)));
     }
   }
 }

@@ -16,7 +16,7 @@ class FreeSuites {
   bool empty() const { return first_word(filled_) == filled_.size(); }
   std::size_t size() const {
     std::size_t count = 0;
-    for (const std::uint64_t word : places_) count += static_cast<std::size_t>(std::popcount(word));
+    for (const std::uint64_t word : bits_) count += static_cast<std::size_t>(std::popcount(word));
     return count;
   }
   // The caller guarantees that the set is not empty.
@@ -24,17 +24,17 @@ class FreeSuites {
     const std::size_t at = first_word(filled_);
     BW_ASSERT(at < filled_.size());
     const std::size_t word = lowest_bit(filled_, at);
-    return static_cast<std::uint32_t>(lowest_bit(places_, word));
+    return static_cast<std::uint32_t>(lowest_bit(bits_, word));
   }
   void insert(std::uint32_t place) {
-    set(places_, place);
+    set(bits_, place);
     set(filled_, place / kBits);
   }
   void erase(std::uint32_t place) {
     const std::size_t word = place / kBits;
-    if (word >= places_.size()) return;
-    places_[word] &= ~bit_of(place);
-    if (places_[word] == 0) filled_[word / kBits] &= ~bit_of(word);
+    if (word >= bits_.size()) return;
+    bits_[word] &= ~bit_of(place);
+    if (bits_[word] == 0) filled_[word / kBits] &= ~bit_of(word);
   }
 
  private:
@@ -55,8 +55,8 @@ class FreeSuites {
     return word * kBits + static_cast<std::size_t>(std::countr_zero(words[word]));
   }
 
-  Words places_;
-  Words filled_;  // one bit per word of places_
+  Words bits_;
+  Words filled_;  // one bit per word of bits_
 };
 
 }  // namespace breakwater::booking

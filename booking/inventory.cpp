@@ -19,14 +19,14 @@ std::optional<SuiteIndex> Voyage::find_suite(std::string_view name) const {
 }
 
 bool Voyage::add_class(const std::string& name, const std::vector<std::string>& suites) {
-  const std::uint32_t position = remember_class(name);
+  const std::uint32_t position = find_or_add_class(name);
   return classes_[position].suites.empty() && add_suites(position, suites);
 }
 
 bool Voyage::add_suites(std::uint32_t position, const std::vector<std::string>& suites) {
   std::vector<SuiteIndex> added, all;
   for (const std::string& name : suites) {
-    added.push_back(remember_suite(name));
+    added.push_back(find_or_add_suite(name));
     if (std::exchange(suites_[added.back()].suite_class, position) != Suite::kNoClass) return false;
   }
   SuiteClass& suite_class = classes_[position];
@@ -36,19 +36,19 @@ bool Voyage::add_suites(std::uint32_t position, const std::vector<std::string>& 
   std::uint32_t place = 0;
   for (const SuiteIndex index : suite_class.suites) {
     suites_[index].place = place++;
-    note_whether_free(suites_[index]);
+    update_free_set(suites_[index]);
   }
   size_ += suites.size();
   return true;
 }
 
-std::uint32_t Voyage::remember_class(const std::string& name) {
+std::uint32_t Voyage::find_or_add_class(const std::string& name) {
   const auto [place, is_new] = class_at_.emplace(name, static_cast<std::uint32_t>(classes_.size()));
   if (is_new) classes_.emplace_back().name = name;
   return place->second;
 }
 
-SuiteIndex Voyage::remember_suite(const std::string& name) {
+SuiteIndex Voyage::find_or_add_suite(const std::string& name) {
   if (const SuiteIndex* const known = suite_at_.find(name)) return *known;
   const auto index = static_cast<SuiteIndex>(suites_.size());
   suites_.emplace_back().name = name;
@@ -60,33 +60,33 @@ void Voyage::occupy(SuiteIndex index, BookingNumber booking) {
   Suite& suite = suites_[index];
   BW_ASSERT(!suite.booking);
   suite.booking = booking;
-  note_whether_free(suite);
+  update_free_set(suite);
 }
 
 void Voyage::vacate(SuiteIndex index) {
   suites_[index].booking.reset();
-  note_whether_free(suites_[index]);
+  update_free_set(suites_[index]);
 }
 
 void Voyage::set_closed(SuiteIndex index, bool is_closed) {
   suites_[index].is_closed = is_closed;
-  note_whether_free(suites_[index]);
+  update_free_set(suites_[index]);
 }
 
-void Voyage::note_whether_free(const Suite& suite) {
+void Voyage::update_free_set(const Suite& suite) {
   if (suite.suite_class == Suite::kNoClass) return;
   FreeSuites& free = classes_[suite.suite_class].free;
   if (suite.booking || suite.is_closed) free.erase(suite.place);
   else free.insert(suite.place);
 }
 
-void Voyage::line_up(std::uint32_t position, const Waiter& waiter) {
+void Voyage::join_waitlist(std::uint32_t position, const Waiter& waiter) {
   std::vector<Waiter>& waitlist = classes_[position].waitlist;
   waitlist.insert(std::ranges::lower_bound(waitlist, waiter), waiter);
   ++waiting_;
 }
 
-void Voyage::step_out(std::uint32_t position, const Waiter& waiter) {
+void Voyage::leave_waitlist(std::uint32_t position, const Waiter& waiter) {
   std::vector<Waiter>& waitlist = classes_[position].waitlist;
   const auto place = std::ranges::lower_bound(waitlist, waiter);
   BW_ASSERT(place != waitlist.end() && *place == waiter);

@@ -60,9 +60,9 @@ class Voyage {
   // The same for a class that may exist. Also returns false if the class has one of the names.
   bool add_suites(std::uint32_t position, const std::vector<std::string>& suites);
   // Returns the position of the class with this name, even if it has no suites yet.
-  std::uint32_t remember_class(const std::string& name);
+  std::uint32_t find_or_add_class(const std::string& name);
   // Returns the suite with this name, even if its class has not been added yet.
-  SuiteIndex remember_suite(const std::string& name);
+  SuiteIndex find_or_add_suite(const std::string& name);
 
   // The caller guarantees that the suite is free.
   void occupy(SuiteIndex index, BookingNumber booking);
@@ -70,12 +70,12 @@ class Voyage {
   void set_closed(SuiteIndex index, bool is_closed);
 
   std::size_t waiting() const { return waiting_; }  // in all classes
-  void line_up(std::uint32_t position, const Waiter& waiter);
-  void step_out(std::uint32_t position, const Waiter& waiter);
+  void join_waitlist(std::uint32_t position, const Waiter& waiter);
+  void leave_waitlist(std::uint32_t position, const Waiter& waiter);
   void drop_first_waiters(std::uint32_t position, std::size_t count);
 
  private:
-  void note_whether_free(const Suite& suite);
+  void update_free_set(const Suite& suite);
 
   std::string name_;
   std::map<std::string, std::uint32_t, std::less<>> class_at_;

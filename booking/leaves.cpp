@@ -39,17 +39,17 @@ std::uint16_t BookingMachine::bucket_of(BookingNumber number) {
 
 std::vector<Bytes> BookingMachine::take_changed() {
   changed_.merge(control_.take_changed());
-  sweep_noted();
+  compact_dirty();
   std::vector<Bytes> keys(changed_.begin(), changed_.end());
-  keys.reserve(changed_.size() + noted_.size() + gone_.size());
-  for (const BookingNumber number : noted_) {
+  keys.reserve(changed_.size() + dirty_.size() + gone_.size());
+  for (const BookingNumber number : dirty_) {
     bookings_.find(number)->change = Change::none;
     keys.push_back(booking_key(number));
   }
   for (const BookingNumber number : gone_) keys.push_back(booking_key(number));
   std::ranges::sort(keys);
   changed_.clear();
-  noted_.clear();
+  dirty_.clear();
   gone_.clear();
   changes_ = 0;
   return keys;
@@ -107,7 +107,7 @@ bool BookingMachine::load_closure(ByteView key, ByteView value) {
   if (!at.finished() || !is_name(name) || !is_name(suite) || value.size() != 1 || value[0] != 1) return false;
   if (is_of_suite) {
     Voyage& voyage = inventory_.voyage(inventory_.find_or_add(name));
-    voyage.set_closed(voyage.remember_suite(suite), true);
+    voyage.set_closed(voyage.find_or_add_suite(suite), true);
   } else {
     if (inventory_.find(name)) return false;  // its bookings would be left without a voyage
     inventory_.close(name);
@@ -150,9 +150,9 @@ bool BookingMachine::load_booking(ByteView key, ByteView value) {
   booking.voyage = inventory_.find_or_add(voyage_name);
   Voyage& voyage = inventory_.voyage(booking.voyage);
   const bool waits = booking.state == BookingState::waiting;
-  booking.suite = waits ? voyage.remember_class(suite_name) : voyage.remember_suite(suite_name);
+  booking.suite = waits ? voyage.find_or_add_class(suite_name) : voyage.find_or_add_suite(suite_name);
   if (waits) {
-    voyage.line_up(booking.suite, {booking.expires_us, number});
+    voyage.join_waitlist(booking.suite, {booking.expires_us, number});
   } else if (booking.state == BookingState::expired) {
     expired_.emplace(booking.expires_us, number);
   } else {
@@ -161,7 +161,7 @@ bool BookingMachine::load_booking(ByteView key, ByteView value) {
     if (booking.state == BookingState::held) begin_hold(number, booking);
   }
   booking.bucket = bucket_of(number);
-  spread_.add(booking.owner, booking.bucket);
+  bucket_quota_.add(booking.owner, booking.bucket);
   bookings_[number] = booking;
   return true;
 }

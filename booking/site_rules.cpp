@@ -8,7 +8,7 @@ namespace breakwater::booking {
 
 Result BookingMachine::on(const ChangeSuite& change, const CommandContext& context) {
   Booking* const booking = bookings_.find(change.booking);
-  if (const Reason reason = judge_change(booking, change.guard, context); reason != Reason::none)
+  if (const Reason reason = check_change(booking, change.guard, context); reason != Reason::none)
     return refused(reason);
   if (booking->state == BookingState::waiting) return refused(Reason::still_waiting);
   const Booking before = *booking;
@@ -24,7 +24,7 @@ Result BookingMachine::on(const ChangeSuite& change, const CommandContext& conte
   const bool fits =
       change.suite ? choice->suite == before.suite : choice->suite_class == old.suite_class && !old.is_closed;
   if (choice->voyage == before.voyage && fits) return result();
-  if (const Reason reason = judge_suite(*choice); reason != Reason::none) return refused(reason);
+  if (const Reason reason = check_suite(*choice); reason != Reason::none) return refused(reason);
   booking->voyage = choice->voyage;
   booking->suite = *choice->suite;
   inventory_.voyage(booking->voyage).occupy(booking->suite, change.booking);
@@ -51,12 +51,12 @@ Result BookingMachine::on(const Party& party, const CommandContext& context) {
   for (std::size_t i = 0; i < size; ++i) {
     const auto choice = choose_for(i);
     if (!choice) return choice.error();
-    if (reason == Reason::none) reason = judge_suite(*choice);
+    if (reason == Reason::none) reason = check_suite(*choice);
     if (party.suite_class && inventory_.voyage(choice->voyage).suite_class(choice->suite_class).free.size() < size)
       reason = Reason::sold_out;
   }
   if (std::ranges::any_of(party.bookings, [&](BookingNumber n) { return exists(n); })) reason = Reason::booking_exists;
-  if (reason == Reason::none) reason = judge_newcomers(party.bookings, party.guard, ttl.has_value(), context);
+  if (reason == Reason::none) reason = check_new_bookings(party.bookings, party.guard, ttl.has_value(), context);
   if (reason != Reason::none) return refused(reason);
   PartyView view;
   for (std::size_t i = 0; i < size; ++i) view.bookings.push_back(sell(party.bookings[i], *choose_for(i), ttl, context));
@@ -72,15 +72,15 @@ Result BookingMachine::on(const Wait& wait, const CommandContext& context) {
   const Choice choice = *choose(target);
   Voyage& voyage = inventory_.voyage(choice.voyage);
   if (voyage.waiting() >= kMaxWaitingPerVoyage) return refused(Reason::waitlist_full);
-  if (const Reason reason = judge_newcomers({&wait.booking, 1}, wait.guard, false, context); reason != Reason::none)
+  if (const Reason reason = check_new_bookings({&wait.booking, 1}, wait.guard, false, context); reason != Reason::none)
     return refused(reason);
   const std::vector<Waiter>& waitlist = voyage.suite_class(choice.suite_class).waitlist;
   Booking& booking = create(wait.booking, choice.voyage, context.client);
   booking.state = BookingState::waiting;
   booking.suite = choice.suite_class;
   booking.expires_us = waitlist.empty() ? 1 : waitlist.back().ticket + 1;
-  voyage.line_up(choice.suite_class, {booking.expires_us, wait.booking});
-  tell(Event::Type::waitlisted, wait.booking, booking);
+  voyage.join_waitlist(choice.suite_class, {booking.expires_us, wait.booking});
+  emit(Event::Type::waitlisted, wait.booking, booking);
   return accepted(wait_view_of(wait.booking, booking));
 }
 
@@ -98,17 +98,18 @@ void BookingMachine::serve_waitlist(VoyageIndex at, std::uint32_t position) {
     booking.suite = suite_class.suites[suite_class.free.lowest()];
     voyage.occupy(booking.suite, first.booking);
     note_change(first.booking, booking);
-    tell(Event::Type::reserved, first.booking, booking);
+    emit(Event::Type::reserved, first.booking, booking);
   }
   voyage.drop_first_waiters(position, served);
 }
 
 // A read cannot serve a waitlist. It looks at a few holds only: a slot is never wrong.
 bool BookingMachine::is_overdue(AgreedTime now) const {
-  constexpr int kMaxLooks = 16;
-  int looks = 0;
+  constexpr int kMaxInspected = 16;
+  int inspected = 0;
   for (auto hold = holds_.begin(); hold != holds_.end() && hold->first <= now.value; ++hold) {
-    if (++looks > kMaxLooks || inventory_.voyage(bookings_.find(hold->second)->voyage).waiting() > 0) return true;
+    if (++inspected > kMaxInspected || inventory_.voyage(bookings_.find(hold->second)->voyage).waiting() > 0)
+      return true;
   }
   return false;
 }
@@ -170,7 +171,7 @@ Result BookingMachine::set_closed(const std::string& voyage_name, const std::str
     voyage.set_closed(*choice->suite, is_closed);
     changed_.insert(closed_suite_key(voyage_name, name));
     const Event::Type type = is_closed ? Event::Type::suite_closed : Event::Type::suite_reopened;
-    if (suite.booking) tell(type, *suite.booking, *bookings_.find(*suite.booking));
+    if (suite.booking) emit(type, *suite.booking, *bookings_.find(*suite.booking));
     else if (on_event) on_event({type, voyage_name, voyage.suite_class(suite.suite_class).name, name});
     serve_waitlist(choice->voyage, choice->suite_class);
   }

@@ -34,20 +34,20 @@ class Message {
   virtual ReplicaId sender() const = 0;
   // If this message only relays a client's request, returns that request. A request that has already executed need not
   // reach the engine.
-  virtual RequestPtr passed_on() const { return nullptr; }
+  virtual RequestPtr relayed_client_request() const { return nullptr; }
   virtual std::optional<Step> step() const { return std::nullopt; }
 };
 using MessagePtr = std::shared_ptr<const Message>;
 
 // A message with a valid outer signature and an invalid signature inside the signed body. Its sender signed something
 // that no correct replica signs.
-struct SignedLie {
+struct ProvableFault {
   MessagePtr message;
 };
 
 // A message that came over its sender's authenticated channel, but whose signature or signed digest is wrong. The
 // receiver knows that the channel's owner is faulty, but cannot prove that to others.
-struct UnsignedLie {
+struct UnprovableFault {
   MessagePtr message;
 };
 
@@ -179,10 +179,10 @@ struct EngineStatus {
   SequenceNumber chosen;  // highest sequence number known decided by a quorum
   SequenceNumber executed;
   SequenceNumber stable_checkpoint;
-  std::vector<ReplicaId> suspects;  // proved or believed faulty
-  bool answers = true;              // this replica sends results to clients; if false, another replica does
-  std::string waiting_for;          // one line, empty when idle
-  std::string_view why_view;        // why this replica asked for its view; empty if it only followed. A literal.
+  std::vector<ReplicaId> suspects;      // proved or believed faulty
+  bool answers = true;                  // this replica sends results to clients; if false, another replica does
+  std::string waiting_for;              // one line, empty when idle
+  std::string_view view_change_reason;  // why this replica asked for its view; empty if it only followed. A literal.
   bool fetches_state = false;
 };
 
@@ -212,25 +212,25 @@ class Engine {
   virtual std::optional<RejectReason> admit(const RequestHead& request) const = 0;
   // Returns the part of a message that is worth a signature check now: the whole message, or a short form of it. Call
   // it before admit().
-  virtual MessagePtr worth_checking(MessagePtr message) const { return message; }
+  virtual MessagePtr part_to_verify(MessagePtr message) const { return message; }
   // For an admitted message that came over its sender's own channel. Returns it without the client signatures that
   // need no check now, because their clients have sent notices.
-  virtual MessagePtr spare(MessagePtr message) const { return message; }
+  virtual MessagePtr defer_verification(MessagePtr message) const { return message; }
   // Returns a message with signatures that were spared earlier, to be checked now; or null. Call it at each tick. The
   // engine wants to hear only of a lie.
-  virtual MessagePtr to_check_late() { return nullptr; }
+  virtual MessagePtr next_deferred_verification() { return nullptr; }
   // `key` is the version of the key whose channel the notice came over. Returns false if the notice is waste.
-  virtual bool notice(ClientId, KeyVersion /*key*/, const Notice&) { return false; }
+  virtual bool request_auth(ClientId, KeyVersion /*key*/, const RequestAuth&) { return false; }
   // Asked after step(). True if the sender cannot repeat such messages without limit.
   // Otherwise the message counts as waste (core/admission/penalty_meter.hpp).
-  virtual bool has_used_up(const Message&) const { return true; }
+  virtual bool is_single_use(const Message&) const { return true; }
   // Asked after submit(). True if the request counts as waste, in place of earlier ones that its client made useless.
-  virtual bool pays_debt(const Request&) { return false; }
+  virtual bool pay_debt(const Request&) { return false; }
 
   virtual void step(Verified<MessagePtr> message) = 0;  // never throws on content
-  virtual void convict(Verified<SignedLie> signed_lie) = 0;
+  virtual void convict(Verified<ProvableFault> provable_fault) = 0;
   // The caller counts the rejection.
-  virtual void distrust(Verified<UnsignedLie>) {}
+  virtual void on_unprovable_fault(Verified<UnprovableFault>) {}
   // Hands a client's request to a primary or a backup. `relayed` means that another replica passed the request on, so
   // this replica does not pass it on again.
   virtual void submit(Verified<RequestPtr> request, bool relayed) = 0;
@@ -238,7 +238,7 @@ class Engine {
   // against it. After a pause, the caller drains its input and ticks once.
   virtual void tick(AgreedTime wall_clock) = 0;
   // Optional. The caller repeats it before each round's effects.
-  virtual void keep_pace(const Timing&) {}
+  virtual void set_timing(const Timing&) {}
   virtual void persisted(PersistToken token) = 0;
   // The slot was applied.
   virtual void executed(const Committed& slot, const Execution& execution) = 0;
@@ -247,7 +247,7 @@ class Engine {
   // slot after one that may_end_configuration() until that one has executed, so this call never comes too late.
   virtual void end_at(SequenceNumber last) = 0;
   // The world dropped the archived slots below the given one because it ran out of room.
-  virtual void archive_begins(SequenceNumber) {}
+  virtual void set_archive_start(SequenceNumber) {}
   // Whether read() ever takes a request. The world asks this before it checks whether a request is read-only.
   virtual bool serves_reads() const { return false; }
   // Offers a read-only request. Returns true if the engine will answer it without a slot. Otherwise the caller proposes

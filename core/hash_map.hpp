@@ -36,7 +36,7 @@ class HashMap {
   Value& operator[](const Key& key) { return values_[key]; }
   void erase(const Key& key) { values_.erase(key); }
   // For tests: the size of the largest bucket.
-  std::size_t longest_way() const {
+  std::size_t max_bucket_size() const {
     std::size_t longest = 0;
     for (std::size_t i = 0; i < values_.bucket_count(); ++i) longest = std::max(longest, values_.bucket_size(i));
     return longest;

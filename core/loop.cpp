@@ -6,59 +6,59 @@
 namespace breakwater {
 
 namespace {
-bool waits_for_the_disk(const Outbound& outbound) { return outbound.after && !mutant(Mutant::send_before_sync); }
+bool waits_for_sync(const Outbound& outbound) { return outbound.after && !mutant(Mutant::send_before_sync); }
 }  // namespace
 
-std::expected<void, Unsaved> EffectLoop::run(Engine& engine, World& world) {
+std::expected<void, PersistError> EffectLoop::run(Engine& engine, EffectHandler& handler) {
   for (;;) {
-    if (!under_way_) {
+    if (!in_progress_) {
       ready_ = engine.finish_round();
       if (ready_.empty()) return {};
-      under_way_ = true;
+      in_progress_ = true;
       is_durable_ = false;
-      announce(ready_, world);
+      announce(ready_, handler);
     }
-    if (auto done = perform(engine, world); !done) return done;
-    under_way_ = false;
+    if (auto done = perform(engine, handler); !done) return done;
+    in_progress_ = false;
   }
 }
 
 // Performs the effects that do not wait for the transaction.
-void EffectLoop::announce(const Ready& ready, World& world) {
-  for (const Rejected& rejected : ready.rejected) world.rejected(rejected);
-  for (const EvidenceFound& evidence : ready.evidence) world.found(evidence);
+void EffectLoop::announce(const Ready& ready, EffectHandler& handler) {
+  for (const Rejected& rejected : ready.rejected) handler.rejected(rejected);
+  for (const EvidenceFound& evidence : ready.evidence) handler.found(evidence);
   for (const Outbound& outbound : ready.send) {
-    if (!waits_for_the_disk(outbound)) world.send(outbound);
+    if (!waits_for_sync(outbound)) handler.send(outbound);
   }
 }
 
-void EffectLoop::send_durable(const Ready& ready, World& world) {
+void EffectLoop::send_durable(const Ready& ready, EffectHandler& handler) {
   for (const Outbound& outbound : ready.send) {
-    if (!waits_for_the_disk(outbound)) continue;
+    if (!waits_for_sync(outbound)) continue;
     BW_ASSERT(*outbound.after <= ready.token);
-    world.send(outbound);
+    handler.send(outbound);
   }
 }
 
-std::expected<void, Unsaved> EffectLoop::perform(Engine& engine, World& world) {
+std::expected<void, PersistError> EffectLoop::perform(Engine& engine, EffectHandler& handler) {
   if (!is_durable_) {
     if (!ready_.persist.empty()) {
-      if (auto done = world.persist(ready_.persist); !done) return done;
+      if (auto done = handler.persist(ready_.persist); !done) return done;
       engine.persisted(ready_.token);
     }
     is_durable_ = true;
-    send_durable(ready_, world);
-    for (const Committed& slot : ready_.execute) engine.executed(slot, world.execute(slot));
+    send_durable(ready_, handler);
+    for (const Committed& slot : ready_.execute) engine.executed(slot, handler.execute(slot));
   }
   if (ready_.install) {
-    const std::expected<bool, Unsaved> installed = world.install(*ready_.install);
+    const std::expected<bool, PersistError> installed = handler.install(*ready_.install);
     if (!installed) return std::unexpected(installed.error());
     engine.installed(*installed);
   }
-  if (ready_.fetch) world.fetch(*ready_.fetch);
-  for (const ArchiveRead& read : ready_.serve) world.serve(read);
-  for (const RequestPtr& read : ready_.answer) world.answer(read);
-  if (ready_.load_snapshot) engine.snapshot_loaded(world.load_snapshot());
+  if (ready_.fetch) handler.fetch(*ready_.fetch);
+  for (const ArchiveRead& read : ready_.serve) handler.serve(read);
+  for (const RequestPtr& read : ready_.answer) handler.answer(read);
+  if (ready_.load_snapshot) engine.snapshot_loaded(handler.load_snapshot());
   return {};
 }
 

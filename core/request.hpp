@@ -45,7 +45,7 @@ std::uint64_t nonce_of(ByteView body);  // `body` must be valid; returns 0 if it
 KeyVersion key_version_of(ByteView body);
 
 // A client's word to a backup that it has sent this request to the primary. crypto/batch.hpp makes it.
-struct Notice {
+struct RequestAuth {
   RequestNumber number;
   Digest print;  // of the request's digest and signature
 };

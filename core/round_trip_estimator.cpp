@@ -24,9 +24,9 @@ std::uint64_t RoundTripEstimator::to_quorum(const Quorums& quorums, std::size_t 
     return times;
   };
   // A peer that has missed two echoes counts among the slowest, if the others are enough.
-  constexpr std::uint64_t kTwoEchoes = 200'000;
+  constexpr std::uint64_t kTwoEchoPeriodsUs = 200'000;
   const std::size_t needed = others - quorums.f;
-  std::vector<std::uint64_t> times = heard_within(std::min(kSilence, (others + 1) * kTwoEchoes));
+  std::vector<std::uint64_t> times = heard_within(std::min(kSilence, (others + 1) * kTwoEchoPeriodsUs));
   if (times.size() < needed) times = heard_within(kSilence);
   if (times.size() < needed) return 0;
   std::ranges::sort(times);

@@ -70,14 +70,14 @@ void SessionTable::move_window(ClientId client, Session& session) {
   }
 }
 
-void SessionTable::drop(const Place& place, Session& session, Cached& cached) {
+void SessionTable::drop(const RequestId& place, Session& session, Cached& cached) {
   discount(place, session, cached);
   cached.bytes = 0;
   cached.results = Bytes();
 }
 
 // Call this before the results are dropped.
-void SessionTable::discount(const Place& place, Session& session, const Cached& cached) {
+void SessionTable::discount(const RequestId& place, Session& session, const Cached& cached) {
   if (is_long(cached.bytes)) {
     changed_long_.insert(place);
     long_bytes_ -= cached.bytes;
@@ -88,7 +88,7 @@ void SessionTable::discount(const Place& place, Session& session, const Cached& 
 // Halves each client's share until half of the room is free. It frees that much because it visits all sessions, which
 // is too slow to do for each result. It depends only on the state, so a replica that loads the state later drops the
 // same results.
-void SessionTable::bound_state() {
+void SessionTable::limit_state_bytes() {
   if (long_bytes_ <= kMaxLongBytes) return;
   for (std::size_t share = kMaxCachedBytesPerClient / 2; long_bytes_ > kMaxLongBytes / 2; share /= 2) {
     for (auto& [client, session] : sessions_) {
@@ -101,14 +101,14 @@ void SessionTable::bound_state() {
   }
 }
 
-void SessionTable::bound_here() {
-  if (bytes_only_here_ <= kMaxLongBytes) return;
-  for (std::size_t share = kMaxCachedBytesPerClient / 2; bytes_only_here_ > kMaxLongBytes / 2; share /= 2) {
-    for (auto& [client, session] : sessions_) forget_here(session, share, 0);
+void SessionTable::limit_local_bytes() {
+  if (local_bytes_ <= kMaxLongBytes) return;
+  for (std::size_t share = kMaxCachedBytesPerClient / 2; local_bytes_ > kMaxLongBytes / 2; share /= 2) {
+    for (auto& [client, session] : sessions_) evict_local(session, share, 0);
   }
 }
 
-SessionVerdict SessionTable::judge(ClientId client, RequestNumber number, const Digest& request) const {
+SessionVerdict SessionTable::classify(ClientId client, RequestNumber number, const Digest& request) const {
   const Cached* cached = executes_each_number_once() ? held(client, number) : nullptr;
   if (cached != nullptr) {
     if (cached->request != request) return SessionVerdict::number_reused;
@@ -151,7 +151,7 @@ const SessionTable::Cached* SessionTable::held(ClientId client, RequestNumber nu
 bool SessionTable::are_long(const Results& results) { return is_long(bytes_of(results)); }
 
 SessionTable::Session& SessionTable::add(ClientId client, RequestNumber number, Cached cached) {
-  BW_ASSERT(judge(client, number, cached.request) == SessionVerdict::fresh);
+  BW_ASSERT(classify(client, number, cached.request) == SessionVerdict::fresh);
   Session& session = sessions_[client];
   if (is_long(cached.bytes)) {
     changed_long_.emplace(client, number);
@@ -168,32 +168,32 @@ void SessionTable::remember(ClientId client, RequestNumber number, const CachedR
   Bytes results = encoded(result.results);
   const std::size_t bytes = results.size();
   Session& session = add(client, number, {result.request, result.sequence, std::move(results), bytes});
-  forget_here(session, kMaxCachedBytesPerClient, 0);
-  bound_state();
+  evict_local(session, kMaxCachedBytesPerClient, 0);
+  limit_state_bytes();
 }
 
 // Drops results that only this replica holds, until the client has at most `most` bytes (including its results in the
 // state) or only `kept` such results remain. A number may have left the window before its results are dropped.
-void SessionTable::forget_here(Session& session, std::size_t limit, std::size_t kept) {
-  while (session.cached_bytes + session.bytes_only_here > limit && session.only_here.size() > kept) {
-    const auto [oldest, size] = session.only_here.front();
+void SessionTable::evict_local(Session& session, std::size_t limit, std::size_t kept) {
+  while (session.cached_bytes + session.local_bytes > limit && session.local_results.size() > kept) {
+    const auto [oldest, size] = session.local_results.front();
     const auto cached = session.cached.find(oldest);
     if (cached != session.cached.end()) cached->second.results = Bytes();
-    session.bytes_only_here -= size;
-    bytes_only_here_ -= size;
-    session.only_here.pop_front();
+    session.local_bytes -= size;
+    local_bytes_ -= size;
+    session.local_results.pop_front();
   }
 }
 
-void SessionTable::remember_here(ClientId client, RequestNumber number, const CachedResult& result) {
+void SessionTable::remember_locally(ClientId client, RequestNumber number, const CachedResult& result) {
   Bytes results = encoded(result.results);
   const std::size_t bytes = results.size();
   Session& session = add(client, number, {result.request, result.sequence, std::move(results), 0});
-  session.only_here.emplace_back(number, bytes);
-  session.bytes_only_here += bytes;
-  bytes_only_here_ += bytes;
-  forget_here(session, kMaxCachedBytesPerClient, 1);
-  bound_here();
+  session.local_results.emplace_back(number, bytes);
+  session.local_bytes += bytes;
+  local_bytes_ += bytes;
+  evict_local(session, kMaxCachedBytesPerClient, 1);
+  limit_local_bytes();
 }
 
 std::vector<Bytes> SessionTable::take_changed() {
@@ -282,14 +282,14 @@ bool SessionTable::load_session(ClientId client, ByteView value) {
   return true;
 }
 
-bool SessionTable::load_long_results(const Place& place, ByteView value) {
+bool SessionTable::load_long_results(const RequestId& place, ByteView value) {
   if (!are_results(value) || !is_long(value.size())) return false;
   if (sessions_.contains(place.first)) return join(place, value);
   return early_.emplace(place, Bytes(value.begin(), value.end())).second;
 }
 
 // Attaches long results to their session. Returns false if the session does not name them, or already has them.
-bool SessionTable::join(const Place& place, ByteView results) {
+bool SessionTable::join(const RequestId& place, ByteView results) {
   Session& session = sessions_.at(place.first);
   const auto cached = session.cached.find(place.second);
   if (cached == session.cached.end() || !is_long(cached->second.bytes)) return false;

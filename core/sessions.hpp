@@ -47,7 +47,7 @@ enum class SessionVerdict { fresh, duplicate, number_reused, expired, key_refuse
 // unless they are long. Leaf "s" + client id + number (u64, big-endian): long results. Results: count u32, each a blob.
 class SessionTable {
  public:
-  SessionVerdict judge(ClientId client, RequestNumber number, const Digest& request) const;
+  SessionVerdict classify(ClientId client, RequestNumber number, const Digest& request) const;
   // Returns the record of an executed number that is still within the window.
   std::optional<CachedResult> find(ClientId client, RequestNumber number) const;
   std::size_t result_bytes(ClientId client, RequestNumber number) const;  // as encoded; 0 when none are kept
@@ -58,7 +58,7 @@ class SessionTable {
   // The caller guarantees judge(...) == fresh.
   void remember(ClientId client, RequestNumber number, const CachedResult& result);
   // For long results of a read-only request. They stay outside the state, because losing them does no harm.
-  void remember_here(ClientId client, RequestNumber number, const CachedResult& result);
+  void remember_locally(ClientId client, RequestNumber number, const CachedResult& result);
   static bool are_long(const Results& results);
 
   // As in StateMachine (core/state_machine.hpp). A loaded leaf does not count as changed. A second load of one
@@ -79,28 +79,28 @@ class SessionTable {
     RequestNumber floor;                     // numbers up to here are permanently spent
     std::map<RequestNumber, Cached> cached;  // above the floor; never empty
     std::size_t cached_bytes = 0;
-    std::deque<std::pair<RequestNumber, std::size_t>> only_here = {};  // with their sizes, oldest first
-    std::size_t bytes_only_here = 0;
+    std::deque<std::pair<RequestNumber, std::size_t>> local_results = {};  // with their sizes, oldest first
+    std::size_t local_bytes = 0;
   };
-  using Place = std::pair<ClientId, RequestNumber>;
+  using RequestId = std::pair<ClientId, RequestNumber>;
 
   const Cached* held(ClientId client, RequestNumber number) const;
   void move_window(ClientId client, Session& session);
   Session& add(ClientId client, RequestNumber number, Cached cached);
-  void bound_state();
-  void bound_here();
-  void forget_here(Session& session, std::size_t limit, std::size_t kept);
-  void drop(const Place& place, Session& session, Cached& cached);
-  void discount(const Place& place, Session& session, const Cached& cached);
+  void limit_state_bytes();
+  void limit_local_bytes();
+  void evict_local(Session& session, std::size_t limit, std::size_t kept);
+  void drop(const RequestId& place, Session& session, Cached& cached);
+  void discount(const RequestId& place, Session& session, const Cached& cached);
   bool load_session(ClientId client, ByteView value);
-  bool load_long_results(const Place& place, ByteView value);
-  bool join(const Place& place, ByteView results);
+  bool load_long_results(const RequestId& place, ByteView value);
+  bool join(const RequestId& place, ByteView results);
 
   std::map<ClientId, Session> sessions_;
-  std::size_t long_bytes_ = 0, bytes_only_here_ = 0;  // of all sessions
+  std::size_t long_bytes_ = 0, local_bytes_ = 0;  // of all sessions
   std::set<ClientId> changed_;
-  std::set<Place> changed_long_;
-  std::map<Place, Bytes> early_;  // long results that were loaded before their session; leaves load in any order
+  std::set<RequestId> changed_long_;
+  std::map<RequestId, Bytes> early_;  // long results that were loaded before their session; leaves load in any order
 };
 
 }  // namespace breakwater

@@ -13,7 +13,7 @@ namespace breakwater {
 
 // A coordinator is a desk that may also say who may write: it leads background jobs. A reader changes nothing, but
 // may follow the log as a learner.
-enum class ClientRole : std::uint8_t { desk = 0, operator_role = 1, coordinator = 2, reader = 3 };
+enum class ClientRole : std::uint8_t { writer = 0, operator_role = 1, coordinator = 2, reader = 3 };
 
 // Work is counted, not timed, so that every replica comes to the same number and refuses the same commands. One unit is
 // what it costs to list one suite: some 2,000 instructions from the state to the client's socket. Every command

@@ -5,7 +5,7 @@
 namespace breakwater {
 
 namespace {
-constexpr char kOfService = 'b';  // the first byte of a leaf's key; sessions, the group and the time have others
+constexpr char kServiceKeyPrefix = 'b';  // the first byte of a leaf's key; sessions, the group and the time have others
 }
 
 Applied TextStateMachine::apply(ByteView command, const CommandContext& context) {
@@ -34,17 +34,17 @@ void TextStateMachine::erase(const std::string& key) {
 std::vector<Bytes> TextStateMachine::take_changed() {
   std::vector<Bytes> keys;
   for (const std::string& key : std::exchange(changed_, {}))
-    keys.push_back(Writer().u8(kOfService).raw(as_bytes(key)).take());
+    keys.push_back(Writer().u8(kServiceKeyPrefix).raw(as_bytes(key)).take());
   return keys;
 }
 
 std::optional<Bytes> TextStateMachine::leaf(ByteView key) const {
-  const auto found = as_text(key).starts_with(kOfService) ? values_.find(as_text(key).substr(1)) : values_.end();
+  const auto found = as_text(key).starts_with(kServiceKeyPrefix) ? values_.find(as_text(key).substr(1)) : values_.end();
   return found == values_.end() ? std::nullopt : std::optional(to_bytes(found->second));
 }
 
 bool TextStateMachine::load_leaf(ByteView key, ByteView value) {
-  return as_text(key).starts_with(kOfService) && values_.emplace(as_text(key).substr(1), as_text(value)).second;
+  return as_text(key).starts_with(kServiceKeyPrefix) && values_.emplace(as_text(key).substr(1), as_text(value)).second;
 }
 
 void TextStateMachine::clear() {

@@ -28,14 +28,14 @@ bool is_signed_by(const SignedStatement& outer, ReplicaId sender) {
 
 }  // namespace
 
-bool SignatureAuthenticator::holds(const SignedStatement& s) const {
+bool SignatureAuthenticator::verifies(const SignedStatement& s) const {
   if (!needs_signature(s.statement.kind)) return true;
   if (!signature_names_kind(s.statement.kind)) {
     SignedStatement as_prepare = s;  // as if both kinds signed the same bytes
     as_prepare.statement.kind = StatementKind::prepare;
-    if (checker_.holds(as_prepare)) return true;
+    if (checker_.verifies(as_prepare)) return true;
   }
-  return checker_.holds(s);
+  return checker_.verifies(s);
 }
 
 Authenticated SignatureAuthenticator::authenticate(MessagePtr message, ReplicaId channel_sender) const {
@@ -45,23 +45,23 @@ Authenticated SignatureAuthenticator::authenticate(MessagePtr message, ReplicaId
     if (message->sender() != channel_sender) return dropped(RejectReason::sender_mismatch);
     return {.good = mint(std::move(message))};
   }
-  const auto unsigned_lie = [&](RejectReason reason) {
+  const auto unprovable_fault = [&](RejectReason reason) {
     Authenticated result = dropped(reason);
-    if (message->sender() == channel_sender) result.unsigned_lie = mint(UnsignedLie{std::move(message)});
+    if (message->sender() == channel_sender) result.unprovable_fault = mint(UnprovableFault{std::move(message)});
     return result;
   };
-  if (!signed_message->digests_match()) return unsigned_lie(RejectReason::digest_mismatch);
+  if (!signed_message->digests_match()) return unprovable_fault(RejectReason::digest_mismatch);
 
-  std::vector<Carried> carried;
+  std::vector<CarriedSignature> carried;
   signed_message->list_carried(carried, cluster_);
-  std::span<const Carried> rest = carried;
-  const bool has_outer = !rest.empty() && rest.front().carriage == Carriage::outer;
+  std::span<const CarriedSignature> rest = carried;
+  const bool has_outer = !rest.empty() && rest.front().carriage == SignatureScope::outer;
   if (has_outer) {
     const SignedStatement& outer = rest.front().signed_statement;
     if (!is_signed_by(outer, message->sender())) return dropped(RejectReason::sender_mismatch);
-    if (!holds(outer)) return unsigned_lie(RejectReason::bad_signature);
+    if (!verifies(outer)) return unprovable_fault(RejectReason::bad_signature);
     rest = rest.subspan(1);
-    if (is_sound_ && !is_sound_(*message)) return {.signed_lie = mint(SignedLie{std::move(message)})};
+    if (is_sound_ && !is_sound_(*message)) return {.provable_fault = mint(ProvableFault{std::move(message)})};
   } else if (message->sender() != channel_sender) {
     return dropped(RejectReason::sender_mismatch);
   }
@@ -69,25 +69,25 @@ Authenticated SignatureAuthenticator::authenticate(MessagePtr message, ReplicaId
   // A failure under a later key proves nothing to others. It must not hide a proof further on, which a replica that
   // skipped this signature has found.
   std::optional<Authenticated> unproven;
-  for (const Carried& item : rest) {
+  for (const CarriedSignature& item : rest) {
     const Signatory& signer = item.signed_statement.statement.signer;
     // Only the log says which keys clients got later, and this replica may be behind.
     const bool is_later_key = signer.role == SignerRole::client && signer.version != KeyVersion(0);
-    const bool may_convict = has_outer && item.carriage == Carriage::covered && !is_later_key;
-    if ((unproven && !may_convict) || holds(item.signed_statement)) continue;
-    if (may_convict) return {.signed_lie = mint(SignedLie{std::move(message)})};
-    if ((item.carriage != Carriage::covered || is_later_key) && !checker_.knows(signer)) {
+    const bool may_convict = has_outer && item.carriage == SignatureScope::covered && !is_later_key;
+    if ((unproven && !may_convict) || verifies(item.signed_statement)) continue;
+    if (may_convict) return {.provable_fault = mint(ProvableFault{std::move(message)})};
+    if ((item.carriage != SignatureScope::covered || is_later_key) && !checker_.knows(signer)) {
       // Do not blame a sender for relaying a statement by a signer that we do not know. The sender may know more.
       unproven =
           dropped(signer.role == SignerRole::client ? RejectReason::unknown_client : RejectReason::unknown_sender);
-    } else if (item.carriage != Carriage::covered) {
+    } else if (item.carriage != SignatureScope::covered) {
       unproven = dropped(RejectReason::bad_carried_signature);
     } else if (!has_outer) {  // only the channel identifies the sender, and that proves nothing to others
       unproven = dropped(RejectReason::bad_nested_signature);
     } else if (message->sender() != channel_sender) {  // a correct replica may have had the client's notice
       unproven = dropped(RejectReason::not_permitted);
     } else {  // more than f liars could tell a correct replica another key of that version, so this convicts nobody
-      unproven = unsigned_lie(RejectReason::bad_nested_signature);
+      unproven = unprovable_fault(RejectReason::bad_nested_signature);
     }
     if (!is_later_key) break;
   }
@@ -99,7 +99,7 @@ std::expected<Verified<RequestPtr>, RejectReason> SignatureAuthenticator::authen
   BW_ASSERT(request != nullptr);
   const SignedStatement signed_statement{request_statement(cluster_, *request), request->signature};
   if (!checker_.knows(signed_statement.statement.signer)) return std::unexpected(RejectReason::unknown_client);
-  if (!checker_.holds(signed_statement)) return std::unexpected(RejectReason::bad_signature);
+  if (!checker_.verifies(signed_statement)) return std::unexpected(RejectReason::bad_signature);
   return mint(std::move(request));
 }
 

@@ -13,9 +13,10 @@ namespace breakwater {
 // The result of authentication: the message is good, or it convicts its sender, or it is dropped.
 struct Authenticated {
   std::optional<Verified<MessagePtr>> good = {};
-  std::optional<Verified<SignedLie>> signed_lie = {};
+  std::optional<Verified<ProvableFault>> provable_fault = {};
   std::optional<RejectReason> dropped = {};
-  std::optional<Verified<UnsignedLie>> unsigned_lie = {};  // set with `dropped` if the channel's replica is to blame
+  std::optional<Verified<UnprovableFault>> unprovable_fault =
+      {};  // set with `dropped` if the channel's replica is to blame
 };
 
 // The interface that the gate calls. Any thread, if its dependencies allow it.
@@ -43,7 +44,7 @@ class SignatureAuthenticator final : public GateAuthenticator {
   std::expected<Verified<RequestPtr>, RejectReason> authenticate(RequestPtr request) const override;
 
  private:
-  bool holds(const SignedStatement& signed_statement) const;
+  bool verifies(const SignedStatement& signed_statement) const;
 
   const SignatureChecker& checker_;
   Digest cluster_;

@@ -55,7 +55,7 @@ RequestPtr decode_request(Reader& in, bool is_signed) {
 
 Digest request_body_digest(ByteView body) { return hash("request", body); }
 
-Notice notice_of(const Request& request) {
+RequestAuth request_auth_of(const Request& request) {
   return {request.number, hash("notice", request.digest.view(), request.signature.view())};
 }
 

@@ -10,7 +10,7 @@ Digest request_body_digest(ByteView body);
 // A request with its digest computed from `body`.
 Request make_request(ClientId client, RequestNumber number, Bytes body, Signature signature);
 
-Notice notice_of(const Request& request);
+RequestAuth request_auth_of(const Request& request);
 
 // Layout: time u64 | count u32 | per request: client u32, number u64, signature 64, body blob. If all signatures are
 // zero (the crash fault model signs nothing), they are omitted, and the highest bit of the count is set.

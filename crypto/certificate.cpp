@@ -13,8 +13,8 @@ SignedStatement Certificate::signed_by(const Entry& entry) const {
   return out;
 }
 
-bool Certificate::has_distinct_signers(std::size_t at_min, const Quorums& quorums) const {
-  if (entries.size() < at_min) return false;
+bool Certificate::has_distinct_signers(std::size_t min_signers, const Quorums& quorums) const {
+  if (entries.size() < min_signers) return false;
   for (std::size_t i = 0; i < entries.size(); ++i) {
     if (!quorums.has(entries[i].signer)) return false;
     // Signers must be strictly ascending, so that none is counted twice.
@@ -51,7 +51,7 @@ Certificate decode_certificate(Reader& in) {
   return certificate;
 }
 
-void list_carried(std::vector<Carried>& out, const Certificate& certificate, Carriage carriage) {
+void list_carried(std::vector<CarriedSignature>& out, const Certificate& certificate, SignatureScope carriage) {
   for (const Certificate::Entry& entry : certificate.entries) out.push_back({carriage, certificate.signed_by(entry)});
 }
 

@@ -22,8 +22,8 @@ struct Certificate {
   std::vector<Entry> entries;  // ascending by signer, each once
 
   SignedStatement signed_by(const Entry& entry) const;
-  // True if there are `at_min` signers or more, and they are ascending, distinct and members.
-  bool has_distinct_signers(std::size_t at_min, const Quorums& quorums) const;
+  // True if there are `min_signers` signers or more, and they are ascending, distinct and members.
+  bool has_distinct_signers(std::size_t min_signers, const Quorums& quorums) const;
   auto operator<=>(const Certificate&) const = default;
 };
 
@@ -32,6 +32,6 @@ Statement without_signer(Statement statement);
 // Layout: the statement, the number of entries u32, and for each: signer u32, zero u32, signature.
 void encode(Writer& out, const Certificate& certificate);
 Certificate decode_certificate(Reader& in);
-void list_carried(std::vector<Carried>& out, const Certificate& certificate, Carriage carriage);
+void list_carried(std::vector<CarriedSignature>& out, const Certificate& certificate, SignatureScope carriage);
 
 }  // namespace breakwater

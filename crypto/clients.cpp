@@ -48,7 +48,7 @@ Clients::const_iterator client_named(const Clients& clients, std::string_view na
   return std::ranges::find_if(clients, [&](const auto& client) { return client.second.name == name; });
 }
 
-Clients founders_among(const Clients& clients) {
+Clients initial_clients_of(const Clients& clients) {
   Clients founders;
   for (const auto& [id, client] : clients) {
     if (client.first_version() != KeyVersion(0)) continue;

@@ -48,7 +48,7 @@ ClientEntry decode_client(Reader& in);
 using Clients = std::map<ClientId, ClientEntry>;
 Clients::const_iterator client_named(const Clients& clients, std::string_view name);
 // Returns the founders as they were at the beginning.
-Clients founders_among(const Clients& clients);
+Clients initial_clients_of(const Clients& clients);
 // Takes from `later` what is new. Clients never go back, so an old report undoes nothing. Returns whether it took any.
 bool merge(Clients& clients, const Clients& later);
 

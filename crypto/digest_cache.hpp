@@ -14,19 +14,19 @@ namespace breakwater {
 // verified again. Any thread.
 class DigestCache {
  public:
-  explicit DigestCache(std::size_t places) : kept_(places) { BW_ASSERT(places > 0); }
+  explicit DigestCache(std::size_t entries) : kept_(entries) { BW_ASSERT(entries > 0); }
 
   bool contains(const Digest& key) const {
     const std::lock_guard lock(mutex_);
-    return kept_[place_of(key)] == key && !key.is_zero();
+    return kept_[index_of(key)] == key && !key.is_zero();
   }
   void insert(const Digest& key) {
     const std::lock_guard lock(mutex_);
-    kept_[place_of(key)] = key;
+    kept_[index_of(key)] = key;
   }
 
  private:
-  std::size_t place_of(const Digest& key) const {
+  std::size_t index_of(const Digest& key) const {
     std::uint64_t prefix;
     std::memcpy(&prefix, key.bytes.data(), sizeof prefix);
     return prefix % kept_.size();

@@ -62,7 +62,7 @@ Signature SigningKey::sign(ByteView message) const {
   return signature;
 }
 
-bool ed25519_holds(const PublicKey& key, ByteView message, const Signature& signature) {
+bool verify_ed25519(const PublicKey& key, ByteView message, const Signature& signature) {
   const auto name = [&] { return hash("recalled check", Writer().fixed(key).fixed(signature).bytes(), message); };
   return MemoizationScope::memoized(name, [&] {
     return crypto_sign_verify_detached(signature.bytes.data(), message.data(), message.size(), key.bytes.data()) == 0;
@@ -79,9 +79,9 @@ Signature Ed25519Signer::sign(const Statement& statement) {
 // cache key is the statement *and* the signature, because a signer can make many valid signatures. Failures are not
 // cached, because anyone can send any number of them.
 struct Ed25519Checker::State {
-  static constexpr std::size_t kMemoPlaces = 65'536;
+  static constexpr std::size_t kCacheEntries = 65'536;
   std::atomic<std::uint64_t> verifications = 0;
-  DigestCache memo{kMemoPlaces};
+  DigestCache cache{kCacheEntries};
 };
 
 Ed25519Checker::Ed25519Checker(const Roster& roster) : roster_(roster), state_(std::make_unique<State>()) {}
@@ -90,33 +90,33 @@ Ed25519Checker::~Ed25519Checker() = default;
 bool Ed25519Checker::knows(const Signatory& signer) const { return roster_.key_of(signer) != nullptr; }
 
 namespace {
-Digest memo_key(ByteView statement, const Signature& signature) {
+Digest cache_key(ByteView statement, const Signature& signature) {
   return hash("verified", statement, signature.view());
 }
 }  // namespace
 
-Signature RememberingSigner::sign(const Statement& statement) {
+Signature CachingSigner::sign(const Statement& statement) {
   const Signature signature = signer_.sign(statement);
   checker_.remember({statement, signature});
   return signature;
 }
 
 void Ed25519Checker::remember(const SignedStatement& signed_here) {
-  state_->memo.insert(memo_key(signed_here.statement.encode(), signed_here.signature));
+  state_->cache.insert(cache_key(signed_here.statement.encode(), signed_here.signature));
 }
 
-bool Ed25519Checker::holds(const SignedStatement& signed_statement) const {
+bool Ed25519Checker::verifies(const SignedStatement& signed_statement) const {
   const Statement& statement = signed_statement.statement;
   const bool is_of_client = statement.signer.role == SignerRole::client;
   if (statement.cluster != (is_of_client ? roster_.group() : roster_.cluster())) return false;
   const PublicKey* key = roster_.key_of(statement.signer);
   if (key == nullptr) return false;
   const auto bytes = statement.encode();
-  const Digest remembered = memo_key(bytes, signed_statement.signature);
-  if (state_->memo.contains(remembered)) return true;
+  const Digest remembered = cache_key(bytes, signed_statement.signature);
+  if (state_->cache.contains(remembered)) return true;
   state_->verifications.fetch_add(1, std::memory_order_relaxed);
-  if (!ed25519_holds(*key, bytes, signed_statement.signature)) return false;
-  state_->memo.insert(remembered);
+  if (!verify_ed25519(*key, bytes, signed_statement.signature)) return false;
+  state_->cache.insert(remembered);
   return true;
 }
 

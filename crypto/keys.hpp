@@ -11,7 +11,7 @@ namespace breakwater {
 
 // Initialises libsodium and runs the known-answer tests: signatures, small-order and non-canonical keys, S >= L.
 // Returns the failure in a line, or nothing. Call once per process before any other function of crypto/.
-std::optional<std::string> crypto_start();
+std::optional<std::string> crypto_init();
 
 using Seed = FixedBytes<struct SeedTag, 32>;
 
@@ -43,7 +43,7 @@ struct SecretKeys {
   bool operator==(const SecretKeys&) const = default;
 };
 
-bool ed25519_holds(const PublicKey& key, ByteView message, const Signature& signature);
+bool verify_ed25519(const PublicKey& key, ByteView message, const Signature& signature);
 
 // Counts its signatures, for the cost figures.
 class Ed25519Signer final : public Signer {
@@ -64,7 +64,7 @@ class Ed25519Checker final : public SignatureChecker {
  public:
   explicit Ed25519Checker(const Roster& roster);
   ~Ed25519Checker() override;
-  bool holds(const SignedStatement& signed_statement) const override;
+  bool verifies(const SignedStatement& signed_statement) const override;
   bool knows(const Signatory& signer) const override;
   // Caches the signature as valid without checking it. The caller guarantees that this process made it.
   void remember(const SignedStatement& signed_here);
@@ -78,9 +78,9 @@ class Ed25519Checker final : public SignatureChecker {
 
 // Signs, and adds each signature to the checker's cache, because replicas get their own statements back inside other
 // messages. The signer and the checker must outlive it. One thread.
-class RememberingSigner final : public Signer {
+class CachingSigner final : public Signer {
  public:
-  RememberingSigner(Signer& signer, Ed25519Checker& checker) : signer_(signer), checker_(checker) {}
+  CachingSigner(Signer& signer, Ed25519Checker& checker) : signer_(signer), checker_(checker) {}
   Signature sign(const Statement& statement) override;
   Signatory identity() const override { return signer_.identity(); }
 

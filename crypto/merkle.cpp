@@ -19,7 +19,7 @@ constexpr std::string_view kStateNode = "state-node";
 constexpr std::string_view kResultNode = "merkle-node";
 
 // Hashes the position too. Otherwise the last of three leaves could pose as the second of two.
-Digest placed_leaf(const Digest& leaf, std::uint32_t index, std::uint32_t leaves) {
+Digest positioned_leaf(const Digest& leaf, std::uint32_t index, std::uint32_t leaves) {
   Writer place;
   place.reserve(8);
   place.u32(index).u32(leaves);
@@ -134,7 +134,7 @@ Digest StateTree::root() {
 MerkleTree::MerkleTree(const std::vector<Digest>& leaves) : levels_(1) {
   const auto count = static_cast<std::uint32_t>(leaves.size());
   levels_[0].reserve(count);
-  for (std::uint32_t i = 0; i < count; ++i) levels_[0].push_back(placed_leaf(leaves[i], i, count));
+  for (std::uint32_t i = 0; i < count; ++i) levels_[0].push_back(positioned_leaf(leaves[i], i, count));
   while (levels_.back().size() > 1) {
     const std::vector<Digest>& below = levels_.back();
     std::vector<Digest> level;
@@ -163,7 +163,7 @@ MerklePath MerkleTree::path(std::uint32_t index) const {
 
 bool merkle_path_leads_to(const Digest& leaf, const MerklePath& path, const Digest& root) {
   if (path.index >= path.leaves) return false;
-  Digest digest = placed_leaf(leaf, path.index, path.leaves);
+  Digest digest = positioned_leaf(leaf, path.index, path.leaves);
   std::size_t used = 0;
   std::uint32_t position = path.index;
   for (std::uint32_t last = path.leaves - 1; last > 0; last /= 2, position /= 2) {

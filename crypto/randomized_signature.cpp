@@ -28,7 +28,7 @@ Scalar scalar_of(std::initializer_list<ByteView> parts) {
 }  // namespace
 
 // R = r B and S = r + k a, as in the standard, except that r also depends on the salt.
-Signature minted_signature(const Seed& seed, ByteView message, std::uint64_t salt) {
+Signature randomized_signature(const Seed& seed, ByteView message, std::uint64_t salt) {
   std::array<std::uint8_t, crypto_hash_sha512_BYTES> expanded{};
   crypto_hash_sha512(expanded.data(), seed.bytes.data(), seed.bytes.size());
   expanded[0] &= 248;

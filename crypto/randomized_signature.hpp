@@ -6,7 +6,7 @@
 namespace breakwater {
 
 // Each `salt` gives a different signature. This is for attacks: a correct signer has only one signature per message,
-// and a receiver must verify each of these despite its cache. The caller guarantees that crypto_start() was called.
-Signature minted_signature(const Seed& seed, ByteView message, std::uint64_t salt);
+// and a receiver must verify each of these despite its cache. The caller guarantees that crypto_init() was called.
+Signature randomized_signature(const Seed& seed, ByteView message, std::uint64_t salt);
 
 }  // namespace breakwater

@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::string_view kMagic = "breakwater-receipt/1\n";
 constexpr std::size_t kMaxSiblings = 32;  // enough for 2^32 leaves
-constexpr std::uint32_t kFewestReplicas = 4;
+constexpr std::uint32_t kMinReplicas = 4;
 
 Digest leaf_of(const Receipt& receipt) {
   return result_leaf(receipt.client, receipt.number, request_body_digest(receipt.body), receipt.results);
@@ -52,8 +52,8 @@ std::optional<Receipt> decode_receipt(ByteView bytes) {
   return receipt;
 }
 
-std::expected<void, std::string> judge(const Receipt& receipt, const Roster& roster, const SignatureChecker& checker) {
-  if (roster.replicas() < kFewestReplicas) return std::unexpected("the roster's group is too small to tolerate a liar");
+std::expected<void, std::string> verify(const Receipt& receipt, const Roster& roster, const SignatureChecker& checker) {
+  if (roster.replicas() < kMinReplicas) return std::unexpected("the roster's group is too small to tolerate a liar");
   const std::set<ReplicaId> ids = roster.replica_ids();
   if (ids.rbegin()->value >= Quorums::kIdLimit) return std::unexpected("a replica id of the roster is too large");
   const Quorums quorums = Quorums::byzantine(roster.replicas()).among(ids, *ids.begin());
@@ -75,7 +75,7 @@ std::expected<void, std::string> judge(const Receipt& receipt, const Roster& ros
                            " distinct replicas of this roster, in order");
   }
   for (const Certificate::Entry& entry : receipt.replies.entries) {
-    if (!checker.holds(receipt.replies.signed_by(entry))) {
+    if (!checker.verifies(receipt.replies.signed_by(entry))) {
       return std::unexpected("the signature of replica " + std::to_string(entry.signer.value) +
                              " does not hold under this roster");
     }

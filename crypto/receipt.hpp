@@ -53,6 +53,6 @@ std::optional<Receipt> decode_receipt(ByteView bytes);
 
 // Succeeds if the receipt is valid. Then at least one correct replica in the roster signed it, provided that at most f
 // lie. Otherwise it returns the reason, in one line. Any roster and any receipt are safe to pass.
-std::expected<void, std::string> judge(const Receipt& receipt, const Roster& roster, const SignatureChecker& checker);
+std::expected<void, std::string> verify(const Receipt& receipt, const Roster& roster, const SignatureChecker& checker);
 
 }  // namespace breakwater

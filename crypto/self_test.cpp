@@ -58,26 +58,26 @@ std::optional<std::string> check_known_signature(const KnownSignature& known) {
   const auto signature = fixed_from_hex<Signature>(known.signature);
   if (key.public_key() != fixed_from_hex<PublicKey>(known.public_key)) return "a known seed gives the wrong key";
   if (key.sign(message) != signature) return "a known message gets the wrong signature";
-  if (!ed25519_holds(key.public_key(), message, signature)) return "a known signature does not hold";
+  if (!verify_ed25519(key.public_key(), message, signature)) return "a known signature does not hold";
   for (const std::size_t flipped : {std::size_t{0}, std::size_t{32}}) {  // in R, and in S
     Signature wrong = signature;
     wrong.bytes[flipped] ^= 1;
-    if (ed25519_holds(key.public_key(), message, wrong)) return "a signature holds with a flipped bit";
+    if (verify_ed25519(key.public_key(), message, wrong)) return "a signature holds with a flipped bit";
   }
   Bytes longer = message;
   longer.push_back(0);
-  if (ed25519_holds(key.public_key(), longer, signature)) return "a signature holds for another message";
-  if (ed25519_holds(key.public_key(), message, with_order_added(signature))) return "a signature with S >= L holds";
+  if (verify_ed25519(key.public_key(), longer, signature)) return "a signature holds for another message";
+  if (verify_ed25519(key.public_key(), message, with_order_added(signature))) return "a signature with S >= L holds";
   return std::nullopt;
 }
 
 std::optional<std::string> check_refused_keys() {
   const auto signature = fixed_from_hex<Signature>(kSignatureOfNobody);
   const ByteView message = as_bytes("signed by nobody");
-  if (ed25519_holds(fixed_from_hex<PublicKey>(kSmallOrderKey), message, signature)) {
+  if (verify_ed25519(fixed_from_hex<PublicKey>(kSmallOrderKey), message, signature)) {
     return "a public key of small order is accepted";
   }
-  if (ed25519_holds(fixed_from_hex<PublicKey>(kNonCanonicalKey), message, signature)) {
+  if (verify_ed25519(fixed_from_hex<PublicKey>(kNonCanonicalKey), message, signature)) {
     return "a public key that is not canonical is accepted";
   }
   return std::nullopt;
@@ -95,7 +95,7 @@ std::optional<std::string> check_digest() {
 
 }  // namespace
 
-std::optional<std::string> crypto_start() {
+std::optional<std::string> crypto_init() {
   static constexpr std::string_view kFix = "; install a current libsodium built without ED25519_COMPAT";
   if (sodium_init() < 0) return "libsodium does not initialise; install a current libsodium";
   std::optional<std::string> failure = check_digest();

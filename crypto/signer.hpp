@@ -20,7 +20,7 @@ class SignatureChecker {
  public:
   virtual ~SignatureChecker() = default;
   // Returns false for an unknown signer, another cluster, or an invalid signature.
-  virtual bool holds(const SignedStatement& signed_statement) const = 0;
+  virtual bool verifies(const SignedStatement& signed_statement) const = 0;
   // Returns false if no key is known for `signer`. This only gives rejections a better reason; safety never needs it.
   virtual bool knows(const Signatory& signer) const {
     static_cast<void>(signer);

@@ -8,10 +8,10 @@ Signature PlaceholderSigner::sign(const Statement&) {
   return placeholder;
 }
 
-bool WaivingChecker::holds(const SignedStatement& s) const {
+bool WaivingChecker::verifies(const SignedStatement& s) const {
   const bool is_request = s.statement.kind == StatementKind::request;
   if (is_request ? waived_.requests : waived_.votes) return true;
-  return checker_.holds(s);
+  return checker_.verifies(s);
 }
 
 }  // namespace breakwater

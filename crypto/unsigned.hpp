@@ -7,7 +7,7 @@
 namespace breakwater {
 
 // Selects the signatures that are neither made nor checked.
-struct Waived {
+struct WaivedSignatures {
   bool votes = false;     // whatever replicas sign: pre-prepares, prepares, commits, checkpoints, replies, ...
   bool requests = false;  // what clients sign
 };
@@ -28,13 +28,13 @@ class PlaceholderSigner final : public Signer {
 // the checker allows it.
 class WaivingChecker final : public SignatureChecker {
  public:
-  WaivingChecker(const SignatureChecker& checker, Waived waived) : checker_(checker), waived_(waived) {}
-  bool holds(const SignedStatement& signed_statement) const override;
+  WaivingChecker(const SignatureChecker& checker, WaivedSignatures waived) : checker_(checker), waived_(waived) {}
+  bool verifies(const SignedStatement& signed_statement) const override;
   bool knows(const Signatory& signer) const override { return checker_.knows(signer); }
 
  private:
   const SignatureChecker& checker_;
-  Waived waived_;
+  WaivedSignatures waived_;
 };
 
 }  // namespace breakwater

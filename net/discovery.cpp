@@ -5,7 +5,7 @@
 
 namespace breakwater {
 
-CurveKeyPair guest_keys(const Digest& group) {
+CurveKeyPair anonymous_keys(const Digest& group) {
   const CurveSecretKey secret{hash("guest", group.view()).bytes};
   return {curve_public_key(secret), secret};
 }
@@ -19,10 +19,10 @@ std::map<ReplicaId, ClientTransportConfig::Server> servers_of(const Configuratio
 }
 
 Discovery::Discovery(const Chain& chain, Asks whom, const TransportLimits& limits, std::shared_ptr<ClientIo> io)
-    : question_(encode_chain_frame(ChainQuestion{chain.latest().name})) {
+    : question_(encode_chain_frame(ChainRequest{chain.latest().name})) {
   constexpr int kQuestionsQueued = 16;
   const Configuration& latest = chain.latest().configuration;
-  ClientTransportConfig config{std::move(io), guest_keys(chain.group()), servers_of(latest), limits,
+  ClientTransportConfig config{std::move(io), anonymous_keys(chain.group()), servers_of(latest), limits,
                                latest.quorums().weak - 1};
   config.limits.high_water_mark = kQuestionsQueued;
   for (auto& [id, server] : config.servers) {
@@ -33,18 +33,18 @@ Discovery::Discovery(const Chain& chain, Asks whom, const TransportLimits& limit
 }
 
 void Discovery::poll(Clock::time_point now, std::chrono::milliseconds timeout,
-                     const std::function<void(ReplicaId, const ChainAnswer&)>& on_answer) {
-  constexpr std::chrono::milliseconds kBetweenQuestions{250};
+                     const std::function<void(ReplicaId, const ChainResponse&)>& on_answer) {
+  constexpr std::chrono::milliseconds kQuestionInterval{250};
   if (transport_ == nullptr) return;
   if (now >= next_question_) {
     for (const ReplicaId id : asked_) transport_->send(id, question_);
-    next_question_ = now + kBetweenQuestions;
+    next_question_ = now + kQuestionInterval;
   }
   std::set<ReplicaId> heard;  // one answer each, so that a liar cannot keep the caller checking signatures
   transport_->poll(timeout, [&](ReplicaId from, ByteView frame) {
     if (!heard.insert(from).second) return;
     const auto body = decode_chain_frame(frame);
-    if (const auto* answer = body ? std::get_if<ChainAnswer>(&*body) : nullptr) on_answer(from, *answer);
+    if (const auto* answer = body ? std::get_if<ChainResponse>(&*body) : nullptr) on_answer(from, *answer);
   });
 }
 

@@ -8,7 +8,7 @@
 namespace breakwater {
 
 // Everybody who knows the group's id knows these keys. They allow nothing but to ask for the chain.
-CurveKeyPair guest_keys(const Digest& group);
+CurveKeyPair anonymous_keys(const Digest& group);
 
 // The clients' listeners of a configuration's members, by the keys that it names.
 std::map<ReplicaId, ClientTransportConfig::Server> servers_of(const Configuration& configuration);
@@ -28,7 +28,7 @@ class Discovery {
   // Repeats the question if that is due, and hands over the answers that come within `timeout`. It asks about the
   // latest configuration that the chain had at the beginning.
   void poll(Clock::time_point now, std::chrono::milliseconds timeout,
-            const std::function<void(ReplicaId, const ChainAnswer&)>& on_answer);
+            const std::function<void(ReplicaId, const ChainResponse&)>& on_answer);
 
  private:
   Bytes question_;

@@ -41,10 +41,10 @@ std::optional<RejectReason> PbftEngine::admit(const Message& message) const {
 }
 
 // A message that changed the state is refused when it comes again. One that left no trace could be repeated for ever.
-bool PbftEngine::has_used_up(const Message& message) const {
+bool PbftEngine::is_single_use(const Message& message) const {
   if (!admit(message)) return false;
   const auto* proposal = dynamic_cast<const PrePrepare*>(&message);
-  if (proposal != nullptr && proposal->header.statement == last_second_look_) return false;
+  if (proposal != nullptr && proposal->header.statement == last_deferred_verification_) return false;
   // A liar can make any number of different messages of these kinds.
   const MessageKind kind = static_cast<const PbftMessage&>(message).kind();
   return kind != MessageKind::checkpoint && kind != MessageKind::view_change_header && kind != MessageKind::proof;
@@ -65,7 +65,7 @@ std::optional<RejectReason> PbftEngine::voting_view_only(ViewNumber view) const 
 std::optional<RejectReason> PbftEngine::admit_pre_prepare(const PrePrepare& m) const {
   if (!names_kind(m, StatementKind::pre_prepare)) return RejectReason::wrong_kind;
   // A backup that finds a bad signature passes the proposal on.
-  if (m.batch != nullptr && is_second_look(m)) return std::nullopt;
+  if (m.batch != nullptr && is_deferred_verification(m)) return std::nullopt;
   if (const auto reason = current_view_only(m.view())) return reason;
   if (m.sender() != config_.primary_of(view_)) return RejectReason::not_primary;
   // Null requests come with a new-view's O set only.
@@ -74,7 +74,7 @@ std::optional<RejectReason> PbftEngine::admit_pre_prepare(const PrePrepare& m) c
   if (n <= stable_) return RejectReason::outside_watermarks;
   if (n > high_watermark().plus(config_.checkpoint_interval)) return RejectReason::outside_watermarks;
   if (early_.contains(n) || is_repeated(m.header)) return RejectReason::duplicate;
-  if (!has_room_ahead(m)) return RejectReason::throttled;
+  if (!has_capacity_ahead(m)) return RejectReason::throttled;
   if (const auto fault = may_vote_on(n) ? std::nullopt : proposal_fault(*m.batch)) return fault;
   const Slot* slot = find_slot(n);
   if (slot != nullptr && slot->pre_prepare) {
@@ -139,13 +139,14 @@ std::optional<RejectReason> PbftEngine::admit_checkpoint(const Checkpoint& m) co
 // A liar may send a view-change for every view, each with thousands of genuine old certificates. One signature check is
 // enough to learn that a replica asks for a view. The body matters only if this replica is in that view or is changing
 // to it. So it checks one body per signer and view, and only after f+1 others or its own timer brought it to that view.
-MessagePtr PbftEngine::worth_checking(MessagePtr message) const {
+MessagePtr PbftEngine::part_to_verify(MessagePtr message) const {
   if (const auto* body = dynamic_cast<const BatchBody*>(message.get())) {
     const MessagePtr proposal = as_proposal(*body);
     return proposal != nullptr ? proposal : message;
   }
   const auto* proposal = dynamic_cast<const PrePrepare*>(message.get());
-  if (proposal != nullptr && !proposal->spared.empty())  // only in a simulation, where messages are not encoded
+  if (proposal != nullptr &&
+      !proposal->deferred_signatures.empty())  // only in a simulation, where messages are not encoded
     return std::make_shared<PrePrepare>(proposal->header, proposal->batch);
   const auto* m = dynamic_cast<const ViewChange*>(message.get());
   if (m == nullptr || !reads_bodies_only_when_needed()) return message;
@@ -165,28 +166,31 @@ MessagePtr PbftEngine::as_proposal(const BatchBody& m) const {
   return proposal;
 }
 
-MessagePtr PbftEngine::spare(MessagePtr message) const {
+MessagePtr PbftEngine::defer_verification(MessagePtr message) const {
   const auto* m = dynamic_cast<const PrePrepare*>(message.get());
   if (m == nullptr || m->batch == nullptr) return message;
   auto lighter = std::make_shared<PrePrepare>(*m);
-  lighter->spared.clear();
-  for (const RequestPtr& request : m->batch->requests) lighter->spared.push_back(notices_.name(*request));
-  return std::ranges::find(lighter->spared, true) == lighter->spared.end() ? message : lighter;
+  lighter->deferred_signatures.clear();
+  for (const RequestPtr& request : m->batch->requests)
+    lighter->deferred_signatures.push_back(request_auths_.name(*request));
+  return std::ranges::find(lighter->deferred_signatures, true) == lighter->deferred_signatures.end() ? message
+                                                                                                     : lighter;
 }
 
 // Whether this replica holds the proposal, and may not have checked all its signatures.
-bool PbftEngine::has_let_pass(const SignedStatement& proposal) const {
+bool PbftEngine::was_accepted_unverified(const SignedStatement& proposal) const {
   const Statement& it = proposal.statement;
   const Slot* const slot = find_slot(it.sequence);
   const auto early = early_.find(it.sequence);
-  return unchecked_.contains(proposal) ||
+  return deferred_verification_.contains(proposal) ||
          (slot != nullptr && slot->is_unchecked && slot->pre_prepare && slot->pre_prepare->statement == it) ||
-         (early != early_.end() && !early->second->spared.empty() && early->second->header.statement == it);
+         (early != early_.end() && !early->second->deferred_signatures.empty() &&
+          early->second->header.statement == it);
 }
 
 // The caller guarantees that all its signatures hold.
 void PbftEngine::note_checked(const PrePrepare& m) {
-  unchecked_.forget(m.header);
+  deferred_verification_.forget(m.header);
   Slot* const slot = find_slot(m.sequence());
   if (slot != nullptr && slot->pre_prepare && slot->pre_prepare->statement == m.header.statement)
     slot->is_unchecked = false;
@@ -196,9 +200,9 @@ void PbftEngine::note_checked(const PrePrepare& m) {
 }
 
 // A busy replica checks one request in each tick. An idle one catches up.
-MessagePtr PbftEngine::to_check_late() {
+MessagePtr PbftEngine::next_deferred_verification() {
   const bool is_idle = ticks_ - last_proposal_tick_ >= kIdleTicks + 3 * round_trip_ticks();
-  return unchecked_.take(is_idle ? config_.max_batch_requests : 1);
+  return deferred_verification_.take(is_idle ? config_.max_batch_requests : 1);
 }
 
 // Handles a view-change with or without its body.

@@ -24,7 +24,7 @@ void PbftEngine::executed(const Committed& slot, const Execution& execution) {
   }
   for (const Execution::Fresh& fresh : execution.fresh) {
     const bool was_large = large.contains({fresh.client, fresh.number});
-    notices_.executed(fresh.client);
+    request_auths_.executed(fresh.client);
     requests_.served({fresh.client, fresh.number}, was_large, request_clock_.now());
     request_clock_.worked(fresh.work, fresh.extra_work);
   }
@@ -92,13 +92,13 @@ void PbftEngine::on_checkpoint(const Checkpoint& m) {
   if (n != stable_ && !is_between_watermarks(n)) {
     // This replica may be far behind. Keeping one vote per signer is enough to see a quorum ahead.
     const auto far = far_checkpoints_.find(m.sender());
-    if (far != far_checkpoints_.end()) look_for_contradiction(far->second, m.header);
+    if (far != far_checkpoints_.end()) check_contradiction(far->second, m.header);
     far_checkpoints_[m.sender()] = m.header;
   } else {
     Slot::Votes& votes = checkpoint_votes_[n];
     const auto held = votes.find(m.sender());
     if (held != votes.end()) {
-      look_for_contradiction(held->second, m.header);
+      check_contradiction(held->second, m.header);
       return reject(RejectReason::contradicts_vote, m.name(), m.sender());
     }
     votes[m.sender()] = m.header;
@@ -112,7 +112,7 @@ void PbftEngine::on_stable_checkpoint(const StableCheckpoint& m) {
   make_stable(certificate);
   const Slot::Votes held = checkpoint_votes_[stable_];
   for (const Certificate::Entry& entry : certificate.entries) {
-    if (held.contains(entry.signer)) look_for_contradiction(held.at(entry.signer), certificate.signed_by(entry));
+    if (held.contains(entry.signer)) check_contradiction(held.at(entry.signer), certificate.signed_by(entry));
   }
 }
 

@@ -25,7 +25,7 @@ struct Config {
   std::uint64_t max_clock_skew_us = 5'000'000;
   // After a restart, the longest wait for peers to return statements of this replica that its store lacks. 0 turns the
   // check off.
-  std::uint64_t recollection_ticks = 0;
+  std::uint64_t rollback_detection_ticks = 0;
   std::uint64_t view_change_timeout_ticks = 200;
   std::uint64_t view_change_timeout_cap_ticks = 3000;
   std::uint64_t status_interval_ticks = 10;  // while something is outstanding

@@ -13,70 +13,71 @@ std::size_t bytes_held(const PrePrepare& proposal) {
 }
 }  // namespace
 
-bool Notices::add(ClientId client, KeyVersion key, const Notice& notice) {
-  OfClient& own = clients_[client];
-  own.ring[notice.number.value % kSessionWindow] = {notice.print, notice.number, key};
+bool RequestAuthTable::add(ClientId client, KeyVersion key, const RequestAuth& request_auth) {
+  ClientState& own = clients_[client];
+  own.ring[request_auth.number.value % kSessionWindow] = {request_auth.print, request_auth.number, key};
   if (own.unanswered >= 2 * kSessionWindow) return false;
   ++own.unanswered;
   return true;
 }
 
-void Notices::executed(ClientId client) {
+void RequestAuthTable::executed(ClientId client) {
   const auto own = clients_.find(client);
   if (own != clients_.end() && own->second.unanswered > 0) --own->second.unanswered;
 }
 
-bool Notices::name(const Request& request) const {
+bool RequestAuthTable::name(const Request& request) const {
   const auto own = clients_.find(request.client);
   if (own == clients_.end()) return false;
-  const Heard& heard = own->second.ring[request.number.value % kSessionWindow];
-  return heard.number == request.number &&
-         (heard.key == key_version_of(request.body) || mutant(Mutant::notice_of_any_key)) &&
-         (heard.print == notice_of(request).print || mutant(Mutant::notice_of_any_body));
+  const Received& received = own->second.ring[request.number.value % kSessionWindow];
+  return received.number == request.number &&
+         (received.key == key_version_of(request.body) || mutant(Mutant::notice_of_any_key)) &&
+         (received.print == request_auth_of(request).print || mutant(Mutant::notice_of_any_body));
 }
 
-void Unchecked::add(const PrePrepare& proposal, std::shared_ptr<const NewView> new_view) {
-  if (proposal.spared.empty() || mutant(Mutant::never_checked_later)) return;
+void DeferredVerificationQueue::add(const PrePrepare& proposal, std::shared_ptr<const NewView> new_view) {
+  if (proposal.deferred_signatures.empty() || mutant(Mutant::never_checked_later)) return;
   if (!entries_.try_emplace(place_of(proposal.header), proposal, std::move(new_view)).second) return;
   bytes_ += bytes_held(proposal);
   while (bytes_ > kMaxBytes) erase(entries_.begin());
 }
 
-const Unchecked::Entry* Unchecked::at(const SignedStatement& proposal) const {
+const DeferredVerificationQueue::Entry* DeferredVerificationQueue::at(const SignedStatement& proposal) const {
   const auto entry = entries_.find(place_of(proposal));
   const bool is_it = entry != entries_.end() && entry->second.proposal.header.statement == proposal.statement;
   return is_it ? &entry->second : nullptr;
 }
 
-void Unchecked::erase(std::map<Place, Entry>::iterator entry) {
+void DeferredVerificationQueue::erase(std::map<Place, Entry>::iterator entry) {
   bytes_ -= bytes_held(entry->second.proposal);
   entries_.erase(entry);
 }
 
-void Unchecked::forget(const SignedStatement& proposal) {
+void DeferredVerificationQueue::forget(const SignedStatement& proposal) {
   if (contains(proposal)) erase(entries_.find(place_of(proposal)));
 }
 
-std::shared_ptr<const PrePrepare> Unchecked::take(std::size_t limit) {
+std::shared_ptr<const PrePrepare> DeferredVerificationQueue::take(std::size_t limit) {
   if (entries_.empty()) return nullptr;
   const auto newest = std::prev(entries_.end());
   taken_ = newest->second;
-  std::vector<bool>& open = newest->second.proposal.spared;
+  std::vector<bool>& open = newest->second.proposal.deferred_signatures;
   auto part = std::make_shared<PrePrepare>(newest->second.proposal);
-  part->spared.assign(open.size(), true);
+  part->deferred_signatures.assign(open.size(), true);
   // The digest chooses where to begin, so that no place in a batch is safe from a check.
   const std::size_t first = Reader(part->digest().view()).u32();
   for (std::size_t step = 0; step < open.size() && limit > 0; ++step) {
     const std::size_t i = (first + step) % open.size();
     if (!open[i]) continue;
-    open[i] = part->spared[i] = false;
+    open[i] = part->deferred_signatures[i] = false;
     --limit;
   }
   if (std::ranges::find(open, true) == open.end()) erase(newest);
   return part;
 }
 
-std::optional<std::shared_ptr<const NewView>> Unchecked::new_view_of(const SignedStatement& proposal) const {
+std::optional<std::shared_ptr<const NewView>> DeferredVerificationQueue::new_view_of(
+    const SignedStatement& proposal) const {
   if (taken_ && taken_->proposal.header.statement == proposal.statement) return taken_->new_view;
   const Entry* const entry = at(proposal);
   return entry == nullptr ? std::nullopt : std::optional(entry->new_view);

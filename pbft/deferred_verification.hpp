@@ -11,30 +11,30 @@
 namespace breakwater::pbft {
 
 // The latest notices of each client. A notice starts no timer and is never relayed. One thread.
-class Notices {
+class RequestAuthTable {
  public:
   // `key` is the version of the key whose channel the notice came over. Returns false if the client sends far more
   // notices than it has requests executed.
-  bool add(ClientId client, KeyVersion key, const Notice& notice);
+  bool add(ClientId client, KeyVersion key, const RequestAuth& request_auth);
   void executed(ClientId client);
   // Whether its client named exactly this request, signature included, over the channel of the key that it names.
   bool name(const Request& request) const;
 
  private:
-  struct Heard {
+  struct Received {
     Digest print;  // zero: nothing
     RequestNumber number;
     KeyVersion key;
   };
-  struct OfClient {
-    std::vector<Heard> ring = std::vector<Heard>(kSessionWindow);  // by number
+  struct ClientState {
+    std::vector<Received> ring = std::vector<Received>(kSessionWindow);  // by number
     std::uint64_t unanswered = 0;
   };
-  std::map<ClientId, OfClient> clients_;
+  std::map<ClientId, ClientState> clients_;
 };
 
 // Proposals with signatures that nobody has checked here. When there are too many, the oldest go. One thread.
-class Unchecked {
+class DeferredVerificationQueue {
  public:
   static constexpr std::size_t kMaxBytes = 4 * 1024 * 1024;
 

@@ -18,7 +18,7 @@ std::expected<std::unique_ptr<PbftEngine>, std::string> PbftEngine::create(Confi
   std::unique_ptr<PbftEngine> engine(new PbftEngine(config, signer));
   // A copy of the whole directory from before a reconfiguration has an empty journal, and keys that have voted since.
   const bool may_have_voted = !recovered.journal.empty() || (engine->config_.base.value > 0 && !recovered.keys_are_new);
-  engine->recollects_ = engine->config_.recollection_ticks > 0 && may_have_voted;
+  engine->detecting_rollback_ = engine->config_.rollback_detection_ticks > 0 && may_have_voted;
   if (std::optional<std::string> damage = engine->recover(recovered)) return std::unexpected(*damage);
   return engine;
 }
@@ -36,7 +36,7 @@ void PbftEngine::dispatch(const MessagePtr& verified) {
   }
   const PbftMessagePtr m = std::dynamic_pointer_cast<const PbftMessage>(verified);
   BW_ASSERT(m != nullptr);  // admit() refuses other engines' messages
-  if (m->sender() == config_.self) return on_own_words(static_cast<const StatementMessage&>(*m));
+  if (m->sender() == config_.self) return on_own_statement(static_cast<const StatementMessage&>(*m));
   switch (m->kind()) {
     case MessageKind::pre_prepare: return on_pre_prepare(static_cast<const PrePrepare&>(*m));
     case MessageKind::prepare: return on_prepare(static_cast<const Prepare&>(*m));
@@ -60,7 +60,7 @@ void PbftEngine::tick(AgreedTime wall_clock) {
   const std::uint64_t last = wall_clock_ == AgreedTime(0) ? wall_clock.value : wall_clock_.value;
   const std::uint64_t passed_us = wall_clock.value - std::min(wall_clock.value, last);
   wall_clock_ = wall_clock;
-  recollect();
+  tick_rollback_detection();
   tick_requests();
   tick_view(std::clamp<std::uint64_t>(passed_us / config_.tick_us, 1, 2 * config_.view_change_timeout_ticks));
   tick_transfer();
@@ -89,13 +89,13 @@ void PbftEngine::persisted(PersistToken) {
   if (view_record_ == ViewRecord::unsaved) view_record_ = ViewRecord::saved;
 }
 
-void PbftEngine::keep_pace(const Timing& pace) {
-  pace_ = pace;
+void PbftEngine::set_timing(const Timing& timing) {
+  timing_ = timing;
   back_off_.follow(round_trip_ticks());
 }
 
 Ready PbftEngine::finish_round() {
-  take_up_early();
+  process_early_proposals();
   propose_batches();
   if (executed_ == last_) persist_deferred();
   if (outbox_.has_records()) {
@@ -128,7 +128,7 @@ EngineStatus PbftEngine::status() const {
   status.quarantined = quarantined_;
   status.view = view_;
   if (const auto own = asked_.find(config_.self); own != asked_.end() && own->second.statement.view == view_)
-    status.why_view = why_left_;
+    status.view_change_reason = view_change_reason_;
   status.chosen = highest_decided();
   status.executed = executed_;
   status.stable_checkpoint = stable_;
@@ -140,7 +140,7 @@ EngineStatus PbftEngine::status() const {
   } else if (view_changing_) {
     status.waiting_for = "a new-view for view " + std::to_string(view_.value) + " from replica " +
                          std::to_string(config_.primary_of(view_).value) +
-                         " (left the last view: " + std::string(why_left_) + ")";
+                         " (left the last view: " + std::string(view_change_reason_) + ")";
   } else if (delivered_ < highest_decided()) {
     status.waiting_for = "decided slot " + std::to_string(delivered_.value + 1);
   } else if (requests_.size() > 0) {
@@ -188,9 +188,9 @@ std::vector<Held> PbftEngine::held() const {
       {"own checkpoints", own_checkpoints_.size(), config_.log_window / config_.checkpoint_interval + 1},
       {"requests", requests_.size(), kMaxWaitingRequests},
       {"work of requests", requests_.work(), kMaxWaitingWork + kMinRequestWork + kMaxRequestBodyBytes},
-      {"bytes of unchecked proposals", unchecked_.bytes(), Unchecked::kMaxBytes},
+      {"bytes of unchecked proposals", deferred_verification_.bytes(), DeferredVerificationQueue::kMaxBytes},
       {"peers", peers_.size(), n},
-      evidence_.max_pieces(),
+      evidence_.held_count(),
       evidence_.max_bytes()};
 }
 

@@ -36,24 +36,24 @@ class PbftEngine final : public Engine {
 
   std::optional<RejectReason> admit(const Message& message) const override;
   std::optional<RejectReason> admit(const RequestHead& request) const override;
-  MessagePtr worth_checking(MessagePtr message) const override;
-  MessagePtr spare(MessagePtr message) const override;
-  MessagePtr to_check_late() override;
-  bool notice(ClientId client, KeyVersion key, const Notice& notice) override {
-    return notices_.add(client, key, notice);
+  MessagePtr part_to_verify(MessagePtr message) const override;
+  MessagePtr defer_verification(MessagePtr message) const override;
+  MessagePtr next_deferred_verification() override;
+  bool request_auth(ClientId client, KeyVersion key, const RequestAuth& request_auth) override {
+    return request_auths_.add(client, key, request_auth);
   }
-  void keep_pace(const Timing& pace) override;
-  bool has_used_up(const Message& message) const override;
-  bool pays_debt(const Request& request) override { return requests_.pays_debt(request); }
+  void set_timing(const Timing& timing) override;
+  bool is_single_use(const Message& message) const override;
+  bool pay_debt(const Request& request) override { return requests_.pay_debt(request); }
   void step(Verified<MessagePtr> message) override;
-  void convict(Verified<SignedLie> signed_lie) override;
-  void distrust(Verified<UnsignedLie> unsigned_lie) override;
+  void convict(Verified<ProvableFault> provable_fault) override;
+  void on_unprovable_fault(Verified<UnprovableFault> unprovable_fault) override;
   void submit(Verified<RequestPtr> request, bool relayed) override;
   void tick(AgreedTime wall_clock) override;
   void persisted(PersistToken token) override;
   void executed(const Committed& slot, const Execution& execution) override;
   void end_at(SequenceNumber last) override { last_ = last; }
-  void archive_begins(SequenceNumber first) override { archived_from_ = std::max(archived_from_, first); }
+  void set_archive_start(SequenceNumber first) override { archived_from_ = std::max(archived_from_, first); }
   void fetched(SequenceNumber sequence, bool whole) override;
   void installed(bool ok) override;
   Ready finish_round() override;
@@ -63,14 +63,14 @@ class PbftEngine final : public Engine {
 
   const Config& config() const { return config_; }
   // Fault injection only, before the first tick: a liar need not resign after a restart.
-  void cling_to_lead() { must_resign_ = false; }
+  void skip_resignation() { must_resign_ = false; }
 
  private:
   PbftEngine(Config config, Signer& signer)
       : config_(config),
         signer_(signer),
         batcher_(config_.max_batch_requests, config_.pipeline, kSignedPerTick),
-        judge_(config_) {}
+        monitor_(config_) {}
 
   // --- admission.cpp: cheap checks, one per kind
   std::optional<RejectReason> admit_pre_prepare(const PrePrepare& m) const;
@@ -85,18 +85,20 @@ class PbftEngine final : public Engine {
   std::optional<RejectReason> voting_view_only(ViewNumber view) const;
   std::optional<RejectReason> admit_own(const PbftMessage& m) const;
   MessagePtr as_proposal(const BatchBody& m) const;
-  bool is_second_look(const PrePrepare& m) const { return m.spared.empty() && has_let_pass(m.header); }
-  bool has_let_pass(const SignedStatement& proposal) const;
+  bool is_deferred_verification(const PrePrepare& m) const {
+    return m.deferred_signatures.empty() && was_accepted_unverified(m.header);
+  }
+  bool was_accepted_unverified(const SignedStatement& proposal) const;
   void note_checked(const PrePrepare& m);
 
   // --- requests.cpp (section 4.1)
-  struct RelayPlace {
+  struct RelayQuotaKey {
     ReplicaId backup;
     ClientId client;
     bool is_large, is_lowest;
-    auto operator<=>(const RelayPlace&) const = default;
+    auto operator<=>(const RelayQuotaKey&) const = default;
   };
-  std::optional<RelayPlace> scarce_place_of(const RelayedRequest& m) const;
+  std::optional<RelayQuotaKey> relay_quota_key_of(const RelayedRequest& m) const;
   std::optional<RejectReason> admit_relay(const RelayedRequest& m) const;
   void on_relayed_request(const RelayedRequest& m);
   void enqueue(RequestPtr request, bool relayed);
@@ -107,19 +109,19 @@ class PbftEngine final : public Engine {
   void tick_requests();
 
   // --- normal_case.cpp (section 4.2)
-  std::uint64_t max_open() const { return pace_.max_open(config_.pipeline); }
+  std::uint64_t max_open() const { return timing_.max_open(config_.pipeline); }
   std::uint64_t far_behind_slots() const { return kFarBehindSlots + max_open() - config_.pipeline; }
   bool may_vote_on(SequenceNumber n) const;
   bool is_repeated(const SignedStatement& proposal) const;
   bool has_stopped_voting() const;
-  bool has_room_ahead(const PrePrepare& m) const;
-  void take_up_early();
+  bool has_capacity_ahead(const PrePrepare& m) const;
+  void process_early_proposals();
   void on_pre_prepare(const PrePrepare& m);
   void on_prepare(const Prepare& m);
   void on_commit(const Commit& m);
   void propose_batches();
   void send_proposal(MessagePtr proposal, std::optional<ReplicaId> to = std::nullopt);
-  Batcher::Sight look_at_log() const;
+  Batcher::Observation batcher_input() const;
   void accept_pre_prepare(Slot& slot, const SignedStatement& pre_prepare, BatchPtr batch);
   void note_proposals();
   void send_prepare(Slot& slot);
@@ -151,16 +153,16 @@ class PbftEngine final : public Engine {
   // --- doubt.cpp
   void tick_view(std::uint64_t passed_ticks);
   bool is_next_in_flight() const;
-  void judge_turns();
-  bool owes_word_of_primary() const;
+  void monitor_proposals();
+  bool awaits_primary_message() const;
   bool is_far_behind() const;
   std::vector<Signatory> others_ahead() const;
-  PrimaryMonitor::Sight look_at_primary(std::uint64_t passed_ticks) const;
-  bool is_doubt_shared() const;
+  PrimaryMonitor::Observation observe_primary(std::uint64_t passed_ticks) const;
+  bool is_suspicion_shared() const;
   ViewNumber next_led_view() const;
-  void leave_if_others_doubt();
-  PrimaryMonitor::Time judged_time() const { return {request_clock_.now(), timeout_ticks(), round_trip_ticks()}; }
-  std::uint64_t round_trip_ticks() const { return pace_.round_trip_ticks(config_.tick_us); }
+  void leave_if_others_suspect();
+  PrimaryMonitor::Time monitor_time() const { return {request_clock_.now(), timeout_ticks(), round_trip_ticks()}; }
+  std::uint64_t round_trip_ticks() const { return timing_.round_trip_ticks(config_.tick_us); }
   std::uint64_t timeout_ticks() const { return back_off_.timeout(); }
 
   // --- view_change.cpp (section 4.4)
@@ -169,7 +171,7 @@ class PbftEngine final : public Engine {
   void ask_for_view();
   void on_view_change_header(const ViewChangeHeader& m);
   void on_view_change(std::shared_ptr<const ViewChange> m);
-  bool note_who_asks(const StatementMessage& m);
+  bool record_view_change_header(const StatementMessage& m);
   void join_if_weak_quorum_left();
   const SignedStatement* resignation_from(ViewNumber view) const;
   void follow_resignation();
@@ -179,7 +181,7 @@ class PbftEngine final : public Engine {
   void send_new_view(std::vector<ViewChangePtr> view_changes);
   void on_new_view(std::shared_ptr<const NewView> m);
   void enter_view(std::shared_ptr<const NewView> m);
-  void judge_view_changes_in(const NewView& m);
+  void check_view_changes_in(const NewView& m);
   void adopt_proposal(const SignedStatement& pre_prepare);
   void adopt_late_proposals();
   bool have_others_entered(ViewNumber view) const;
@@ -192,7 +194,7 @@ class PbftEngine final : public Engine {
   void retransmit_checkpoints(const Status& m);
   void retransmit_bodies(const Status& m);
   void retransmit_slots(const Status& m);
-  void pass_on_prepares(const PreparedCertificate& prepared, ReplicaId to);
+  void forward_prepares(const PreparedCertificate& prepared, ReplicaId to);
   void pass_on(MessagePtr message, ReplicaId to);
   bool is_new_view_late() const;
   bool wants_body(SequenceNumber n, const Slot& slot, const Batch& batch) const;
@@ -203,22 +205,22 @@ class PbftEngine final : public Engine {
 
   // --- recollection.cpp
   // A silent replica does not vote, ask for views or answer.
-  bool is_silent() const { return recollects_; }
+  bool is_silent() const { return detecting_rollback_; }
   bool may_ask_for_views() const { return !quarantined_ && !is_silent(); }
   static bool is_signed(const SignedStatement& own_vote) { return !own_vote.signature.is_zero(); }
   void sign_missing_checkpoints();
-  void speak_up();
-  bool is_beyond_memory(const StatementMessage& m) const;
-  void on_own_words(const StatementMessage& m);
-  void return_own_words(const Status& m);
-  void recollect();
+  void finish_rollback_detection();
+  bool is_missing_from_store(const StatementMessage& m) const;
+  void on_own_statement(const StatementMessage& m);
+  void return_peer_statements(const Status& m);
+  void tick_rollback_detection();
 
   // --- conviction.cpp
   void on_proof(const Proof& m);
-  void look_for_contradiction(const SignedStatement& a, const SignedStatement& b, ByteView view_change_body = {});
-  void look_for_hidden_prepared(const ViewChange& m);
+  void check_contradiction(const SignedStatement& a, const SignedStatement& b, ByteView view_change_body = {});
+  void check_hidden_prepared(const ViewChange& m);
   bool keep_evidence(const Evidence& evidence);
-  void leave_view_of(ReplicaId accused, ViewNumber view, bool others_are_told);
+  void leave_view_of(ReplicaId accused, ViewNumber view, bool evidence_was_sent);
   void skip_view_of(const StatementMessage& bad_new_view);
 
   // --- recovery.cpp: the journal's keys
@@ -327,33 +329,33 @@ class PbftEngine final : public Engine {
   std::uint64_t next_fetch_tick_ = 0;
   std::uint64_t stuck_ticks_ = 0;  // behind the stable checkpoint, and no peer sends the next slot
   bool old_copy_ = false;
-  bool recollects_ = false;          // after a restart: waits for peers to return this replica's statements
-  std::set<ReplicaId> recollected_;  // the peers whose status arrived during that wait
+  bool detecting_rollback_ = false;           // after a restart: waits for peers to return this replica's statements
+  std::set<ReplicaId> rollback_check_peers_;  // the peers whose status arrived during that wait
 
   // Requests and time.
   RequestQueue requests_;
-  Notices notices_;
-  Unchecked unchecked_;
-  std::optional<Statement> last_second_look_;
+  RequestAuthTable request_auths_;
+  DeferredVerificationQueue deferred_verification_;
+  std::optional<Statement> last_deferred_verification_;
   std::uint64_t last_proposal_tick_ = 0;
-  Timing pace_;
+  Timing timing_;
   AgreedTime wall_clock_;
   std::uint64_t ticks_ = 0;
-  std::string_view why_left_ = "before this replica restarted";  // why it left the last view
-  PrimaryMonitor judge_;
-  SequenceNumber judged_;  // the last slot that judge_ saw
+  std::string_view view_change_reason_ = "before this replica restarted";  // why it left the last view
+  PrimaryMonitor monitor_;
+  SequenceNumber last_monitored_;  // the last slot that monitor_ saw
   BackOff back_off_{config_};
   RequestClock request_clock_;
   Cooldown cooldown_;
   // Bytes left in this tick for small and for large requests. Negative if the last relay went over the limit.
-  std::array<std::int64_t, 2> room_for_relays_{};
-  std::map<RelayPlace, std::size_t> taken_relay_places_;  // in this tick
+  std::array<std::int64_t, 2> relay_budget_{};
+  std::map<RelayQuotaKey, std::size_t> relay_quota_used_;  // in this tick
 
   // Retransmission.
   struct Peer {
     SequenceNumber decided;                      // as its last status said
     std::optional<std::uint64_t> fetches_since;  // its first fetch since it last reached our stable checkpoint
-    std::optional<ViewNumber> doubted;
+    std::optional<ViewNumber> suspected;
     std::uint64_t heard = 0;            // when its last status came
     std::optional<ViewNumber> entered;  // the view that it works in; absent during its view change
   };

@@ -12,7 +12,7 @@ inline constexpr std::size_t kMaxViewChangeBodyBytes = 4 * 1024 * 1024;
 struct BodyLimits {
   std::size_t view_change, new_view;
 };
-inline constexpr BodyLimits kAnyGroup{kMaxViewChangeBodyBytes, 16 * 1024 * 1024};
+inline constexpr BodyLimits kMaxBodyLimits{kMaxViewChangeBodyBytes, 16 * 1024 * 1024};
 // The limits for a group with this quorum, assuming that every slot of its window is prepared.
 BodyLimits body_limits(std::size_t quorum, std::uint64_t log_window);
 inline constexpr std::size_t kMaxDeferredRecords = 64;     // archive records that wait for a transaction

@@ -28,36 +28,37 @@ constexpr std::string_view name_of_kind(MessageKind kind) {
 static_assert(name_of_kind(static_cast<MessageKind>(kMessageKinds + 1)).empty(),
               "kMessageKinds must name the last kind");
 
-void list_requests(std::vector<Carried>& out, const BatchPtr& batch, const Digest& cluster, Carriage carriage,
-                   const std::vector<bool>& spared = {}) {
+void list_requests(std::vector<CarriedSignature>& out, const BatchPtr& batch, const Digest& cluster,
+                   SignatureScope carriage, const std::vector<bool>& deferred_signatures = {}) {
   for (std::size_t i = 0; batch != nullptr && i < batch->requests.size(); ++i) {
     const Request& request = *batch->requests[i];
-    if (spared.empty() || !spared[i])
+    if (deferred_signatures.empty() || !deferred_signatures[i])
       out.push_back({carriage, {request_statement(cluster, request), request.signature}});
   }
 }
 
-void list_prepared(std::vector<Carried>& out, const PreparedCertificate& certificate, Carriage carriage) {
+void list_prepared(std::vector<CarriedSignature>& out, const PreparedCertificate& certificate,
+                   SignatureScope carriage) {
   out.push_back({carriage, certificate.pre_prepare});
   breakwater::list_carried(out, certificate.prepares, carriage);
 }
 
-void list_view_change_body(std::vector<Carried>& out, const ViewChange::Body& body) {
-  if (body.stable_checkpoint) breakwater::list_carried(out, *body.stable_checkpoint, Carriage::covered);
-  for (const PreparedCertificate& certificate : body.prepared) list_prepared(out, certificate, Carriage::covered);
+void list_view_change_body(std::vector<CarriedSignature>& out, const ViewChange::Body& body) {
+  if (body.stable_checkpoint) breakwater::list_carried(out, *body.stable_checkpoint, SignatureScope::covered);
+  for (const PreparedCertificate& certificate : body.prepared) list_prepared(out, certificate, SignatureScope::covered);
 }
 
 }  // namespace
 
 std::string_view PbftMessage::name() const { return name_of_kind(kind()); }
 
-void StatementMessage::list_carried(std::vector<Carried>& out, const Digest&) const {
-  out.push_back({Carriage::outer, header});
+void StatementMessage::list_carried(std::vector<CarriedSignature>& out, const Digest&) const {
+  out.push_back({SignatureScope::outer, header});
 }
 
-void PrePrepare::list_carried(std::vector<Carried>& out, const Digest& cluster) const {
-  out.push_back({Carriage::outer, header});
-  list_requests(out, batch, cluster, Carriage::covered, spared);
+void PrePrepare::list_carried(std::vector<CarriedSignature>& out, const Digest& cluster) const {
+  out.push_back({SignatureScope::outer, header});
+  list_requests(out, batch, cluster, SignatureScope::covered, deferred_signatures);
 }
 
 SignedStatement Prepare::answered() const {
@@ -67,9 +68,9 @@ SignedStatement Prepare::answered() const {
   return pre_prepare;
 }
 
-void Prepare::list_carried(std::vector<Carried>& out, const Digest&) const {
-  out.push_back({Carriage::outer, header});
-  out.push_back({Carriage::beside, answered()});
+void Prepare::list_carried(std::vector<CarriedSignature>& out, const Digest&) const {
+  out.push_back({SignatureScope::outer, header});
+  out.push_back({SignatureScope::beside, answered()});
 }
 
 void encode(Writer& out, const PreparedCertificate& certificate) {
@@ -84,8 +85,8 @@ PreparedCertificate decode_prepared_certificate(Reader& in) {
   return certificate;
 }
 
-void ViewChange::list_carried(std::vector<Carried>& out, const Digest&) const {
-  out.push_back({Carriage::outer, header});
+void ViewChange::list_carried(std::vector<CarriedSignature>& out, const Digest&) const {
+  out.push_back({SignatureScope::outer, header});
   list_view_change_body(out, body);
 }
 
@@ -114,12 +115,13 @@ std::optional<ViewChange::Body> decode_view_change_body(ByteView bytes) {
 
 Digest view_change_body_digest(ByteView encoded_body) { return hash("view-change", encoded_body); }
 
-void NewView::list_carried(std::vector<Carried>& out, const Digest&) const {
-  out.push_back({Carriage::outer, header});
+void NewView::list_carried(std::vector<CarriedSignature>& out, const Digest&) const {
+  out.push_back({SignatureScope::outer, header});
   // List first what a liar cannot have: other replicas' view-changes for this view. The certificates inside come last,
   // because a liar may have thousands of genuine old ones.
-  for (const ViewChangePtr& view_change : body.view_changes) out.push_back({Carriage::covered, view_change->header});
-  for (const SignedStatement& pre_prepare : body.pre_prepares) out.push_back({Carriage::covered, pre_prepare});
+  for (const ViewChangePtr& view_change : body.view_changes)
+    out.push_back({SignatureScope::covered, view_change->header});
+  for (const SignedStatement& pre_prepare : body.pre_prepares) out.push_back({SignatureScope::covered, pre_prepare});
   for (const ViewChangePtr& view_change : body.view_changes) list_view_change_body(out, view_change->body);
 }
 
@@ -174,24 +176,24 @@ std::shared_ptr<const NewView> decode_transcript(ByteView bytes) {
   return std::make_shared<NewView>(header, std::move(*body), Bytes(encoded.begin(), encoded.end()));
 }
 
-void RelayedRequest::list_carried(std::vector<Carried>& out, const Digest& cluster) const {
-  out.push_back({Carriage::beside, {request_statement(cluster, *request), request->signature}});
+void RelayedRequest::list_carried(std::vector<CarriedSignature>& out, const Digest& cluster) const {
+  out.push_back({SignatureScope::beside, {request_statement(cluster, *request), request->signature}});
 }
 
-void BatchBody::list_carried(std::vector<Carried>& out, const Digest& cluster) const {
-  if (mutant(Mutant::repeated_body_judged)) list_requests(out, batch, cluster, Carriage::beside);
+void BatchBody::list_carried(std::vector<CarriedSignature>& out, const Digest& cluster) const {
+  if (mutant(Mutant::repeated_body_judged)) list_requests(out, batch, cluster, SignatureScope::beside);
 }
 
-void DecidedSlot::list_carried(std::vector<Carried>& out, const Digest&) const {
-  breakwater::list_carried(out, commits, Carriage::beside);
+void DecidedSlot::list_carried(std::vector<CarriedSignature>& out, const Digest&) const {
+  breakwater::list_carried(out, commits, SignatureScope::beside);
 }
 
 bool DecidedSlot::digests_match() const {
   return commits.statement.digest == (batch == nullptr ? kNullDigest : batch->digest);
 }
 
-void StableCheckpoint::list_carried(std::vector<Carried>& out, const Digest&) const {
-  breakwater::list_carried(out, votes, Carriage::beside);
+void StableCheckpoint::list_carried(std::vector<CarriedSignature>& out, const Digest&) const {
+  breakwater::list_carried(out, votes, SignatureScope::beside);
 }
 
 Bytes encode_archived(const Certificate& commits, const BatchPtr& batch) {
@@ -214,9 +216,9 @@ std::optional<ArchivedSlot> decode_archived(ByteView bytes) {
   return slot;
 }
 
-void Proof::list_carried(std::vector<Carried>& out, const Digest&) const {
-  out.push_back({Carriage::beside, first});
-  out.push_back({Carriage::beside, second});
+void Proof::list_carried(std::vector<CarriedSignature>& out, const Digest&) const {
+  out.push_back({SignatureScope::beside, first});
+  out.push_back({SignatureScope::beside, second});
 }
 
 }  // namespace breakwater::pbft

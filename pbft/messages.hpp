@@ -49,7 +49,7 @@ class StatementMessage : public PbftMessage {
   ViewNumber view() const { return header.statement.view; }
   SequenceNumber sequence() const { return header.statement.sequence; }
   const Digest& digest() const { return header.statement.digest; }
-  void list_carried(std::vector<Carried>& out, const Digest& cluster) const override;
+  void list_carried(std::vector<CarriedSignature>& out, const Digest& cluster) const override;
   bool digests_match() const override { return true; }
 };
 
@@ -60,10 +60,11 @@ class PrePrepare final : public StatementMessage {
   PrePrepare(SignedStatement s, BatchPtr b) : StatementMessage(s), batch(std::move(b)) {}
   BatchPtr batch;
   // For each request, whether its signature needs no check now; or empty. Only the receiver sets this, for itself.
-  std::vector<bool> spared;
+  std::vector<bool> deferred_signatures;
   MessageKind kind() const override { return MessageKind::pre_prepare; }
   std::optional<Step> step() const override { return Step{Step::Kind::proposal, sequence()}; }
-  void list_carried(std::vector<Carried>& out, const Digest& cluster) const override;  // the client signatures: covered
+  void list_carried(std::vector<CarriedSignature>& out,
+                    const Digest& cluster) const override;  // the client signatures: covered
   bool digests_match() const override { return batch == nullptr || batch->digest == digest(); }
 };
 
@@ -76,7 +77,7 @@ class Prepare final : public StatementMessage {
   Signature primary_signature;
   SignedStatement answered() const;  // the pre-prepare's statement with the primary's signature
   MessageKind kind() const override { return MessageKind::prepare; }
-  void list_carried(std::vector<Carried>& out, const Digest& cluster) const override;  // beside
+  void list_carried(std::vector<CarriedSignature>& out, const Digest& cluster) const override;  // beside
 };
 
 class Commit final : public StatementMessage {
@@ -119,7 +120,7 @@ class ViewChange final : public StatementMessage {
   Body body;
   Bytes encoded_body;
   MessageKind kind() const override { return MessageKind::view_change; }
-  void list_carried(std::vector<Carried>& out, const Digest& cluster) const override;  // certificates: covered
+  void list_carried(std::vector<CarriedSignature>& out, const Digest& cluster) const override;  // certificates: covered
   bool digests_match() const override;
 };
 using ViewChangePtr = std::shared_ptr<const ViewChange>;
@@ -148,7 +149,7 @@ class NewView final : public StatementMessage {
   Body body;
   Bytes encoded_body;
   MessageKind kind() const override { return MessageKind::new_view; }
-  void list_carried(std::vector<Carried>& out, const Digest& cluster) const override;  // covered
+  void list_carried(std::vector<CarriedSignature>& out, const Digest& cluster) const override;  // covered
   bool digests_match() const override;
 };
 Bytes encode_body(const NewView::Body& body);
@@ -165,7 +166,7 @@ class ChannelMessage : public PbftMessage {
   explicit ChannelMessage(ReplicaId f) : from(f) {}
   ReplicaId from;
   ReplicaId sender() const override { return from; }
-  void list_carried(std::vector<Carried>&, const Digest&) const override {}
+  void list_carried(std::vector<CarriedSignature>&, const Digest&) const override {}
   bool digests_match() const override { return true; }
 };
 
@@ -181,9 +182,9 @@ class Status final : public ChannelMessage {
   using ChannelMessage::ChannelMessage;
   ViewNumber view;
   bool view_changing = false;
-  bool fetching = false;  // the sender is fetching a checkpoint's state
-  bool joining = false;   // the sender's store is not claimed, so it may have to start again
-  bool doubts = false;    // the sender wants the primary of `view` replaced
+  bool fetching = false;          // the sender is fetching a checkpoint's state
+  bool joining = false;           // the sender's store is not claimed, so it may have to start again
+  bool suspects_primary = false;  // the sender wants the primary of `view` replaced
   SequenceNumber stable_checkpoint;
   SequenceNumber decided;               // every slot up to here is decided and kept
   std::vector<Slot> slots;              // slots above `decided` that are neither empty nor decided
@@ -198,18 +199,18 @@ class RelayedRequest final : public ChannelMessage {
   RelayedRequest(ReplicaId f, RequestPtr r) : ChannelMessage(f), request(std::move(r)) {}
   RequestPtr request;
   MessageKind kind() const override { return MessageKind::relayed_request; }
-  RequestPtr passed_on() const override { return request; }
-  void list_carried(std::vector<Carried>& out, const Digest& cluster) const override;  // the client's: beside
+  RequestPtr relayed_client_request() const override { return request; }
+  void list_carried(std::vector<CarriedSignature>& out, const Digest& cluster) const override;  // the client's: beside
 };
 
 // A batch body asked for by digest. Its client signatures are checked only if no prepared certificate vouches for it:
-// see PbftEngine::worth_checking().
+// see PbftEngine::part_to_verify().
 class BatchBody final : public ChannelMessage {
  public:
   BatchBody(ReplicaId f, BatchPtr b) : ChannelMessage(f), batch(std::move(b)) {}
   BatchPtr batch;
   MessageKind kind() const override { return MessageKind::batch_body; }
-  void list_carried(std::vector<Carried>& out, const Digest& cluster) const override;  // nothing
+  void list_carried(std::vector<CarriedSignature>& out, const Digest& cluster) const override;  // nothing
 };
 
 // One decided slot with its commit certificate: valid in any view. `batch` is null for a null request.
@@ -220,7 +221,7 @@ class DecidedSlot final : public ChannelMessage {
   BatchPtr batch;
   SequenceNumber sequence() const { return commits.statement.sequence; }
   MessageKind kind() const override { return MessageKind::decided_slot; }
-  void list_carried(std::vector<Carried>& out, const Digest& cluster) const override;  // commits: beside
+  void list_carried(std::vector<CarriedSignature>& out, const Digest& cluster) const override;  // commits: beside
   bool digests_match() const override;
 };
 // The archive's record of a decided slot: certificate, then the batch as a blob (empty for a null request).
@@ -238,7 +239,7 @@ class StableCheckpoint final : public ChannelMessage {
   StableCheckpoint(ReplicaId f, Certificate c) : ChannelMessage(f), votes(std::move(c)) {}
   Certificate votes;
   MessageKind kind() const override { return MessageKind::stable_checkpoint; }
-  void list_carried(std::vector<Carried>& out, const Digest& cluster) const override;  // beside
+  void list_carried(std::vector<CarriedSignature>& out, const Digest& cluster) const override;  // beside
 };
 
 // Two signed statements that no correct replica signs together, passed on to replicas that have not seen them. `body`
@@ -251,7 +252,7 @@ class Proof final : public ChannelMessage {
   SignedStatement second;
   Bytes body;
   MessageKind kind() const override { return MessageKind::proof; }
-  void list_carried(std::vector<Carried>& out, const Digest& cluster) const override;  // beside
+  void list_carried(std::vector<CarriedSignature>& out, const Digest& cluster) const override;  // beside
 };
 
 using PbftMessagePtr = std::shared_ptr<const PbftMessage>;

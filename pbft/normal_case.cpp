@@ -8,11 +8,11 @@
 
 namespace breakwater::pbft {
 
-Batcher::Sight PbftEngine::look_at_log() const {
+Batcher::Observation PbftEngine::batcher_input() const {
   return {.open = next_sequence_.value - 1 - std::min(delivered_.value, next_sequence_.value - 1),
           .is_behind = executed_ < delivered_,
           .cooldown = cooldown_.lasts(ticks_),
-          .pace = pace_};
+          .timing = timing_};
 }
 
 // Deviation from the paper: a batch stands where the paper has one request (section 5.1.2 of TOCS 2002).
@@ -21,7 +21,7 @@ void PbftEngine::propose_batches() {
   const SequenceNumber last = last_to_propose();
   while (next_sequence_ <= last && in_window(next_sequence_)) {
     const SequenceNumber n = next_sequence_;
-    std::vector<RequestPtr> requests = batcher_.next_requests(n, requests_, look_at_log());
+    std::vector<RequestPtr> requests = batcher_.next_requests(n, requests_, batcher_input());
     if (requests.empty()) return;
     // Propose the clock's reading even if it is below an earlier proposal. Agreed time takes the larger value when the
     // slot is applied, and a clock that was once ahead must not spoil every later proposal.
@@ -80,7 +80,7 @@ bool PbftEngine::may_vote_on(SequenceNumber n) const {
 }
 
 // A lying primary must not fill the backups' memory either. A backup asks again for a proposal that it had no room for.
-bool PbftEngine::has_room_ahead(const PrePrepare& m) const {
+bool PbftEngine::has_capacity_ahead(const PrePrepare& m) const {
   if (may_vote_on(m.sequence())) return true;
   std::size_t bytes = m.batch->encoded.size();
   for (auto it = log_.upper_bound(delivered_); it != log_.end(); ++it) {
@@ -92,8 +92,8 @@ bool PbftEngine::has_room_ahead(const PrePrepare& m) const {
 
 void PbftEngine::on_pre_prepare(const PrePrepare& m) {
   const SequenceNumber n = m.sequence();
-  if (is_second_look(m)) {  // all its signatures hold
-    last_second_look_ = m.header.statement;
+  if (is_deferred_verification(m)) {  // all its signatures hold
+    last_deferred_verification_ = m.header.statement;
     return note_checked(m);
   }
   last_proposal_tick_ = ticks_;
@@ -102,7 +102,7 @@ void PbftEngine::on_pre_prepare(const PrePrepare& m) {
     return;
   }
   Slot& slot = log_[n];
-  if (slot.claimed) look_for_contradiction(*slot.claimed, m.header);
+  if (slot.claimed) check_contradiction(*slot.claimed, m.header);
   if (view_changing_) return;  // the contradiction made this replica leave the view
   if (slot.pre_prepare) return reject(RejectReason::equivocation, m.name(), m.sender());
   slot.claimed = m.header;
@@ -110,14 +110,14 @@ void PbftEngine::on_pre_prepare(const PrePrepare& m) {
   if (slot.decided && *slot.decided != m.digest()) {
     return reject(RejectReason::contradicts_vote, m.name(), m.sender());
   }
-  slot.is_unchecked = !m.spared.empty();
-  unchecked_.add(m, new_view_);
+  slot.is_unchecked = !m.deferred_signatures.empty();
+  deferred_verification_.add(m, new_view_);
   accept_pre_prepare(slot, m.header, m.batch);
-  judge_turns();
+  monitor_proposals();
 }
 
 // Handles proposals that arrived too early to vote on.
-void PbftEngine::take_up_early() {
+void PbftEngine::process_early_proposals() {
   while (!early_.empty() && may_vote_on(early_.begin()->first)) {
     const auto m = early_.extract(early_.begin()).mapped();
     if (!admit_pre_prepare(*m)) on_pre_prepare(*m);
@@ -177,12 +177,12 @@ bool PbftEngine::has_stopped_voting() const { return view_changing_ && !mutant(M
 void PbftEngine::on_prepare(const Prepare& m) {
   Slot& slot = log_[m.sequence()];
   const auto held = slot.prepares.find(m.sender());
-  if (held != slot.prepares.end()) look_for_contradiction(held->second, m.header);
+  if (held != slot.prepares.end()) check_contradiction(held->second, m.header);
   const auto commit = slot.commits.find(m.sender());
-  if (commit != slot.commits.end()) look_for_contradiction(m.header, commit->second);
+  if (commit != slot.commits.end()) check_contradiction(m.header, commit->second);
   // Check the carried pre-prepare: if two backups got different proposals, the two signatures convict the primary.
   const SignedStatement answered = m.answered();
-  if (slot.claimed) look_for_contradiction(*slot.claimed, answered);
+  if (slot.claimed) check_contradiction(*slot.claimed, answered);
   if (has_stopped_voting()) return;
   if (!slot.claimed) {
     slot.claimed = answered;
@@ -226,9 +226,9 @@ void PbftEngine::check_prepared(Slot& slot) {
 void PbftEngine::on_commit(const Commit& m) {
   Slot& slot = log_[m.sequence()];
   const auto prepare = slot.prepares.find(m.sender());
-  if (prepare != slot.prepares.end()) look_for_contradiction(prepare->second, m.header);
+  if (prepare != slot.prepares.end()) check_contradiction(prepare->second, m.header);
   const auto held = slot.commits.find(m.sender());
-  if (held != slot.commits.end()) look_for_contradiction(held->second, m.header);
+  if (held != slot.commits.end()) check_contradiction(held->second, m.header);
   if (has_stopped_voting()) return;
   if (has_voted(slot.commits, m)) {
     return reject(RejectReason::contradicts_vote, m.name(), m.sender());
@@ -293,7 +293,7 @@ void PbftEngine::deliver() {
   }
   if (next_sequence_ <= delivered_) next_sequence_ = delivered_.next();
   note_proposals();
-  if (!is_primary()) judge_turns();
+  if (!is_primary()) monitor_proposals();
 }
 
 }  // namespace breakwater::pbft

@@ -136,7 +136,7 @@ void PbftEngine::archive(const Certificate& commits, const BatchPtr& batch) {
   if (archived_from_.value == 0) archived_from_ = delivered_;
   expire_slots(oldest_archived_, delivered_, first_to_keep(delivered_),
                [&](SequenceNumber n) { deferred_.push_back({delivered_, {Table::archive, key(n), std::nullopt}}); });
-  archive_begins(oldest_archived_);
+  set_archive_start(oldest_archived_);
 }
 
 SequenceNumber PbftEngine::first_to_keep(SequenceNumber last) const {

@@ -21,23 +21,23 @@ void PbftEngine::submit(Verified<RequestPtr> request, bool relayed) {
 // A relay into a full window displaces a request whose signature was checked too. We cannot charge the backup for that,
 // because the client may have filled the window. So each backup gets one such relay for each window in a tick.
 // It gets kLowestRelays more for numbers below all others there.
-std::optional<PbftEngine::RelayPlace> PbftEngine::scarce_place_of(const RelayedRequest& m) const {
+std::optional<PbftEngine::RelayQuotaKey> PbftEngine::relay_quota_key_of(const RelayedRequest& m) const {
   const Request& request = *m.request;
   if (!requests_.is_window_full(request)) return std::nullopt;
-  return RelayPlace{m.sender(), request.client, RequestQueue::is_large(request), requests_.would_be_next(request)};
+  return RelayQuotaKey{m.sender(), request.client, RequestQueue::is_large(request), requests_.would_be_next(request)};
 }
 
 std::optional<RejectReason> PbftEngine::admit_relay(const RelayedRequest& m) const {
   if (!is_primary()) return RejectReason::not_primary;
   if (const auto reason = admit(*m.request)) return reason;
-  const std::optional<RelayPlace> place = scarce_place_of(m);
-  const auto taken = place ? taken_relay_places_.find(*place) : taken_relay_places_.end();
-  if (taken == taken_relay_places_.end() || (place->is_lowest && taken->second < kLowestRelays)) return std::nullopt;
+  const std::optional<RelayQuotaKey> place = relay_quota_key_of(m);
+  const auto taken = place ? relay_quota_used_.find(*place) : relay_quota_used_.end();
+  if (taken == relay_quota_used_.end() || (place->is_lowest && taken->second < kLowestRelays)) return std::nullopt;
   return RejectReason::client_window_full;
 }
 
 void PbftEngine::on_relayed_request(const RelayedRequest& m) {
-  if (const std::optional<RelayPlace> place = scarce_place_of(m)) ++taken_relay_places_[*place];
+  if (const std::optional<RelayQuotaKey> place = relay_quota_key_of(m)) ++relay_quota_used_[*place];
   enqueue(m.request, true);
 }
 
@@ -70,12 +70,12 @@ bool PbftEngine::is_proposed(const RequestQueue::Key& key) const {
 void PbftEngine::relay() {
   constexpr std::int64_t kMinBytes = 512;  // the fixed cost of a request, however small
   for (const bool large : {false, true}) {
-    std::int64_t& room = room_for_relays_[large ? 1 : 0];
-    while (room > 0) {
+    std::int64_t& budget = relay_budget_[large ? 1 : 0];
+    while (budget > 0) {
       RequestPtr request = requests_.take_relay(large, request_clock_.now());
       if (request == nullptr) break;
       if (!requests_.is_unproposed({request->client, request->number})) continue;
-      room -= kMinBytes + static_cast<std::int64_t>(request->body.size());
+      budget -= kMinBytes + static_cast<std::int64_t>(request->body.size());
       send_now(std::make_shared<RelayedRequest>(config_.self, std::move(request)), config_.primary_of(view_));
     }
   }
@@ -97,11 +97,11 @@ void PbftEngine::stop_timers_of(const Batch& batch) {
 }
 
 void PbftEngine::tick_requests() {
-  taken_relay_places_.clear();
-  for (std::int64_t& room : room_for_relays_) room = std::min<std::int64_t>(room, 0) + kMaxRelayedBytes;
+  relay_quota_used_.clear();
+  for (std::int64_t& budget : relay_budget_) budget = std::min<std::int64_t>(budget, 0) + kMaxRelayedBytes;
   request_clock_.tick(stable_ > delivered_, timeout_ticks());
   if (request_clock_.runs())
-    requests_.relay_again(request_clock_.now(), std::max<std::uint64_t>(1, judged_time().longest_way()));
+    requests_.relay_again(request_clock_.now(), std::max<std::uint64_t>(1, monitor_time().max_response_time()));
   relay();
 }
 

@@ -14,12 +14,12 @@ std::size_t bytes_in(const BatchPtr& batch) { return batch == nullptr ? 0 : batc
 constexpr std::size_t kSlotVotesBytes = 4 * 1024;  // the cost of sending a slot's votes, in batch bytes
 constexpr std::uint64_t kFetchAloneTicks = 1000;
 bool resends_what_peers_lack() { return !mutant(Mutant::no_retransmission); }
-bool passes_on_words_of_others() { return !mutant(Mutant::words_kept); }
+bool forwards_messages_of_others() { return !mutant(Mutant::words_kept); }
 
 }  // namespace
 
 bool PbftEngine::busy() const {
-  return recollects_ || view_changing_ || requests_.size() > 0 || delivered_ < highest_decided() ||
+  return detecting_rollback_ || view_changing_ || requests_.size() > 0 || delivered_ < highest_decided() ||
          next_sequence_ > delivered_.next() ||
          std::ranges::any_of(log_, [&](const auto& entry) { return entry.second.claimed && !entry.second.decided; });
 }
@@ -42,7 +42,7 @@ void PbftEngine::send_status(std::optional<ReplicaId> to) {
   status->view = view_;
   status->view_changing = view_changing_;
   status->fetching = fetching_.has_value();
-  status->doubts = !view_changing_ && judge_.doubts();
+  status->suspects_primary = !view_changing_ && monitor_.suspects_primary();
   status->stable_checkpoint = stable_;
   status->decided = delivered_;
   for (const auto& [n, slot] : log_) {
@@ -76,15 +76,15 @@ bool PbftEngine::is_withheld(SequenceNumber n, const Slot& slot) const {
 void PbftEngine::on_status(const Status& m) {
   Peer& peer = peers_[m.sender()];
   peer.heard = ticks_;
-  peer.doubted = m.doubts ? std::optional(m.view) : std::nullopt;
+  peer.suspected = m.suspects_primary ? std::optional(m.view) : std::nullopt;
   peer.entered = m.view_changing ? std::nullopt : std::optional(m.view);
-  if (recollects_) recollected_.insert(m.sender());
+  if (detecting_rollback_) rollback_check_peers_.insert(m.sender());
   if (resends_what_peers_lack()) {
     retransmit_view_state(m);
     retransmit_checkpoints(m);
     retransmit_slots(m);
     retransmit_bodies(m);
-    return_own_words(m);
+    return_peer_statements(m);
   }
 
   // Catch-up: serve the archived slots that the peer lacks. Slots in flight are left to normal voting, unless the peer
@@ -100,7 +100,7 @@ void PbftEngine::on_status(const Status& m) {
     const std::uint64_t last = std::min(executed_.value, m.decided.value + kMaxServedSlots);
     outbox_.ready().serve.push_back({m.sender(), m.decided.next(), SequenceNumber(last)});
   }
-  leave_if_others_doubt();
+  leave_if_others_suspect();
 }
 
 void PbftEngine::retransmit_bodies(const Status& m) {
@@ -176,12 +176,12 @@ void PbftEngine::retransmit_slots(const Status& m) {
     if (lacks_prepares || is_commit_overdue) bytes += kSlotVotesBytes;
     if (lacks_prepares && slot.own_prepare != nullptr) send_now(slot.own_prepare, m.sender());
     if (!is_commit_overdue) continue;
-    if (lacks_prepares && slot.prepared_in(view_)) pass_on_prepares(*slot.prepared, m.sender());
+    if (lacks_prepares && slot.prepared_in(view_)) forward_prepares(*slot.prepared, m.sender());
     if (slot.own_commit != nullptr) send_now(slot.own_commit, m.sender());
   }
 }
 
-void PbftEngine::pass_on_prepares(const PreparedCertificate& prepared, ReplicaId to) {
+void PbftEngine::forward_prepares(const PreparedCertificate& prepared, ReplicaId to) {
   const SignedStatement& answered = prepared.pre_prepare;
   for (const Certificate::Entry& entry : prepared.prepares.entries) {
     const SignedStatement vote = prepared.prepares.signed_by(entry);
@@ -193,7 +193,7 @@ void PbftEngine::pass_on_prepares(const PreparedCertificate& prepared, ReplicaId
 // not continue, and would be blamed.
 void PbftEngine::pass_on(MessagePtr message, ReplicaId to) {
   const bool is_of_third = message->sender() != to && message->sender() != config_.self;
-  if (is_of_third && passes_on_words_of_others()) send_now(std::move(message), to);
+  if (is_of_third && forwards_messages_of_others()) send_now(std::move(message), to);
 }
 
 // A proposal that is known only from a vote gets its body when its turn has come. Otherwise two liars could use votes

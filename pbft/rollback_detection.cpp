@@ -15,14 +15,14 @@ constexpr std::uint64_t kShortestTicks = 30;  // time for this replica's status 
 // A replica receives its own statement when a peer sends it back. The statement matters only if the store lacks it.
 std::optional<RejectReason> PbftEngine::admit_own(const PbftMessage& m) const {
   const auto* own = dynamic_cast<const StatementMessage*>(&m);
-  if (own == nullptr || config_.recollection_ticks == 0 || quarantined_) return RejectReason::from_self;
+  if (own == nullptr || config_.rollback_detection_ticks == 0 || quarantined_) return RejectReason::from_self;
   if (own->header.statement.cluster != config_.cluster) return RejectReason::wrong_cluster;
-  return is_beyond_memory(*own) ? std::nullopt : std::optional(RejectReason::from_self);
+  return is_missing_from_store(*own) ? std::nullopt : std::optional(RejectReason::from_self);
 }
 
 // Each kind of statement below was durable before it was sent (recovery.cpp). The store does not remember single votes
 // of earlier views, or anything below the stable checkpoint.
-bool PbftEngine::is_beyond_memory(const StatementMessage& m) const {
+bool PbftEngine::is_missing_from_store(const StatementMessage& m) const {
   const Statement& s = m.header.statement;
   switch (s.kind) {
     case StatementKind::checkpoint:  // healing a wrong state moves executed_ back, but keeps later votes
@@ -40,7 +40,7 @@ bool PbftEngine::is_beyond_memory(const StatementMessage& m) const {
   }
 }
 
-void PbftEngine::on_own_words(const StatementMessage& m) {
+void PbftEngine::on_own_statement(const StatementMessage& m) {
   old_copy_ = true;
   quarantine("a peer holds its " + std::string(m.name()) + " for view " + std::to_string(m.view().value) + ", slot " +
              std::to_string(m.sequence().value) + ", which its store lacks: the store is an old copy");
@@ -48,8 +48,8 @@ void PbftEngine::on_own_words(const StatementMessage& m) {
 
 // Sends a peer those of its own statements that its status does not account for. This happens on every status, not only
 // after a restart.
-void PbftEngine::return_own_words(const Status& m) {
-  if (config_.recollection_ticks == 0) return;
+void PbftEngine::return_peer_statements(const Status& m) {
+  if (config_.rollback_detection_ticks == 0) return;
   const ReplicaId to = m.sender();
   const auto asked = asked_.find(to);
   if (asked != asked_.end() && asked->second.statement.view > m.view) {
@@ -73,16 +73,16 @@ void PbftEngine::return_own_words(const Status& m) {
   }
 }
 
-// The replica votes again once it has heard all peers. It also stops waiting after recollection_ticks, because a peer
-// may be down permanently.
-void PbftEngine::recollect() {
-  const bool all_heard = recollected_.size() + 1 == config_.quorums.n && ticks_ > kShortestTicks;
-  if (recollects_ && (all_heard || ticks_ > config_.recollection_ticks)) speak_up();
+// The replica votes again once it has heard all peers. It also stops waiting after rollback_detection_ticks, because a
+// peer may be down permanently.
+void PbftEngine::tick_rollback_detection() {
+  const bool all_heard = rollback_check_peers_.size() + 1 == config_.quorums.n && ticks_ > kShortestTicks;
+  if (detecting_rollback_ && (all_heard || ticks_ > config_.rollback_detection_ticks)) finish_rollback_detection();
 }
 
 // Ends the silence, and votes on what this replica received meanwhile.
-void PbftEngine::speak_up() {
-  recollects_ = false;
+void PbftEngine::finish_rollback_detection() {
+  detecting_rollback_ = false;
   if (quarantined_) return;
   sign_missing_checkpoints();
   if (view_changing_) return;  // the new view brings the rest

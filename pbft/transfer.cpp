@@ -94,7 +94,7 @@ void PbftEngine::installed(bool ok) {
     return deliver();  // what was decided meanwhile
   }
   delivered_ = executed_ = may_end_ = n;
-  archive_begins(n.next());
+  set_archive_start(n.next());
   oldest_archived_ = first_to_keep(n);
   // Later slots are executed again. They are also fetched again if only their outcome is left here.
   decided_.erase(decided_.begin(), decided_.upper_bound(n));

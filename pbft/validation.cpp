@@ -10,9 +10,9 @@ namespace breakwater::pbft {
 
 namespace {
 
-bool is_quorum_of(StatementKind kind, const Certificate& certificate, std::size_t at_min, const Config& config) {
+bool is_quorum_of(StatementKind kind, const Certificate& certificate, std::size_t min_signers, const Config& config) {
   return certificate.statement.kind == kind && certificate.statement.cluster == config.cluster &&
-         certificate.has_distinct_signers(at_min, config.quorums);
+         certificate.has_distinct_signers(min_signers, config.quorums);
 }
 
 bool fills_gaps_with_null_requests() { return !mutant(Mutant::gaps_not_filled); }

@@ -28,8 +28,8 @@ bool PbftEngine::have_others_entered(ViewNumber view) const {
 
 // Every way out of a view passes through here.
 void PbftEngine::close_view() {
-  back_off_.leave_view(view_changing_ || judge_.blames(), request_clock_.now());
-  judge_.left_view();
+  back_off_.leave_view(view_changing_ || monitor_.blames(), request_clock_.now());
+  monitor_.left_view();
   must_resign_ = false;
 }
 
@@ -38,7 +38,7 @@ void PbftEngine::leave_view_unless_silent(ViewNumber next, std::string_view why)
   BW_ASSERT(next > view_);
   if (!may_ask_for_views()) return;
   close_view();
-  why_left_ = why;
+  view_change_reason_ = why;
   view_ = next;
   view_changing_ = true;
   new_view_ = nullptr;
@@ -71,11 +71,11 @@ void PbftEngine::ask_for_view() {
 }
 
 // Returns false if the sender contradicts itself.
-bool PbftEngine::note_who_asks(const StatementMessage& m) {
+bool PbftEngine::record_view_change_header(const StatementMessage& m) {
   const auto asked = asked_.find(m.sender());
   if (asked != asked_.end() && asked->second.statement.view == m.view() &&
       asked->second.statement != m.header.statement) {
-    look_for_contradiction(asked->second, m.header);
+    check_contradiction(asked->second, m.header);
     reject(RejectReason::contradicts_vote, m.name(), m.sender());
     return false;
   }
@@ -84,20 +84,20 @@ bool PbftEngine::note_who_asks(const StatementMessage& m) {
 }
 
 void PbftEngine::on_view_change_header(const ViewChangeHeader& m) {
-  if (!note_who_asks(m)) return;
+  if (!record_view_change_header(m)) return;
   join_if_weak_quorum_left();
   follow_resignation();
   consider_view_changes();
 }
 
 void PbftEngine::on_view_change(std::shared_ptr<const ViewChange> m) {
-  if (!note_who_asks(*m)) return;
+  if (!record_view_change_header(*m)) return;
   if (!is_valid(*m, config_)) {
     // The sender signed this view-change, and no correct replica would.
     if (keep_evidence({EvidenceKind::bad_view_change, m->header, std::nullopt, m->encoded_body})) send_now(m);
     return reject(RejectReason::bad_view_change, m->name(), m->sender());
   }
-  look_for_hidden_prepared(*m);
+  check_hidden_prepared(*m);
   view_changes_[m->sender()] = m;
   join_if_weak_quorum_left();
   follow_resignation();
@@ -199,7 +199,7 @@ void PbftEngine::send_new_view(std::vector<ViewChangePtr> view_changes) {
 }
 
 void PbftEngine::on_new_view(std::shared_ptr<const NewView> m) {
-  if (new_view_ != nullptr && m->view() == view_) look_for_contradiction(new_view_->header, m->header);
+  if (new_view_ != nullptr && m->view() == view_) check_contradiction(new_view_->header, m->header);
   if (m->view() < view_ || (m->view() == view_ && !view_changing_)) {
     return reject(RejectReason::contradicts_vote, m->name(), m->sender());
   }
@@ -210,18 +210,18 @@ void PbftEngine::on_new_view(std::shared_ptr<const NewView> m) {
     return skip_view_of(*m);
   }
   enter_view(m);
-  judge_view_changes_in(*m);
+  check_view_changes_in(*m);
 }
 
 // A liar may have sent different view-changes to the new primary and to this replica, or one that hides its votes.
-void PbftEngine::judge_view_changes_in(const NewView& m) {
-  for (const ViewChangePtr& told : m.body.view_changes) {
-    if (told->sender() == config_.self) continue;
-    const auto asked = asked_.find(told->sender());
-    if (asked != asked_.end() && asked->second.statement.view == told->view()) {
-      look_for_contradiction(asked->second, told->header);
+void PbftEngine::check_view_changes_in(const NewView& m) {
+  for (const ViewChangePtr& included : m.body.view_changes) {
+    if (included->sender() == config_.self) continue;
+    const auto asked = asked_.find(included->sender());
+    if (asked != asked_.end() && asked->second.statement.view == included->view()) {
+      check_contradiction(asked->second, included->header);
     }
-    look_for_hidden_prepared(*told);
+    check_hidden_prepared(*included);
   }
 }
 

@@ -32,7 +32,7 @@ std::int64_t ahead(AgreedTime a, AgreedTime b) { return static_cast<std::int64_t
 
 // A process that has not ticked yet does not know the time.
 void RaftEngine::note_clock(ReplicaId whose, AgreedTime reading) {
-  if (reading.value != 0) clocks_ahead_.insert_or_assign(whose, ahead(reading, wall_clock_));
+  if (reading.value != 0) clock_offsets_.insert_or_assign(whose, ahead(reading, wall_clock_));
 }
 
 void RaftEngine::note_round() {
@@ -44,38 +44,40 @@ void RaftEngine::note_round() {
 void RaftEngine::note_answer(const AppendEntriesResult& m) {
   const auto later = rounds_begun_.upper_bound(m.round);
   if (later == rounds_begun_.begin() || m.clock.value == 0) return;
-  const std::int64_t at_question = ahead(m.clock, std::prev(later)->second), at_answer = ahead(m.clock, wall_clock_);
-  const auto [minimum, limit] = std::minmax(at_question, at_answer);
-  clocks_ahead_.insert_or_assign(m.sender(), std::clamp<std::int64_t>(0, minimum, limit));
+  const std::int64_t offset_at_send = ahead(m.clock, std::prev(later)->second),
+                     offset_at_reply = ahead(m.clock, wall_clock_);
+  const auto [minimum, maximum] = std::minmax(offset_at_send, offset_at_reply);
+  clock_offsets_.insert_or_assign(m.sender(), std::clamp<std::int64_t>(0, minimum, maximum));
 }
 
 void RaftEngine::read_own_clock(AgreedTime reading) {
   const std::int64_t passed = ahead(reading, std::exchange(wall_clock_, reading));
-  if (!is_astray(passed)) return;  // this time passed for the others too
-  for (auto& [other, its] : clocks_ahead_) its -= passed;
+  if (!exceeds_max_skew(passed)) return;  // this time passed for the others too
+  for (auto& [other, its] : clock_offsets_) its -= passed;
   for (auto& [round, begun] : rounds_begun_) begun.value += static_cast<std::uint64_t>(passed);
 }
 
-bool RaftEngine::is_astray(std::int64_t us) const {
-  const auto limit = static_cast<std::int64_t>(config_.max_clock_skew_us);
-  return us < -limit || us > limit;
+bool RaftEngine::exceeds_max_skew(std::int64_t us) const {
+  const auto maximum = static_cast<std::int64_t>(config_.max_clock_skew_us);
+  return us < -maximum || us > maximum;
 }
 
 bool RaftEngine::agrees_with(ReplicaId other) const {
-  const auto clock = clocks_ahead_.find(other);
-  return clock != clocks_ahead_.end() && !is_astray(clock->second);
+  const auto clock = clock_offsets_.find(other);
+  return clock != clock_offsets_.end() && !exceeds_max_skew(clock->second);
 }
 
 bool RaftEngine::agrees_with_majority() const {
   const auto agreeing =
-      std::ranges::count_if(clocks_ahead_, [&](const auto& clock) { return !is_astray(clock.second); });
+      std::ranges::count_if(clock_offsets_, [&](const auto& clock) { return !exceeds_max_skew(clock.second); });
   return static_cast<std::size_t>(agreeing) + 1 >= config_.quorums.quorum || mutant(Mutant::raft_any_clock_leads);
 }
 
 // If the clock keeps this replica from leading, returns the explanation. Otherwise returns an empty string.
-std::string RaftEngine::clock_complaint() const {
-  const auto astray = std::ranges::find_if(clocks_ahead_, [&](const auto& clock) { return is_astray(clock.second); });
-  if (astray == clocks_ahead_.end() || agrees_with_majority()) return "";
+std::string RaftEngine::clock_skew_warning() const {
+  const auto astray =
+      std::ranges::find_if(clock_offsets_, [&](const auto& clock) { return exceeds_max_skew(clock.second); });
+  if (astray == clock_offsets_.end() || agrees_with_majority()) return "";
   const auto& [other, its] = *astray;
   return "clocks that agree: this one is " + std::to_string(std::abs(its) / 1'000'000) + " s " +
          (its < 0 ? "ahead of" : "behind") + " that of replica " + std::to_string(other.value) +

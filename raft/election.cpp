@@ -23,8 +23,8 @@ void RaftEngine::set_election_deadline() {
     election_deadline_ = elections_ == 0 ? ticks_ : ticks_ + config_.heartbeat_ticks;
     return;
   }
-  Random spread((term_.value << 20) ^ (elections_ << 8) ^ config_.self.value);
-  election_deadline_ = ticks_ + election_timeout() + spread.below(election_timeout());
+  Random jitter((term_.value << 20) ^ (elections_ << 8) ^ config_.self.value);
+  election_deadline_ = ticks_ + election_timeout() + jitter.below(election_timeout());
 }
 
 bool RaftEngine::leader_is_alive() const {
@@ -53,7 +53,7 @@ void RaftEngine::become_follower(ViewNumber term, std::optional<ReplicaId> leade
     set_election_deadline();
   }
   role_ = Role::follower;
-  if (leader) clocks_ahead_.clear();
+  if (leader) clock_offsets_.clear();
   leader_ = leader;
   votes_.clear();
 }
@@ -64,13 +64,13 @@ void RaftEngine::follow(ReplicaId leader) {
   set_election_deadline();
 }
 
-void RaftEngine::ask_for_votes(bool pre_vote) {
+void RaftEngine::campaign(bool pre_vote) {
   ++elections_;
   cancel_install();
   role_ = pre_vote ? Role::pre_candidate : Role::candidate;
   leader_.reset();
   votes_ = {config_.self};
-  if (pre_vote) clocks_ahead_.clear();
+  if (pre_vote) clock_offsets_.clear();
   if (!pre_vote) {
     term_ = term_.next();
     voted_for_ = config_.self;
@@ -97,14 +97,14 @@ void RaftEngine::ask_for_votes(bool pre_vote) {
 //    then lost.
 std::size_t RaftEngine::votes_needed() const {
   // A later configuration has new keys, and each of them votes from one store only (replica/reconfig/key_ring.hpp).
-  const bool begins_the_group =
-      config_.begins_with_all && config_.base.value == 0 && !has_been_in_a_term_ && first_term_needs_all_members();
-  return begins_the_group ? config_.quorums.n : config_.quorums.quorum;
+  const bool is_bootstrap =
+      config_.bootstrap_needs_all && config_.base.value == 0 && !has_been_in_a_term_ && first_term_needs_all_members();
+  return is_bootstrap ? config_.quorums.n : config_.quorums.quorum;
 }
 
 void RaftEngine::count_votes() {
   if (votes_.size() < votes_needed() || !agrees_with_majority()) return;
-  if (role_ == Role::pre_candidate) return ask_for_votes(false);
+  if (role_ == Role::pre_candidate) return campaign(false);
   become_leader();
 }
 
@@ -134,9 +134,9 @@ void RaftEngine::on_request_vote_result(const RequestVoteResult& m) {
   if (role_ == Role::pre_candidate || role_ == Role::candidate) note_clock(m.sender(), m.clock);
   const bool granted_pre_vote = m.pre_vote && m.granted;
   if (m.term > term_ && !granted_pre_vote) return become_follower(m.term, std::nullopt);
-  const bool answers_the_question =
+  const bool matches_election =
       m.pre_vote ? role_ == Role::pre_candidate && m.term == term_.next() : role_ == Role::candidate && m.term == term_;
-  if (!answers_the_question || !m.granted) return reject(RejectReason::stale_term, m);
+  if (!matches_election || !m.granted) return reject(RejectReason::stale_term, m);
   votes_.insert(m.sender());
   count_votes();
 }
@@ -151,7 +151,7 @@ void RaftEngine::become_leader() {
     progress.next = log_.last().next();
     progress.heard_tick = ticks_;
   }
-  term_begins_ = log_.last().next();
+  term_start_index_ = log_.last().next();
   // Entries of earlier terms are committed with this one, never by counting (dissertation 3.6.2).
   append_own({term_, nullptr});
   next_heartbeat_tick_ = ticks_;

@@ -77,8 +77,8 @@ void RaftEngine::dispatch(const MessagePtr& verified) {
 }
 
 // Nothing here is signed: there is nothing to convict anybody with.
-void RaftEngine::convict(Verified<SignedLie> signed_lie) {
-  reject(RejectReason::bad_nested_signature, *signed_lie->message);
+void RaftEngine::convict(Verified<ProvableFault> provable_fault) {
+  reject(RejectReason::bad_nested_signature, *provable_fault->message);
 }
 
 void RaftEngine::on_status(const Status& m) {
@@ -94,9 +94,9 @@ void RaftEngine::tick(AgreedTime wall_clock) {
   if (role_ == Role::leader) check_quorum();
   if (role_ == Role::leader) {
     // If no append has announced the new commit index yet, announce it now.
-    if (ticks_ >= next_heartbeat_tick_ || told_commit_ < commit_) send_heartbeats();
+    if (ticks_ >= next_heartbeat_tick_ || sent_commit_ < commit_) send_heartbeats();
   } else if (ticks_ >= election_deadline_) {
-    ask_for_votes(true);
+    campaign(true);
   }
   // Committed slots go to the archive with the next transaction. If there was none since the last tick, they get their
   // own.
@@ -182,12 +182,12 @@ EngineStatus RaftEngine::status() const {
     case Role::candidate: status.role = "candidate"; break;
   }
   status.view = term_;
-  status.why_view = "an election";
+  status.view_change_reason = "an election";
   status.chosen = commit_;
   status.executed = executed_;
   status.stable_checkpoint = checkpoint_;
   status.answers = role_ == Role::leader;
-  if (std::string complaint = clock_complaint(); role_ != Role::leader && !complaint.empty()) {
+  if (std::string complaint = clock_skew_warning(); role_ != Role::leader && !complaint.empty()) {
     status.waiting_for = std::move(complaint);
   } else if (role_ == Role::candidate || role_ == Role::pre_candidate) {
     const std::size_t missing = votes_needed() - std::min(votes_needed(), votes_.size());
@@ -218,7 +218,7 @@ std::vector<Held> RaftEngine::held() const {
           {"work of requests", requests_.work(), kMaxWaitingWork + kMinRequestWork + kMaxRequestBodyBytes},
           {"reads", reads_.size() + new_reads_.size(), kMaxWaitingReads},
           {"followers", progress_.size(), config_.quorums.n},
-          {"clocks", clocks_ahead_.size(), config_.quorums.n}};
+          {"clocks", clock_offsets_.size(), config_.quorums.n}};
 }
 
 std::vector<ReplicaId> RaftEngine::peers() const {

@@ -45,14 +45,14 @@ class RaftEngine final : public Engine {
   std::optional<RejectReason> admit(const Message& message) const override;
   std::optional<RejectReason> admit(const RequestHead& request) const override;
   void step(Verified<MessagePtr> message) override;
-  void convict(Verified<SignedLie> signed_lie) override;
+  void convict(Verified<ProvableFault> provable_fault) override;
   void submit(Verified<RequestPtr> request, bool relayed) override;
   void tick(AgreedTime wall_clock) override;
-  void keep_pace(const Timing& pace) override { pace_ = pace; }
+  void set_timing(const Timing& timing) override { timing_ = timing; }
   void persisted(PersistToken token) override;
   void executed(const Committed& slot, const Execution& execution) override;
   void end_at(SequenceNumber last) override;
-  void archive_begins(SequenceNumber first) override { archived_from_ = std::max(archived_from_, first); }
+  void set_archive_start(SequenceNumber first) override { archived_from_ = std::max(archived_from_, first); }
   bool serves_reads() const override { return true; }
   bool read(const Verified<RequestPtr>& request) override;
   void snapshot_loaded(SnapshotPtr snapshot) override;
@@ -89,7 +89,7 @@ class RaftEngine final : public Engine {
   void follow(ReplicaId leader);  // on a message from this term's leader
   std::size_t votes_needed() const;
   void count_votes();
-  void ask_for_votes(bool pre_vote);
+  void campaign(bool pre_vote);
   void become_leader();
   void check_quorum();
   void set_election_deadline();
@@ -102,9 +102,9 @@ class RaftEngine final : public Engine {
   void note_answer(const AppendEntriesResult& m);
   bool agrees_with(ReplicaId other) const;
   void read_own_clock(AgreedTime reading);
-  bool is_astray(std::int64_t us) const;
+  bool exceeds_max_skew(std::int64_t us) const;
   bool agrees_with_majority() const;
-  std::string clock_complaint() const;
+  std::string clock_skew_warning() const;
 
   // --- replication.cpp
   void on_append_entries(const AppendEntries& m);
@@ -112,12 +112,12 @@ class RaftEngine final : public Engine {
   void on_committed_slot(const CommittedSlot& m);
   std::optional<RejectReason> append_all(const AppendEntries& m);
   void truncate(SequenceNumber n);
-  SequenceNumber where_to_look(SequenceNumber previous) const;
+  SequenceNumber conflict_hint(SequenceNumber previous) const;
   void propose_batches();
-  Batcher::Sight look_at_log() const;
+  Batcher::Observation batcher_input() const;
   // An election takes two round trips.
   std::uint64_t election_timeout() const {
-    return std::max(config_.election_timeout_ticks, 4 * pace_.round_trip_ticks(config_.tick_us));
+    return std::max(config_.election_timeout_ticks, 4 * timing_.round_trip_ticks(config_.tick_us));
   }
   void append_own(Entry entry);
   void replicate();
@@ -140,7 +140,7 @@ class RaftEngine final : public Engine {
   // --- snapshots.cpp
   void on_install_snapshot(const InstallSnapshot& m);
   void on_install_snapshot_result(const InstallSnapshotResult& m);
-  void tell_installed(SequenceNumber sequence);
+  void report_installed(SequenceNumber sequence);
   void cancel_install();
   void compact();
 
@@ -182,7 +182,7 @@ class RaftEngine final : public Engine {
   // Time.
   AgreedTime wall_clock_;
   // How far ahead the others' clocks were when they last answered this replica. A follower tracks only the leader.
-  std::map<ReplicaId, std::int64_t> clocks_ahead_;  // in microseconds
+  std::map<ReplicaId, std::int64_t> clock_offsets_;  // in microseconds
   std::uint64_t ticks_ = 0;
   std::uint64_t election_deadline_ = 0;
   std::optional<std::uint64_t> leader_heard_tick_;
@@ -203,13 +203,13 @@ class RaftEngine final : public Engine {
   RequestQueue requests_;
   Cooldown cooldown_;
   Batcher batcher_;
-  Timing pace_;
+  Timing timing_;
   std::map<ReplicaId, Progress> progress_;
-  SequenceNumber durable_;          // its own log is on disk up to here
-  SequenceNumber pending_durable_;  // the same, once the current transaction is synced
-  SequenceNumber term_begins_;      // its first entry of this term
-  SequenceNumber told_commit_;      // the commit index in the last heartbeats
-  bool append_is_due_ = false;      // entries to send
+  SequenceNumber durable_;           // its own log is on disk up to here
+  SequenceNumber pending_durable_;   // the same, once the current transaction is synced
+  SequenceNumber term_start_index_;  // its first entry of this term
+  SequenceNumber sent_commit_;       // the commit index in the last heartbeats
+  bool append_is_due_ = false;       // entries to send
   struct PendingRead {
     RequestPtr request;
     SequenceNumber index;

@@ -28,7 +28,7 @@ void RaftEngine::on_append_entries(const AppendEntries& m) {
   if (refusal) {
     reject(*refusal, m);
     return outbox_.send_after_persist(
-        std::make_shared<AppendEntriesResult>(config_.self, term_, false, where_to_look(m.previous_index), commit_,
+        std::make_shared<AppendEntriesResult>(config_.self, term_, false, conflict_hint(m.previous_index), commit_,
                                               m.previous_index, m.round, wall_clock_),
         m.sender());
   }
@@ -72,7 +72,7 @@ void RaftEngine::truncate(SequenceNumber n) {
 }
 
 // Returns the index just before the conflicting term begins, so that the leader need not try each entry of that term.
-SequenceNumber RaftEngine::where_to_look(SequenceNumber previous) const {
+SequenceNumber RaftEngine::conflict_hint(SequenceNumber previous) const {
   if (previous > log_.last()) return log_.last();
   const std::optional<ViewNumber> term = log_.term_at(previous);
   SequenceNumber n = previous;
@@ -112,7 +112,7 @@ void RaftEngine::propose_batches() {
   if (wall_clock_.value == 0 || last_) return;  // no tick has supplied the time yet, or the configuration has ended
   for (;;) {
     const SequenceNumber n = log_.last().next();
-    std::vector<RequestPtr> requests = batcher_.next_requests(n, requests_, look_at_log());
+    std::vector<RequestPtr> requests = batcher_.next_requests(n, requests_, batcher_input());
     if (requests.empty()) return;
     const BatchPtr batch = make_batch(wall_clock_, std::move(requests));
     cooldown_.proposed(n, ticks_, Cooldown::content_of(*batch, requests_));
@@ -120,11 +120,11 @@ void RaftEngine::propose_batches() {
   }
 }
 
-Batcher::Sight RaftEngine::look_at_log() const {
+Batcher::Observation RaftEngine::batcher_input() const {
   return {.open = log_.last().value - commit_.value,
           .is_behind = executed_ < delivered_,
           .cooldown = cooldown_.lasts(ticks_),
-          .pace = pace_};
+          .timing = timing_};
 }
 
 void RaftEngine::append_own(Entry entry) {
@@ -178,7 +178,7 @@ void RaftEngine::send_heartbeats() {
   ++round_;
   note_round();
   next_heartbeat_tick_ = ticks_ + config_.heartbeat_ticks;
-  told_commit_ = commit_;
+  sent_commit_ = commit_;
   for (auto& [peer, progress] : progress_) {
     progress.probed = false;
     progress.in_flight = 0;

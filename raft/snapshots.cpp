@@ -55,7 +55,7 @@ void RaftEngine::on_install_snapshot_result(const InstallSnapshotResult& m) {
 void RaftEngine::on_install_snapshot(const InstallSnapshot& m) {
   if (role_ == Role::leader) return reject(RejectReason::unexpected_message, m);
   follow(m.sender());
-  if (m.sequence <= commit_) return tell_installed(m.sequence);  // this replica already has all of it
+  if (m.sequence <= commit_) return report_installed(m.sequence);  // this replica already has all of it
   const std::optional<ArchivedEntry> slot = decode_archived(m.slot);
   const bool is_sound = slot && slot->sequence == m.sequence && slot->entry.term <= m.term;
   if (!is_sound) return reject(RejectReason::bad_snapshot, m);
@@ -64,7 +64,7 @@ void RaftEngine::on_install_snapshot(const InstallSnapshot& m) {
   outbox_.ready().fetch = Fetch{m.sequence, m.root};
 }
 
-void RaftEngine::tell_installed(SequenceNumber sequence) {
+void RaftEngine::report_installed(SequenceNumber sequence) {
   if (!leader_) return;  // the next leader offers a snapshot again
   outbox_.send_after_persist(std::make_shared<InstallSnapshotResult>(config_.self, term_, sequence), leader_);
 }
@@ -101,7 +101,7 @@ void RaftEngine::installed(bool ok) {
   deferred_.clear();  // the snapshot covers these slots
   durable_ = log_.last();
   commit_ = delivered_ = executed_ = checkpoint_ = archived_ = archived_from_ = oldest_archived_ = done.sequence;
-  tell_installed(done.sequence);
+  report_installed(done.sequence);
 }
 
 // Cancels an installation that has not been performed yet.

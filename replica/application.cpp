@@ -45,11 +45,11 @@ std::vector<Application::Answer> Application::apply(const Committed& slot) {
   }
   std::map<ClientId, std::uint64_t> extra_work;  // in this slot
   for (const RequestPtr& request : slot.batch->requests) {
-    if (const std::optional<std::size_t> bytes = knows_answer(*request)) {
+    if (const std::optional<std::size_t> bytes = cached_result_bytes(*request)) {
       // A lying primary may repeat old requests in every slot. Long results are only for a client that asks again.
       const Answer without_results{request, SessionVerdict::duplicate, SequenceNumber(0), {}};
-      const bool is_long = *bytes > 0 && cost_of_answer(*request, *bytes) > kShortAnswerBytes;
-      answers.push_back(is_long ? without_results : *answered(request));
+      const bool is_long = *bytes > 0 && reply_cost(*request, *bytes) > kShortAnswerBytes;
+      answers.push_back(is_long ? without_results : *cached_answer(request));
       continue;
     }
     if (!group_.accepts(request->client, key_version_of(request->body))) {
@@ -71,7 +71,7 @@ std::vector<Application::Answer> Application::apply(const Committed& slot) {
     remember(*request, results, slot.sequence);
     answers.push_back({request, SessionVerdict::fresh, slot.sequence, results, done.work});
   }
-  if (machine_.changes() >= kLeavesAtOnce) refresh(machine_.take_changed());
+  if (machine_.changes() >= kLeafHashBatch) refresh(machine_.take_changed());
   return answers;
 }
 
@@ -81,7 +81,7 @@ std::vector<Application::Answer> Application::apply(const Committed& slot) {
 void Application::remember(const Request& request, const Results& results, SequenceNumber slot) {
   CachedResult cached{request.digest, slot, results};
   if (SessionTable::are_long(results)) {
-    if (only_reads(request)) return sessions_.remember_here(request.client, request.number, cached);
+    if (only_reads(request)) return sessions_.remember_locally(request.client, request.number, cached);
     CommandContext no_work = context_of(request.client);
     no_work.extra_work_left = 0;
     const auto commands = decode_commands(request.body);
@@ -105,7 +105,7 @@ void Application::enter(const ChainEntry& chain_entry) {
 
 CommandContext Application::context_of(ClientId id) const {
   const ClientEntry* client = group_.client(id);
-  return {id, client == nullptr ? ClientRole::desk : client->role, now_, kMaxExtraWork, rules_, rules_version_};
+  return {id, client == nullptr ? ClientRole::writer : client->role, now_, kMaxExtraWork, rules_, rules_version_};
 }
 
 bool Application::only_reads(const Request& request) const {
@@ -113,16 +113,16 @@ bool Application::only_reads(const Request& request) const {
   return commands && std::ranges::all_of(*commands, [&](ByteView command) { return changes_nothing(command); });
 }
 
-bool Application::is_light(const Request& request) const {
-  constexpr std::uint64_t kLight = 100;  // listing a suite costs 1, and a command costs 16
+bool Application::is_cheap(const Request& request) const {
+  constexpr std::uint64_t kMaxCheapWork = 100;  // listing a suite costs 1, and a command costs 16
   const CommandContext context = context_of(request.client);
   const auto commands = decode_commands(request.body);
   std::uint64_t work = 0;
   for (const ByteView command : *commands) work += kWorkPerCommand + machine_.extra_work(command, context);
-  return work <= kLight;
+  return work <= kMaxCheapWork;
 }
 
-bool Application::reads_alike(const Request& request, AgreedTime later) const {
+bool Application::reads_same_at(const Request& request, AgreedTime later) const {
   if (machine_.is_overdue(std::max(now_, later))) return false;
   return later <= now_ || read(request, now_).results == read(request, later).results;
 }
@@ -136,8 +136,8 @@ Application::Done Application::read(const Request& request, AgreedTime time) con
                  [&](ByteView command, const CommandContext& context) { return machine_.read(command, context); });
 }
 
-std::optional<Application::Answer> Application::answered(const RequestPtr& request) const {
-  const SessionVerdict verdict = sessions_.judge(request->client, request->number, request->digest);
+std::optional<Application::Answer> Application::cached_answer(const RequestPtr& request) const {
+  const SessionVerdict verdict = sessions_.classify(request->client, request->number, request->digest);
   if (verdict == SessionVerdict::fresh) return std::nullopt;
   if (verdict != SessionVerdict::duplicate) return Answer{request, verdict, SequenceNumber(0), {}};
   const std::optional<CachedResult> cached = sessions_.find(request->client, request->number);
@@ -145,13 +145,13 @@ std::optional<Application::Answer> Application::answered(const RequestPtr& reque
   return Answer{request, verdict, cached->sequence, cached->results};
 }
 
-std::optional<std::size_t> Application::knows_answer(const Request& request) const {
-  const SessionVerdict verdict = sessions_.judge(request.client, request.number, request.digest);
+std::optional<std::size_t> Application::cached_result_bytes(const Request& request) const {
+  const SessionVerdict verdict = sessions_.classify(request.client, request.number, request.digest);
   if (verdict == SessionVerdict::fresh) return std::nullopt;
   return verdict == SessionVerdict::duplicate ? sessions_.result_bytes(request.client, request.number) : 0;
 }
 
-std::size_t Application::cost_of_answer(const Request& request, std::size_t result_bytes) {
+std::size_t Application::reply_cost(const Request& request, std::size_t result_bytes) {
   constexpr std::size_t kCostOfResult = 64;  // in bytes, however short it is
   return result_bytes + kCostOfResult * decode_commands(request.body).value().size();
 }

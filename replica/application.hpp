@@ -18,7 +18,7 @@ namespace breakwater {
 // Changed leaves are encoded and hashed in groups of this size, which takes a few milliseconds. So the work does not
 // pile up until a checkpoint. Groups are also cheaper than single leaves: a booking that soon changes again is encoded
 // once, and a booking that is soon removed is never encoded.
-inline constexpr std::size_t kLeavesAtOnce = 4096;
+inline constexpr std::size_t kLeafHashBatch = 4096;
 
 // Applies decided slots, exactly once per (client, number). Deterministic. One thread; `machine` and `roster` must
 // outlive it.
@@ -43,10 +43,10 @@ class Application {
   std::vector<Answer> apply(const Committed& slot);
 
   // Returns the answer if the request has executed or is spent, and so needs no ordering. Otherwise returns nothing.
-  std::optional<Answer> answered(const RequestPtr& request) const;
-  // Like answered(), but returns only the size of the results in bytes, because the answer may be long.
-  std::optional<std::size_t> knows_answer(const Request& request) const;
-  static std::size_t cost_of_answer(const Request& request, std::size_t result_bytes);
+  std::optional<Answer> cached_answer(const RequestPtr& request) const;
+  // Like cached_answer(), but returns only the size of the results in bytes, because the answer may be long.
+  std::optional<std::size_t> cached_result_bytes(const Request& request) const;
+  static std::size_t reply_cost(const Request& request, std::size_t result_bytes);
 
   // The client's requests are spent up to this number; 0 if none is spent.
   RequestNumber spent(ClientId client) const { return sessions_.floor(client); }
@@ -56,10 +56,10 @@ class Application {
   // True when no command of the request can change anything.
   bool only_reads(const Request& request) const;
   // True when a request lists so little that it hardly delays the next request.
-  bool is_light(const Request& request) const;
+  bool is_cheap(const Request& request) const;
   // True when a read-only request would give the same results at the agreed time `later`, which no slot has reached
   // yet. That is the case if no hold or lease that it reads ends before then.
-  bool reads_alike(const Request& request, AgreedTime later) const;
+  bool reads_same_at(const Request& request, AgreedTime later) const;
   // The current results of a read-only request. Reading changes nothing, and does not spend the request number.
   struct Done {
     std::vector<Bytes> results;  // one per command
@@ -70,7 +70,7 @@ class Application {
   // Later slots execute under this configuration's rules. No leaf changes.
   void enter(const ChainEntry& chain_entry);
   const GroupState& group() const { return group_; }
-  std::vector<ClientId> take_dismissed() { return group_.take_dismissed(); }
+  std::vector<ClientId> take_invalidated_clients() { return group_.take_invalidated_clients(); }
 
   Digest root();
   // The nodes of the state tree, as of the last root().

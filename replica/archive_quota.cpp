@@ -18,15 +18,15 @@ bool bounds_archive_in_bytes() { return !mutant(Mutant::archive_unbounded); }
 constexpr std::uint64_t kSlotsForLaggards = 2048;
 }  // namespace
 
-std::expected<std::vector<Record>, StoreError> ArchiveQuota::make_room(std::span<const Record> records) {
+std::expected<std::vector<Record>, StoreError> ArchiveQuota::reclaim_space(std::span<const Record> records) {
   std::vector<Record> oldest;
   if (max_bytes_ == 0) return oldest;
   added_ += static_cast<std::size_t>(
       std::ranges::count_if(records, [](const Record& r) { return r.table == Table::archive && r.value; }));
-  if (added_ < kSlotsBetweenLooks) return oldest;
+  if (added_ < kSlotsBetweenChecks) return oldest;
   const std::size_t to_erase = 2 * std::exchange(added_, 0);
   if (!bounds_archive_in_bytes()) return oldest;
-  if (store_.bytes_in(Table::archive) <= max_bytes_ && !store_.is_short()) return oldest;
+  if (store_.bytes_in(Table::archive) <= max_bytes_ && !store_.is_low_on_space()) return oldest;
   const std::expected<SequenceNumber, StoreError> checkpoint = checkpoint_of(store_);
   if (!checkpoint) return std::unexpected(checkpoint.error());
   const auto scanned = store_.scan_keys(Table::archive, [&](ByteView key) {

@@ -17,11 +17,11 @@ class ArchiveQuota {
   ArchiveQuota(const Store& store, std::uint64_t max_bytes) : store_(store), max_bytes_(max_bytes) {}
 
   // Returns the erasures to add to the transaction of `records`, oldest slot first. Usually there are none.
-  std::expected<std::vector<Record>, StoreError> make_room(std::span<const Record> records);
+  std::expected<std::vector<Record>, StoreError> reclaim_space(std::span<const Record> records);
 
  private:
   // How often to check. If room is short, we drop twice as many slots as were added since the last check.
-  static constexpr std::size_t kSlotsBetweenLooks = 64;
+  static constexpr std::size_t kSlotsBetweenChecks = 64;
 
   const Store& store_;
   const std::uint64_t max_bytes_;

@@ -29,7 +29,7 @@ bool is_same(const Snapshot& a, const Snapshot& b) {
 
 Learner::Learner(Parts parts, const Recovered& recovered)
     : parts_(std::move(parts)),
-      chain_entry_(*parts_.chain.named(parts_.seat.chain_entry)),
+      chain_entry_(*parts_.chain.named(parts_.membership.chain_entry)),
       weak_(parts_.chain.latest().configuration.quorums().weak),
       last_(UINT64_MAX),
       delivered_(recovered.delivered),
@@ -44,7 +44,7 @@ Learner::Learner(Parts parts, const Recovered& recovered)
 }
 
 std::optional<RejectReason> Learner::admit(const Message& message) const {
-  if (chain_body<Followed>(message) == nullptr) return RejectReason::unexpected_message;
+  if (chain_body<CatchUpResponse>(message) == nullptr) return RejectReason::unexpected_message;
   if (!sources_.contains(message.sender())) return RejectReason::unknown_sender;
   return std::nullopt;
 }
@@ -53,7 +53,7 @@ void Learner::step(Verified<MessagePtr> verified) {
   const Message& message = **verified;
   was_useful_ = false;
   if (const auto reason = admit(message)) return outbox_.reject(*reason, message.name(), message.sender());
-  const Followed& m = *chain_body<Followed>(message);
+  const CatchUpResponse& m = *chain_body<CatchUpResponse>(message);
   Source& source = sources_.at(message.sender());
   if (!source.has_left) source.executed = m.executed;
   source.heard = ticks_;
@@ -65,36 +65,36 @@ void Learner::step(Verified<MessagePtr> verified) {
   }
   const SequenceNumber before = taken();
   if (m.slots) take_slots(message.sender(), m);
-  if (taken() > before) forget_lacks();
-  else if (m.slots && m.slots->empty() && m.after == before && m.executed > before) note_lack(source);
+  if (taken() > before) clear_missing_slot();
+  else if (m.slots && m.slots->empty() && m.after == before && m.executed > before) record_missing_slot(source);
   const bool was_asked = m.slots && asked_ == message.sender();
   if (was_asked) asked_.reset();
-  if (was_asked && parts_.wants_every_slot) rest_if_busy();
+  if (was_asked && parts_.wants_every_slot) throttle_if_busy();
   was_useful_ = taken() > before || (m.slots && needs_witnesses());
   if (was_asked && taken() > before && taken() < m.executed) ask_for_slots();  // otherwise at a later tick
   consider_fetch();
 }
 
 // A checkpoint costs a follower its history for good. So it waits until n-f members lack the slots.
-void Learner::note_lack(Source& source) {
-  source.lacks = !source.has_left;
+void Learner::record_missing_slot(Source& source) {
+  source.lacks_next_slot = !source.has_left;
   const Quorums quorums = parts_.chain.latest().configuration.quorums();
-  const auto lacking = std::ranges::count_if(sources_, [](const auto& other) { return other.second.lacks; });
-  if (!lacked_at_ && lacking >= quorums.n - quorums.f) lacked_at_ = ticks_;
+  const auto lacking = std::ranges::count_if(sources_, [](const auto& other) { return other.second.lacks_next_slot; });
+  if (!slot_missing_since_ && lacking >= quorums.n - quorums.f) slot_missing_since_ = ticks_;
 }
 
-void Learner::forget_lacks() {
-  lacked_at_.reset();
-  for (auto& [id, source] : sources_) source.lacks = false;
+void Learner::clear_missing_slot() {
+  slot_missing_since_.reset();
+  for (auto& [id, source] : sources_) source.lacks_next_slot = false;
 }
 
-void Learner::rest_if_busy() {
+void Learner::throttle_if_busy() {
   const std::uint64_t ticks = std::max<std::uint64_t>(1, ticks_ - std::exchange(answered_at_, ticks_));
   const bool is_busy = std::exchange(taken_bytes_, 0) >= ticks * kBusyBytesPerTick;
-  if (is_busy && taken() >= group_executed()) next_question_at_ = ticks_ + kBusyTicks;  // a liar cannot claim that
+  if (is_busy && taken() >= group_executed()) next_poll_at_ = ticks_ + kBusyTicks;  // a liar cannot claim that
 }
 
-void Learner::take_slots(ReplicaId from, const Followed& m) {
+void Learner::take_slots(ReplicaId from, const CatchUpResponse& m) {
   SequenceNumber n = m.after;
   for (const Bytes& record : *m.slots) {
     n = n.next();
@@ -111,7 +111,7 @@ void Learner::take_slots(ReplicaId from, const Followed& m) {
     waiting_.push_back({std::move(*slot), record});
     taken_bytes_ += record.size();
     progress_at_ = ticks_;
-    if (parts_.wants_every_slot || n.value % kMinSlots == 0) kept_pace_at_ = ticks_;
+    if (parts_.wants_every_slot || n.value % kMinSlots == 0) caught_up_at_ = ticks_;
   }
   witnesses_.erase(witnesses_.begin(), witnesses_.upper_bound(taken()));
   deliver();
@@ -123,9 +123,9 @@ bool Learner::is_witnessed(ReplicaId from, SequenceNumber n, ByteView record) {
   if (weak_ == 1) return true;
   if (n > taken().plus(kMaxSlotsPerAnswer)) return false;
   const Digest digest = hash("witnessed slot", record);
-  std::map<ReplicaId, Digest>& said = witnesses_[n];
-  said[from] = digest;
-  return std::ranges::count_if(said, [&](const auto& witness) { return witness.second == digest; }) >= weak_;
+  std::map<ReplicaId, Digest>& digests = witnesses_[n];
+  digests[from] = digest;
+  return std::ranges::count_if(digests, [&](const auto& witness) { return witness.second == digest; }) >= weak_;
 }
 
 // A liar can show valid certificates for slots beyond the end of a configuration. So the learner waits as engines do.
@@ -152,17 +152,18 @@ void Learner::tick(AgreedTime) {
   if (ticks_++ % kPollTicks == 0) {
     for (const auto& [id, source] : sources_) ask(id, false, true);
   }
-  if (asked_ && ticks_ - asked_at_ >= kAnswerTicks) {
+  if (asked_ && ticks_ - asked_at_ >= kReplyTimeoutTicks) {
     sources_.at(*asked_).heard.reset();
-    sources_.at(*asked_).passed_over_until = ticks_ + kStuckTicks;
+    sources_.at(*asked_).skipped_until = ticks_ + kStuckTicks;
     asked_.reset();
   }
-  if (!asked_ && ticks_ >= next_question_at_) ask_for_slots();
+  if (!asked_ && ticks_ >= next_poll_at_) ask_for_slots();
   consider_fetch();
 }
 
 void Learner::ask(ReplicaId source, bool with_slots, bool with_checkpoint) {
-  outbox_.send_now(std::make_shared<ChainMessage>(parts_.self, Follow{taken(), with_slots, with_checkpoint}), source);
+  outbox_.send_now(std::make_shared<ChainMessage>(parts_.self, CatchUpRequest{taken(), with_slots, with_checkpoint}),
+                   source);
 }
 
 void Learner::ask_for_slots() {
@@ -178,29 +179,29 @@ void Learner::ask_for_slots() {
 // Members take turns, so that a liar cannot hold the learner back. Where one member's word counts, it is the leader's:
 // clients got their answers from it.
 std::optional<ReplicaId> Learner::next_source() const {
-  std::vector<ReplicaId> awake;
+  std::vector<ReplicaId> responsive;
   for (const auto& [id, source] : sources_) {
     if (!source.heard) continue;
-    if (weak_ == 1 && source.leads && ticks_ - progress_at_ < kAnswerTicks) return id;
-    awake.push_back(id);
+    if (weak_ == 1 && source.leads && ticks_ - progress_at_ < kReplyTimeoutTicks) return id;
+    responsive.push_back(id);
   }
-  if (awake.empty()) return std::nullopt;
+  if (responsive.empty()) return std::nullopt;
   // A liar may answer the polls, and no question for slots. It must not cost a wait in every turn.
-  const auto was_silent = [&](ReplicaId id) { return sources_.at(id).passed_over_until > ticks_; };
-  if (!std::ranges::all_of(awake, was_silent) && ticks_ - progress_at_ < 2 * kAnswerTicks)
-    std::erase_if(awake, was_silent);
-  const auto next = std::ranges::upper_bound(awake, last_asked_);
-  return next == awake.end() ? awake.front() : *next;
+  const auto was_silent = [&](ReplicaId id) { return sources_.at(id).skipped_until > ticks_; };
+  if (!std::ranges::all_of(responsive, was_silent) && ticks_ - progress_at_ < 2 * kReplyTimeoutTicks)
+    std::erase_if(responsive, was_silent);
+  const auto next = std::ranges::upper_bound(responsive, last_asked_);
+  return next == responsive.end() ? responsive.front() : *next;
 }
 
 // --- checkpoints
 
 SequenceNumber Learner::group_executed() const {
-  std::vector<SequenceNumber> told;
-  told.reserve(sources_.size());
-  for (const auto& [id, source] : sources_) told.push_back(source.executed);
-  std::ranges::sort(told, std::greater{});
-  return std::max(parts_.chain.latest().base, told.size() < weak_ ? SequenceNumber(0) : told[weak_ - 1]);
+  std::vector<SequenceNumber> reported;
+  reported.reserve(sources_.size());
+  for (const auto& [id, source] : sources_) reported.push_back(source.executed);
+  std::ranges::sort(reported, std::greater{});
+  return std::max(parts_.chain.latest().base, reported.size() < weak_ ? SequenceNumber(0) : reported[weak_ - 1]);
 }
 
 // Members keep only their last checkpoints, so the latest one is the best.
@@ -221,7 +222,7 @@ std::optional<Snapshot> Learner::best_checkpoint() const {
 }
 
 // The owner would have replaced this learner if its state were the one that the chain names.
-bool Learner::is_astray() const {
+bool Learner::has_diverged() const {
   const Reconfiguration* const end = parts_.chain.end_of(chain_entry_);
   return has_run_ && end != nullptr && executed_ >= end->slot;
 }
@@ -230,14 +231,15 @@ void Learner::consider_fetch() {
   if (fetching_ || has_moved_ || sources_.empty() || ticks_ < next_fetch_at_ || executed_ < delivered_) return;
   const std::optional<Snapshot> best = best_checkpoint();
   if (!best) return;
-  if (parts_.far_behind == kNever && best->sequence <= taken()) forget_lacks();
-  if (parts_.far_behind == kNever && !is_astray() && ticks_ < lacked_at_.value_or(ticks_) + 3 * kStuckTicks) return;
+  if (parts_.max_lag == kNever && best->sequence <= taken()) clear_missing_slot();
+  if (parts_.max_lag == kNever && !has_diverged() && ticks_ < slot_missing_since_.value_or(ticks_) + 3 * kStuckTicks)
+    return;
   if (best->sequence <= taken()) {
-    progress_at_ = std::max(progress_at_, ticks_ - std::min(ticks_, kAnswerTicks));
-    kept_pace_at_ = std::max(kept_pace_at_, progress_at_);
+    progress_at_ = std::max(progress_at_, ticks_ - std::min(ticks_, kReplyTimeoutTicks));
+    caught_up_at_ = std::max(caught_up_at_, progress_at_);
   }
-  const bool is_stuck = best->sequence > taken() && ticks_ - kept_pace_at_ >= kStuckTicks;
-  if (!is_astray() && !is_stuck && best->sequence <= taken().plus(parts_.far_behind)) return;
+  const bool is_stuck = best->sequence > taken() && ticks_ - caught_up_at_ >= kStuckTicks;
+  if (!has_diverged() && !is_stuck && best->sequence <= taken().plus(parts_.max_lag)) return;
   fetching_ = best;
   waiting_.clear();
   outbox_.ready().fetch = Fetch{best->sequence, best->root};
@@ -246,9 +248,9 @@ void Learner::consider_fetch() {
 void Learner::fetched(SequenceNumber sequence, bool whole) {
   if (!fetching_ || fetching_->sequence != sequence) return;
   if (!whole) return installed(false);
-  MembershipRecord seat = parts_.seat;
-  seat.chain_entry = parts_.chain.latest().name;
-  outbox_.ready().install = Install{*fetching_, {seat_record(seat)}, first_kept_at(sequence)};
+  MembershipRecord membership = parts_.membership;
+  membership.chain_entry = parts_.chain.latest().name;
+  outbox_.ready().install = Install{*fetching_, {membership_record(membership)}, first_kept_at(sequence)};
 }
 
 SequenceNumber Learner::first_kept_at(SequenceNumber last) const {
@@ -258,16 +260,16 @@ SequenceNumber Learner::first_kept_at(SequenceNumber last) const {
 void Learner::installed(bool ok) {
   const SequenceNumber n = fetching_->sequence;
   fetching_.reset();
-  forget_lacks();
+  clear_missing_slot();
   next_fetch_at_ = ticks_ + kFetchPauseTicks;
-  progress_at_ = kept_pace_at_ = ticks_;
+  progress_at_ = caught_up_at_ = ticks_;
   if (!ok) return;
   delivered_ = executed_ = may_end_ = n;
   // A checkpoint of Raft brings its slot along, and that must expire like any other.
   const bool has_older = oldest_archived_ != SequenceNumber(0) && oldest_archived_ < n;
   oldest_archived_ = has_older ? std::max(oldest_archived_, first_kept_at(n)) : n;
-  has_moved_ = parts_.joins_latest || parts_.seat.chain_entry != parts_.chain.latest().name;
-  parts_.seat.chain_entry = parts_.chain.latest().name;
+  has_moved_ = parts_.joins_latest || parts_.membership.chain_entry != parts_.chain.latest().name;
+  parts_.membership.chain_entry = parts_.chain.latest().name;
 }
 
 Ready Learner::finish_round() {

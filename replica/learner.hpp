@@ -16,29 +16,29 @@ namespace breakwater {
 // One thread.
 class Learner final : public Engine {
  public:
-  static constexpr std::uint64_t kPollTicks = 10;    // between two questions to all members
-  static constexpr std::uint64_t kAnswerTicks = 20;  // until another member is asked for slots
-  static constexpr std::uint64_t kStuckTicks = 100;  // without a slot, until it takes a checkpoint instead
-  // For Parts::far_behind: it takes a checkpoint only when members have answered without the slots that it needs.
+  static constexpr std::uint64_t kPollTicks = 10;          // between two questions to all members
+  static constexpr std::uint64_t kReplyTimeoutTicks = 20;  // until another member is asked for slots
+  static constexpr std::uint64_t kStuckTicks = 100;        // without a slot, until it takes a checkpoint instead
+  // For Parts::max_lag: it takes a checkpoint only when members have answered without the slots that it needs.
   static constexpr std::uint64_t kNever = UINT64_MAX / 2;
 
   // What it refers to must outlive the learner, and the chain must not grow while the learner gets input.
   struct Parts {
     ReplicaId self;
     const Chain& chain;
-    MembershipRecord seat;
+    MembershipRecord membership;
     const EngineFactory& archive;                 // of the seat's configuration
     std::function<bool(ByteView record)> proves;  // checks a slot's certificate; empty if that configuration has none
     std::vector<ReplicaId> sources;               // members, and those who just left; empty if this replica has left
     bool joins_latest;  // it will vote in the latest configuration, so it must not execute that configuration's slots
-    std::uint64_t far_behind;       // in slots; beyond this it takes a checkpoint
+    std::uint64_t max_lag;          // in slots; beyond this it takes a checkpoint
     bool wants_every_slot = false;  // a reader: it takes slots however slowly they come
   };
   Learner(Parts parts, const Recovered& recovered);
 
-  // Differs from Parts::seat after a checkpoint of a later configuration was installed. The learner then does nothing
-  // more.
-  const MembershipRecord& seat() const { return parts_.seat; }
+  // Differs from Parts::membership after a checkpoint of a later configuration was installed. The learner then does
+  // nothing more.
+  const MembershipRecord& membership() const { return parts_.membership; }
   struct Sources {
     std::size_t heard = 0, not_ahead = 0;  // those that answer, and those of them that claim no later slot
   };
@@ -46,9 +46,9 @@ class Learner final : public Engine {
 
   std::optional<RejectReason> admit(const Message& message) const override;
   std::optional<RejectReason> admit(const RequestHead&) const override { return RejectReason::not_leader; }
-  bool has_used_up(const Message&) const override { return was_useful_; }
+  bool is_single_use(const Message&) const override { return was_useful_; }
   void step(Verified<MessagePtr> message) override;
-  void convict(Verified<SignedLie>) override {}
+  void convict(Verified<ProvableFault>) override {}
   void submit(Verified<RequestPtr>, bool) override {}
   void tick(AgreedTime wall_clock) override;
   void persisted(PersistToken) override {}
@@ -63,10 +63,10 @@ class Learner final : public Engine {
  private:
   struct Source {
     SequenceNumber executed;
-    std::optional<std::uint64_t> heard;   // the tick; absent if it left a question unanswered
-    std::uint64_t passed_over_until = 0;  // after that, while the others give slots
+    std::optional<std::uint64_t> heard;  // the tick; absent if it left a question unanswered
+    std::uint64_t skipped_until = 0;     // after that, while the others give slots
     bool leads = false;
-    bool lacks = false;                // it is ahead, and has answered without the next slot
+    bool lacks_next_slot = false;      // it is ahead, and has answered without the next slot
     bool has_left = false;             // it is outside the latest fault budget, so it is never part of a weak quorum
     std::deque<Snapshot> checkpoints;  // the last few that it named
   };
@@ -81,16 +81,16 @@ class Learner final : public Engine {
   void ask(ReplicaId source, bool with_slots, bool with_checkpoint);
   void ask_for_slots();
   std::optional<ReplicaId> next_source() const;
-  void rest_if_busy();
-  void note_lack(Source& source);
-  void forget_lacks();
-  void take_slots(ReplicaId from, const Followed& m);
+  void throttle_if_busy();
+  void record_missing_slot(Source& source);
+  void clear_missing_slot();
+  void take_slots(ReplicaId from, const CatchUpResponse& m);
   bool is_witnessed(ReplicaId from, SequenceNumber n, ByteView record);
   void deliver();
   SequenceNumber first_kept_at(SequenceNumber last) const;
   SequenceNumber group_executed() const;
   std::optional<Snapshot> best_checkpoint() const;
-  bool is_astray() const;
+  bool has_diverged() const;
   void consider_fetch();
 
   Parts parts_;
@@ -105,10 +105,10 @@ class Learner final : public Engine {
   std::map<SequenceNumber, std::map<ReplicaId, Digest>> witnesses_;
   std::optional<ReplicaId> asked_;  // for slots; it has not answered yet
   ReplicaId last_asked_;
-  std::uint64_t ticks_ = 0, asked_at_ = 0, progress_at_ = 0, kept_pace_at_ = 0, next_fetch_at_ = 0;
-  std::uint64_t answered_at_ = 0, next_question_at_ = 0;
-  std::size_t taken_bytes_ = 0;             // since the last answer
-  std::optional<std::uint64_t> lacked_at_;  // since when enough members lack the next slot
+  std::uint64_t ticks_ = 0, asked_at_ = 0, progress_at_ = 0, caught_up_at_ = 0, next_fetch_at_ = 0;
+  std::uint64_t answered_at_ = 0, next_poll_at_ = 0;
+  std::size_t taken_bytes_ = 0;                      // since the last answer
+  std::optional<std::uint64_t> slot_missing_since_;  // since when enough members lack the next slot
   std::optional<Snapshot> fetching_;
   bool has_moved_ = false, was_useful_ = false;
   bool has_run_ = false;  // its owner has had the chance to replace it

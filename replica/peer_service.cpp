@@ -6,10 +6,10 @@
 namespace breakwater {
 
 namespace {
-bool charges_askers() { return !mutant(Mutant::askers_not_charged); }
+bool charges_requesters() { return !mutant(Mutant::askers_not_charged); }
 }  // namespace
 
-bool PeerService::is_question(const Message& message) {
+bool PeerService::is_peer_request(const Message& message) {
   return message.name() == "status" || message.name() == "follow" ||
          dynamic_cast<const StateRequest*>(&message) != nullptr;
 }
@@ -23,7 +23,7 @@ bool PeerService::ask(const ArchiveRead& read) {
   const auto waiting = reads_.find(read.to);
   if (waiting == reads_.end()) {
     reads_.emplace(read.to, read);
-    return push(read.to, ReadOn{});
+    return push(read.to, PendingRead{});
   }
   // The slots sent in the meantime may still be on their way, so do not send them twice.
   const SequenceNumber reached = waiting->second.first;
@@ -35,7 +35,7 @@ bool PeerService::ask(const ArchiveRead& read) {
 bool PeerService::push(ReplicaId peer, Item item) {
   const auto dropped = queue_.push(peer, std::move(item), 1);
   if (!dropped) return true;
-  if (std::holds_alternative<ReadOn>(dropped->item)) reads_.erase(dropped->key);
+  if (std::holds_alternative<PendingRead>(dropped->item)) reads_.erase(dropped->key);
   return false;
 }
 
@@ -50,7 +50,7 @@ std::optional<PeerService::Turn> PeerService::next() {
 void PeerService::charge(ReplicaId peer, std::size_t bytes) {
   const std::size_t cost = kAnswerCost + bytes;
   spent_ += cost;
-  if (charges_askers()) queue_.charge(peer, cost);
+  if (charges_requesters()) queue_.charge(peer, cost);
 }
 
 }  // namespace breakwater

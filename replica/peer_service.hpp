@@ -24,7 +24,7 @@ class PeerService {
 
   // True for a state request, for a learner's question, and for a status of any engine (which asks for whatever its
   // sender lacks).
-  static bool is_question(const Message& message);
+  static bool is_peer_request(const Message& message);
 
   // Returns false if a question had to be dropped, possibly this one. The peer with the longest queue loses it.
   bool ask(Verified<MessagePtr> question);
@@ -40,12 +40,12 @@ class PeerService {
   std::size_t waiting() const { return queue_.size(); }
 
  private:
-  struct ReadOn {};  // a turn for the peer's entry in `reads_`
-  using Item = std::variant<Verified<MessagePtr>, ReadOn>;
+  struct PendingRead {};  // a turn for the peer's entry in `reads_`
+  using Item = std::variant<Verified<MessagePtr>, PendingRead>;
   bool push(ReplicaId peer, Item item);
 
   const std::size_t bytes_per_tick_;
-  FairQueue<ReplicaId, Item> queue_{{kMaxWaitingQuestions, kMaxWaitingQuestions}};
+  FairQueue<ReplicaId, Item> queue_{{kMaxWaitingPeerQueries, kMaxWaitingPeerQueries}};
   std::map<ReplicaId, ArchiveRead> reads_;
   std::size_t spent_ = 0;  // in this tick, plus the excess of earlier ticks
 };

@@ -1,7 +1,7 @@
 // Starts a replica from its store: checkpoint, archive and journal.
 #include "replica/leaf_keys.hpp"
-#include "replica/past_history.hpp"
 #include "replica/replica.hpp"
+#include "replica/superseded_history.hpp"
 
 namespace breakwater {
 
@@ -50,12 +50,12 @@ std::expected<void, StoreError> Replica::restore() {
         const std::vector<Application::Answer> answers = application_.apply(*slot);
         if (parts_->on_replay) parts_->on_replay(*slot, answers);
         executed_ = slot->sequence;
-        note_group_affairs(false);
+        record_group_changes(false);
         return true;
       });
   if (!slots) return std::unexpected(slots.error());
   if (damage) return std::unexpected(*damage);
-  application_.take_dismissed();
+  application_.take_invalidated_clients();
   return {};
 }
 
@@ -74,7 +74,7 @@ std::expected<void, StoreError> Replica::load_leaves() {
 std::expected<Recovered, StoreError> Replica::read_journal() {
   Recovered recovered;
   recovered.delivered = executed_;
-  const auto checkpoints = taken_over(parts_->store);
+  const auto checkpoints = installed_checkpoints(parts_->store);
   if (!checkpoints) return std::unexpected(checkpoints.error());
   const SequenceNumber since = checkpoints->empty() ? SequenceNumber(0) : *checkpoints->rbegin();
   const auto find_first = [&](SequenceNumber from, SequenceNumber& first) {

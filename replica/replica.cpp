@@ -6,7 +6,7 @@
 #include "core/mutant.hpp"
 #include "crypto/receipt.hpp"
 #include "replica/membership/past_memberships.hpp"
-#include "replica/past_history.hpp"
+#include "replica/superseded_history.hpp"
 
 namespace breakwater {
 
@@ -49,7 +49,7 @@ Replica::Replica(const ReplicaParts& parts)
       application_(parts.machine, parts.roster, parts.rules),
       transfer_(parts.self, donors_in(parts.roster), parts.store, parts.message_sender),
       service_(std::in_place, parts.service_per_tick),
-      archive_room_(std::in_place, parts.store, parts.archive_bytes) {
+      archive_quota_(std::in_place, parts.store, parts.archive_bytes) {
   if (parts.chain_entry != nullptr) application_.enter(*parts.chain_entry);
   if (parts.donors) transfer_.change_donors(*parts.donors);
 }
@@ -70,32 +70,32 @@ std::optional<RejectReason> Replica::admit(const RequestHead& request) const {
 std::expected<MessagePtr, RejectReason> Replica::admit(MessagePtr message, std::optional<ReplicaId> from) const {
   if (is_paused()) return std::unexpected(RejectReason::no_room);
   if (const auto refusal = refusal_of_relay(*message)) return std::unexpected(*refusal);
-  if (chain_body<Follow>(*message) != nullptr) return message;
+  if (chain_body<CatchUpRequest>(*message) != nullptr) return message;
   const auto* part = dynamic_cast<const TransferMessage*>(message.get());
   const bool is_direct = from == message->sender();
-  if (part == nullptr) message = engine_->worth_checking(std::move(message));
+  if (part == nullptr) message = engine_->part_to_verify(std::move(message));
   const std::optional<RejectReason> reason = part == nullptr ? engine_->admit(*message) : transfer_.admit(*part);
   if (reason) return std::unexpected(*reason);
-  return is_direct && from == message->sender() ? engine_->spare(std::move(message)) : message;
+  return is_direct && from == message->sender() ? engine_->defer_verification(std::move(message)) : message;
 }
 
-bool Replica::notice(ClientId client, KeyVersion key, const Notice& notice) {
-  return !is_paused() && group().client(client) != nullptr && engine_->notice(client, key, notice);
+bool Replica::request_auth(ClientId client, KeyVersion key, const RequestAuth& request_auth) {
+  return !is_paused() && group().client(client) != nullptr && engine_->request_auth(client, key, request_auth);
 }
 
-void Replica::check_late(const GateAuthenticator& gate) {
-  const MessagePtr message = is_paused() ? nullptr : engine_->to_check_late();
+void Replica::verify_deferred(const GateAuthenticator& gate) {
+  const MessagePtr message = is_paused() ? nullptr : engine_->next_deferred_verification();
   if (message == nullptr) return;
   Authenticated verdict = gate.authenticate(message, message->sender());
   if (verdict.good) return;
-  if (on_bad_hearsay) on_bad_hearsay(*message);
+  if (on_deferred_verification_failed) on_deferred_verification_failed(*message);
   step(std::move(verdict));
 }
 
 std::optional<RejectReason> Replica::refusal_of_relay(const Message& message) const {
-  const RequestPtr request = message.passed_on();
+  const RequestPtr request = message.relayed_client_request();
   if (request == nullptr) return std::nullopt;
-  if (application_.knows_answer(*request)) return RejectReason::already_executed;
+  if (application_.cached_result_bytes(*request)) return RejectReason::already_executed;
   if (group().is_outdated(request->client, key_version_of(request->body))) return RejectReason::not_permitted;
   return std::nullopt;
 }
@@ -104,8 +104,8 @@ bool Replica::step(Authenticated message) {
   if (message.dropped) count_rejected(*message.dropped);
   else if (is_paused()) count_rejected(RejectReason::no_room);
   if (is_paused()) return false;
-  if (message.unsigned_lie) engine_->distrust(std::move(*message.unsigned_lie));
-  if (message.signed_lie) engine_->convict(std::move(*message.signed_lie));
+  if (message.unprovable_fault) engine_->on_unprovable_fault(std::move(*message.unprovable_fault));
+  if (message.provable_fault) engine_->convict(std::move(*message.provable_fault));
   return message.good && step(std::move(*message.good));
 }
 
@@ -116,21 +116,21 @@ bool Replica::step(Verified<MessagePtr> verified) {
     count_rejected(*refusal);
     return false;
   }
-  if (PeerService::is_question(*message)) {
+  if (PeerService::is_peer_request(*message)) {
     if (!service_->ask(std::move(verified))) count_rejected(RejectReason::throttled);
     return false;
   } else if (const auto* part = dynamic_cast<const TransferMessage*>(message.get())) {
     refusal = transfer_.step(*part);
   } else {
     engine_->step(std::move(verified));
-    return engine_->has_used_up(*message);
+    return engine_->is_single_use(*message);
   }
   if (refusal) count_rejected(*refusal);
   return !refusal;
 }
 
 void Replica::tick(AgreedTime wall_clock) {
-  ++ticks_without_try_;
+  ++ticks_since_retry_;
   wall_clock_ = wall_clock;
   transfer_.tick();
   service_->tick();
@@ -143,9 +143,9 @@ bool Replica::request(Verified<RequestPtr> request) {
     count_rejected(RejectReason::no_room);
     return false;
   }
-  if (const std::optional<std::size_t> bytes = application_.knows_answer(**request)) {
-    const std::size_t cost = Application::cost_of_answer(**request, *bytes);
-    if (cost <= kShortAnswerBytes) answer_again(*request);
+  if (const std::optional<std::size_t> bytes = application_.cached_result_bytes(**request)) {
+    const std::size_t cost = Application::reply_cost(**request, *bytes);
+    if (cost <= kShortAnswerBytes) resend_reply(*request);
     else if (!repeated_.add(*request, cost)) count_rejected(RejectReason::throttled);
     return false;
   }
@@ -153,13 +153,13 @@ bool Replica::request(Verified<RequestPtr> request) {
     count_rejected(RejectReason::not_permitted);
     // A later key may still come into force here.
     if (group().is_outdated((*request)->client, key) && engine_->status().answers)
-      turn_away(**request, ReplyStatus::key_refused);
+      send_refusal(**request, ReplyStatus::key_refused);
     return false;
   }
   if (const std::optional<RejectReason> refusal = engine_->admit(**request)) {
     count_rejected(*refusal);
     if (*refusal != RejectReason::already_pending) {
-      turn_away(**request, *refusal == RejectReason::not_leader ? ReplyStatus::redirected : ReplyStatus::overloaded);
+      send_refusal(**request, *refusal == RejectReason::not_leader ? ReplyStatus::redirected : ReplyStatus::overloaded);
     }
     return false;
   }
@@ -167,23 +167,23 @@ bool Replica::request(Verified<RequestPtr> request) {
   if (is_read) return true;
   const RequestPtr taken = *request;
   engine_->submit(std::move(request), false);
-  return !engine_->pays_debt(*taken);
+  return !engine_->pay_debt(*taken);
 }
 
-void Replica::answer_again(const RequestPtr& request) {
+void Replica::resend_reply(const RequestPtr& request) {
   const EngineStatus status = engine_->status();
   if (status.quarantined || status.silent) return count_rejected(RejectReason::quarantined);
   // A long answer takes a while to copy. Skip that for a client that does not read its answers.
-  const std::optional<std::size_t> bytes = application_.knows_answer(*request);
+  const std::optional<std::size_t> bytes = application_.cached_result_bytes(*request);
   if (!bytes || !parts_->message_sender.reaches(request->client, request->number, *bytes)) return;
-  answer(*application_.answered(request), status.view);
+  answer(*application_.cached_answer(request), status.view);
 }
 
 // A read without a slot sees the time of the last slot. So it needs its own slot if a hold or lease has ended since.
 // Long lists also need slots, because clients take turns for slots.
 bool Replica::may_be_read(const Request& request) const {
-  return application_.only_reads(request) && application_.is_light(request) &&
-         application_.reads_alike(request, wall_clock_);
+  return application_.only_reads(request) && application_.is_cheap(request) &&
+         application_.reads_same_at(request, wall_clock_);
 }
 
 Reply Replica::reply_for(const Request& request, ReplyStatus status, ViewNumber view) const {
@@ -197,7 +197,7 @@ Reply Replica::reply_for(const Request& request, ReplyStatus status, ViewNumber 
   return reply;
 }
 
-void Replica::turn_away(const Request& request, ReplyStatus status) {
+void Replica::send_refusal(const Request& request, ReplyStatus status) {
   Reply reply = reply_for(request, status, engine_->status().view);
   if (status == ReplyStatus::redirected) reply.leader = engine_->redirect();
   parts_->message_sender.reply(reply);
@@ -205,22 +205,22 @@ void Replica::turn_away(const Request& request, ReplyStatus status) {
 
 std::expected<void, StoreError> Replica::run() {
   // Retrying a large transaction can take longer than a tick, and input has priority.
-  if (is_paused() && ticks_without_try_ < kRetryTicks) return {};
-  ticks_without_try_ = 0;
-  if (is_paused() && !parts_->store.may_have_room()) return {};
-  if (!is_paused() || transfer_is_short_) run_transfer();
-  if (!failure_ && !transfer_is_short_) perform();
+  if (is_paused() && ticks_since_retry_ < kRetryTicks) return {};
+  ticks_since_retry_ = 0;
+  if (is_paused() && !parts_->store.may_have_space()) return {};
+  if (!is_paused() || transfer_needs_space_) run_transfer();
+  if (!failure_ && !transfer_needs_space_) perform();
   serve_peers();
   if (failure_) return std::unexpected(*failure_);
   if (is_paused()) return {};
-  while (const RequestPtr request = repeated_.next()) answer_again(request);
+  while (const RequestPtr request = repeated_.next()) resend_reply(request);
   return {};
 }
 
 void Replica::perform() {
-  const std::expected<void, Unsaved> done = effects_.run(*engine_, *this);
-  BW_ASSERT(done || failure_ || (shortage_ && done.error() == Unsaved::no_room));
-  if (done && owes_transaction_ && !persist({})) return;
+  const std::expected<void, PersistError> done = effects_.run(*engine_, *this);
+  BW_ASSERT(done || failure_ || (out_of_space_ && done.error() == PersistError::no_space));
+  if (done && must_commit_ && !persist({})) return;
   if (done) run_transfer();  // a fetch that the engine asked for begins at once
 }
 
@@ -247,7 +247,7 @@ std::size_t Replica::serve(PeerService::Turn turn) {
     if (!cost) failure_ = cost.error();  // damaged data is never served; run() reports it
     return cost.value_or(0);
   }
-  if (const auto* follow = chain_body<Follow>(**question)) return serve_learner(turn.peer, *follow);
+  if (const auto* follow = chain_body<CatchUpRequest>(**question)) return serve_learner(turn.peer, *follow);
   const std::uint64_t messages = counters_.messages_sent, bytes = parts_->message_sender.bytes_sent();
   engine_->step(std::move(question));
   perform();
@@ -273,13 +273,13 @@ std::size_t Replica::serve_slot(const ArchiveRead& read) {
 // If the disk has no room for fetched data, the replica pauses, as it does for a transaction of its engine.
 void Replica::run_transfer() {
   const auto outcome = transfer_.run();
-  if (!outcome && !outcome.error().no_room) {
+  if (!outcome && !outcome.error().no_space) {
     failure_ = outcome.error();
     return;
   }
-  if (!outcome) shortage_ = outcome.error();
-  else if (transfer_is_short_) shortage_.reset();
-  transfer_is_short_ = !outcome;
+  if (!outcome) out_of_space_ = outcome.error();
+  else if (transfer_needs_space_) out_of_space_.reset();
+  transfer_needs_space_ = !outcome;
   if (outcome && *outcome) engine_->fetched((*outcome)->sequence, (*outcome)->whole);
 }
 
@@ -288,43 +288,43 @@ EngineStatus Replica::status() const {
   const std::string progress = transfer_.progress();
   status.fetches_state = !progress.empty();
   if (status.fetches_state) status.waiting_for = progress;
-  if (!shortage_) return status;
+  if (!out_of_space_) return status;
   status.role = "paused";
-  status.waiting_for = "room on the disk: " + shortage_->message;
+  status.waiting_for = "room on the disk: " + out_of_space_->message;
   status.answers = false;
   return status;
 }
 
-std::expected<void, Unsaved> Replica::persist(std::span<const Record> records) {
-  const auto expired = archive_room_->make_room(records);
+std::expected<void, PersistError> Replica::persist(std::span<const Record> records) {
+  const auto expired = archive_quota_->reclaim_space(records);
   if (!expired) {
     failure_ = expired.error();
-    return std::unexpected(Unsaved::failed);
+    return std::unexpected(PersistError::failed);
   }
-  if (!expired->empty()) engine_->archive_begins(sequence_of_key(expired->back().key)->next());
+  if (!expired->empty()) engine_->set_archive_start(sequence_of_key(expired->back().key)->next());
   std::ranges::copy(*expired, std::back_inserter(with_next_transaction_));
   std::ranges::transform(records, std::back_inserter(with_next_transaction_), sealed);
   parts_->message_sender.flush();  // messages that are ready must not wait for the disk
   const std::expected<void, StoreError> done = parts_->store.commit_sealed(with_next_transaction_);
-  if (!done && done.error().no_room) {
-    shortage_ = done.error();  // the same records are retried, and counted only once
-    return std::unexpected(Unsaved::no_room);
+  if (!done && done.error().no_space) {
+    out_of_space_ = done.error();  // the same records are retried, and counted only once
+    return std::unexpected(PersistError::no_space);
   }
   if (!done) {
     failure_ = done.error();
-    return std::unexpected(Unsaved::failed);
+    return std::unexpected(PersistError::failed);
   }
-  shortage_.reset();
+  out_of_space_.reset();
   ++counters_.transactions;
   counters_.records += with_next_transaction_.size();
   with_next_transaction_ = {};
-  owes_transaction_ = false;
+  must_commit_ = false;
   if (!unsaved_checkpoint_) return {};
   const auto held = transfer_.hold(unsaved_checkpoint_->sequence, unsaved_checkpoint_->nodes);
   unsaved_checkpoint_.reset();
   if (held) return {};
   failure_ = held.error();
-  return std::unexpected(Unsaved::failed);
+  return std::unexpected(PersistError::failed);
 }
 
 void Replica::send(const Outbound& outbound) {
@@ -345,10 +345,11 @@ Execution Replica::execute(const Committed& slot) {
   reply_to(answers, slot.sequence);
   Execution execution;
   if (slot.checkpoint_due) execution.state = checkpoint(slot.sequence);
-  note_group_affairs(slot.checkpoint_due);
+  record_group_changes(slot.checkpoint_due);
   if (group().end()) engine_->end_at(*group().end());
   // No primary takes their waiting requests, so no timer may run for them.
-  for (const ClientId id : application_.take_dismissed()) execution.spent.emplace_back(id, RequestNumber(UINT64_MAX));
+  for (const ClientId id : application_.take_invalidated_clients())
+    execution.spent.emplace_back(id, RequestNumber(UINT64_MAX));
   for (const Application::Answer& a : answers) {
     if (a.verdict != SessionVerdict::fresh) continue;  // it moves no window and costs no work
     execution.spent.emplace_back(a.request->client, application_.spent(a.request->client));
@@ -451,8 +452,8 @@ SnapshotPtr Replica::load_snapshot() {
   return failure_ ? nullptr : snapshot;
 }
 
-// Erases the roots, and the archived slots that are not kept as past history (replica/past_history.hpp).
-std::expected<void, StoreError> Replica::give_up_history(const Install& install, std::vector<Record>& records) const {
+// Erases the roots, and the archived slots that are not kept as past history (replica/superseded_history.hpp).
+std::expected<void, StoreError> Replica::supersede_history(const Install& install, std::vector<Record>& records) const {
   const SequenceNumber last = install.snapshot.sequence;
   const auto erase = [&](Table table, ByteView key) {
     records.push_back({table, Bytes(key.begin(), key.end()), std::nullopt});
@@ -471,24 +472,24 @@ std::expected<void, StoreError> Replica::give_up_history(const Install& install,
     if (!is_kept(key)) return true;
     erase(Table::archive, key);
     records.push_back(
-        {Table::transcripts, past_slot_key(*sequence_of_key(key), record), Bytes(record.begin(), record.end())});
+        {Table::transcripts, superseded_slot_key(*sequence_of_key(key), record), Bytes(record.begin(), record.end())});
     return true;
   });
   if (!slots) return slots;
   bool keeps_older_past = false;
   const auto past = parts_->store.scan_keys(Table::transcripts, [&](ByteView key) {
-    if (!is_past_slot(key)) return true;
+    if (!is_superseded_slot(key)) return true;
     if (Reader(key).ordered_u64() < install.keeps_slots_from.value_or(last).value) erase(Table::transcripts, key);
     else keeps_older_past = true;
     return true;
   });
   if (!past) return past;
-  auto checkpoints = taken_over(parts_->store);
+  auto checkpoints = installed_checkpoints(parts_->store);
   if (!checkpoints) return std::unexpected(checkpoints.error());
   // Forget the boundaries between histories whose slots are no longer kept.
   checkpoints->erase(checkpoints->begin(), checkpoints->lower_bound(install.keeps_slots_from.value_or(last)));
   checkpoints->insert(last);
-  records.push_back(taken_over_record(*checkpoints));
+  records.push_back(installed_checkpoints_record(*checkpoints));
   auto states = installed_states(parts_->store);
   if (!states) return std::unexpected(states.error());
   // A state stays as long as a slot that was executed on it. An abandoned slot may have run on any earlier state.
@@ -502,24 +503,24 @@ std::expected<void, StoreError> Replica::give_up_history(const Install& install,
   });
 }
 
-std::expected<bool, Unsaved> Replica::install(const Install& install) {
+std::expected<bool, PersistError> Replica::install(const Install& install) {
   const Snapshot& snapshot = install.snapshot;
   auto leaves = transfer_.installation(snapshot.root);
   if (leaves && !*leaves) return false;
   std::vector<Record> records = install.records;
   std::expected<void, StoreError> read;
   if (!leaves) read = std::unexpected(leaves.error());
-  if (read) read = give_up_history(install, records);
+  if (read) read = supersede_history(install, records);
   if (const ChainEntry* const chain_entry = parts_->chain_entry;
       read && install.keeps_slots_from && chain_entry != nullptr && !chain_entry->configuration.kind().signs) {
-    auto given_up =
-        give_up_state(parts_->store, {chain_entry->name, executed_, state_digest()}, *install.keeps_slots_from);
-    if (given_up) records.push_back(std::move(*given_up));
-    else read = std::unexpected(given_up.error());
+    auto abandoned =
+        abandon_state(parts_->store, {chain_entry->name, executed_, state_digest()}, *install.keeps_slots_from);
+    if (abandoned) records.push_back(std::move(*abandoned));
+    else read = std::unexpected(abandoned.error());
   }
   if (!read) {
     failure_ = read.error();
-    return std::unexpected(Unsaved::failed);
+    return std::unexpected(PersistError::failed);
   }
   std::ranges::move(**leaves, std::back_inserter(records));
   records.push_back(
@@ -534,7 +535,7 @@ std::expected<bool, Unsaved> Replica::install(const Install& install) {
 }
 
 // Reloads the application from the store.
-std::expected<bool, Unsaved> Replica::reload(const Snapshot& snapshot) {
+std::expected<bool, PersistError> Replica::reload(const Snapshot& snapshot) {
   application_.clear();
   std::expected<void, StoreError> loaded = load_leaves();
   if (loaded && application_.root() != snapshot.root && checks_installed_state()) {
@@ -544,11 +545,11 @@ std::expected<bool, Unsaved> Replica::reload(const Snapshot& snapshot) {
   if (loaded) loaded = transfer_.hold(snapshot.sequence, application_.nodes());
   if (!loaded) {
     failure_ = loaded.error();
-    return std::unexpected(Unsaved::failed);
+    return std::unexpected(PersistError::failed);
   }
   executed_ = snapshot.sequence;
   proofs_.clear();
-  at_roll_call_.reset();
+  at_readiness_check_.reset();
   if (group().end()) engine_->end_at(executed_);
   if (on_install) on_install(executed_);
   return true;

@@ -14,9 +14,9 @@
 #include "crypto/signer.hpp"
 #include "replica/application.hpp"
 #include "replica/archive_quota.hpp"
+#include "replica/duplicate_request_queue.hpp"
 #include "replica/peer_service.hpp"
 #include "replica/reconfig/messages.hpp"
-#include "replica/repeated_requests.hpp"
 #include "replica/transfer/state_transfer.hpp"
 #include "store/store.hpp"
 
@@ -67,7 +67,7 @@ struct ReplicaCounters {
 };
 
 // One thread. The parts must outlive it.
-class Replica final : private World {
+class Replica final : private EffectHandler {
  public:
   static constexpr std::uint64_t kRetryTicks = 100;  // a second, by default
 
@@ -89,11 +89,11 @@ class Replica final : private World {
   // Returns whether it was useful (core/admission/penalty_meter.hpp).
   bool request(Verified<RequestPtr> request);
   // `key` is the version of the key whose channel the notice came over. Returns whether the notice was useful.
-  bool notice(ClientId client, KeyVersion key, const Notice& notice);
+  bool request_auth(ClientId client, KeyVersion key, const RequestAuth& request_auth);
   // Checks some signatures that notices have spared. Call it at each tick.
-  void check_late(const GateAuthenticator& gate);
+  void verify_deferred(const GateAuthenticator& gate);
   void tick(AgreedTime wall_clock);
-  void keep_pace(const Timing& pace) { engine_->keep_pace(pace); }
+  void set_timing(const Timing& timing) { engine_->set_timing(timing); }
   // Counts a rejection at the gate together with the engine's rejections.
   void count_rejected(RejectReason reason) { ++counters_.rejected[static_cast<std::size_t>(reason)]; }
 
@@ -109,9 +109,9 @@ class Replica final : private World {
   std::expected<void, StoreError> enter(const ReplicaParts& parts);
   const GroupState& group() const { return application_.group(); }
   // The slot and root of the latest roll call, if this process has executed it.
-  const std::optional<Fetch>& state_at_roll_call() const { return at_roll_call_; }
+  const std::optional<Fetch>& state_at_readiness_check() const { return at_readiness_check_; }
 
-  bool is_paused() const { return shortage_.has_value(); }
+  bool is_paused() const { return out_of_space_.has_value(); }
 
   EngineStatus status() const;
   std::optional<OpenSlot> open_slot() const { return engine_->open_slot(); }
@@ -128,8 +128,8 @@ class Replica final : private World {
   const ReplicaCounters& counters() const { return counters_; }
   // Called with each new piece of evidence, for the log.
   std::function<void(const EvidenceFound&)> on_evidence;
-  // Called with a proposal in which check_late() has found a bad signature, for the log.
-  std::function<void(const Message&)> on_bad_hearsay;
+  // Called with a proposal in which verify_deferred() has found a bad signature, for the log.
+  std::function<void(const Message&)> on_deferred_verification_failed;
   // Called with each slot that was executed, for observers.
   std::function<void(const Committed&, const std::vector<Application::Answer>&)> on_execute;
 
@@ -145,16 +145,16 @@ class Replica final : private World {
   std::expected<void, StoreError> load_leaves();
   std::expected<Recovered, StoreError> read_journal();
   std::expected<void, StoreError> create_engine();
-  void note_group_affairs(bool has_checkpoint);
+  void record_group_changes(bool has_checkpoint);
   std::optional<RejectReason> refusal_of_relay(const Message& message) const;
   void run_transfer();
   void perform();
   void serve_peers();
   std::size_t serve(PeerService::Turn turn);
   std::size_t serve_slot(const ArchiveRead& read);
-  std::size_t serve_learner(ReplicaId learner, const Follow& question);
+  std::size_t serve_learner(ReplicaId learner, const CatchUpRequest& question);
 
-  std::expected<void, Unsaved> persist(std::span<const Record> records) override;
+  std::expected<void, PersistError> persist(std::span<const Record> records) override;
   void send(const Outbound& outbound) override;
   Execution execute(const Committed& slot) override;
   Digest checkpoint(SequenceNumber sequence);
@@ -162,16 +162,16 @@ class Replica final : private World {
   void answer(const RequestPtr& read) override;
   SnapshotPtr load_snapshot() override;
   void fetch(const Fetch& fetch) override { transfer_.fetch(fetch); }
-  std::expected<bool, Unsaved> install(const Install& install) override;
-  std::expected<void, StoreError> give_up_history(const Install& install, std::vector<Record>& records) const;
-  std::expected<bool, Unsaved> reload(const Snapshot& snapshot);
+  std::expected<bool, PersistError> install(const Install& install) override;
+  std::expected<void, StoreError> supersede_history(const Install& install, std::vector<Record>& records) const;
+  std::expected<bool, PersistError> reload(const Snapshot& snapshot);
   void found(const EvidenceFound& evidence) override;
   void rejected(const Rejected& rejected) override;
   void answer(const Application::Answer& answer, ViewNumber view);
-  void answer_again(const RequestPtr& request);
+  void resend_reply(const RequestPtr& request);
   Reply reply_for(const Request& request, ReplyStatus status, ViewNumber view) const;
   bool may_be_read(const Request& request) const;
-  void turn_away(const Request& request, ReplyStatus status);
+  void send_refusal(const Request& request, ReplyStatus status);
   void sign_results(const std::vector<Application::Answer>& answers, SequenceNumber sequence);
   void reply_to(const std::vector<Application::Answer>& answers, SequenceNumber sequence);
 
@@ -186,14 +186,14 @@ class Replica final : private World {
   Application application_;
   std::unique_ptr<Engine> engine_;
   EffectLoop effects_;
-  std::optional<StoreError> shortage_;  // the "no room" error of the pending transaction
-  bool transfer_is_short_ = false;      // that transaction belongs to state transfer
-  std::uint64_t ticks_without_try_ = 0;
+  std::optional<StoreError> out_of_space_;  // the "no room" error of the pending transaction
+  bool transfer_needs_space_ = false;       // that transaction belongs to state transfer
+  std::uint64_t ticks_since_retry_ = 0;
   AgreedTime wall_clock_;  // at the last tick
   SequenceNumber executed_;
   StateTransfer transfer_;
   std::optional<PeerService> service_;
-  RepeatedRequests repeated_;
+  DuplicateRequestQueue repeated_;
   // The checkpoint that the next transaction saves: its sealed leaves and root, and the nodes of its tree.
   std::vector<Record> with_next_transaction_;
   struct UnsavedCheckpoint {
@@ -202,9 +202,9 @@ class Replica final : private World {
   };
   std::optional<UnsavedCheckpoint> unsaved_checkpoint_;
   std::map<SequenceNumber, SlotProof> proofs_;  // of the last kProofsKept slots
-  bool owes_transaction_ = false;               // those records must not wait for the engine's next transaction
-  std::optional<Fetch> at_roll_call_;
-  std::optional<ArchiveQuota> archive_room_;
+  bool must_commit_ = false;                    // those records must not wait for the engine's next transaction
+  std::optional<Fetch> at_readiness_check_;
+  std::optional<ArchiveQuota> archive_quota_;
   std::optional<StoreError> failure_;
   ReplicaCounters counters_;
 };

@@ -8,18 +8,18 @@
 namespace breakwater {
 
 // Called after each slot. The last slot of a configuration gets a checkpoint, whatever the interval.
-void Replica::note_group_affairs(bool has_checkpoint) {
-  if (group().roll_call() == executed_) at_roll_call_ = Fetch{executed_, application_.root()};
+void Replica::record_group_changes(bool has_checkpoint) {
+  if (group().readiness_check() == executed_) at_readiness_check_ = Fetch{executed_, application_.root()};
   if (group().end() != executed_) return;
   if (!has_checkpoint) checkpoint(executed_);
-  owes_transaction_ = true;
+  must_commit_ = true;
 }
 
 void Replica::close(std::vector<Record> records) {
   BW_ASSERT(!is_paused());
   engine_->end_at(executed_);
   std::ranges::transform(records, std::back_inserter(with_next_transaction_), sealed);
-  owes_transaction_ = true;
+  must_commit_ = true;
 }
 
 std::expected<void, StoreError> Replica::enter(const ReplicaParts& parts) {
@@ -28,14 +28,14 @@ std::expected<void, StoreError> Replica::enter(const ReplicaParts& parts) {
   application_.enter(*parts.chain_entry);
   transfer_.change_donors(*parts.donors);
   service_.emplace(parts.service_per_tick);
-  archive_room_.emplace(parts.store, parts.archive_bytes);
+  archive_quota_.emplace(parts.store, parts.archive_bytes);
   return create_engine();
 }
 
 // Returns the cost, in bytes read and sent.
-std::size_t Replica::serve_learner(ReplicaId learner, const Follow& question) {
+std::size_t Replica::serve_learner(ReplicaId learner, const CatchUpRequest& question) {
   const EngineStatus status = engine_->status();
-  Followed answer{executed_, status.role == "leader"};
+  CatchUpResponse answer{executed_, status.role == "leader"};
   std::size_t bytes = 0;
   if (const SnapshotPtr last = question.with_checkpoint && !status.quarantined ? load_snapshot() : nullptr) {
     bytes += last->slot.size();

@@ -18,7 +18,7 @@ struct StoreError {
   std::string message;
   // A commit found the disk full, or the store at its maximum size. Nothing was changed or synced. The caller may retry
   // the same transaction, but must not try a different one first.
-  bool no_room = false;
+  bool no_space = false;
   bool store_is_sound = false;  // something else keeps the replica from going on
 
   static StoreError not_of_the_store(std::string line) { return {std::move(line), false, true}; }
@@ -44,7 +44,7 @@ class Disk {
   virtual std::expected<void, StoreError> commit(std::span<const Record> records) = 0;
   // Returns false after a commit found no room, for as long as a retry would fail too. The cost does not depend on the
   // size of that commit.
-  virtual bool may_have_room() { return true; }
+  virtual bool may_have_space() { return true; }
   virtual std::expected<std::optional<Bytes>, StoreError> get(Table table, ByteView key) const = 0;
   // Visits records in key order, starting at `from`. `visit` returns false to stop. The views are valid only during the
   // call.
@@ -59,7 +59,7 @@ class Disk {
   // The approximate space that a table takes.
   virtual std::uint64_t bytes_in(Table table) const = 0;
   // True when the disk has little free space, so that unneeded data should be deleted.
-  virtual bool is_short() const { return false; }
+  virtual bool is_low_on_space() const { return false; }
   // A snapshot of the table as of the last commit. It must not outlive the disk.
   virtual std::expected<std::unique_ptr<FrozenTable>, StoreError> freeze(Table table) = 0;
   // The directory, or a name in its place, for use in messages.

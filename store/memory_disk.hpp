@@ -14,7 +14,7 @@ class MemoryDisk final : public Disk {
   MemoryDisk();
 
   std::expected<void, StoreError> commit(std::span<const Record> records) override;
-  bool may_have_room() override { return !full_; }
+  bool may_have_space() override { return !full_; }
   std::expected<std::optional<Bytes>, StoreError> get(Table table, ByteView key) const override;
   std::expected<void, StoreError> scan(Table table, ByteView from,
                                        const std::function<bool(ByteView key, ByteView value)>& visit) const override;
@@ -23,7 +23,7 @@ class MemoryDisk final : public Disk {
       const std::function<void(const Record& record, ByteView before)>& visit) const override;
   std::expected<std::optional<Bytes>, StoreError> last_key(Table table) const override;
   std::uint64_t bytes_in(Table table) const override;
-  bool is_short() const override { return short_; }
+  bool is_low_on_space() const override { return low_on_space_; }
   std::expected<std::unique_ptr<FrozenTable>, StoreError> freeze(Table table) override;
   std::string where() const override { return "memory"; }
 
@@ -32,7 +32,7 @@ class MemoryDisk final : public Disk {
   // While it is full, commits find no room.
   void set_full(bool full) { full_ = full; }
   bool is_full() const { return full_; }
-  void set_short(bool is_short) { short_ = is_short; }
+  void set_low_on_space(bool is_low_on_space) { low_on_space_ = is_low_on_space; }
   // Flips the bits of `mask` in one byte of a stored value. False when there is no such byte.
   bool damage(Table table, ByteView key, std::size_t byte_index, std::uint8_t mask);
   // Makes a stored record disappear.
@@ -52,7 +52,7 @@ class MemoryDisk final : public Disk {
                          const std::function<bool(ByteView key, ByteView value)>& visit);
   std::array<std::shared_ptr<Rows>, kTableCount> tables_;  // shared with snapshots until the next write
   std::optional<std::uint64_t> commits_left_;
-  bool full_ = false, short_ = false;
+  bool full_ = false, low_on_space_ = false;
 };
 
 }  // namespace breakwater

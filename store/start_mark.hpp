@@ -6,14 +6,14 @@
 
 namespace breakwater {
 
-enum class Start : std::uint8_t {
+enum class StartPhase : std::uint8_t {
   asks,    // the store is empty
   joined,  // the other replicas allowed it to join
   begun,   // the question does not come up again
 };
-std::expected<Start, StoreError> start_of(const Store& store);
+std::expected<StartPhase, StoreError> start_phase_of(const Store& store);
 // Claims an empty store.
-std::expected<void, StoreError> note_joined(Store& store);
-std::expected<void, StoreError> note_begun(Store& store);
+std::expected<void, StoreError> mark_joined(Store& store);
+std::expected<void, StoreError> mark_begun(Store& store);
 
 }  // namespace breakwater

@@ -141,13 +141,13 @@ std::expected<Store, StoreError> Store::open(Disk& disk, const StoreIdentity& id
   return store;
 }
 
-std::expected<void, StoreError> Store::claim(std::vector<Record> besides) {
+std::expected<void, StoreError> Store::claim(std::vector<Record> extra_records) {
   const auto present = disk_->get(Table::meta, kIdentityKey);
   if (!present) return std::unexpected(present.error());
   if (*present)
     return std::unexpected(StoreError{where() + " was claimed by another process meanwhile; stop that process"});
   identity_.rules.clear();
-  return write_identity(std::move(besides));
+  return write_identity(std::move(extra_records));
 }
 
 std::expected<void, StoreError> Store::keep_rules(const Rules& rules) {
@@ -158,12 +158,12 @@ std::expected<void, StoreError> Store::keep_rules(const Rules& rules) {
   return written;
 }
 
-std::expected<void, StoreError> Store::write_identity(std::vector<Record> besides) {
+std::expected<void, StoreError> Store::write_identity(std::vector<Record> extra_records) {
   Writer value;
   value.u32(kStoreFormat).fixed(identity_.cluster).u32(identity_.replica.value).text(identity_.service);
   for (const auto& [name, rule] : identity_.rules) value.text(name).text(rule);
-  besides.push_back({Table::meta, kIdentityKey, value.take()});
-  return commit(besides);
+  extra_records.push_back({Table::meta, kIdentityKey, value.take()});
+  return commit(extra_records);
 }
 
 std::expected<void, StoreError> Store::commit(std::span<const Record> records) {

@@ -53,20 +53,20 @@ class Store {
   bool was_empty() const { return was_empty_; }
   // Writes the identity into an empty store, without the rules. A replica calls this once it knows that it may start
   // empty. `besides` is written in the same transaction. The errors are those of commit().
-  std::expected<void, StoreError> claim(std::vector<Record> besides = {});
+  std::expected<void, StoreError> claim(std::vector<Record> extra_records = {});
   // Saves the rules, once the group is known to use the same ones. Does nothing if the store already has rules.
   std::expected<void, StoreError> keep_rules(const Rules& rules);
   std::string where() const { return disk_->where(); }
 
   // Seals the records, commits them with the updated head, and syncs. If several records have the same key, the last
-  // one wins. Every error means fail-stop, except StoreError::no_room.
+  // one wins. Every error means fail-stop, except StoreError::no_space.
   std::expected<void, StoreError> commit(std::span<const Record> records);
   // Like commit(), for records that are already sealed (store/layout.hpp). It sorts them into the disk's order; the
   // caller still owns them.
   std::expected<void, StoreError> commit_sealed(std::vector<Record>& records);
-  bool may_have_room() { return disk_->may_have_room(); }  // see Disk
+  bool may_have_space() { return disk_->may_have_space(); }  // see Disk
   std::uint64_t bytes_in(Table table) const { return disk_->bytes_in(table); }
-  bool is_short() const { return disk_->is_short(); }
+  bool is_low_on_space() const { return disk_->is_low_on_space(); }
   // A damaged value is an error that names table and key.
   std::expected<std::optional<Bytes>, StoreError> get(Table table, ByteView key) const;
   std::expected<void, StoreError> scan(Table table, ByteView from,
@@ -81,7 +81,7 @@ class Store {
 
  private:
   explicit Store(Disk& disk) : disk_(&disk) {}
-  std::expected<void, StoreError> write_identity(std::vector<Record> besides = {});
+  std::expected<void, StoreError> write_identity(std::vector<Record> extra_records = {});
   std::expected<void, StoreError> count(std::span<const Record> records, StoreHead& head) const;
   Disk* disk_;
   StoreIdentity identity_{};

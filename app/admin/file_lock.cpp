@@ -12,7 +12,7 @@ namespace breakwater {
 FileLock::FileLock(const std::filesystem::path& file)
     : fd_(::open(file.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600)) {
   if (fd_ < 0) throw UserError(file.string() + ": cannot be written; run this as the owner of the cluster");
-  give_to_owner_of(file.parent_path(), file);
+  chown_like(file.parent_path(), file);
 }
 
 FileLock::~FileLock() { ::close(fd_); }

@@ -56,7 +56,9 @@ ClusterConfig make_config(const InitArguments& a, const std::filesystem::path& d
     const NewKeys keys = new_keys();
     const std::string name = id == 0 ? "operator" : "desk-" + std::to_string(id);
     // `book` uses the first desk by default, so that desk may also lead background jobs.
-    const ClientRole role = id == 0 ? ClientRole::operator_role : id == 1 ? ClientRole::coordinator : ClientRole::desk;
+    const ClientRole role = id == 0   ? ClientRole::operator_role
+                            : id == 1 ? ClientRole::coordinator
+                                      : ClientRole::writer;
     config.clients[ClientId(id)] = {keys.key, role, name, keys.curve_key};
     write_keys(dir / "clients" / name, keys.secret);
   }
@@ -119,7 +121,7 @@ NewKeys new_keys() {
   return {{seed, curve.secret_key}, SigningKey::from_seed(seed).public_key(), curve.public_key};
 }
 
-std::string contradicted(const InitArguments& a, const ClusterConfig& made) {
+std::string conflicting_options(const InitArguments& a, const ClusterConfig& made) {
   std::string options;
   const auto expect = [&](const char* option, bool as_made) {
     if (!as_made) options += (options.empty() ? "" : ", ") + std::string(option);
@@ -135,7 +137,8 @@ std::string contradicted(const InitArguments& a, const ClusterConfig& made) {
                                           return replica.second.host ==
                                                  host_of(a, made.quorums().place_of(replica.first));
                                         })));
-  expect("--desks", !a.desks || founders_among(made.clients).size() == std::size_t{*a.desks} + 1);  // and the operator
+  expect("--desks",
+         !a.desks || initial_clients_of(made.clients).size() == std::size_t{*a.desks} + 1);  // and the operator
   expect("--fault-injection", !a.fault_injection || made.fault_injection);
   return options;
 }

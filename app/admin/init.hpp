@@ -30,7 +30,7 @@ NewKeys new_keys();
 std::vector<std::uint16_t> free_ports(std::size_t count);
 
 // Returns the options that contradict the existing cluster, such as "--desks, --hosts".
-std::string contradicted(const InitArguments& arguments, const ClusterConfig& made);
+std::string conflicting_options(const InitArguments& arguments, const ClusterConfig& made);
 // Creates the keys, cluster.toml and the directories atomically, and returns the configuration. Refuses to overwrite a
 // cluster. Throws UserError.
 ClusterConfig init_cluster(const std::filesystem::path& dir, InitArguments arguments);

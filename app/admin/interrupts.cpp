@@ -13,11 +13,11 @@ std::atomic<int> interrupted = 0;  // free of locks, so a handler may set it, an
 bool was_interrupted() { return interrupted != 0; }
 
 void catch_interrupts() {
-  const auto note = [](int) { interrupted = 1; };
+  const auto handler = [](int) { interrupted = 1; };
   // Catch SIGINT even if the shell has it ignored, as it does for a command started with '&'.
-  for (const int number : {SIGINT, SIGTERM, SIGQUIT}) std::signal(number, note);
+  for (const int number : {SIGINT, SIGTERM, SIGQUIT}) std::signal(number, handler);
   // Under 'nohup', SIGHUP stays ignored: closing the terminal is then not a request to stop.
-  if (std::signal(SIGHUP, SIG_IGN) != SIG_IGN) std::signal(SIGHUP, note);
+  if (std::signal(SIGHUP, SIG_IGN) != SIG_IGN) std::signal(SIGHUP, handler);
   std::signal(SIGPIPE, SIG_IGN);
 }
 

@@ -9,7 +9,7 @@
 
 namespace breakwater {
 
-int give_to_owner_of(const std::filesystem::path& model, const std::filesystem::path& made) {
+int chown_like(const std::filesystem::path& model, const std::filesystem::path& made) {
   if (::geteuid() != 0) return 0;
   struct stat owner{};
   if (::stat(model.c_str(), &owner) != 0) return errno;

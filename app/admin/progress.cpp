@@ -10,7 +10,7 @@ namespace breakwater {
 
 namespace {
 
-std::string time_in_words(double seconds) {
+std::string format_duration(double seconds) {
   const auto whole = [](double value) { return std::to_string(std::llround(std::ceil(value))); };
   if (seconds <= 100) return whole(seconds) + " s";
   return seconds <= 6000 ? whole(seconds / 60) + " min" : whole(seconds / 3600) + " h";
@@ -18,13 +18,13 @@ std::string time_in_words(double seconds) {
 
 }  // namespace
 
-std::string progress_text(std::uint64_t done, std::optional<std::uint64_t> total, const std::string& things,
+std::string progress_text(std::uint64_t done, std::optional<std::uint64_t> total, const std::string& unit,
                           std::chrono::duration<double> elapsed) {
-  std::string text = std::to_string(done) + (total ? " of " + std::to_string(*total) : "") + " " + things;
+  std::string text = std::to_string(done) + (total ? " of " + std::to_string(*total) : "") + " " + unit;
   if (done == 0 || elapsed.count() < 0.5) return text;
   const double rate = static_cast<double>(done) / elapsed.count();
-  text += ", " + (rate >= 2 ? std::to_string(std::llround(rate)) + " a second" : time_in_words(1 / rate) + " each");
-  if (total && *total > done) text += ", " + time_in_words(static_cast<double>(*total - done) / rate) + " left";
+  text += ", " + (rate >= 2 ? std::to_string(std::llround(rate)) + " a second" : format_duration(1 / rate) + " each");
+  if (total && *total > done) text += ", " + format_duration(static_cast<double>(*total - done) / rate) + " left";
   return text;
 }
 
@@ -38,7 +38,7 @@ void ProgressLine::show(std::uint64_t done, const std::string& more) {
   next_ = now + std::chrono::milliseconds(250);
   winsize window{};
   if (::ioctl(STDERR_FILENO, TIOCGWINSZ, &window) != 0) return;  // no terminal
-  const std::string text = progress_text(done, total_, things_, now - started_) + (more.empty() ? "" : "; " + more);
+  const std::string text = progress_text(done, total_, unit_, now - started_) + (more.empty() ? "" : "; " + more);
   // A line that wraps could not be drawn over.
   std::cerr << "\r\033[K" << text.substr(0, window.ws_col == 0 ? text.size() : window.ws_col - 1u) << std::flush;
   is_drawn_ = true;

@@ -8,13 +8,13 @@
 namespace breakwater {
 
 // "1200 of 5000 commands, 400 a second, 10 s left". Without `total`, it has no time left.
-std::string progress_text(std::uint64_t done, std::optional<std::uint64_t> total, const std::string& things,
+std::string progress_text(std::uint64_t done, std::optional<std::uint64_t> total, const std::string& unit,
                           std::chrono::duration<double> elapsed);
 
 // One line on stderr, if that is a terminal. It is erased when this object ends. One thread.
 class ProgressLine {
  public:
-  ProgressLine(std::string things, std::optional<std::uint64_t> total) : things_(std::move(things)), total_(total) {}
+  ProgressLine(std::string unit, std::optional<std::uint64_t> total) : unit_(std::move(unit)), total_(total) {}
   ~ProgressLine();
   ProgressLine(const ProgressLine&) = delete;
   ProgressLine& operator=(const ProgressLine&) = delete;
@@ -24,7 +24,7 @@ class ProgressLine {
 
  private:
   using Clock = std::chrono::steady_clock;
-  std::string things_;
+  std::string unit_;
   std::optional<std::uint64_t> total_;
   Clock::time_point started_ = Clock::now(), next_ = started_;
   bool is_drawn_ = false;

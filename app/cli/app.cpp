@@ -66,14 +66,12 @@ void occupy_standard_descriptors() {
 }
 
 void add_commands(Subcommand app, GlobalOptions& options) {
-  app.add_option(
-         "--dir", options.dir,
-         "the cluster directory (default: $BREAKWATER_DIR, then ./cluster)")
+  app.add_option("--dir", options.dir, "the cluster directory (default: $BREAKWATER_DIR, then ./cluster)")
       .not_empty("must name a directory");
   app.add_flag("--json", options.json, "print one JSON document on one line of stdout");
   app.add_option("--timeout", options.timeout_s, "how long to wait for the group, in seconds").range(0.001, 1e6);
   app.has_version(fmt::format("breakwater {} (commit {}, rules up to {}, store format {})", version(), source_commit(),
- options.program.latest_rules, kStoreFormat));
+                              options.program.latest_rules, kStoreFormat));
   add_init_command(app, options);
   add_start_command(app, options);
   add_stop_command(app, options);
@@ -146,7 +144,7 @@ int run(int argc, char** argv, const Program& program) {
   options.program = program;
   int exit_code = kDone;
   try {
-    if (const auto failure = crypto_start()) throw UserError("this machine's cryptography does not work: " + *failure);
+    if (const auto failure = crypto_init()) throw UserError("this machine's cryptography does not work: " + *failure);
     exit_code = run_command_line(argc, argv, [&](Subcommand app) { add_commands(app, options); });
   } catch (const UserError& error) {
     return fail_with(error.what());

@@ -7,17 +7,17 @@
 #include "app/admin/health/group_status.hpp"
 #include "app/admin/interrupts.hpp"
 #include "app/cli/output/output.hpp"
-#include "app/cli/receipt_keeper.hpp"
+#include "app/cli/receipt_writer.hpp"
 #include "booking/limits.hpp"
 
 namespace breakwater::cli {
 
 namespace {
 
-constexpr auto kFirstLook = std::chrono::milliseconds(300);  // without an answer by then, check the processes
+constexpr auto kProcessCheckDelay = std::chrono::milliseconds(300);  // without an answer by then, check the processes
 
 // The state of a request.
-struct Answer : Awaited {
+struct Answer : SendResult {
   std::optional<booking::Result> result;  // what the group decided, if that is known
 };
 
@@ -28,12 +28,12 @@ std::optional<booking::Result> result_of(const Outcome& outcome) {
 
 Answer ask(const ClusterDir& cluster, ClusterClient& client, const booking::Command& command,
            ClientProxy::Clock::duration timeout) {
-  const Awaited awaited = send_and_wait(cluster, client, booking::encode(command), timeout);
-  return {awaited, awaited.outcome ? result_of(*awaited.outcome) : std::nullopt};
+  const SendResult send_result = send_and_wait(cluster, client, booking::encode(command), timeout);
+  return {send_result, send_result.outcome ? result_of(*send_result.outcome) : std::nullopt};
 }
 
 // The flags of `book show` that tell whether a command happened. Empty if the command is itself a question.
-std::string question_about(const booking::Command& command) {
+std::string show_flags_for(const booking::Command& command) {
   const std::string name(booking::describe_kind(command).shown_by);
   if (name.empty()) return "";
   const Json value = command_json(command)[name];
@@ -65,14 +65,14 @@ std::string why_unknown(const Answer& answer, const Quorums& quorums) {
 }
 
 // Tells the user what is known and what to do next, in at most two lines.
-std::string tell_unknown(const ClusterDir& cluster, const std::string& as, const Answer& answer, std::size_t answering,
-                         const booking::Command& command) {
+std::string unknown_outcome_text(const ClusterDir& cluster, const std::string& as, const Answer& answer,
+                                 std::size_t answering, const booking::Command& command) {
   if (!answer.is_sent()) {
     const std::string why = was_interrupted() ? "interrupted" : why_not_sent(cluster, as, answering);
     return "not sent, nothing has happened: " + why;
   }
   const std::string why = "unknown: " + why_unknown(answer, cluster.quorums());
-  const std::string question = question_about(command);
+  const std::string question = show_flags_for(command);
   if (question.empty()) return why + "; ask again";
   return why + "; it may have happened, or may still happen\n  ask with: " +
          command_for(cluster.dir, "book --as " + shell_word(as)) + " show " + question;
@@ -201,18 +201,18 @@ std::string refusal(const booking::Result& result, const booking::Command& comma
 
 }  // namespace
 
-Awaited send_and_wait(const ClusterDir& cluster, ClusterClient& client, Bytes command,
-                      ClientProxy::Clock::duration timeout) {
-  Awaited answer;
+SendResult send_and_wait(const ClusterDir& cluster, ClusterClient& client, Bytes command,
+                         ClientProxy::Clock::duration timeout) {
+  SendResult answer;
   client.submit({std::move(command)}, timeout, [&](const Outcome& outcome) { answer.outcome = outcome; });
-  const ClientProxy::Clock::time_point look = ClientProxy::Clock::now() + kFirstLook;
-  bool has_looked = false;
+  const ClientProxy::Clock::time_point check_at = ClientProxy::Clock::now() + kProcessCheckDelay;
+  bool has_checked = false;
   while (!answer.outcome && !was_interrupted()) {
     pump({&client});
     answer.sent = std::max(answer.sent, client.client().first_outstanding());
-    if (has_looked || ClientProxy::Clock::now() < look) continue;
-    has_looked = true;
-    if (!answer.is_sent() && client.client().greeted() == 0 && is_stopped(cluster)) break;
+    if (has_checked || ClientProxy::Clock::now() < check_at) continue;
+    has_checked = true;
+    if (!answer.is_sent() && client.client().announce_replies() == 0 && is_stopped(cluster)) break;
   }
   if (answer.outcome) answer.sent = std::max(answer.sent, answer.outcome->number);
   return answer;
@@ -226,21 +226,22 @@ int book(const GlobalOptions& options, const std::string& as, const std::string&
                     std::to_string(kMaxCommandBytes) + "; use shorter names, or fewer at a time");
   }
   catch_interrupts();
-  std::optional<ReceiptKeeper> receipt;
+  std::optional<ReceiptWriter> receipt;
   if (!receipt_file.empty()) receipt.emplace(cluster, receipt_file);
   ClusterClient client(cluster, as, nullptr, ClusterClient::kOne);
   if (receipt) receipt->ask(client);
   const Answer answer = ask(cluster, client, command, options.timeout_or(30));
-  if (receipt && answer.outcome) receipt->keep(*answer.outcome, client.chain());
+  if (receipt && answer.outcome) receipt->save(*answer.outcome, client.chain());
   if (options.json) {
     Json json = answer_json(answer, as);
     const auto* has = answer.result ? std::get_if<booking::ClassesView>(&answer.result->view) : nullptr;
     if (has != nullptr) json["classes"] = has->classes;
-    if (receipt) json["receipt"] = receipt->kept() ? Json(receipt->file()) : Json(nullptr);
+    if (receipt) json["receipt"] = receipt->is_saved() ? Json(receipt->file()) : Json(nullptr);
     print_json(json);
   }
   if (!answer.result) {
-    if (!options.json) std::cout << tell_unknown(cluster, as, answer, client.client().greeted(), command) << "\n";
+    if (!options.json)
+      std::cout << unknown_outcome_text(cluster, as, answer, client.client().announce_replies(), command) << "\n";
     return kUnknown;
   }
   const booking::Result& result = *answer.result;

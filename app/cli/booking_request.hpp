@@ -7,7 +7,7 @@
 
 namespace breakwater::cli {
 
-struct Awaited {
+struct SendResult {
   RequestNumber sent;              // 0 if nothing was sent
   std::optional<Outcome> outcome;  // empty if the wait was cut short
 
@@ -15,8 +15,8 @@ struct Awaited {
 };
 // Waits until there is an outcome, the user interrupts, or no replica is left to answer. If there is no outcome, the
 // caller must not pump `client` again.
-Awaited send_and_wait(const ClusterDir& cluster, ClusterClient& client, Bytes command,
-                      ClientProxy::Clock::duration timeout);
+SendResult send_and_wait(const ClusterDir& cluster, ClusterClient& client, Bytes command,
+                         ClientProxy::Clock::duration timeout);
 
 // Sends `command` as the client `as`, keeps a receipt in `receipt_file` unless that is empty, and prints the outcome.
 // Returns the exit code. Throws UserError. During the call, an interrupt ends the wait, not the process.

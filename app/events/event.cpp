@@ -12,16 +12,16 @@ namespace {
 // Input is parsed only as this type. ordered_json is for output.
 using Json = nlohmann::json;
 
-enum class Client : std::uint8_t { replica, watcher_of_replica, watcher };
+enum class Source : std::uint8_t { replica, watcher_of_replica, watcher };
 struct Type {
-  Client client;
+  Source source;
   bool is_notable;
   std::map<std::string, Value> fields;  // each with an empty value of its kind
 };
 
 // docs/dashboard.md explains them. A test compares the two tables.
 const std::map<std::string, Type, std::less<>>& types() {
-  using enum Client;
+  using enum Source;
   static const Value number = std::uint64_t{0}, text = std::string(), numbers = Numbers(), texts = Texts();
   // clang-format off
   static const std::map<std::string, Type, std::less<>> kTypes = {
@@ -58,8 +58,8 @@ const std::map<std::string, Type, std::less<>>& types() {
   return kTypes;
 }
 
-constexpr std::size_t kMaxItems = 256;                     // of a list
-constexpr std::uint64_t kLatest = std::uint64_t{1} << 52;  // a browser cannot show a later time
+constexpr std::size_t kMaxItems = 256;                        // of a list
+constexpr std::uint64_t kMaxTimeMs = std::uint64_t{1} << 52;  // a browser cannot show a later time
 
 bool take(const Json& json, std::uint64_t& value) {
   if (json.is_number_unsigned()) value = json.get<std::uint64_t>();
@@ -84,7 +84,7 @@ bool take_field(const Json& object, const std::string& name, auto& value) {
 
 }  // namespace
 
-bool is_told_by_replica(const Event& event) { return types().at(event.type).client == Client::replica; }
+bool is_emitted_by_replica(const Event& event) { return types().at(event.type).source == Source::replica; }
 bool is_notable(const Event& event) { return types().at(event.type).is_notable; }
 
 std::string line_of(const Event& event, std::uint64_t n) {
@@ -106,12 +106,12 @@ std::expected<NumberedEvent, std::string> read_event(std::string_view line) {
   NumberedEvent read{};
   Event& event = read.event;
   if (!json.is_object() || !take_field(json, "n", read.n) || !take_field(json, "t", event.ms) ||
-      !take_field(json, "type", event.type) || event.ms > kLatest) {
+      !take_field(json, "type", event.type) || event.ms > kMaxTimeMs) {
     return std::unexpected("it is no JSON object with n, t and type");
   }
   const auto type = types().find(event.type);
   if (type == types().end()) return std::unexpected("its type is unknown");
-  if (type->second.client != Client::watcher) {
+  if (type->second.source != Source::watcher) {
     std::uint64_t id = 0;
     if (!take_field(json, "replica", id) || id > UINT32_MAX) return std::unexpected("it names no replica");
     event.replica = ReplicaId(static_cast<std::uint32_t>(id));

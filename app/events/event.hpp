@@ -31,7 +31,7 @@ struct Event {
 };
 
 // True if a replica may tell such an event about itself. Only a watcher tells the others.
-bool is_told_by_replica(const Event& event);
+bool is_emitted_by_replica(const Event& event);
 // True if the event still matters when many others have come after it.
 bool is_notable(const Event& event);
 

@@ -8,7 +8,7 @@ namespace {
 
 constexpr std::size_t kMaxCommandsShown = 4;
 
-std::string wish_for(const booking::Target& target, booking::BookingNumber number) {
+std::string describe_request(const booking::Target& target, booking::BookingNumber number) {
   return "Booking " + std::to_string(number) + " asks for " +
          (target.suite ? "suite " + *target.suite : "a suite of class " + target.suite_class.value_or(""));
 }
@@ -22,13 +22,13 @@ std::optional<booking::BookingNumber> booking_of(const booking::Command& command
       command);
 }
 
-std::string command_in_words(ByteView bytes) {
+std::string describe_command(ByteView bytes) {
   if (is_group_command(bytes)) return "A step in a change of the group";
   const std::optional<booking::Command> command = booking::decode_command(bytes);
   if (!command) return "A command that makes no sense";
   if (const auto* reserve = std::get_if<booking::Reserve>(&*command))
-    return wish_for(reserve->target, reserve->booking);
-  if (const auto* hold = std::get_if<booking::Hold>(&*command)) return wish_for(hold->target, hold->booking);
+    return describe_request(reserve->target, reserve->booking);
+  if (const auto* hold = std::get_if<booking::Hold>(&*command)) return describe_request(hold->target, hold->booking);
   if (const auto* open = std::get_if<booking::Open>(&*command)) return "Open voyage " + open->voyage;
   std::string words(booking::kind_of(*command));
   words[0] = static_cast<char>(std::toupper(words[0]));
@@ -43,7 +43,7 @@ std::map<std::string, Value> fields_of(const BatchPtr& batch) {
   Texts what;
   for (std::size_t i = 0; batch != nullptr && i < batch->requests.size(); ++i) {
     for (const ByteView command : decode_commands(batch->requests[i]->body).value_or(std::vector<ByteView>())) {
-      if (++count <= kMaxCommandsShown) what.push_back(command_in_words(command));
+      if (++count <= kMaxCommandsShown) what.push_back(describe_command(command));
     }
   }
   return {{"commands", count}, {"what", std::move(what)}};
@@ -62,7 +62,7 @@ void for_each_outcome(const std::vector<Application::Answer>& answers,
   }
 }
 
-std::string outcome_in_words(const booking::Command& command, const booking::Result& result) {
+std::string describe_outcome(const booking::Command& command, const booking::Result& result) {
   std::string kind(booking::kind_of(command));
   const auto number = booking_of(command);
   if (!result.accepted) {
@@ -79,15 +79,15 @@ std::string outcome_in_words(const booking::Command& command, const booking::Res
 
 std::optional<std::map<std::string, Value>> suites_of(const booking::BookingMachine& machine, const std::string& voyage,
                                                       AgreedTime now) {
-  const auto glance = machine.glance_at(voyage, kMaxSuitesShown, now);
-  if (!glance) return std::nullopt;
+  const auto summary = machine.summarize_voyage(voyage, kMaxSuitesShown, now);
+  if (!summary) return std::nullopt;
   Texts suites, bookings;
-  for (const booking::SuiteView& suite : glance->first.suites) {
+  for (const booking::SuiteView& suite : summary->first.suites) {
     suites.push_back(suite.suite);
     bookings.push_back(suite.booking ? std::to_string(*suite.booking) : "");
   }
-  const std::uint64_t more = glance->suites - suites.size();
-  return {{{"voyage", glance->first.voyage}, {"suites", suites}, {"bookings", bookings}, {"more", more}}};
+  const std::uint64_t more = summary->suites - suites.size();
+  return {{{"voyage", summary->first.voyage}, {"suites", suites}, {"bookings", bookings}, {"more", more}}};
 }
 
 Event group_event(const ChainEntry& chain_entry, std::uint64_t ms, bool has_real_keys) {

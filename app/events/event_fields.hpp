@@ -16,7 +16,7 @@ std::map<std::string, Value> fields_of(const BatchPtr& batch);
 // Calls `visit` with each booking command that has just run, and its result, until it returns false.
 void for_each_outcome(const std::vector<Application::Answer>& answers,
                       const std::function<bool(const booking::Command&, const booking::Result&)>& visit);
-std::string outcome_in_words(const booking::Command& command, const booking::Result& result);
+std::string describe_outcome(const booking::Command& command, const booking::Result& result);
 
 // The fields of `suites`, for the first suites of a voyage. An unknown name stands for the voyage that was opened last.
 // Returns nothing if there is no voyage.

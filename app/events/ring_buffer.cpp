@@ -6,18 +6,18 @@ namespace breakwater::events {
 
 void RingBuffer::add(const Event& event, std::uint64_t n) {
   const bool notable = is_notable(event);
-  Shelf& shelf = notable ? notable_ : usual_;
-  shelf.bytes += shelf.lines.emplace_back(n, line_of(event, n)).second.size();
-  while (shelf.lines.size() > (notable ? room_.notable : room_.usual) || shelf.bytes > room_.bytes) {
-    shelf.bytes -= shelf.lines.front().second.size();
-    shelf.lines.pop_front();
+  Queue& queue = notable ? notable_ : usual_;
+  queue.bytes += queue.lines.emplace_back(n, line_of(event, n)).second.size();
+  while (queue.lines.size() > (notable ? capacity_.notable : capacity_.usual) || queue.bytes > capacity_.bytes) {
+    queue.bytes -= queue.lines.front().second.size();
+    queue.lines.pop_front();
   }
 }
 
 void RingBuffer::collect(std::uint64_t n, std::size_t limit, std::vector<const Line*>& out) const {
-  for (const Shelf* shelf : {&usual_, &notable_}) {
-    auto line = std::ranges::upper_bound(shelf->lines, n, {}, &Line::first);
-    for (std::size_t taken = 0; line != shelf->lines.end() && taken < limit; ++line, ++taken) out.push_back(&*line);
+  for (const Queue* queue : {&usual_, &notable_}) {
+    auto line = std::ranges::upper_bound(queue->lines, n, {}, &Line::first);
+    for (std::size_t taken = 0; line != queue->lines.end() && taken < limit; ++line, ++taken) out.push_back(&*line);
   }
 }
 

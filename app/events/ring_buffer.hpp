@@ -11,13 +11,13 @@ namespace breakwater::events {
 // what it has missed by the gaps in the numbers. One thread.
 class RingBuffer {
  public:
-  struct Room {
+  struct Capacity {
     std::size_t usual, notable;
     std::size_t bytes;  // for each of the two
   };
   using Line = std::pair<std::uint64_t, std::string>;  // with its number
 
-  explicit RingBuffer(Room room) : room_(room) {}
+  explicit RingBuffer(Capacity capacity) : capacity_(capacity) {}
 
   // The caller guarantees that the numbers increase.
   void add(const Event& event, std::uint64_t n);
@@ -26,12 +26,12 @@ class RingBuffer {
   void collect(std::uint64_t n, std::size_t limit, std::vector<const Line*>& out) const;
 
  private:
-  struct Shelf {
+  struct Queue {
     std::deque<Line> lines;
     std::size_t bytes = 0;
   };
-  Room room_;
-  Shelf usual_, notable_;
+  Capacity capacity_;
+  Queue usual_, notable_;
 };
 
 // Joins the lines in the order of their numbers, each with a newline. Stops after `most` lines, or when it has `bytes`.

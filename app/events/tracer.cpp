@@ -9,7 +9,7 @@ namespace breakwater::events {
 
 namespace {
 
-constexpr std::size_t kMaxFollowed = 256, kMaxToldOfSlot = 16, kMaxHeard = 64;
+constexpr std::size_t kMaxTracedSlots = 256, kMaxEventsPerSlot = 16, kMaxReceivedProposals = 64;
 constexpr std::size_t kMaxOutcomes = 4;      // of a live slot
 constexpr std::uint64_t kMinBetweenMs = 50;  // between two live slots, whatever times a primary proposes
 
@@ -33,19 +33,19 @@ void for_each_proposal(const Message& message, const auto& visit) {
 
 }  // namespace
 
-void Tracer::tell(const std::string& type, std::map<std::string, Value> fields) const {
-  tell_({type, clock_(), self_, std::move(fields)});
+void Tracer::emit(const std::string& type, std::map<std::string, Value> fields) const {
+  emit_({type, clock_(), self_, std::move(fields)});
 }
 
 void Tracer::begin_configuration(SequenceNumber executed) {
   executed_ = executed;
-  followed_.clear();
+  traced_.clear();
   newest_ = {};
   view_.reset();
   convictions_.clear();
 }
 
-void Tracer::consider(SequenceNumber slot, ViewNumber view, const BatchPtr& batch) {
+void Tracer::sample_slot(SequenceNumber slot, ViewNumber view, const BatchPtr& batch) {
   if (slot <= executed_) return;
   if (slots_ == Slots::one_a_second) {
     if (batch == nullptr || (view == newest_.first && slot <= newest_.second)) return;
@@ -54,82 +54,82 @@ void Tracer::consider(SequenceNumber slot, ViewNumber view, const BatchPtr& batc
     if (std::exchange(second_, second) == second || clock_() - chosen_at_ < kMinBetweenMs) return;
     chosen_at_ = clock_();
   }
-  followed_.try_emplace(slot);
-  if (followed_.size() <= kMaxFollowed) return;
-  followed_.erase(followed_.begin()->first <= executed_ ? followed_.begin() : std::prev(followed_.end()));
+  traced_.try_emplace(slot);
+  if (traced_.size() <= kMaxTracedSlots) return;
+  traced_.erase(traced_.begin()->first <= executed_ ? traced_.begin() : std::prev(traced_.end()));
 }
 
-bool Tracer::is_news(SequenceNumber slot, std::string what) {
-  const auto found = followed_.find(slot);
-  if (found == followed_.end() || found->second.told.size() >= kMaxToldOfSlot) return false;
-  return found->second.told.insert(std::move(what)).second;
+bool Tracer::mark_emitted(SequenceNumber slot, std::string what) {
+  const auto found = traced_.find(slot);
+  if (found == traced_.end() || found->second.emitted.size() >= kMaxEventsPerSlot) return false;
+  return found->second.emitted.insert(std::move(what)).second;
 }
 
 void Tracer::heard(const Message& message) {
   for_each_proposal(message, [&](SequenceNumber slot, ViewNumber view, const Digest& digest, const BatchPtr& batch) {
-    consider(slot, view, batch);
+    sample_slot(slot, view, batch);
     if (batch == nullptr || message.name() != "pre-prepare") return;
-    heard_.push_back({clock_(), digest, batch});
-    if (heard_.size() > kMaxHeard) heard_.pop_front();
+    received_.push_back({clock_(), digest, batch});
+    if (received_.size() > kMaxReceivedProposals) received_.pop_front();
   });
 }
 
 void Tracer::sent(const Message& message) {
   if (message.sender() != self_) return;
   for_each_proposal(message, [&](SequenceNumber slot, ViewNumber view, const Digest& digest, const BatchPtr& batch) {
-    consider(slot, view, batch);
-    if (followed_.contains(slot)) proposed(slot, view, digest, batch);
+    sample_slot(slot, view, batch);
+    if (traced_.contains(slot)) proposed(slot, view, digest, batch);
   });
   if (const std::string_view name = message.name(); name == "prepare" || name == "commit") {
     const auto* vote = dynamic_cast<const pbft::StatementMessage*>(&message);
     if (vote == nullptr) return;
-    if (slots_ == Slots::all) consider(vote->sequence(), vote->view(), nullptr);  // a new-view may have proposed it
-    if (followed_.contains(vote->sequence()))
+    if (slots_ == Slots::all) sample_slot(vote->sequence(), vote->view(), nullptr);  // a new-view may have proposed it
+    if (traced_.contains(vote->sequence()))
       voted(vote->sequence(), vote->view(), std::string(name), short_hex(vote->digest()));
   } else if (name == "append-entries-result") {
     const auto* result = dynamic_cast<const raft::AppendEntriesResult*>(&message);
     if (result == nullptr || !result->success) return;
-    for (auto slot = followed_.upper_bound(result->previous_index);
-         slot != followed_.end() && slot->first <= result->index; ++slot) {
+    for (auto slot = traced_.upper_bound(result->previous_index); slot != traced_.end() && slot->first <= result->index;
+         ++slot) {
       voted(slot->first, result->term, "store", "");  // its answer does not say what it has stored
     }
   }
 }
 
 void Tracer::proposed(SequenceNumber slot, ViewNumber view, const Digest& digest, const BatchPtr& batch) {
-  if (!is_news(slot, "proposed " + std::to_string(view.value) + " " + short_hex(digest))) return;
+  if (!mark_emitted(slot, "proposed " + std::to_string(view.value) + " " + short_hex(digest))) return;
   std::map<std::string, Value> fields = fields_of(batch);
   fields.insert({{"slot", slot.value}, {"view", view.value}, {"digest", short_hex(digest)}});
-  tell("proposed", std::move(fields));
+  emit("proposed", std::move(fields));
 }
 
 void Tracer::voted(SequenceNumber slot, ViewNumber view, const std::string& phase, const std::string& digest) {
-  if (!is_news(slot, phase + " " + std::to_string(view.value) + " " + digest)) return;
-  tell("voted", {{"slot", slot.value}, {"view", view.value}, {"phase", phase}, {"digest", digest}});
+  if (!mark_emitted(slot, phase + " " + std::to_string(view.value) + " " + digest)) return;
+  emit("voted", {{"slot", slot.value}, {"view", view.value}, {"phase", phase}, {"digest", digest}});
 }
 
 void Tracer::decided(SequenceNumber slot) {
-  if (is_news(slot, "decided")) tell("decided", {{"slot", slot.value}});
+  if (mark_emitted(slot, "decided")) emit("decided", {{"slot", slot.value}});
 }
 
 void Tracer::executed(const Committed& slot, const std::vector<Application::Answer>& answers) {
-  if (slots_ == Slots::all) consider(slot.sequence, slot.view, slot.batch);
+  if (slots_ == Slots::all) sample_slot(slot.sequence, slot.view, slot.batch);
   executed_ = slot.sequence;
-  if (!followed_.contains(slot.sequence)) return;
+  if (!traced_.contains(slot.sequence)) return;
   decided(slot.sequence);
   std::map<std::string, Value> fields = fields_of(slot.batch);
   Texts outcomes;
   for_each_outcome(answers, [&](const booking::Command& command, const booking::Result& result) {
-    if (outcomes.size() < kMaxOutcomes) outcomes.push_back(outcome_in_words(command, result));
-    if (result.accepted) tell_outcome(slot.sequence, command, result);
+    if (outcomes.size() < kMaxOutcomes) outcomes.push_back(describe_outcome(command, result));
+    if (result.accepted) emit_outcome(slot.sequence, command, result);
     return slots_ == Slots::all || outcomes.size() < kMaxOutcomes;
   });
   if (!outcomes.empty()) fields["what"] = std::move(outcomes);
   fields.insert({{"slot", slot.sequence.value}, {"digest", short_hex(slot.batch ? slot.batch->digest : kNullDigest)}});
-  tell("executed", std::move(fields));
+  emit("executed", std::move(fields));
 }
 
-void Tracer::tell_outcome(SequenceNumber slot, const booking::Command& command, const booking::Result& result) {
+void Tracer::emit_outcome(SequenceNumber slot, const booking::Command& command, const booking::Result& result) {
   if (const auto* open = std::get_if<booking::Open>(&command)) {
     voyage_ = open->voyage;
     if (slots_ != Slots::all) return;  // a live replica tells its suites when it is asked
@@ -137,7 +137,7 @@ void Tracer::tell_outcome(SequenceNumber slot, const booking::Command& command, 
     for (std::size_t i = 1; i <= std::min<std::size_t>(open->suites, kMaxSuitesShown); ++i)
       suites.push_back(open->suite_class + "-" + std::to_string(i));
     const std::uint64_t more = open->suites - std::min<std::size_t>(open->suites, kMaxSuitesShown);
-    return tell("suites", {{"slot", slot.value}, {"voyage", voyage_}, {"suites", suites}, {"more", more}});
+    return emit("suites", {{"slot", slot.value}, {"voyage", voyage_}, {"suites", suites}, {"more", more}});
   }
   const auto* view = std::get_if<booking::BookingView>(&result.view);
   const std::string_view kind = booking::kind_of(command);
@@ -147,7 +147,7 @@ void Tracer::tell_outcome(SequenceNumber slot, const booking::Command& command, 
                             : kind == "hold"    ? "held"
                             : kind == "confirm" ? "confirmed"
                                                 : "reserved";
-  tell("booked", {{"slot", slot.value},
+  emit("booked", {{"slot", slot.value},
                   {"voyage", view->voyage},
                   {"suite", view->suite},
                   {"booking", std::to_string(view->booking)},
@@ -157,10 +157,11 @@ void Tracer::tell_outcome(SequenceNumber slot, const booking::Command& command, 
 
 void Tracer::observe(const EngineStatus& status) {
   if (view_ && status.view > *view_) {
-    tell("view_left", {{"view", view_->value}, {"next", status.view.value}, {"why", std::string(status.why_view)}});
+    emit("view_left",
+         {{"view", view_->value}, {"next", status.view.value}, {"why", std::string(status.view_change_reason)}});
   }
   view_ = status.view;
-  if (followed_.contains(status.chosen)) decided(status.chosen);  // earlier ones may still be open
+  if (traced_.contains(status.chosen)) decided(status.chosen);  // earlier ones may still be open
 }
 
 void Tracer::convicted(ByteView bytes) {
@@ -174,16 +175,16 @@ void Tracer::convicted(ByteView bytes) {
     if (!s) continue;
     statements.push_back(to_hex(s->statement.encode()));
     signatures.push_back(to_hex(s->signature.view()));
-    const auto heard = std::ranges::find(heard_, s->statement.digest, &Heard::digest);
-    const BatchPtr batch = heard == heard_.end() ? nullptr : heard->batch.lock();
+    const auto heard = std::ranges::find(received_, s->statement.digest, &ReceivedProposal::digest);
+    const BatchPtr batch = heard == received_.end() ? nullptr : heard->batch.lock();
     if (batch == nullptr) continue;
     std::map<std::string, Value> fields = fields_of(batch);
     fields.insert({{"slot", s->statement.sequence.value},
                    {"digest", short_hex(heard->digest)},
                    {"stamp_us", std::to_string(batch->time.value)}});
-    tell_({"heard", heard->ms, self_, std::move(fields)});
+    emit_({"heard", heard->ms, self_, std::move(fields)});
   }
-  tell("convicted", {{"accused", std::uint64_t{evidence->accused().value}},
+  emit("convicted", {{"accused", std::uint64_t{evidence->accused().value}},
                      {"kind", std::string(pbft::name_of(evidence->kind))},
                      {"statements", statements},
                      {"signatures", signatures}});

@@ -16,10 +16,10 @@ class Tracer {
   // without a message, and the cost does not grow with the load.
   enum class Slots : std::uint8_t { one_a_second, all };
   using Clock = std::function<std::uint64_t()>;  // milliseconds since 1970
-  using Tell = std::function<void(const Event&)>;
+  using Sink = std::function<void(const Event&)>;
 
-  Tracer(ReplicaId self, Slots slots, Clock clock, Tell tell)
-      : self_(self), slots_(slots), clock_(std::move(clock)), tell_(std::move(tell)) {}
+  Tracer(ReplicaId self, Slots slots, Clock clock, Sink emit)
+      : self_(self), slots_(slots), clock_(std::move(clock)), emit_(std::move(emit)) {}
 
   // Views count from 0 again, and a slot after the reconfiguration may be proposed anew.
   void begin_configuration(SequenceNumber executed);
@@ -33,32 +33,32 @@ class Tracer {
   const std::string& voyage() const { return voyage_; }
 
  private:
-  struct Followed {
-    std::set<std::string> told;  // so that a message that is sent again is not told again
+  struct TracedSlot {
+    std::set<std::string> emitted;  // so that a message that is sent again is not told again
   };
-  struct Heard {
+  struct ReceivedProposal {
     std::uint64_t ms;
     Digest digest;
     std::weak_ptr<const Batch> batch;
   };
 
-  void consider(SequenceNumber slot, ViewNumber view, const BatchPtr& batch);
-  bool is_news(SequenceNumber slot, std::string what);
+  void sample_slot(SequenceNumber slot, ViewNumber view, const BatchPtr& batch);
+  bool mark_emitted(SequenceNumber slot, std::string what);
   void proposed(SequenceNumber slot, ViewNumber view, const Digest& digest, const BatchPtr& batch);
   void voted(SequenceNumber slot, ViewNumber view, const std::string& phase, const std::string& digest);
   void decided(SequenceNumber slot);
-  void tell_outcome(SequenceNumber slot, const booking::Command& command, const booking::Result& result);
-  void tell(const std::string& type, std::map<std::string, Value> fields) const;
+  void emit_outcome(SequenceNumber slot, const booking::Command& command, const booking::Result& result);
+  void emit(const std::string& type, std::map<std::string, Value> fields) const;
 
   const ReplicaId self_;
   const Slots slots_;
   Clock clock_;
-  Tell tell_;
-  std::map<SequenceNumber, Followed> followed_;
+  Sink emit_;
+  std::map<SequenceNumber, TracedSlot> traced_;
   std::pair<ViewNumber, SequenceNumber> newest_;  // proposal
   SequenceNumber executed_;
   std::uint64_t second_ = 0, chosen_at_ = 0;
-  std::deque<Heard> heard_;  // the latest signed proposals
+  std::deque<ReceivedProposal> received_;  // the latest signed proposals
   std::optional<ViewNumber> view_;
   std::set<std::tuple<Digest, ReplicaId, std::string_view>> convictions_;  // configuration, liar, kind
   std::string voyage_;

@@ -8,7 +8,7 @@
 
 namespace breakwater::feed {
 
-// The first change takes a lock, and settle() gives it back. So a reader never sees half of a slot.
+// The first change takes a lock, and commit_slot() gives it back. So a reader never sees half of a slot.
 class BookingState final : public StateMachine {
  public:
   explicit BookingState(std::uint64_t secret) : machine_(secret) {}
@@ -23,8 +23,8 @@ class BookingState final : public StateMachine {
   // The rest is for the thread that executes.
   void listen(std::function<void(booking::Event)> on_event) { machine_.on_event = std::move(on_event); }
   // The state is now that after `slot`.
-  void settle(std::uint64_t slot) {
-    changing();
+  void commit_slot(std::uint64_t slot) {
+    lock_for_write();
     slot_ = slot;
     writing_.unlock();
   }
@@ -32,12 +32,12 @@ class BookingState final : public StateMachine {
   std::optional<AgreedTime> next_expiry() const { return machine_.next_expiry(); }
 
   Applied apply(ByteView command, const CommandContext& context) override {
-    changing();
+    lock_for_write();
     now_ = context.now;
     return machine_.apply(command, context);
   }
-  bool load_leaf(ByteView key, ByteView value) override { return changing().load_leaf(key, value); }
-  void clear() override { changing().clear(); }
+  bool load_leaf(ByteView key, ByteView value) override { return lock_for_write().load_leaf(key, value); }
+  void clear() override { lock_for_write().clear(); }
   std::vector<Bytes> take_changed() override {
     const std::unique_lock lock = writing_ ? std::unique_lock<std::mutex>() : std::unique_lock(mutex_);
     return machine_.take_changed();
@@ -53,7 +53,7 @@ class BookingState final : public StateMachine {
   std::size_t changes() const override { return machine_.changes(); }
 
  private:
-  booking::BookingMachine& changing() {
+  booking::BookingMachine& lock_for_write() {
     if (!writing_) writing_.lock();
     return machine_;
   }

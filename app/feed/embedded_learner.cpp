@@ -20,12 +20,12 @@ namespace breakwater::feed {
 namespace {
 
 constexpr ReplicaId kSelf(kUnnamedLearner);
-constexpr auto kTimeToAnswer = std::chrono::milliseconds(700), kTimeAlone = std::chrono::milliseconds(2000);
-constexpr auto kBetweenTries = std::chrono::seconds(1);
+constexpr auto kAnswerTimeout = std::chrono::milliseconds(700), kIsolationTimeout = std::chrono::milliseconds(2000);
+constexpr auto kRetryInterval = std::chrono::seconds(1);
 
-std::string following_client(const ClusterDir& cluster, const std::string& given) {
+std::string choose_client(const ClusterDir& cluster, const std::string& given) {
   for (const ClientRole role : {ClientRole::reader, ClientRole::operator_role}) {
-    const auto name = given.empty() ? client_here(cluster.dir, cluster.config.clients, role) : given;
+    const auto name = given.empty() ? local_client_name(cluster.dir, cluster.config.clients, role) : given;
     if (!name) continue;
     keys_of_client(cluster, *name);
     if (cluster.config.client_named(*name)->second.role == role) return *name;
@@ -38,7 +38,7 @@ RestoreHistory restores_in(const ClusterDir& cluster) {
   RestoreHistory restores;
   const Chain chain = cluster.config.chain();
   for (const Reconfiguration& reconfiguration : chain.reconfigurations()) {
-    if (reconfiguration.is_break) restores.lines[reconfiguration.slot.value] = reconfiguration.next.number;
+    if (reconfiguration.is_restore) restores.lines[reconfiguration.slot.value] = reconfiguration.next.number;
   }
   return restores;
 }
@@ -48,8 +48,8 @@ RestoreHistory restores_in(const ClusterDir& cluster) {
 class EmbeddedLearner::Inner {
  public:
   Inner(ClusterDir cluster, Options options) : options_(std::move(options)), cluster_(std::move(cluster)) {
-    options_.client = following_client(cluster_, options_.client);
-    take_home();
+    options_.client = choose_client(cluster_, options_.client);
+    lock_data_dir();
     try {
       journal_.emplace(journal_file()).check();
     } catch (const UserError&) {  // damaged; if the disk is at fault, the second try says so
@@ -57,38 +57,39 @@ class EmbeddedLearner::Inner {
       for (const char* end : {"", "-wal", "-shm"}) std::filesystem::remove(journal_file().string() + end);
       journal_.emplace(journal_file());
     }
-    auto opened = open_trusted(home_ / "store", store_identity(cluster_.config, kSelf), [] { return false; });
+    auto opened = open_trusted(data_dir_ / "store", store_identity(cluster_.config, kSelf), [] { return false; });
     if (opened) {
       disk_ = std::move(opened->disk);
       store_.emplace(opened->store);
     }
-    ledger_.listen([this](booking::Event event) { events_.push_back({{}, ledger_.now(), std::move(event)}); });
+    booking_state_.listen(
+        [this](booking::Event event) { events_.push_back({{}, booking_state_.now(), std::move(event)}); });
   }
   ~Inner() {
     is_stopping_ = true;
     if (thread_.joinable()) thread_.join();
   }
 
-  void start(std::function<void()> on_news) {
-    on_news_ = std::move(on_news);
+  void start(std::function<void()> on_progress) {
+    on_progress_ = std::move(on_progress);
     if (options_.ends_holds)
-      alarm_.emplace(cluster_, ClientOptions{cluster_.dir, options_.client, std::chrono::seconds(2)});
+      expiry_client_.emplace(cluster_, ClientOptions{cluster_.dir, options_.client, std::chrono::seconds(2)});
     thread_ = std::thread([this] { work(); });
   }
   Progress progress() const {
     const std::lock_guard lock(mutex_);
     return progress_;
   }
-  const BookingState& ledger() const { return ledger_; }
-  std::filesystem::path journal_file() const { return home_ / "events.sqlite"; }
+  const BookingState& booking_state() const { return booking_state_; }
+  std::filesystem::path journal_file() const { return data_dir_ / "events.sqlite"; }
   FileStamp cluster_file_stamp() const { return stamp_of(cluster_file_); }
 
   Checkpoint checkpoint() const {
-    return ledger_.look([&](const booking::BookingMachine& machine, std::uint64_t slot) {
+    return booking_state_.look([&](const booking::BookingMachine& machine, std::uint64_t slot) {
       const std::lock_guard lock(mutex_);
       const AgreedTime now = kSystemClocks.wall_time();
       Checkpoint state{progress_.restores.end_of(slot), ""};
-      machine.tell_state(
+      machine.replay_state(
           [&](const booking::Event& event) { state.lines += event_json(event, {slot}, now, owner_of(event)) + "\n"; });
       return state;
     });
@@ -96,56 +97,57 @@ class EmbeddedLearner::Inner {
 
  private:
   using Clock = std::chrono::steady_clock;
-  struct Untold {
+  struct PendingEvent {
     EventId id;  // slot 0 until its slot has ended
     AgreedTime time;
     booking::Event event;
   };
 
-  void take_home() {
+  void lock_data_dir() {
     for (std::uint32_t number = 1; !lock_ || !lock_->take(); ++number) {
-      home_ = cluster_.dir / "followers" / (options_.purpose + "-" + std::to_string(number));
+      data_dir_ = cluster_.dir / "followers" / (options_.purpose + "-" + std::to_string(number));
       std::error_code refused;  // the lock then says what is wrong
-      std::filesystem::create_directories(home_, refused);
-      lock_.emplace(home_ / "lock");
+      std::filesystem::create_directories(data_dir_, refused);
+      lock_.emplace(data_dir_ / "lock");
     }
   }
 
   void work() {
-    for (std::string told; !is_stopping_;) {
+    for (std::string last_error; !is_stopping_;) {
       try {
         follow();
-      } catch (const std::runtime_error& trouble) {  // UserError, or a file
-        if (told != trouble.what()) std::cerr << "breakwater: following the log: " + printable(trouble.what()) + "\n";
-        told = trouble.what();
-        lose_state();
+      } catch (const std::runtime_error& failure) {  // UserError, or a file
+        if (last_error != failure.what())
+          std::cerr << "breakwater: following the log: " + printable(failure.what()) + "\n";
+        last_error = failure.what();
+        clear_state();
         for (int i = 0; i < 10 && !is_stopping_; ++i) std::this_thread::sleep_for(std::chrono::milliseconds(100));
       }
     }
   }
 
   // The ledger may hold half of a slot.
-  void lose_state() {
-    ledger_.clear();
-    next_.is_connected = next_.has_caught_up = next_.is_alone = false;
+  void clear_state() {
+    booking_state_.clear();
+    next_.is_connected = next_.has_caught_up = next_.is_isolated = false;
     publish();
-    ledger_.settle(0);
+    booking_state_.commit_slot(0);
   }
 
   // A new file needs no check, so this does not fork.
-  void begin_afresh() {
+  void reset_storage() {
     next_.span = {.line = next_.restores.latest()};
     next_.last_event_slot = 0;
-    lose_state();
+    clear_state();
     {
       const std::lock_guard lock(mutex_);
       names_.clear();
     }
     store_.reset();
     disk_.reset();
-    std::filesystem::remove_all(home_ / "store");
+    std::filesystem::remove_all(data_dir_ / "store");
     journal_->clear(next_.span);
-    auto disk = LmdbDisk::open(home_ / "store", OpenMode::read_write);
+    auto disk = LmdbDisk::open(data_dir_ / "store", OpenMode::read_write);
     if (!disk) throw UserError(disk.error().message);
     disk_ = std::move(*disk);
     auto store = Store::open(*disk_, store_identity(cluster_.config, kSelf));
@@ -154,7 +156,7 @@ class EmbeddedLearner::Inner {
   }
 
   [[noreturn]] void give_up(const StoreError& error) {
-    if (!error.store_is_sound && !error.no_room) store_.reset();
+    if (!error.store_is_sound && !error.no_space) store_.reset();
     throw UserError(error.message);
   }
 
@@ -163,7 +165,7 @@ class EmbeddedLearner::Inner {
     // A journal that was made anew lacks the slots before the store's checkpoint.
     const auto saved = store_ ? store_->get(Table::meta, to_bytes("checkpoint")) : std::optional<Bytes>();
     const bool has_gap = !saved || (*saved && Reader(**saved).u64() > next_.span.last);
-    if (!store_ || has_gap || next_.restores.latest() != next_.span.line) begin_afresh();
+    if (!store_ || has_gap || next_.restores.latest() != next_.span.line) reset_storage();
   }
 
   // Returns when it should stop, or when cluster.toml has news that no member can tell.
@@ -175,27 +177,27 @@ class EmbeddedLearner::Inner {
     note_restores();
     events_.clear();
     ended_ = 0;
-    ledger_.clear();
+    booking_state_.clear();
     const std::shared_ptr<spdlog::logger> log = make_log(kSelf, cluster_.config.log);
     log->set_level(spdlog::level::err);
-    KeyFiles no_keys(home_);
-    ProcessHost host(cluster_.config, {kSelf, {}, this_program().latest_rules, home_, kSystemClocks}, *log);
+    KeyFiles no_keys(data_dir_);
+    ProcessHost host(cluster_.config, {kSelf, {}, this_program().latest_rules, data_dir_, kSystemClocks}, *log);
     const auto on_replay = [this](const Committed& slot, const auto&) { end_slot(slot.sequence.value); };
     const auto recovered = Reconfigurator::recover(
-        {kSelf, *store_, ledger_, host.message_sender(), no_keys, host, keys_, "", Learner::kNever, on_replay},
+        {kSelf, *store_, booking_state_, host.message_sender(), no_keys, host, keys_, "", Learner::kNever, on_replay},
         cluster_.config.chain());
     if (!recovered) give_up(recovered.error());
     Reconfigurator& reconfigurator = **recovered;
     Replica& replica = reconfigurator.replica();
     learn_names(replica);
-    ledger_.settle(replica.executed().value);
+    booking_state_.commit_slot(replica.executed().value);
     if (const auto admitted = host.admit(replica.group()); !admitted) throw UserError(admitted.error());
     if (const auto error = host.transport().listen()) throw UserError(error->message);
     Metrics metrics(kSystemClocks);
     heard_at_ = Clock::now();
-    const auto stop_signal = [&] { return goes_on(reconfigurator) ? std::nullopt : std::optional(0); };
+    const auto stop_signal = [&] { return should_continue(reconfigurator) ? std::nullopt : std::optional(0); };
     Node node({kSelf, cluster_.config, cluster_.cluster_file(), *store_, host, reconfigurator, kSystemClocks,
-               stop_signal, *log, metrics, ledger_, false});
+               stop_signal, *log, metrics, booking_state_, false});
     watch(replica);
     const auto code = node.run();
     if (!code) throw UserError(code.error().message);
@@ -206,7 +208,7 @@ class EmbeddedLearner::Inner {
     replica.on_execute = [this, &replica, of_node = replica.on_execute](const Committed& slot, const auto& answers) {
       end_slot(slot.sequence.value);
       learn_names(replica);
-      ledger_.settle(slot.sequence.value);
+      booking_state_.commit_slot(slot.sequence.value);
       of_node(slot, answers);
       if (!slot.checkpoint_due) return;
       // Once the store has saved this checkpoint, it cannot tell the earlier events again.
@@ -215,7 +217,7 @@ class EmbeddedLearner::Inner {
     };
     replica.on_install = [this, &replica](SequenceNumber slot) {
       learn_names(replica);
-      ledger_.settle(slot.value);
+      booking_state_.commit_slot(slot.value);
       events_.clear();
       ended_ = 0;
       if (slot.value > next_.span.last) journal_->clear(next_.span = {slot.value, slot.value, next_.span.line});
@@ -248,26 +250,26 @@ class EmbeddedLearner::Inner {
     ended_ = 0;
     const std::uint64_t last = replica.executed().value, kept = cluster_.config.protocol.archive_retention;
     if (last <= next_.span.last) return;
-    const Journal::Span now{std::max(next_.span.gone_to, last - std::min(last, kept)), last, next_.span.line};
+    const Journal::Span now{std::max(next_.span.pruned_to, last - std::min(last, kept)), last, next_.span.line};
     journal_->append(lines, next_.span, now);
     next_.span = now;
     if (!lines.empty()) next_.last_event_slot = lines.back().id.slot;
   }
 
-  bool goes_on(const Reconfigurator& reconfigurator) {
+  bool should_continue(const Reconfigurator& reconfigurator) {
     write_journal(reconfigurator.replica());
     const Clock::time_point now = Clock::now();
-    judge_distance(reconfigurator, now);
+    update_sync_status(reconfigurator, now);
     if (was_restored()) return false;
     publish();
     if (now < next_try_ || is_stopping_) return !is_stopping_;
-    const std::optional<AgreedTime> expiry = ledger_.next_expiry();
-    if (alarm_ && next_.has_caught_up && next_.is_connected && expiry && *expiry < kSystemClocks.wall_time()) {
-      next_try_ = now + kBetweenTries;
-      alarm_->send({booking::encode(booking::CheckFence{"end of a hold", 0})}, [](const Client::Answer&) {});
+    const std::optional<AgreedTime> expiry = booking_state_.next_expiry();
+    if (expiry_client_ && next_.has_caught_up && next_.is_connected && expiry && *expiry < kSystemClocks.wall_time()) {
+      next_try_ = now + kRetryInterval;
+      expiry_client_->send({booking::encode(booking::CheckFence{"end of a hold", 0})}, [](const Client::Answer&) {});
     }
-    if (!next_.is_alone) return true;
-    next_try_ = now + kBetweenTries;
+    if (!next_.is_isolated) return true;
+    next_try_ = now + kRetryInterval;
     const ClusterDir latest = open_again(cluster_);
     return keys_of_client(latest, options_.client) == keys_ &&
            reconfigurator.chain().named(latest.config.chain().latest().name) != nullptr;
@@ -277,29 +279,29 @@ class EmbeddedLearner::Inner {
   bool was_restored() {
     const FileStamp stamp = cluster_file_stamp();
     if (stamp == next_.cluster_file_stamp) return false;
-    if (file_tells_of_a_restore()) return true;
+    if (file_has_newer_restore()) return true;
     next_.cluster_file_stamp = stamp;
     return false;
   }
-  bool file_tells_of_a_restore() const {
+  bool file_has_newer_restore() const {
     try {
       return restores_in(open_again(cluster_)).latest() > next_.restores.latest();
-    } catch (const UserError&) {  // somebody is editing it; goes_on() reports that when the file is needed
+    } catch (const UserError&) {  // somebody is editing it; should_continue() reports that when the file is needed
       return false;
     }
   }
 
   // A liar can claim any slot. So it has caught up when n-f members claim no later one. If fewer answer, it takes their
   // word after the others had time to answer.
-  void judge_distance(const Reconfigurator& reconfigurator, Clock::time_point now) {
+  void update_sync_status(const Reconfigurator& reconfigurator, Clock::time_point now) {
     const auto [heard, not_ahead] = reconfigurator.learner()->sources();
     const Quorums quorums = reconfigurator.chain().latest().configuration.quorums();
     if (heard > 0 && !next_.is_connected) connected_at_ = now;
     if (heard > 0) heard_at_ = now;
     next_.is_connected = heard > 0;
-    next_.is_alone = now - heard_at_ > kTimeAlone;
+    next_.is_isolated = now - heard_at_ > kIsolationTimeout;
     next_.has_caught_up |=
-        not_ahead >= quorums.n - quorums.f || (heard > 0 && not_ahead == heard && now - connected_at_ > kTimeToAnswer);
+        not_ahead >= quorums.n - quorums.f || (heard > 0 && not_ahead == heard && now - connected_at_ > kAnswerTimeout);
     next_.group_slot = reconfigurator.replica().status().chosen.value;
   }
 
@@ -309,25 +311,25 @@ class EmbeddedLearner::Inner {
       const std::lock_guard lock(mutex_);
       if (std::exchange(progress_, next_) == next_) return;
     }
-    on_news_();
+    on_progress_();
   }
 
   Options options_;
   ClusterDir cluster_;
   const std::filesystem::path cluster_file_ = cluster_.cluster_file();
   SecretKeys keys_;
-  std::filesystem::path home_;
+  std::filesystem::path data_dir_;
   std::optional<FileLock> lock_;
   std::optional<Journal> journal_;
   std::unique_ptr<LmdbDisk> disk_;
   std::optional<Store> store_;  // nothing if it cannot be trusted
-  BookingState ledger_{random_u64()};
-  std::vector<Untold> events_;
+  BookingState booking_state_{random_u64()};
+  std::vector<PendingEvent> events_;
   std::size_t ended_ = 0;  // how many of them have their id
   Progress next_;
   Clock::time_point heard_at_, connected_at_, next_try_;
-  std::optional<Client> alarm_;
-  std::function<void()> on_news_;
+  std::optional<Client> expiry_client_;
+  std::function<void()> on_progress_;
   mutable std::mutex mutex_;  // for the next two; the follower's own thread reads them without it
   Progress progress_;
   std::map<ClientId, std::string> names_;
@@ -338,9 +340,9 @@ class EmbeddedLearner::Inner {
 EmbeddedLearner::EmbeddedLearner(ClusterDir cluster, Options options)
     : inner_(std::make_unique<Inner>(std::move(cluster), std::move(options))) {}
 EmbeddedLearner::~EmbeddedLearner() = default;
-void EmbeddedLearner::start(std::function<void()> on_news) { inner_->start(std::move(on_news)); }
+void EmbeddedLearner::start(std::function<void()> on_progress) { inner_->start(std::move(on_progress)); }
 EmbeddedLearner::Progress EmbeddedLearner::progress() const { return inner_->progress(); }
-const BookingState& EmbeddedLearner::ledger() const { return inner_->ledger(); }
+const BookingState& EmbeddedLearner::booking_state() const { return inner_->booking_state(); }
 std::filesystem::path EmbeddedLearner::journal_file() const { return inner_->journal_file(); }
 FileStamp EmbeddedLearner::cluster_file_stamp() const { return inner_->cluster_file_stamp(); }
 EmbeddedLearner::Checkpoint EmbeddedLearner::checkpoint() const { return inner_->checkpoint(); }

@@ -25,8 +25,8 @@ class EmbeddedLearner {
   EmbeddedLearner(ClusterDir cluster, Options options);
   ~EmbeddedLearner();
 
-  // `on_news` is called on the follower's thread after each change of progress().
-  void start(std::function<void()> on_news);
+  // `on_progress` is called on the follower's thread after each change of progress().
+  void start(std::function<void()> on_progress);
 
   struct Progress {
     Journal::Span span;
@@ -36,11 +36,11 @@ class EmbeddedLearner {
     FileStamp cluster_file_stamp;  // it knows of the restores in that cluster.toml
     bool is_connected = false;     // a member answers
     bool has_caught_up = false;    // at some moment since it began
-    bool is_alone = false;         // no member has answered for two seconds
+    bool is_isolated = false;      // no member has answered for two seconds
     bool operator==(const Progress&) const = default;
   };
   Progress progress() const;
-  const BookingState& ledger() const;
+  const BookingState& booking_state() const;
   std::filesystem::path journal_file() const;
   FileStamp cluster_file_stamp() const;  // asks the disk
 

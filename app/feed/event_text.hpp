@@ -46,6 +46,6 @@ std::optional<std::uint64_t> parse_number(std::string_view digits);
 std::string event_json(const booking::Event& event, EventId id, AgreedTime time, std::string_view client);
 // Says that all events up to `end` have been told. If that is within a slot, it names the slot before.
 std::string heartbeat_json(EventId end, bool is_connected, bool is_within_slot = false);
-inline constexpr std::chrono::seconds kBetweenHeartbeats{5};
+inline constexpr std::chrono::seconds kHeartbeatInterval{5};
 
 }  // namespace breakwater::feed

@@ -60,25 +60,25 @@ void Journal::in_transaction(const std::function<void()>& work) {
 Journal::Head Journal::head() {
   Head head{{}, kNoEvent};
   database_->run("SELECT gone_to, last, line, newest, sum FROM span", {}, [&](std::span<const std::string_view> row) {
-    const auto [gone_to, last, line, newest] = checked(row);
-    head = {{gone_to, last, parse_number(line).value_or(0)}, newest};
+    const auto [pruned_to, last, line, newest] = checked(row);
+    head = {{pruned_to, last, parse_number(line).value_or(0)}, newest};
     return false;
   });
   return head;
 }
 
 void Journal::walk(EventId after, EventId newest, const std::function<bool(EventId, std::string_view)>& take) {
-  bool goes_on = true;
+  bool should_continue = true;
   const auto on_row = [&](std::span<const std::string_view> values) {
     const Row row = checked(values);
     if (row.previous > after) throw UserError(kDamaged);
     after = {row.a, row.b};
-    return goes_on = take(after, row.text);
+    return should_continue = take(after, row.text);
   };
   database_->run(
       "SELECT slot, place, json, previous, sum FROM events WHERE (slot, place) > ($1, $2) ORDER BY slot, place",
       {std::to_string(after.slot), std::to_string(after.index)}, on_row);
-  if (goes_on && newest > after) throw UserError(kDamaged);
+  if (should_continue && newest > after) throw UserError(kDamaged);
 }
 
 void Journal::check() {
@@ -87,7 +87,7 @@ void Journal::check() {
     return true;
   });
   const Head kept = head();
-  walk({kept.span.gone_to}, kept.newest, [&](EventId id, std::string_view) {
+  walk({kept.span.pruned_to}, kept.newest, [&](EventId id, std::string_view) {
     if (id > kept.newest) throw UserError(kDamaged);  // the span's row is missing or old
     return true;
   });
@@ -95,7 +95,7 @@ void Journal::check() {
 
 void Journal::save(const Span& now, EventId newest) {
   database_->run("REPLACE INTO span VALUES (1, $1, $2, $3, $4, $5)",
-                 values_of({now.gone_to, now.last, std::to_string(now.line), newest}));
+                 values_of({now.pruned_to, now.last, std::to_string(now.line), newest}));
 }
 
 void Journal::append(const std::vector<Line>& lines, const Span& before, const Span& now) {
@@ -107,7 +107,7 @@ void Journal::append(const std::vector<Line>& lines, const Span& before, const S
       database_->run("INSERT INTO events VALUES ($1, $2, $3, $4, $5)",
                      values_of({id.slot, id.index, json, std::exchange(newest, id)}));
     }
-    database_->run("DELETE FROM events WHERE slot <= $1", {std::to_string(now.gone_to)});
+    database_->run("DELETE FROM events WHERE slot <= $1", {std::to_string(now.pruned_to)});
     save(now, newest);
   });
 }

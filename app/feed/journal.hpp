@@ -15,19 +15,20 @@ class Journal {
     EventId id;
     std::string json;
   };
-  // It has all events after slot `gone_to`, up to slot `last`.
+  // It has all events after slot `pruned_to`, up to slot `last`.
   struct Span {
-    std::uint64_t gone_to = 0, last = 0;
+    std::uint64_t pruned_to = 0, last = 0;
     std::uint64_t line = 0;  // the latest one (app/feed/restore_history.hpp)
     // True if some events after that place are no longer kept.
-    bool has_lost(EventId after) const { return gone_to > 0 && after < EventId{gone_to}; }
+    bool has_lost(EventId after) const { return pruned_to > 0 && after < EventId{pruned_to}; }
     bool operator==(const Span&) const = default;
   };
   Span span() { return head().span; }
   // Reads the whole file, and throws if it is damaged. read() also checks each event.
   void check();
 
-  // One transaction. It also drops the events up to `now.gone_to`. Throws unless the file still has the span `before`.
+  // One transaction. It also drops the events up to `now.pruned_to`. Throws unless the file still has the span
+  // `before`.
   void append(const std::vector<Line>& lines, const Span& before, const Span& now);
   void clear(const Span& now);
   // Without this, a loss of power may undo the last transactions.

@@ -21,7 +21,9 @@ struct RestoreHistory {
   // An id that comes after all events of the slot.
   EventId end_of(std::uint64_t slot) const { return {slot, (line_of(slot) + 1) * kIndexes - 1}; }
   // True for an id from a later restore than we have heard of. Then our own events may be the void ones.
-  bool is_news(EventId given) const { return given.index != EventId::kEnd && given.index / kIndexes > latest(); }
+  bool is_from_later_restore(EventId given) const {
+    return given.index != EventId::kEnd && given.index / kIndexes > latest();
+  }
   // Returns the place in the journal, or nothing if a restore has undone that event. A bare slot is taken on trust.
   std::optional<EventId> place_of(EventId given) const {
     if (given.index == EventId::kEnd || given == end_of(given.slot)) return EventId{given.slot};

@@ -13,12 +13,12 @@ namespace {
 class Sqlite final : public Database {
  public:
   explicit Sqlite(const std::filesystem::path& file) : file_(file.string()) {
-    constexpr int kLockPatienceMs = 30'000;
+    constexpr int kBusyTimeoutMs = 30'000;
     sqlite3* opened = nullptr;
     const int code = sqlite3_open(file_.c_str(), &opened);
     connection_.reset(opened);
     if (code != SQLITE_OK) throw failure();
-    sqlite3_busy_timeout(opened, kLockPatienceMs);
+    sqlite3_busy_timeout(opened, kBusyTimeoutMs);
   }
 
   void run(const std::string& sql, const std::vector<Value>& parameters, const OnRow& on_row) override {

@@ -9,15 +9,15 @@
 
 namespace breakwater::gateway {
 
-HttpResponse measure_metrics(const ClusterDir& known, std::chrono::milliseconds patience) {
+HttpResponse measure_metrics(const ClusterDir& known, std::chrono::milliseconds timeout) {
   ClusterDir cluster = open_again(known);
-  const GroupStatus group = ask_group(cluster, patience, false);
+  const GroupStatus group = ask_group(cluster, timeout, false);
   if (group.later) cluster.config.move_to(*group.later);
   return {200, "text/plain; version=0.0.4; charset=utf-8", metrics_text(cluster.config, group)};
 }
 
-HttpResponse measure_readiness(const ClusterDir& known, std::chrono::milliseconds patience) {
-  if (try_a_command(open_again(known), patience) == Trial::answered) return {200, "text/plain", "ready\n"};
+HttpResponse measure_readiness(const ClusterDir& known, std::chrono::milliseconds timeout) {
+  if (send_probe(open_again(known), timeout) == ProbeResult::answered) return {200, "text/plain", "ready\n"};
   return unavailable("no_quorum", "a command was not answered in time; run 'breakwater doctor'");
 }
 
@@ -29,7 +29,7 @@ HealthProbe::~HealthProbe() {
     const std::lock_guard lock(mutex_);
     is_stopping_ = true;
   }
-  has_news_.notify_one();
+  wakeup_.notify_one();
   thread_.join();
   for (const HttpServer::Respond& respond : waiting_) respond(unavailable("stopping", "the gateway stops"));
 }
@@ -38,7 +38,7 @@ void HealthProbe::ask(HttpServer::Respond respond) {
   const std::lock_guard lock(mutex_);
   if (waiting_.size() >= kMaxWaiting) return respond(unavailable("overloaded", "too many callers wait; try again"));
   waiting_.push_back(std::move(respond));
-  has_news_.notify_one();
+  wakeup_.notify_one();
 }
 
 HttpResponse HealthProbe::measure() const {
@@ -52,14 +52,14 @@ HttpResponse HealthProbe::measure() const {
 
 void HealthProbe::work() {
   for (std::unique_lock lock(mutex_);;) {
-    has_news_.wait(lock, [&] { return is_stopping_ || !waiting_.empty(); });
+    wakeup_.wait(lock, [&] { return is_stopping_ || !waiting_.empty(); });
     if (is_stopping_) return;
     const std::vector<HttpServer::Respond> served = std::exchange(waiting_, {});
     lock.unlock();
     const HttpResponse response = measure();
     for (const HttpServer::Respond& respond : served) respond(response);
     lock.lock();
-    has_news_.wait_for(lock, kRest, [&] { return is_stopping_; });
+    wakeup_.wait_for(lock, kMinInterval, [&] { return is_stopping_; });
   }
 }
 

@@ -13,15 +13,15 @@ namespace breakwater::gateway {
 
 // These read cluster.toml each time, because the keys may have changed. `patience` is for each step that waits for
 // replicas. They throw UserError.
-HttpResponse measure_metrics(const ClusterDir& known, std::chrono::milliseconds patience);
+HttpResponse measure_metrics(const ClusterDir& known, std::chrono::milliseconds timeout);
 // 200 only if the group has just ordered a command.
-HttpResponse measure_readiness(const ClusterDir& known, std::chrono::milliseconds patience);
+HttpResponse measure_readiness(const ClusterDir& known, std::chrono::milliseconds timeout);
 
 // Each answer is measured after its question came. All who wait share one measurement, and the health probe rests
 // between two of them. So no number of callers loads the group more than a few do. Any thread may ask.
 class HealthProbe {
  public:
-  static constexpr std::chrono::milliseconds kRest{100};
+  static constexpr std::chrono::milliseconds kMinInterval{100};
   static constexpr std::size_t kMaxWaiting = 2 * HttpServer::kMaxConnections;  // some have lost their connection
 
   explicit HealthProbe(std::function<HttpResponse()> measure);
@@ -37,7 +37,7 @@ class HealthProbe {
   std::mutex mutex_;  // for the next two
   std::vector<HttpServer::Respond> waiting_;
   bool is_stopping_ = false;
-  std::condition_variable has_news_;
+  std::condition_variable wakeup_;
   std::thread thread_;
 };
 

@@ -11,10 +11,10 @@ namespace {
 
 constexpr std::size_t kMaxCauses = 16;
 
-struct Plain {
+struct CounterMetric {
   const char *name, *type, *help, *counter;
 };
-constexpr Plain kPlain[] = {
+constexpr CounterMetric kCounterMetrics[] = {
     {"slots_total", "counter", "Slots that the replica has executed.", "slots"},
     {"requests_total", "counter", "Requests that the replica has executed.", "requests"},
     {"commands_total", "counter", "Commands that the replica has executed.", "commands"},
@@ -37,9 +37,9 @@ std::string seconds(double us) {
   return {text, std::to_chars(text, text + sizeof text, us / 1e6, std::chars_format::fixed).ptr};
 }
 
-class Page {
+class MetricsWriter {
  public:
-  Page(const Configuration& configuration, const GroupStatus& group)
+  MetricsWriter(const Configuration& configuration, const GroupStatus& group)
       : configuration_(configuration), quorums_(configuration.quorums()), group_(group) {}
 
   std::string text() && {
@@ -47,10 +47,10 @@ class Page {
     add_members();
     add_progress();
     add_peers();
-    add_troubles();
+    add_faults();
     add_histogram("commit_seconds", "From the proposal of a slot until the replica has executed it.", "commit");
     add_histogram("store_sync_seconds", "One durable write of the store.", "store_sync");
-    for (const Plain& metric : kPlain)
+    for (const CounterMetric& metric : kCounterMetrics)
       of_replicas(metric.name, metric.type, metric.help,
                   [&](const StatusReport& r) { return counter(r, metric.counter); });
     return std::move(out_);
@@ -97,8 +97,8 @@ class Page {
   void add_members() {
     of_members("up", "1 if the replica answered the gateway.", group_.reports);
     of_members("voting", "1 if the replica takes part in decisions.", group_.voting());
-    of_members("convicted", "1 if enough replicas hold proof that this one lied.", group_.liars(quorums_));
-    of_members("clock_astray", "1 if the replica's clock is too far from the others'.", group_.astray);
+    of_members("convicted", "1 if enough replicas hold proof that this one lied.", group_.proven_faulty(quorums_));
+    of_members("clock_astray", "1 if the replica's clock is too far from the others'.", group_.skewed_clocks);
     begin("replica_info", "gauge", "The replica's role and its program's version.");
     for (const auto& [id, r] : group_.reports)
       put(of(id) + "," + label("role", r.role) + "," + label("version", r.version), 1);
@@ -146,7 +146,7 @@ class Page {
     });
   }
 
-  void add_troubles() {
+  void add_faults() {
     of_replicas("suspects", "gauge", "How many replicas this one says it can prove to have lied.",
                 [](const StatusReport& r) { return r.suspects.size(); });
     begin("rejected_total", "counter", "Messages and requests that the replica dropped.");
@@ -182,7 +182,7 @@ class Page {
 }  // namespace
 
 std::string metrics_text(const Configuration& configuration, const GroupStatus& group) {
-  return Page(configuration, group).text();
+  return MetricsWriter(configuration, group).text();
 }
 
 }  // namespace breakwater::gateway

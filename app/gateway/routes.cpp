@@ -10,7 +10,7 @@ namespace breakwater::gateway {
 
 namespace {
 
-std::string in_small_letters(std::string text) {
+std::string to_lower(std::string text) {
   std::ranges::transform(text, text.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
   return text;
 }
@@ -18,7 +18,7 @@ std::string in_small_letters(std::string text) {
 bool is_our_host(const std::string& header, const std::set<std::string>& names) {
   const std::string host =
       header.starts_with('[') ? header.substr(1, header.find(']') - 1) : header.substr(0, header.find(':'));
-  const auto is_it = [&](const std::string& name) { return in_small_letters(name) == in_small_letters(host); };
+  const auto is_it = [&](const std::string& name) { return to_lower(name) == to_lower(host); };
   return (!host.contains('%') && !address_of(host).empty()) || is_it("localhost") || std::ranges::any_of(names, is_it);
 }
 
@@ -32,8 +32,8 @@ bool is_foreign(const HttpRequest& request) {
 std::string settings_of(const Site& site) {
   std::string settings =
       R"({"run":")" + site.event_buffer.run() + R"(","live":)" + (site.health_probes.empty() ? "false" : "true");
-  if (site.stage != nullptr) settings += R"(,"strategies":)" + strategies_json();
-  if (site.stage != nullptr && site.page_has_token) settings += R"(,"token":")" + site.token + "\"";
+  if (site.fault_injector != nullptr) settings += R"(,"strategies":)" + strategies_json();
+  if (site.fault_injector != nullptr && site.page_has_token) settings += R"(,"token":")" + site.token + "\"";
   return settings + "}";
 }
 
@@ -59,12 +59,12 @@ HttpResponse events_for(const HttpRequest& request, EventBuffer& event_buffer) {
           {{"Breakwater-Time", std::to_string(wall_ms())}, {"Breakwater-Run", event_buffer.run()}}};
 }
 
-void play(const Call& call, const Site& site) {
+void post_fault(const Call& call, const Site& site) {
   if (!has_token(call, site.token, "each start of the gateway makes a new token; load the address that it printed"))
     return;
-  auto wish = read_wish(call.request.body);
-  if (!wish) call.respond(problem(400, "malformed", wish.error()));
-  else if (!site.stage->ask(std::move(*wish)))
+  auto request = parse_fault_request(call.request.body);
+  if (!request) call.respond(problem(400, "malformed", request.error()));
+  else if (!site.fault_injector->ask(std::move(*request)))
     call.respond(problem(429, "overloaded", "earlier wishes still wait; try again"));
   else call.respond({202, "text/plain", "the events will say what happened\n"});
 }
@@ -75,7 +75,8 @@ std::vector<Route> routes_of(const Site& site) {
   routes.push_back({"GET", "/healthz", [](const Call& call) { call.respond({200, "text/plain", "alive\n"}); }});
   routes.push_back({"GET", "/board/events",
                     [site](const Call& call) { call.respond(events_for(call.request, site.event_buffer)); }});
-  if (site.stage != nullptr) routes.push_back({"POST", "/board/play", [site](const Call& call) { play(call, site); }});
+  if (site.fault_injector != nullptr)
+    routes.push_back({"POST", "/board/play", [site](const Call& call) { post_fault(call, site); }});
   for (const auto& [path, health_probe] : site.health_probes)
     routes.push_back({"GET", path, [asked = health_probe](const Call& call) { asked->ask(call.respond); }});
   return routes;

@@ -13,7 +13,7 @@ namespace breakwater::gateway {
 struct Site {
   EventBuffer& event_buffer;
   std::map<std::string, HealthProbe*> health_probes;  // by path; empty for a recording
-  FaultInjector* stage;                               // null unless the cluster allows fault injection
+  FaultInjector* fault_injector;                      // null unless the cluster allows fault injection
   // A foreign page in the user's browser can reach loopback, too. It either shows its Origin, or comes under a name
   // that its owner points here. So callers may use any address, "localhost", and these names, but no other name.
   std::set<std::string> names;

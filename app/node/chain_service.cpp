@@ -19,27 +19,26 @@ ChainService::Taken ChainService::take(const FromClient& from, ByteView frame) {
     });
   }
   if (from.client > kLastClient) return refuse(RejectReason::not_permitted);
-  if (parts_.reconfigurator.duty() != Duty::leaves) return Taken::no;
+  if (parts_.reconfigurator.member_role() != MemberRole::leaves) return Taken::no;
   const Chain& chain = parts_.reconfigurator.chain();
-  return take(from, ChainQuestion{chain.chain_entry_with(parts_.host.address()->curve_key)->name});
+  return take(from, ChainRequest{chain.entry_with_key(parts_.host.address()->curve_key)->name});
 }
 
 ChainService::Taken ChainService::take(const FromClient& from, const ChainMessage::Body& body) {
-  if (std::holds_alternative<Follow>(body)) {
+  if (std::holds_alternative<CatchUpRequest>(body)) {
     return take_from_learner(from, [&](ReplicaId as) { return std::make_shared<ChainMessage>(as, body); });
   }
   ChainMessage::Body answer;
-  if (const auto* about_chain = std::get_if<ChainQuestion>(&body)) {
+  if (const auto* about_chain = std::get_if<ChainRequest>(&body)) {
     answer = parts_.reconfigurator.answer(*about_chain);
-  } else if (const auto* question = std::get_if<GroupQuestion>(&body);
-             question != nullptr && from.client <= kLastClient) {
+  } else if (const auto* question = std::get_if<GroupQuery>(&body); question != nullptr && from.client <= kLastClient) {
     const bool is_operator = parts_.host.has_role(from.client, ClientRole::operator_role);
-    answer = parts_.reconfigurator.answer(is_operator ? *question : GroupQuestion{question->with_clients});
+    answer = parts_.reconfigurator.answer(is_operator ? *question : GroupQuery{question->with_clients});
   } else {
     return refuse(RejectReason::not_permitted);
   }
   parts_.host.transport().reply(from.route, encode_chain_frame(answer));
-  return Taken::wasted;  // it costs this replica, and decides nothing
+  return Taken::useless;  // it costs this replica, and decides nothing
 }
 
 // The log shows every desk's bookings, and learners share what is served to peers. So desks may not follow it.
@@ -55,41 +54,45 @@ ChainService::Taken ChainService::take_from_learner(const FromClient& from,
   const std::uint64_t& dropped = replica.counters().rejected[static_cast<std::size_t>(RejectReason::throttled)];
   const std::uint64_t before = dropped;
   replica.step(ChannelAuthenticator().authenticate(*admitted, as));
-  return dropped == before ? Taken::useful : Taken::wasted;
+  return dropped == before ? Taken::useful : Taken::useless;
 }
 
 ChainService::Taken ChainService::refuse(RejectReason reason) {
   parts_.reconfigurator.replica().count_rejected(reason);
-  return Taken::wasted;
+  return Taken::useless;
 }
 
 bool ChainService::tick() {
-  constexpr std::chrono::milliseconds kBetweenSaves{250};
+  constexpr std::chrono::milliseconds kSaveInterval{250};
   const Clock::time_point now = parts_.clocks.steady();
   if (now >= next_save_) {
-    next_save_ = now + kBetweenSaves;
+    next_save_ = now + kSaveInterval;
     save();
   }
-  return inquire(now);
+  return run_discovery(now);
 }
 
-bool ChainService::inquire(Clock::time_point now) {
+bool ChainService::run_discovery(Clock::time_point now) {
   Reconfigurator& reconfigurator = parts_.reconfigurator;
-  const std::size_t reached = parts_.host.transport().open_links() + (reconfigurator.duty() == Duty::votes ? 1 : 0);
+  const std::size_t reached =
+      parts_.host.transport().open_links() + (reconfigurator.member_role() == MemberRole::votes ? 1 : 0);
   // A liar may have given its end vote to only one member, who has crossed with it.
-  const bool waits_at_reconfiguration = reconfigurator.duty() == Duty::votes && reconfigurator.replica().group().end();
-  if (reached >= parts_.host.latest().quorums().quorum && !waits_at_reconfiguration) forget_inquiries();
-  if (!anybody_ && now - reached_quorum_at_ >= Discovery::kAfter) {
-    anybody_.emplace(reconfigurator.chain(), Discovery::Asks::anybody, parts_.cluster.limits);
+  const bool waits_at_reconfiguration =
+      reconfigurator.member_role() == MemberRole::votes && reconfigurator.replica().group().end();
+  if (reached >= parts_.host.latest().quorums().quorum && !waits_at_reconfiguration) reset_discovery();
+  if (!any_discovery_ && now - reached_quorum_at_ >= Discovery::kAfter) {
+    any_discovery_.emplace(reconfigurator.chain(), Discovery::Asks::anybody, parts_.cluster.limits);
   }
-  if (!members_ && reconfigurator.duty() == Duty::leaves) {
-    members_.emplace(reconfigurator.chain(), Discovery::Asks::members, parts_.cluster.limits);
+  if (!member_discovery_ && reconfigurator.member_role() == MemberRole::leaves) {
+    member_discovery_.emplace(reconfigurator.chain(), Discovery::Asks::members, parts_.cluster.limits);
   }
   bool has_learned = false;
-  if (anybody_)
-    anybody_->poll(now, {}, [&](ReplicaId, const ChainAnswer& answer) { has_learned |= reconfigurator.take(answer); });
-  if (members_)
-    members_->poll(now, {}, [&](ReplicaId from, const ChainAnswer& answer) { reconfigurator.take(answer, from); });
+  if (any_discovery_)
+    any_discovery_->poll(now, {},
+                         [&](ReplicaId, const ChainResponse& answer) { has_learned |= reconfigurator.take(answer); });
+  if (member_discovery_)
+    member_discovery_->poll(now, {},
+                            [&](ReplicaId from, const ChainResponse& answer) { reconfigurator.take(answer, from); });
   return has_learned;
 }
 

@@ -23,14 +23,14 @@ class ChainService {
 
   // Returns true if the frame from the clients' listener was for this class: about the chain, or from a learner or a
   // guest. A replica that has left takes every frame, and answers it with the reconfigurations.
-  enum class Taken : std::uint8_t { no, useful, wasted };
+  enum class Taken : std::uint8_t { no, useful, useless };
   Taken take(const FromClient& from, ByteView frame);
   // Returns true if it has learned of a reconfiguration.
   bool tick();
   // Call it when the station changes.
-  void forget_inquiries() {
-    anybody_.reset();
-    members_.reset();
+  void reset_discovery() {
+    any_discovery_.reset();
+    member_discovery_.reset();
     reached_quorum_at_ = parts_.clocks.steady();
   }
   // Writes what cluster.toml lacks. A failure is logged.
@@ -41,10 +41,10 @@ class ChainService {
   Taken take(const FromClient& from, const ChainMessage::Body& body);
   Taken take_from_learner(const FromClient& from, const std::function<MessagePtr(ReplicaId as)>& message);
   Taken refuse(RejectReason reason);
-  bool inquire(Clock::time_point now);
+  bool run_discovery(Clock::time_point now);
 
   Parts parts_;
-  std::optional<Discovery> anybody_, members_;
+  std::optional<Discovery> any_discovery_, member_discovery_;
   Clock::time_point reached_quorum_at_ = parts_.clocks.steady(), next_save_;
   std::pair<std::size_t, std::uint64_t> saved_{};  // the reconfigurations, and the changes of the state
 };

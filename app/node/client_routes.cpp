@@ -30,7 +30,7 @@ void ClientRoutes::asked(ClientId client, RequestNumber number, const ClientRout
   if (askers.size() > kNumbersKept) askers.erase(askers.begin());
 }
 
-bool ClientRoutes::knows_way(ClientId client, RequestNumber number) const {
+bool ClientRoutes::has_route(ClientId client, RequestNumber number) const {
   const auto known = clients_.find(client);
   if (known == clients_.end()) return false;
   return known->second.askers.contains(number) ||

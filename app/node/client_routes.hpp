@@ -26,7 +26,7 @@ class ClientRoutes {
   // client that was never heard. `bytes` is the size of the answer.
   std::vector<ClientRoute> routes_of(ClientId client, RequestNumber number, std::size_t bytes = 0) const;
   // Whether routes_of() would return a route.
-  bool knows_way(ClientId client, RequestNumber number) const;
+  bool has_route(ClientId client, RequestNumber number) const;
 
  private:
   struct Recent {

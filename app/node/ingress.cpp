@@ -7,26 +7,26 @@ namespace breakwater {
 
 // Under fault injection, the operator's questions and orders take no time. Otherwise a cut could not be healed.
 void Node::on_client_link(const FromClient& from, ByteView frame) {
-  Links& links = parts_.host.links();
+  LinkFaults& links = parts_.host.links();
   const auto is_request = [&] {
     const auto decoded = decode_client_frame(frame);
     return decoded && std::holds_alternative<RequestPtr>(*decoded);
   };
-  if (links.is_faulty(Links::Way::from_clients) && (decode_hint_frame(frame) || is_request()))
-    return links.hold(Links::Way::from_clients, from, frame, parts_.clocks.steady());
+  if (links.is_faulty(LinkFaults::Direction::from_clients) && (decode_hint_frame(frame) || is_request()))
+    return links.hold(LinkFaults::Direction::from_clients, from, frame, parts_.clocks.steady());
   on_arrival(Principal::of(from.client), frame, from.route);
 }
 
 // Hints skip the admission queue. An echo must not measure a queue, and a notice must be here before its proposal is
 // checked.
 void Node::on_hint(const Principal& principal, const Hint& hint, const ClientRoute& route) {
-  constexpr std::size_t kMinWastedBytes = 4096;
+  constexpr std::size_t kMinPenaltyBytes = 4096;
   const Echo* const echo = std::get_if<Echo>(&hint);
   if (principal.is_replica) {
     const ReplicaId peer(principal.id);
     if (parts_.host.links().is_cut(peer)) return;
-    if (echo == nullptr || !pace_meter_.take(peer, *echo, parts_.clocks.steady())) {
-      transport().wasted(peer, kMinWastedBytes);
+    if (echo == nullptr || !timing_estimator_.take(peer, *echo, parts_.clocks.steady())) {
+      transport().penalize(peer, kMinPenaltyBytes);
       return replica_.count_rejected(RejectReason::throttled);
     }
     if (!echo->is_answer) parts_.host.message_sender().send_frame(peer, encode_frame(Echo{echo->sent, true}));
@@ -38,12 +38,12 @@ void Node::on_hint(const Principal& principal, const Hint& hint, const ClientRou
     if (echo != nullptr) {
       parts_.host.message_sender().send_frame(route, encode_frame(Echo{echo->sent, true}));
     } else {
-      const Notice& notice = std::get<Notice>(hint);
-      parts_.host.routes().asked(client->first, notice.number, route);  // the client may have several processes
-      if (replica_.notice(client->first, client->second.version, notice)) return;
+      const RequestAuth& request_auth = std::get<RequestAuth>(hint);
+      parts_.host.routes().asked(client->first, request_auth.number, route);  // the client may have several processes
+      if (replica_.request_auth(client->first, client->second.version, request_auth)) return;
     }
   }
-  transport().wasted(ClientId(principal.id));
+  transport().penalize(ClientId(principal.id));
 }
 
 void Node::on_arrival(const Principal& principal, ByteView frame, ClientRoute route) {
@@ -52,14 +52,14 @@ void Node::on_arrival(const Principal& principal, ByteView frame, ClientRoute ro
   if (principal.is_replica && !votes() && !is_chain_frame(frame) && !is_transfer_frame(frame)) return;
   const std::uint64_t now = nanoseconds(parts_.clocks.steady().time_since_epoch());
   auto reason = admission_queue_.refusal(principal, frame.size(), now);
-  if (reason && !principal.is_replica) transport().wasted(ClientId(principal.id));
+  if (reason && !principal.is_replica) transport().penalize(ClientId(principal.id));
   const std::size_t expected = admission_queue_.bytes_of(principal) + frame.size();
   if (!reason) {
     reason = admission_queue_.push(principal, {Bytes(frame.begin(), frame.end()), std::move(route)}, frame.size(), now);
   }
   // A full queue may have dropped the input of another sender instead.
   const std::size_t lost = expected - admission_queue_.bytes_of(principal);
-  if (lost > 0 && principal.is_replica) transport().wasted(ReplicaId(principal.id), lost);
+  if (lost > 0 && principal.is_replica) transport().penalize(ReplicaId(principal.id), lost);
   if (reason) replica_.count_rejected(*reason);
 }
 
@@ -73,11 +73,11 @@ void Node::on_replica_frame(ReplicaId from, ByteView frame) {
   // A liar's own lies come back to it. They are not in its store, but that does not make the store an old copy.
   const bool is_own = (*message)->sender() == parts_.self;
   if (is_own && votes() && !parts_.host.byzantine().empty()) return replica_.count_rejected(RejectReason::from_self);
-  if (beginning_) {
-    if ((*message)->sender() == from) beginning_->heard(**message);
+  if (bootstrap_) {
+    if ((*message)->sender() == from) bootstrap_->heard(**message);
     return;
   }
-  if (take_about_chain(from, **message)) return;
+  if (handle_chain_frame(from, **message)) return;
   parts_.metrics.note_vote(from, **message);  // the engine admits no vote that comes after the decision
   const std::expected<MessagePtr, RejectReason> admitted = replica_.admit(*message, from);
   if (!admitted) return replica_.count_rejected(admitted.error());
@@ -88,9 +88,10 @@ void Node::on_replica_frame(ReplicaId from, ByteView frame) {
   submit(Principal::of(from), *admitted, frame.size());
 }
 
-bool Node::take_about_chain(ReplicaId from, const Message& message) {
+bool Node::handle_chain_frame(ReplicaId from, const Message& message) {
   if (const auto* vote = chain_body<EndVote>(message)) was_submitted_ = parts_.reconfigurator.take(from, *vote);
-  else if (const auto* answer = chain_body<ChainAnswer>(message)) was_submitted_ = parts_.reconfigurator.take(*answer);
+  else if (const auto* answer = chain_body<ChainResponse>(message))
+    was_submitted_ = parts_.reconfigurator.take(*answer);
   else return false;
   peer_was_heard_ |= was_submitted_;
   return true;
@@ -99,19 +100,19 @@ bool Node::take_about_chain(ReplicaId from, const Message& message) {
 void Node::on_client_frame(const FromClient& from, ByteView frame) {
   if (const auto taken = chain_service_.take(from, frame); taken != ChainService::Taken::no) {
     was_submitted_ = taken == ChainService::Taken::useful;
-    if (!was_submitted_) transport().wasted(from.client);
+    if (!was_submitted_) transport().penalize(from.client);
     return;
   }
   std::expected<ClientFrame, RejectReason> decoded =
       decode_client_frame(frame, [&](const RequestHead& request) { return refusal_of(from, request); });
   if (!decoded) {
-    transport().wasted(from.client);
+    transport().penalize(from.client);
     if (decoded.error() == RejectReason::client_window_full)
-      waste(Principal::of(from.client), std::chrono::nanoseconds(kWasteOfOverflow), frame.size());
+      penalize(Principal::of(from.client), std::chrono::nanoseconds(kOverflowPenalty), frame.size());
     return replica_.count_rejected(decoded.error());
   }
   if (const auto* query = std::get_if<StatusQuery>(&*decoded)) {
-    transport().wasted(from.client);
+    transport().penalize(from.client);
     return on_status_query(from, *query);
   }
   if (const auto* order = std::get_if<LinkOrder>(&*decoded)) return on_link_order(from, *order);
@@ -122,7 +123,7 @@ std::optional<RejectReason> Node::refusal_of(const FromClient& from, const Reque
   if (request.client != from.client) return RejectReason::sender_mismatch;
   // Record the route even if the request is already pending, because the client may have reconnected.
   parts_.host.routes().asked(from.client, request.number, from.route);
-  if (beginning_) return RejectReason::overloaded;  // the client asks again
+  if (bootstrap_) return RejectReason::overloaded;  // the client asks again
   return replica_.admit(request);
 }
 
@@ -144,24 +145,26 @@ void Node::on_checked(VerificationPool::Done done) {
   // At most one copy for each thread gets that excuse.
   const auto* message = std::get_if<Authenticated>(&done.result);
   const bool is_late = pool_->has_threads() && message != nullptr && message->good && !replica_.admit(**message->good);
-  const bool is_about_slots = message != nullptr && message->good && (**message->good)->passed_on() == nullptr;
+  const bool is_about_slots =
+      message != nullptr && message->good && (**message->good)->relayed_client_request() == nullptr;
   const bool was_useful = step(done.principal, std::move(done.result)) && !is_late;
   const Clock::duration cost = (is_late ? Clock::duration() : done.cost) + charge(done.principal);
-  if (!was_useful) waste(done.principal, cost, done.bytes);
-  else if (is_about_slots) pace_meter_.slot_cost().worked_on_slots(cost);
+  if (!was_useful) penalize(done.principal, cost, done.bytes);
+  else if (is_about_slots) timing_estimator_.slot_cost().worked_on_slots(cost);
 }
 
 // Returns whether the input was useful (core/admission/penalty_meter.hpp).
 bool Node::step(const Principal& principal, VerificationPool::Result result) {
   if (auto* message = std::get_if<Authenticated>(&result)) {
     if (message->dropped && proves_fault(*message->dropped)) on_fault(principal);
-    peer_was_heard_ |= message->good && (**message->good)->passed_on() == nullptr;
+    peer_was_heard_ |= message->good && (**message->good)->relayed_client_request() == nullptr;
     return replica_.step(std::move(*message));
   }
   auto& request = std::get<VerificationPool::RequestResult>(result);
   if (request) {
-    const Timing pace = pace_meter_.pace(charged_to_);
-    if (pace.is_far()) wake_at_ = std::min(wake_at_, charged_to_ + std::chrono::microseconds(pace.slot_gap));
+    const Timing timing = timing_estimator_.timing(charged_to_);
+    if (timing.is_high_latency())
+      wake_at_ = std::min(wake_at_, charged_to_ + std::chrono::microseconds(timing.slot_gap));
     return replica_.request(std::move(*request));
   }
   if (proves_fault(request.error())) on_fault(principal);
@@ -185,7 +188,7 @@ void Node::on_link_order(const FromClient& from, const LinkOrder& order) {
   if (!parts_.cluster.fault_injection || !parts_.host.has_role(from.client, ClientRole::operator_role)) {
     return replica_.count_rejected(RejectReason::not_permitted);
   }
-  if (Links& links = parts_.host.links(); links.set(order)) {
+  if (LinkFaults& links = parts_.host.links(); links.set(order)) {
     parts_.log.warn("*** FAULT INJECTION: cut links to [{}], slow or lossy links to [{}]{} ***",
                     listed(links.peers(true)), listed(links.peers(false)),
                     order.clients.value_or(LinkFault{}) != LinkFault{} ? ", faulty links to clients" : "");
@@ -196,8 +199,8 @@ void Node::on_link_order(const FromClient& from, const LinkOrder& order) {
 
 void Node::on_status_query(const FromClient& from, const StatusQuery& query) {
   parts_.host.routes().wants_silence(from.client, from.route, query.silence);
-  const bool is_paced = query.with_state_digest && !parts_.host.has_role(from.client, ClientRole::operator_role);
-  StatusReport& report = is_paced ? recent_report_with_digest() : report_of_this_tick(query.with_state_digest);
+  const bool is_rate_limited = query.with_state_digest && !parts_.host.has_role(from.client, ClientRole::operator_role);
+  StatusReport& report = is_rate_limited ? recent_report_with_digest() : report_of_this_tick(query.with_state_digest);
   report.last_request =
       std::max(replica_.last_request(from.client), RequestNumber(parts_.host.latest().protocol.lowest_request));
   // Events show bookings, and a desk may not see those of the others.
@@ -221,12 +224,12 @@ StatusReport& Node::report_of_this_tick(bool with_state_digest) {
   report_ = make_status_report(sources_, with_state_digest);
   report_->unheard = unheard();
   report_->counters.emplace_back("first_event", trace_buffer_.first());
-  const Timing pace = pace_meter_.pace(parts_.clocks.steady());
-  report_->counters.emplace_back("quorum_round_trip_us", pace.round_trip);
-  report_->counters.emplace_back("slot_gap_us", pace.slot_gap);
-  if (beginning_) {
+  const Timing timing = timing_estimator_.timing(parts_.clocks.steady());
+  report_->counters.emplace_back("quorum_round_trip_us", timing.round_trip);
+  report_->counters.emplace_back("slot_gap_us", timing.slot_gap);
+  if (bootstrap_) {
     report_->role = "joining";
-    report_->waiting_for = beginning_->waiting_for();
+    report_->waiting_for = bootstrap_->waiting_for();
   }
   return *report_;
 }

@@ -14,15 +14,15 @@ namespace breakwater {
 
 // A cut works in both directions. Between replicas, delay and loss hit what this replica sends. For clients they hit
 // both directions. As on TCP, frames keep their order. A restart forgets all of it. One thread.
-class Links {
+class LinkFaults {
  public:
   using Clock = std::chrono::steady_clock;
   using Send = std::function<void(ReplicaId to, ByteView frame)>;
   using ClientSend = std::function<void(const FromClient& client, ByteView frame)>;
-  enum class Way : std::uint8_t { from_clients, to_clients };
+  enum class Direction : std::uint8_t { from_clients, to_clients };
   static constexpr std::size_t kMaxHeldBytes = std::size_t{32} << 20;  // for each peer or way; more is lost
 
-  explicit Links(std::uint64_t seed) : random_(seed) {}
+  explicit LinkFaults(std::uint64_t seed) : random_(seed) {}
 
   // Changes the named links. Returns false if they were like that already.
   bool set(const LinkOrder& order);
@@ -31,20 +31,20 @@ class Links {
   }
   bool is_cut(ReplicaId peer) const { return peers_.contains(peer) && peers_.at(peer).fault.is_cut(); }
   bool is_faulty(ReplicaId peer) const { return peers_.contains(peer) && peers_.at(peer).is_faulty(); }
-  bool is_faulty(Way way) const { return clients_[std::to_underlying(way)].is_faulty(); }
+  bool is_faulty(Direction direction) const { return clients_[std::to_underlying(direction)].is_faulty(); }
   std::set<ReplicaId> peers(bool cut) const;  // those that are cut off, or else those whose link is slow or lossy
 
   // These take a frame for a faulty link. Unless it is lost, release() hands it out.
   void hold(ReplicaId to, ByteView frame, Clock::time_point now) { hold(peers_[to], {}, frame, now); }
-  void hold(Way way, const FromClient& client, ByteView frame, Clock::time_point now) {
-    hold(clients_[std::to_underlying(way)], client, frame, now);
+  void hold(Direction direction, const FromClient& client, ByteView frame, Clock::time_point now) {
+    hold(clients_[std::to_underlying(direction)], client, frame, now);
   }
   void release(Clock::time_point now, const Send& send);
-  void release(Way way, Clock::time_point now, const ClientSend& send) {
-    clients_[std::to_underlying(way)].release(now, send);
+  void release(Direction direction, Clock::time_point now, const ClientSend& send) {
+    clients_[std::to_underlying(direction)].release(now, send);
   }
-  void drop(Way way) {
-    clients_[std::to_underlying(way)].release(Clock::time_point::max(), [](auto&&...) {});
+  void drop(Direction direction) {
+    clients_[std::to_underlying(direction)].release(Clock::time_point::max(), [](auto&&...) {});
   }
   Clock::time_point due() const;
 
@@ -54,7 +54,7 @@ class Links {
     FromClient client;
     Bytes frame;
   };
-  struct Line {
+  struct DelayQueue {
     LinkFault fault;
     std::deque<Held> held;
     std::size_t bytes = 0;
@@ -64,10 +64,10 @@ class Links {
     void release(Clock::time_point now, const ClientSend& send);
     Clock::time_point due() const { return held.empty() ? Clock::time_point::max() : held.front().due; }
   };
-  void hold(Line& line, const FromClient& client, ByteView frame, Clock::time_point now);
+  void hold(DelayQueue& queue, const FromClient& client, ByteView frame, Clock::time_point now);
 
-  std::map<ReplicaId, Line> peers_;
-  std::array<Line, 2> clients_;
+  std::map<ReplicaId, DelayQueue> peers_;
+  std::array<DelayQueue, 2> clients_;
   Random random_;
 };
 

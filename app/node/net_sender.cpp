@@ -39,15 +39,15 @@ void NetSender::send(std::optional<ReplicaId> to, const MessagePtr& message) {
   for (const ReplicaId peer : peers_) send_frame(peer, frame);
 }
 
-void NetSender::release(Links::Clock::time_point until) {
+void NetSender::release(LinkFaults::Clock::time_point until) {
   links_.release(until, [this](ReplicaId to, ByteView frame) { transport_->send(to, frame); });
-  links_.release(Links::Way::to_clients, until,
+  links_.release(LinkFaults::Direction::to_clients, until,
                  [this](const FromClient& client, ByteView frame) { transport_->reply(client.route, frame); });
 }
 
 void NetSender::send_frame(const ClientRoute& route, ByteView frame) {
-  if (!links_.is_faulty(Links::Way::to_clients)) return transport_->reply(route, frame);
-  links_.hold(Links::Way::to_clients, {{}, route}, frame, clocks_.steady());
+  if (!links_.is_faulty(LinkFaults::Direction::to_clients)) return transport_->reply(route, frame);
+  links_.hold(LinkFaults::Direction::to_clients, {{}, route}, frame, clocks_.steady());
 }
 
 void NetSender::send_frame(ReplicaId to, ByteView frame) {
@@ -59,13 +59,13 @@ void NetSender::send_frame(ReplicaId to, ByteView frame) {
 
 // A large reply takes milliseconds to build, so skip it for a client that does not read its replies.
 bool NetSender::reaches(ClientId client, RequestNumber number, std::size_t bytes) const {
-  if (bytes < kLargeReply) return routes_.knows_way(client, number);
+  if (bytes < kLargeReply) return routes_.has_route(client, number);
   return std::ranges::any_of(routes_.routes_of(client, number, bytes),
                              [&](const ClientRoute& route) { return transport_->takes(route, bytes); });
 }
 
 void NetSender::reply(const Reply& reply) {
-  if (!routes_.knows_way(reply.client, reply.number)) return;
+  if (!routes_.has_route(reply.client, reply.number)) return;
   const Bytes frame = encode_frame(reply);
   for (const ClientRoute& route : routes_.routes_of(reply.client, reply.number, frame.size())) {
     send_frame(route, frame);

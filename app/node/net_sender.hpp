@@ -16,7 +16,7 @@ namespace breakwater {
 // except `peers` must outlive their use. One thread.
 class NetSender final : public MessageSender {
  public:
-  NetSender(const ClientRoutes& routes, Links& links, Clocks clocks)
+  NetSender(const ClientRoutes& routes, LinkFaults& links, Clocks clocks)
       : routes_(routes), links_(links), clocks_(clocks) {}
   std::function<void(const Message&)> on_send;
   // Call it before any other function, and for each new adapter. `peers`: every other replica of the group.
@@ -35,13 +35,13 @@ class NetSender final : public MessageSender {
   void send_frame(ReplicaId to, ByteView frame);
   void send_frame(const ClientRoute& route, ByteView frame);
   // Sends the frames that slow links have held back until then.
-  void release(Links::Clock::time_point until);
+  void release(LinkFaults::Clock::time_point until);
 
  private:
   ReplicaTransport* transport_ = nullptr;
   const ClientRoutes& routes_;
   const EngineAdapter* adapter_ = nullptr;
-  Links& links_;
+  LinkFaults& links_;
   Clocks clocks_;
   std::vector<ReplicaId> peers_;
   std::map<ClientId, std::vector<ReplicaId>> learners_;  // by key; the most recently heard comes last

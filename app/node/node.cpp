@@ -22,12 +22,12 @@ constexpr std::uint64_t kNanosecondsPerWork = 500;
 constexpr std::uint64_t kNanosecondsPerReceivedByte = 3;
 
 // Replicas of a PBFT group say something every second.
-constexpr auto kSilence = std::chrono::seconds(3);
+constexpr auto kSilenceTimeout = std::chrono::seconds(3);
 
-constexpr auto kBetweenHealthChecks = std::chrono::milliseconds(100);
+constexpr auto kHealthCheckInterval = std::chrono::milliseconds(100);
 constexpr std::uint64_t kWaitingReportMs = 10'000;  // between log lines while the replica waits to begin
 
-std::string fix_of_a_lost_store(const NodeParts& parts) {
+std::string lost_store_advice(const NodeParts& parts) {
   return "run: " + rejoin_command(parts.store.where(), parts.self);
 }
 
@@ -41,45 +41,45 @@ Node::Node(NodeParts parts)
           {parts_.reconfigurator, parts_.host, parts_.cluster, parts_.cluster_file, parts_.clocks, parts_.log}),
       events_(parts_.log),
       trace_buffer_(parts_.self, parts_.clocks, parts_.machine) {
-  parts_.host.on_leaving = [this] {
+  parts_.host.before_reconfigure = [this] {
     transport().watch(-1);
     pool_.reset();
     // An id may belong to other keys next.
     for (ReplicaId id; id.value < kMaxReplicas; id = id.next()) admission_queue_.forget(Principal::of(id));
   };
-  parts_.host.on_equipped = [this] { take_station(); };
+  parts_.host.after_reconfigure = [this] { enter_configuration(); };
   parts_.host.message_sender().on_send = [this](const Message& message) {
     parts_.metrics.note_proposal(message);
     trace_buffer_.tracer().sent(message);
   };
   if (!health_listener_.is_open())
     parts_.log.warn("another process has this one's health socket; 'breakwater health' gets no answer");
-  take_station();
+  enter_configuration();
   watch_replica();
-  recall_evidence();
+  load_evidence();
 }
 
 // Damaged evidence is not told. The check of the store has reported it.
-void Node::recall_evidence() {
+void Node::load_evidence() {
   std::ignore = parts_.store.scan(Table::evidence, {}, [this](ByteView, ByteView evidence) {
     trace_buffer_.tracer().convicted(evidence);
     return true;
   });
 }
 
-void Node::take_station() {
+void Node::enter_configuration() {
   const ProtocolSettings& protocol = parts_.host.latest().protocol;
   quorums_ = parts_.host.latest().quorums();
   tick_length_ = std::chrono::milliseconds(protocol.tick_ms);
   pool_.emplace(parts_.host.adapter().authenticator(), protocol.verify_threads, parts_.clocks);
   transport().watch(pool_->wake_fd());
-  station_since_ = parts_.clocks.steady();
+  configuration_since_ = parts_.clocks.steady();
   last_heard_.clear();
   report_.reset();
-  chain_service_.forget_inquiries();
+  chain_service_.reset_discovery();
   std::vector<ReplicaId> peers;
   std::ranges::remove_copy(quorums_.ids(), std::back_inserter(peers), parts_.self);
-  pace_meter_ = TimingEstimator(quorums_, peers);
+  timing_estimator_ = TimingEstimator(quorums_, peers);
   parts_.metrics.begin_configuration(std::move(peers), replica_.executed());
   trace_buffer_.tracer().begin_configuration(replica_.executed());
 }
@@ -89,21 +89,22 @@ void Node::watch_replica() {
     for (const Application::Answer& a : answers) {
       admission_queue_.charge(Principal::of(a.request->client), a.work * kNanosecondsPerWork);
       if (a.verdict == SessionVerdict::fresh)
-        admission_queue_.forgive_waste(Principal::of(a.request->client), kWastePerRequest);
+        admission_queue_.refund_penalty(Principal::of(a.request->client), kPenaltyRefundPerRequest);
     }
     parts_.metrics.executed(slot.sequence);
-    pace_meter_.slot_cost().slot_executed();
+    timing_estimator_.slot_cost().slot_executed();
     trace_buffer_.tracer().executed(slot, answers);
     events_.executed(slot.sequence, answers, parts_.host.clients());
-    const std::uint64_t of_peers = (slot.checkpoint_due ? kWastePerCheckpoint : 0) +
-                                   (slot.batch != nullptr ? slot.batch->encoded.size() * kWastePerBatchByte : 0);
-    for (const ReplicaId id : quorums_.ids()) admission_queue_.forgive_waste(Principal::of(id), of_peers);
+    const std::uint64_t of_peers =
+        (slot.checkpoint_due ? kPenaltyRefundPerCheckpoint : 0) +
+        (slot.batch != nullptr ? slot.batch->encoded.size() * kPenaltyRefundPerBatchByte : 0);
+    for (const ReplicaId id : quorums_.ids()) admission_queue_.refund_penalty(Principal::of(id), of_peers);
     if (parts_.host.adapter().reply_signer() != nullptr) serving_time_.slot_executed(answers.size());
   };
   replica_.on_read = [this](const Request& read, const Application::Done& done) {
     admission_queue_.charge(Principal::of(read.client), done.work * kNanosecondsPerWork);
   };
-  replica_.on_bad_hearsay = [this](const Message& proposal) {
+  replica_.on_deferred_verification_failed = [this](const Message& proposal) {
     parts_.log.warn("replica {} proposed a request with a bad signature in slot {}, and its client vouched for it",
                     proposal.sender().value, proposal.step()->slot.value);
   };
@@ -114,18 +115,17 @@ void Node::watch_replica() {
 }
 
 std::expected<int, ConfigError> Node::run() {
-  const auto start = start_of(parts_.store);
+  const auto start = start_phase_of(parts_.store);
   if (!start) return stop_after(start.error());
-  if (*start != Start::begun && votes() && parts_.host.latest().number == 1) {
-    beginning_.emplace(
-        Bootstrap::Parts{parts_.self, quorums_, parts_.cluster.protocol, parts_.store, parts_.host.adapter(),
-                         parts_.host.message_sender(), fix_of_a_lost_store(parts_)},
-        *start == Start::joined);
+  if (*start != StartPhase::begun && votes() && parts_.host.latest().number == 1) {
+    bootstrap_.emplace(Bootstrap::Parts{parts_.self, quorums_, parts_.cluster.protocol, parts_.store,
+                                        parts_.host.adapter(), parts_.host.message_sender(), lost_store_advice(parts_)},
+                       *start == StartPhase::joined);
     parts_.log.info("the store is new: asking the other replicas whether the group has a history");
   }
-  tell_systemd("READY=1");  // not only when the group works: its hosts start one after the other
+  report_to_systemd("READY=1");  // not only when the group works: its hosts start one after the other
   const auto code = run_until_stopped();
-  tell_systemd("STOPPING=1");
+  report_to_systemd("STOPPING=1");
   chain_service_.save();
   return code;
 }
@@ -147,9 +147,9 @@ std::expected<int, ConfigError> Node::run_until_stopped() {
     if (auto done = perform(); !done) return stop_after(done.error());
     if (!tick_is_due(drained)) continue;
     if (auto done = tick(); !done) return stop_after(done.error());
-    if (std::optional<ConfigError> refusal = judge_beginning()) return std::unexpected(std::move(*refusal));
-    if (std::optional<ConfigError> refusal = judge_memory()) return std::unexpected(std::move(*refusal));
-    if (std::optional<ConfigError> refusal = judge_rules()) return std::unexpected(std::move(*refusal));
+    if (std::optional<ConfigError> refusal = check_bootstrap()) return std::unexpected(std::move(*refusal));
+    if (std::optional<ConfigError> refusal = check_rollback()) return std::unexpected(std::move(*refusal));
+    if (std::optional<ConfigError> refusal = check_peer_rules()) return std::unexpected(std::move(*refusal));
   }
 }
 
@@ -160,7 +160,7 @@ bool Node::take_input() {
   peer_was_heard_ = false;
   serving_time_.begin_round(std::exchange(effects_time_, {}));
   std::size_t taken = read_sockets(true);
-  const Clock::time_point end = parts_.clocks.steady() + kLongestRound;
+  const Clock::time_point end = parts_.clocks.steady() + kMaxRoundTime;
   for (;;) {
     charged_to_ = parts_.clocks.steady();
     for (VerificationPool::Done& done : pool_->collect()) on_checked(std::move(done));
@@ -176,8 +176,8 @@ bool Node::take_input() {
 std::size_t Node::read_sockets(bool may_wait) {
   const Clock::time_point now = parts_.clocks.steady();
   parts_.host.message_sender().release(now);
-  Links& links = parts_.host.links();
-  links.release(Links::Way::from_clients, now, [this](const FromClient& from, ByteView frame) {
+  LinkFaults& links = parts_.host.links();
+  links.release(LinkFaults::Direction::from_clients, now, [this](const FromClient& from, ByteView frame) {
     on_arrival(Principal::of(from.client), frame, from.route);
   });
   const auto left = std::chrono::ceil<std::chrono::microseconds>(std::min({next_tick_, links.due(), wake_at_}) - now);
@@ -187,7 +187,7 @@ std::size_t Node::read_sockets(bool may_wait) {
       waits ? std::max(left, none) : none, kMaxFramesAtOnce,
       [this](FromReplica from, ByteView frame) { on_arrival(Principal::of(from.replica), frame, {}); },
       [this](const FromClient& from, ByteView frame) { on_client_link(from, frame); });
-  if (waits) pace_meter_.slot_cost().waited(parts_.clocks.steady() - now);
+  if (waits) timing_estimator_.slot_cost().waited(parts_.clocks.steady() - now);
   return frames;
 }
 
@@ -201,7 +201,7 @@ void Node::serve() {
     if (principal.is_replica) on_replica_frame(ReplicaId(principal.id), input->item.frame);
     else on_client_frame({ClientId(principal.id), input->item.route}, input->item.frame);
     const Clock::duration cost = charge(principal);
-    if (!was_submitted_) waste(principal, cost, input->bytes);
+    if (!was_submitted_) penalize(principal, cost, input->bytes);
   }
   serving_time_.served_for(charged_to_ - begun);
 }
@@ -215,29 +215,29 @@ Node::Clock::duration Node::charge(const Principal& principal) {
   return now - std::exchange(charged_to_, now);
 }
 
-void Node::waste(const Principal& principal, Clock::duration cost, std::size_t bytes) {
+void Node::penalize(const Principal& principal, Clock::duration cost, std::size_t bytes) {
   const std::uint64_t now = nanoseconds(charged_to_.time_since_epoch());
   // Also charge the time to receive and decrypt the bytes. For clients, the listener limits that cost.
   const std::uint64_t per_byte = principal.is_replica ? kNanosecondsPerReceivedByte : 0;
   const std::size_t waiting = admission_queue_.bytes_of(principal);
-  const std::size_t dropped = admission_queue_.waste(principal, nanoseconds(cost) + bytes * per_byte, bytes, now);
+  const std::size_t dropped = admission_queue_.penalize(principal, nanoseconds(cost) + bytes * per_byte, bytes, now);
   if (dropped > 0)
-    admission_queue_.waste(principal, waiting * per_byte, waiting, now);  // these were received in vain too
+    admission_queue_.penalize(principal, waiting * per_byte, waiting, now);  // these were received in vain too
   count_throttled(dropped);
   if (admission_queue_.refusal(principal, 0, now) == RejectReason::throttled) count_throttled(pool_->drop(principal));
 }
 
 std::expected<void, StoreError> Node::perform() {
-  if (beginning_) return {};  // the engine got no input, and must send nothing
+  if (bootstrap_) return {};  // the engine got no input, and must send nothing
   const Clock::time_point begun = parts_.clocks.steady();
   if (begun >= wake_at_) wake_at_ = Clock::time_point::max();
-  replica_.keep_pace(pace_meter_.pace(begun));
+  replica_.set_timing(timing_estimator_.timing(begun));
   auto done = parts_.reconfigurator.run();
   const auto admitted = done ? parts_.host.admit(replica_.group()) : std::expected<void, std::string>();
   if (!admitted) return std::unexpected(StoreError::not_of_the_store(admitted.error()));
   const Clock::duration took = parts_.clocks.steady() - begun;
   effects_time_ += took;
-  pace_meter_.slot_cost().worked_on_slots(took);
+  timing_estimator_.slot_cost().worked_on_slots(took);
   return done;
 }
 
@@ -257,23 +257,23 @@ bool Node::tick_is_due(bool drained) {
 
 std::expected<void, StoreError> Node::tick() {
   report_.reset();
-  tell_health();
-  if (chain_service_.tick() && beginning_) {  // the first configuration has ended without this replica
-    if (auto claimed = note_joined(parts_.store); !claimed) return claimed;
-    beginning_.reset();
+  report_health();
+  if (chain_service_.tick() && bootstrap_) {  // the first configuration has ended without this replica
+    if (auto claimed = mark_joined(parts_.store); !claimed) return claimed;
+    bootstrap_.reset();
     return perform();
   }
-  if (beginning_) {
-    const auto may_work = beginning_->tick();
+  if (bootstrap_) {
+    const auto may_work = bootstrap_->tick();
     if (!may_work) return std::unexpected(may_work.error());
     if (!*may_work) return {};
     parts_.log.info("the group is new: taking part");
-    beginning_.reset();
+    bootstrap_.reset();
   }
   if (auto kept = keep_rules(); !kept) return kept;
-  if (const auto echo = pace_meter_.tick(parts_.clocks.steady()); echo && votes())
+  if (const auto echo = timing_estimator_.tick(parts_.clocks.steady()); echo && votes())
     parts_.host.message_sender().send_frame(echo->first, encode_frame(echo->second));
-  replica_.check_late(parts_.host.adapter().authenticator());
+  replica_.verify_deferred(parts_.host.adapter().authenticator());
   parts_.reconfigurator.tick(parts_.clocks.wall_time());
   auto done = perform();
   if (!done) return done;
@@ -288,34 +288,34 @@ std::set<ReplicaId> Node::unheard() const {
   std::set<ReplicaId> peers;
   for (const ReplicaId peer : quorums_.ids()) {
     const auto heard = last_heard_.find(peer);
-    const Clock::time_point since = heard == last_heard_.end() ? station_since_ : heard->second;
-    if (votes() && peer != parts_.self && parts_.clocks.steady() - since > kSilence) peers.insert(peer);
+    const Clock::time_point since = heard == last_heard_.end() ? configuration_since_ : heard->second;
+    if (votes() && peer != parts_.self && parts_.clocks.steady() - since > kSilenceTimeout) peers.insert(peer);
   }
   return peers;
 }
 
-void Node::tell_systemd(const std::string& text) const {
+void Node::report_to_systemd(const std::string& text) const {
   if (parts_.is_the_service) notify_systemd(text);
 }
 
-void Node::tell_health() {
+void Node::report_health() {
   const Clock::time_point now = parts_.clocks.steady();
   if (now < next_health_) return;
-  next_health_ = now + kBetweenHealthChecks;
+  next_health_ = now + kHealthCheckInterval;
   EngineStatus status = replica_.status();
-  if (beginning_) {
+  if (bootstrap_) {
     status.role = "joining";
-    status.waiting_for = beginning_->waiting_for();
+    status.waiting_for = bootstrap_->waiting_for();
   }
   // Under Raft, only a leader hears everybody. A new one has not heard the others for a long time.
   const std::set<ReplicaId> silent = parts_.host.latest().kind().needs_a_leader ? std::set<ReplicaId>() : unheard();
   events_.observe_silence(silent);
   const Health health = health_of(status, silent, quorums_);
   health_listener_.answer(health);
-  if (now < next_notice_ || health.line == told_systemd_) return;
-  next_notice_ = now + std::chrono::seconds(1);
-  told_systemd_ = health.line;
-  tell_systemd("STATUS=" + health.line);
+  if (now < next_systemd_status_ || health.line == last_systemd_status_) return;
+  next_systemd_status_ = now + std::chrono::seconds(1);
+  last_systemd_status_ = health.line;
+  report_to_systemd("STATUS=" + health.line);
 }
 
 int Node::stop_after(const StoreError& failure) {
@@ -330,35 +330,35 @@ int Node::stop_after(const StoreError& failure) {
 
 // --- who may vote
 
-std::optional<ConfigError> Node::judge_beginning() {
-  if (!beginning_) return std::nullopt;
-  if (auto refused = beginning_->why_refused()) return ConfigError{std::move(*refused)};
+std::optional<ConfigError> Node::check_bootstrap() {
+  if (!bootstrap_) return std::nullopt;
+  if (auto refused = bootstrap_->why_refused()) return ConfigError{std::move(*refused)};
   if (++ticks_waited_ % parts_.host.latest().protocol.ticks(kWaitingReportMs) == 0) {
-    parts_.log.info("still waiting for {}", beginning_->waiting_for());
+    parts_.log.info("still waiting for {}", bootstrap_->waiting_for());
   }
   return std::nullopt;
 }
 
-std::optional<ConfigError> Node::judge_memory() const {
+std::optional<ConfigError> Node::check_rollback() const {
   const EngineStatus status = replica_.status();
   if (!status.old_copy) return std::nullopt;
-  refuse_for_good(parts_.store.where());
+  mark_old_copy(parts_.store.where());
   return ConfigError{parts_.store.where() + " is an old copy (it needs " + status.waiting_for +
-                     "): a replica that forgot what it promised must not vote again; " + fix_of_a_lost_store(parts_)};
+                     "): a replica that forgot what it promised must not vote again; " + lost_store_advice(parts_)};
 }
 
 // With different rules, the same slots would give different results, and a suite could be sold twice. So replicas with
 // different rules do not hear each other. This replica stops if more peers differ than liars alone could explain.
-std::optional<ConfigError> Node::judge_rules() {
+std::optional<ConfigError> Node::check_peer_rules() {
   if (!votes()) return std::nullopt;
   const std::set<ReplicaId>& others = transport().under_other_rules();
-  const bool is_told = std::ranges::includes(under_other_rules_, others);
-  const bool is_alone = others.size() > quorums_.n - quorums_.quorum;
-  if (is_told && !is_alone) return std::nullopt;
+  const bool is_reported = std::ranges::includes(under_other_rules_, others);
+  const bool is_isolated = others.size() > quorums_.n - quorums_.quorum;
+  if (is_reported && !is_isolated) return std::nullopt;
   under_other_rules_.insert(others.begin(), others.end());
   std::string names;
   for (const ReplicaId id : others) names += (names.empty() ? "" : ", ") + std::to_string(id.value);
-  if (is_alone) {
+  if (is_isolated) {
     return ConfigError{"cluster.toml has other rules than that of replicas " + names +
                        "; copy theirs: the values under " +
                        "'Settings that stay' in docs/operations.md must be the same everywhere"};
@@ -371,7 +371,7 @@ std::optional<ConfigError> Node::judge_rules() {
 std::expected<void, StoreError> Node::keep_rules() {
   if (are_rules_kept_ || !votes() || last_heard_.size() + 1 < quorums_.quorum) return {};
   auto kept = parts_.store.keep_rules(store_identity(parts_.cluster, parts_.self).rules);
-  if (!kept && !kept.error().no_room) return kept;
+  if (!kept && !kept.error().no_space) return kept;
   are_rules_kept_ = kept.has_value();
   return {};
 }

@@ -45,11 +45,11 @@ struct NodeParts {
 class Node {
  public:
   static constexpr std::size_t kMaxFramesAtOnce = 128;           // read from each socket before any is served
-  static constexpr std::chrono::milliseconds kLongestRound{10};  // after this time, a round stops reading the sockets
+  static constexpr std::chrono::milliseconds kMaxRoundTime{10};  // after this time, a round stops reading the sockets
 
   explicit Node(NodeParts parts);
   ~Node() {
-    parts_.host.on_leaving = parts_.host.on_equipped = nullptr;
+    parts_.host.before_reconfigure = parts_.host.after_reconfigure = nullptr;
     parts_.host.message_sender().on_send = nullptr;
   }
 
@@ -75,7 +75,7 @@ class Node {
   void on_hint(const Principal& principal, const Hint& hint, const ClientRoute& route);
   void on_arrival(const Principal& principal, ByteView frame, ClientRoute route);
   void on_replica_frame(ReplicaId from, ByteView frame);
-  bool take_about_chain(ReplicaId from, const Message& message);
+  bool handle_chain_frame(ReplicaId from, const Message& message);
   void on_client_frame(const FromClient& from, ByteView frame);
   std::optional<RejectReason> refusal_of(const FromClient& from, const RequestHead& request);
   void on_link_order(const FromClient& from, const LinkOrder& order);
@@ -89,27 +89,27 @@ class Node {
   void submit(const Principal& principal, VerificationPool::Input input, std::size_t bytes);
 
   std::set<ReplicaId> unheard() const;
-  void tell_health();
-  void tell_systemd(const std::string& text) const;
+  void report_health();
+  void report_to_systemd(const std::string& text) const;
 
   void watch_replica();
-  void recall_evidence();
-  void take_station();
+  void load_evidence();
+  void enter_configuration();
   std::expected<int, ConfigError> run_until_stopped();
-  bool votes() const { return parts_.reconfigurator.duty() == Duty::votes; }
+  bool votes() const { return parts_.reconfigurator.member_role() == MemberRole::votes; }
   ReplicaTransport& transport() const { return parts_.host.transport(); }
 
   bool take_input();
   std::size_t read_sockets(bool may_wait);
   void serve();
   Clock::duration charge(const Principal& principal);
-  void waste(const Principal& principal, Clock::duration cost, std::size_t bytes);
+  void penalize(const Principal& principal, Clock::duration cost, std::size_t bytes);
   bool tick_is_due(bool drained);
   std::expected<void, StoreError> tick();
   std::expected<void, StoreError> perform();
-  std::optional<ConfigError> judge_beginning();
-  std::optional<ConfigError> judge_memory() const;
-  std::optional<ConfigError> judge_rules();
+  std::optional<ConfigError> check_bootstrap();
+  std::optional<ConfigError> check_rollback() const;
+  std::optional<ConfigError> check_peer_rules();
   std::expected<void, StoreError> keep_rules();
   int stop_after(const StoreError& failure);
 
@@ -118,17 +118,17 @@ class Node {
   const ReportSources sources_;
   ChainService chain_service_;
   Quorums quorums_;  // of the latest configuration
-  Clock::time_point station_since_;
+  Clock::time_point configuration_since_;
   Clock::duration tick_length_;
   Clock::time_point next_tick_;
   std::uint32_t drain_rounds_ = 0;
-  std::optional<Bootstrap> beginning_;  // while the replica may not vote yet
+  std::optional<Bootstrap> bootstrap_;  // while the replica may not vote yet
   std::uint64_t ticks_waited_ = 0;      // spent waiting to begin
   EventLog events_;
   TraceBuffer trace_buffer_;
   HealthListener health_listener_;
-  Clock::time_point next_health_, next_notice_;
-  std::string told_systemd_;
+  Clock::time_point next_health_, next_systemd_status_;
+  std::string last_systemd_status_;
   std::optional<StatusReport> report_;  // cached for this tick: building it costs more than sending it
   StatusReport digest_report_;          // for desks
   Clock::time_point next_digest_;
@@ -139,7 +139,7 @@ class Node {
   Clock::time_point charged_to_;    // the time before this is already charged, or is free
   Clock::duration effects_time_{};  // time spent on effects since inputs were last served
   ServingTime serving_time_;
-  TimingEstimator pace_meter_;
+  TimingEstimator timing_estimator_;
   Clock::time_point wake_at_ = Clock::time_point::max();  // when the next slot may be due
   bool peer_was_heard_ = false;                           // in this round, a peer sent something that may have effects
   bool was_submitted_ = false;                            // the input that is being served passed the cheap checks

@@ -11,64 +11,66 @@ namespace breakwater {
 ProcessHost::ProcessHost(const ClusterConfig& cluster, Options options, spdlog::logger& log)
     : cluster_(cluster), options_(std::move(options)), log_(log), group_(cluster.roster()), clients_(cluster.clients) {}
 
-std::expected<Equipment, std::string> ProcessHost::equip(const Station& station) {
-  if (on_leaving) on_leaving();
+std::expected<EngineParts, std::string> ProcessHost::make_parts(const Assignment& assignment) {
+  if (before_reconfigure) before_reconfigure();
   sender_.release(
-      Links::Clock::time_point::max());  // a frame of this configuration must not go out under the next keys
-  const ChainEntry& latest = station.chain.latest();
-  const bool has_crossed = duty_ && latest_.name != latest.name;
-  const Bytes farewell = has_crossed ? encode_chain_frame(answer_from(station.chain, latest_.name)) : Bytes();
-  const std::optional<Duty> before = std::exchange(duty_, station.duty);
-  if (has_crossed) newcomers_.clear();
+      LinkFaults::Clock::time_point::max());  // a frame of this configuration must not go out under the next keys
+  const ChainEntry& latest = assignment.chain.latest();
+  const bool has_reconfigured = member_role_ && latest_.name != latest.name;
+  const Bytes final_frame =
+      has_reconfigured ? encode_chain_frame(answer_from(assignment.chain, latest_.name)) : Bytes();
+  const std::optional<MemberRole> before = std::exchange(member_role_, assignment.member_role);
+  if (has_reconfigured) newcomers_.clear();
   latest_ = latest;
   links_.keep_only(latest.configuration.quorums());
-  leavers_ = station.leavers;
-  keys_ = station.keys.channel();
+  leavers_ = assignment.leavers;
+  keys_ = assignment.keys.channel();
   changes_.reset();
-  if (const ChainEntry* const own = station.chain.chain_entry_with(keys_.public_key)) {
+  if (const ChainEntry* const own = assignment.chain.entry_with_key(keys_.public_key)) {
     address_ = *own->configuration.member(options_.self);
   }
-  if (auto connected = connect(farewell); !connected) return std::unexpected(connected.error());
+  if (auto connected = connect(final_frame); !connected) return std::unexpected(connected.error());
 
   adapter_.reset();
-  roster_.emplace(station.chain_entry.roster(group_));
-  adapter_ = make_engine_adapter(cluster_, station.chain_entry, options_.self, station.keys.seed, *roster_);
+  roster_.emplace(assignment.chain_entry.roster(group_));
+  adapter_ = make_engine_adapter(cluster_, assignment.chain_entry, options_.self, assignment.keys.seed, *roster_);
   std::vector<ReplicaId> peers;
   for (const auto& [id, peer] : transport_config().peers) peers.push_back(id);
   sender_.connect(*transport_, *adapter_, std::move(peers));
-  Equipment equipment{*roster_, adapter_->factory(), adapter_->reply_signer(), adapter_->slot_checker()};
+  EngineParts engine_parts{*roster_, adapter_->factory(), adapter_->reply_signer(), adapter_->slot_checker()};
   strategy_.reset();
   if (const auto strategy = parse_strategy(latest.configuration, options_.byzantine.value_or(""))) {
     strategy_ = *strategy;
     strategy_->tick_ms = latest.configuration.protocol.tick_ms;
-    equipment.decorate = [this](std::unique_ptr<Engine> correct) {
+    engine_parts.decorate = [this](std::unique_ptr<Engine> correct) {
       return adapter_->corrupt(std::move(correct), *strategy_);
     };
   }
 
-  const bool begins_restored =
-      before == Duty::learns && station.duty == Duty::votes && station.chain.reconfigurations().back().is_break;
-  if (begins_restored) give_up_former_stores(options_.home, latest.base);
-  announce(station, before, has_crossed);
-  if (on_equipped) on_equipped();
-  return equipment;
+  const bool begins_restored = before == MemberRole::learns && assignment.member_role == MemberRole::votes &&
+                               assignment.chain.reconfigurations().back().is_restore;
+  if (begins_restored) give_up_former_stores(options_.data_dir, latest.base);
+  announce(assignment, before, has_reconfigured);
+  if (after_reconfigure) after_reconfigure();
+  return engine_parts;
 }
 
-void ProcessHost::announce(const Station& station, std::optional<Duty> before, bool has_crossed) const {
+void ProcessHost::announce(const Assignment& assignment, std::optional<MemberRole> before,
+                           bool has_reconfigured) const {
   const Configuration& c = latest_.configuration;
-  if (station.duty == Duty::votes && before) {
+  if (assignment.member_role == MemberRole::votes && before) {
     log_.info("configuration {} begins after slot {}: {}, {}", c.number, latest_.base.value, c.engine,
               survives(c.kind(), c.quorums()));
-  } else if (station.duty == Duty::learns && (before != Duty::learns || has_crossed)) {
+  } else if (assignment.member_role == MemberRole::learns && (before != MemberRole::learns || has_reconfigured)) {
     log_.info("following configuration {} as a learner, without a vote", c.number);
-  } else if (station.duty == Duty::leaves && before != Duty::leaves) {
+  } else if (assignment.member_role == MemberRole::leaves && before != MemberRole::leaves) {
     log_.info("this process has no keys of configuration {}; it serves its store until that one has begun", c.number);
   }
 }
 
-std::expected<void, std::string> ProcessHost::connect(ByteView farewell) {
+std::expected<void, std::string> ProcessHost::connect(ByteView final_frame) {
   if (transport_ != nullptr) {
-    if (const auto error = transport_->renew(transport_config(), farewell)) return std::unexpected(error->message);
+    if (const auto error = transport_->renew(transport_config(), final_frame)) return std::unexpected(error->message);
     return {};
   }
   auto transport = ReplicaTransport::prepare(transport_config());
@@ -81,16 +83,16 @@ ReplicaTransportConfig ProcessHost::transport_config() const {
   ReplicaTransportConfig config;
   config.self = options_.self;
   config.keys = keys_;
-  config.guest = guest_keys(cluster_.cluster);
+  config.anonymous = anonymous_keys(cluster_.cluster);
   if (address_) {
     config.bind_replicas = tcp_endpoint(address_->host, address_->replica_port);
     config.bind_clients = tcp_endpoint(address_->host, address_->client_port);
   }
-  const bool learns = duty_ == Duty::learns;
+  const bool learns = member_role_ == MemberRole::learns;
   for (const auto& [id, peer] : latest_.configuration.replicas) {
-    if (duty_ == Duty::leaves)
+    if (member_role_ == MemberRole::leaves)
       config.expected.insert(tcp_endpoint(peer.host, peer.replica_port));  // they fetch from it
-    if (duty_ == Duty::leaves || peer.is_vacant() || peer.curve_key == keys_.public_key) continue;
+    if (member_role_ == MemberRole::leaves || peer.is_vacant() || peer.curve_key == keys_.public_key) continue;
     config.peers[id] = {tcp_endpoint(peer.host, learns ? peer.client_port : peer.replica_port), peer.curve_key, learns};
   }
   for (const Member& leaver : leavers_) {
@@ -98,7 +100,7 @@ ReplicaTransportConfig ProcessHost::transport_config() const {
   }
   config.clients = admitted();
   config.limits = cluster_.limits;
-  config.rules = mark_of(store_identity(cluster_, options_.self).rules);
+  config.rules = rules_fingerprint(store_identity(cluster_, options_.self).rules);
   return config;
 }
 
@@ -117,7 +119,7 @@ std::map<ClientId, CurvePublicKey> ProcessHost::admitted() const {
 std::expected<void, std::string> ProcessHost::admit(const GroupState& group) {
   if (std::exchange(changes_, group.changes()) == group.changes()) return {};
   // What a slow link still holds may have come under a key that is replaced now.
-  if (merge(clients_, group.clients())) links_.drop(Links::Way::from_clients);
+  if (merge(clients_, group.clients())) links_.drop(LinkFaults::Direction::from_clients);
   newcomers_.clear();
   const PlannedChange* const plan = group.plan();
   if (plan != nullptr && plan->ends == latest_.name) newcomers_ = plan->next.replicas;
@@ -136,8 +138,8 @@ bool ProcessHost::has_role(ClientId id, ClientRole role) const {
   return client != clients_.end() && client->second.role == role && !client->second.is_revoked;
 }
 
-std::string ProcessHost::why_not(const Member& self, const Configuration& next) const {
-  if (std::string why = misfit(next, cluster_.limits); !why.empty()) return why;
+std::string ProcessHost::refusal_to_host(const Member& self, const Configuration& next) const {
+  if (std::string why = message_size_error(next, cluster_.limits); !why.empty()) return why;
   if (!cluster_.bench.warning().empty() || cluster_.bench.signed_requests)
     return "this cluster was made for a measurement";
   const bool stays_on_host = address_ && address_->host == self.host;

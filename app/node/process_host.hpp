@@ -16,20 +16,20 @@ inline constexpr ClientId kFirstLateMember{ConnectionTable::kFirstLearner},
 inline bool is_learner_only(ClientId id) { return ConnectionTable::is_learner(id.value); }
 
 // One thread. `cluster` and `log` must outlive it.
-class ProcessHost final : public Host {
+class ProcessHost final : public ReplicaHost {
  public:
   struct Options {
     ReplicaId self;
     std::optional<std::string> byzantine;  // a strategy; it is played in each configuration whose engine knows it
     std::uint32_t latest_rules;
-    std::filesystem::path home;
+    std::filesystem::path data_dir;
     Clocks clocks;
   };
   ProcessHost(const ClusterConfig& cluster, Options options, spdlog::logger& log);
 
-  std::expected<Equipment, std::string> equip(const Station& station) override;
+  std::expected<EngineParts, std::string> make_parts(const Assignment& assignment) override;
   std::uint32_t latest_rules() const override { return options_.latest_rules; }
-  std::string why_not(const Member& self, const Configuration& next) const override;
+  std::string refusal_to_host(const Member& self, const Configuration& next) const override;
 
   // Admits the clients and newcomers that the state names. A newcomer learns its own address here. Cheap if nothing
   // has changed. The error is one line.
@@ -38,24 +38,24 @@ class ProcessHost final : public Host {
   const Clients& clients() const { return clients_; }
   bool has_role(ClientId id, ClientRole role) const;
 
-  // These are valid after the first equip(). The adapter and the settings change with each one.
+  // These are valid after the first make_parts(). The adapter and the settings change with each one.
   EngineAdapter& adapter() { return *adapter_; }
   const Configuration& latest() const { return latest_.configuration; }
   ReplicaTransport& transport() { return *transport_; }
   NetSender& message_sender() { return sender_; }
   ClientRoutes& routes() { return routes_; }
-  Links& links() { return links_; }
+  LinkFaults& links() { return links_; }
   const std::optional<Member>& address() const { return address_; }
   std::string byzantine() const { return strategy_ ? strategy_->text : ""; }
 
   // Called before the adapter is replaced, and after.
-  std::function<void()> on_leaving, on_equipped;
+  std::function<void()> before_reconfigure, after_reconfigure;
 
  private:
   ReplicaTransportConfig transport_config() const;
   std::map<ClientId, CurvePublicKey> admitted() const;
-  std::expected<void, std::string> connect(ByteView farewell);
-  void announce(const Station& station, std::optional<Duty> before, bool has_crossed) const;
+  std::expected<void, std::string> connect(ByteView final_frame);
+  void announce(const Assignment& assignment, std::optional<MemberRole> before, bool has_reconfigured) const;
 
   const ClusterConfig& cluster_;
   const Options options_;
@@ -67,7 +67,7 @@ class ProcessHost final : public Host {
 
   ChainEntry latest_;
   std::vector<Member> leavers_;
-  std::optional<Duty> duty_;
+  std::optional<MemberRole> member_role_;
   CurveKeyPair keys_;
   std::optional<Member> address_;  // where it listens
   std::optional<Roster> roster_;
@@ -76,7 +76,7 @@ class ProcessHost final : public Host {
 
   std::unique_ptr<ReplicaTransport> transport_;
   ClientRoutes routes_;
-  Links links_{random_u64()};
+  LinkFaults links_{random_u64()};
   NetSender sender_{routes_, links_, options_.clocks};
 };
 

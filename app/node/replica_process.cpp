@@ -30,7 +30,7 @@ std::unexpected<ConfigError> fault(std::string line) { return std::unexpected(Co
 struct Inputs {
   const ReplicaOptions& options;
   ClusterConfig cluster;
-  std::filesystem::path home;  // replica-N/
+  std::filesystem::path data_dir;  // replica-N/
   std::optional<adversary::Strategy> strategy;
 };
 
@@ -48,31 +48,31 @@ std::expected<std::optional<adversary::Strategy>, ConfigError> read_strategy(con
 }
 
 // The reconfigurator judges the keys. This refuses only what needs no store, so that none is made in vain.
-std::optional<ConfigError> lack_of_keys(const ReplicaOptions& options, const ClusterConfig& cluster,
-                                        const std::filesystem::path& home) {
+std::optional<ConfigError> check_keys(const ReplicaOptions& options, const ClusterConfig& cluster,
+                                      const std::filesystem::path& data_dir) {
   std::error_code none;
   if (options.reader) return std::nullopt;
-  if (std::filesystem::exists(home / "key", none)) {
-    const auto keys = load_secret_keys(home / "key");
+  if (std::filesystem::exists(data_dir / "key", none)) {
+    const auto keys = load_secret_keys(data_dir / "key");
     return keys ? std::nullopt : std::optional(keys.error());
   }
-  if (!KeyFiles(home).spares().empty()) return std::nullopt;
+  if (!KeyFiles(data_dir).spares().empty()) return std::nullopt;
   if (cluster.member(options.id) == nullptr) {
     return ConfigError{"--id " + std::to_string(options.id.value) + ": " + (options.cluster / "cluster.toml").string() +
                        " has replicas " + ids_of(cluster) + "; name one of them"};
   }
-  return ConfigError{(home / "key").string() +
-                     ": the key is missing; restore it, or run: " + rejoin_command(home / "store", options.id)};
+  return ConfigError{(data_dir / "key").string() +
+                     ": the key is missing; restore it, or run: " + rejoin_command(data_dir / "store", options.id)};
 }
 
 std::expected<Inputs, ConfigError> read_inputs(const ReplicaOptions& options) {
   auto cluster = load_cluster_config(options.cluster / "cluster.toml");
   if (!cluster) return std::unexpected(cluster.error());
-  const std::filesystem::path home = options.cluster / ("replica-" + std::to_string(options.id.value));
-  if (auto lack = lack_of_keys(options, *cluster, home)) return std::unexpected(std::move(*lack));
+  const std::filesystem::path data_dir = options.cluster / ("replica-" + std::to_string(options.id.value));
+  if (auto lack = check_keys(options, *cluster, data_dir)) return std::unexpected(std::move(*lack));
   auto strategy = read_strategy(options, *cluster);
   if (!strategy) return std::unexpected(strategy.error());
-  return Inputs{options, std::move(*cluster), home, std::move(*strategy)};
+  return Inputs{options, std::move(*cluster), data_dir, std::move(*strategy)};
 }
 
 void announce(spdlog::logger& log, const Inputs& in, const ProcessHost& host, const Replica& replica) {
@@ -91,29 +91,29 @@ void announce(spdlog::logger& log, const Inputs& in, const ProcessHost& host, co
 }
 
 // Creates the parts in dependency order, owns them and runs them.
-std::expected<int, ConfigError> run_over(const Inputs& in, Store& store, StopSignals& signals, spdlog::logger& log,
-                                         Metrics& metrics) {
+std::expected<int, ConfigError> run_with_store(const Inputs& in, Store& store, StopSignals& signals,
+                                               spdlog::logger& log, Metrics& metrics) {
   const ReplicaOptions& options = in.options;
-  if (const auto fresh = refuse_old_copy(in.home / "store", store); !fresh) return fault(fresh.error());
+  if (const auto fresh = refuse_old_copy(in.data_dir / "store", store); !fresh) return fault(fresh.error());
   const std::unique_ptr<StateMachine> machine = options.program.make_service(random_u64());
-  KeyFiles keys(in.home);
-  ProcessHost host(in.cluster, {options.id, options.byzantine, options.program.latest_rules, in.home, options.clocks},
-                   log);
-  const std::unique_ptr<MessageSender> liar =
+  KeyFiles keys(in.data_dir);
+  ProcessHost host(in.cluster,
+                   {options.id, options.byzantine, options.program.latest_rules, in.data_dir, options.clocks}, log);
+  const std::unique_ptr<MessageSender> byzantine_sender =
       in.strategy ? adversary::decorate_sender(host.message_sender(), *in.strategy) : nullptr;
   notify_systemd("STATUS=loading its state");
-  const auto reconfigurator =
-      Reconfigurator::recover({options.id, store, *machine, liar ? *liar : host.message_sender(), keys, host,
-                               options.reader, "run: " + rejoin_command(in.home / "store", options.id)},
-                              in.cluster.chain());
+  const auto reconfigurator = Reconfigurator::recover(
+      {options.id, store, *machine, byzantine_sender ? *byzantine_sender : host.message_sender(), keys, host,
+       options.reader, "run: " + rejoin_command(in.data_dir / "store", options.id)},
+      in.cluster.chain());
   if (!reconfigurator) return fault(reconfigurator.error().message);
   if (const auto admitted = host.admit((*reconfigurator)->replica().group()); !admitted) return fault(admitted.error());
   if (const auto error = host.transport().listen()) return fault(error->message);
   // Write the pid file only now: holding the store's lock and the ports proves that no other process runs this replica.
-  const PidFile pid_file(in.home / "pid");
+  const PidFile pid_file(in.data_dir / "pid");
   if (!pid_file.is_written()) {
     log.warn("{} cannot be written; the replica works without it. Check the disk's space and inodes (df -i)",
-             (in.home / "pid").string());
+             (in.data_dir / "pid").string());
   }
   announce(log, in, host, (*reconfigurator)->replica());
   return Node({options.id, in.cluster, options.cluster / "cluster.toml", store, host, **reconfigurator, options.clocks,
@@ -123,13 +123,13 @@ std::expected<int, ConfigError> run_over(const Inputs& in, Store& store, StopSig
 
 // Checking a large store takes many seconds.
 void announce_check(spdlog::logger& log, const std::filesystem::path& store) {
-  constexpr std::uintmax_t kWorthTellingMib = 64;
+  constexpr std::uintmax_t kMinLoggedMib = 64;
   std::error_code is_missing;
   const std::uintmax_t mib = std::filesystem::file_size(store / "data.mdb", is_missing) >> 20;
   if (is_missing) return;
   const std::string line = "checking its store of " + std::to_string(mib) + " MiB";
   notify_systemd("STATUS=" + line);
-  if (mib >= kWorthTellingMib) log.info("{}", line);
+  if (mib >= kMinLoggedMib) log.info("{}", line);
 }
 
 // Runs from the store on disk, after checking it.
@@ -138,14 +138,14 @@ std::expected<int, ConfigError> run_on_disk(const Inputs& in, const ReplicaOptio
   bool stopped = false;
   const StoreIdentity identity = store_identity(in.cluster, options.id);
   const auto stop = [&] { return stopped = stopped || signals.take().has_value(); };
-  announce_check(log, in.home / "store");
+  announce_check(log, in.data_dir / "store");
   Metrics metrics(options.clocks);
-  auto opened = open_trusted(in.home / "store", identity, stop);
+  auto opened = open_trusted(in.data_dir / "store", identity, stop);
   if (stopped) return 0;
   if (!opened) return fault(opened.error().message);
   for (const std::string& line : opened->fixed) log.warn("{}", line);
   opened->disk->on_commit = [&](std::chrono::nanoseconds time) { metrics.synced(time); };
-  return run_over(in, opened->store, signals, log, metrics);
+  return run_with_store(in, opened->store, signals, log, metrics);
 }
 
 // Runs with the same store code in memory. Every record is sealed and kept, but nothing is written or synced.
@@ -155,7 +155,7 @@ std::expected<int, ConfigError> run_in_memory(const Inputs& in, const ReplicaOpt
   auto store = Store::open(disk, store_identity(in.cluster, options.id));
   if (!store) return fault(store.error().message);
   Metrics metrics(options.clocks);
-  return run_over(in, *store, signals, log, metrics);
+  return run_with_store(in, *store, signals, log, metrics);
 }
 
 }  // namespace

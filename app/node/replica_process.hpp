@@ -22,7 +22,7 @@ struct ReplicaOptions {
 
 // Runs until SIGTERM or SIGINT; logs to stderr. Returns the exit code: 0 after a clean stop. Errors of the environment
 // (configuration, keys, foreign store, port in use) come back as one line; a durability failure while running
-// stops the process with a clear last log line and exit code 2. The caller has called crypto_start().
+// stops the process with a clear last log line and exit code 2. The caller has called crypto_init().
 std::expected<int, ConfigError> run_replica(const ReplicaOptions& options);
 
 }  // namespace breakwater

@@ -12,10 +12,10 @@ namespace breakwater {
 class ServingTime {
  public:
   using Duration = std::chrono::steady_clock::duration;
-  static constexpr Duration kShortest = std::chrono::milliseconds(2);
+  static constexpr Duration kMinRound = std::chrono::milliseconds(2);
 
   // Inputs get as much time as the effects took, or they would pile up.
-  void begin_round(Duration effects_took) { usual_ = std::clamp(effects_took, kShortest, kLongestUsual); }
+  void begin_round(Duration effects_took) { usual_ = std::clamp(effects_took, kMinRound, kMaxUsual); }
   Duration allowed() const { return usual_ + earned_; }
   void served_for(Duration time) { earned_ -= std::clamp(time - usual_, Duration::zero(), earned_); }
   void slot_executed(std::size_t signed_requests) {
@@ -23,10 +23,10 @@ class ServingTime {
   }
 
  private:
-  static constexpr Duration kLongestUsual = std::chrono::milliseconds(10), kMaxEarned = std::chrono::milliseconds(30);
+  static constexpr Duration kMaxUsual = std::chrono::milliseconds(10), kMaxEarned = std::chrono::milliseconds(30);
   static constexpr Duration kPerRequest = std::chrono::microseconds(200);  // the time to check a request on a busy host
 
-  Duration usual_ = kShortest, earned_{};
+  Duration usual_ = kMinRound, earned_{};
 };
 
 }  // namespace breakwater

@@ -22,14 +22,14 @@ class TimingEstimator {
   std::optional<std::pair<ReplicaId, Echo>> tick(Clock::time_point now);
   // Takes an echo from a peer. Returns false if the peer has sent too many in this tick.
   bool take(ReplicaId from, const Echo& echo, Clock::time_point now);
-  Timing pace(Clock::time_point now);
+  Timing timing(Clock::time_point now);
   SlotCost& slot_cost() { return slot_cost_; }
 
  private:
   Quorums quorums_;
   std::vector<ReplicaId> peers_;
   std::size_t turn_ = 0;
-  Clock::time_point next_echo_, hurries_until_;
+  Clock::time_point next_echo_, fast_echoes_until_;
   std::map<ReplicaId, std::size_t> taken_;  // in this tick
   RoundTripEstimator round_trips_;
   std::uint64_t round_trip_ = 0;

@@ -22,8 +22,8 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::uint64_t kSomeWrites = 200;  // enough to show that a group works
-constexpr auto kRecoveryPatience = 30s;
-constexpr auto kHopeless = 3s;  // how long to keep asking a group that has too many faults
+constexpr auto kRecoveryTimeout = 30s;
+constexpr auto kNoQuorumTimeout = 3s;  // how long to keep asking a group that has too many faults
 constexpr std::uint64_t kBooking = 8841, kRival = 8849;
 constexpr std::uint64_t kRacedVoyages = 3;
 constexpr const char* kVoyage = "HP";
@@ -57,30 +57,30 @@ std::string seconds(std::optional<std::chrono::milliseconds> time) {
 
 std::string name(ReplicaId id) { return "replica " + std::to_string(id.value); }
 
-// Which booking has which suite, according to one replica's store. longest_story() uses the longest history.
-struct Story {
+// Which booking has which suite, according to one replica's store. longest_history() uses the longest history.
+struct History {
   SequenceNumber length;  // as far as it can be replayed
-  audit::Occupancy occupancy;
+  audit::OccupancyModel occupancy;
 };
-Story story_of(const ClusterDir& cluster, ReplicaId id) {
-  Story story;
+History history_of(const ClusterDir& cluster, ReplicaId id) {
+  History history;
   const auto file = StoreFile::open(cluster, id);
-  if (file == nullptr) return story;
+  if (file == nullptr) return history;
   audit::Signatures signatures;
   audit::Findings findings;  // ignored here; the audit reports them
   audit::walk_history(file->store(), audit_group(cluster.config, file->store()), signatures, findings,
                       [&](const audit::HistorySlot& slot) {
-                        if (slot.answers) story.length = slot.slot.sequence;
-                        audit::note_sales(slot, story.occupancy);
+                        if (slot.answers) history.length = slot.slot.sequence;
+                        audit::note_sales(slot, history.occupancy);
                         return true;
                       });
-  return story;
+  return history;
 }
-Story longest_story(const ClusterDir& cluster) {
-  Story longest;
+History longest_history(const ClusterDir& cluster) {
+  History longest;
   for (const auto& [id, replica] : cluster.config.replicas) {
-    Story story = story_of(cluster, id);
-    if (story.length > longest.length) longest = std::move(story);
+    History history = history_of(cluster, id);
+    if (history.length > longest.length) longest = std::move(history);
   }
   return longest;
 }
@@ -98,13 +98,13 @@ SequenceNumber last_archived(const ClusterDir& cluster) {
 }
 
 // Acknowledged bookings that the longest history does not hold, or holds in another suite.
-std::size_t forgotten(const ContrastLoad& load, const ClusterDir& cluster) {
+std::size_t count_lost_bookings(const ContrastLoad& load, const ClusterDir& cluster) {
   std::map<std::uint64_t, std::string> held;
-  const Story longest = longest_story(cluster);
+  const History longest = longest_history(cluster);
   for (const auto& [suite, booking] : longest.occupancy.occupied()) held[booking] = suite.suite;
-  return static_cast<std::size_t>(std::ranges::count_if(load.acknowledged(), [&](const auto& told) {
-    const auto found = held.find(told.first);
-    return found == held.end() || found->second != told.second;
+  return static_cast<std::size_t>(std::ranges::count_if(load.acknowledged(), [&](const auto& acknowledged_result) {
+    const auto found = held.find(acknowledged_result.first);
+    return found == held.end() || found->second != acknowledged_result.second;
   }));
 }
 
@@ -116,7 +116,7 @@ void conclude(Trial& trial) {
   result.double_sold = report.double_sold;
   result.accused = report.accused;
   for (const pbft::Evidence& evidence : report.evidence) result.proofs.emplace(pbft::name_of(evidence.kind));
-  const std::size_t lost = forgotten(trial.load, trial.group.cluster());
+  const std::size_t lost = count_lost_bookings(trial.load, trial.group.cluster());
   result.safe = report.verdict == audit::Verdict::safe && lost == 0;
   if (lost > 0) result.detail += " " + std::to_string(lost) + " acknowledged bookings are in NO log.";
 }
@@ -128,7 +128,7 @@ std::string sales_text(const ContrastResult& result) {
 }
 
 void expect_work(Trial& trial) {
-  if (!trial.load.run_for_accepted(kSomeWrites, kRecoveryPatience)) {
+  if (!trial.load.run_for_accepted(kSomeWrites, kRecoveryTimeout)) {
     throw ExperimentFailed("an answer to the load of " + trial.result.cluster.string() + " did not come in time");
   }
 }
@@ -136,10 +136,10 @@ void expect_work(Trial& trial) {
 // A decided slot is in the journals at once, but reaches the archive a tick or two later. Readers of the stores see
 // only the archive. If a replica is killed before then and never restarts, readers cannot see its last slots.
 void wait_until_archived(const Trial& trial) {
-  trial.group.wait_until_level();
+  trial.group.wait_until_in_sync();
   SequenceNumber executed;
   for (const auto& [id, report] : trial.group.status().reports) executed = std::max(executed, report.executed);
-  wait_for([&] { return last_archived(trial.group.cluster()) >= executed; }, kRecoveryPatience,
+  wait_for([&] { return last_archived(trial.group.cluster()) >= executed; }, kRecoveryTimeout,
            "the archive of what was executed");
 }
 
@@ -153,12 +153,12 @@ ContrastResult crash_stop(const std::filesystem::path& dir, const std::string& e
   for (std::uint32_t i = 0; i < trial.quorums().f; ++i) {
     trial.group.kill(i == 0 ? trial.group.leader() : *trial.group.running().rbegin());
   }
-  trial.result.recovery = trial.load.run_until_back(since, kRecoveryPatience);
-  trial.result.live = trial.result.recovery && trial.load.run_for_accepted(kSomeWrites, kRecoveryPatience);
+  trial.result.recovery = trial.load.run_until_recovered(since, kRecoveryTimeout);
+  trial.result.live = trial.result.recovery && trial.load.run_for_accepted(kSomeWrites, kRecoveryTimeout);
 
   wait_until_archived(trial);
   trial.group.kill(*trial.group.running().begin());
-  const bool accepts = trial.load.run_until_back(ContrastLoad::Clock::now(), kHopeless).has_value();
+  const bool accepts = trial.load.run_until_recovered(ContrastLoad::Clock::now(), kNoQuorumTimeout).has_value();
   const bool says_so = !trial.group.status().quorum_healthy;
 
   trial.result.detail =
@@ -183,16 +183,16 @@ ContrastResult crash_recovery(const std::filesystem::path& dir, const std::strin
   const ReplicaId leader = trial.group.leader();
   const std::set<ReplicaId> all = trial.group.running();
   trial.group.kill(leader);
-  const auto without = trial.load.run_until_back(ContrastLoad::Clock::now(), kRecoveryPatience);
+  const auto without = trial.load.run_until_recovered(ContrastLoad::Clock::now(), kRecoveryTimeout);
   trial.group.start(leader);
   expect_work(trial);
 
   for (const ReplicaId id : all) trial.group.kill(id);
   const auto since = ContrastLoad::Clock::now();
   for (const ReplicaId id : all) trial.group.start(id);
-  trial.result.recovery = trial.load.run_until_back(since, kRecoveryPatience);
-  trial.result.live = trial.result.recovery && trial.load.run_for_accepted(kSomeWrites, kRecoveryPatience);
-  trial.group.wait_until_level();
+  trial.result.recovery = trial.load.run_until_recovered(since, kRecoveryTimeout);
+  trial.result.live = trial.result.recovery && trial.load.run_for_accepted(kSomeWrites, kRecoveryTimeout);
+  trial.group.wait_until_in_sync();
 
   trial.result.detail = name(leader) + " was killed under load and came back (the others went on after " +
                         seconds(without) + "); then all " + std::to_string(all.size()) +
@@ -211,22 +211,22 @@ ContrastResult crash_recovery(const std::filesystem::path& dir, const std::strin
 
 // A client that reaches only one replica, and asks it for a suite. `told` holds the answer (accepted or refused), and
 // is empty if no answer arrived.
-struct LoneClient {
-  LoneClient(const ClusterDir& cluster, ReplicaId only, const std::string& voyage, std::uint64_t booking)
+struct IsolatedClient {
+  IsolatedClient(const ClusterDir& cluster, ReplicaId only, const std::string& voyage, std::uint64_t booking)
       : client(cluster, "desk-" + std::to_string(ContrastLoad::kDesks + 1)) {
     if (const auto error = client.transport().renew({{only, servers_of(cluster.config).at(only)}}, 0))
       throw UserError(error->message);
     const booking::Reserve command{{voyage, kSuite, std::nullopt}, booking};
-    client.submit({booking::encode(command)}, kHopeless, [this](const Outcome& outcome) {
+    client.submit({booking::encode(command)}, kNoQuorumTimeout, [this](const Outcome& outcome) {
       done = true;
       if (outcome.status != ReplyStatus::executed || outcome.results.size() != 1) return;
       const auto result = booking::decode_result(outcome.results[0]);
-      told = result && result->accepted;
+      acknowledged_result = result && result->accepted;
     });
   }
   ClusterClient client;
   bool done = false;
-  std::optional<bool> told;
+  std::optional<bool> acknowledged_result;
 };
 
 ViewNumber view_of(const Trial& trial, ReplicaId id) {
@@ -249,27 +249,27 @@ ContrastResult partition(const std::filesystem::path& dir, const std::string& en
   const auto since = ContrastLoad::Clock::now();
   if (!set_links(cluster, {stale}, others, kCut, 5s).empty())
     throw ExperimentFailed("a partition did not come in time");
-  LoneClient lone(cluster, stale, kVoyage, kRival);
-  trial.load.accompany(&lone.client);
-  trial.result.recovery = trial.load.run_until_back(since, kRecoveryPatience);
-  trial.load.run_until([&] { return lone.done; }, kHopeless + 2s);
-  trial.load.accompany(nullptr);
+  IsolatedClient isolated(cluster, stale, kVoyage, kRival);
+  trial.load.set_extra_client(&isolated.client);
+  trial.result.recovery = trial.load.run_until_recovered(since, kRecoveryTimeout);
+  trial.load.run_until([&] { return isolated.done; }, kNoQuorumTimeout + 2s);
+  trial.load.set_extra_client(nullptr);
   const std::optional<bool> sold = trial.load.reserve(kVoyage, kSuite, kBooking);
   trial.result.live = trial.result.recovery && sold == true;
 
   if (!set_links(cluster, {}, 5s).empty()) throw ExperimentFailed("the replicas did not reconnect in time");
-  trial.group.wait_until_level();
+  trial.group.wait_until_in_sync();
   const bool is_fenced = view_of(trial, stale) > old_view;
   conclude(trial);
   const auto holders = [&](ReplicaId id) {
-    const Story story = story_of(cluster, id);
-    const auto holder = story.occupancy.occupied().find({kVoyage, kSuite});
-    return holder == story.occupancy.occupied().end() ? 0 : holder->second;
+    const History history = history_of(cluster, id);
+    const auto holder = history.occupancy.occupied().find({kVoyage, kSuite});
+    return holder == history.occupancy.occupied().end() ? 0 : holder->second;
   };
-  const bool is_one_story =
+  const bool logs_agree =
       std::ranges::all_of(cluster.config.replicas, [&](const auto& r) { return holders(r.first) == kBooking; });
-  const bool minority_sold = lone.told == true;
-  trial.result.safe = trial.result.safe && !minority_sold && is_one_story;
+  const bool minority_sold = isolated.acknowledged_result == true;
+  trial.result.safe = trial.result.safe && !minority_sold && logs_agree;
   trial.result.detail = name(stale) + ", the leader, was cut off from the others, who replaced it and " +
                         (sold == true ? "sold " : "did NOT sell ") + kSuite + " to " + std::to_string(kBooking) +
                         ". A client that could reach only the old leader asked it to sell " + kSuite + " to " +
@@ -277,7 +277,7 @@ ContrastResult partition(const std::filesystem::path& dir, const std::string& en
                         (minority_sold ? "it SOLD it." : "it accepted nothing, because it had no quorum.") +
                         (is_fenced ? " When the network healed it followed the later view or term"
                                    : " When the network healed it did NOT follow a later view or term") +
-                        (is_one_story ? ", and every log says " : ", and the logs do NOT all say ") +
+                        (logs_agree ? ", and every log says " : ", and the logs do NOT all say ") +
                         std::to_string(kBooking) + "." + trial.result.detail;
   trial.result.as_expected = trial.result.safe && trial.result.live && is_fenced;
   return trial.result;
@@ -315,24 +315,25 @@ std::string first_sale(const ContrastResult& result) {
 }
 
 ContrastResult byzantine(const std::filesystem::path& dir, const std::string& engine) {
-  const ReplicaId liar(0);
-  Trial trial(dir, engine, {{liar, "equivocate"}});
+  const ReplicaId byzantine_id(0);
+  Trial trial(dir, engine, {{byzantine_id, "equivocate"}});
   const bool signs = trial.group.cluster().config.kind().signs;
   trial.load.reset_gap();
   const bool raced = race_for_suites(trial);
-  trial.result.live = raced && trial.load.run_for_accepted(kSomeWrites, kRecoveryPatience);
+  trial.result.live = raced && trial.load.run_for_accepted(kSomeWrites, kRecoveryTimeout);
   trial.result.recovery = trial.load.longest_gap();
-  trial.group.wait_until_level(signs ? std::set{liar} : std::set<ReplicaId>{});
+  trial.group.wait_until_in_sync(signs ? std::set{byzantine_id} : std::set<ReplicaId>{});
   conclude(trial);
   ContrastResult& result = trial.result;
   if (signs) {
-    result.as_expected = result.safe && result.live && result.accused == std::set{liar} && !result.proofs.empty();
+    result.as_expected =
+        result.safe && result.live && result.accused == std::set{byzantine_id} && !result.proofs.empty();
     result.detail =
         "The primary sent different batches to different backups. A slot is decided by " +
         std::to_string(result.quorums.quorum) +
         " signed commits for one digest, and two such quorums share a replica that does not lie, so at most "
         "one batch of a slot can win. " +
-        (result.accused.contains(liar)
+        (result.accused.contains(byzantine_id)
              ? "The two signed proposals prove who lied. Every replica that sees this proof changes the view."
              : "Its lie was NOT proved.") +
         sales_text(result) + result.detail;
@@ -367,44 +368,44 @@ class ChangeToPbft {
 
   bool has_ended() const { return changed_.wait_for(0s) == std::future_status::ready; }
   // Waits for the end. Call it once.
-  Changed result() {
+  ChangeResult result() {
     try {
       return changed_.get();
-    } catch (const NotDone& failure) {
+    } catch (const GroupCommandError& failure) {
       throw ExperimentFailed("the change to PBFT failed: " + std::string(failure.what()));
     }
   }
   void stop_newcomer() const {
-    for (const ReplicaId id : cluster_.homes()) {
+    for (const ReplicaId id : cluster_.data_dir_ids()) {
       const auto pid = cluster_.config.member(id) == nullptr ? running_replica(cluster_.dir, id.value) : std::nullopt;
       if (pid) stop_processes({*pid}, 10s);
     }
   }
 
  private:
-  Changed change(ReplicaId primary) const {
-    ChangeOptions wishes;
-    wishes.add = {cluster_.config.member(primary)->host};
-    wishes.engine = "pbft";
-    wishes.lead = primary.value;
+  ChangeResult change(ReplicaId primary) const {
+    ChangeOptions options;
+    options.add = {cluster_.config.member(primary)->host};
+    options.engine = "pbft";
+    options.lead = primary.value;
     std::ostringstream progress;  // not shown
-    OperatorSession console(cluster_, "operator", kRecoveryPatience, progress);
-    return *change_group(console, wishes, [](const PlannedChange&) { return true; });
+    OperatorSession session(cluster_, "operator", kRecoveryTimeout, progress);
+    return *change_group(session, options, [](const PlannedChange&) { return true; });
   }
 
   const ClusterDir cluster_;
-  std::future<Changed> changed_;
+  std::future<ChangeResult> changed_;
 };
 
 // The audit compares only the slots that all stores have.
 void wait_until_all_archive(const ClusterDir& cluster, ReplicaId but, SequenceNumber slot) {
   const auto has_it = [&](ReplicaId id) { return id == but || last_archived(cluster, id) >= slot; };
-  wait_for([&] { return std::ranges::all_of(cluster.quorums().ids(), has_it); }, kRecoveryPatience,
+  wait_for([&] { return std::ranges::all_of(cluster.quorums().ids(), has_it); }, kRecoveryTimeout,
            "slot " + std::to_string(slot.value) + " at all replicas");
 }
 
 // Fills in what the audit found in the result's slots.
-void judge_slots(ContrastResult& result, const audit::Report& report) {
+void evaluate_slots(ContrastResult& result, const audit::Report& report) {
   const auto is_its = [&](SequenceNumber n) { return n >= result.slots->from && n <= result.slots->to; };
   std::ranges::copy_if(report.double_sold, std::back_inserter(result.double_sold), is_its,
                        &audit::DoubleSale::sequence);
@@ -425,26 +426,26 @@ std::string slots_text(const ContrastResult& result) {
 }
 
 ContrastRow try_raft_to_pbft(const std::filesystem::path& place, const std::string& row) {
-  const ReplicaId liar(0);
-  Trial trial(place / row, "raft", {{liar, "equivocate"}});
+  const ReplicaId byzantine_id(0);
+  Trial trial(place / row, "raft", {{byzantine_id, "equivocate"}});
   ContrastResult raft = trial.result, pbft = trial.result;
   trial.load.reset_gap();
-  raft.live = race_for_suites(trial) && trial.load.run_for_accepted(kSomeWrites, kRecoveryPatience);
+  raft.live = race_for_suites(trial) && trial.load.run_for_accepted(kSomeWrites, kRecoveryTimeout);
   raft.recovery = trial.load.longest_gap();
 
   trial.load.reset_gap();
   const std::uint64_t before = trial.load.accepted();
-  ChangeToPbft change(trial.group.cluster(), liar);
-  trial.load.run_until([&] { return change.has_ended(); }, 2 * kRecoveryPatience);
+  ChangeToPbft change(trial.group.cluster(), byzantine_id);
+  trial.load.run_until([&] { return change.has_ended(); }, 2 * kRecoveryTimeout);
   const ChainEntry chain_entry = change.result().chain_entry;
   const std::uint64_t meanwhile = trial.load.accepted() - before;
-  pbft.live = race_for_suites(trial, 1 + kRacedVoyages) && trial.load.run_for_accepted(kSomeWrites, kRecoveryPatience);
+  pbft.live = race_for_suites(trial, 1 + kRacedVoyages) && trial.load.run_for_accepted(kSomeWrites, kRecoveryTimeout);
   pbft.recovery = trial.load.longest_gap();
 
   const ClusterDir cluster = open_cluster(trial.result.cluster.string());
   SequenceNumber executed;
   for (const auto& [id, report] : ask_group(cluster, 2s, false).reports) executed = std::max(executed, report.executed);
-  wait_until_all_archive(cluster, liar, executed);
+  wait_until_all_archive(cluster, byzantine_id, executed);
   change.stop_newcomer();
   trial.group.stop_all();
   const audit::Report report = audit_stores(cluster, [](auto, auto) {});
@@ -452,23 +453,25 @@ ContrastRow try_raft_to_pbft(const std::filesystem::path& place, const std::stri
   pbft.quorums = chain_entry.configuration.quorums();
   raft.slots = {SequenceNumber(1), chain_entry.base};
   pbft.slots = {chain_entry.base.next(), SequenceNumber(report.slots)};
-  judge_slots(raft, report);
-  judge_slots(pbft, report);
-  const std::size_t lost = forgotten(trial.load, cluster);
+  evaluate_slots(raft, report);
+  evaluate_slots(pbft, report);
+  const std::size_t lost = count_lost_bookings(trial.load, cluster);
   pbft.safe = pbft.safe && lost == 0;
 
   raft.as_expected = !raft.safe && raft.live && !raft.double_sold.empty();
-  raft.detail = "In " + slots_text(raft) + ", " + name(liar) + " led, and sent different orders to its followers" +
+  raft.detail = "In " + slots_text(raft) + ", " + name(byzantine_id) +
+                " led, and sent different orders to its followers" +
                 (raft.double_sold.empty() ? "; yet no suite was sold twice."
                                           : ". They sold suite " + first_sale(raft) + "." + sales_text(raft));
-  pbft.as_expected = pbft.safe && pbft.live && meanwhile > 0 && pbft.accused == std::set{liar};
-  pbft.detail = "An operator added a replica and changed the engine. The group accepted " + std::to_string(meanwhile) +
-                " bookings meanwhile. The same process became the primary, and lied again. " +
-                (pbft.accused.contains(liar) ? "This time its own signatures convict it." : "Its lie was NOT proved.") +
-                " In " + slots_text(pbft) + ", " +
-                (pbft.double_sold.empty() ? "no suite was" : std::to_string(pbft.double_sold.size()) + " suites were") +
-                " sold twice. The change does not undo the earlier sales, and the audit still reports them." +
-                (lost == 0 ? "" : " " + std::to_string(lost) + " acknowledged bookings are in NO log.");
+  pbft.as_expected = pbft.safe && pbft.live && meanwhile > 0 && pbft.accused == std::set{byzantine_id};
+  pbft.detail =
+      "An operator added a replica and changed the engine. The group accepted " + std::to_string(meanwhile) +
+      " bookings meanwhile. The same process became the primary, and lied again. " +
+      (pbft.accused.contains(byzantine_id) ? "This time its own signatures convict it." : "Its lie was NOT proved.") +
+      " In " + slots_text(pbft) + ", " +
+      (pbft.double_sold.empty() ? "no suite was" : std::to_string(pbft.double_sold.size()) + " suites were") +
+      " sold twice. The change does not undo the earlier sales, and the audit still reports them." +
+      (lost == 0 ? "" : " " + std::to_string(lost) + " acknowledged bookings are in NO log.");
   return {raft, pbft};
 }
 
@@ -489,7 +492,7 @@ ContrastRow raft_to_pbft(const std::filesystem::path& place, const std::string& 
 // --- over budget
 
 ContrastResult collusion(const std::filesystem::path& dir, const std::string& engine) {
-  const std::set<ReplicaId> liars = {ReplicaId(0), ReplicaId(1)};
+  const std::set<ReplicaId> byzantine_ids = {ReplicaId(0), ReplicaId(1)};
   Trial trial(dir, engine, {{ReplicaId(0), "collude:with=1"}, {ReplicaId(1), "collude:with=0"}});
   // Each correct replica can reach only the liars.
   if (!set_links(trial.group.cluster(), {ReplicaId(2)}, {ReplicaId(3)}, kCut, 5s).empty()) {
@@ -500,7 +503,7 @@ ContrastResult collusion(const std::filesystem::path& dir, const std::string& en
   trial.result.recovery = trial.load.longest_gap();
   conclude(trial);
   ContrastResult& result = trial.result;
-  const bool innocent_accused = !std::ranges::includes(liars, result.accused);
+  const bool innocent_accused = !std::ranges::includes(byzantine_ids, result.accused);
   const bool enough = result.accused.size() >= result.quorums.weak;
   result.as_expected = !result.safe && enough && !innocent_accused;
   result.detail =
@@ -522,7 +525,7 @@ ContrastRow collusion_under_pbft(const std::filesystem::path& place, const std::
 }
 
 // Under Raft, any result is what the fault model predicts.
-ContrastResult any_lie(const std::filesystem::path& dir, const std::string& engine, const std::string& strategy) {
+ContrastResult run_strategy(const std::filesystem::path& dir, const std::string& engine, const std::string& strategy) {
   Trial trial(dir, engine, {{ReplicaId(0), strategy}});
   trial.load.reset_gap();
   trial.result.live = race_for_suites(trial);
@@ -535,8 +538,8 @@ ContrastResult any_lie(const std::filesystem::path& dir, const std::string& engi
 
 }  // namespace
 
-ContrastRow tell_both(const std::filesystem::path& place, const std::string& strategy) {
-  return {any_lie(place / "raft-lie", "raft", strategy), any_lie(place / "pbft-lie", "pbft", strategy)};
+ContrastRow contrast_strategy(const std::filesystem::path& place, const std::string& strategy) {
+  return {run_strategy(place / "raft-lie", "raft", strategy), run_strategy(place / "pbft-lie", "pbft", strategy)};
 }
 
 const std::vector<FaultModel>& fault_models() {

@@ -49,6 +49,6 @@ const std::vector<FaultModel>& fault_models();
 // f+1 replicas that lie together, which PBFT does not survive either.
 const FaultModel& over_budget();
 // Replica 0 of each engine plays this strategy. The caller guarantees that both know it. Throws like FaultModel::play.
-ContrastRow tell_both(const std::filesystem::path& place, const std::string& strategy);
+ContrastRow contrast_strategy(const std::filesystem::path& place, const std::string& strategy);
 
 }  // namespace breakwater

@@ -9,9 +9,9 @@ namespace breakwater {
 
 namespace {
 
-constexpr auto kPace = std::chrono::milliseconds(8);      // between two sends of a desk
-constexpr auto kPatience = std::chrono::seconds(60);      // how long a desk waits for one answer
-constexpr auto kRacePatience = std::chrono::seconds(20);  // for all answers of a race
+constexpr auto kSendInterval = std::chrono::milliseconds(8);  // between two sends of a desk
+constexpr auto kTimeout = std::chrono::seconds(60);           // how long a desk waits for one answer
+constexpr auto kRaceTimeout = std::chrono::seconds(20);       // for all answers of a race
 constexpr const char* kLoadVoyage = "LOAD";
 constexpr const char* kClass = "A";
 
@@ -37,7 +37,7 @@ ContrastLoad::ContrastLoad(const ClusterDir& cluster) : io_(make_client_io()), o
 void ContrastLoad::serve() {
   if (was_interrupted()) throw ExperimentFailed("interrupted");
   std::vector<ClusterClient*> clients = clients_;
-  if (companion_ != nullptr) clients.push_back(companion_);
+  if (extra_client_ != nullptr) clients.push_back(extra_client_);
   pump(clients);
 }
 
@@ -47,7 +47,7 @@ bool ContrastLoad::open(const std::string& voyage, const std::vector<std::string
 
 bool ContrastLoad::open(const booking::Open& command) {
   bool known = false;
-  operator_.submit({booking::encode(command)}, kPatience,
+  operator_.submit({booking::encode(command)}, kTimeout,
                    [&](const Outcome& outcome) { known = outcome.status.has_value(); });
   while (operator_.outstanding() > 0) serve();
   return known;
@@ -71,8 +71,8 @@ bool ContrastLoad::run_for_accepted(std::uint64_t count, std::chrono::millisecon
   return run_until([&] { return accepted_ >= goal; }, timeout);
 }
 
-std::optional<std::chrono::milliseconds> ContrastLoad::run_until_back(Clock::time_point since,
-                                                                      std::chrono::milliseconds timeout) {
+std::optional<std::chrono::milliseconds> ContrastLoad::run_until_recovered(Clock::time_point since,
+                                                                           std::chrono::milliseconds timeout) {
   const auto sent_from = Clock::now();
   if (!run_until([&] { return newest_accepted_send_ >= sent_from; }, timeout)) return std::nullopt;
   return ms(last_accepted_ - since);
@@ -86,7 +86,7 @@ void ContrastLoad::submit(std::size_t desk, const booking::Reserve& command, Clo
 std::optional<bool> ContrastLoad::reserve(const std::string& voyage, const std::string& suite, std::uint64_t booking) {
   bool done = false;
   std::optional<bool> accepted;
-  submit(0, {{voyage, suite, std::nullopt}, booking}, kRacePatience, [&](const Outcome& outcome) {
+  submit(0, {{voyage, suite, std::nullopt}, booking}, kRaceTimeout, [&](const Outcome& outcome) {
     done = true;
     const bool noted = note(outcome, booking);
     if (outcome.status) accepted = noted;
@@ -99,7 +99,7 @@ bool ContrastLoad::race(const std::string& voyage, const std::vector<std::string
                         const std::function<std::pair<std::uint64_t, std::uint64_t>(std::size_t)>& bookings_of) {
   std::size_t known = 0, done = 0;
   const auto ask = [&](std::size_t desk, const std::string& suite, std::uint64_t booking) {
-    submit(desk, {{voyage, suite, std::nullopt}, booking}, kRacePatience, [&, booking](const Outcome& outcome) {
+    submit(desk, {{voyage, suite, std::nullopt}, booking}, kRaceTimeout, [&, booking](const Outcome& outcome) {
       ++done;
       known += outcome.status.has_value();
       note(outcome, booking);
@@ -123,9 +123,9 @@ void ContrastLoad::reset_gap() {
 
 void ContrastLoad::send_next(std::size_t desk) {
   const auto now = Clock::now();
-  next_send_[desk] = now + kPace;
+  next_send_[desk] = now + kSendInterval;
   const std::uint64_t booking = next_booking_++;
-  submit(desk, {{kLoadVoyage, std::nullopt, kClass}, booking}, kPatience, [this, booking, now](const Outcome& outcome) {
+  submit(desk, {{kLoadVoyage, std::nullopt, kClass}, booking}, kTimeout, [this, booking, now](const Outcome& outcome) {
     if (note(outcome, booking)) newest_accepted_send_ = std::max(newest_accepted_send_, now);
   });
 }

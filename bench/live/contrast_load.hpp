@@ -23,7 +23,8 @@ class ContrastLoad {
   // Runs until `count` more writes are accepted. Returns false on timeout.
   bool run_for_accepted(std::uint64_t count, std::chrono::milliseconds timeout);
   // Runs until a newly sent write is accepted. Returns the time from `since` until then, or nothing on timeout.
-  std::optional<std::chrono::milliseconds> run_until_back(Clock::time_point since, std::chrono::milliseconds timeout);
+  std::optional<std::chrono::milliseconds> run_until_recovered(Clock::time_point since,
+                                                               std::chrono::milliseconds timeout);
 
   // Opens a voyage with these suites. Returns false on timeout.
   [[nodiscard]] bool open(const std::string& voyage, const std::vector<std::string>& suites);
@@ -34,7 +35,7 @@ class ContrastLoad {
   bool race(const std::string& voyage, const std::vector<std::string>& suites,
             const std::function<std::pair<std::uint64_t, std::uint64_t>(std::size_t)>& bookings_of);
   // Also serves `other` while the load runs; null means no client. `other` must stay alive until it is replaced.
-  void accompany(ClusterClient* other) { companion_ = other; }
+  void set_extra_client(ClusterClient* other) { extra_client_ = other; }
 
   std::uint64_t accepted() const { return accepted_; }
   // The longest time between two accepted writes since the last reset.
@@ -54,7 +55,7 @@ class ContrastLoad {
   ClusterClient operator_;
   std::vector<std::unique_ptr<ClusterClient>> desks_;
   std::vector<ClusterClient*> clients_;
-  ClusterClient* companion_ = nullptr;
+  ClusterClient* extra_client_ = nullptr;
   std::vector<Clock::time_point> next_send_;
   std::uint64_t next_booking_ = 1'000'000;
   std::uint64_t accepted_ = 0;

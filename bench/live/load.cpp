@@ -10,8 +10,8 @@ namespace breakwater {
 
 namespace {
 
-constexpr auto kLoadPatience = std::chrono::seconds(20);  // how long a client waits for one answer
-constexpr auto kWait = std::chrono::milliseconds(5);      // the length of one wait for input
+constexpr auto kLoadTimeout = std::chrono::seconds(20);  // how long a client waits for one answer
+constexpr auto kWait = std::chrono::milliseconds(5);     // the length of one wait for input
 // Each client has its own range of booking numbers.
 constexpr booking::BookingNumber kBookingsPerClient = std::uint64_t{1} << 40;
 
@@ -32,7 +32,7 @@ BenchLoad::BenchLoad(const ClusterDir& cluster, const bench::BenchCase& bench_ca
   for (std::uint32_t i = 0; i < clients_of(bench_case, open_loop_per_s); ++i) {
     const booking::BookingNumber first = 1 + i * kBookingsPerClient;
     auto client = std::make_unique<ClusterClient>(cluster, "desk-" + std::to_string(i + 1), io_);
-    client->client().greet();
+    client->client().announce();
     clients_.push_back(client.get());
     senders_.push_back(std::make_unique<Sender>(std::move(client), bench::Workload(bench_case.payload_bytes, first)));
   }
@@ -44,7 +44,7 @@ BenchLoad::BenchLoad(const ClusterDir& cluster, const bench::BenchCase& bench_ca
 void BenchLoad::open_voyage(const ClusterDir& cluster) {
   ClusterClient first(cluster, "operator", io_);
   bool is_open = false;
-  first.submit({booking::encode(senders_.front()->workload.preparation())}, kLoadPatience,
+  first.submit({booking::encode(senders_.front()->workload.preparation())}, kLoadTimeout,
                [&](const Outcome& outcome) { is_open = outcome.status == ReplyStatus::executed; });
   while (first.outstanding() > 0) {
     if (was_interrupted()) throw ExperimentFailed("interrupted");
@@ -53,7 +53,7 @@ void BenchLoad::open_voyage(const ClusterDir& cluster) {
   if (!is_open) throw ExperimentFailed("an answer to the opening of a voyage did not come in time");
 }
 
-void BenchLoad::run_until(Clock::time_point until, StatusSampler& watch) {
+void BenchLoad::run_until(Clock::time_point until, StatusSampler& sampler) {
   for (Clock::time_point now = Clock::now(); now < until; now = Clock::now()) {
     if (was_interrupted()) throw ExperimentFailed("interrupted");
     send_what_is_due();
@@ -61,7 +61,7 @@ void BenchLoad::run_until(Clock::time_point until, StatusSampler& watch) {
     // millisecond late, and its latencies include that delay.
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(std::min(until, next_due()) - Clock::now());
     pump(clients_, std::clamp(left, std::chrono::milliseconds(0), std::chrono::milliseconds(kWait)));
-    watch.receive();
+    sampler.receive();
   }
 }
 
@@ -110,7 +110,7 @@ void BenchLoad::submit(Sender& sender, Clock::time_point due) {
   sender.in_flight.emplace(number, due);
   gauge_.changed(Clock::now(), ++in_flight_);
   sender.client->client().submit(
-      number, commands, Clock::now(), kLoadPatience,
+      number, commands, Clock::now(), kLoadTimeout,
       [this, &sender, due, asked = std::move(reserves)](const Outcome& o) { answered(sender, o, due, asked); });
 }
 

@@ -116,8 +116,8 @@ void TraceReplay::run(const std::vector<TraceEvent>& events) {
   std::size_t left = events.size();
   ProgressLine progress("commands", left);
   // Give up when as many requests time out in a row as can be in flight: later ones would time out too.
-  const std::uint64_t hopeless = std::uint64_t{arguments_.outstanding} * desks_.size();
-  while (left > 0 && !was_interrupted() && unanswered_ < hopeless) {
+  const std::uint64_t max_unanswered = std::uint64_t{arguments_.outstanding} * desks_.size();
+  while (left > 0 && !was_interrupted() && unanswered_ < max_unanswered) {
     for (std::size_t d = 0; d < desks_.size(); ++d) {
       while (desks_[d]->outstanding() < arguments_.outstanding && send_bundle(*desks_[d], queues[d], left)) {
       }

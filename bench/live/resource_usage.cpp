@@ -7,10 +7,10 @@
 namespace breakwater {
 
 ResourceUsage::ResourceUsage(const LiveGroup& group, pid_t attacker)
-    : group_(group), attacker_(attacker), before_(look()), since_(ClientProxy::Clock::now()) {}
+    : group_(group), attacker_(attacker), before_(sample()), since_(ClientProxy::Clock::now()) {}
 
-ResourceUsage::Look ResourceUsage::look() const {
-  Look seen;
+ResourceUsage::Sample ResourceUsage::sample() const {
+  Sample seen;
   for (const auto& [id, pid] : group_.processes()) {
     seen.cpu_us[pid] = cpu_time_of(pid).all_us;
     if (pid != attacker_) seen.peaks[pid] = peak_memory_of(pid);
@@ -23,7 +23,7 @@ ResourceUsage::Look ResourceUsage::look() const {
 }
 
 ResourceUsage::Figures ResourceUsage::until_now() const {
-  const Look now = look();
+  const Sample now = sample();
   const double seconds = std::chrono::duration<double>(ClientProxy::Clock::now() - since_).count();
   Figures figures;
   double all_us = 0;

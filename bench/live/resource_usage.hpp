@@ -24,16 +24,16 @@ class ResourceUsage {
   Figures until_now() const;
 
  private:
-  struct Look {
+  struct Sample {
     std::map<pid_t, double> cpu_us;  // of replicas, the attacker, and this process
     std::map<pid_t, std::uint64_t> peaks;
     MachineTime machine;
   };
-  Look look() const;
+  Sample sample() const;
 
   const LiveGroup& group_;
   const pid_t attacker_;
-  const Look before_;
+  const Sample before_;
   const ClientProxy::Clock::time_point since_;
 };
 

@@ -20,7 +20,7 @@ namespace {
 
 using Clock = ClientProxy::Clock;
 
-constexpr auto kReportPatience = std::chrono::seconds(2);  // for the last window's reports, still under load
+constexpr auto kReportTimeout = std::chrono::seconds(2);  // for the last window's reports, still under load
 
 // The readings taken between two windows.
 struct Boundary {
@@ -29,9 +29,9 @@ struct Boundary {
   std::size_t question = 0;  // to the replicas; answered a little later
 };
 
-Boundary look(const LiveGroup& group, StatusSampler& watch) {
+Boundary sample_boundary(const LiveGroup& group, StatusSampler& sampler) {
   Boundary boundary;
-  boundary.question = watch.ask();
+  boundary.question = sampler.ask();
   for (const auto& [id, pid] : group.processes()) boundary.replicas += cpu_time_of(pid);
   boundary.client = cpu_time_of(::getpid());
   boundary.machine = machine_time();
@@ -47,11 +47,11 @@ std::uint64_t counted(const StatusReport& before, const StatusReport& after, std
 void add_reports(bench::Window& window, const StatusSampler::Reports& before, const StatusSampler::Reports& after,
                  std::size_t replicas) {
   window.silent_replicas = static_cast<std::uint32_t>(replicas - std::min(before.size(), after.size()));
-  std::uint64_t minimum = UINT64_MAX, limit = 0;
+  std::uint64_t lowest = UINT64_MAX, highest = 0;
   for (const auto& [id, report] : after) {
     window.last_view = std::max(window.last_view, report.view.value);
-    minimum = std::min(minimum, report.executed.value);
-    limit = std::max(limit, report.executed.value);
+    lowest = std::min(lowest, report.executed.value);
+    highest = std::max(highest, report.executed.value);
     const auto earlier = before.find(id);
     if (earlier == before.end()) continue;
     const StatusReport& then = earlier->second;
@@ -63,7 +63,7 @@ void add_reports(bench::Window& window, const StatusSampler::Reports& before, co
     window.transactions += counted(then, report, "transactions");
     window.bytes_sent += counted(then, report, "bytes_out");
   }
-  window.lag_slots = after.empty() ? 0 : limit - minimum;
+  window.lag_slots = after.empty() ? 0 : highest - lowest;
 }
 
 void add_times(bench::Window& window, const Boundary& before, const Boundary& after) {
@@ -82,25 +82,25 @@ void add_times(bench::Window& window, const Boundary& before, const Boundary& af
 
 // The load runs from the warm-up until the last report arrives, so that no window includes the load's start or end.
 std::vector<bench::Window> measure(const LiveGroup& group, BenchLoad& load, const BenchTiming& timing) {
-  StatusSampler watch(group.cluster());
-  load.run_until(Clock::now() + timing.warm_up, watch);
+  StatusSampler sampler(group.cluster());
+  load.run_until(Clock::now() + timing.warm_up, sampler);
   std::vector<bench::Window> windows;
-  std::vector<Boundary> boundaries = {look(group, watch)};
+  std::vector<Boundary> boundaries = {sample_boundary(group, sampler)};
   Clock::time_point end = Clock::now();
   load.take_window(end);
   for (std::uint32_t i = 0; i < timing.windows; ++i) {
     end += timing.window;
-    load.run_until(end, watch);
+    load.run_until(end, sampler);
     windows.push_back(load.take_window(Clock::now()));
-    boundaries.push_back(look(group, watch));
+    boundaries.push_back(sample_boundary(group, sampler));
   }
-  const auto deadline = Clock::now() + kReportPatience;
-  while (!watch.has_all(boundaries.back().question) && Clock::now() < deadline) {
-    load.run_until(Clock::now() + std::chrono::milliseconds(10), watch);
+  const auto deadline = Clock::now() + kReportTimeout;
+  while (!sampler.has_all(boundaries.back().question) && Clock::now() < deadline) {
+    load.run_until(Clock::now() + std::chrono::milliseconds(10), sampler);
   }
   for (std::size_t i = 0; i < windows.size(); ++i) {
     add_times(windows[i], boundaries[i], boundaries[i + 1]);
-    add_reports(windows[i], watch.reports(boundaries[i].question), watch.reports(boundaries[i + 1].question),
+    add_reports(windows[i], sampler.reports(boundaries[i].question), sampler.reports(boundaries[i + 1].question),
                 group.processes().size());
   }
   return windows;

@@ -39,7 +39,7 @@ class PlanRun {
     sizes.reserve(plan_.cases.size() + 1);
     for (const bench::BenchCase& bench_case : plan_.cases) sizes.push_back(bench_case.kind.replicas);
     if (!plan_.attacks.empty()) sizes.push_back(plan_.attacked.kind.replicas);
-    prefer_response();
+    prefer_latency();
     auto calibration = bench::calibrate(place_.path(), sizes);
     prefer_throughput();
     if (!calibration) throw UserError(calibration.error());

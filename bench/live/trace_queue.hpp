@@ -22,10 +22,10 @@ class TraceQueue {
   // Returns up to `most` commands that may be sent now, in trace order. The bundle is empty if all must wait.
   Bundle take(std::size_t limit) {
     Bundle bundle;
-    std::size_t looks = kLookAhead;
-    for (auto next = waiting_.begin(); next != waiting_.end() && bundle.commands.size() < limit && looks > 0;) {
+    std::size_t skips_left = kLookAhead;
+    for (auto next = waiting_.begin(); next != waiting_.end() && bundle.commands.size() < limit && skips_left > 0;) {
       if (in_flight_.contains(next->booking)) {
-        ++next, --looks;
+        ++next, --skips_left;
         continue;
       }
       bundle.commands.push_back(std::move(next->command));

@@ -25,9 +25,9 @@ double cpu_ms() {
 }
 
 // A replica's state and store without an engine.
-class Keeper {
+class Checkpointer {
  public:
-  Keeper() : roster_(roster()), application_(machine_, roster_, {}) {
+  Checkpointer() : roster_(roster()), application_(machine_, roster_, {}) {
     disk_ = std::move(LmdbDisk::open(scratch_.path(), OpenMode::read_write).value());
     store_.emplace(Store::open(*disk_, {Digest{}, ReplicaId(0)}).value());
     BW_ASSERT(store_->claim());
@@ -75,7 +75,7 @@ class Keeper {
   static Roster roster() {
     Roster made;
     for (std::uint32_t i = 0; i <= kClients; ++i) {
-      made.add_client(ClientId(i), {PublicKey{}, i < kClients ? ClientRole::desk : ClientRole::operator_role});
+      made.add_client(ClientId(i), {PublicKey{}, i < kClients ? ClientRole::writer : ClientRole::operator_role});
     }
     return made;
   }
@@ -90,30 +90,30 @@ class Keeper {
 };
 
 template <class NextCommands>
-void time_checkpoints(benchmark::State& state, Keeper& keeper, NextCommands next_commands) {
-  keeper.execute(next_commands());
-  keeper.checkpoint();
-  keeper.apply_ms = keeper.state_ms = keeper.transaction_ms = 0;
-  keeper.leaves = 0;
+void time_checkpoints(benchmark::State& state, Checkpointer& checkpointer, NextCommands next_commands) {
+  checkpointer.execute(next_commands());
+  checkpointer.checkpoint();
+  checkpointer.apply_ms = checkpointer.state_ms = checkpointer.transaction_ms = 0;
+  checkpointer.leaves = 0;
   for ([[maybe_unused]] auto _ : state) {
     state.PauseTiming();
-    keeper.execute(next_commands());
+    checkpointer.execute(next_commands());
     state.ResumeTiming();
-    keeper.checkpoint();
+    checkpointer.checkpoint();
   }
   const auto mean = [](double sum) { return benchmark::Counter(sum, benchmark::Counter::kAvgIterations); };
-  state.counters["apply_ms"] = mean(keeper.apply_ms);
-  state.counters["state_ms"] = mean(keeper.state_ms);
-  state.counters["transaction_ms"] = mean(keeper.transaction_ms);
-  state.counters["leaves"] = mean(static_cast<double>(keeper.leaves));
+  state.counters["apply_ms"] = mean(checkpointer.apply_ms);
+  state.counters["state_ms"] = mean(checkpointer.state_ms);
+  state.counters["transaction_ms"] = mean(checkpointer.transaction_ms);
+  state.counters["leaves"] = mean(static_cast<double>(checkpointer.leaves));
 }
 
 // Books like `breakwater bench`: each suite is released soon, so few bookings outlive a checkpoint.
 void checkpoint_of_bookings_that_go(benchmark::State& state) {
-  Keeper keeper;
+  Checkpointer checkpointer;
   Workload workload(16, 1);
-  keeper.execute({booking::encode(workload.preparation())}, true);
-  time_checkpoints(state, keeper, [&] {
+  checkpointer.execute({booking::encode(workload.preparation())}, true);
+  time_checkpoints(state, checkpointer, [&] {
     std::vector<Bytes> commands;
     for (std::uint32_t i = 0; i < kCommands; ++i) {
       // A desk learns of a reservation only after several more requests are in flight.
@@ -130,16 +130,16 @@ BENCHMARK(checkpoint_of_bookings_that_go)->Unit(benchmark::kMillisecond)->UseRea
 // Each command makes a permanent booking. So each command adds a leaf, and the store grows.
 void checkpoint_of_bookings_that_stay(benchmark::State& state) {
   constexpr std::uint32_t kRounds = 4, kVoyages = (1 + kRounds) * kCommands / booking::kMaxSuitesPerClass + 1;
-  Keeper keeper;
+  Checkpointer checkpointer;
   const auto voyage = [](std::uint32_t i) { return "V" + std::to_string(i); };
   std::vector<Bytes> voyages;
   voyages.reserve(kVoyages);
   for (std::uint32_t i = 0; i < kVoyages; ++i) {
     voyages.push_back(booking::encode(booking::Open{voyage(i), "A", booking::kMaxSuitesPerClass, {}}));
   }
-  keeper.execute(voyages, true);
+  checkpointer.execute(voyages, true);
   std::uint32_t next = 0;
-  time_checkpoints(state, keeper, [&] {
+  time_checkpoints(state, checkpointer, [&] {
     std::vector<Bytes> commands;
     for (std::uint32_t i = 0; i < kCommands; ++i, ++next) {
       const std::string there = voyage(next / booking::kMaxSuitesPerClass);

@@ -23,7 +23,7 @@ void ed25519_verify(benchmark::State& state) {
   const Bytes statement(102, 7);
   const Signature signature = key().sign(statement);
   const PublicKey public_key = key().public_key();
-  for ([[maybe_unused]] auto _ : state) BW_ASSERT(ed25519_holds(public_key, statement, signature));
+  for ([[maybe_unused]] auto _ : state) BW_ASSERT(verify_ed25519(public_key, statement, signature));
 }
 BENCHMARK(ed25519_verify)->Unit(benchmark::kMicrosecond)->ThreadRange(1, 2);
 

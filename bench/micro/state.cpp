@@ -47,7 +47,7 @@ void session_lookup(benchmark::State& state) {
     ++next;
     const ClientId client(static_cast<std::uint32_t>(next * 7919 % clients));
     benchmark::DoNotOptimize(sessions.find(client, RequestNumber(1 + next % 64)));
-    benchmark::DoNotOptimize(sessions.judge(client, RequestNumber(65 + next % 64), {}));
+    benchmark::DoNotOptimize(sessions.classify(client, RequestNumber(65 + next % 64), {}));
   }
 }
 BENCHMARK(session_lookup)->Arg(64)->Arg(1024);
@@ -67,13 +67,13 @@ BENCHMARK(session_remember);
 void reserve_and_cancel(benchmark::State& state) {
   booking::BookingMachine machine;
   const CommandContext operator_context{ClientId(0), ClientRole::operator_role, AgreedTime(1)};
-  const CommandContext desk{ClientId(1), ClientRole::desk, AgreedTime(2)};
+  const CommandContext writer{ClientId(1), ClientRole::writer, AgreedTime(2)};
   machine.apply(booking::encode(booking::Open{"V", "A", 1000, {}}), operator_context);
   const Bytes reserve = booking::encode(booking::Reserve{{"V", std::nullopt, "A"}, 7});
   const Bytes cancel = booking::encode(booking::Cancel{7});
   for ([[maybe_unused]] auto _ : state) {
-    benchmark::DoNotOptimize(machine.apply(reserve, desk));
-    benchmark::DoNotOptimize(machine.apply(cancel, desk));
+    benchmark::DoNotOptimize(machine.apply(reserve, writer));
+    benchmark::DoNotOptimize(machine.apply(cancel, writer));
     benchmark::DoNotOptimize(machine.take_changed());
   }
 }

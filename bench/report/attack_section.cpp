@@ -19,7 +19,7 @@ std::string recovery_text(const Impact& impact) {
 std::string remarks(const AttackResult& r) {
   std::string text;
   const auto add = [&](const std::string& remark) { text += (text.empty() ? "" : "; ") + remark; };
-  for (const std::string& promise : broken_promises(r)) add(promise);
+  for (const std::string& promise : violated_guarantees(r)) add(promise);
   if (r.flood) add(whole(r.flood->requests_per_s) + " requests/s");
   if (r.impact.relapses > 0) add(std::to_string(r.impact.relapses) + " later windows below half");
   if (r.refused > 0) add(std::to_string(r.refused) + " commands refused");
@@ -27,7 +27,7 @@ std::string remarks(const AttackResult& r) {
   return text;
 }
 
-std::string verdict(const AttackResult& r) { return broken_promises(r).empty() ? "holds" : "fails"; }
+std::string verdict(const AttackResult& r) { return violated_guarantees(r).empty() ? "holds" : "fails"; }
 
 Cells row_of(const AttackResult& r) {
   if (r.failure) return {std::string(r.attack.name), "not measured: " + *r.failure};

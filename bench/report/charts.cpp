@@ -76,8 +76,8 @@ std::string bar_chart(const std::string& title, const std::vector<Bar>& bars) {
   for (const Bar& bar : bars) {
     if (bar.mark && *bar.mark <= kMaxBeyond * longest) limit = std::max(limit, *bar.mark);
   }
-  const double room = kWidth - kLabels - kNotes;
-  const auto scaled = [&](double value) { return limit > 0 ? value / limit * room : 0; };
+  const double space = kWidth - kLabels - kNotes;
+  const auto scaled = [&](double value) { return limit > 0 ? value / limit * space : 0; };
   Svg svg(kWidth, kRow * static_cast<double>(bars.size()) + 8, title);
   double y = 4;
   for (const Bar& bar : bars) {
@@ -85,7 +85,7 @@ std::string bar_chart(const std::string& title, const std::vector<Bar>& bars) {
     double x = kLabels;
     for (const BarPart& part : bar.parts) {
       const double width = scaled(std::max(0.0, part.value));
-      svg.rect(x, y, width, kBarHeight, part.css + (bar.is_doubtful ? " pale" : ""), part.hint);
+      svg.rect(x, y, width, kBarHeight, part.css + (bar.is_pale ? " pale" : ""), part.hint);
       x += width;
     }
     if (bar.mark && *bar.mark <= limit) {

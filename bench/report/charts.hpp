@@ -17,7 +17,7 @@ struct Bar {
   std::vector<BarPart> parts;  // side by side; negative ones count as zero
   std::string note;            // right of the bars
   std::optional<double> mark;  // a line across it
-  bool is_doubtful = false;    // drawn pale
+  bool is_pale = false;        // drawn pale
 };
 // Draws horizontal bars on one scale that starts at zero. Marks far beyond the longest bar are left out.
 std::string bar_chart(const std::string& title, const std::vector<Bar>& bars);

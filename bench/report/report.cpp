@@ -21,7 +21,7 @@ bool is_measured(const CaseResult& r) { return r.throughput_per_s.median > 0; }
 
 // The suite consists of the cases that differ from the product only in the kind of group. If there are none, the first
 // measured case takes the product's place.
-std::vector<const CaseResult*> suite(const std::vector<CaseResult>& results) {
+std::vector<const CaseResult*> suite_cases(const std::vector<CaseResult>& results) {
   const auto with_figures_of = [&](const BenchCase& model) {
     std::vector<const CaseResult*> found;
     for (const CaseResult& r : results) {
@@ -37,7 +37,7 @@ std::vector<const CaseResult*> suite(const std::vector<CaseResult>& results) {
   return found;
 }
 
-std::string doubt(const CaseResult& r) {
+std::string warning_label(const CaseResult& r) {
   std::string text;
   if (r.bench_case.kind.is_insecure()) text += " · insecure";
   if (r.invalid_reason()) text += " · INVALID";
@@ -51,7 +51,7 @@ std::string suite_chart(const std::vector<const CaseResult*>& cases) {
     bars.push_back({r->bench_case.kind.title(),
                     {{t.median, r->bench_case.kind.protocol == Protocol::raft ? "c1" : "c0",
                       whole(t.low) + " to " + whole(t.high) + " commands per second in the windows"}},
-                    whole(t.median) + "/s" + doubt(*r),
+                    whole(t.median) + "/s" + warning_label(*r),
                     r->floor.throughput_per_s,
                     r->bench_case.kind.is_insecure() || r->invalid_reason()});
   }
@@ -110,8 +110,11 @@ constexpr struct {
 std::string cpu_chart(const std::vector<const CaseResult*>& cases) {
   std::vector<Bar> bars;
   for (const CaseResult* r : cases) {
-    Bar bar{
-        r->bench_case.kind.title(), {}, figure(r->cpu_us_per_command.median) + " µs" + doubt(*r), std::nullopt, false};
+    Bar bar{r->bench_case.kind.title(),
+            {},
+            figure(r->cpu_us_per_command.median) + " µs" + warning_label(*r),
+            std::nullopt,
+            false};
     for (std::size_t i = 0; i < std::size(kParts); ++i) {
       const double us = r->cpu.*kParts[i].value;
       bar.parts.push_back({us, "c" + std::to_string(i), std::string(kParts[i].name) + ": " + figure(us) + " µs"});
@@ -203,7 +206,7 @@ constexpr const char* kNotesHtml =
 
 std::string report_page(const Calibration& calibration, const std::vector<CaseResult>& results,
                         const std::optional<AttackReport>& attacks, const std::string& made) {
-  const std::vector<const CaseResult*> cases = suite(results);
+  const std::vector<const CaseResult*> cases = suite_cases(results);
   std::string page =
       "<!doctype html>\n<html lang=\"en\"><head><meta charset=\"utf-8\"><meta name=\"viewport\" "
       "content=\"width=device-width, initial-scale=1\"><title>What distrust costs</title><style>" +

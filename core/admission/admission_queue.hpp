@@ -27,11 +27,11 @@ class AdmissionQueue {
   using Entry = typename FairQueue<Principal, Item>::Entry;
 
   AdmissionQueue() : AdmissionQueue({kMaxWaitingInputs, kMaxWaitingInputBytes}) {}
-  explicit AdmissionQueue(typename FairQueue<Principal, Item>::Room room) : waiting_(room) {}
+  explicit AdmissionQueue(typename FairQueue<Principal, Item>::Capacity capacity) : waiting_(capacity) {}
 
   // Returns why any input of this size would be refused, or nothing. Call it before copying the input.
   std::optional<RejectReason> refusal(const Principal& principal, std::size_t bytes, std::uint64_t now) const {
-    if (penalties_.is_silenced(principal, now) || waste_.is_silenced(principal, now)) return RejectReason::throttled;
+    if (ban_list_.is_banned(principal, now) || penalty_meter_.is_banned(principal, now)) return RejectReason::throttled;
     const std::size_t held = waiting_.bytes_of(principal);
     const std::size_t limit = principal.is_replica ? kMaxWaitingBytesOfPeer : kMaxWaitingBytesOfClient;
     if (held > 0 && held + bytes > limit) return RejectReason::overloaded;
@@ -49,19 +49,19 @@ class AdmissionQueue {
 
   // Returns how many of the principal's waiting inputs were dropped as `throttled` because of this fault.
   std::size_t fault(const Principal& principal, std::uint64_t now) {
-    penalties_.fault(principal, now);
-    return penalties_.is_silenced(principal, now) ? waiting_.drop(principal) : 0;
+    ban_list_.fault(principal, now);
+    return ban_list_.is_banned(principal, now) ? waiting_.drop(principal) : 0;
   }
 
   // Drops the principal's waiting inputs.
   void forget(const Principal& principal) { waiting_.drop(principal); }
 
   // Reports an input that ordered nothing. Returns the same as fault(). Only a real process reports these.
-  std::size_t waste(const Principal& principal, std::uint64_t cost, std::size_t bytes, std::uint64_t now) {
-    waste_.add(principal, cost, bytes, now);
-    return waste_.is_silenced(principal, now) ? waiting_.drop(principal) : 0;
+  std::size_t penalize(const Principal& principal, std::uint64_t cost, std::size_t bytes, std::uint64_t now) {
+    penalty_meter_.add(principal, cost, bytes, now);
+    return penalty_meter_.is_banned(principal, now) ? waiting_.drop(principal) : 0;
   }
-  void forgive_waste(const Principal& principal, std::uint64_t cost) { waste_.forgive(principal, cost); }
+  void refund_penalty(const Principal& principal, std::uint64_t cost) { penalty_meter_.forgive(principal, cost); }
 
   bool empty() const { return waiting_.empty(); }
   std::size_t bytes_of(const Principal& principal) const { return waiting_.bytes_of(principal); }
@@ -69,8 +69,8 @@ class AdmissionQueue {
 
  private:
   FairQueue<Principal, Item> waiting_;
-  BanList penalties_;
-  PenaltyMeter waste_;
+  BanList ban_list_;
+  PenaltyMeter penalty_meter_;
 };
 
 }  // namespace breakwater

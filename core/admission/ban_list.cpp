@@ -6,20 +6,20 @@
 
 namespace breakwater {
 
-bool BanList::is_silenced(const Principal& principal, std::uint64_t now) const {
-  if (penalties_.empty() || mutant(Mutant::faults_forgiven)) return false;
-  const auto penalty = penalties_.find(principal);
-  return penalty != penalties_.end() && now < penalty->second.until;
+bool BanList::is_banned(const Principal& principal, std::uint64_t now) const {
+  if (bans_.empty() || mutant(Mutant::faults_forgiven)) return false;
+  const auto ban = bans_.find(principal);
+  return ban != bans_.end() && now < ban->second.until;
 }
 
 void BanList::fault(const Principal& principal, std::uint64_t now) {
-  Penalty& penalty = penalties_[principal];
-  if (now < penalty.until) return;                    // this input was under way when the penalty began
-  if (now - penalty.until >= kLongest) penalty = {};  // forgiven after a long time without faults
-  penalty.until = now;
-  if (++penalty.faults <= kBorne) return;
-  penalty.length = penalty.length == 0 ? kFirst : std::min(2 * penalty.length, kLongest);
-  penalty.until = now + penalty.length;
+  Ban& ban = bans_[principal];
+  if (now < ban.until) return;                // this input was under way when the penalty began
+  if (now - ban.until >= kLongest) ban = {};  // forgiven after a long time without faults
+  ban.until = now;
+  if (++ban.faults <= kToleratedFaults) return;
+  ban.length = ban.length == 0 ? kFirst : std::min(2 * ban.length, kLongest);
+  ban.until = now + ban.length;
 }
 
 }  // namespace breakwater

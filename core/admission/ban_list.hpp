@@ -25,18 +25,18 @@ class BanList {
  public:
   static constexpr std::uint64_t kFirst = 100'000'000;
   static constexpr std::uint64_t kLongest = 10'000'000'000;
-  static constexpr std::uint32_t kBorne = 16;  // faults that are tolerated after each reset
+  static constexpr std::uint32_t kToleratedFaults = 16;  // faults that are tolerated after each reset
 
-  bool is_silenced(const Principal& principal, std::uint64_t now) const;
+  bool is_banned(const Principal& principal, std::uint64_t now) const;
   void fault(const Principal& principal, std::uint64_t now);
 
  private:
-  struct Penalty {
+  struct Ban {
     std::uint64_t length = 0;  // of the last penalty; zero before the first
     std::uint64_t until = 0;   // the end of the penalty, or the time of the last tolerated fault
     std::uint32_t faults = 0;  // since the last reset
   };
-  std::map<Principal, Penalty> penalties_;
+  std::map<Principal, Ban> bans_;
 };
 
 }  // namespace breakwater

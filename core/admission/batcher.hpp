@@ -7,7 +7,7 @@
 
 #include "core/admission/request_queue.hpp"
 #include "core/admission/small_clients.hpp"
-#include "core/slot_times.hpp"
+#include "core/slot_latency_estimator.hpp"
 #include "core/timing.hpp"
 
 namespace breakwater {
@@ -23,41 +23,43 @@ inline constexpr std::size_t kSignedPerTick = 8, kUnsignedPerTick = 128;
 class Batcher {
  public:
   // The state of the log.
-  struct Sight {
+  struct Observation {
     std::uint64_t open;  // slots that are proposed and not decided
     bool is_behind;      // some decided slots have not executed yet
     bool cooldown;       // core/admission/cooldown.hpp
-    Timing pace = {};
+    Timing timing = {};
   };
-  // For `requests_per_tick`, see SlotTimes.
+  // For `requests_per_tick`, see SlotLatencyEstimator.
   Batcher(std::size_t max_batch_requests, std::uint64_t pipeline, std::size_t requests_per_tick)
-      : max_batch_requests_(max_batch_requests), pipeline_(pipeline), slot_times_(requests_per_tick) {}
+      : max_batch_requests_(max_batch_requests), pipeline_(pipeline), slot_latency_(requests_per_tick) {}
 
   // Returns the requests for `n`, the next slot, or nothing if that slot should not open yet.
-  std::vector<RequestPtr> next_requests(SequenceNumber n, RequestQueue& requests, const Sight& sight);
+  std::vector<RequestPtr> next_requests(SequenceNumber n, RequestQueue& requests, const Observation& observation);
 
   // Call these for each request that joins the queue, each slot and each tick.
   void asked(const RequestQueue& requests, ClientId client) {
-    if (requests.has_few(client)) small_clients_.asked();
+    if (requests.is_small_client(client)) small_clients_.asked();
   }
-  void decided(SequenceNumber n) { slot_times_.decided(n); }
+  void decided(SequenceNumber n) { slot_latency_.decided(n); }
   void executed(SequenceNumber n) { small_clients_.answered(n, ticks_); }
   void tick() {
     small_clients_.tick(++ticks_);
-    slot_times_.tick();
+    slot_latency_.tick();
   }
 
  private:
-  bool is_way_long(const Timing& pace) const { return pace.is_far() || slot_times_.is_way_long(); }
-  bool do_small_clients_compete(const RequestQueue& requests, const Timing& pace) const;
-  bool has_gap_passed(const Timing& pace) const;
-  bool is_next_slot_due(const RequestQueue& requests, const Sight& sight) const;
+  bool is_latency_high(const Timing& timing) const {
+    return timing.is_high_latency() || slot_latency_.is_latency_high();
+  }
+  bool do_small_clients_compete(const RequestQueue& requests, const Timing& timing) const;
+  bool has_gap_passed(const Timing& timing) const;
+  bool is_next_slot_due(const RequestQueue& requests, const Observation& observation) const;
 
   const std::size_t max_batch_requests_;
   const std::uint64_t pipeline_;
   std::uint64_t ticks_ = 0;
   std::uint64_t last_opened_ = 0;  // by Timing::now
-  SlotTimes slot_times_;
+  SlotLatencyEstimator slot_latency_;
   SmallClients small_clients_;
 };
 

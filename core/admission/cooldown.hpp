@@ -25,10 +25,10 @@ class Cooldown {
   };
   static Content content_of(const Batch& batch, const RequestQueue& requests) {
     return {std::ranges::any_of(batch.requests, [](const auto& r) { return RequestQueue::is_large(*r); }),
-            !std::ranges::all_of(batch.requests, [&](const auto& r) { return requests.stands_with_large(*r); })};
+            !std::ranges::all_of(batch.requests, [&](const auto& r) { return requests.is_in_large_queue(*r); })};
   }
   void proposed(SequenceNumber slot, std::uint64_t tick, Content content) {
-    if (content.others) others_asked_ = tick;
+    if (content.others) last_other_request_tick_ = tick;
     open_[slot] = {tick, content.large};
   }
   // `extra_work` is the work of long commands (RequestQueue::took).
@@ -49,13 +49,13 @@ class Cooldown {
     return std::ranges::any_of(open_, [](const auto& slot) { return slot.second.has_large; });
   }
   bool lasts(std::uint64_t tick) const {
-    return (has_large() || tick < end_) && others_asked_ && tick - *others_asked_ < kPatience;
+    return (has_large() || tick < end_) && last_other_request_tick_ && tick - *last_other_request_tick_ < kActiveTicks;
   }
 
  private:
   static constexpr std::uint64_t kWorkPerTick = 100 * kMinRequestWork;  // 20,000 suites listed
   static constexpr std::uint64_t kLongest = 20;                         // ticks; a liar must not stretch a cooldown
-  static constexpr std::uint64_t kPatience = 20;                        // ticks that others count as active
+  static constexpr std::uint64_t kActiveTicks = 20;                     // ticks that others count as active
 
   struct Slot {
     std::uint64_t proposed;  // the tick
@@ -64,7 +64,7 @@ class Cooldown {
   std::map<SequenceNumber, Slot> open_;  // not executed yet
   std::uint64_t last_executed_ = 0, end_ = 0;
   std::uint64_t work_ = 0;  // work that has not earned a cooldown yet; less than one tick's worth
-  std::optional<std::uint64_t> others_asked_;
+  std::optional<std::uint64_t> last_other_request_tick_;
 };
 
 }  // namespace breakwater

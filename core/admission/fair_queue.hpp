@@ -7,20 +7,20 @@
 #include <optional>
 #include <utility>
 
-#include "core/admission/fair_order.hpp"
+#include "core/admission/fair_scheduler.hpp"
 #include "core/assert.hpp"
 
 namespace breakwater {
 
-// The items of one key keep their order, and FairOrder chooses between keys. When the queue is full, the key that holds
-// most loses an item, so a modest key always gets in. One thread. Bounded by its room and the number of keys.
+// The items of one key keep their order, and FairScheduler chooses between keys. When the queue is full, the key that
+// holds most loses an item, so a modest key always gets in. One thread. Bounded by its room and the number of keys.
 template <class Key, class Item>
 class FairQueue {
  public:
-  struct Room {
+  struct Capacity {
     std::size_t items, bytes;  // in total
   };
-  explicit FairQueue(Room room) : room_(room) {}
+  explicit FairQueue(Capacity capacity) : capacity_(capacity) {}
 
   struct Entry {
     Key key;
@@ -31,34 +31,34 @@ class FairQueue {
   // Appends the item to the line of `key`. Returns the item that was dropped to make room, if any. That is the last
   // item of the key that holds most, and may be the new item. An empty queue accepts any item.
   std::optional<Entry> push(const Key& key, Item item, std::size_t bytes) {
-    Line& line = lines_[key];
-    line.items.emplace_back(std::move(item), bytes);
-    line.bytes += bytes;
+    SubQueue& queue = queues_[key];
+    queue.items.emplace_back(std::move(item), bytes);
+    queue.bytes += bytes;
     ++items_;
     bytes_ += bytes;
     order_.enter(key);
-    if (items_ == 1 || (items_ <= room_.items && bytes_ <= room_.bytes)) return std::nullopt;
-    return drop_last_of(greediest());
+    if (items_ == 1 || (items_ <= capacity_.items && bytes_ <= capacity_.bytes)) return std::nullopt;
+    return drop_last_of(largest_queue());
   }
 
   // Returns the next item to serve. Afterwards, charge its cost to its key.
   std::optional<Entry> take() {
     const std::optional<Key> key = order_.next();
     if (!key) return std::nullopt;
-    const auto line = lines_.find(*key);
-    Entry entry{*key, std::move(line->second.items.front().first), line->second.items.front().second};
-    line->second.items.pop_front();
-    removed(line, 1, entry.bytes);
+    const auto queue = queues_.find(*key);
+    Entry entry{*key, std::move(queue->second.items.front().first), queue->second.items.front().second};
+    queue->second.items.pop_front();
+    removed(queue, 1, entry.bytes);
     return entry;
   }
 
   // Drops all items of `key` and returns their number.
   std::size_t drop(const Key& key) {
-    const auto line = lines_.find(key);
-    if (line == lines_.end() || line->second.items.empty()) return 0;
-    const std::size_t items = line->second.items.size();
-    line->second.items.clear();
-    removed(line, items, line->second.bytes);
+    const auto queue = queues_.find(key);
+    if (queue == queues_.end() || queue->second.items.empty()) return 0;
+    const std::size_t items = queue->second.items.size();
+    queue->second.items.clear();
+    removed(queue, items, queue->second.bytes);
     return items;
   }
 
@@ -69,51 +69,51 @@ class FairQueue {
   std::size_t bytes() const { return bytes_; }
   std::size_t keys() const { return order_.waiting(); }  // only those with waiting items
   std::size_t size_of(const Key& key) const {
-    const auto line = lines_.find(key);
-    return line == lines_.end() ? 0 : line->second.items.size();
+    const auto queue = queues_.find(key);
+    return queue == queues_.end() ? 0 : queue->second.items.size();
   }
   std::size_t bytes_of(const Key& key) const {
-    const auto line = lines_.find(key);
-    return line == lines_.end() ? 0 : line->second.bytes;
+    const auto queue = queues_.find(key);
+    return queue == queues_.end() ? 0 : queue->second.bytes;
   }
 
  private:
-  struct Line {
+  struct SubQueue {
     std::deque<std::pair<Item, std::size_t>> items;  // with their bytes
     std::size_t bytes = 0;
   };
-  using Lines = std::map<Key, Line>;
+  using SubQueues = std::map<Key, SubQueue>;
 
   // Returns the line that takes the largest share of the room, in bytes or in items.
-  typename Lines::iterator greediest() {
-    const auto share = [&](const Line& line) {
-      return std::max(line.bytes * room_.items, line.items.size() * room_.bytes);
+  typename SubQueues::iterator largest_queue() {
+    const auto share = [&](const SubQueue& queue) {
+      return std::max(queue.bytes * capacity_.items, queue.items.size() * capacity_.bytes);
     };
-    auto limit = lines_.begin();
-    for (auto line = lines_.begin(); line != lines_.end(); ++line) {
-      if (share(line->second) > share(limit->second)) limit = line;
+    auto largest = queues_.begin();
+    for (auto queue = queues_.begin(); queue != queues_.end(); ++queue) {
+      if (share(queue->second) > share(largest->second)) largest = queue;
     }
-    return limit;
+    return largest;
   }
 
-  Entry drop_last_of(typename Lines::iterator line) {
-    Entry entry{line->first, std::move(line->second.items.back().first), line->second.items.back().second};
-    line->second.items.pop_back();
-    removed(line, 1, entry.bytes);
+  Entry drop_last_of(typename SubQueues::iterator queue) {
+    Entry entry{queue->first, std::move(queue->second.items.back().first), queue->second.items.back().second};
+    queue->second.items.pop_back();
+    removed(queue, 1, entry.bytes);
     return entry;
   }
 
-  void removed(typename Lines::iterator line, std::size_t items, std::size_t bytes) {
-    BW_ASSERT(items_ >= items && line->second.bytes >= bytes);
-    line->second.bytes -= bytes;
+  void removed(typename SubQueues::iterator queue, std::size_t items, std::size_t bytes) {
+    BW_ASSERT(items_ >= items && queue->second.bytes >= bytes);
+    queue->second.bytes -= bytes;
     items_ -= items;
     bytes_ -= bytes;
-    if (line->second.items.empty()) order_.leave(line->first);
+    if (queue->second.items.empty()) order_.leave(queue->first);
   }
 
-  const Room room_;
-  Lines lines_;  // one for every key that ever waited, because most keys return
-  FairOrder<Key> order_;
+  const Capacity capacity_;
+  SubQueues queues_;  // one for every key that ever waited, because most keys return
+  FairScheduler<Key> order_;
   std::size_t items_ = 0, bytes_ = 0;
 };
 

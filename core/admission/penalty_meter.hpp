@@ -14,17 +14,17 @@ class PenaltyMeter {
   // `cost` is the time that one input of `bytes` took.
   void add(const Principal& principal, std::uint64_t cost, std::size_t bytes, std::uint64_t now);
   void forgive(const Principal& principal, std::uint64_t cost);
-  bool is_silenced(const Principal& principal, std::uint64_t now) const;
+  bool is_banned(const Principal& principal, std::uint64_t now) const;
 
  private:
   struct Bucket {
-    std::uint64_t empty_at = 0;  // for a client, a value of drained_of_clients_
-    std::uint64_t silent_until = 0;
+    std::uint64_t empty_at = 0;  // for a client, a value of client_drain_clock_
+    std::uint64_t banned_until = 0;
   };
   void drain_clients(std::uint64_t now);
 
   std::map<Principal, Bucket> buckets_;
-  std::uint64_t drained_of_clients_ = 0, drained_at_ = 0;  // a clock that runs `sharing_` times slower
+  std::uint64_t client_drain_clock_ = 0, drained_at_ = 0;  // a clock that runs `sharing_` times slower
   std::uint64_t sharing_ = 1, count_again_at_ = 0;
 };
 

@@ -6,7 +6,7 @@
 namespace breakwater {
 
 namespace {
-bool makes_room_for_latecomers() { return !mutant(Mutant::latecomer_refused); }
+bool evicts_for_new_clients() { return !mutant(Mutant::latecomer_refused); }
 bool turns_restart_timers() { return !mutant(Mutant::turns_forgotten); }
 bool turns_must_be_in_order() { return !mutant(Mutant::any_turn_excuses); }
 bool forgets_given_up_requests() { return !mutant(Mutant::given_up_is_timed); }
@@ -25,8 +25,8 @@ bool RequestQueue::is_replaced_by(const Waiting& held, const RequestHead& reques
 bool RequestQueue::is_window_full(const RequestHead& request) const {
   const auto own = per_client_.find(request.client);
   if (own == per_client_.end()) return false;
-  const OfKind& held = own->second.of(is_large(request));
-  return held.waiting >= kSessionWindow || (held.waiting > 0 && held.work + request.work > kMaxWaitingWorkOfOne);
+  const SizeClassQueue& held = own->second.of(is_large(request));
+  return held.waiting >= kSessionWindow || (held.waiting > 0 && held.work + request.work > kMaxWaitingWorkPerClient);
 }
 
 bool RequestQueue::would_be_next(const RequestHead& request) const {
@@ -36,15 +36,16 @@ bool RequestQueue::would_be_next(const RequestHead& request) const {
   return others.empty() || request.number < *others.begin();
 }
 
-bool RequestQueue::has_place_for(const RequestHead& request) const {
+bool RequestQueue::has_capacity_for(const RequestHead& request) const {
   return !is_window_full(request) && waiting_.size() < kMaxWaitingRequests && work_ + request.work <= kMaxWaitingWork;
 }
 
 // Chooses the request to drop when there is no room for `request`. If the window of its client and kind is full, that
 // is the highest number in the window. Otherwise it is the highest number of the client that would hold most, large
-// requests first. Returns nothing if the choice is `request` itself, or if all candidates are proposed. `gets_in` means
-// that `request` has already won a place: a large request may displace several others.
-std::optional<RequestQueue::Key> RequestQueue::loser_to(const RequestHead& request, bool gets_in) const {
+// requests first. Returns nothing if the choice is `request` itself, or if all candidates are proposed. `is_admitted`
+// means that `request` has already won a place: a large request may displace several others.
+std::optional<RequestQueue::Key> RequestQueue::eviction_candidate_for(const RequestHead& request,
+                                                                      bool is_admitted) const {
   const bool large = is_large(request);
   const auto own = per_client_.find(request.client);
   auto limit = own;
@@ -65,16 +66,16 @@ std::optional<RequestQueue::Key> RequestQueue::loser_to(const RequestHead& reque
   const std::set<RequestNumber>& candidates = limit->second.of(loses_large).to_propose;
   if (candidates.empty()) return std::nullopt;
   const bool is_last = large == loses_large ? request.number > *candidates.rbegin() : large;
-  if (limit == own && is_last && !gets_in) return std::nullopt;
+  if (limit == own && is_last && !is_admitted) return std::nullopt;
   return Key{limit->first, *candidates.rbegin()};
 }
 
 std::optional<RejectReason> RequestQueue::refusal(const RequestHead& request) const {
   const auto held = waiting_.find({request.client, request.number});
   if (held != waiting_.end() && !is_replaced_by(held->second, request)) return RejectReason::already_pending;
-  if (has_place_for(request)) return std::nullopt;
+  if (has_capacity_for(request)) return std::nullopt;
   const RejectReason reason = is_window_full(request) ? RejectReason::client_window_full : RejectReason::overloaded;
-  return !makes_room_for_latecomers() || !loser_to(request) ? std::optional(reason) : std::nullopt;
+  return !evicts_for_new_clients() || !eviction_candidate_for(request) ? std::optional(reason) : std::nullopt;
 }
 
 std::vector<RequestPtr> RequestQueue::add(RequestPtr request) {
@@ -84,8 +85,8 @@ std::vector<RequestPtr> RequestQueue::add(RequestPtr request) {
     is_clients_fault ? forfeit(loser) : erase(loser);
   };
   if (const auto held = waiting_.find({request->client, request->number}); held != waiting_.end()) displace(held, true);
-  while (!has_place_for(*request)) {
-    const std::optional<Key> loser = loser_to(*request, !displaced.empty());
+  while (!has_capacity_for(*request)) {
+    const std::optional<Key> loser = eviction_candidate_for(*request, !displaced.empty());
     if (!loser) break;  // the queue holds one request too many until something is proposed
     displace(waiting_.find(*loser), is_window_full(*request));
   }
@@ -95,8 +96,8 @@ std::vector<RequestPtr> RequestQueue::add(RequestPtr request) {
   const bool added = waiting_.emplace(key, Waiting{std::move(request)}).second;
   BW_ASSERT(added);
   work_ += work;
-  change(key.first, [&](OfClient& held) {
-    OfKind& alike = held.of(large);
+  change(key.first, [&](ClientState& held) {
+    SizeClassQueue& alike = held.of(large);
     ++alike.waiting;
     alike.work += work;
     alike.to_propose.insert(key.second);
@@ -122,7 +123,7 @@ void RequestQueue::disarm_all() {
   for (auto& [key, entry] : waiting_) {
     entry.armed.reset();
     forget_relay(key);
-    set_told(key, false);
+    set_relayed(key, false);
   }
 }
 
@@ -140,8 +141,8 @@ void RequestQueue::relay(const Key& key) {
   if (it == waiting_.end() || it->second.decided) return;
   const bool large = is_large(*it->second.request);
   per_client_.at(key.first).of(large).to_relay.insert(key.second);
-  set_told(key, false);
-  line_up_relays(key.first, large);
+  set_relayed(key, false);
+  schedule_relays(key.first, large);
 }
 
 void RequestQueue::relay_all() {
@@ -155,29 +156,29 @@ RequestPtr RequestQueue::take_relay(bool large, std::uint64_t now_ticks) {
   const RequestPtr request = waiting_.at(key).request;
   relays_of(large).charge(*client, work_of(*request));
   forget_relay(key);
-  set_told(key, is_unproposed(key));
+  set_relayed(key, is_unproposed(key));
   arm(key, now_ticks);
   return request;
 }
 
 void RequestQueue::forget_relay(const Key& key) {
   const bool large = is_large(*waiting_.at(key).request);
-  if (per_client_.at(key.first).of(large).to_relay.erase(key.second) > 0) line_up_relays(key.first, large);
+  if (per_client_.at(key.first).of(large).to_relay.erase(key.second) > 0) schedule_relays(key.first, large);
 }
 
-void RequestQueue::set_told(const Key& key, bool told) {
+void RequestQueue::set_relayed(const Key& key, bool relayed) {
   Waiting& entry = waiting_.at(key);
-  if (entry.told == told) return;
-  entry.told = told;
+  if (entry.relayed == relayed) return;
+  entry.relayed = relayed;
   const bool large = is_large(*entry.request);
-  per_client_.at(key.first).of(large).told += told ? 1 : -1;
-  line_up_relays(key.first, large);
+  per_client_.at(key.first).of(large).relayed += relayed ? 1 : -1;
+  schedule_relays(key.first, large);
 }
 
-void RequestQueue::line_up_relays(ClientId client, bool large) {
-  const OfKind& held = per_client_.at(client).of(large);
-  const bool may_tell = held.told < std::max<std::size_t>(1, kMaxTold / per_client_.size());
-  if (may_tell && !held.to_relay.empty()) relays_of(large).enter(client);
+void RequestQueue::schedule_relays(ClientId client, bool large) {
+  const SizeClassQueue& held = per_client_.at(client).of(large);
+  const bool may_relay = held.relayed < std::max<std::size_t>(1, kMaxRelayed / per_client_.size());
+  if (may_relay && !held.to_relay.empty()) relays_of(large).enter(client);
   else relays_of(large).leave(client);
 }
 
@@ -195,22 +196,22 @@ void RequestQueue::relay_again(std::uint64_t now_ticks, std::uint64_t ticks) {
 
 // Calls `look` for the next unproposed request of each client and kind, if its timer runs. The arguments are the
 // request, the start of its wait, and whether it is in the line for large requests.
-template <class Look>
-void RequestQueue::see_next(const Look& look) const {
+template <class Visit>
+void RequestQueue::for_each_next_request(const Visit& visit) const {
   for (const auto& [client, held] : per_client_) {
     for (const bool large : {false, true}) {
       const std::set<RequestNumber>& to_propose = held.of(large).to_propose;
       if (to_propose.empty()) continue;
       const Waiting& next = waiting_.at({client, *to_propose.begin()});
       if (!next.armed) continue;
-      look(next, large ? *std::max(next.armed, next.small_turn) : *next.armed, large || takes_long(client));
+      visit(next, large ? *std::max(next.armed, next.small_turn) : *next.armed, large || has_slow_commands(client));
     }
   }
 }
 
 std::optional<std::uint64_t> RequestQueue::oldest_unproposed() const {
   std::optional<std::uint64_t> oldest;
-  see_next([&](const Waiting&, std::uint64_t armed, bool large) {
+  for_each_next_request([&](const Waiting&, std::uint64_t armed, bool large) {
     if (!large) oldest = std::min(armed, oldest.value_or(armed));
   });
   return oldest;
@@ -218,7 +219,7 @@ std::optional<std::uint64_t> RequestQueue::oldest_unproposed() const {
 
 std::optional<std::uint64_t> RequestQueue::longest_without_turn() const {
   std::optional<std::uint64_t> longest;
-  see_next([&](const Waiting& next, std::uint64_t armed, bool large) {
+  for_each_next_request([&](const Waiting& next, std::uint64_t armed, bool large) {
     const std::uint64_t turn = (large ? large_served_ : next.small_turn).value_or(armed);
     const std::uint64_t since = turns_restart_timers() ? std::max(armed, turn) : armed;
     longest = std::min(since, longest.value_or(since));
@@ -228,7 +229,7 @@ std::optional<std::uint64_t> RequestQueue::longest_without_turn() const {
 
 std::vector<ClientId> RequestQueue::waiting_since(std::uint64_t tick, bool with_large) const {
   std::vector<ClientId> clients;
-  see_next([&](const Waiting& next, std::uint64_t armed, bool large) {
+  for_each_next_request([&](const Waiting& next, std::uint64_t armed, bool large) {
     if (large == with_large && armed <= tick) clients.push_back(next.request->client);
   });
   return clients;
@@ -240,7 +241,7 @@ std::vector<ClientId> RequestQueue::waiting_since(std::uint64_t tick, bool with_
 // clients excuse it for kMaxTimeouts.
 bool RequestQueue::has_turns(const Waiting& request, std::uint64_t now_ticks, std::uint64_t timeout_ticks) const {
   constexpr std::uint64_t kMaxTimeouts = 8;
-  const bool large = stands_with_large(*request.request);
+  const bool large = is_in_large_queue(*request.request);
   const bool is_old = now_ticks - *request.armed >= kMaxTimeouts * timeout_ticks;
   const auto is_recent = [&](std::optional<std::uint64_t> turn) { return turn && now_ticks - *turn < timeout_ticks; };
   const bool has_own = is_recent(request.small_turn) || is_recent(request.large_turn);
@@ -257,41 +258,43 @@ bool RequestQueue::is_late(std::uint64_t now_ticks, std::uint64_t timeout_ticks)
 
 // --- proposals
 
-bool RequestQueue::has_few(ClientId client, std::uint64_t work) const {
-  return work <= kFew && !takes_long(client) && !had_more_.contains(client);
+bool RequestQueue::is_small_client(ClientId client, std::uint64_t work) const {
+  return work <= kSmallClientWork && !has_slow_commands(client) && !recently_busy_.contains(client);
 }
 
-bool RequestQueue::has_few(ClientId client) const {
+bool RequestQueue::is_small_client(ClientId client) const {
   const auto held = per_client_.find(client);
-  return has_few(client, held == per_client_.end() ? 0 : held->second.work());
+  return is_small_client(client, held == per_client_.end() ? 0 : held->second.work());
 }
 
-RequestQueue::Sums RequestQueue::sums_of(ClientId client, const OfClient& held) const {
+RequestQueue::Sums RequestQueue::sums_of(ClientId client, const ClientState& held) const {
   const std::size_t usual = held.usual.to_propose.size(), large = held.large.to_propose.size();
   Sums sums{.unproposed = usual + large, .unproposed_large = large};
-  if (has_few(client, held.work())) sums.unproposed_of_few = usual;
+  if (is_small_client(client, held.work())) sums.unproposed_of_small_clients = usual;
   else sums.work_of_busy = held.work();
-  if (takes_long(client)) sums.unproposed_large += usual;
+  if (has_slow_commands(client)) sums.unproposed_large += usual;
   return sums;
 }
 
 // Applies the change, then puts the client into the lines where it belongs.
 template <class Change>
 void RequestQueue::change(ClientId client, const Change& make) {
-  OfClient& held = per_client_[client];
+  ClientState& held = per_client_[client];
   const Sums before = sums_of(client, held);
   make(held);
-  if (held.work() > kFew) had_more_[client] = batches_;
+  if (held.work() > kSmallClientWork) recently_busy_[client] = batches_;
   const Sums after = sums_of(client, held);
   sums_.unproposed += after.unproposed - before.unproposed;
-  sums_.unproposed_of_few += after.unproposed_of_few - before.unproposed_of_few;
+  sums_.unproposed_of_small_clients += after.unproposed_of_small_clients - before.unproposed_of_small_clients;
   sums_.unproposed_large += after.unproposed_large - before.unproposed_large;
   sums_.work_of_busy += after.work_of_busy - before.work_of_busy;
-  const auto put = [&](FairOrder<ClientId>& line, bool belongs) { belongs ? line.enter(client) : line.leave(client); };
-  const bool has_usual = !held.usual.to_propose.empty(), has_long = has_usual && takes_long(client);
+  const auto put = [&](FairScheduler<ClientId>& queue, bool belongs) {
+    belongs ? queue.enter(client) : queue.leave(client);
+  };
+  const bool has_usual = !held.usual.to_propose.empty(), has_long = has_usual && has_slow_commands(client);
   put(large_, !held.large.to_propose.empty() || has_long);
   put(order_, has_usual && !has_long);
-  put(few_first_, has_usual && has_few(client, held.work()));
+  put(small_client_order_, has_usual && is_small_client(client, held.work()));
 }
 
 // A client whose commands took long is expected to do so again. The estimate falls a little with each slot in which
@@ -305,8 +308,9 @@ void RequestQueue::took(ClientId client, std::uint64_t extra_work) {
     else expected_work_.erase(client);
   };
   if (!per_client_.contains(client)) return note();
-  change(client, [&](OfClient&) { note(); });
-  if (before > 0 && !takes_long(client) && large_served_) note_turn({client, RequestNumber(0)}, false, *large_served_);
+  change(client, [&](ClientState&) { note(); });
+  if (before > 0 && !has_slow_commands(client) && large_served_)
+    note_turn({client, RequestNumber(0)}, false, *large_served_);
 }
 
 std::uint64_t RequestQueue::took(const Execution& execution) {
@@ -325,21 +329,21 @@ std::uint64_t RequestQueue::cost_of(const Request& request) const {
   return work_of(request) + (expected == expected_work_.end() ? 0 : expected->second);
 }
 
-void RequestQueue::forget_who_had_more() {
+void RequestQueue::expire_recently_busy() {
   constexpr std::uint64_t kBatches = 16;
   ++batches_;
   std::vector<ClientId> over;
-  for (const auto& [client, last] : had_more_) {
+  for (const auto& [client, last] : recently_busy_) {
     if (batches_ - last >= kBatches) over.push_back(client);
   }
   for (const ClientId client : over) {
-    if (per_client_.contains(client)) change(client, [&](OfClient&) { had_more_.erase(client); });
-    else had_more_.erase(client);
+    if (per_client_.contains(client)) change(client, [&](ClientState&) { recently_busy_.erase(client); });
+    else recently_busy_.erase(client);
   }
 }
 
 // A greedy client has half a window here, and more than twice as many requests as the others have on average.
-bool RequestQueue::is_greedy(const OfClient& held) const {
+bool RequestQueue::is_greedy(const ClientState& held) const {
   const std::size_t others = per_client_.size() - 1, own = held.waiting();
   return own > kSessionWindow / 2 && own * others > 2 * (waiting_.size() - own);
 }
@@ -348,29 +352,29 @@ std::size_t RequestQueue::held_back(std::size_t batch) const {
   std::size_t left = 0;
   for (const auto& [client, held] : per_client_) {
     const std::size_t usual = held.usual.to_propose.size();
-    if (is_greedy(held) && !takes_long(client)) left += usual - std::min(usual, equal_part_of(batch));
+    if (is_greedy(held) && !has_slow_commands(client)) left += usual - std::min(usual, equal_part_of(batch));
   }
   return left;
 }
 
 std::vector<RequestPtr> RequestQueue::take_batch(const BatchLimits& limits) {
-  forget_who_had_more();
+  expire_recently_busy();
   constexpr std::size_t kSmallRequest = kMinRequestWork + 512;
-  const bool is_short = limits.first_for_few > 0;
+  const bool is_short = limits.reserved_for_small_clients > 0;
   const bool is_others_turn = limits.requests == 1 && large_had_last_turn_ && order_.waiting() > 0;
   const bool takes_large = !limits.is_cooldown && large_.waiting() > 0 && !is_others_turn;
   large_had_last_turn_ = takes_large;
   std::vector<RequestPtr> batch;
   // Takes the next request of `line` if it fits. Returns its work, or nothing.
-  const auto take = [&](FairOrder<ClientId>& line, std::size_t& bytes) -> std::optional<std::uint64_t> {
-    const ClientId client = *line.next();
-    const OfClient& held = per_client_.at(client);
+  const auto take = [&](FairScheduler<ClientId>& queue, std::size_t& bytes) -> std::optional<std::uint64_t> {
+    const ClientId client = *queue.next();
+    const ClientState& held = per_client_.at(client);
     // The small requests of a client that takes long stand in the same line as its large ones. The lower number goes
     // first.
     const std::set<RequestNumber>& small = held.usual.to_propose;
     const std::set<RequestNumber>& large = held.large.to_propose;
-    const bool is_of_large =
-        &line == &large_ && !large.empty() && (!takes_long(client) || small.empty() || *large.begin() < *small.begin());
+    const bool is_of_large = &queue == &large_ && !large.empty() &&
+                             (!has_slow_commands(client) || small.empty() || *large.begin() < *small.begin());
     const Key key{client, *held.of(is_of_large).to_propose.begin()};
     const RequestPtr request = waiting_.at(key).request;
     const std::uint64_t cost = cost_of(*request), extra_work = cost - work_of(*request);
@@ -379,31 +383,31 @@ std::vector<RequestPtr> RequestQueue::take_batch(const BatchLimits& limits) {
     bytes += size;
     batch.push_back(request);
     mark_proposed(key);
-    line.charge(client, cost);
+    queue.charge(client, cost);
     return work_of(*request);
   };
   std::size_t bytes = 0, large_bytes = 0;
-  auto room = static_cast<std::int64_t>(2 * limits.first_for_few * kSmallRequest);  // in a short batch
+  auto budget = static_cast<std::int64_t>(2 * limits.reserved_for_small_clients * kSmallRequest);  // in a short batch
   std::map<ClientId, std::size_t> of_greedy;
   while (order_.waiting() > 0 && batch.size() + (takes_large ? 1 : 0) < limits.requests) {
-    const bool is_full = is_short && room <= 0;
-    const bool is_first = batch.size() < limits.first_for_few && bytes < limits.bytes / 2;
-    const bool is_of_few = few_first_.waiting() > 0 && (is_first || is_full);
-    if (is_full && !is_of_few) break;
-    const auto work = take(is_of_few ? few_first_ : order_, bytes);
+    const bool is_full = is_short && budget <= 0;
+    const bool is_first = batch.size() < limits.reserved_for_small_clients && bytes < limits.bytes / 2;
+    const bool is_of_small_client = small_client_order_.waiting() > 0 && (is_first || is_full);
+    if (is_full && !is_of_small_client) break;
+    const auto work = take(is_of_small_client ? small_client_order_ : order_, bytes);
     if (!work) break;
-    if (is_first || !is_of_few) room -= static_cast<std::int64_t>(*work);
+    if (is_first || !is_of_small_client) budget -= static_cast<std::int64_t>(*work);
     const ClientId client = batch.back()->client;
     if (!limits.holds_back || !is_greedy(per_client_.at(client))) continue;
     if (++of_greedy[client] >= equal_part_of(limits.requests) && batch.size() >= kMinFullBatch) order_.leave(client);
   }
-  for (const auto& [client, taken] : of_greedy) change(client, [](OfClient&) {});  // back into its line
+  for (const auto& [client, taken] : of_greedy) change(client, [](ClientState&) {});  // back into its line
   while (takes_large && large_.waiting() > 0 && batch.size() < limits.requests && take(large_, large_bytes)) {
   }
   return batch;
 }
 
-bool RequestQueue::has_from_several(std::size_t enough) const {
+bool RequestQueue::has_enough_from_several_clients(std::size_t enough) const {
   std::size_t counted = 0;
   for (const auto& [client, held] : per_client_) {
     const std::size_t limit = (2 * enough + per_client_.size() - 1) / per_client_.size();
@@ -422,15 +426,15 @@ bool RequestQueue::is_unproposed(const Key& key) const {
 void RequestQueue::mark_proposed(const Key& key) {
   if (!is_unproposed(key)) return;
   const bool large = is_large(*waiting_.at(key).request);
-  change(key.first, [&](OfClient& held) { held.of(large).to_propose.erase(key.second); });
-  set_told(key, false);
+  change(key.first, [&](ClientState& held) { held.of(large).to_propose.erase(key.second); });
+  set_relayed(key, false);
 }
 
 void RequestQueue::forget_proposals() {
   for (const auto& [key, entry] : waiting_) {
     if (entry.decided) continue;
     const bool large = is_large(*entry.request);
-    change(key.first, [&](OfClient& held) { held.of(large).to_propose.insert(key.second); });
+    change(key.first, [&](ClientState& held) { held.of(large).to_propose.insert(key.second); });
   }
 }
 
@@ -450,8 +454,8 @@ void RequestQueue::decided(const Key& key) {
 
 // Only a first execution counts as a turn, because a liar can have old requests decided again and again.
 void RequestQueue::served(const Key& key, bool was_large, std::uint64_t now_ticks) {
-  give_up_beyond(key);
-  if (was_large || takes_long(key.first)) large_served_ = now_ticks;
+  drop_abandoned(key);
+  if (was_large || has_slow_commands(key.first)) large_served_ = now_ticks;
   note_turn({key.first, turns_must_be_in_order() ? key.second : RequestNumber(0)}, was_large, now_ticks);
 }
 
@@ -472,7 +476,7 @@ void RequestQueue::note_turn(const Key& key, bool was_large, std::uint64_t tick)
 // A correct client never has two outstanding numbers that are a window apart. A faulty client could send a high number
 // to the backups and keep its window at the primary full of lower numbers. A correct primary would have no room for the
 // high number, and the backups would replace that primary.
-void RequestQueue::give_up_beyond(const Key& served) {
+void RequestQueue::drop_abandoned(const Key& served) {
   if (served.second.value > UINT64_MAX - kSessionWindow || !forgets_given_up_requests()) return;
   auto it = waiting_.lower_bound({served.first, RequestNumber(served.second.value + kSessionWindow)});
   while (it != waiting_.end() && it->first.first == served.first) {
@@ -499,7 +503,7 @@ void RequestQueue::forfeit(Requests::iterator it) {
   erase(it);
 }
 
-bool RequestQueue::pays_debt(const Request& request) {
+bool RequestQueue::pay_debt(const Request& request) {
   const auto debt = debts_.find(request.client);
   if (debt == debts_.end()) return false;
   if (debt->second > checks_of(request)) debt->second -= checks_of(request);
@@ -513,7 +517,7 @@ void RequestQueue::erase(Requests::iterator it) {
   const std::uint64_t work = work_of(*it->second.request);
   work_ -= work;
   const bool large = is_large(*it->second.request);
-  change(client, [&](OfClient& held) {
+  change(client, [&](ClientState& held) {
     held.of(large).work -= work;
     --held.of(large).waiting;
   });

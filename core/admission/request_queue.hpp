@@ -6,7 +6,7 @@
 #include <set>
 #include <vector>
 
-#include "core/admission/fair_order.hpp"
+#include "core/admission/fair_scheduler.hpp"
 #include "core/engine.hpp"
 #include "core/reject_reason.hpp"
 #include "core/request.hpp"
@@ -19,7 +19,8 @@ inline constexpr std::size_t kMinFullBatch = 24;
 inline constexpr std::size_t kMaxWaitingRequests = 4096;  // in total: sixteen full windows, a few seconds of work
 // In units of work_of(): the total limit, and the limit for one client's large requests. No client needs a full window
 // of large requests.
-inline constexpr std::uint64_t kMaxWaitingWork = std::uint64_t{32} << 20, kMaxWaitingWorkOfOne = std::uint64_t{8} << 20;
+inline constexpr std::uint64_t kMaxWaitingWork = std::uint64_t{32} << 20,
+                               kMaxWaitingWorkPerClient = std::uint64_t{8} << 20;
 
 // Clients take turns: the client that was served least goes next, with its lowest number. When the queue is full, the
 // client that holds most loses its highest number. So each client's lowest number always has a place. It is proposed
@@ -36,14 +37,15 @@ inline constexpr std::uint64_t kMaxWaitingWork = std::uint64_t{32} << 20, kMaxWa
 // own turns and its own window. And if two bodies have the same number, a small body replaces a large one.
 //
 // One thread. The total is bounded by kMaxWaitingRequests and kMaxWaitingWork. The window of each client and kind is
-// bounded by kSessionWindow requests and by kMaxWaitingWorkOfOne.
+// bounded by kSessionWindow requests and by kMaxWaitingWorkPerClient.
 class RequestQueue {
  public:
   using Key = RequestKey;
-  // Amounts of waiting work. A client with at most kFew is small ("has few"): it waits for answers before it sends
-  // more. The other clients may delay it once they have kMany together. A client that had more than kFew does not count
-  // as small for the next few batches: its whole window may be answered at once and then refill one request at a time.
-  static constexpr std::uint64_t kFew = 20 * kMinRequestWork, kMany = 64 * kMinRequestWork;
+  // Amounts of waiting work. A client with at most kSmallClientWork is small ("has few"): it waits for answers before
+  // it sends more. The other clients may delay it once they have kBusyClientsWork together. A client that had more than
+  // kSmallClientWork does not count as small for the next few batches: its whole window may be answered at once and
+  // then refill one request at a time.
+  static constexpr std::uint64_t kSmallClientWork = 20 * kMinRequestWork, kBusyClientsWork = 64 * kMinRequestWork;
 
   // Returns why `request` is not admitted, or nothing.
   std::optional<RejectReason> refusal(const RequestHead& request) const;
@@ -85,22 +87,24 @@ class RequestQueue {
 
   struct BatchLimits {
     std::size_t requests;
-    std::size_t bytes;              // for large and small requests separately; one of each kind always fits
-    std::size_t first_for_few = 0;  // places for small clients; using one does not cost a normal turn
-    bool is_cooldown = false;       // take nothing from the line for large requests
-    bool holds_back = false;        // a greedy client gets only its equal part of `requests`
+    std::size_t bytes;  // for large and small requests separately; one of each kind always fits
+    std::size_t reserved_for_small_clients = 0;  // places for small clients; using one does not cost a normal turn
+    bool is_cooldown = false;                    // take nothing from the line for large requests
+    bool holds_back = false;                     // a greedy client gets only its equal part of `requests`
   };
   // Returns a primary's next batch of requests not yet proposed in this view, and marks them as proposed. Large
   // requests come last. If places are reserved for small clients, the other requests are limited to the work of twice
   // that many small requests.
   std::vector<RequestPtr> take_batch(const BatchLimits& limits);
-  bool has_few(ClientId client) const;
-  bool do_others_have_many() const { return sums_.work_of_busy >= kMany; }  // all clients but the small ones
+  bool is_small_client(ClientId client) const;
+  bool has_busy_clients() const { return sums_.work_of_busy >= kBusyClientsWork; }  // all clients but the small ones
   std::size_t unproposed() const { return sums_.unproposed; }
-  std::size_t unproposed_large() const { return sums_.unproposed_large; }    // all in the line for large requests
-  std::size_t unproposed_of_few() const { return sums_.unproposed_of_few; }  // small requests of small clients
+  std::size_t unproposed_large() const { return sums_.unproposed_large; }  // all in the line for large requests
+  std::size_t unproposed_of_small_clients() const {
+    return sums_.unproposed_of_small_clients;
+  }  // small requests of small clients
   // Whether `enough` requests are unproposed, if no client counts with more than twice its equal part of `enough`.
-  bool has_from_several(std::size_t enough) const;
+  bool has_enough_from_several_clients(std::size_t enough) const;
   // The unproposed requests of greedy clients that a batch of this size would leave here.
   std::size_t held_back(std::size_t batch) const;
   bool is_unproposed(const Key& key) const;
@@ -118,15 +122,17 @@ class RequestQueue {
   void spent(ClientId client, RequestNumber last);
   // A client owes the cost of the requests that it displaced, gave up or spent by itself. Returns whether it owes any,
   // and takes the cost of `request` off its debt.
-  bool pays_debt(const Request& request);
+  bool pay_debt(const Request& request);
   // Records the extra work of the client's commands in one slot, in units of work_of().
   void took(ClientId client, std::uint64_t extra_work);
   // Does the same for every client in the slot. Returns the total extra work of the clients that took long.
   std::uint64_t took(const Execution& execution);
   // Whether the request is in the line for large requests, because of its size or because its client takes long.
-  bool stands_with_large(const Request& request) const { return is_large(request) || takes_long(request.client); }
+  bool is_in_large_queue(const Request& request) const {
+    return is_large(request) || has_slow_commands(request.client);
+  }
   // Whether the client's recent commands took long.
-  bool takes_long(ClientId client) const { return expected_work_.contains(client); }
+  bool has_slow_commands(ClientId client) const { return expected_work_.contains(client); }
   // What the client is charged when the request is proposed.
   std::uint64_t cost_of(const Request& request) const;
   bool holds(const Key& key) const { return waiting_.contains(key); }
@@ -140,56 +146,56 @@ class RequestQueue {
     RequestPtr request;
     std::optional<std::uint64_t> armed = {};
     bool decided = false;
-    bool told = false;                                              // relayed, and not proposed since
+    bool relayed = false;                                           // relayed, and not proposed since
     std::optional<std::uint64_t> small_turn = {}, large_turn = {};  // when a lower number of that kind last executed
   };
   // One client's requests of one kind: large or small.
-  struct OfKind {
+  struct SizeClassQueue {
     std::size_t waiting = 0;
-    std::uint64_t work = 0;  // of the waiting requests
-    std::size_t told = 0;    // how many of them are relayed and not yet proposed
+    std::uint64_t work = 0;   // of the waiting requests
+    std::size_t relayed = 0;  // how many of them are relayed and not yet proposed
     std::set<RequestNumber> to_propose = {}, to_relay = {};
   };
-  struct OfClient {
-    OfKind usual = {}, large = {};
+  struct ClientState {
+    SizeClassQueue usual = {}, large = {};
 
-    OfKind& of(bool are_large) { return are_large ? large : usual; }
-    const OfKind& of(bool are_large) const { return are_large ? large : usual; }
+    SizeClassQueue& of(bool are_large) { return are_large ? large : usual; }
+    const SizeClassQueue& of(bool are_large) const { return are_large ? large : usual; }
     std::size_t waiting() const { return usual.waiting + large.waiting; }
     std::uint64_t work() const { return usual.work + large.work; }
   };
   // Totals for one client, or for all clients.
   struct Sums {
-    std::size_t unproposed = 0, unproposed_of_few = 0, unproposed_large = 0;
+    std::size_t unproposed = 0, unproposed_of_small_clients = 0, unproposed_large = 0;
     std::uint64_t work_of_busy = 0;  // the work of the clients that are not small
   };
   using Requests = std::map<Key, Waiting>;
-  using Clients = std::map<ClientId, OfClient>;
+  using Clients = std::map<ClientId, ClientState>;
 
   static constexpr std::size_t kLargeRequest = 8 * 1024;
   // Limits the small requests of all clients that are relayed and not yet proposed. Each client may always have one.
-  static constexpr std::size_t kMaxTold = 256;
+  static constexpr std::size_t kMaxRelayed = 256;
   static constexpr std::uint64_t kLong = 8 * kMinRequestWork;  // extra work in one slot: 1,600 suites listed
 
-  bool has_few(ClientId client, std::uint64_t work) const;
-  void forget_who_had_more();
-  bool is_greedy(const OfClient& held) const;
+  bool is_small_client(ClientId client, std::uint64_t work) const;
+  void expire_recently_busy();
+  bool is_greedy(const ClientState& held) const;
   std::size_t equal_part_of(std::size_t batch) const { return std::max<std::size_t>(8, batch / per_client_.size()); }
-  Sums sums_of(ClientId client, const OfClient& held) const;
+  Sums sums_of(ClientId client, const ClientState& held) const;
   template <class Change>
   void change(ClientId client, const Change& make);
   bool is_replaced_by(const Waiting& held, const RequestHead& request) const;
-  bool has_place_for(const RequestHead& request) const;
-  std::optional<Key> loser_to(const RequestHead& request, bool gets_in = false) const;
-  template <class Look>
-  void see_next(const Look& look) const;
+  bool has_capacity_for(const RequestHead& request) const;
+  std::optional<Key> eviction_candidate_for(const RequestHead& request, bool is_admitted = false) const;
+  template <class Visit>
+  void for_each_next_request(const Visit& visit) const;
   void note_turn(const Key& key, bool was_large, std::uint64_t tick);
   bool has_turns(const Waiting& request, std::uint64_t now_ticks, std::uint64_t timeout_ticks) const;
-  void give_up_beyond(const Key& served);
-  FairOrder<ClientId>& relays_of(bool large) { return large ? large_relays_ : relays_; }
+  void drop_abandoned(const Key& served);
+  FairScheduler<ClientId>& relays_of(bool large) { return large ? large_relays_ : relays_; }
   void forget_relay(const Key& key);
-  void set_told(const Key& key, bool told);
-  void line_up_relays(ClientId client, bool large);
+  void set_relayed(const Key& key, bool relayed);
+  void schedule_relays(ClientId client, bool large);
   void stop_waiting_for_primary(Requests::iterator it);
   void forfeit(Requests::iterator it);
   void erase(Requests::iterator it);
@@ -198,17 +204,18 @@ class RequestQueue {
   std::uint64_t work_ = 0;                           // of all waiting requests
   Clients per_client_;                               // the clients with a waiting request
   std::map<ClientId, std::uint64_t> expected_work_;  // extra work per slot, for clients that take long
-  std::map<ClientId, std::uint64_t> debts_;          // see pays_debt()
+  std::map<ClientId, std::uint64_t> debts_;          // see pay_debt()
   std::set<std::pair<std::uint64_t, Key>> armed_;
-  FairOrder<ClientId> order_;                  // clients with a small request to propose, unless they take long
-  FairOrder<ClientId> few_first_;              // the small clients among those
-  FairOrder<ClientId> large_;                  // clients that have a large request or take long
-  std::optional<std::uint64_t> large_served_;  // when a request from that line last executed
-  FairOrder<ClientId> relays_, large_relays_;  // clients with a request to relay
+  FairScheduler<ClientId> order_;                  // clients with a small request to propose, unless they take long
+  FairScheduler<ClientId> small_client_order_;     // the small clients among those
+  FairScheduler<ClientId> large_;                  // clients that have a large request or take long
+  std::optional<std::uint64_t> large_served_;      // when a request from that line last executed
+  FairScheduler<ClientId> relays_, large_relays_;  // clients with a request to relay
   Sums sums_;
-  std::map<ClientId, std::uint64_t> had_more_;  // the last batch before which the client had more than kFew
-  std::uint64_t batches_ = 0;                   // batches taken so far
-  bool large_had_last_turn_ = false;            // matters when a batch has only one place
+  std::map<ClientId, std::uint64_t>
+      recently_busy_;                 // the last batch before which the client had more than kSmallClientWork
+  std::uint64_t batches_ = 0;         // batches taken so far
+  bool large_had_last_turn_ = false;  // matters when a batch has only one place
 };
 
 }  // namespace breakwater

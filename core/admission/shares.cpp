@@ -8,29 +8,29 @@ namespace {
 bool charges_for_work() { return !mutant(Mutant::work_is_free); }
 }  // namespace
 
-void FairOrder<Principal>::enter(const Principal& principal) {
+void FairScheduler<Principal>::enter(const Principal& principal) {
   if (!principal.is_replica) clients_.enter(principal.id);
   sides_.enter(side_of(principal));
 }
 
-void FairOrder<Principal>::leave(const Principal& principal) {
+void FairScheduler<Principal>::leave(const Principal& principal) {
   if (!principal.is_replica) clients_.leave(principal.id);
   if (principal.is_replica || clients_.waiting() == 0) sides_.leave(side_of(principal));
 }
 
-std::optional<Principal> FairOrder<Principal>::next() {
+std::optional<Principal> FairScheduler<Principal>::next() {
   const std::optional<Side> side = sides_.next();
   if (!side) return std::nullopt;
   return *side == kClients ? Principal{false, *clients_.next()} : Principal{true, **side};
 }
 
-void FairOrder<Principal>::charge(const Principal& principal, std::uint64_t cost) {
+void FairScheduler<Principal>::charge(const Principal& principal, std::uint64_t cost) {
   if (!charges_for_work()) return;
   if (!principal.is_replica) clients_.charge(principal.id, cost);
   sides_.charge(side_of(principal), cost);
 }
 
-std::size_t FairOrder<Principal>::waiting() const {
+std::size_t FairScheduler<Principal>::waiting() const {
   return clients_.waiting() == 0 ? sides_.waiting() : sides_.waiting() - 1 + clients_.waiting();
 }
 

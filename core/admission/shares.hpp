@@ -6,7 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "core/admission/fair_order.hpp"
+#include "core/admission/fair_scheduler.hpp"
 #include "core/ids.hpp"
 
 namespace breakwater {
@@ -37,7 +37,7 @@ inline constexpr std::size_t kMaxWaitingBytesOfPeer = std::size_t{24} << 20;
 // processor. While clients flood, votes keep as much. A principal that needs less than its share leaves the rest to
 // others.
 template <>
-class FairOrder<Principal> {
+class FairScheduler<Principal> {
  public:
   void enter(const Principal& principal);
   void leave(const Principal& principal);
@@ -50,27 +50,28 @@ class FairOrder<Principal> {
   static constexpr Side kClients = std::nullopt;
   static Side side_of(const Principal& principal) { return principal.is_replica ? Side(principal.id) : kClients; }
 
-  FairOrder<Side> sides_;
-  FairOrder<std::uint32_t> clients_;
+  FairScheduler<Side> sides_;
+  FairScheduler<std::uint32_t> clients_;
 };
 
 // --- input that orders nothing (core/admission/penalty_meter.hpp)
 
 // Taking turns is not enough: a flood would still use all idle time, and make every round of the loop long. So a peer
 // may waste only one part in 20 of the processor's time, and so may all clients together.
-inline constexpr std::uint64_t kWasteShare = 20;
+inline constexpr std::uint64_t kPenaltyShare = 20;
 // Nanoseconds that a sender may waste in one burst: enough to repeat a full window of requests twice.
-inline constexpr std::uint64_t kWasteBurst = 50'000'000;
+inline constexpr std::uint64_t kPenaltyBurst = 50'000'000;
 // A client that was silenced has only a small burst for a while. Otherwise each pause in a flood would earn it a whole
 // burst at every replica, and the other clients would wait for all of these together.
-inline constexpr std::uint64_t kSmallWasteBurst = kWasteBurst / 4, kSmallBurstLasts = 5'000'000'000;
+inline constexpr std::uint64_t kSmallPenaltyBurst = kPenaltyBurst / 4, kSmallBurstDurationNs = 5'000'000'000;
 // A request beyond a full window is refused unchecked, but counts as this much waste. That cuts a flood short: the
 // replicas keep different parts of it, and would go on to check many requests that never execute. A correct client can
 // be a whole window ahead of a far replica. That must fit into the small burst, or one silence would cause the next.
-inline constexpr std::uint64_t kWasteOfOverflow = 40'000;
+inline constexpr std::uint64_t kOverflowPenalty = 40'000;
 // Useful work brings some waste with it: a late copy of each request, and a vote on each checkpoint. A replica that
 // catches up also gets each batch from each peer.
-inline constexpr std::uint64_t kWastePerRequest = 100'000, kWastePerCheckpoint = 1'000'000, kWastePerBatchByte = 10;
+inline constexpr std::uint64_t kPenaltyRefundPerRequest = 100'000, kPenaltyRefundPerCheckpoint = 1'000'000,
+                               kPenaltyRefundPerBatchByte = 10;
 
 // --- what peers ask for (replica/peer_service.hpp)
 
@@ -84,7 +85,7 @@ inline constexpr std::size_t kServicePerTickOfLeader = 8 * kServicePerTick;
 // The cost of an empty answer, in bytes as above: receiving the question, looking it up and sending the answer.
 inline constexpr std::size_t kAnswerCost = 2 * 1024;
 // An honest peer has a handful of questions waiting, of 40 KB at most.
-inline constexpr std::size_t kMaxWaitingQuestions = 256;
+inline constexpr std::size_t kMaxWaitingPeerQueries = 256;
 
 // --- what backups relay (pbft/requests.cpp)
 
@@ -97,7 +98,7 @@ inline constexpr std::size_t kLowestRelays = 16;
 // A longer answer goes to one connection only. Otherwise a client could multiply its cost by opening connections.
 inline constexpr std::size_t kMaxCopiedBytes = 4 * 1024;
 
-// --- answers that clients ask for again (replica/repeated_requests.hpp)
+// --- answers that clients ask for again (replica/duplicate_request_queue.hpp)
 
 // An answer up to this size is sent again at once: that costs no more than to check its request.
 inline constexpr std::size_t kShortAnswerBytes = 4 * 1024;
@@ -119,7 +120,7 @@ inline constexpr std::size_t kMaxUnreadByLearner = std::size_t{8} << 20;
 // key hold up to 64 MiB.
 inline constexpr int kKernelBufferOfClient = 256 * 1024;
 // The same for a connection to the replicas' port, until its handshake ends. After that it grows as distance requires.
-inline constexpr int kKernelBufferOfStranger = 96 * 1024;
+inline constexpr int kKernelBufferUnauthenticated = 96 * 1024;
 // For all peers together: a new-view has up to 16 MiB, and goes to all of them at once.
 inline constexpr std::size_t kMaxUnreadByPeers = std::size_t{192} << 20;
 // For one peer: two of the largest messages.
@@ -128,20 +129,21 @@ inline constexpr std::size_t kMaxUnreadByPeer = std::size_t{40} << 20;
 // Whether `bytes` more may wait for one receiver. A receiver never holds more than remains free for the others
 // (Choudhury & Hahne, "Dynamic queue length thresholds for shared-memory packet switches", 1998). One receiver that
 // never reads gets half of the room, and two get a third each. So receivers that do read always find room.
-constexpr bool may_wait(std::size_t room, std::size_t bytes, std::size_t waiting_for_it, std::size_t waiting_in_all) {
+constexpr bool fits_send_budget(std::size_t capacity, std::size_t bytes, std::size_t waiting_for_it,
+                                std::size_t waiting_in_all) {
   const std::size_t taken = waiting_in_all + bytes;
-  return taken <= room && waiting_for_it + bytes <= room - taken;
+  return taken <= capacity && waiting_for_it + bytes <= capacity - taken;
 }
 
 // --- partly received messages (net/transport/listener.hpp)
 
 // The total for one port. The key that holds most loses a connection first. A peer's message has up to 16 MiB.
-inline constexpr std::size_t kMaxUnfinished = std::size_t{96} << 20;
+inline constexpr std::size_t kMaxPartialMessageBytes = std::size_t{96} << 20;
 // For one key: the largest message, and another on the connection that the peer had before a crash.
-inline constexpr std::size_t kMaxUnfinishedOfOne = std::size_t{36} << 20;
+inline constexpr std::size_t kMaxPartialMessageBytesPerKey = std::size_t{36} << 20;
 // How many pieces of 8 KiB ZeroMQ reads ahead on one connection. Between replicas, that is a whole batch. A process may
 // have thousands of client connections, so each of those gets less.
-inline constexpr int kPiecesAheadOfPeer = 128, kPiecesAheadOfClient = 8;
+inline constexpr int kReadAheadChunksPerPeer = 128, kReadAheadChunksPerClient = 8;
 
 // --- what clients send (net/transport/listener.hpp)
 
@@ -156,44 +158,44 @@ inline constexpr std::size_t kMinReadBytes = 2048;
 inline constexpr std::size_t kShortReadBytes = 512, kShortReadsPerMessage = 4;
 // The burst that all clients together may send above that rate. A single client gets half of it, which is a window of
 // the largest requests.
-inline constexpr std::uint64_t kReadAhead = std::uint64_t{128} << 20;
+inline constexpr std::uint64_t kReadBurstBytes = std::uint64_t{128} << 20;
 // How many wasted (refused or repeated) frames one client may send per second, and in a burst. An honest client repeats
 // a full window of requests a few times per second. There is no total limit, so a client never pays for the waste of
 // others.
-inline constexpr std::uint64_t kWastedPerS = 2048, kWastedAhead = 4096;
+inline constexpr std::uint64_t kPenalizedFramesPerS = 2048, kPenalizedFramesBurst = 4096;
 
 // --- guests (net/transport/listener.hpp)
 
 // Everybody has the guests' key. If guests shared a limit, one stranger could use it up for all, and late members and
 // clients would never learn the chain. So each connection has small limits of its own.
-inline constexpr std::size_t kMaxGuestMessageBytes = 2048;  // the questions that a guest queues while it connects
-inline constexpr std::size_t kMaxUnreadByGuest = std::size_t{64} << 10;  // one answer
+inline constexpr std::size_t kMaxAnonymousMessageBytes = 2048;  // the questions that a guest queues while it connects
+inline constexpr std::size_t kMaxUnreadByAnonymous = std::size_t{64} << 10;  // one answer
 // A guest asks four times a second. What comes sooner than this is dropped, and too much of that ends the connection.
-inline constexpr int kBetweenGuestMessagesMs = 100, kMaxEarlyGuestMessages = 20;
+inline constexpr int kAnonymousMessageIntervalMs = 100, kMaxEarlyAnonymousMessages = 20;
 // One address may hold only half of the guests' connections, so it cannot push the others out.
-inline constexpr std::size_t kMaxGuestsOfAddress = 128;
+inline constexpr std::size_t kMaxAnonymousPerAddress = 128;
 
 // --- what a client reads (net/transport/reply_rate_limiter.hpp)
 
 // How many bytes one replica may send ahead of the others, to all clients of a process together and at least to each.
 // A liar then gets six megabytes a second, and at most 10 ns of decoding for each byte.
-inline constexpr std::uint64_t kAnswersAhead = std::uint64_t{8} << 20, kMinAnswersAhead = std::uint64_t{32} << 10;
+inline constexpr std::uint64_t kReplyBurstBytes = std::uint64_t{8} << 20, kMinReplyBurstBytes = std::uint64_t{32} << 10;
 // A frame counts as this many bytes more: a short one with hundreds of ids or results takes 25 µs to decode.
 inline constexpr std::size_t kAnswerFrameBytes = 2048;
 
 // --- connections to a port (net/transport/connection_table.hpp)
 
-struct ConnectionRoom {
+struct ConnectionLimits {
   std::size_t all;
-  std::size_t strangers;       // those whose handshake is not done
-  std::size_t of_one;          // per key
-  std::size_t of_guests = 0;   // for all guests together
-  std::size_t of_learner = 0;  // per key of a member or newcomer
+  std::size_t unauthenticated;      // those whose handshake is not done
+  std::size_t per_key;              // per key
+  std::size_t anonymous_total = 0;  // for all guests together
+  std::size_t per_learner = 0;      // per key of a member or newcomer
 };
 // A client's processes share its key. A connection takes some 50 KB.
-inline constexpr ConnectionRoom kRoomForClients{2048, 1024, 64, 256, 4};
+inline constexpr ConnectionLimits kClientConnectionLimits{2048, 1024, 64, 256, 4};
 // Each peer needs one connection. After a crash, its old connection may look alive for a while.
-inline constexpr ConnectionRoom kRoomForReplicas{256, 64, 4};
+inline constexpr ConnectionLimits kReplicaConnectionLimits{256, 64, 4};
 // Handshake steps per second at one port (net/transport/handshake_queue.hpp). A client needs two steps.
 inline constexpr int kHandshakeStepsPerS = 2000;
 // A step takes 0.05 to 0.5 ms, depending on the machine and its load. So the steps of strangers also get only one part
@@ -204,10 +206,10 @@ inline constexpr int kMaxReadsOfHandshake = 16;
 // All clients of one process together make about this many connections a second to a replica that keeps hanging up.
 inline constexpr int kReconnectsPerS = 100;
 // The same just after a new configuration began, when a replica may be about to switch: 64 desks each try every 16 ms.
-inline constexpr int kHurriedReconnectsPerS = 4000;
+inline constexpr int kFastReconnectsPerS = 4000;
 // Bytes that wait for one peer of a new configuration until its link opens: a pipeline of usual slots.
 inline constexpr std::size_t kMaxUnsentToNewPeer = std::size_t{4} << 20;
 // File descriptors that clients never get. They are reserved for the peers (both directions), the store and the log.
-inline constexpr std::size_t kDescriptorsKept = 512;
+inline constexpr std::size_t kReservedDescriptors = 512;
 
 }  // namespace breakwater

@@ -16,33 +16,34 @@ class BadDonorSender final : public MessageSender {
   BadDonorSender(MessageSender& honest, SequenceNumber from) : honest_(honest), from_(from) {}
   void reply(const Reply& reply) override { honest_.reply(reply); }
   void send(std::optional<ReplicaId> to, const MessagePtr& message) override {
-    if (const auto* followed = chain_body<Followed>(*message); followed != nullptr && followed->executed >= from_) {
+    if (const auto* followed = chain_body<CatchUpResponse>(*message);
+        followed != nullptr && followed->executed >= from_) {
       return honest_.send(to, std::make_shared<ChainMessage>(message->sender(), with_forged_slots(*followed)));
     }
     const auto answer = std::dynamic_pointer_cast<const StateAnswer>(message);
     if (answer == nullptr || answer->checkpoint < from_ || answer->part == StatePart::nodes) {
       return honest_.send(to, message);
     }
-    auto lie = std::make_shared<StateAnswer>(*answer);
-    switch (lies_++ % 6) {
-      case 0: forge(*lie); break;
-      case 1: lie->given.clear(); break;
+    auto falsified = std::make_shared<StateAnswer>(*answer);
+    switch (falsified_++ % 6) {
+      case 0: forge(*falsified); break;
+      case 1: falsified->given.clear(); break;
       case 2:
-        if (!lie->given.empty()) lie->given.push_back(lie->given.front());
-        lie->given.push_back({0xF000'0000, {}, {}});  // nobody asked for it, and no tree has it
+        if (!falsified->given.empty()) falsified->given.push_back(falsified->given.front());
+        falsified->given.push_back({0xF000'0000, {}, {}});  // nobody asked for it, and no tree has it
         break;
-      case 3: std::swap(lie->given, last_[lie->part == StatePart::leaves ? 1 : 0]); break;
-      case 4: lie->held = false; break;
+      case 3: std::swap(falsified->given, last_[falsified->part == StatePart::leaves ? 1 : 0]); break;
+      case 4: falsified->held = false; break;
       default: return;
     }
-    honest_.send(to, lie);
+    honest_.send(to, falsified);
   }
   void flush() override { honest_.flush(); }
 
  private:
   // Dates each slot a day later. Every second certificate names the new batch, so that only its signatures are wrong.
   // Raft's slots stay as they are: nothing there could notice.
-  Followed with_forged_slots(Followed answer) {
+  CatchUpResponse with_forged_slots(CatchUpResponse answer) {
     constexpr std::uint64_t kDayUs = 86'400'000'000;
     if (!answer.slots) return answer;
     for (Bytes& record : *answer.slots) {
@@ -68,7 +69,7 @@ class BadDonorSender final : public MessageSender {
   MessageSender& honest_;
   const SequenceNumber from_;
   std::vector<StateAnswer::Given> last_[2];  // by part: what an earlier answer held
-  std::uint64_t lies_ = 0, forged_slots_ = 0;
+  std::uint64_t falsified_ = 0, forged_slots_ = 0;
 };
 
 }  // namespace

@@ -6,7 +6,7 @@ namespace {
 constexpr std::size_t kRequestHeaderBytes = 4 + 8 + Signature::kSize + 4;  // crypto/batch.hpp
 }  // namespace
 
-bool has_room(const Batch& batch, const Request& request, std::size_t max_requests) {
+bool fits_in_batch(const Batch& batch, const Request& request, std::size_t max_requests) {
   return batch.requests.size() < max_requests &&
          batch.encoded.size() + request.body.size() + kRequestHeaderBytes <= kMaxBatchBytes;
 }
@@ -14,7 +14,7 @@ bool has_room(const Batch& batch, const Request& request, std::size_t max_reques
 BatchPtr forged_batch(const Batch& batch, SequenceNumber n, std::size_t max_requests) {
   std::vector<RequestPtr> requests = batch.requests;
   const Request& honest = *requests.back();
-  if (n.value % 2 == 0 && has_room(batch, honest, max_requests)) {
+  if (n.value % 2 == 0 && fits_in_batch(batch, honest, max_requests)) {
     // Invent a request: use the client's next number with the old body and signature.
     requests.push_back(std::make_shared<const Request>(
         make_request(honest.client, honest.number.next(), honest.body, honest.signature)));

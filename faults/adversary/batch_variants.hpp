@@ -6,7 +6,7 @@
 namespace breakwater::adversary {
 
 // Whether `batch` would still decode, and have at most `max_requests` requests, if `request` were added.
-bool has_room(const Batch& batch, const Request& request, std::size_t max_requests);
+bool fits_in_batch(const Batch& batch, const Request& request, std::size_t max_requests);
 
 // Returns a batch with an edited or invented client command that nobody signed. `n` selects which of the two. The batch
 // has at most `max_requests` requests.

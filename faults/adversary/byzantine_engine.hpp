@@ -15,27 +15,31 @@ class ByzantineEngine : public Engine {
 
   std::optional<RejectReason> admit(const Message& message) const override { return correct_->admit(message); }
   std::optional<RejectReason> admit(const RequestHead& request) const override { return correct_->admit(request); }
-  MessagePtr worth_checking(MessagePtr message) const override { return correct_->worth_checking(std::move(message)); }
-  MessagePtr spare(MessagePtr message) const override { return correct_->spare(std::move(message)); }
-  MessagePtr to_check_late() override { return correct_->to_check_late(); }
-  bool notice(ClientId client, KeyVersion key, const Notice& notice) override {
-    return correct_->notice(client, key, notice);
+  MessagePtr part_to_verify(MessagePtr message) const override { return correct_->part_to_verify(std::move(message)); }
+  MessagePtr defer_verification(MessagePtr message) const override {
+    return correct_->defer_verification(std::move(message));
   }
-  void keep_pace(const Timing& pace) override { correct_->keep_pace(pace); }
-  bool has_used_up(const Message& message) const override { return correct_->has_used_up(message); }
-  bool pays_debt(const Request& request) override { return correct_->pays_debt(request); }
+  MessagePtr next_deferred_verification() override { return correct_->next_deferred_verification(); }
+  bool request_auth(ClientId client, KeyVersion key, const RequestAuth& request_auth) override {
+    return correct_->request_auth(client, key, request_auth);
+  }
+  void set_timing(const Timing& timing) override { correct_->set_timing(timing); }
+  bool is_single_use(const Message& message) const override { return correct_->is_single_use(message); }
+  bool pay_debt(const Request& request) override { return correct_->pay_debt(request); }
   void step(Verified<MessagePtr> message) override {
-    see(*message);
+    observe(*message);
     correct_->step(std::move(message));
   }
-  void convict(Verified<SignedLie> signed_lie) override { correct_->convict(std::move(signed_lie)); }
-  void distrust(Verified<UnsignedLie> unsigned_lie) override { correct_->distrust(std::move(unsigned_lie)); }
+  void convict(Verified<ProvableFault> provable_fault) override { correct_->convict(std::move(provable_fault)); }
+  void on_unprovable_fault(Verified<UnprovableFault> unprovable_fault) override {
+    correct_->on_unprovable_fault(std::move(unprovable_fault));
+  }
   void submit(Verified<RequestPtr> request, bool relayed) override { correct_->submit(std::move(request), relayed); }
   void tick(AgreedTime wall_clock) override { correct_->tick(wall_clock); }
   void persisted(PersistToken token) override { correct_->persisted(token); }
   void executed(const Committed& slot, const Execution& execution) override { correct_->executed(slot, execution); }
   void end_at(SequenceNumber last) override { correct_->end_at(last); }
-  void archive_begins(SequenceNumber first) override { correct_->archive_begins(first); }
+  void set_archive_start(SequenceNumber first) override { correct_->set_archive_start(first); }
   bool serves_reads() const override { return correct_->serves_reads(); }
   bool read(const Verified<RequestPtr>& request) override { return correct_->read(request); }
   void snapshot_loaded(SnapshotPtr snapshot) override { correct_->snapshot_loaded(std::move(snapshot)); }
@@ -48,11 +52,11 @@ class ByzantineEngine : public Engine {
 
   Ready finish_round() final {
     Ready ready = correct_->finish_round();
-    if (!lies_now_) lies_now_ = correct_->status().chosen.next() >= from_;
+    if (!is_active_) is_active_ = correct_->status().chosen.next() >= from_;
     std::vector<Outbound> honest = std::move(ready.send);
     ready.send.clear();
     for (Outbound& outbound : honest) rewrite(std::move(outbound), ready.send);
-    if (lies_now_) volunteer(ready.send);
+    if (is_active_) add_unsolicited(ready.send);
     return ready;
   }
 
@@ -61,13 +65,13 @@ class ByzantineEngine : public Engine {
   virtual void rewrite(Outbound outbound, std::vector<Outbound>& out) = 0;
   // Adds messages that the liar sends on its own initiative. A second call without new input must add nothing, or the
   // loop never ends. An added message has no token, or the token of a message that the correct engine sent.
-  virtual void volunteer(std::vector<Outbound>&) {}
+  virtual void add_unsolicited(std::vector<Outbound>&) {}
   // Called with each incoming message before the correct engine gets it.
-  virtual void see(const MessagePtr&) {}
+  virtual void observe(const MessagePtr&) {}
 
-  bool lies_at(SequenceNumber n) const { return n >= from_; }
+  bool is_active_at(SequenceNumber n) const { return n >= from_; }
   // For lies that are not tied to a slot. True once the group has reached the slot of the option `from`.
-  bool lies_now() const { return lies_now_; }
+  bool is_active() const { return is_active_; }
 
   // Returns the message if it has type M and is this replica's own. Returns null for a forwarded message.
   template <class M>
@@ -83,7 +87,7 @@ class ByzantineEngine : public Engine {
     return others;
   }
   // The later half of the other replicas, including the one in the middle, gets the false story.
-  bool is_lied_to(ReplicaId other) const {
+  bool gets_conflicting_message(ReplicaId other) const {
     const std::uint32_t place = quorums_.place_of(other) - (other > self_ ? 1 : 0);
     return place >= (quorums_.n - 1) / 2;
   }
@@ -94,7 +98,7 @@ class ByzantineEngine : public Engine {
 
  private:
   const Quorums quorums_;
-  bool lies_now_ = false;
+  bool is_active_ = false;
 };
 
 }  // namespace breakwater::adversary

@@ -23,7 +23,7 @@ class FalseRequester final : public ByzantineEngine {
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override { out.push_back(std::move(outbound)); }
 
   // Asks for a leaf beyond the end of any bucket, to make the peer search through all leaves of the bucket.
-  void volunteer(std::vector<Outbound>& out) override {
+  void add_unsolicited(std::vector<Outbound>& out) override {
     const SequenceNumber checkpoint = status().stable_checkpoint;
     if (checkpoint.value == 0) return;
     for (; due_ > 0; --due_) {

@@ -9,7 +9,7 @@ namespace breakwater::adversary {
 
 // Makes a fixed number of claims per tick. Each claim is a distance ahead of the current view. The distance grows by 1
 // at first and by a tenth later, and starts again when it reaches its limit. One thread.
-class Flood {
+class FloodSchedule {
  public:
   void tick() { due_ = kPerTick; }
   // Returns nothing once all claims of this tick are made.

@@ -7,22 +7,22 @@ namespace {
 
 // Falsifies the slot, the status, the outcome or the content, in turn. The view is always wrong. The proof is left
 // unchanged, so it no longer matches.
-class LyingSender final : public MessageSender {
+class FalseReplySender final : public MessageSender {
  public:
-  LyingSender(MessageSender& honest, SequenceNumber from) : honest_(honest), from_(from) {}
+  FalseReplySender(MessageSender& honest, SequenceNumber from) : honest_(honest), from_(from) {}
   void send(std::optional<ReplicaId> to, const MessagePtr& message) override { honest_.send(to, message); }
   void reply(const Reply& reply) override {
     if (reply.sequence < from_) return honest_.reply(reply);
-    Reply lie = reply;
-    lie.view = ViewNumber(lie.view.value + 1'000'003);
-    switch (lies_++ % 4) {
-      case 0: lie.sequence = lie.sequence.next(); break;
-      case 1: lie.status = ReplyStatus::expired; break;
+    Reply falsified = reply;
+    falsified.view = ViewNumber(falsified.view.value + 1'000'003);
+    switch (falsified_++ % 4) {
+      case 0: falsified.sequence = falsified.sequence.next(); break;
+      case 1: falsified.status = ReplyStatus::expired; break;
       // The first byte of an encoded result says whether it was accepted.
-      case 2: flip(lie.results, [](const Bytes&) { return std::size_t{0}; }); break;
-      default: flip(lie.results, [](const Bytes& result) { return result.size() / 2; }); break;
+      case 2: flip(falsified.results, [](const Bytes&) { return std::size_t{0}; }); break;
+      default: flip(falsified.results, [](const Bytes& result) { return result.size() / 2; }); break;
     }
-    honest_.reply(lie);
+    honest_.reply(falsified);
   }
   void flush() override { honest_.flush(); }
 
@@ -35,13 +35,13 @@ class LyingSender final : public MessageSender {
 
   MessageSender& honest_;
   SequenceNumber from_;
-  std::uint64_t lies_ = 0;
+  std::uint64_t falsified_ = 0;
 };
 
 }  // namespace
 
-std::unique_ptr<MessageSender> make_lying_sender(MessageSender& honest, const Strategy& strategy) {
-  return std::make_unique<LyingSender>(honest, strategy.from);
+std::unique_ptr<MessageSender> make_false_reply_sender(MessageSender& honest, const Strategy& strategy) {
+  return std::make_unique<FalseReplySender>(honest, strategy.from);
 }
 
 }  // namespace breakwater::adversary

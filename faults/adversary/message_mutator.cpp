@@ -10,7 +10,7 @@ Digest random_digest(Random& random) {
   return digest;
 }
 
-void MessageMutator::see_batch(const BatchPtr& batch) {
+void MessageMutator::observe_batch(const BatchPtr& batch) {
   if (batch == nullptr) return;
   batches_.add(batch);
   if (!batch->requests.empty()) requests_.add(batch->requests.front());

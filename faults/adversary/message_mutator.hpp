@@ -54,13 +54,13 @@ class MessageMutator {
   virtual ~MessageMutator() = default;
 
   // Remembers the values in a message that came in or goes out.
-  virtual void see(const Message& message) = 0;
+  virtual void observe(const Message& message) = 0;
   // Returns a changed copy, or `message` itself if it belongs to another protocol.
   virtual MessagePtr mutated(const MessagePtr& message, Scope scope) = 0;
   Random& random() { return random_; }
 
  protected:
-  void see_batch(const BatchPtr& batch);
+  void observe_batch(const BatchPtr& batch);
   std::uint64_t moved(std::uint64_t value, const Seen<std::uint64_t>& others, Scope scope);
   BatchPtr other_batch(const BatchPtr& batch, Scope scope);
 

@@ -12,24 +12,24 @@ namespace {
 
 constexpr std::uint32_t kSharePercent = 30;
 
-class RandomLiar final : public ByzantineEngine {
+class RandomAdversary final : public ByzantineEngine {
  public:
-  RandomLiar(std::unique_ptr<Engine> correct, const Strategy& strategy, ReplicaId self, const Quorums& quorums,
-             std::unique_ptr<MessageMutator> mutator)
+  RandomAdversary(std::unique_ptr<Engine> correct, const Strategy& strategy, ReplicaId self, const Quorums& quorums,
+                  std::unique_ptr<MessageMutator> mutator)
       : ByzantineEngine(std::move(correct), strategy, self, quorums), mutator_(std::move(mutator)) {}
 
  protected:
-  void see(const MessagePtr& message) override { mutator_->see(*message); }
+  void observe(const MessagePtr& message) override { mutator_->observe(*message); }
 
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
-    mutator_->see(*outbound.message);
+    mutator_->observe(*outbound.message);
     Random& random = mutator_->random();
-    if (!lies_now() || !random.percent(kSharePercent)) return out.push_back(std::move(outbound));
+    if (!is_active() || !random.percent(kSharePercent)) return out.push_back(std::move(outbound));
     switch (random.below(10)) {
       case 0: return;
       case 1: out.push_back(outbound); break;
-      case 2: return tell_some(outbound, nullptr, out);
-      case 3: return tell_some(outbound, mutator_->mutated(outbound.message, Scope::small), out);
+      case 2: return send_to_some(outbound, nullptr, out);
+      case 3: return send_to_some(outbound, mutator_->mutated(outbound.message, Scope::small), out);
       case 4:
       case 5: outbound.message = mutator_->mutated(outbound.message, Scope::any); break;
       default: outbound.message = mutator_->mutated(outbound.message, Scope::small); break;
@@ -39,10 +39,10 @@ class RandomLiar final : public ByzantineEngine {
 
  private:
   // Half of the recipients get the original message. The others get `lie`, or nothing if `lie` is null.
-  void tell_some(const Outbound& outbound, const MessagePtr& lie, std::vector<Outbound>& out) {
+  void send_to_some(const Outbound& outbound, const MessagePtr& conflicting, std::vector<Outbound>& out) {
     for (const ReplicaId to : recipients(outbound)) {
-      const MessagePtr told = mutator_->random().percent(50) ? outbound.message : lie;
-      if (told != nullptr) out.push_back({to, told, outbound.after});
+      const MessagePtr sent = mutator_->random().percent(50) ? outbound.message : conflicting;
+      if (sent != nullptr) out.push_back({to, sent, outbound.after});
     }
   }
 
@@ -56,10 +56,10 @@ class RandomSender final : public MessageSender {
       : honest_(honest), from_(from), random_(seed) {}
   void send(std::optional<ReplicaId> to, const MessagePtr& message) override {
     if (const auto* decided = dynamic_cast<const pbft::DecidedSlot*>(message.get())) {
-      return honest_.send(to, lies_at(decided->sequence()) ? mutated_slot(*decided, random_) : message);
+      return honest_.send(to, is_active_at(decided->sequence()) ? mutated_slot(*decided, random_) : message);
     }
     if (const auto* committed = dynamic_cast<const raft::CommittedSlot*>(message.get())) {
-      return honest_.send(to, lies_at(committed->archived.sequence) ? mutated_slot(*committed, random_) : message);
+      return honest_.send(to, is_active_at(committed->archived.sequence) ? mutated_slot(*committed, random_) : message);
     }
     honest_.send(to, message);
   }
@@ -67,7 +67,7 @@ class RandomSender final : public MessageSender {
   void flush() override { honest_.flush(); }
 
  private:
-  bool lies_at(SequenceNumber n) { return n >= from_ && random_.percent(kSharePercent); }
+  bool is_active_at(SequenceNumber n) { return n >= from_ && random_.percent(kSharePercent); }
 
   MessageSender& honest_;
   SequenceNumber from_;
@@ -78,13 +78,13 @@ class RandomSender final : public MessageSender {
 
 std::unique_ptr<Engine> make_random(std::unique_ptr<Engine> correct, const Strategy& strategy,
                                     const pbft::Config& config, Signer& signer) {
-  return std::make_unique<RandomLiar>(std::move(correct), strategy, config.self, config.quorums,
-                                      std::make_unique<Mutator>(config, signer, seed_of(strategy)));
+  return std::make_unique<RandomAdversary>(std::move(correct), strategy, config.self, config.quorums,
+                                           std::make_unique<Mutator>(config, signer, seed_of(strategy)));
 }
 std::unique_ptr<Engine> make_raft_random(std::unique_ptr<Engine> correct, const Strategy& strategy,
                                          const raft::Config& config) {
-  return std::make_unique<RandomLiar>(std::move(correct), strategy, config.self, config.quorums,
-                                      std::make_unique<RaftMutator>(config.self, seed_of(strategy)));
+  return std::make_unique<RandomAdversary>(std::move(correct), strategy, config.self, config.quorums,
+                                           std::make_unique<RaftMutator>(config.self, seed_of(strategy)));
 }
 std::unique_ptr<MessageSender> make_random_sender(MessageSender& honest, const Strategy& strategy) {
   return std::make_unique<RandomSender>(honest, strategy.from, seed_of(strategy));

@@ -12,7 +12,7 @@ class Replayer final : public ByzantineEngine {
 
  protected:
   // Anyone may forward a signed statement. An unsigned message is accepted only from its author.
-  void see(const MessagePtr& message) override {
+  void observe(const MessagePtr& message) override {
     if (dynamic_cast<const pbft::StatementMessage*>(message.get()) != nullptr) {
       keep({std::nullopt, message, std::nullopt});
     }
@@ -20,19 +20,19 @@ class Replayer final : public ByzantineEngine {
 
   // Broadcasts one old message with each new one, cycling through the kept messages.
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
-    if (lies_now() && !kept_.empty()) out.push_back(kept_[next_++ % kept_.size()]);
+    if (is_active() && !kept_.empty()) out.push_back(kept_[next_++ % kept_.size()]);
     keep({std::nullopt, outbound.message, outbound.after});  // the token also applies to every replay
     out.push_back(std::move(outbound));
   }
 
  private:
   // The first messages are kept forever, so that they grow old. Later messages replace each other.
-  void keep(Outbound said) {
-    constexpr std::size_t kForGood = kKept / 2;
+  void keep(Outbound outbound) {
+    constexpr std::size_t kPermanent = kKept / 2;
     if (kept_.size() < kKept) {
-      kept_.push_back(std::move(said));
+      kept_.push_back(std::move(outbound));
     } else {
-      kept_[kForGood + seen_ % (kKept - kForGood)] = std::move(said);
+      kept_[kPermanent + seen_ % (kKept - kPermanent)] = std::move(outbound);
     }
     ++seen_;
   }

@@ -12,7 +12,7 @@ class Silent final : public ByzantineEngine {
 
  protected:
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
-    if (!lies_now()) out.push_back(std::move(outbound));
+    if (!is_active()) out.push_back(std::move(outbound));
   }
 };
 

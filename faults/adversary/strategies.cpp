@@ -17,7 +17,7 @@ EngineMaker make_equivocator, make_silent, make_forger, make_double_voter, make_
 RaftMaker make_raft_equivocator, make_raft_silent, make_raft_slow, make_raft_censor, make_raft_forger,
     make_raft_double_voter, make_raft_bad_candidate, make_raft_false_leader, make_raft_term_flooder, make_raft_replayer,
     make_raft_corrupter, make_raft_false_requester, make_raft_random;
-SenderMaker make_lying_sender, make_silent_sender, make_random_sender, make_bad_donor_sender;
+SenderMaker make_false_reply_sender, make_silent_sender, make_random_sender, make_bad_donor_sender;
 // Not a lie by itself: gets the replica elected, for lies that only a leader can tell.
 RaftMaker make_raft_campaigner;
 
@@ -68,7 +68,7 @@ constexpr Entry kStrategies[] = {
     {"bad-new-view", make_bad_new_viewer, make_raft_false_leader, nullptr, {}, false},
     {"view-flood", make_view_flooder, make_raft_term_flooder, nullptr, {}, false},
     {"replay", make_replayer, make_raft_replayer, nullptr},
-    {"lie-to-clients", nullptr, nullptr, make_lying_sender},
+    {"lie-to-clients", nullptr, nullptr, make_false_reply_sender},
     {"bad-transfer", nullptr, nullptr, make_bad_donor_sender, {}, false},
     {"corrupt", make_corrupter, make_raft_corrupter, nullptr},
     {"collude",
@@ -103,7 +103,9 @@ const Entry* find(std::string_view name) {
   return it == std::end(kStrategies) ? nullptr : it;
 }
 
-bool is_known(const Entry& entry, Group group) { return group == Group::pbft || entry.not_in_raft.empty(); }
+bool is_known(const Entry& entry, ProtocolKind group) {
+  return group == ProtocolKind::pbft || entry.not_in_raft.empty();
+}
 
 std::optional<std::uint64_t> parse_number(std::string_view text) {
   std::uint64_t number = 0;
@@ -159,7 +161,7 @@ std::string known_options(const Option& own) {
 
 }  // namespace
 
-std::vector<std::string_view> strategy_names(Group group) {
+std::vector<std::string_view> strategy_names(ProtocolKind group) {
   std::vector<std::string_view> names;
   for (const Entry& entry : kStrategies) {
     if (is_known(entry, group)) names.push_back(entry.name);
@@ -167,7 +169,7 @@ std::vector<std::string_view> strategy_names(Group group) {
   return names;
 }
 
-std::expected<Strategy, std::string> parse_strategy(std::string_view text, Group group) {
+std::expected<Strategy, std::string> parse_strategy(std::string_view text, ProtocolKind group) {
   Strategy strategy;
   strategy.text = text;
   strategy.name = text.substr(0, text.find(':'));

@@ -18,7 +18,7 @@
 namespace breakwater::adversary {
 
 // The protocol of the lying engine. Strategies have the same names in both protocols, but some apply to only one.
-enum class Group : std::uint8_t { pbft, raft };
+enum class ProtocolKind : std::uint8_t { pbft, raft };
 
 // "NAME[:key=value,...]", as --byzantine takes it.
 struct Strategy {
@@ -31,10 +31,10 @@ struct Strategy {
 };
 
 // The strategies that can be used in this kind of group.
-std::vector<std::string_view> strategy_names(Group group = Group::pbft);
+std::vector<std::string_view> strategy_names(ProtocolKind group = ProtocolKind::pbft);
 
 // The error is one line that names the problem and lists the valid names.
-std::expected<Strategy, std::string> parse_strategy(std::string_view text, Group group = Group::pbft);
+std::expected<Strategy, std::string> parse_strategy(std::string_view text, ProtocolKind group = ProtocolKind::pbft);
 
 // Wraps `correct` in a lying engine. The liar changes only outgoing messages, and persists what the correct engine
 // persists. It is deterministic. `signer` must outlive it and signs only as this replica. Returns `correct` itself if

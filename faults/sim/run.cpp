@@ -27,7 +27,7 @@ class Run {
     if (prepare) prepare(world_);
     oracles_->expect(plan.options.service);
     world_.observe(*oracles_);
-    if (plan.reconfiguration) stage_reconfiguration(world_, *plan.reconfiguration);
+    if (plan.reconfiguration) apply_reconfiguration_schedule(world_, *plan.reconfiguration);
   }
 
   Outcome outcome() {
@@ -59,7 +59,7 @@ class Run {
   }
 
   // How long the healed world may take to answer every request.
-  std::uint64_t patience_ms() const {
+  std::uint64_t liveness_timeout_ms() const {
     const ClusterOptions& o = plan_.options;
     const std::uint32_t f = o.may_change ? Quorums::byzantine(o.hosts()).f : world_.quorums().f;
     const bool is_raft = o.engine == Engines::raft && !o.may_change;
@@ -73,19 +73,20 @@ class Run {
     while (world_.now_ms() < until_ms && !found_) {
       world_.run_for(std::min(Cluster::kTickMs, until_ms - world_.now_ms()));
       if (!plan_.is_beyond_budget) found_ = oracles_->violation();
-      if (!found_ && world_.costly_liar() != nullptr) judge_service();
+      if (!found_ && world_.search_adversary() != nullptr) check_starvation();
     }
     return !found_;
   }
 
   // One liar and one client may take half of each correct replica's time. If the liar is the primary, they may also
   // cost the group one view.
-  void judge_service() {
+  void check_starvation() {
     if (world_.longest_wait_ms() <= kServedWithinMs) return;
-    std::string detail = "a request waits for " + std::to_string(world_.longest_wait_ms()) + " ms\n" + standing();
-    for (const SearchAdversary::Finding& finding : world_.costly_liar()->findings()) {
+    std::string detail =
+        "a request waits for " + std::to_string(world_.longest_wait_ms()) + " ms\n" + describe_replicas();
+    for (const SearchAdversary::Finding& finding : world_.search_adversary()->findings()) {
       detail += "  " + finding.what + ": " + std::to_string(std::lround(finding.ns_per_byte)) + " ns a byte, " +
-                std::to_string(finding.said) + " times\n";
+                std::to_string(finding.sent) + " times\n";
     }
     found_ = Violation{"starvation", detail};
   }
@@ -106,7 +107,7 @@ class Run {
       }
     }
     if (!advance(plan_.faults_end_ms)) return;
-    judge_stores();
+    check_stores();
   }
 
   // An audit takes a tenth of a world's run time. Worlds in which liars can do harm are always audited.
@@ -118,41 +119,42 @@ class Run {
       advance(world_.now_ms() + kTransferMs);
       return;
     }
-    judge_liveness();
+    check_liveness();
     if (!found_ && plan_.options.may_change && !plan_.reconfiguration) change_once_more();
-    if (!found_) judge_stores();
+    if (!found_) check_stores();
   }
 
   // No change may leave the group in a dead end.
   void change_once_more() {
     Change change;
     change.attempts = kLastAttempts;
-    const Operator& at_work = world_.change(change);
-    judge_liveness();
-    if (found_ || at_work.has_succeeded()) return;
-    found_ = Violation{"liveness", "the healed group cannot be changed: " + at_work.trouble() + "\n" + standing()};
+    const Operator& active_operator = world_.change(change);
+    check_liveness();
+    if (found_ || active_operator.has_succeeded()) return;
+    found_ = Violation{
+        "liveness", "the healed group cannot be changed: " + active_operator.last_error() + "\n" + describe_replicas()};
   }
 
-  void judge_liveness() {
-    const std::uint64_t limit_ms = patience_ms();
-    const std::uint64_t last_order = world_.now_ms() + kLastAttempts * limit_ms;
-    while (!world_.are_operators_done() && world_.now_ms() < last_order &&
+  void check_liveness() {
+    const std::uint64_t limit_ms = liveness_timeout_ms();
+    const std::uint64_t operator_deadline = world_.now_ms() + kLastAttempts * limit_ms;
+    while (!world_.are_operators_done() && world_.now_ms() < operator_deadline &&
            advance(world_.now_ms() + Cluster::kTickMs)) {
     }
     if (!found_ && !world_.are_operators_done())
-      found_ = Violation{"liveness", "an operator still waits\n" + standing()};
+      found_ = Violation{"liveness", "an operator still waits\n" + describe_replicas()};
     const std::uint64_t end = world_.now_ms() + limit_ms;
     while (!world_.all_answered() && world_.now_ms() < end && advance(world_.now_ms() + Cluster::kTickMs)) {
     }
     if (!found_ && !world_.all_answered())
-      found_ = Violation{"liveness", "not every request is answered\n" + world_.unanswered() + standing()};
+      found_ = Violation{"liveness", "not every request is answered\n" + world_.unanswered() + describe_replicas()};
     while (!converged() && world_.now_ms() < end + limit_ms && advance(world_.now_ms() + 10 * Cluster::kTickMs)) {
     }
     if (!found_ && !converged())
-      found_ = Violation{"liveness", "the correct replicas do not reach the same state\n" + standing()};
+      found_ = Violation{"liveness", "the correct replicas do not reach the same state\n" + describe_replicas()};
   }
 
-  void judge_stores() {
+  void check_stores() {
     if (plan_.is_beyond_budget) return;
     const std::string problem = world_.violation();
     if (!problem.empty()) found_ = Violation{"stores", problem};
@@ -178,14 +180,14 @@ class Run {
   bool is_change_over() {
     for (std::uint32_t id = 0; id < plan_.options.hosts(); ++id) {
       if (!world_.is_up(id) || world_.is_byzantine(id)) continue;
-      const Duty duty = world_.reconfigurator(id).duty();
-      if (duty == Duty::votes && world_.replica(id).group().end()) return false;
-      if (duty == Duty::leaves) return false;
+      const MemberRole member_role = world_.reconfigurator(id).member_role();
+      if (member_role == MemberRole::votes && world_.replica(id).group().end()) return false;
+      if (member_role == MemberRole::leaves) return false;
     }
     return world_.has_begun();
   }
 
-  std::string standing() {
+  std::string describe_replicas() {
     std::string out;
     for (std::uint32_t id = 0; id < plan_.options.hosts(); ++id) {
       out += "  " + std::to_string(id) + ": ";
@@ -210,7 +212,7 @@ class Run {
   }
 
   const Plan& plan_;
-  const MemoizationScope recall_;
+  const MemoizationScope memoization_;
   Cluster world_;
   std::unique_ptr<Oracles> oracles_;
   std::optional<Violation> found_;

@@ -77,7 +77,7 @@ class Seeds {
       while (workers_.size() < jobs && !exhausted() && !error_) start_next();
       if (error_ && totals_.failures.empty()) return std::unexpected(*error_);
       if (error_ || workers_.empty()) break;  // a violation matters more than the error
-      wait_for_news();
+      poll_workers();
       progress(totals_);
     }
     std::ranges::sort(totals_.failures, {}, &FailedSeed::seed);
@@ -116,7 +116,7 @@ class Seeds {
     workers_.push_back({pid, ends[0], first, seeds, {}});
   }
 
-  void wait_for_news() {
+  void poll_workers() {
     std::vector<pollfd> items;
     items.reserve(workers_.size());
     for (const Worker& worker : workers_) items.push_back({worker.fd, POLLIN, 0});

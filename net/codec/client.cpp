@@ -12,7 +12,7 @@ namespace {
 using flatbuffers::FlatBufferBuilder;
 using Kind = wire::client::Message;
 
-constexpr std::size_t kRoomForTables = 512;
+constexpr std::size_t kTableOverheadBytes = 512;
 constexpr std::size_t kMaxPathDigests = 32;  // a path under 2^32 leaves
 constexpr std::size_t kMaxShortTextBytes = 64;
 constexpr std::size_t kMaxLongTextBytes = 4096;
@@ -156,7 +156,7 @@ StatusQuery read(const wire::client::StatusQuery& in) {
 }
 
 std::optional<LinkFault> read(const wire::client::Link& in) {
-  if (std::max(in.delay_ms(), in.jitter_ms()) > LinkFault::kLongestMs || in.loss_ppm() > LinkFault::kAllLost ||
+  if (std::max(in.delay_ms(), in.jitter_ms()) > LinkFault::kMaxDelayMs || in.loss_ppm() > LinkFault::kAllLost ||
       in.peer() >= Quorums::kIdLimit)
     return std::nullopt;
   return LinkFault{in.delay_ms(), in.jitter_ms(), in.loss_ppm()};
@@ -184,12 +184,12 @@ std::expected<const wire::client::Envelope*, RejectReason> open(const wire::Alig
 }  // namespace
 
 Bytes encode_frame(const Request& request) {
-  FlatBufferBuilder builder(kRoomForTables + request.body.size());
+  FlatBufferBuilder builder(kTableOverheadBytes + request.body.size());
   return seal(builder, Kind::Request, wire::to_wire(builder, request));
 }
 
 Bytes encode_frame(const StatusQuery& query) {
-  FlatBufferBuilder builder(kRoomForTables);
+  FlatBufferBuilder builder(kTableOverheadBytes);
   flatbuffers::Optional<std::uint64_t> after;
   if (query.events) after = query.events->after;
   return seal(builder, Kind::StatusQuery,
@@ -198,7 +198,7 @@ Bytes encode_frame(const StatusQuery& query) {
 }
 
 Bytes encode_frame(const LinkOrder& order) {
-  FlatBufferBuilder builder(kRoomForTables);
+  FlatBufferBuilder builder(kTableOverheadBytes);
   std::vector<wire::client::Link> links;
   links.reserve(order.links.size());
   for (const auto& [peer, f] : order.links) links.emplace_back(peer.value, f.delay_ms, f.jitter_ms, f.loss_ppm);
@@ -210,7 +210,7 @@ Bytes encode_frame(const LinkOrder& order) {
 }
 
 Bytes encode_frame(const Reply& reply) {
-  std::size_t size = kRoomForTables + reply.path.size() * Digest::kSize;
+  std::size_t size = kTableOverheadBytes + reply.path.size() * Digest::kSize;
   for (const Bytes& result : reply.results) size += result.size() + 32;
   FlatBufferBuilder builder(size);
   std::vector<flatbuffers::Offset<wire::client::CommandResult>> results;

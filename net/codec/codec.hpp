@@ -26,8 +26,8 @@ namespace breakwater {
 // signed as a client), `unexpected_message` (another protocol number, an unknown message).
 Bytes encode_frame(const pbft::PbftMessage& message);
 // `limits` are the group's limits. A longer body is refused before it is read.
-std::expected<pbft::PbftMessagePtr, RejectReason> decode_pbft_frame(ByteView frame,
-                                                                    const pbft::BodyLimits& limits = pbft::kAnyGroup);
+std::expected<pbft::PbftMessagePtr, RejectReason> decode_pbft_frame(
+    ByteView frame, const pbft::BodyLimits& limits = pbft::kMaxBodyLimits);
 
 // Between replicas (Raft). Refusals: `malformed`, `oversized`, `unexpected_message`, as above.
 Bytes encode_frame(const raft::RaftMessage& message);
@@ -48,14 +48,14 @@ struct Echo {
   std::uint64_t sent = 0;  // by the asker's clock
   bool is_answer = false;
 };
-using Hint = std::variant<Echo, Notice>;
+using Hint = std::variant<Echo, RequestAuth>;
 Bytes encode_frame(const Echo& echo);
-Bytes encode_frame(const Notice& notice);
+Bytes encode_frame(const RequestAuth& request_auth);
 // Returns nothing, and at once, for any other frame.
 std::optional<Hint> decode_hint_frame(ByteView frame);
 
 // Between a client and a replica.
-struct EventQuestion {
+struct EventQuery {
   std::uint64_t after = 0;  // the number of the last event that the asker has
   bool with_suites = false;
 };
@@ -63,10 +63,10 @@ inline constexpr std::size_t kMaxEventsInReport = 512, kMaxEventBytes = 256 * 10
 struct StatusQuery {
   bool with_state_digest = true;
   bool silence = false;  // from now on, answer only the requests that arrive on this connection
-  std::optional<EventQuestion> events = {};
+  std::optional<EventQuery> events = {};
 };
 struct LinkFault {
-  static constexpr std::uint32_t kAllLost = 1'000'000, kLongestMs = 60'000;
+  static constexpr std::uint32_t kAllLost = 1'000'000, kMaxDelayMs = 60'000;
   std::uint32_t delay_ms = 0, jitter_ms = 0, loss_ppm = 0;
 
   bool is_cut() const { return loss_ppm == kAllLost; }

@@ -24,18 +24,18 @@ bool all_zero(ByteView bytes) {
 
 }  // namespace
 
-FramePack::FramePack(std::int64_t max_bytes, std::uint32_t mark)
+FramePack::FramePack(std::int64_t max_bytes, std::uint32_t fingerprint)
     : max_bytes_(std::min(kMaxPackedBytes, static_cast<std::size_t>(std::max<std::int64_t>(max_bytes, 0)))),
-      mark_(mark) {}
+      fingerprint_(fingerprint) {}
 
-bool FramePack::has_room(ByteView frame) const {
+bool FramePack::has_capacity(ByteView frame) const {
   if (frames_ == 0) return true;
   return frames_ < kMaxFramesPerPack && bytes_.size() + kPackHeaderBytes + padded(frame.size()) <= max_bytes_;
 }
 
 void FramePack::add(ByteView frame) {
-  BW_ASSERT(!frame.empty() && has_room(frame) && frame.size() <= UINT32_MAX);
-  for (const std::size_t word : {frame.size(), std::size_t{mark_}}) {
+  BW_ASSERT(!frame.empty() && has_capacity(frame) && frame.size() <= UINT32_MAX);
+  for (const std::size_t word : {frame.size(), std::size_t{fingerprint_}}) {
     for (std::size_t i = 0; i < 4; ++i) bytes_.push_back(static_cast<std::uint8_t>(word >> (8 * i)));
   }
   bytes_.insert(bytes_.end(), frame.begin(), frame.end());
@@ -49,15 +49,17 @@ void FramePack::clear() {
   frames_ = 0;
 }
 
-std::uint32_t mark_of_pack(ByteView part) { return part.size() < kPackHeaderBytes ? 0 : read_u32(part.subspan(4)); }
+std::uint32_t fingerprint_of_pack(ByteView part) {
+  return part.size() < kPackHeaderBytes ? 0 : read_u32(part.subspan(4));
+}
 
-std::optional<std::vector<ByteView>> unpack_frames(ByteView part, std::uint32_t mark) {
+std::optional<std::vector<ByteView>> unpack_frames(ByteView part, std::uint32_t fingerprint) {
   std::vector<ByteView> frames;
   const std::size_t max_frames = part.size() > kMaxPackedBytes ? 1 : kMaxFramesPerPack;
   while (!part.empty()) {
     if (part.size() < kPackHeaderBytes || frames.size() == max_frames) return std::nullopt;
     const std::size_t size = read_u32(part);
-    if (size == 0 || mark_of_pack(part) != mark) return std::nullopt;
+    if (size == 0 || fingerprint_of_pack(part) != fingerprint) return std::nullopt;
     part = part.subspan(kPackHeaderBytes);
     if (padded(size) > part.size() || !all_zero(part.subspan(size, padded(size) - size))) return std::nullopt;
     frames.push_back(part.first(size));

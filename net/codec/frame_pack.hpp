@@ -25,11 +25,11 @@ constexpr std::size_t max_pack_bytes(std::int64_t frame_bytes) {
 class FramePack {
  public:
   // `max_bytes` is the receiver's limit. It applies if it is below kMaxPackedBytes.
-  explicit FramePack(std::int64_t max_bytes, std::uint32_t mark = 0);
+  explicit FramePack(std::int64_t max_bytes, std::uint32_t fingerprint = 0);
 
   // True if the frame may be added. The first frame always fits.
-  bool has_room(ByteView frame) const;
-  // The caller guarantees that the frame is not empty, and has_room().
+  bool has_capacity(ByteView frame) const;
+  // The caller guarantees that the frame is not empty, and has_capacity().
   void add(ByteView frame);
   bool empty() const { return frames_ == 0; }
   std::size_t frames() const { return frames_; }
@@ -39,14 +39,14 @@ class FramePack {
 
  private:
   std::size_t max_bytes_;
-  std::uint32_t mark_;
+  std::uint32_t fingerprint_;
   Bytes bytes_;
   std::size_t frames_ = 0;
 };
 
 // Returns views of the message's frames, in order. Returns nothing unless it is exactly one pack with this mark.
-std::optional<std::vector<ByteView>> unpack_frames(ByteView part, std::uint32_t mark = 0);
+std::optional<std::vector<ByteView>> unpack_frames(ByteView part, std::uint32_t fingerprint = 0);
 // Returns the mark of the first frame, or 0 if there is no frame.
-std::uint32_t mark_of_pack(ByteView part);
+std::uint32_t fingerprint_of_pack(ByteView part);
 
 }  // namespace breakwater

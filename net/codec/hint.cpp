@@ -23,10 +23,11 @@ Bytes encode_frame(const Echo& echo) {
   return seal(builder, wire::hint::Message::Echo, wire::hint::CreateEcho(builder, echo.sent, echo.is_answer));
 }
 
-Bytes encode_frame(const Notice& notice) {
+Bytes encode_frame(const RequestAuth& request_auth) {
   flatbuffers::FlatBufferBuilder builder(kMaxBytes);
-  const wire::Digest32 print = wire::to_wire(notice.print);
-  return seal(builder, wire::hint::Message::Notice, wire::hint::CreateNotice(builder, notice.number.value, &print));
+  const wire::Digest32 print = wire::to_wire(request_auth.print);
+  return seal(builder, wire::hint::Message::Notice,
+              wire::hint::CreateNotice(builder, request_auth.number.value, &print));
 }
 
 std::optional<Hint> decode_hint_frame(ByteView frame) {
@@ -38,9 +39,9 @@ std::optional<Hint> decode_hint_frame(ByteView frame) {
   const auto in = wire::open_envelope<wire::hint::Envelope>(aligned, wire::hint::EnvelopeIdentifier(), 2);
   if (!in) return std::nullopt;
   if (const auto* echo = (*in)->message_as_Echo()) return Echo{echo->sent(), echo->is_answer()};
-  const auto* notice = (*in)->message_as_Notice();
-  if (notice == nullptr) return std::nullopt;
-  return Notice{RequestNumber(notice->number()), wire::from_wire(*notice->print())};
+  const auto* request_auth = (*in)->message_as_Notice();
+  if (request_auth == nullptr) return std::nullopt;
+  return RequestAuth{RequestNumber(request_auth->number()), wire::from_wire(*request_auth->print())};
 }
 
 }  // namespace breakwater

@@ -93,7 +93,7 @@ Decoded read(const wire::replica::Status& in) {
   status->view_changing = in.view_changing();
   status->fetching = in.fetching();
   status->joining = in.joining();
-  status->doubts = in.doubts();
+  status->suspects_primary = in.doubts();
   status->stable_checkpoint = SequenceNumber(in.stable_checkpoint());
   status->decided = SequenceNumber(in.decided());
   for (std::size_t i = 0; i < slots; ++i) {

@@ -13,8 +13,8 @@ using flatbuffers::FlatBufferBuilder;
 using wire::put_bytes;
 using Kind = wire::raft::Message;
 
-constexpr std::size_t kRoomForTables = 512;  // envelope, message and vtables of any one message
-constexpr std::size_t kRoomPerElement = 64;  // table, lengths and padding of an entry
+constexpr std::size_t kTableOverheadBytes = 512;   // envelope, message and vtables of any one message
+constexpr std::size_t kElementOverheadBytes = 64;  // table, lengths and padding of an entry
 
 template <class T>
 Bytes seal(FlatBufferBuilder& builder, Kind kind, flatbuffers::Offset<T> message) {
@@ -24,23 +24,23 @@ Bytes seal(FlatBufferBuilder& builder, Kind kind, flatbuffers::Offset<T> message
 }
 
 Bytes write(const raft::RequestVote& m) {
-  FlatBufferBuilder builder(kRoomForTables);
+  FlatBufferBuilder builder(kTableOverheadBytes);
   return seal(builder, Kind::RequestVote,
               wire::raft::CreateRequestVote(builder, m.sender().value, m.term.value, m.pre_vote, m.last_index.value,
                                             m.last_term.value));
 }
 
 Bytes write(const raft::RequestVoteResult& m) {
-  FlatBufferBuilder builder(kRoomForTables);
+  FlatBufferBuilder builder(kTableOverheadBytes);
   return seal(builder, Kind::RequestVoteResult,
               wire::raft::CreateRequestVoteResult(builder, m.sender().value, m.term.value, m.pre_vote, m.granted,
                                                   m.clock.value));
 }
 
 Bytes write(const raft::AppendEntries& m) {
-  std::size_t size = kRoomForTables;
+  std::size_t size = kTableOverheadBytes;
   for (const raft::Entry& entry : m.entries) {
-    size += kRoomPerElement + (entry.batch == nullptr ? 0 : entry.batch->encoded.size());
+    size += kElementOverheadBytes + (entry.batch == nullptr ? 0 : entry.batch->encoded.size());
   }
   FlatBufferBuilder builder(size);
   std::vector<flatbuffers::Offset<wire::raft::Entry>> entries;
@@ -56,14 +56,14 @@ Bytes write(const raft::AppendEntries& m) {
 }
 
 Bytes write(const raft::AppendEntriesResult& m) {
-  FlatBufferBuilder builder(kRoomForTables);
+  FlatBufferBuilder builder(kTableOverheadBytes);
   return seal(builder, Kind::AppendEntriesResult,
               wire::raft::CreateAppendEntriesResult(builder, m.sender().value, m.term.value, m.success, m.index.value,
                                                     m.committed.value, m.previous_index.value, m.round, m.clock.value));
 }
 
 Bytes write(const raft::InstallSnapshot& m) {
-  FlatBufferBuilder builder(kRoomForTables + m.slot.size());
+  FlatBufferBuilder builder(kTableOverheadBytes + m.slot.size());
   const auto slot = put_bytes(builder, m.slot);
   const auto root = wire::to_wire(m.root);
   return seal(
@@ -72,20 +72,20 @@ Bytes write(const raft::InstallSnapshot& m) {
 }
 
 Bytes write(const raft::InstallSnapshotResult& m) {
-  FlatBufferBuilder builder(kRoomForTables);
+  FlatBufferBuilder builder(kTableOverheadBytes);
   return seal(builder, Kind::InstallSnapshotResult,
               wire::raft::CreateInstallSnapshotResult(builder, m.sender().value, m.term.value, m.sequence.value));
 }
 
 Bytes write(const raft::CommittedSlot& m) {
   const Bytes archived = raft::encode_archived(m.archived);
-  FlatBufferBuilder builder(kRoomForTables + archived.size());
+  FlatBufferBuilder builder(kTableOverheadBytes + archived.size());
   const auto bytes = put_bytes(builder, archived);
   return seal(builder, Kind::CommittedSlot, wire::raft::CreateCommittedSlot(builder, m.sender().value, bytes));
 }
 
 Bytes write(const raft::Status& m) {
-  FlatBufferBuilder builder(kRoomForTables);
+  FlatBufferBuilder builder(kTableOverheadBytes);
   return seal(builder, Kind::Status,
               wire::raft::CreateStatus(builder, m.sender().value, m.term.value, m.last_index.value, m.committed.value,
                                        m.asks, m.has_begun));

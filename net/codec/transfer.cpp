@@ -13,9 +13,9 @@ using flatbuffers::FlatBufferBuilder;
 using wire::put_bytes;
 using Kind = wire::transfer::Message;
 
-constexpr std::size_t kRoomForTables = 256;
-constexpr std::size_t kRoomPerElement = 64;  // table, lengths and padding of a leaf
-constexpr std::size_t kMaxLeavesPerAnswer = kMaxStatePlaces;
+constexpr std::size_t kTableOverheadBytes = 256;
+constexpr std::size_t kElementOverheadBytes = 64;  // table, lengths and padding of a leaf
+constexpr std::size_t kMaxLeavesPerAnswer = kMaxStateLeaves;
 constexpr std::uint32_t kMaxTables = 8 + kMaxStateWants + kMaxLeavesPerAnswer;
 
 Decoded refused(RejectReason reason) { return std::unexpected(reason); }
@@ -28,7 +28,7 @@ Bytes seal(FlatBufferBuilder& builder, Kind kind, flatbuffers::Offset<T> message
 }
 
 Bytes write(const StateRequest& m) {
-  FlatBufferBuilder builder(kRoomForTables + m.wants.size() * kRoomPerElement);
+  FlatBufferBuilder builder(kTableOverheadBytes + m.wants.size() * kElementOverheadBytes);
   std::vector<flatbuffers::Offset<wire::transfer::Want>> wants;
   for (const StateRequest::Want& want : m.wants) {
     const auto places = builder.CreateVector(want.places);
@@ -56,10 +56,11 @@ flatbuffers::Offset<wire::transfer::Given> write(FlatBufferBuilder& builder, con
 }
 
 Bytes write(const StateAnswer& m) {
-  std::size_t size = kRoomForTables;
+  std::size_t size = kTableOverheadBytes;
   for (const StateAnswer::Given& given : m.given) {
-    size += kRoomPerElement + given.digests.size() * Digest::kSize;
-    for (const StateAnswer::Leaf& leaf : given.leaves) size += kRoomPerElement + leaf.key.size() + leaf.value.size();
+    size += kElementOverheadBytes + given.digests.size() * Digest::kSize;
+    for (const StateAnswer::Leaf& leaf : given.leaves)
+      size += kElementOverheadBytes + leaf.key.size() + leaf.value.size();
   }
   FlatBufferBuilder builder(size);
   std::vector<flatbuffers::Offset<wire::transfer::Given>> given;
@@ -89,7 +90,7 @@ Decoded read(const wire::transfer::StateRequest& in) {
   for (std::size_t i = 0; i < count; ++i) {
     const auto* want = in.wants()->Get(static_cast<flatbuffers::uoffset_t>(i));
     places += wire::size_of(want->places());
-    if (places > kMaxStatePlaces) return refused(RejectReason::oversized);
+    if (places > kMaxStateLeaves) return refused(RejectReason::oversized);
     wants.push_back({want->index(), {}});
     if (want->places() != nullptr) wants.back().places.assign(want->places()->begin(), want->places()->end());
   }

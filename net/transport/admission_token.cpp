@@ -33,7 +33,7 @@ AdmissionToken read_admission_token(ByteView bytes, const CurvePublicKey& transi
 
 bool AdmissionTokenChecker::takes(const AdmissionToken& admission_token, const CurveSecretKey& server,
                                   Clock::time_point now) {
-  const auto [entry, is_new] = knockers_.try_emplace(admission_token.client);
+  const auto [entry, is_new] = clients_.try_emplace(admission_token.client);
   auto& [shared, next_admission_token] = entry->second;
   if (is_new) shared = BoxKey::between(admission_token.client, server);
   if (!shared || now < next_admission_token) return false;
@@ -43,8 +43,8 @@ bool AdmissionTokenChecker::takes(const AdmissionToken& admission_token, const C
   return true;
 }
 
-void AdmissionTokenChecker::has_come_in(const CurvePublicKey& client) {
-  if (const auto found = knockers_.find(client); found != knockers_.end()) found->second.next_admission_token = {};
+void AdmissionTokenChecker::on_connected(const CurvePublicKey& client) {
+  if (const auto found = clients_.find(client); found != clients_.end()) found->second.next_admission_token = {};
 }
 
 }  // namespace breakwater

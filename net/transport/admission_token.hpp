@@ -29,14 +29,14 @@ class AdmissionTokenChecker {
   // one that counts, the key's knocks mean nothing for a second, or until that connection has come in.
   // The caller guarantees that `knock.client` is admitted; that bounds the memory and the work.
   bool takes(const AdmissionToken& admission_token, const CurveSecretKey& server, Clock::time_point now);
-  void has_come_in(const CurvePublicKey& client);
+  void on_connected(const CurvePublicKey& client);
 
  private:
-  struct Knocker {
+  struct ClientState {
     std::optional<BoxKey> shared;
     Clock::time_point next_admission_token;
   };
-  std::map<CurvePublicKey, Knocker> knockers_;
+  std::map<CurvePublicKey, ClientState> clients_;
 };
 
 }  // namespace breakwater

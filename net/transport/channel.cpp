@@ -22,7 +22,7 @@ constexpr std::size_t kMaxHeaderBytes = 9;
 // The body of a message: name | nonce u64 big-endian | box of: flags u8 (zero here), the message
 constexpr std::string_view kMessage = "\x07MESSAGE";
 constexpr std::size_t kMessageOverhead = kMessage.size() + 8 + BoxKey::kTagBytes + 1;
-constexpr std::size_t kUsualRoom = std::size_t{16} << 10;  // two reads of ZeroMQ
+constexpr std::size_t kUsualBufferBytes = std::size_t{16} << 10;  // two reads of ZeroMQ
 
 void write_header(std::uint8_t flags, std::size_t size, Writer& out) {
   if (size <= UINT8_MAX) out.u8(flags).u8(static_cast<std::uint8_t>(size));
@@ -38,16 +38,17 @@ std::string_view message_prefix(bool of_server) { return of_server ? "CurveZMQME
 
 }  // namespace
 
-Channel Channel::of_client(const CurveKeyPair& own, const CurvePublicKey& server, std::size_t max_bytes, bool knocks) {
+Channel Channel::of_client(const CurveKeyPair& own, const CurvePublicKey& server, std::size_t max_bytes,
+                           bool sends_token) {
   Channel channel(own, false, max_bytes);
-  channel.knocks_ = knocks;
+  channel.sends_token_ = sends_token;
   channel.peer_ = server;
   return channel;
 }
 
-Channel Channel::of_server(const CurveKeyPair& own, std::size_t max_bytes, const CurveKeyPair* guest) {
+Channel Channel::of_server(const CurveKeyPair& own, std::size_t max_bytes, const CurveKeyPair* anonymous) {
   Channel channel(own, true, max_bytes);
-  channel.guest_ = guest;
+  channel.anonymous_ = anonymous;
   return channel;
 }
 
@@ -64,7 +65,7 @@ Bytes Channel::opening() {
 
 void Channel::arrived(ByteView bytes) {
   // A server's farewell may arrive in the same read as its READY.
-  const std::size_t limit = state_ == State::ready ? kUsualRoom : kMaxHandshakeBytes;
+  const std::size_t limit = state_ == State::ready ? kUsualBufferBytes : kMaxHandshakeBytes;
   if (!is_open() && !waits_for_renewal() && input_.size() - consumed_ + bytes.size() > limit) fail();
   if (is_broken()) return;
   input_.insert(input_.end(), bytes.begin(), bytes.end());
@@ -95,7 +96,7 @@ std::optional<ByteView> Channel::peek_frame() {
   const std::uint8_t flags = in.u8();
   const std::uint64_t size = (flags & kLong) != 0 ? in.ordered_u64() : in.u8();
   if (in.failed()) {
-    make_room(0);
+    reserve_input(0);
     return std::nullopt;
   }
   // libzmq does not mark the commands of its handshake as commands.
@@ -104,7 +105,7 @@ std::optional<ByteView> Channel::peek_frame() {
   if ((flags & ~allowed) != 0 || size > (is_message ? max_bytes_ + kMessageOverhead : kMaxHandshakeBytes))
     return fail();
   if (size <= in.remaining()) return in.raw(size);
-  make_room(size);
+  reserve_input(size);
   return std::nullopt;
 }
 
@@ -116,11 +117,11 @@ void Channel::consume(ByteView frame) {
 }
 
 // Drops the consumed bytes. The buffer then fits the current frame, however large the previous frame was.
-void Channel::make_room(std::size_t frame_bytes) {
+void Channel::reserve_input(std::size_t frame_bytes) {
   input_.erase(input_.begin(), input_.begin() + static_cast<std::ptrdiff_t>(consumed_));
   consumed_ = 0;
-  if (input_.capacity() > frame_bytes + kUsualRoom) input_.shrink_to_fit();
-  if (frame_bytes > kMaxHandshakeBytes) input_.reserve(frame_bytes + kUsualRoom);
+  if (input_.capacity() > frame_bytes + kUsualBufferBytes) input_.shrink_to_fit();
+  if (frame_bytes > kMaxHandshakeBytes) input_.reserve(frame_bytes + kUsualBufferBytes);
 }
 
 bool Channel::has_step() {
@@ -131,7 +132,7 @@ bool Channel::has_step() {
 }
 
 Bytes Channel::offer_renewal() {
-  BW_ASSERT(is_server_ && is_open() && !serves_as_guest());
+  BW_ASSERT(is_server_ && is_open() && !uses_anonymous_key());
   state_ = State::renew;
   Writer out;
   write_command(as_bytes(kOffer), out);
@@ -175,7 +176,7 @@ std::optional<BoxKey::Nonce> Channel::read_nonce(std::string_view prefix, Reader
   return nonce_of(prefix, bytes);
 }
 
-std::optional<ByteView> Channel::next_message(Bytes& room) {
+std::optional<ByteView> Channel::next_message(Bytes& buffer) {
   const std::optional<ByteView> frame = is_open() ? peek_frame() : std::nullopt;
   if (!frame) return std::nullopt;
   // An offer stays in the buffer until the client knows the new key. Nothing may follow it.
@@ -186,8 +187,8 @@ std::optional<ByteView> Channel::next_message(Bytes& room) {
   if (frame->size() < kMessageOverhead || as_text(in.raw(kMessage.size())) != kMessage) return fail();
   const std::optional<BoxKey::Nonce> nonce = read_nonce(message_prefix(!is_server_), in);
   const std::size_t size = frame->size() - kMessageOverhead;
-  if (room.size() < 8 + size) room.resize(8 + size);
-  const std::span<std::uint8_t> text = std::span(room).subspan(7, 1 + size);
+  if (buffer.size() < 8 + size) buffer.resize(8 + size);
+  const std::span<std::uint8_t> text = std::span(buffer).subspan(7, 1 + size);
   if (!nonce || !key_->open_into(*nonce, in.raw(in.remaining()), text) || text[0] != 0) return fail();
   return text.subspan(1);
 }

@@ -28,9 +28,9 @@ class Channel {
   // `own` and `guest` must outlive the channel. `max_bytes` limits the size of one incoming message. With `knocks`,
   // the HELLO carries a knock (net/transport/admission_token.hpp).
   static Channel of_client(const CurveKeyPair& own, const CurvePublicKey& server, std::size_t max_bytes,
-                           bool knocks = false);
+                           bool sends_token = false);
   // With `guest`, the server also answers a HELLO for that key, but then only to a client that has the same key.
-  static Channel of_server(const CurveKeyPair& own, std::size_t max_bytes, const CurveKeyPair* guest = nullptr);
+  static Channel of_server(const CurveKeyPair& own, std::size_t max_bytes, const CurveKeyPair* anonymous = nullptr);
 
   // Returns the bytes that this side sends first. Call it once.
   Bytes opening();
@@ -45,7 +45,7 @@ class Channel {
   Bytes step();
   bool has_answered_hello() const { return state_ == State::initiate; }
   // True if this server has answered with the guest's key.
-  bool serves_as_guest() const { return guest_ != nullptr && own_->public_key == guest_->public_key; }
+  bool uses_anonymous_key() const { return anonymous_ != nullptr && own_->public_key == anonymous_->public_key; }
   bool is_open() const { return state_ == State::open; }
   bool is_broken() const { return state_ == State::broken; }
   // The peer's key, which is authenticated once the channel is open.
@@ -60,7 +60,7 @@ class Channel {
 
   void limit_messages(std::size_t max_bytes) { max_bytes_ = max_bytes; }
   // Decrypts the next complete message into `room`, aligned to 8 bytes. Call it until it returns nothing.
-  std::optional<ByteView> next_message(Bytes& room);
+  std::optional<ByteView> next_message(Bytes& buffer);
   // The caller guarantees that the channel is open, and sends sealed messages in this order.
   Bytes seal(ByteView message);
   // The memory that the input buffer uses.
@@ -78,7 +78,7 @@ class Channel {
   std::optional<ByteView> peek_frame();
   bool is_at_command() const;
   void consume(ByteView frame);
-  void make_room(std::size_t frame_bytes);
+  void reserve_input(std::size_t frame_bytes);
   std::nullopt_t fail();
   static BoxKey::Nonce nonce_of(std::string_view prefix, ByteView rest);
   BoxKey::Nonce write_nonce(std::string_view prefix, Writer& out);
@@ -100,9 +100,9 @@ class Channel {
   void agree_on_key();
 
   const CurveKeyPair* own_;
-  const CurveKeyPair* guest_ = nullptr;
+  const CurveKeyPair* anonymous_ = nullptr;
   bool is_server_;
-  bool knocks_ = false;
+  bool sends_token_ = false;
   std::size_t max_bytes_;
   State state_ = State::greeting;
   CurvePublicKey peer_;

@@ -60,7 +60,7 @@ std::optional<Bytes> Channel::hello() {
   transient_ = new_curve_key_pair();
   key_ = BoxKey::between(peer_, transient_.secret_key);
   if (!key_) return std::nullopt;
-  Bytes padding = knocks_ ? admission_token_bytes(*own_, peer_, transient_.public_key) : Bytes();
+  Bytes padding = sends_token_ ? admission_token_bytes(*own_, peer_, transient_.public_key) : Bytes();
   padding.resize(kPaddingBytes);
   Writer out;
   out.raw(as_bytes(kHello)).raw(padding).fixed(transient_.public_key);
@@ -90,8 +90,8 @@ std::optional<Bytes> Channel::on_hello(Reader& in) {
     return key_ && key_->open(*their_nonce, zeros) == Bytes(kHelloZeros);
   };
   if (!is_for(*own_)) {
-    if (guest_ == nullptr || !is_for(*guest_)) return std::nullopt;
-    own_ = guest_;
+    if (anonymous_ == nullptr || !is_for(*anonymous_)) return std::nullopt;
+    own_ = anonymous_;
   }
   transient_ = new_curve_key_pair();
   cookie_ = random_bytes(kCookieBytes);
@@ -138,7 +138,7 @@ std::optional<Bytes> Channel::on_initiate(Reader& in) {
   wipe(transient_.secret_key);
   if (inside.failed() || !vouching) return std::nullopt;
   // Anybody can pose as a server with the guest's key, so a real client must not be heard on such a connection.
-  if (serves_as_guest() && peer_ != guest_->public_key) return std::nullopt;
+  if (uses_anonymous_key() && peer_ != anonymous_->public_key) return std::nullopt;
   if (vouching->open(nonce_of(kVouchNonce, nonce), vouch) != vouch_for(peer_transient_, own_->public_key)) {
     return std::nullopt;
   }

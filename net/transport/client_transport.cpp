@@ -42,7 +42,7 @@ class ClientIo {
   // Marks the sockets that may have input. Waits at most `timeout` for the first one.
   void wait(std::chrono::milliseconds timeout) {
     std::array<epoll_event, 256> events;
-    const int wait_ms = static_cast<int>(std::clamp(timeout, {}, kBetweenLooks).count());
+    const int wait_ms = static_cast<int>(std::clamp(timeout, {}, kPollInterval).count());
     const int count = ::epoll_wait(epoll_fd_, events.data(), static_cast<int>(events.size()), wait_ms);
     for (int i = 0; i < count; ++i) {
       static_cast<StreamSocket::Signal*>(events[static_cast<std::size_t>(i)].data.ptr)->is_set = true;
@@ -92,7 +92,7 @@ class ZmqClientTransport final : public ClientTransport {
   explicit ZmqClientTransport(ClientTransportConfig config)
       : config_(std::move(config)),
         io_(config_.io != nullptr ? config_.io : make_client_io()),
-        pace_(config_.servers.size(), config_.liars) {
+        rate_limiter_(config_.servers.size(), config_.max_faulty) {
     ++io_->clients;
   }
   ~ZmqClientTransport() override {
@@ -104,15 +104,15 @@ class ZmqClientTransport final : public ClientTransport {
   void send(ReplicaId to, ByteView frame) override;
   std::size_t poll(std::chrono::milliseconds timeout, const FrameHandler& on_frame) override;
   std::optional<TransportError> renew(std::map<ReplicaId, ClientTransportConfig::Server> servers,
-                                      std::size_t liars) override;
+                                      std::size_t max_faulty) override;
   std::size_t open_links() const override {
     return std::ranges::count_if(servers_, [](const Server& server) { return server.link->is_connected(); });
   }
   // Advances the handshakes, and sends the queued packs.
-  void tend(Clock::time_point now);
+  void maintain(Clock::time_point now);
   bool may_have_input() const {
     return std::ranges::any_of(servers_, [&](const Server& server) {
-      return server.link->has_work() || (server.may_have_frames() && room_of(server) > 0);
+      return server.link->has_work() || (server.may_have_frames() && allowance_of(server) > 0);
     });
   }
   // The time at which the next link wants to connect again.
@@ -125,17 +125,19 @@ class ZmqClientTransport final : public ClientTransport {
 
  private:
   std::size_t place_of(const Server& server) const { return static_cast<std::size_t>(&server - servers_.data()); }
-  std::uint64_t room_of(const Server& server) const { return pace_.room(place_of(server), io_->clients); }
+  std::uint64_t allowance_of(const Server& server) const {
+    return rate_limiter_.allowance(place_of(server), io_->clients);
+  }
   std::optional<TransportError> connect(ReplicaId id, const ClientTransportConfig::Server& server,
                                         std::optional<Clock::time_point> start_at = {});
   void send_pack(Server& server) const;
-  std::size_t hand_over(Server& server, const FrameHandler& on_frame);
+  std::size_t deliver_frames(Server& server, const FrameHandler& on_frame);
 
   ClientTransportConfig config_;
   std::shared_ptr<ClientIo> io_;  // outlives every socket below
   std::vector<Server> servers_;
-  ReplyRateLimiter pace_;
-  Bytes room_;  // the buffer for the current message
+  ReplyRateLimiter rate_limiter_;
+  Bytes buffer_;  // the buffer for the current message
 };
 
 std::optional<TransportError> ZmqClientTransport::start() {
@@ -153,7 +155,7 @@ std::optional<TransportError> ZmqClientTransport::connect(ReplicaId id, const Cl
   const TransportLimits& limits = config_.limits;
   const Link::Peer peer{server.endpoint, server.key, max_pack_bytes(limits.replica_message_bytes)};
   auto link = Link::open(io_->context, io_->resolver, config_.keys, peer, limits,
-                         {kPiecesAheadOfClient, 0, kKernelBufferOfClient}, start_at);
+                         {kReadAheadChunksPerClient, 0, kKernelBufferOfClient}, start_at);
   if (!link) return link.error();
   io_->add((*link)->socket());
   servers_.push_back({id, std::move(*link), FramePack(limits.client_message_bytes)});
@@ -161,7 +163,7 @@ std::optional<TransportError> ZmqClientTransport::connect(ReplicaId id, const Cl
 }
 
 std::optional<TransportError> ZmqClientTransport::renew(std::map<ReplicaId, ClientTransportConfig::Server> servers,
-                                                        std::size_t liars) {
+                                                        std::size_t max_faulty) {
   for (Server& server : std::exchange(servers_, {})) {
     const auto next = servers.find(server.id);
     const ClientTransportConfig::Server& before = config_.servers.at(server.id);
@@ -173,7 +175,7 @@ std::optional<TransportError> ZmqClientTransport::renew(std::map<ReplicaId, Clie
     }
     if (has_new_key) {
       server.unread.clear();
-      server.link->hurry();
+      server.link->start_fast_retry();
       server.link->follow(next->second.key);
     }
     server.waiting.clear();
@@ -181,16 +183,16 @@ std::optional<TransportError> ZmqClientTransport::renew(std::map<ReplicaId, Clie
     servers_.push_back(std::move(server));
   }
   config_.servers = std::move(servers);
-  config_.liars = liars;
-  pace_ = ReplyRateLimiter(config_.servers.size(), liars);
+  config_.max_faulty = max_faulty;
+  rate_limiter_ = ReplyRateLimiter(config_.servers.size(), max_faulty);
   // Where servers may lie, any of them passes a request on, and one more than the liars are enough for an answer.
-  const bool can_go_on = liars > 0 && servers_.size() > liars;
+  const bool can_go_on = max_faulty > 0 && servers_.size() > max_faulty;
   std::optional<TransportError> failure;
   for (const auto& [id, server] : config_.servers) {
     if (std::ranges::find(servers_, id, &Server::id) != servers_.end()) continue;
     if (auto error = connect(id, server, can_go_on ? std::optional(io_->next_turn()) : std::nullopt))
       failure = std::move(error);
-    else servers_.back().link->hurry();
+    else servers_.back().link->start_fast_retry();
   }
   return failure;
 }
@@ -198,7 +200,7 @@ std::optional<TransportError> ZmqClientTransport::renew(std::map<ReplicaId, Clie
 void ZmqClientTransport::send(ReplicaId to, ByteView frame) {
   const auto server = std::ranges::find(servers_, to, &Server::id);
   if (server == servers_.end() || static_cast<std::int64_t>(frame.size()) > config_.limits.client_message_bytes) return;
-  if (!server->waiting.has_room(frame)) send_pack(*server);
+  if (!server->waiting.has_capacity(frame)) send_pack(*server);
   server->waiting.add(frame);
 }
 
@@ -210,11 +212,11 @@ void ZmqClientTransport::send_pack(Server& server) const {
   server.waiting.clear();
 }
 
-void ZmqClientTransport::tend(Clock::time_point now) {
-  pace_.advance(now);
+void ZmqClientTransport::maintain(Clock::time_point now) {
+  rate_limiter_.advance(now);
   for (Server& server : servers_) {
     server.link->set_links_to_peer(io_->clients);
-    server.link->tend(now);
+    server.link->maintain(now);
     for (; !server.unsent.empty() && server.link->is_connected(); server.unsent.pop_front()) {
       server.link->send(server.unsent.front());
     }
@@ -222,18 +224,18 @@ void ZmqClientTransport::tend(Clock::time_point now) {
   }
 }
 
-std::size_t ZmqClientTransport::hand_over(Server& server, const FrameHandler& on_frame) {
-  const std::uint64_t allowed = std::min(room_of(server), kBytesPerPoll);
-  std::size_t handed_over = 0;
+std::size_t ZmqClientTransport::deliver_frames(Server& server, const FrameHandler& on_frame) {
+  const std::uint64_t allowed = std::min(allowance_of(server), kBytesPerPoll);
+  std::size_t delivered = 0;
   std::uint64_t cost = 0;
   const auto take = [&](ByteView frame) {
     cost += kAnswerFrameBytes;
-    ++handed_over;
+    ++delivered;
     on_frame(server.id, frame);
   };
   for (; !server.unread.empty() && cost < allowed; server.unread.pop_front()) take(server.unread.front());
-  while (cost < allowed && handed_over < kFramesPerPoll) {
-    const std::optional<ByteView> pack = server.link->receive(room_, cost, allowed);
+  while (cost < allowed && delivered < kFramesPerPoll) {
+    const std::optional<ByteView> pack = server.link->receive(buffer_, cost, allowed);
     if (!pack) break;
     const auto frames = unpack_frames(*pack).value_or(std::vector<ByteView>{});
     if (frames.empty()) cost += kAnswerFrameBytes;  // ignore a malformed pack
@@ -242,8 +244,8 @@ std::size_t ZmqClientTransport::hand_over(Server& server, const FrameHandler& on
       else server.unread.emplace_back(frame.begin(), frame.end());
     }
   }
-  pace_.read(place_of(server), cost);
-  return handed_over;
+  rate_limiter_.read(place_of(server), cost);
+  return delivered;
 }
 
 std::size_t ZmqClientTransport::poll(std::chrono::milliseconds timeout, const FrameHandler& on_frame) {
@@ -253,12 +255,12 @@ std::size_t ZmqClientTransport::poll(std::chrono::milliseconds timeout, const Fr
   }
   for (;;) {
     const Clock::time_point now = Clock::now();
-    tend(now);
-    std::size_t handed_over = 0;
+    maintain(now);
+    std::size_t delivered = 0;
     for (Server& server : servers_) {
-      if (server.may_have_frames()) handed_over += hand_over(server, on_frame);
+      if (server.may_have_frames()) delivered += deliver_frames(server, on_frame);
     }
-    if (handed_over > 0 || now >= deadline) return handed_over;
+    if (delivered > 0 || now >= deadline) return delivered;
     const Clock::time_point until = may_have_input() ? now : std::min(deadline, due());
     io_->wait(std::chrono::ceil<std::chrono::milliseconds>(until - now));
   }
@@ -273,9 +275,9 @@ std::vector<ClientTransport*> ClientTransport::wait_any(const std::vector<Client
   const auto own = [](ClientTransport* transport) { return static_cast<ZmqClientTransport*>(transport); };
   const auto has_input = [&](ClientTransport* transport) { return own(transport)->may_have_input(); };
   const Clock::time_point now = Clock::now();
-  Clock::time_point until = now + std::min(timeout, kBetweenLooks);
+  Clock::time_point until = now + std::min(timeout, kPollInterval);
   for (ClientTransport* transport : transports) {
-    own(transport)->tend(now);
+    own(transport)->maintain(now);
     until = std::min(until, has_input(transport) ? now : own(transport)->due());
   }
   own(transports.front())->io().wait(std::chrono::ceil<std::chrono::milliseconds>(until - now));

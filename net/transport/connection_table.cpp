@@ -6,32 +6,35 @@
 namespace breakwater {
 
 namespace {
-constexpr std::size_t kStrangersAlwaysKept = 64;
+constexpr std::size_t kMinUnauthenticatedKept = 64;
 bool bounds_connections_of_a_key() { return !mutant(Mutant::connections_unbounded); }
 }  // namespace
 
-std::optional<ConnectionTable::Id> ConnectionTable::came(Id id, const std::string& address, bool is_from_familiar) {
+std::optional<ConnectionTable::Id> ConnectionTable::on_accepted(Id id, const std::string& address,
+                                                                bool is_from_familiar) {
   left(id);
   add(id, Address(address, is_from_familiar));
   // A member that missed a reconfiguration comes as a guest. So on a full port, strangers lose most of their room
   // first.
-  const bool is_full = holders_.size() > room_.all;
-  if (strangers_ > room_.strangers || (is_full && strangers_ > kStrangersAlwaysKept)) {
-    const auto is_unfamiliar = [](const Holder& holder) { return is_stranger(holder) && !is_familiar(holder); };
-    return drop_oldest_of(greediest(2 * familiar_ > strangers_ ? is_familiar : +is_unfamiliar));
+  const bool is_full = holders_.size() > capacity_.all;
+  if (unauthenticated_ > capacity_.unauthenticated || (is_full && unauthenticated_ > kMinUnauthenticatedKept)) {
+    const auto is_unfamiliar = [](const Holder& holder) { return is_unauthenticated(holder) && !is_familiar(holder); };
+    return drop_oldest_of(largest_holder(2 * familiar_ > unauthenticated_ ? is_familiar : +is_unfamiliar));
   }
   if (!is_full) return std::nullopt;
-  for (const Holder& first : {Holder(kGuests), Holder(Retired())}) {
+  for (const Holder& first : {Holder(kAnonymousOwner), Holder(Retired())}) {
     if (const auto held = held_.find(first); held != held_.end()) return drop_oldest_of(held);
   }
-  return drop_oldest_of(greediest([](const Holder&) { return true; }));
+  return drop_oldest_of(largest_holder([](const Holder&) { return true; }));
 }
 
-std::optional<ConnectionTable::Id> ConnectionTable::belongs_to(Id id, std::uint32_t owner) {
+std::optional<ConnectionTable::Id> ConnectionTable::set_owner(Id id, std::uint32_t owner) {
   left(id);
   add(id, owner);
   const auto held = held_.find(owner);
-  const std::size_t limit = owner == kGuests ? room_.of_guests : is_learner(owner) ? room_.of_learner : room_.of_one;
+  const std::size_t limit = owner == kAnonymousOwner ? capacity_.anonymous_total
+                            : is_learner(owner)      ? capacity_.per_learner
+                                                     : capacity_.per_key;
   if (held->second.size() <= limit || !bounds_connections_of_a_key()) return std::nullopt;
   return drop_oldest_of(held);
 }
@@ -47,7 +50,7 @@ void ConnectionTable::left(Id id) {
   const auto held = held_.find(known.mapped());
   held->second.erase(id);
   if (held->second.empty()) held_.erase(held);
-  strangers_ -= is_stranger(known.mapped());
+  unauthenticated_ -= is_unauthenticated(known.mapped());
   familiar_ -= is_familiar(known.mapped());
 }
 
@@ -63,7 +66,7 @@ void ConnectionTable::no_longer_familiar(const std::string& address) {
 void ConnectionTable::add(Id id, const Holder& holder) {
   held_[holder].insert(id);
   holders_.emplace(id, holder);
-  strangers_ += is_stranger(holder);
+  unauthenticated_ += is_unauthenticated(holder);
   familiar_ += is_familiar(holder);
 }
 
@@ -75,7 +78,7 @@ ConnectionTable::Id ConnectionTable::drop_oldest_of(Held::const_iterator holder)
 
 // In a tie, picks the holder with the oldest connection. So strangers with one connection from each of a thousand
 // addresses cannot keep a newcomer out by staying.
-ConnectionTable::Held::const_iterator ConnectionTable::greediest(bool (*is_among)(const Holder&)) const {
+ConnectionTable::Held::const_iterator ConnectionTable::largest_holder(bool (*is_among)(const Holder&)) const {
   auto limit = held_.end();
   for (auto it = held_.begin(); it != held_.end(); ++it) {
     if (!is_among(it->first)) continue;

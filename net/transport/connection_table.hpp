@@ -20,15 +20,16 @@ namespace breakwater {
 // retired connections. Uses no sockets and no clock. One thread.
 class ConnectionTable {
  public:
-  using Id = std::uint64_t;                                    // rises with each connection
-  static constexpr std::uint32_t kGuests = 0xFFFF'FFFF;        // the owner of all guests' connections
-  static constexpr std::uint32_t kFirstLearner = 0xFFFF'0000;  // the owners up to kGuests are members or newcomers
-  static bool is_learner(std::uint32_t owner) { return owner >= kFirstLearner && owner != kGuests; }
-  explicit ConnectionTable(ConnectionRoom room) : room_(room) {}
+  using Id = std::uint64_t;                                      // rises with each connection
+  static constexpr std::uint32_t kAnonymousOwner = 0xFFFF'FFFF;  // the owner of all guests' connections
+  static constexpr std::uint32_t kFirstLearner =
+      0xFFFF'0000;  // the owners up to kAnonymousOwner are members or newcomers
+  static bool is_learner(std::uint32_t owner) { return owner >= kFirstLearner && owner != kAnonymousOwner; }
+  explicit ConnectionTable(ConnectionLimits capacity) : capacity_(capacity) {}
 
   // Each returns the connection that the caller must close to make room, if any. This class forgets that connection.
-  std::optional<Id> came(Id id, const std::string& address, bool is_from_familiar = false);
-  std::optional<Id> belongs_to(Id id, std::uint32_t owner);
+  std::optional<Id> on_accepted(Id id, const std::string& address, bool is_from_familiar = false);
+  std::optional<Id> set_owner(Id id, std::uint32_t owner);
   // The connection is about to be closed. It still takes room, but no longer counts against its owner.
   void retire(Id id);
   void left(Id id);
@@ -36,23 +37,25 @@ class ConnectionTable {
   void no_longer_familiar(const std::string& address);
 
   std::size_t size() const { return holders_.size(); }
-  std::size_t strangers() const { return strangers_; }
+  std::size_t unauthenticated() const { return unauthenticated_; }
 
  private:
   using Retired = std::monostate;
   using Address = std::pair<std::string, bool>;  // of strangers, and whether it is familiar
   using Holder = std::variant<Address, std::uint32_t, Retired>;
   using Held = std::map<Holder, std::set<Id>>;
-  static bool is_stranger(const Holder& holder) { return holder.index() == 0; }
-  static bool is_familiar(const Holder& holder) { return is_stranger(holder) && std::get<Address>(holder).second; }
+  static bool is_unauthenticated(const Holder& holder) { return holder.index() == 0; }
+  static bool is_familiar(const Holder& holder) {
+    return is_unauthenticated(holder) && std::get<Address>(holder).second;
+  }
   void add(Id id, const Holder& holder);
   Id drop_oldest_of(Held::const_iterator holder);
-  Held::const_iterator greediest(bool (*is_among)(const Holder&)) const;
+  Held::const_iterator largest_holder(bool (*is_among)(const Holder&)) const;
 
-  const ConnectionRoom room_;
+  const ConnectionLimits capacity_;
   Held held_;
   std::map<Id, Holder> holders_;
-  std::size_t strangers_ = 0, familiar_ = 0;  // the familiar ones are among the strangers
+  std::size_t unauthenticated_ = 0, familiar_ = 0;  // the familiar ones are among the strangers
 };
 
 }  // namespace breakwater

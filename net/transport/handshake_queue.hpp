@@ -37,11 +37,13 @@ class HandshakeQueue {
   // While steps have to wait, a crowded lane loses its oldest connection. Its turn would hardly come, and its client
   // should try again soon. A crowd must not fill the port's `room` for strangers: then a newcomer that is slow to say
   // HELLO would be displaced before it can knock.
-  std::optional<ConnectionTable::Id> hopeless(const Lane& lane, Clock::time_point now, std::size_t room) const {
-    constexpr std::size_t kLargestCrowd = 128;
-    const std::size_t crowd = std::min(kLargestCrowd, room / 2);
+  std::optional<ConnectionTable::Id> eviction_candidate(const Lane& lane, Clock::time_point now,
+                                                        std::size_t capacity) const {
+    constexpr std::size_t kMaxLaneSize = 128;
+    const std::size_t max_size = std::min(kMaxLaneSize, capacity / 2);
     const auto found = lanes_.find(lane);
-    if (now >= due_ || lane.second || found == lanes_.end() || found->second.ids.size() <= crowd) return std::nullopt;
+    if (now >= due_ || lane.second || found == lanes_.end() || found->second.ids.size() <= max_size)
+      return std::nullopt;
     return *found->second.ids.begin();
   }
 
@@ -49,7 +51,7 @@ class HandshakeQueue {
   Clock::time_point due() const { return lanes_.empty() ? Clock::time_point::max() : due_; }
   std::optional<ConnectionTable::Id> take(Clock::time_point now) {
     if (now < due()) return std::nullopt;
-    due_ = std::max(due_, now - kSecond) + kBetweenSteps;
+    due_ = std::max(due_, now - kSecond) + kStepInterval;
     if (!turns_[!was_favoured_].empty()) was_favoured_ = !was_favoured_;
     std::list<Lane>& turns = turns_[was_favoured_];
     const Lane lane = turns.front();
@@ -61,17 +63,17 @@ class HandshakeQueue {
   // Reports the time that the last step took, and returns how much that delays the next ones. A suspended process must
   // not delay them for long.
   Clock::duration took(Clock::duration time) {
-    constexpr Clock::duration kLongestStep = std::chrono::milliseconds(10);
+    constexpr Clock::duration kMaxStepTime = std::chrono::milliseconds(10);
     const Clock::duration delay =
-        std::max(kHandshakeShare * std::min(time, kLongestStep), kBetweenSteps) - kBetweenSteps;
+        std::max(kHandshakeShare * std::min(time, kMaxStepTime), kStepInterval) - kStepInterval;
     due_ += delay;
     return delay;
   }
   // The step was for an admitted key after all.
-  void forgive(Clock::duration delay) { due_ -= delay; }
+  void refund(Clock::duration delay) { due_ -= delay; }
 
  private:
-  static constexpr Clock::duration kSecond = std::chrono::seconds(1), kBetweenSteps = kSecond / kHandshakeStepsPerS;
+  static constexpr Clock::duration kSecond = std::chrono::seconds(1), kStepInterval = kSecond / kHandshakeStepsPerS;
   struct Waiting {
     std::set<ConnectionTable::Id> ids;
     bool is_favoured;

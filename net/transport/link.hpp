@@ -25,13 +25,13 @@ class Link {
                                                                    std::optional<Clock::time_point> start_at = {});
 
   // For the next two seconds the link retries quickly, because its peer is about to get the same configuration.
-  void hurry();
-  bool is_hurried(Clock::time_point now) const { return now < hurried_until_; }
+  void start_fast_retry();
+  bool is_in_fast_retry(Clock::time_point now) const { return now < fast_retry_until_; }
   // The peer has a new key. The link must be connected. It is not open until the peer has proved that key, on this
   // connection or on a new one.
   void follow(const CurvePublicKey& key);
-  // Advances the handshake, and reconnects. Call it when has_work(), at due(), and at least every kBetweenLooks.
-  void tend(Clock::time_point now);
+  // Advances the handshake, and reconnects. Call it when has_work(), at due(), and at least every kPollInterval.
+  void maintain(Clock::time_point now);
   bool has_work() const { return socket_.may_have_ended() || (!is_open() && socket_.may_have_input()); }
   Clock::time_point due() const { return connect_at_.value_or(Clock::time_point::max()); }
   // Makes the pauses between connections longer if many links of this process lead to the same peer.
@@ -43,7 +43,7 @@ class Link {
   // Returns false if the link is not open or is at its high-water mark.
   bool send(ByteView message, std::shared_ptr<Receiver> receiver = nullptr);
   // Returns the next message, in `room`. Adds the cost of each read to `cost`, in bytes, and stops at `most`.
-  std::optional<ByteView> receive(Bytes& room, std::uint64_t& cost, std::uint64_t limit);
+  std::optional<ByteView> receive(Bytes& buffer, std::uint64_t& cost, std::uint64_t limit);
   bool may_have_messages() const { return is_open() && (has_unread_ || socket_.may_have_input()); }
   std::optional<std::chrono::microseconds> round_trip() const {
     return is_connected() ? tcp_.round_trip() : std::nullopt;
@@ -57,9 +57,9 @@ class Link {
   std::optional<TransportError> start();
   std::size_t read_piece();
   void wait_for_renewal();
-  void shake_hands();
-  bool talks_back();
-  void hang_up();
+  void advance_handshake();
+  bool has_unexpected_input();
+  void disconnect();
 
   Resolver& resolver_;
   const CurveKeyPair& keys_;
@@ -70,11 +70,11 @@ class Link {
   std::optional<Channel> channel_;  // while there is a connection
   StreamSocket::Route route_ = 0;
   TcpConnection tcp_;
-  bool has_opened_ = false;  // this attempt has finished its handshake
-  bool knocks_ = false;      // every second attempt after one that has not
-  bool has_unread_ = false;  // the channel may hold unread messages
-  bool has_ended_ = false;   // it hangs up once they are read, or at the next look
-  Clock::time_point started_, handshake_until_, next_look_, hurried_until_;
+  bool has_opened_ = false;   // this attempt has finished its handshake
+  bool sends_token_ = false;  // every second attempt after one that has not
+  bool has_unread_ = false;   // the channel may hold unread messages
+  bool has_ended_ = false;    // it hangs up once they are read, or at the next look
+  Clock::time_point started_, handshake_until_, next_poll_, fast_retry_until_;
   std::optional<Clock::time_point> connect_at_;  // set after a hang-up, and while no address is known
   int failures_ = 0;                             // short attempts in a row
   int handshake_reads_ = 0;

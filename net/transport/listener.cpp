@@ -9,9 +9,9 @@ namespace breakwater {
 namespace {
 constexpr std::size_t kMaxSpared = 32;                         // addresses; the kernel limits the size of a filter
 constexpr int kStepsAtOnce = 16;                               // handshake steps; they delay votes
-constexpr int kPriceOfFailedStep = 4;                          // honest peers seldom fail
-constexpr auto kLongestWrite = std::chrono::milliseconds(50);  // of queued answers, before the listener moves
-constexpr auto kLongestEnd = std::chrono::seconds(10);         // ZeroMQ reports a close within this time, or never
+constexpr int kFailedStepCostFactor = 4;                       // honest peers seldom fail
+constexpr auto kWriteTimeout = std::chrono::milliseconds(50);  // of queued answers, before the listener moves
+constexpr auto kShutdownTimeout = std::chrono::seconds(10);    // ZeroMQ reports a close within this time, or never
 // A connection is closed once this many newer ones have been accepted.
 constexpr Listener::Id kMaxNewerConnections = Listener::Id{1} << 31;
 
@@ -29,24 +29,24 @@ Listener::Listener(zmq::context_t& context, const CurveKeyPair& keys, const Tran
       rules_(std::move(rules)),
       counters_(counters),
       socket_(context, limits, rules_.socket),
-      backlog_(rules_.room.strangers / 2),
-      connections_(rules_.room) {}
+      backlog_(rules_.capacity.unauthenticated / 2),
+      connections_(rules_.capacity) {}
 
 // --- renewal
 
 void Listener::admit(Admitted admitted, bool has_new_keys) {
   rules_.admitted = std::move(admitted);
-  knocks_ = {};
+  token_checker_ = {};
   std::vector<Id> unfinished;
   for (auto& [id, connection] : by_id_) {
     Channel& channel = connection.channel;
-    const bool has_old_key = has_new_keys && !channel.serves_as_guest();
+    const bool has_old_key = has_new_keys && !channel.uses_anonymous_key();
     if (has_old_key && channel.has_answered_hello()) unfinished.push_back(id);
     if (!connection.is_in_use()) continue;
     const auto entry = rules_.admitted.find(channel.peer());
     const bool keeps_right = entry != rules_.admitted.end() && entry->second == connection.owner;
     if (has_old_key || !keeps_right) retire(id, connection);
-    if (has_old_key && keeps_right && rules_.renews && !connection.is_guest() && channel.is_open()) {
+    if (has_old_key && keeps_right && rules_.renews && !connection.is_anonymous() && channel.is_open()) {
       connection.bytes_since_offer = 0;
       socket_.send(connection.route, channel.offer_renewal());
     }
@@ -79,13 +79,13 @@ void Listener::remember_address(std::uint32_t owner, const std::string& address)
 }
 
 void Listener::no_longer_familiar(const std::string& address) {
-  for (const std::string& source : {address, knocks_from(address)}) connections_.no_longer_familiar(source);
+  for (const std::string& source : {address, token_source_of(address)}) connections_.no_longer_familiar(source);
 }
 
 void Listener::retire(Id id, Connection& connection) {
   connection.is_retired = true;
-  connection.until = Clock::now() + kLastWords;
-  if (std::exchange(connection.waits, false)) connection.tcp.keep_waiting(false);
+  connection.until = Clock::now() + kDrainTime;
+  if (std::exchange(connection.waits, false)) connection.tcp.set_paused(false);
   if (reading_ == id) reading_.reset();
   connections_.retire(id);
 }
@@ -93,7 +93,7 @@ void Listener::retire(Id id, Connection& connection) {
 // ZeroMQ drops what it has not written yet. The kernel delivers the rest, as long as we hold the sockets open.
 void Listener::stop_listening() {
   const Clock::time_point now = Clock::now();
-  while (unread_->bytes > 0 && Clock::now() < now + kLongestWrite) {
+  while (unread_->bytes > 0 && Clock::now() < now + kWriteTimeout) {
     std::this_thread::sleep_for(std::chrono::microseconds(200));
   }
   while (!by_id_.empty()) {
@@ -105,7 +105,7 @@ void Listener::stop_listening() {
     to_shut_down_.erase(route);
     shut_down_.emplace(route, now);
   }
-  kept_waiting_.clear();
+  blocked_.clear();
   socket_.stop_listening();
 }
 
@@ -115,10 +115,10 @@ std::optional<Listener::Arrival> Listener::receive(std::size_t& pieces) {
   for (;;) {
     if (reading_) {
       Connection& connection = by_id_.at(*reading_);
-      if (const auto message = connection.channel.next_message(room_)) {
+      if (const auto message = connection.channel.next_message(buffer_)) {
         connection.short_reads = 0;
-        if (!connection.is_guest() || !is_early(connection)) return {{*reading_, *connection.owner, *message}};
-        if (connection.early_messages > kMaxEarlyGuestMessages) displace(reading_);
+        if (!connection.is_anonymous() || !is_early(connection)) return {{*reading_, *connection.owner, *message}};
+        if (connection.early_messages > kMaxEarlyAnonymousMessages) displace(reading_);
         continue;
       }
       if (connection.channel.is_broken()) {
@@ -138,15 +138,15 @@ std::optional<Listener::Arrival> Listener::receive(std::size_t& pieces) {
   }
 }
 
-bool Listener::is_early(Connection& guest) {
+bool Listener::is_early(Connection& anonymous) {
   const Clock::time_point now = Clock::now();
-  if (now < guest.next_message) {
-    ++guest.early_messages;
+  if (now < anonymous.next_message) {
+    ++anonymous.early_messages;
     ++counters_.early_guest_messages;
     return true;
   }
-  guest.next_message = now + std::chrono::milliseconds(kBetweenGuestMessagesMs);
-  guest.early_messages = 0;
+  anonymous.next_message = now + std::chrono::milliseconds(kAnonymousMessageIntervalMs);
+  anonymous.early_messages = 0;
   return false;
 }
 
@@ -168,24 +168,28 @@ void Listener::on_piece(const StreamSocket::Piece& piece) {
   if (known == ids_.end()) return backlog_.piece_of_new_or_ended(source_of_last_piece());
   const Id id = known->second;
   Connection& connection = by_id_.at(id);
-  if (connection.is_retired) return look_for_renewal(id, connection, piece.bytes);
+  if (connection.is_retired) return read_renewal(id, connection, piece.bytes);
   // The wait does not stop what is buffered already, and one client may have many connections full of junk.
-  if (rules_.has_pace && connection.waits && pace_.has_wasted_max(*connection.owner)) return displace(id);
+  if (rules_.is_rate_limited && connection.waits && rate_limiter_.has_max_penalty(*connection.owner))
+    return displace(id);
   connection.channel.arrived(piece.bytes);
   if (connection.owner) {
     arrived_[*connection.owner] += std::max(piece.bytes.size(), kMinReadBytes);
     if (piece.bytes.size() < kShortReadBytes && ++connection.short_reads > kShortReadsPerMessage) {
-      if (connection.is_guest()) return displace(id);
-      wasted(*connection.owner);
+      if (connection.is_anonymous()) return displace(id);
+      penalize(*connection.owner);
     }
     backlog_.piece_of_owner();
     reading_ = id;
   } else if (++connection.handshake_reads <= kMaxReadsOfHandshake && connection.channel.has_step()) {
-    const bool knocks = takes_admission_token(id, connection);
+    const bool has_token = takes_admission_token(id, connection);
     queue_step(id, connection);
-    const std::optional<Id> ousted =
-        knocks ? connections_.came(id, connection.source(), familiar_.contains(connection.address)) : std::nullopt;
-    displace(ousted ? ousted : queue_of(connection).hopeless(connection.lane(), Clock::now(), rules_.room.strangers));
+    const std::optional<Id> evicted =
+        has_token ? connections_.on_accepted(id, connection.source(), familiar_.contains(connection.address))
+                  : std::nullopt;
+    displace(evicted ? evicted
+                     : queue_of(connection)
+                           .eviction_candidate(connection.lane(), Clock::now(), rules_.capacity.unauthenticated));
   } else if (connection.handshake_reads > kMaxReadsOfHandshake || connection.channel.is_broken()) {
     ++counters_.refused_handshakes;
     end(id);
@@ -195,23 +199,23 @@ void Listener::on_piece(const StreamSocket::Piece& piece) {
 // Everybody has the guests' key, so their knocks mean nothing.
 bool Listener::takes_admission_token(Id id, Connection& connection) {
   const std::optional<AdmissionToken> admission_token =
-      connection.knocker ? std::nullopt : connection.channel.admission_token();
+      connection.token_owner ? std::nullopt : connection.channel.admission_token();
   const auto admitted = admission_token ? rules_.admitted.find(admission_token->client) : rules_.admitted.end();
-  if (admitted == rules_.admitted.end() || admitted->second == ConnectionTable::kGuests) return false;
-  if (!knocks_.takes(*admission_token, keys_.secret_key, Clock::now())) return false;
+  if (admitted == rules_.admitted.end() || admitted->second == ConnectionTable::kAnonymousOwner) return false;
+  if (!token_checker_.takes(*admission_token, keys_.secret_key, Clock::now())) return false;
   handshakes_.remove(connection.lane(), id);
-  connection.knocker = admitted->second;
+  connection.token_owner = admitted->second;
   return true;
 }
 
 // When hundreds knock at once, those that have begun must be able to finish.
 void Listener::queue_step(Id id, Connection& connection) {
-  if (connection.knocker) knocked_.add(connection.lane(), id, connection.channel.has_answered_hello());
+  if (connection.token_owner) token_handshakes_.add(connection.lane(), id, connection.channel.has_answered_hello());
   else handshakes_.add(connection.lane(), id, familiar_.contains(connection.address));
 }
 
 // A connection that breaks a rule here just stays retired, so that its peer can still read the farewell.
-void Listener::look_for_renewal(Id id, Connection& connection, ByteView bytes) {
+void Listener::read_renewal(Id id, Connection& connection, ByteView bytes) {
   connection.bytes_since_offer += std::max(bytes.size(), kMinReadBytes);
   if (!connection.channel.waits_for_renewal() || connection.bytes_since_offer > 2 * rules_.max_bytes) return;
   connection.channel.arrived(bytes);
@@ -225,23 +229,23 @@ void Listener::accept(StreamSocket::Route route) {
   const TcpConnection tcp = socket_.connection_of_last_piece();
   const std::string address = source_of_last_piece(), whole_address = whole_address_of(socket_.host_of_last_piece());
   backlog_.piece_of_new_or_ended(address);
-  Channel channel = Channel::of_server(keys_, rules_.max_bytes, rules_.guest);
+  Channel channel = Channel::of_server(keys_, rules_.max_bytes, rules_.anonymous);
   if (!socket_.send(route, channel.opening())) return;  // it has ended already
   by_id_.emplace(id,
                  Connection{route, tcp, address, whole_address, std::move(channel), Clock::now() + handshake_time_});
   ids_.emplace(route, id);
-  displace(connections_.came(id, address, familiar_.contains(address)));
-  if (buffers_grow() && by_id_.contains(id)) limit_stranger(id, tcp);
+  displace(connections_.on_accepted(id, address, familiar_.contains(address)));
+  if (buffers_grow() && by_id_.contains(id)) limit_unauthenticated(id, tcp);
 }
 
 // The connection is older than this call, so the stranger may have filled its buffer already.
-void Listener::limit_stranger(Id id, const TcpConnection& tcp) {
-  if (std::cmp_less_equal(tcp.limit_buffer(kKernelBufferOfStranger), 2 * kKernelBufferOfStranger)) return;
+void Listener::limit_unauthenticated(Id id, const TcpConnection& tcp) {
+  if (std::cmp_less_equal(tcp.limit_buffer(kKernelBufferUnauthenticated), 2 * kKernelBufferUnauthenticated)) return;
   ++counters_.refused_handshakes;
   end(id);
 }
 
-void Listener::shake_hands(Id id) {
+void Listener::advance_handshake(Id id) {
   Connection& connection = by_id_.at(id);
   Channel& channel = connection.channel;
   Bytes answer = channel.step();
@@ -251,19 +255,19 @@ void Listener::shake_hands(Id id) {
     return end(id);
   }
   // Bytes that came with the handshake would bypass the wait. The owner connects again later.
-  if (channel.is_open() && pace_.has_to_wait(admitted->second)) return displace(id);
+  if (channel.is_open() && rate_limiter_.is_throttled(admitted->second)) return displace(id);
   if (!socket_.send(connection.route, std::move(answer))) return end(id);
-  if (channel.is_open()) let_in(id, connection, admitted->second);
+  if (channel.is_open()) admit_connection(id, connection, admitted->second);
 }
 
-void Listener::let_in(Id id, Connection& connection, std::uint32_t owner) {
+void Listener::admit_connection(Id id, Connection& connection, std::uint32_t owner) {
   connection.owner = owner;
   connection.is_retired = false;
-  if (connection.knocker == owner) knocks_.has_come_in(connection.channel.peer());
+  if (connection.token_owner == owner) token_checker_.on_connected(connection.channel.peer());
   if (buffers_grow()) connection.tcp.let_buffer_grow();
-  keep_pace(connection);
-  if (connection.is_guest()) {
-    let_guest_in(connection);
+  apply_rate_limit(connection);
+  if (connection.is_anonymous()) {
+    admit_anonymous(connection);
   } else {
     remember_address(owner, connection.whole_address);
     std::shared_ptr<Receiver>& receiver = receivers_[owner];
@@ -272,24 +276,24 @@ void Listener::let_in(Id id, Connection& connection, std::uint32_t owner) {
           std::make_shared<Receiver>(unread_, ConnectionTable::is_learner(owner) ? kMaxUnreadByLearner : SIZE_MAX);
     connection.receiver = receiver;
   }
-  displace(connections_.belongs_to(id, owner));
+  displace(connections_.set_owner(id, owner));
 }
 
-void Listener::let_guest_in(Connection& connection) {
-  connection.receiver = std::make_shared<Receiver>(std::make_shared<SendBudget>(SIZE_MAX, kMaxUnreadByGuest));
-  connection.channel.limit_messages(kMaxGuestMessageBytes);
+void Listener::admit_anonymous(Connection& connection) {
+  connection.receiver = std::make_shared<Receiver>(std::make_shared<SendBudget>(SIZE_MAX, kMaxUnreadByAnonymous));
+  connection.channel.limit_messages(kMaxAnonymousMessageBytes);
   std::vector<Id> of_address;
   for (const auto& [id, other] : by_id_) {
-    if (other.is_guest() && other.address == connection.address && &other != &connection) of_address.push_back(id);
+    if (other.is_anonymous() && other.address == connection.address && &other != &connection) of_address.push_back(id);
   }
-  if (of_address.size() >= kMaxGuestsOfAddress) displace(of_address.front());
+  if (of_address.size() >= kMaxAnonymousPerAddress) displace(of_address.front());
 }
 
 // --- slowing and closing connections
 
 Listener::Clock::time_point Listener::due() const {
   return reading_ || socket_.may_have_input() ? Clock::time_point()
-                                              : std::min({next_look_, handshakes_.due(), knocked_.due()});
+                                              : std::min({next_poll_, handshakes_.due(), token_handshakes_.due()});
 }
 
 void Listener::take_steps(HandshakeQueue& queue, Clock::time_point now) {
@@ -297,41 +301,41 @@ void Listener::take_steps(HandshakeQueue& queue, Clock::time_point now) {
     const std::optional<Id> id = queue.take(now);
     if (!id) break;
     const Clock::duration used = processor_time();
-    shake_hands(*id);
+    advance_handshake(*id);
     const auto left = by_id_.find(*id);
-    if (left != by_id_.end() && left->second.is_in_use() && !left->second.is_guest()) {
-      queue.forgive(std::exchange(left->second.handshake_delay, {}));
+    if (left != by_id_.end() && left->second.is_in_use() && !left->second.is_anonymous()) {
+      queue.refund(std::exchange(left->second.handshake_delay, {}));
       continue;
     }
-    if (left == by_id_.end()) queue.took(kPriceOfFailedStep * (processor_time() - used));
+    if (left == by_id_.end()) queue.took(kFailedStepCostFactor * (processor_time() - used));
     else left->second.handshake_delay += queue.took(processor_time() - used);
   }
 }
 
-void Listener::tend(Clock::time_point now) {
-  take_steps(knocked_, now);
+void Listener::maintain(Clock::time_point now) {
+  take_steps(token_handshakes_, now);
   take_steps(handshakes_, now);
   shut_down_ended(now);
-  pace_newcomers();
-  if (now < next_look_) return;
-  next_look_ = now + kBetweenLooks;
-  if (rules_.has_pace) counters_.slowed_clients += pace_.arrived(arrived_, now);
-  else counters_.slowed_peers += pace_.arrived({}, now);
+  throttle_new_connections();
+  if (now < next_poll_) return;
+  next_poll_ = now + kPollInterval;
+  if (rules_.is_rate_limited) counters_.slowed_clients += rate_limiter_.arrived(arrived_, now);
+  else counters_.slowed_peers += rate_limiter_.arrived({}, now);
   arrived_.clear();
   std::vector<Id> too_old;
   for (auto& [id, connection] : by_id_) {
-    if (connection.is_in_use()) keep_pace(connection);
+    if (connection.is_in_use()) apply_rate_limit(connection);
     if (connection.is_in_use() ? last_id_ - id > kMaxNewerConnections : now >= connection.until) too_old.push_back(id);
   }
   for (const Id id : too_old) end(id);
   held_.erase(held_.begin(), held_.upper_bound(now));
   bound_memory();
   shut_down_ended(now);
-  std::erase_if(shut_down_, [&](const auto& entry) { return now - entry.second > kLongestEnd; });
+  std::erase_if(shut_down_, [&](const auto& entry) { return now - entry.second > kShutdownTimeout; });
 }
 
-void Listener::pace_newcomers() {
-  std::set<std::string> culprits = backlog_.culprits(), spared;
+void Listener::throttle_new_connections() {
+  std::set<std::string> flood_sources = backlog_.flood_sources(), spared;
   const auto spare_some = [&](const std::multiset<std::string>& addresses) {
     auto address = addresses.begin();
     for (std::size_t i = 0; i < kMaxSpared && address != addresses.end();
@@ -339,18 +343,18 @@ void Listener::pace_newcomers() {
       if (!address->empty() && backlog_.spares(*address)) spared.insert(*address);
     }
   };
-  if (!culprits.empty()) {
+  if (!flood_sources.empty()) {
     spare_some(expected_);
     spare_some(familiar_);
   }
-  if (culprits != kept_waiting_ || spared != spared_) keep_newcomers_waiting(socket_.listener(), culprits, spared);
-  kept_waiting_ = std::move(culprits);
+  if (flood_sources != blocked_ || spared != spared_) block_new_connections(socket_.listener(), flood_sources, spared);
+  blocked_ = std::move(flood_sources);
   spared_ = std::move(spared);
 }
 
-void Listener::keep_pace(Connection& connection) {
-  const bool waits = pace_.has_to_wait(*connection.owner);
-  if (std::exchange(connection.waits, waits) != waits) connection.tcp.keep_waiting(waits);
+void Listener::apply_rate_limit(Connection& connection) {
+  const bool waits = rate_limiter_.is_throttled(*connection.owner);
+  if (std::exchange(connection.waits, waits) != waits) connection.tcp.set_paused(waits);
 }
 
 // Closes a large connection of the owner that uses the most memory, and repeats until the rest fits. It takes the
@@ -358,7 +362,7 @@ void Listener::keep_pace(Connection& connection) {
 void Listener::bound_memory() {
   std::size_t all = 0;
   for (const auto& [id, connection] : by_id_) all += connection.channel.held_bytes();
-  if (all <= kMaxUnfinishedOfOne) return;
+  if (all <= kMaxPartialMessageBytesPerKey) return;
   struct Holding {
     std::size_t bytes = 0;
     std::set<std::pair<std::size_t, Id>> connections;
@@ -369,10 +373,10 @@ void Listener::bound_memory() {
     held[connection.owner].connections.emplace(connection.channel.held_bytes(), id);
   }
   for (;;) {
-    Holding& limit = std::ranges::max_element(held, {}, [](const auto& h) { return h.second.bytes; })->second;
-    if (all <= kMaxUnfinished && limit.bytes <= kMaxUnfinishedOfOne) return;
-    Holding& guests = held[ConnectionTable::kGuests];
-    Holding& largest = all > kMaxUnfinished && guests.bytes > 0 ? guests : limit;
+    Holding& heaviest = std::ranges::max_element(held, {}, [](const auto& h) { return h.second.bytes; })->second;
+    if (all <= kMaxPartialMessageBytes && heaviest.bytes <= kMaxPartialMessageBytesPerKey) return;
+    Holding& anonymous = held[ConnectionTable::kAnonymousOwner];
+    Holding& largest = all > kMaxPartialMessageBytes && anonymous.bytes > 0 ? anonymous : heaviest;
     const auto large = largest.connections.lower_bound({largest.connections.rbegin()->first / 2, Id()});
     const auto [bytes, id] =
         *std::ranges::min_element(large, largest.connections.end(), {}, [](const auto& c) { return c.second; });
@@ -392,7 +396,7 @@ void Listener::displace(std::optional<Id> id) {
 void Listener::end(Id id) {
   const Connection& connection = by_id_.at(id);
   // The bytes of an unfinished or forged message reach no caller. The clients' listener has counted them already.
-  if (connection.is_in_use() && !rules_.has_pace) wasted(*connection.owner, connection.channel.held_bytes());
+  if (connection.is_in_use() && !rules_.is_rate_limited) penalize(*connection.owner, connection.channel.held_bytes());
   to_shut_down_.emplace(connection.route, connection.tcp);
   for (const bool has_answered_hello : {false, true}) {
     queue_of(connection).remove({connection.source(), has_answered_hello}, id);

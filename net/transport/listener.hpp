@@ -18,11 +18,11 @@ class Listener {
   using Admitted = std::map<CurvePublicKey, std::uint32_t>;  // the owner of each key
   struct Rules {
     Admitted admitted;
-    ConnectionRoom room;
+    ConnectionLimits capacity;
     std::size_t max_bytes;  // per message
-    bool has_pace;          // an owner that sends too fast has to wait, even if its frames are useful
+    bool is_rate_limited;   // an owner that sends too fast has to wait, even if its frames are useful
     StreamSocket::Options socket;
-    const CurveKeyPair* guest = nullptr;  // see Channel::of_server; it must outlive the listener
+    const CurveKeyPair* anonymous = nullptr;  // see Channel::of_server; it must outlive the listener
     bool renews = false;  // when the listener takes new keys, its owners may prove them and keep their connections
   };
   Listener(zmq::context_t& context, const CurveKeyPair& keys, const TransportLimits& limits, Rules rules,
@@ -30,7 +30,7 @@ class Listener {
 
   StreamSocket& socket() { return socket_; }
   // Replaces the admitted keys, and retires the connections that lose their right: they deliver and take nothing more,
-  // and are closed after kLastWords. `has_new_keys` says that the listener's own `keys` have just changed.
+  // and are closed after kDrainTime. `has_new_keys` says that the listener's own `keys` have just changed.
   void admit(Admitted admitted, bool has_new_keys);
   // Names addresses from which admitted keys are likely to come. The listener also remembers where each key came from.
   void expect_from(std::multiset<std::string> addresses);
@@ -48,14 +48,14 @@ class Listener {
   // Returns the next message. It reads at most `pieces` pieces, and subtracts the number that it read.
   std::optional<Arrival> receive(std::size_t& pieces);
   // Runs a few handshake steps, and closes the connections that take too much time or memory.
-  void tend(Clock::time_point now);
-  // The time at which receive() or tend() next has work, if nothing more arrives.
+  void maintain(Clock::time_point now);
+  // The time at which receive() or maintain() next has work, if nothing more arrives.
   Clock::time_point due() const;
   // Reports that `owner` sent a useless frame. A long one counts as several. Guests never wait for each other's waste.
-  void wasted(std::uint32_t owner, std::size_t bytes = 0) {
-    if (owner != ConnectionTable::kGuests) pace_.wasted(owner, 1 + bytes / kMinReadBytes);
+  void penalize(std::uint32_t owner, std::size_t bytes = 0) {
+    if (owner != ConnectionTable::kAnonymousOwner) rate_limiter_.penalize(owner, 1 + bytes / kMinReadBytes);
   }
-  bool has_to_wait(std::uint32_t owner) const { return pace_.has_to_wait(owner); }
+  bool is_throttled(std::uint32_t owner) const { return rate_limiter_.is_throttled(owner); }
 
   // Null when the connection is gone or retired.
   const Receiver* receiver_at(Id id) const;
@@ -65,7 +65,7 @@ class Listener {
  private:
   // The knocks of an address count as one more address, however many keys they name: they may all be repeated ones.
   // An address has at most 16 bytes, so the two kinds never meet.
-  static std::string knocks_from(const std::string& address) { return "the knocks that came from " + address; }
+  static std::string token_source_of(const std::string& address) { return "the knocks that came from " + address; }
   struct Connection {
     StreamSocket::Route route;
     TcpConnection tcp;
@@ -83,33 +83,35 @@ class Listener {
     int early_messages = 0;
     Clock::duration handshake_delay = {};  // that its steps have caused
 
-    std::optional<std::uint32_t> knocker = {};  // the owner whose knock it brought
+    std::optional<std::uint32_t> token_owner = {};  // the owner whose knock it brought
 
-    bool is_guest() const { return owner == ConnectionTable::kGuests; }
+    bool is_anonymous() const { return owner == ConnectionTable::kAnonymousOwner; }
     bool is_in_use() const { return owner && !is_retired; }
     HandshakeQueue::Lane lane() const { return {source(), channel.has_answered_hello()}; }
-    std::string source() const { return knocker ? knocks_from(address) : address; }
+    std::string source() const { return token_owner ? token_source_of(address) : address; }
   };
   // A limit on the listener would also fix the largest TCP window, and so slow distant peers.
   bool buffers_grow() const { return rules_.socket.kernel_buffer < 0; }
   std::string source_of_last_piece();
   void on_piece(const StreamSocket::Piece& piece);
-  void look_for_renewal(Id id, Connection& connection, ByteView bytes);
+  void read_renewal(Id id, Connection& connection, ByteView bytes);
   void accept(StreamSocket::Route route);
-  void limit_stranger(Id id, const TcpConnection& tcp);
+  void limit_unauthenticated(Id id, const TcpConnection& tcp);
   bool takes_admission_token(Id id, Connection& connection);
   void queue_step(Id id, Connection& connection);
-  HandshakeQueue& queue_of(const Connection& connection) { return connection.knocker ? knocked_ : handshakes_; }
+  HandshakeQueue& queue_of(const Connection& connection) {
+    return connection.token_owner ? token_handshakes_ : handshakes_;
+  }
   void take_steps(HandshakeQueue& queue, Clock::time_point now);
-  void shake_hands(Id id);
-  void let_in(Id id, Connection& connection, std::uint32_t owner);
+  void advance_handshake(Id id);
+  void admit_connection(Id id, Connection& connection, std::uint32_t owner);
   void remember_address(std::uint32_t owner, const std::string& address);
   void no_longer_familiar(const std::string& address);
-  void let_guest_in(Connection& connection);
-  bool is_early(Connection& guest);
+  void admit_anonymous(Connection& connection);
+  bool is_early(Connection& anonymous);
   void retire(Id id, Connection& connection);
-  void pace_newcomers();
-  void keep_pace(Connection& connection);
+  void throttle_new_connections();
+  void apply_rate_limit(Connection& connection);
   void bound_memory();
   void displace(std::optional<Id> id);
   void end(Id id);
@@ -130,19 +132,19 @@ class Listener {
   Id last_id_ = 0;
   std::size_t other_pieces_ = 0;  // pieces that did not come from an admitted owner
   ListenerBacklog backlog_;
-  std::set<std::string> kept_waiting_, spared_;     // addresses
+  std::set<std::string> blocked_, spared_;          // addresses
   std::map<std::uint32_t, std::string> came_from_;  // by owner
   std::multiset<std::string> expected_;
   std::multiset<std::string> familiar_;  // those addresses, and the expected ones
   std::optional<Id> reading_;            // its channel may hold whole messages
-  Bytes room_;                           // the buffer for the current message
+  Bytes buffer_;                         // the buffer for the current message
   ConnectionTable connections_;
   HandshakeQueue handshakes_;
-  HandshakeQueue knocked_;  // strangers cannot use up its time
-  AdmissionTokenChecker knocks_;
-  ReadRateLimiter pace_;
+  HandshakeQueue token_handshakes_;  // strangers cannot use up its time
+  AdmissionTokenChecker token_checker_;
+  ReadRateLimiter rate_limiter_;
   std::map<std::uint32_t, std::uint64_t> arrived_;  // bytes since the last check, by owner
-  Clock::time_point next_look_;
+  Clock::time_point next_poll_;
   std::shared_ptr<SendBudget> unread_ = std::make_shared<SendBudget>(kMaxUnreadByClients);  // only clients are answered
   std::map<std::uint32_t, std::shared_ptr<Receiver>> receivers_;                            // by owner
 };

@@ -31,7 +31,7 @@ class ListenerBacklog {
   void socket_was_empty() { pieces_.clear(); }
 
   // The addresses whose new connections must wait. If all had to wait, a liar could keep a restarted replica out.
-  std::set<Address> culprits() const {
+  std::set<Address> flood_sources() const {
     constexpr std::size_t kMaxAddresses = 16;
     if (pieces_.size() <= max_pieces_) return {};
     std::set<Address> addresses(pieces_.begin(), pieces_.end());

@@ -9,8 +9,8 @@
 namespace breakwater {
 
 namespace {
-bool keeps_the_pace() { return !mutant(Mutant::pace_not_kept); }
-constexpr std::uint64_t kMaxWasted = 2 * kWastedAhead;  // bounds how long a client has to wait
+bool enforces_rate_limit() { return !mutant(Mutant::pace_not_kept); }
+constexpr std::uint64_t kMaxPenalty = 2 * kPenalizedFramesBurst;  // bounds how long a client has to wait
 }  // namespace
 
 std::size_t ReadRateLimiter::arrived(const std::map<std::uint32_t, std::uint64_t>& bytes, Clock::time_point now) {
@@ -21,17 +21,17 @@ std::size_t ReadRateLimiter::arrived(const std::map<std::uint32_t, std::uint64_t
   std::size_t slowed = 0;
   for (auto& [client, bucket] : buckets_) {
     const std::uint64_t factor = bucket.waits ? 2 : 1;
-    const bool has_room = may_wait(kReadAhead, 0, factor * bucket.bytes, all);
-    const bool waits = (!has_room || factor * bucket.wasted > kWastedAhead) && keeps_the_pace();
+    const bool has_capacity = fits_send_budget(kReadBurstBytes, 0, factor * bucket.bytes, all);
+    const bool waits = (!has_capacity || factor * bucket.penalize > kPenalizedFramesBurst) && enforces_rate_limit();
     if (waits && !bucket.waits) ++slowed;
     bucket.waits = waits;
   }
   return slowed;
 }
 
-void ReadRateLimiter::wasted(std::uint32_t client, std::uint64_t frames) {
-  std::uint64_t& wasted = buckets_[client].wasted;
-  wasted = std::min(wasted + frames, kMaxWasted);
+void ReadRateLimiter::penalize(std::uint32_t client, std::uint64_t frames) {
+  std::uint64_t& penalize = buckets_[client].penalize;
+  penalize = std::min(penalize + frames, kMaxPenalty);
 }
 
 // Clients get equal shares of the total rate. The unused part of a share goes to the clients that need more.
@@ -50,16 +50,16 @@ void ReadRateLimiter::empty(double seconds) {
     by_content[i]->bytes -= read;
     left -= read;
   }
-  for (auto& [client, bucket] : buckets_) bucket.wasted -= std::min(bucket.wasted, in_time(kWastedPerS));
-  std::erase_if(buckets_, [](const auto& entry) { return entry.second.bytes == 0 && entry.second.wasted == 0; });
+  for (auto& [client, bucket] : buckets_) bucket.penalize -= std::min(bucket.penalize, in_time(kPenalizedFramesPerS));
+  std::erase_if(buckets_, [](const auto& entry) { return entry.second.bytes == 0 && entry.second.penalize == 0; });
 }
 
-bool ReadRateLimiter::has_wasted_max(std::uint32_t client) const {
+bool ReadRateLimiter::has_max_penalty(std::uint32_t client) const {
   const auto bucket = buckets_.find(client);
-  return bucket != buckets_.end() && bucket->second.wasted == kMaxWasted;
+  return bucket != buckets_.end() && bucket->second.penalize == kMaxPenalty;
 }
 
-bool ReadRateLimiter::has_to_wait(std::uint32_t client) const {
+bool ReadRateLimiter::is_throttled(std::uint32_t client) const {
   const auto bucket = buckets_.find(client);
   return bucket != buckets_.end() && bucket->second.waits;
 }

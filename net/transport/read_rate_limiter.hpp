@@ -19,16 +19,16 @@ class ReadRateLimiter {
   // `bytes` is what each active client has sent since the last call. Returns how many clients start waiting now.
   std::size_t arrived(const std::map<std::uint32_t, std::uint64_t>& bytes, Clock::time_point now);
   // Counts a useless frame from this client. Each client has its own limit for these, independent of other clients.
-  void wasted(std::uint32_t client, std::uint64_t frames = 1);
-  bool has_to_wait(std::uint32_t client) const;
+  void penalize(std::uint32_t client, std::uint64_t frames = 1);
+  bool is_throttled(std::uint32_t client) const;
   // True if further waste would not make the wait any longer.
-  bool has_wasted_max(std::uint32_t client) const;
+  bool has_max_penalty(std::uint32_t client) const;
 
  private:
   struct Bucket {
     std::uint64_t bytes = 0;
-    std::uint64_t wasted = 0;  // frames
-    bool waits = false;        // until the bucket drains to half of its limit
+    std::uint64_t penalize = 0;  // frames
+    bool waits = false;          // until the bucket drains to half of its limit
   };
   void empty(double seconds);
 

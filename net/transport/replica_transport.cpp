@@ -20,14 +20,14 @@ constexpr int kIoThreads = 2;
 constexpr std::uint64_t kThreadOfReplicas = 1, kThreadOfClients = 2;  // as masks
 
 // The room is smaller if this process may not open enough descriptors.
-ConnectionRoom room_for_clients() {
-  ConnectionRoom room = kRoomForClients;
+ConnectionLimits client_capacity() {
+  ConnectionLimits capacity = kClientConnectionLimits;
   rlimit descriptors{};
-  if (::getrlimit(RLIMIT_NOFILE, &descriptors) != 0) return room;
-  const std::size_t free = std::max<std::size_t>(descriptors.rlim_cur, kDescriptorsKept + 2) - kDescriptorsKept;
-  room.all = std::min(room.all, free);
-  room.strangers = std::min(room.strangers, free / 2);
-  return room;
+  if (::getrlimit(RLIMIT_NOFILE, &descriptors) != 0) return capacity;
+  const std::size_t free = std::max<std::size_t>(descriptors.rlim_cur, kReservedDescriptors + 2) - kReservedDescriptors;
+  capacity.all = std::min(capacity.all, free);
+  capacity.unauthenticated = std::min(capacity.unauthenticated, free / 2);
+  return capacity;
 }
 
 // One call reads at most this many pieces (2 MiB) from a listener. The caller's limit on frames applies too.
@@ -35,9 +35,9 @@ constexpr std::size_t kPiecesPerPoll = 256;
 // The same in bytes, for each link on which a peer answers.
 constexpr std::uint64_t kAnswerBytesPerPoll = std::uint64_t{2} << 20;
 // ZeroMQ closes a listener a moment after it is told to, and a replica on the same host may be about to free the port.
-constexpr std::chrono::milliseconds kPatienceForPort{200};
+constexpr std::chrono::milliseconds kBindTimeout{200};
 
-static_assert(kGuest.value == ConnectionTable::kGuests);
+static_assert(kAnonymousClient.value == ConnectionTable::kAnonymousOwner);
 
 Listener::Admitted keys_of_replicas(const ReplicaTransportConfig& config) {
   Listener::Admitted keys;
@@ -50,9 +50,9 @@ Listener::Admitted keys_of_replicas(const ReplicaTransportConfig& config) {
 // Everybody has the guest's key, so it never stands for a real client.
 Listener::Admitted keys_of_clients(const ReplicaTransportConfig& config) {
   Listener::Admitted keys;
-  if (config.guest) keys.emplace(config.guest->public_key, kGuest.value);
+  if (config.anonymous) keys.emplace(config.anonymous->public_key, kAnonymousClient.value);
   for (const auto& [id, key] : config.clients) {
-    if (id != kGuest) keys.emplace(key, id.value);
+    if (id != kAnonymousClient) keys.emplace(key, id.value);
   }
   return keys;
 }
@@ -66,19 +66,19 @@ std::string address_in(const std::string& endpoint) {
 
 Listener::Rules rules_for_replicas(const ReplicaTransportConfig& config) {
   return {.admitted = keys_of_replicas(config),
-          .room = kRoomForReplicas,
+          .capacity = kReplicaConnectionLimits,
           .max_bytes = max_pack_bytes(config.limits.replica_message_bytes),
-          .has_pace = false,
-          .socket = {kPiecesAheadOfPeer, kThreadOfReplicas}};
+          .is_rate_limited = false,
+          .socket = {kReadAheadChunksPerPeer, kThreadOfReplicas}};
 }
 
 Listener::Rules rules_for_clients(const ReplicaTransportConfig& config) {
   return {.admitted = keys_of_clients(config),
-          .room = room_for_clients(),
+          .capacity = client_capacity(),
           .max_bytes = max_pack_bytes(config.limits.client_message_bytes),
-          .has_pace = true,
-          .socket = {kPiecesAheadOfClient, kThreadOfClients, kKernelBufferOfClient},
-          .guest = config.guest ? &*config.guest : nullptr,
+          .is_rate_limited = true,
+          .socket = {kReadAheadChunksPerClient, kThreadOfClients, kKernelBufferOfClient},
+          .anonymous = config.anonymous ? &*config.anonymous : nullptr,
           .renews = true};
 }
 
@@ -99,14 +99,14 @@ class ZmqReplicaTransport final : public ReplicaTransport {
   void send(ReplicaId to, ByteView frame) override;
   void reply(const ClientRoute& route, ByteView frame) override;
   bool takes(const ClientRoute& route, std::size_t bytes) override;
-  void wasted(ClientId client) override { client_listener_.wasted(client.value); }
-  void wasted(ReplicaId peer, std::size_t bytes) override { replica_listener_.wasted(peer.value, bytes); }
+  void penalize(ClientId client) override { client_listener_.penalize(client.value); }
+  void penalize(ReplicaId peer, std::size_t bytes) override { replica_listener_.penalize(peer.value, bytes); }
   void flush() override;
   std::size_t poll(std::chrono::microseconds timeout, std::size_t max_frames, const ReplicaHandler& on_replica,
                    const ClientHandler& on_client) override;
   void watch(int wake_fd) override { wake_fd_ = wake_fd; }
   const TransportCounters& counters() const override { return counters_; }
-  std::optional<TransportError> renew(ReplicaTransportConfig config, ByteView farewell) override;
+  std::optional<TransportError> renew(ReplicaTransportConfig config, ByteView final_frame) override;
   void admit_clients(const std::map<ClientId, CurvePublicKey>& clients) override;
   std::size_t open_links() const override {
     return std::ranges::count_if(peers_, [](const auto& entry) { return entry.second.link->is_connected(); });
@@ -131,26 +131,26 @@ class ZmqReplicaTransport final : public ReplicaTransport {
   };
 
   std::optional<TransportError> connect(ReplicaId id, const ReplicaTransportConfig::Peer& peer);
-  void say_farewell(ByteView farewell);
+  void send_final_frame(ByteView final_frame);
   void retire_links(const ReplicaTransportConfig& next, bool has_new_keys);
-  std::optional<TransportError> open_listeners(std::chrono::milliseconds patience);
+  std::optional<TransportError> open_listeners(std::chrono::milliseconds timeout);
   template <class To>
   void add(ByteView frame, FramePack& pack, const Receiver& receiver, To& to);
   void send_pack(FramePack& pack, Peer& peer);
   void send_pack(FramePack& pack, Listener::Id connection);
   void count_and_clear(FramePack& pack, bool is_sent);
   void expect_peers(Clock::time_point now);
-  void tend_links(Clock::time_point now);
+  void maintain_links(Clock::time_point now);
   bool is_read(ReplicaId id, const Peer& peer) const {
-    return peer.answers && !replica_listener_.has_to_wait(id.value);
+    return peer.answers && !replica_listener_.is_throttled(id.value);
   }
   bool wait_until(Clock::time_point deadline);
   template <class Deliver>
-  std::size_t hand_over(Listener& listener, std::size_t max_frames, const Deliver& deliver);
-  std::size_t hand_over_answers(std::size_t max_frames, const ReplicaHandler& on_replica);
-  std::size_t hand_over_answers_of(ReplicaId id, std::size_t max_frames, const ReplicaHandler& on_replica);
+  std::size_t deliver_frames(Listener& listener, std::size_t max_frames, const Deliver& deliver);
+  std::size_t deliver_answers(std::size_t max_frames, const ReplicaHandler& on_replica);
+  std::size_t deliver_answers_of(ReplicaId id, std::size_t max_frames, const ReplicaHandler& on_replica);
   void count_in(ByteView pack, std::size_t frames);
-  bool goes_by_other_rules(ReplicaId peer, ByteView pack);
+  bool uses_other_rules(ReplicaId peer, ByteView pack);
 
   ReplicaTransportConfig config_;
   TransportCounters counters_;
@@ -161,7 +161,7 @@ class ZmqReplicaTransport final : public ReplicaTransport {
   std::shared_ptr<SendBudget> unread_by_peers_ = std::make_shared<SendBudget>(kMaxUnreadByPeers, kMaxUnreadByPeer);
   std::map<ReplicaId, Peer> peers_;
   std::multimap<Clock::time_point, std::unique_ptr<Link>> retired_;  // by their end; they are neither read nor tended
-  Bytes room_;                                                       // the buffer for the current answer of a peer
+  Bytes buffer_;                                                     // the buffer for the current answer of a peer
   bool listens_ = false;
   std::uint64_t renewals_ = 0;                 // shows that a handler may have ended the connection that is being read
   std::map<Listener::Id, FramePack> answers_;  // unsent answers; the last flush's packs are kept to reuse their memory
@@ -175,9 +175,9 @@ std::optional<TransportError> ZmqReplicaTransport::listen() {
   return open_listeners({});
 }
 
-std::optional<TransportError> ZmqReplicaTransport::open_listeners(std::chrono::milliseconds patience) {
-  const auto of_replicas = replica_listener_.socket().listen(config_.bind_replicas, patience);
-  const auto of_clients = client_listener_.socket().listen(config_.bind_clients, patience);
+std::optional<TransportError> ZmqReplicaTransport::open_listeners(std::chrono::milliseconds timeout) {
+  const auto of_replicas = replica_listener_.socket().listen(config_.bind_replicas, timeout);
+  const auto of_clients = client_listener_.socket().listen(config_.bind_clients, timeout);
   return of_replicas ? of_replicas : of_clients;
 }
 
@@ -193,7 +193,7 @@ std::optional<TransportError> ZmqReplicaTransport::connect(ReplicaId id, const R
   const TransportLimits& limits = config_.limits;
   const std::size_t max_bytes = peer.answers ? max_pack_bytes(limits.replica_message_bytes) : 0;
   auto link = Link::open(context_, resolver_, config_.keys, {peer.endpoint, peer.key, max_bytes}, limits,
-                         {peer.answers ? kPiecesAheadOfPeer : kPiecesAheadOfClient, kThreadOfReplicas});
+                         {peer.answers ? kReadAheadChunksPerPeer : kReadAheadChunksPerClient, kThreadOfReplicas});
   if (!link) return link.error();
   FramePack pack =
       peer.answers ? FramePack(limits.client_message_bytes) : FramePack(limits.replica_message_bytes, config_.rules);
@@ -204,10 +204,10 @@ std::optional<TransportError> ZmqReplicaTransport::connect(ReplicaId id, const R
 
 // --- renewal
 
-std::optional<TransportError> ZmqReplicaTransport::renew(ReplicaTransportConfig config, ByteView farewell) {
+std::optional<TransportError> ZmqReplicaTransport::renew(ReplicaTransportConfig config, ByteView final_frame) {
   ++renewals_;
   flush();
-  if (!farewell.empty()) say_farewell(farewell);
+  if (!final_frame.empty()) send_final_frame(final_frame);
   const bool has_new_keys = config.keys.public_key != config_.keys.public_key;
   retire_links(config, has_new_keys);
 
@@ -227,20 +227,20 @@ std::optional<TransportError> ZmqReplicaTransport::renew(ReplicaTransportConfig 
   // Both listeners close before either opens, because one may take the port of the other.
   if (replica_listener_.socket().listens_elsewhere(config_.bind_replicas)) replica_listener_.stop_listening();
   if (client_listener_.socket().listens_elsewhere(config_.bind_clients)) client_listener_.stop_listening();
-  std::optional<TransportError> failure = listens_ ? open_listeners(kPatienceForPort) : std::nullopt;
+  std::optional<TransportError> failure = listens_ ? open_listeners(kBindTimeout) : std::nullopt;
   for (const auto& [id, peer] : config_.peers) {
     if (peers_.contains(id)) continue;
     if (auto error = connect(id, peer)) failure = std::move(error);
-    else peers_.at(id).link->hurry();
+    else peers_.at(id).link->start_fast_retry();
   }
   return failure;
 }
 
-void ZmqReplicaTransport::say_farewell(ByteView farewell) {
+void ZmqReplicaTransport::send_final_frame(ByteView final_frame) {
   for (const auto& [id, peer] : peers_) {
-    if (!peer.answers && peer.link->is_connected()) send(id, farewell);
+    if (!peer.answers && peer.link->is_connected()) send(id, final_frame);
   }
-  for (const Listener::Id connection : client_listener_.open_connections()) reply(route_of(connection), farewell);
+  for (const Listener::Id connection : client_listener_.open_connections()) reply(route_of(connection), final_frame);
   flush();
 }
 
@@ -254,7 +254,7 @@ void ZmqReplicaTransport::retire_links(const ReplicaTransportConfig& next, bool 
     if (!entry) continue;
     Peer& peer = entry.mapped();
     for (FramePack& pack : peer.unsent) count_and_clear(pack, false);
-    if (peer.link->is_open()) retired_.emplace(Clock::now() + kLastWords, std::move(peer.link));
+    if (peer.link->is_open()) retired_.emplace(Clock::now() + kDrainTime, std::move(peer.link));
   }
 }
 
@@ -280,7 +280,7 @@ void ZmqReplicaTransport::count_and_clear(FramePack& pack, bool is_sent) {
 
 // Only a new link queues packs while it is not open. Otherwise the protocol later resends what the peer needs.
 void ZmqReplicaTransport::send_pack(FramePack& pack, Peer& peer) {
-  const bool waits = !peer.link->is_connected() && peer.link->is_hurried(Clock::now()) &&
+  const bool waits = !peer.link->is_connected() && peer.link->is_in_fast_retry(Clock::now()) &&
                      peer.unsent_bytes + pack.bytes().size() <= kMaxUnsentToNewPeer &&
                      std::ssize(peer.unsent) < config_.limits.high_water_mark;
   if (!waits) return count_and_clear(pack, peer.link->send(pack.bytes(), peer.receiver));
@@ -304,11 +304,11 @@ void ZmqReplicaTransport::expect_peers(Clock::time_point now) {
   for (Listener* listener : {&replica_listener_, &client_listener_}) listener->expect_from(addresses);
 }
 
-void ZmqReplicaTransport::tend_links(Clock::time_point now) {
+void ZmqReplicaTransport::maintain_links(Clock::time_point now) {
   expect_peers(now);
   for (auto& [id, peer] : peers_) {
-    peer.link->tend(now);
-    if (peer.unsent.empty() || (!peer.link->is_connected() && peer.link->is_hurried(now))) continue;
+    peer.link->maintain(now);
+    if (peer.unsent.empty() || (!peer.link->is_connected() && peer.link->is_in_fast_retry(now))) continue;
     peer.unsent_bytes = 0;
     for (FramePack& pack : std::exchange(peer.unsent, {})) send_pack(pack, peer);
   }
@@ -317,11 +317,11 @@ void ZmqReplicaTransport::tend_links(Clock::time_point now) {
 
 template <class To>
 void ZmqReplicaTransport::add(ByteView frame, FramePack& pack, const Receiver& receiver, To& to) {
-  if (!receiver.has_room(pack.bytes().size() + frame.size())) {
+  if (!receiver.has_capacity(pack.bytes().size() + frame.size())) {
     ++counters_.unread_sends;
     return;
   }
-  if (!pack.has_room(frame)) send_pack(pack, to);
+  if (!pack.has_capacity(frame)) send_pack(pack, to);
   pack.add(frame);
   if (pack.bytes().size() >= kMaxPackedBytes) send_pack(pack, to);  // and is counted at once
 }
@@ -351,9 +351,9 @@ void ZmqReplicaTransport::reply(const ClientRoute& route, ByteView frame) {
 
 bool ZmqReplicaTransport::takes(const ClientRoute& route, std::size_t bytes) {
   const Receiver* const receiver = client_listener_.receiver_at(connection_of(route));
-  const bool has_room = receiver != nullptr && receiver->has_room(bytes);
-  if (!has_room) ++(receiver == nullptr ? counters_.dropped_sends : counters_.unread_sends);
-  return has_room;
+  const bool has_capacity = receiver != nullptr && receiver->has_capacity(bytes);
+  if (!has_capacity) ++(receiver == nullptr ? counters_.dropped_sends : counters_.unread_sends);
+  return has_capacity;
 }
 
 void ZmqReplicaTransport::flush() {
@@ -367,9 +367,9 @@ void ZmqReplicaTransport::flush() {
 
 // --- receiving
 
-bool ZmqReplicaTransport::goes_by_other_rules(ReplicaId peer, ByteView pack) {
-  const std::uint32_t mark = mark_of_pack(pack);
-  if (mark == config_.rules || !unpack_frames(pack, mark)) return false;
+bool ZmqReplicaTransport::uses_other_rules(ReplicaId peer, ByteView pack) {
+  const std::uint32_t fingerprint = fingerprint_of_pack(pack);
+  if (fingerprint == config_.rules || !unpack_frames(pack, fingerprint)) return false;
   under_other_rules_.insert(peer);
   ++counters_.parts_under_other_rules;
   return true;
@@ -382,18 +382,17 @@ void ZmqReplicaTransport::count_in(ByteView pack, std::size_t frames) {
 }
 
 template <class Deliver>
-std::size_t ZmqReplicaTransport::hand_over(Listener& listener, std::size_t max_frames, const Deliver& deliver) {
+std::size_t ZmqReplicaTransport::deliver_frames(Listener& listener, std::size_t max_frames, const Deliver& deliver) {
   const bool of_replicas = &listener == &replica_listener_;
-  std::size_t handed_over = 0, pieces = kPiecesPerPoll;
-  while (handed_over < max_frames) {
+  std::size_t delivered = 0, pieces = kPiecesPerPoll;
+  while (delivered < max_frames) {
     const std::optional<Listener::Arrival> arrival = listener.receive(pieces);
     if (!arrival) break;
     const auto frames = unpack_frames(arrival->message, of_replicas ? config_.rules : 0);
     if (!frames) {
-      ++handed_over;  // so that a flood of bad packs cannot make the round endless
-      listener.wasted(arrival->owner, arrival->message.size());
-      if (!of_replicas || !goes_by_other_rules(ReplicaId(arrival->owner), arrival->message))
-        ++counters_.malformed_frames;
+      ++delivered;  // so that a flood of bad packs cannot make the round endless
+      listener.penalize(arrival->owner, arrival->message.size());
+      if (!of_replicas || !uses_other_rules(ReplicaId(arrival->owner), arrival->message)) ++counters_.malformed_frames;
       continue;
     }
     if (of_replicas) under_other_rules_.erase(ReplicaId(arrival->owner));
@@ -401,49 +400,49 @@ std::size_t ZmqReplicaTransport::hand_over(Listener& listener, std::size_t max_f
     const std::uint64_t renewals = renewals_;
     for (const ByteView frame : *frames) {
       if (renewals != renewals_ && listener.receiver_at(arrival->connection) == nullptr) break;
-      ++handed_over;
+      ++delivered;
       deliver(*arrival, frame);
-      if (arrival->owner == kGuest.value) break;  // the rest repeats its question
+      if (arrival->owner == kAnonymousClient.value) break;  // the rest repeats its question
     }
   }
-  return handed_over;
+  return delivered;
 }
 
 // A handler may call renew(), so no iterator is kept across it.
-std::size_t ZmqReplicaTransport::hand_over_answers(std::size_t max_frames, const ReplicaHandler& on_replica) {
-  std::size_t handed_over = 0;
+std::size_t ZmqReplicaTransport::deliver_answers(std::size_t max_frames, const ReplicaHandler& on_replica) {
+  std::size_t delivered = 0;
   for (auto peer = peers_.begin(); peer != peers_.end();) {
     const ReplicaId id = peer->first;
-    if (is_read(id, peer->second)) handed_over += hand_over_answers_of(id, max_frames, on_replica);
+    if (is_read(id, peer->second)) delivered += deliver_answers_of(id, max_frames, on_replica);
     peer = peers_.upper_bound(id);
   }
-  return handed_over;
+  return delivered;
 }
 
-std::size_t ZmqReplicaTransport::hand_over_answers_of(ReplicaId id, std::size_t max_frames,
-                                                      const ReplicaHandler& on_replica) {
-  Link* const link = peers_.at(id).link.get();  // if a handler retires it, it lives until tend_links()
+std::size_t ZmqReplicaTransport::deliver_answers_of(ReplicaId id, std::size_t max_frames,
+                                                    const ReplicaHandler& on_replica) {
+  Link* const link = peers_.at(id).link.get();  // if a handler retires it, it lives until maintain_links()
   const auto is_in_use = [&] { return peers_.contains(id) && peers_.at(id).link.get() == link; };
-  std::size_t handed_over = 0;
+  std::size_t delivered = 0;
   std::uint64_t cost = 0;
-  while (handed_over < max_frames && is_in_use()) {
-    const std::optional<ByteView> pack = link->receive(room_, cost, kAnswerBytesPerPoll);
+  while (delivered < max_frames && is_in_use()) {
+    const std::optional<ByteView> pack = link->receive(buffer_, cost, kAnswerBytesPerPoll);
     if (!pack) break;
     const auto frames = unpack_frames(*pack);
     if (!frames) {
-      ++handed_over;
+      ++delivered;
       ++counters_.malformed_frames;
-      wasted(id, pack->size());
+      penalize(id, pack->size());
       continue;
     }
     count_in(*pack, frames->size());
     for (const ByteView frame : *frames) {
       if (!is_in_use()) break;
-      ++handed_over;
+      ++delivered;
       on_replica({id}, frame);
     }
   }
-  return handed_over;
+  return delivered;
 }
 
 // Polls the descriptors every time. Clients can keep their listener busy forever, and the replicas' listener must still
@@ -484,13 +483,13 @@ std::size_t ZmqReplicaTransport::poll(std::chrono::microseconds timeout, std::si
   flush();
   for (;;) {
     const bool is_woken = wait_until(deadline);
-    std::size_t handed_over = hand_over(replica_listener_, max_frames, from_replica);
-    handed_over += hand_over_answers(max_frames, on_replica);
-    handed_over += hand_over(client_listener_, max_frames, from_client);
+    std::size_t delivered = deliver_frames(replica_listener_, max_frames, from_replica);
+    delivered += deliver_answers(max_frames, on_replica);
+    delivered += deliver_frames(client_listener_, max_frames, from_client);
     const Clock::time_point now = Clock::now();
-    for (Listener* listener : {&replica_listener_, &client_listener_}) listener->tend(now);
-    tend_links(now);
-    if (handed_over > 0 || is_woken || now >= deadline) return handed_over;
+    for (Listener* listener : {&replica_listener_, &client_listener_}) listener->maintain(now);
+    maintain_links(now);
+    if (delivered > 0 || is_woken || now >= deadline) return delivered;
   }
 }
 

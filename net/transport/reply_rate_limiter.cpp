@@ -14,13 +14,13 @@ void ReplyRateLimiter::advance(Clock::time_point now) {
   for (std::uint64_t& bytes : recent_) bytes = static_cast<std::uint64_t>(static_cast<double>(bytes) * left);
 }
 
-std::uint64_t ReplyRateLimiter::room(std::size_t replica, std::size_t clients) const {
+std::uint64_t ReplyRateLimiter::allowance(std::size_t replica, std::size_t clients) const {
   std::uint64_t of_correct = 0;  // the most that f+1 replicas have each sent
   for (const std::uint64_t bytes : recent_) {
     const auto as_much = std::ranges::count_if(recent_, [&](std::uint64_t other) { return other >= bytes; });
-    if (std::cmp_greater(as_much, liars_)) of_correct = std::max(of_correct, bytes);
+    if (std::cmp_greater(as_much, max_faulty_)) of_correct = std::max(of_correct, bytes);
   }
-  const std::uint64_t limit = 2 * of_correct + std::max(kAnswersAhead / clients, kMinAnswersAhead);
+  const std::uint64_t limit = 2 * of_correct + std::max(kReplyBurstBytes / clients, kMinReplyBurstBytes);
   return limit - std::min(limit, recent_[replica]);
 }
 

@@ -15,16 +15,16 @@ class ReplyRateLimiter {
   using Clock = std::chrono::steady_clock;
 
   // `liars` is f, and is less than `replicas`.
-  ReplyRateLimiter(std::size_t replicas, std::size_t liars) : liars_(liars), recent_(replicas) {}
+  ReplyRateLimiter(std::size_t replicas, std::size_t max_faulty) : max_faulty_(max_faulty), recent_(replicas) {}
 
   void read(std::size_t replica, std::uint64_t bytes) { recent_[replica] += bytes; }
   // Bytes count half as much after each second.
   void advance(Clock::time_point now);
   // How many more bytes the client may read from that replica now. `clients` share this process.
-  std::uint64_t room(std::size_t replica, std::size_t clients) const;
+  std::uint64_t allowance(std::size_t replica, std::size_t clients) const;
 
  private:
-  std::size_t liars_;
+  std::size_t max_faulty_;
   std::vector<std::uint64_t> recent_;
   Clock::time_point last_;
 };

@@ -20,8 +20,8 @@ std::optional<std::string> look_up_host(const std::string& name);
 class Resolver {
  public:
   using Clock = std::chrono::steady_clock;
-  using HashMap = std::function<std::optional<std::string>(const std::string& name)>;
-  explicit Resolver(HashMap look_up = look_up_host) : look_up_(std::move(look_up)) {}
+  using LookupFunction = std::function<std::optional<std::string>(const std::string& name)>;
+  explicit Resolver(LookupFunction look_up = look_up_host) : look_up_(std::move(look_up)) {}
 
   // Returns `endpoint` with the latest known address of its host, or nothing if no address is known yet. It starts a
   // new lookup at most once a second.
@@ -33,7 +33,7 @@ class Resolver {
     std::future<std::optional<std::string>> lookup;  // in progress
     Clock::time_point next_lookup;
   };
-  const HashMap look_up_;
+  const LookupFunction look_up_;
   std::map<std::string, Host> hosts_;
 };
 

@@ -6,9 +6,10 @@
 
 namespace breakwater {
 
-bool Receiver::has_room(std::size_t bytes) const {
+bool Receiver::has_capacity(std::size_t bytes) const {
   const std::size_t own = bytes_;
-  return (own + bytes <= std::min(limit_, all_->room_of_one) && may_wait(all_->room, bytes, own, all_->bytes)) ||
+  return (own + bytes <= std::min(limit_, all_->capacity_per_receiver) &&
+          fits_send_budget(all_->capacity, bytes, own, all_->bytes)) ||
          mutant(Mutant::unread_not_counted);
 }
 

@@ -12,8 +12,9 @@ namespace breakwater {
 
 // The total for all receivers of one kind. Everything here is thread-safe: one thread sends, and the I/O thread writes.
 struct SendBudget {
-  explicit SendBudget(std::size_t limit, std::size_t max_of_one = SIZE_MAX) : room(limit), room_of_one(max_of_one) {}
-  const std::size_t room, room_of_one;
+  explicit SendBudget(std::size_t limit, std::size_t max_of_one = SIZE_MAX)
+      : capacity(limit), capacity_per_receiver(max_of_one) {}
+  const std::size_t capacity, capacity_per_receiver;
   std::atomic<std::size_t> bytes = 0;
 };
 
@@ -22,7 +23,7 @@ class Receiver {
  public:
   explicit Receiver(std::shared_ptr<SendBudget> all, std::size_t limit = SIZE_MAX)
       : all_(std::move(all)), limit_(limit) {}
-  bool has_room(std::size_t bytes) const;
+  bool has_capacity(std::size_t bytes) const;
   void add(std::size_t bytes) {
     bytes_ += bytes;
     all_->bytes += bytes;

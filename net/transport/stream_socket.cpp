@@ -16,7 +16,7 @@ namespace {
 constexpr int kBacklog = 512;
 // Close a connection whose bytes are not acknowledged, so that a healed partition does not wait for TCP's back-off.
 constexpr int kUnacknowledgedMs = 10000;
-constexpr int kMinMark = 4;  // a handshake must fit
+constexpr int kMinHighWaterMark = 4;  // a handshake must fit
 // A route is a zero byte followed by its number.
 constexpr std::size_t kRouteBytes = 1 + sizeof(StreamSocket::Route);
 
@@ -37,16 +37,16 @@ bool receive_part(zmq::socket_t& socket, zmq::message_t& part) {
   return uninterrupted([&] { return zmq_msg_recv(part.handle(), socket.handle(), ZMQ_DONTWAIT); }) >= 0;
 }
 
-struct Parcel {
+struct OutgoingBuffer {
   Bytes bytes;
   std::shared_ptr<Receiver> receiver;
   std::size_t cost() const { return bytes.size() + 256; }  // includes the overhead of ZeroMQ and the allocator
 };
 
 // Runs on the I/O thread when ZeroMQ has written the bytes, or on any thread when ZeroMQ discards them.
-void let_go(void*, void* hint) {
-  const std::unique_ptr<Parcel> parcel(static_cast<Parcel*>(hint));
-  if (parcel->receiver != nullptr) parcel->receiver->remove(parcel->cost());
+void free_buffer(void*, void* hint) {
+  const std::unique_ptr<OutgoingBuffer> outgoing(static_cast<OutgoingBuffer*>(hint));
+  if (outgoing->receiver != nullptr) outgoing->receiver->remove(outgoing->cost());
 }
 
 std::string fix_of(int error) {
@@ -104,7 +104,7 @@ StreamSocket::StreamSocket(zmq::context_t& context, const TransportLimits& limit
       end_{events_.get(zmq::sockopt::fd)} {
   socket_.set(zmq::sockopt::affinity, options.io_thread);
   socket_.set(zmq::sockopt::linger, limits.linger_ms);
-  socket_.set(zmq::sockopt::sndhwm, std::max(limits.high_water_mark, kMinMark));
+  socket_.set(zmq::sockopt::sndhwm, std::max(limits.high_water_mark, kMinHighWaterMark));
   socket_.set(zmq::sockopt::rcvhwm, options.pieces_ahead);
   socket_.set(zmq::sockopt::sndbuf, options.kernel_buffer);
   socket_.set(zmq::sockopt::rcvbuf, options.kernel_buffer);
@@ -129,15 +129,15 @@ void StreamSocket::watch(int events) {
 
 bool StreamSocket::has_ended() {
   end_.is_set = false;
-  bool is_told = false;
-  for (zmq::message_t event; receive_part(events_, event);) is_told = true;
-  return is_told;
+  bool is_reported = false;
+  for (zmq::message_t event; receive_part(events_, event);) is_reported = true;
+  return is_reported;
 }
 
-std::optional<TransportError> StreamSocket::listen(const std::string& endpoint, std::chrono::milliseconds patience) {
+std::optional<TransportError> StreamSocket::listen(const std::string& endpoint, std::chrono::milliseconds timeout) {
   if (endpoint.empty() || listener_ >= 0) return std::nullopt;
   wake();
-  const auto deadline = std::chrono::steady_clock::now() + patience;
+  const auto deadline = std::chrono::steady_clock::now() + timeout;
   const std::string address = bind_address(endpoint);
   try {
     socket_.set(zmq::sockopt::ipv6, endpoint.contains('['));
@@ -212,9 +212,9 @@ bool StreamSocket::address_to(Route route) {
 bool StreamSocket::send(Route route, Bytes bytes, std::shared_ptr<Receiver> receiver) {
   BW_ASSERT(!bytes.empty());
   if (!address_to(route)) return false;
-  auto* const parcel = new Parcel{std::move(bytes), std::move(receiver)};  // the message owns it
-  if (parcel->receiver != nullptr) parcel->receiver->add(parcel->cost());
-  return send_part(socket_, zmq::message_t(parcel->bytes.data(), parcel->bytes.size(), let_go, parcel), 0);
+  auto* const outgoing = new OutgoingBuffer{std::move(bytes), std::move(receiver)};  // the message owns it
+  if (outgoing->receiver != nullptr) outgoing->receiver->add(outgoing->cost());
+  return send_part(socket_, zmq::message_t(outgoing->bytes.data(), outgoing->bytes.size(), free_buffer, outgoing), 0);
 }
 
 }  // namespace breakwater

@@ -10,9 +10,9 @@
 namespace breakwater {
 
 // How often timeouts and rate limits are checked.
-inline constexpr std::chrono::milliseconds kBetweenLooks{100};
+inline constexpr std::chrono::milliseconds kPollInterval{100};
 // How long a retired connection stays open, so that its peer can read what was sent. Closing it would discard that.
-inline constexpr std::chrono::seconds kLastWords{1};
+inline constexpr std::chrono::seconds kDrainTime{1};
 
 // Returns an error if `limits` is invalid. Call it before you create a socket with these limits.
 std::optional<TransportError> limits_error(const TransportLimits& limits);
@@ -32,7 +32,7 @@ class StreamSocket {
   ~StreamSocket();
 
   // Does nothing if `endpoint` is empty or the socket listens already. Tries for `patience` while the port is in use.
-  std::optional<TransportError> listen(const std::string& endpoint, std::chrono::milliseconds patience = {});
+  std::optional<TransportError> listen(const std::string& endpoint, std::chrono::milliseconds timeout = {});
   // True if the socket listens, and `endpoint` means another address or none.
   bool listens_elsewhere(const std::string& endpoint) const;
   // ZeroMQ also closes the listener's connections, and does not report their end.

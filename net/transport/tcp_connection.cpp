@@ -54,7 +54,7 @@ End end_of(int descriptor, int (*get)(int, sockaddr*, socklen_t*)) {
 constexpr sock_filter kPass = BPF_STMT(BPF_RET | BPF_K, UINT32_MAX), kDrop = BPF_STMT(BPF_RET | BPF_K, 0);
 
 // Compares the sender's address in the IP header, word by word. At the first difference it jumps past these steps.
-void judge_from(const std::string& address, sock_filter verdict, std::vector<sock_filter>& steps) {
+void add_address_rule(const std::string& address, sock_filter verdict, std::vector<sock_filter>& steps) {
   const std::uint32_t first = static_cast<std::uint32_t>(SKF_NET_OFF) + (address.size() == 4 ? 12 : 8);
   for (std::uint32_t i = 0; i < address.size(); i += 4) {
     const auto steps_left = static_cast<std::uint8_t>((address.size() - i) / 2 - 1);
@@ -91,7 +91,7 @@ void TcpConnection::shut_down() const {
   to_socket(descriptor_, cookie_, [](int socket) { ::shutdown(socket, SHUT_RDWR); });
 }
 
-void TcpConnection::keep_waiting(bool waits) const {
+void TcpConnection::set_paused(bool waits) const {
   to_socket(descriptor_, cookie_, [&](int socket) {
     sock_filter nothing_passes = kDrop;
     const sock_fprog filter{1, &nothing_passes};
@@ -142,17 +142,17 @@ std::string whole_address_of(std::string_view host) {
 }
 
 // Drops only SYN packets, because accepted connections inherit the filter.
-void keep_newcomers_waiting(int listener, const std::set<std::string>& addresses, const std::set<std::string>& spared) {
+void block_new_connections(int listener, const std::set<std::string>& addresses, const std::set<std::string>& spared) {
   constexpr std::uint32_t kPlaceOfFlags = 13, kSyn = 2;  // in TCP's header
   std::vector<sock_filter> steps = {BPF_STMT(BPF_LD | BPF_B | BPF_ABS, kPlaceOfFlags),
                                     BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, kSyn, 1, 0), kPass};
-  for (const std::string& address : spared) judge_from(address, kPass, steps);
-  for (const std::string& address : addresses) judge_from(address, kDrop, steps);
+  for (const std::string& address : spared) add_address_rule(address, kPass, steps);
+  for (const std::string& address : addresses) add_address_rule(address, kDrop, steps);
   steps.push_back(kPass);
   const sock_fprog filter{static_cast<unsigned short>(steps.size()), steps.data()};
   const int option = addresses.empty() ? SO_DETACH_FILTER : SO_ATTACH_FILTER;
   const bool is_set = ::setsockopt(listener, SOL_SOCKET, option, &filter, sizeof filter) == 0;
-  if (!is_set && !spared.empty()) keep_newcomers_waiting(listener, addresses);  // it was too long for this kernel
+  if (!is_set && !spared.empty()) block_new_connections(listener, addresses);  // it was too long for this kernel
 }
 
 }  // namespace breakwater

@@ -46,7 +46,7 @@ class TcpConnection {
   // ZeroMQ cleans up after we receive the connection's last pieces. We end connections only this way.
   void shut_down() const;
   // Makes the kernel drop incoming packets, as a bad link would. The sender's kernel resends them at growing intervals.
-  void keep_waiting(bool waits) const;
+  void set_paused(bool waits) const;
   // Fixes the size of the kernel's receive buffer. A sender can make it grow to many megabytes, and fill it with bytes
   // behind a gap, which no reader ever sees. Returns the memory that the buffer uses now; the limit frees none of it.
   std::size_t limit_buffer(int bytes) const;
@@ -71,7 +71,7 @@ std::string whole_address_of(std::string_view host);
 
 // Until the next call, the kernel drops connection attempts from these addresses to this listener. The empty address
 // stands for all addresses. The sender's kernel tries again a second later. Attempts from `spared` always pass.
-void keep_newcomers_waiting(int listener, const std::set<std::string>& addresses,
-                            const std::set<std::string>& spared = {});
+void block_new_connections(int listener, const std::set<std::string>& addresses,
+                           const std::set<std::string>& spared = {});
 
 }  // namespace breakwater

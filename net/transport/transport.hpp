@@ -65,8 +65,8 @@ std::string tcp_endpoint(const std::string& host, std::uint16_t port);
 // True for a name or an address without a port.
 bool is_host(const std::string& host);
 
-// The client id of everybody who connects with ReplicaTransportConfig::guest.
-inline constexpr ClientId kGuest{0xFFFF'FFFF};
+// The client id of everybody who connects with ReplicaTransportConfig::anonymous.
+inline constexpr ClientId kAnonymousClient{0xFFFF'FFFF};
 
 struct ReplicaTransportConfig {
   ReplicaId self;
@@ -91,11 +91,11 @@ struct ReplicaTransportConfig {
   std::set<std::string> expected;
   TransportLimits limits;
   std::uint32_t rules = 0;  // a fingerprint of the rules that the whole group must share
-  // A key pair that everybody knows. The client listener admits it as client kGuest. A guest that knows no current key
-  // of this replica may also use it as the server's key; such a connection proves nothing about either side. Each guest
-  // has small limits of its own (core/admission/shares.hpp). Guests are the first to lose a connection when room is
-  // short.
-  std::optional<CurveKeyPair> guest;
+  // A key pair that everybody knows. The client listener admits it as client kAnonymousClient. A guest that knows no
+  // current key of this replica may also use it as the server's key; such a connection proves nothing about either
+  // side. Each guest has small limits of its own (core/admission/shares.hpp). Guests are the first to lose a connection
+  // when room is short.
+  std::optional<CurveKeyPair> anonymous;
 };
 
 // One thread. Sends never block: if a peer is not connected or is at its high-water mark, the frame is dropped and
@@ -116,9 +116,9 @@ class ReplicaTransport {
   virtual bool takes(const ClientRoute& route, std::size_t bytes) = 0;
   // Reports a useless frame from this client: one that was refused as soon as it was read, or only asks for the status.
   // A client that sends many such frames has to wait.
-  virtual void wasted(ClientId client) = 0;
+  virtual void penalize(ClientId client) = 0;
   // The same for a frame from a peer that is being ignored.
-  virtual void wasted(ReplicaId peer, std::size_t bytes) = 0;
+  virtual void penalize(ReplicaId peer, std::size_t bytes) = 0;
   // Sends the buffered frames. Call it before you block in anything other than poll().
   virtual void flush() = 0;
 
@@ -140,7 +140,7 @@ class ReplicaTransport {
   // - For two seconds, a new link retries quickly and queues its frames, because its peer may switch a moment later.
   // - The old secret key is wiped. A listener whose address changes may block briefly, until the address is free.
   // After an error, the rest of `config` is in effect all the same. A handler of poll() may call this.
-  virtual std::optional<TransportError> renew(ReplicaTransportConfig config, ByteView farewell) = 0;
+  virtual std::optional<TransportError> renew(ReplicaTransportConfig config, ByteView final_frame) = 0;
   // Flushes, and replaces the list of clients. A connection whose key is no longer admitted for its client ends as in
   // renew(). A handler of poll() may call this.
   virtual void admit_clients(const std::map<ClientId, CurvePublicKey>& clients) = 0;
@@ -167,7 +167,7 @@ struct ClientTransportConfig {
   };
   std::map<ReplicaId, Server> servers;
   TransportLimits limits;
-  std::size_t liars = 0;  // how many of the servers may lie
+  std::size_t max_faulty = 0;  // how many of the servers may lie
 };
 
 // A client's connections to every replica's client port. One thread. Sends never block. Frames for a replica that is
@@ -189,7 +189,7 @@ class ClientTransport {
   // heard until it has proved that key. For two seconds, a new link retries quickly. After an error, the other servers
   // are in effect. Never call it from poll()'s callback.
   virtual std::optional<TransportError> renew(std::map<ReplicaId, ClientTransportConfig::Server> servers,
-                                              std::size_t liars) = 0;
+                                              std::size_t max_faulty) = 0;
   // The number of servers whose link has finished its handshake and has not ended, as of the last poll() or wait_any().
   virtual std::size_t open_links() const = 0;
 };

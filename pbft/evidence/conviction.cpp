@@ -8,7 +8,7 @@
 namespace breakwater::pbft {
 
 // Both statements are authentic. Keeps and spreads the contradiction, if there is one.
-void PbftEngine::look_for_contradiction(const SignedStatement& a, const SignedStatement& b, ByteView view_change_body) {
+void PbftEngine::check_contradiction(const SignedStatement& a, const SignedStatement& b, ByteView view_change_body) {
   const std::optional<Evidence> evidence = contradiction(a, b, view_change_body);
   if (!evidence) return;
   const bool is_new = keep_evidence(*evidence);
@@ -18,14 +18,14 @@ void PbftEngine::look_for_contradiction(const SignedStatement& a, const SignedSt
 
 // Looks for commits by `m`'s sender whose prepared certificate is missing from `m`. The certificates are compared here
 // first, so that the full check, which decodes the body again, runs once per piece of evidence and not once per slot.
-void PbftEngine::look_for_hidden_prepared(const ViewChange& m) {
+void PbftEngine::check_hidden_prepared(const ViewChange& m) {
   for (const auto& [n, slot] : log_) {
     const auto commit = slot.commits.find(m.sender());
     if (commit == slot.commits.end() || n <= m.sequence()) continue;
     const auto carried = std::ranges::find(m.body.prepared, n, &PreparedCertificate::sequence);
     const bool is_shown = carried != m.body.prepared.end() && carried->view() >= commit->second.statement.view;
     if (is_shown || evidence_.is_known(EvidenceKind::hidden_prepared, commit->second)) continue;
-    look_for_contradiction(commit->second, m.header, m.encoded_body);
+    check_contradiction(commit->second, m.header, m.encoded_body);
   }
 }
 
@@ -43,27 +43,27 @@ bool PbftEngine::keep_evidence(const Evidence& evidence) {
 
 // Proof that the current primary lies ends its view at once, without a timer, because all replicas get the proof. A lie
 // that cannot be proved to others counts as an ordinary doubt.
-void PbftEngine::leave_view_of(ReplicaId accused, ViewNumber view, bool others_are_told) {
+void PbftEngine::leave_view_of(ReplicaId accused, ViewNumber view, bool evidence_was_sent) {
   if (view != view_ || view_changing_ || config_.primary_of(view_) != accused || accused == config_.self) return;
-  if (others_are_told) return leave_view_unless_silent(view_.next(), "its primary lies");
-  if (!judge_.doubts()) next_status_tick_ = ticks_;
-  judge_.lied();
-  leave_if_others_doubt();
+  if (evidence_was_sent) return leave_view_unless_silent(view_.next(), "its primary lies");
+  if (!monitor_.suspects_primary()) next_status_tick_ = ticks_;
+  monitor_.record_misbehavior();
+  leave_if_others_suspect();
 }
 
 // The channel shows that the primary sent this message, at least to this replica. No correct primary does that, but the
 // message is not evidence. If it is a new-view, another replica may have received a valid one and will pass it on.
-void PbftEngine::distrust(Verified<UnsignedLie> unsigned_lie) {
-  const auto* m = dynamic_cast<const StatementMessage*>(unsigned_lie->message.get());
+void PbftEngine::on_unprovable_fault(Verified<UnprovableFault> unprovable_fault) {
+  const auto* m = dynamic_cast<const StatementMessage*>(unprovable_fault->message.get());
   if (m != nullptr) leave_view_of(m->sender(), m->view(), false);
 }
 
-void PbftEngine::on_proof(const Proof& m) { look_for_contradiction(m.first, m.second, m.body); }
+void PbftEngine::on_proof(const Proof& m) { check_contradiction(m.first, m.second, m.body); }
 
 // The outer signature is valid, but a signature inside the signed body is not: the sender signed a lie. The message is
 // passed on unchanged, so that every correct replica convicts from the same bytes.
-void PbftEngine::convict(Verified<SignedLie> signed_lie) {
-  MessagePtr message = signed_lie->message;
+void PbftEngine::convict(Verified<ProvableFault> provable_fault) {
+  MessagePtr message = provable_fault->message;
   const auto m = std::dynamic_pointer_cast<const StatementMessage>(message);
   RejectReason reason = RejectReason::bad_nested_signature;
   if (!is_sound(*message, config_)) {
@@ -73,13 +73,14 @@ void PbftEngine::convict(Verified<SignedLie> signed_lie) {
   reject(reason, message->name(), message->sender());
   if (m == nullptr || m->sender() == config_.self || !config_.knows(m->header.statement.signer)) return;
   Evidence evidence{EvidenceKind::forged_request, m->header, std::nullopt, {}};
-  bool was_let_pass = false;  // then the others may have forgotten the proposal, and this replica must not leave alone
+  bool accepted_unverified =
+      false;  // then the others may have forgotten the proposal, and this replica must not leave alone
   if (const auto* pre_prepare = dynamic_cast<const PrePrepare*>(m.get())) {
     evidence.body = pre_prepare->batch->encoded;
     message = std::make_shared<PrePrepare>(m->header, pre_prepare->batch);
-    const auto kept = unchecked_.new_view_of(m->header);
-    was_let_pass = kept || has_let_pass(m->header);
-    unchecked_.forget(m->header);
+    const auto kept = deferred_verification_.new_view_of(m->header);
+    accepted_unverified = kept || was_accepted_unverified(m->header);
+    deferred_verification_.forget(m->header);
     if (m->view() > ViewNumber(0)) {
       const std::shared_ptr<const NewView> begun = kept.value_or(new_view_);
       const bool is_its_own = begun != nullptr && is_free_to_propose(*begun, m->header.statement);
@@ -97,7 +98,7 @@ void PbftEngine::convict(Verified<SignedLie> signed_lie) {
   }
   const bool is_new = keep_evidence(evidence);
   if (is_new) send_now(message);
-  if (m->kind() != MessageKind::new_view) return leave_view_of(m->sender(), m->view(), is_new && !was_let_pass);
+  if (m->kind() != MessageKind::new_view) return leave_view_of(m->sender(), m->view(), is_new && !accepted_unverified);
   if (is_new) skip_view_of(*m);
 }
 

@@ -108,8 +108,8 @@ std::string why_of(const Evidence& evidence) {
   }
 }
 
-bool all_hold(const std::vector<Carried>& carried, const SignatureChecker& checker) {
-  return std::ranges::all_of(carried, [&](const Carried& c) { return checker.holds(c.signed_statement); });
+bool all_verify(const std::vector<CarriedSignature>& carried, const SignatureChecker& checker) {
+  return std::ranges::all_of(carried, [&](const CarriedSignature& c) { return checker.verifies(c.signed_statement); });
 }
 
 bool needs_new_view(const Evidence& evidence) {
@@ -120,14 +120,14 @@ bool is_own_proposal(const Evidence& evidence, const SignatureChecker& checker) 
   if (!needs_new_view(evidence) || mutant(Mutant::repeating_convicts)) return true;
   const auto new_view = decode_transcript(evidence.new_view);
   return new_view != nullptr && is_free_to_propose(*new_view, evidence.first.statement) &&
-         checker.holds(new_view->header);
+         checker.verifies(new_view->header);
 }
 
 bool has_bad_certificates(const SignedMessage& message, const SignatureChecker& checker, const Config& config) {
   if (!is_sound(message, config)) return true;
-  std::vector<Carried> carried;
+  std::vector<CarriedSignature> carried;
   message.list_carried(carried, config.cluster);
-  return !all_hold(carried, checker);
+  return !all_verify(carried, checker);
 }
 
 // True when `body` proves that no correct replica signs `header`.
@@ -139,12 +139,13 @@ bool body_convicts(const Evidence& evidence, const SignatureChecker& checker, co
         batch->digest != header.statement.digest) {
       return false;
     }
-    std::vector<Carried> carried;
+    std::vector<CarriedSignature> carried;
     PrePrepare(header, batch).list_carried(carried, config.signed_by_clients());
     // More than f liars could tell a correct replica other keys than the roster's. Only the founders' keys are certain.
-    std::erase_if(carried,
-                  [](const Carried& c) { return c.signed_statement.statement.signer.version != KeyVersion(0); });
-    return is_own_proposal(evidence, checker) && !all_hold(carried, checker);
+    std::erase_if(carried, [](const CarriedSignature& c) {
+      return c.signed_statement.statement.signer.version != KeyVersion(0);
+    });
+    return is_own_proposal(evidence, checker) && !all_verify(carried, checker);
   }
   if (evidence.kind == EvidenceKind::bad_view_change) {
     std::optional<ViewChange::Body> body = decode_view_change_body(evidence.body);
@@ -238,13 +239,13 @@ Bytes evidence_key(const Evidence& evidence) {
   return key.take();
 }
 
-std::expected<Conviction, std::string> judge(const Evidence& evidence, const SignatureChecker& checker,
-                                             const Config& config) {
+std::expected<Conviction, std::string> verify(const Evidence& evidence, const SignatureChecker& checker,
+                                              const Config& config) {
   if (evidence.first.statement.cluster != config.cluster) return std::unexpected("it is about another cluster");
   if (auto why = why_no_member(evidence.signer(), config)) return std::unexpected(std::move(*why));
-  if (!checker.holds(evidence.first)) return std::unexpected("the first signature does not hold under this roster");
+  if (!checker.verifies(evidence.first)) return std::unexpected("the first signature does not hold under this roster");
   if (evidence.second) {
-    if (!checker.holds(*evidence.second)) {
+    if (!checker.verifies(*evidence.second)) {
       return std::unexpected("the second signature does not hold under this roster");
     }
     const std::optional<Evidence> found = contradiction(evidence.first, *evidence.second, evidence.body);

@@ -69,7 +69,7 @@ struct Conviction {
 // Judges from signatures and contents alone. The error says why the evidence convicts nobody. Only a member's statement
 // convicts a member: clients are numbered like replicas, but sign with their own keys. `config` supplies the group
 // (cluster, members, K, L).
-std::expected<Conviction, std::string> judge(const Evidence& evidence, const SignatureChecker& checker,
-                                             const Config& config);
+std::expected<Conviction, std::string> verify(const Evidence& evidence, const SignatureChecker& checker,
+                                              const Config& config);
 
 }  // namespace breakwater::pbft

@@ -12,25 +12,25 @@ EvidencePool::EvidencePool(const Config& config)
 bool EvidencePool::add(const Evidence& evidence) {
   const std::size_t bytes = evidence.body.size() + evidence.new_view.size();
   if (bytes > max_bytes_) return false;
-  const OfSigner& kept = kept_[evidence.signer()];
-  if (!has_room(kept, bytes) || kept.keys.contains(evidence_key(evidence))) return false;
+  const SignerEvidence& kept = kept_[evidence.signer()];
+  if (!has_capacity(kept, bytes) || kept.keys.contains(evidence_key(evidence))) return false;
   restore(evidence);
   return true;
 }
 
 void EvidencePool::restore(const Evidence& evidence) {
-  OfSigner& kept = kept_[evidence.signer()];
+  SignerEvidence& kept = kept_[evidence.signer()];
   kept.keys.insert(evidence_key(evidence));
   kept.bytes += evidence.body.size() + evidence.new_view.size();
 }
 
-bool EvidencePool::has_room(const OfSigner& kept, std::size_t bytes) const {
+bool EvidencePool::has_capacity(const SignerEvidence& kept, std::size_t bytes) const {
   return kept.keys.size() < kMaxEvidencePerAccused && kept.bytes + bytes <= max_bytes_;
 }
 
 bool EvidencePool::has_enough(const SignedStatement& s, ByteView body) const {
   const auto kept = kept_.find(s.statement.signer);
-  return kept != kept_.end() && !has_room(kept->second, body.size());
+  return kept != kept_.end() && !has_capacity(kept->second, body.size());
 }
 
 bool EvidencePool::is_known(EvidenceKind kind, const SignedStatement& s, ByteView body) const {
@@ -46,7 +46,7 @@ std::vector<Signatory> EvidencePool::convicted() const {
   return signers;
 }
 
-Held EvidencePool::max_pieces() const {
+Held EvidencePool::held_count() const {
   Held held{"pieces of evidence on one signer", 0, kMaxEvidencePerAccused};
   for (const auto& [signer, kept] : kept_) held.count = std::max(held.count, kept.keys.size());
   return held;

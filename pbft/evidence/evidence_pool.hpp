@@ -27,18 +27,18 @@ class EvidencePool {
 
   bool convicts(const Signatory& signer) const { return kept_.contains(signer); }
   std::vector<Signatory> convicted() const;
-  Held max_pieces() const;
+  Held held_count() const;
   Held max_bytes() const;
 
  private:
-  struct OfSigner {
+  struct SignerEvidence {
     std::set<Bytes> keys;
     std::size_t bytes = 0;
   };
-  bool has_room(const OfSigner& kept, std::size_t bytes) const;
+  bool has_capacity(const SignerEvidence& kept, std::size_t bytes) const;
 
   const std::size_t max_bytes_;  // enough for a new-view and a batch of forged requests
-  std::map<Signatory, OfSigner> kept_;
+  std::map<Signatory, SignerEvidence> kept_;
 };
 
 }  // namespace breakwater::pbft

@@ -21,7 +21,7 @@ void BackOff::enter_view(const RequestQueue& requests, std::uint64_t now) {
 
 void BackOff::tick_in_view(const RequestQueue& requests, std::uint64_t now) {
   forget_served(requests, now);
-  if (!round_.empty() || timeout_ == shortest_ || now < unsure_until_) return;
+  if (!round_.empty() || timeout_ == shortest_ || now < awaiting_retries_until_) return;
   round_ = requests.first_of_each_client();
   // If nobody waits, the next client must not pay for the views that failed before it came.
   timeout_ = round_.empty() ? shortest_ : std::max(timeout_ / 2, shortest_);
@@ -33,7 +33,7 @@ void BackOff::leave_view(bool has_failed, std::uint64_t now) {
 }
 
 void BackOff::forget_served(const RequestQueue& requests, std::uint64_t now) {
-  if (now < unsure_until_) return;
+  if (now < awaiting_retries_until_) return;
   std::erase_if(round_, [&](const RequestKey& key) { return !requests.holds(key); });
 }
 

@@ -9,23 +9,23 @@ namespace breakwater::pbft {
 
 namespace {
 
-bool notices_clients_left_out() { return !mutant(Mutant::others_first); }
+bool detects_starved_clients() { return !mutant(Mutant::others_first); }
 
 }  // namespace
 
-std::uint64_t TurnsOfOthers::proposed(const Work& served, std::span<const ClientId> left_out, std::size_t clients) {
+std::uint64_t StarvationTracker::proposed(const Work& served, std::span<const ClientId> left_out, std::size_t clients) {
   std::uint64_t work = 0;
   for (const auto& [client, its] : served) work += its;
   Work since_turn;
-  std::uint64_t limit = 0;
+  std::uint64_t max_missed = 0;
   for (const ClientId client : left_out) {
     if (served.contains(client)) continue;
     const std::uint64_t passed_over = since_turn_[client] + work / clients;
     since_turn.emplace(client, passed_over);
-    limit = std::max(limit, passed_over);
+    max_missed = std::max(max_missed, passed_over);
   }
   since_turn_ = std::move(since_turn);
-  return limit;
+  return max_missed;
 }
 
 // A backup does not see the clients that wait only at the primary, and there may be more of them than a slot has
@@ -37,7 +37,7 @@ std::size_t FairnessMonitor::count_clients(std::span<const ClientId> left_out) {
 }
 
 void FairnessMonitor::proposed(const Batch& batch, std::span<const ClientId> left_out) {
-  TurnsOfOthers::Work served;
+  StarvationTracker::Work served;
   std::uint64_t work = 0;
   for (const RequestPtr& request : batch.requests) {
     if (RequestQueue::is_large(*request)) continue;
@@ -54,7 +54,7 @@ void FairnessMonitor::proposed(const Batch& batch, std::span<const ClientId> lef
   // Turns are not even from one slot to the next, and a large request takes longer than a small one.
   const std::uint64_t uneven = 8 * std::max(kMinRequestWork, work / std::max<std::size_t>(1, batch.requests.size()));
   std::map<ClientId, std::uint64_t> owed;
-  bool is_starved = turns_of_others_.proposed(served, left_out, clients) > uneven;
+  bool is_starved = starvation_.proposed(served, left_out, clients) > uneven;
   for (const ClientId client : left_out) {
     const std::uint64_t due = owed_[client] + for_all / clients;
     owed[client] = due - std::min(due, served[client]);
@@ -65,12 +65,12 @@ void FairnessMonitor::proposed(const Batch& batch, std::span<const ClientId> lef
   // This threshold leaves a margin. If a batch has few places, only the turns can show unfairness.
   constexpr std::uint64_t kFull = kMinFullBatch * kMinRequestWork;
   const bool is_full = work >= kFull || max_batch_requests_ * kMinRequestWork <= kFull;
-  is_unfair_ = !left_out.empty() && (!is_full || is_starved) && notices_clients_left_out();
+  is_unfair_ = !left_out.empty() && (!is_full || is_starved) && detects_starved_clients();
 }
 
 void FairnessMonitor::left_view() {
   owed_.clear();
-  turns_of_others_.clear();
+  starvation_.clear();
   is_unfair_ = false;
 }
 

@@ -11,7 +11,7 @@ namespace breakwater::pbft {
 
 // Tracks, for each waiting client, the work that went to others since its last turn. It counts one even share of that
 // work, as if all clients had received the same. One thread. Bounded by the number of waiting clients.
-class TurnsOfOthers {
+class StarvationTracker {
  public:
   using Work = std::map<ClientId, std::uint64_t>;
 
@@ -53,7 +53,7 @@ class FairnessMonitor {
   std::uint64_t requests_ = 0;                      // in all slots so far
   std::map<ClientId, std::uint64_t> last_request_;  // `requests_` after each client's last slot
   std::map<ClientId, std::uint64_t> owed_;          // work owed to the clients that are left out
-  TurnsOfOthers turns_of_others_;
+  StarvationTracker starvation_;
   bool is_unfair_ = false;
 };
 

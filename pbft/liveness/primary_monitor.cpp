@@ -10,32 +10,32 @@ namespace breakwater::pbft {
 
 // A client changes lines when its commands start or stop taking long. The primary notices that a little earlier or
 // later than this backup. So a client that has just changed lines does not count as left out in either line.
-bool PrimaryMonitor::has_changed_lines(ClientId client, const RequestQueue& requests, Time time) {
-  const bool takes_long = requests.takes_long(client);
-  Line& line = lines_.try_emplace(client, Line{takes_long, 0}).first->second;
-  if (line.takes_long != takes_long) line = {takes_long, time.now};
-  return line.since > 0 && time.now - line.since < 2 * time.longest_way();
+bool PrimaryMonitor::has_changed_queues(ClientId client, const RequestQueue& requests, Time time) {
+  const bool has_slow_commands = requests.has_slow_commands(client);
+  Line& line = lines_.try_emplace(client, Line{has_slow_commands, 0}).first->second;
+  if (line.has_slow_commands != has_slow_commands) line = {has_slow_commands, time.now};
+  return line.since > 0 && time.now - line.since < 2 * time.max_response_time();
 }
 
 // Returns the clients that a correct primary must include in its next proposal, or soon after. They had already waited
-// for longest_way() when the previous proposal arrived here.
+// for max_response_time() when the previous proposal arrived here.
 std::vector<ClientId> PrimaryMonitor::waiting(const RequestQueue& requests, Time time, bool large) {
-  std::vector<ClientId> clients = requests.waiting_since(time.now - time.longest_way(), large);
-  std::erase_if(clients, [&](ClientId client) { return has_changed_lines(client, requests, time); });
+  std::vector<ClientId> clients = requests.waiting_since(time.now - time.max_response_time(), large);
+  std::erase_if(clients, [&](ClientId client) { return has_changed_queues(client, requests, time); });
   return clients;
 }
 
-void PrimaryMonitor::proposed(const Batch& batch, const RequestQueue& requests, Time time, bool can_tell) {
+void PrimaryMonitor::proposed(const Batch& batch, const RequestQueue& requests, Time time, bool is_caught_up) {
   const Time before{std::exchange(last_proposal_, time.now), time.timeout};
   idle_ticks_ = 0;
-  if (requests.size() > kMaxWaitingRequests / 2) crowded_until_ = time.now + 2 * time.timeout;
-  if (!can_tell || before.now < time.longest_way()) return turns_.pass_over();
-  turns_.proposed(batch, waiting(requests, before, false));
-  judge_large(batch, requests, before);
+  if (requests.size() > kMaxWaitingRequests / 2) overloaded_until_ = time.now + 2 * time.timeout;
+  if (!is_caught_up || before.now < time.max_response_time()) return fairness_.pass_over();
+  fairness_.proposed(batch, waiting(requests, before, false));
+  check_large_fairness(batch, requests, before);
 }
 
 // From the line for large requests, a correct primary takes the client that was served least.
-void PrimaryMonitor::judge_large(const Batch& batch, const RequestQueue& requests, Time before) {
+void PrimaryMonitor::check_large_fairness(const Batch& batch, const RequestQueue& requests, Time before) {
   std::vector<ClientId> clients = waiting(requests, before, true);
   for (const ClientId client : clients) large_.enter(client);
   for (const ClientId client : large_waiting_) {
@@ -44,7 +44,7 @@ void PrimaryMonitor::judge_large(const Batch& batch, const RequestQueue& request
   large_waiting_ = std::move(clients);
   large_.next();
   const auto is_theirs = [&](const RequestPtr& request) {
-    return requests.stands_with_large(*request) && !has_changed_lines(request->client, requests, before);
+    return requests.is_in_large_queue(*request) && !has_changed_queues(request->client, requests, before);
   };
   const bool had_turn = std::ranges::any_of(batch.requests, is_theirs);
   if (had_turn) large_idle_ticks_ = 0;
@@ -56,55 +56,55 @@ void PrimaryMonitor::judge_large(const Batch& batch, const RequestQueue& request
   }
 }
 
-bool PrimaryMonitor::somebody_waits(const RequestQueue& requests, Time time) {
+bool PrimaryMonitor::has_overdue_request(const RequestQueue& requests, Time time) {
   const std::optional<std::uint64_t> oldest = requests.oldest_unproposed();
-  return oldest && time.now - *oldest >= time.longest_way();
+  return oldest && time.now - *oldest >= time.max_response_time();
 }
 
 // A correct primary that has a request proposes it as soon as nothing else is in flight.
-bool PrimaryMonitor::withholds(const Sight& sight, const RequestQueue& requests, Time time) {
-  if (sight.in_flight || !sight.may_propose) return false;
+bool PrimaryMonitor::withholds(const Observation& observation, const RequestQueue& requests, Time time) {
+  if (observation.in_flight || !observation.may_propose) return false;
   const std::optional<std::uint64_t> oldest = requests.longest_without_turn();
   const bool is_long = oldest && time.now - *oldest >= time.timeout / 4 + 2 * time.round_trip;
-  return somebody_waits(requests, time) || (is_long && !sight.cooldown);
+  return has_overdue_request(requests, time) || (is_long && !observation.cooldown);
 }
 
 // Returns what the primary is doing now that no correct primary does, or an empty string.
-std::string_view PrimaryMonitor::fault(const Sight& sight, const RequestQueue& requests, Time time) {
-  unsaid_ticks_ = sight.owes_word ? unsaid_ticks_ + 1 : 0;
-  const bool is_idle = withholds(sight, requests, time);
+std::string_view PrimaryMonitor::fault(const Observation& observation, const RequestQueue& requests, Time time) {
+  awaiting_primary_ticks_ = observation.awaits_primary ? awaiting_primary_ticks_ + 1 : 0;
+  const bool is_idle = withholds(observation, requests, time);
   idle_ticks_ = is_idle ? idle_ticks_ + 1 : 0;
-  const bool is_waited_for =
-      unsaid_ticks_ > (time.longest_way() + time.round_trip) / 2 && !sight.cooldown && !is_crowded(time);
+  const bool is_waited_for = awaiting_primary_ticks_ > (time.max_response_time() + time.round_trip) / 2 &&
+                             !observation.cooldown && !is_overloaded(time);
   pauses_ = is_idle || is_waited_for ? pauses_ + 1 : pauses_ - std::min<std::uint64_t>(pauses_, 1);
   // Large requests take longer, and so does everything else when the queue is crowded.
-  const std::uint64_t patience = time.timeout / (sight.cooldown || is_crowded(time) ? 4 : 8) + time.round_trip;
-  if (unsaid_ticks_ > patience) return "its primary held back what others waited for";
+  const std::uint64_t max_wait = time.timeout / (observation.cooldown || is_overloaded(time) ? 4 : 8) + time.round_trip;
+  if (awaiting_primary_ticks_ > max_wait) return "its primary held back what others waited for";
   if (idle_ticks_ > time.timeout / 16) return "its primary proposed nothing while requests waited";
   // Blame an unfair slot only briefly: the wait for the next slot says little about the last one.
   const bool is_recent = time.now - last_proposal_ < time.timeout / 8;
-  large_idle_ticks_ = sight.cooldown || large_waiting_.empty() ? 0 : large_idle_ticks_ + 1;
+  large_idle_ticks_ = observation.cooldown || large_waiting_.empty() ? 0 : large_idle_ticks_ + 1;
   const bool is_large_left_out = is_large_unfair_ || large_idle_ticks_ > time.timeout / 4 + 2 * time.round_trip;
-  const bool is_left_out = is_large_left_out || (turns_.is_unfair() && somebody_waits(requests, time));
+  const bool is_left_out = is_large_left_out || (fairness_.is_unfair() && has_overdue_request(requests, time));
   if (is_left_out && is_recent) return "its primary served others first";
   return {};
 }
 
-void PrimaryMonitor::tick(const Sight& sight, const RequestQueue& requests, Time time) {
-  const std::string_view reason = find_reason(sight, requests, time);
+void PrimaryMonitor::tick(const Observation& observation, const RequestQueue& requests, Time time) {
+  const std::string_view reason = find_reason(observation, requests, time);
   if (!reason.empty()) {
     why_ = reason;
-    doubt_ticks_ = time.timeout;
-  } else if (doubt_ticks_ > 0) {
-    --doubt_ticks_;
+    suspicion_ticks_ = time.timeout;
+  } else if (suspicion_ticks_ > 0) {
+    --suspicion_ticks_;
   }
 }
 
 // Faults that add up to half a timeout are too many. A brief fault may be chance, so four good ticks cancel one bad
 // tick.
-std::string_view PrimaryMonitor::find_reason(const Sight& sight, const RequestQueue& requests, Time time) {
-  if (sight.counts) {
-    const std::string_view seen = fault(sight, requests, time);
+std::string_view PrimaryMonitor::find_reason(const Observation& observation, const RequestQueue& requests, Time time) {
+  if (observation.counts) {
+    const std::string_view seen = fault(observation, requests, time);
     if (!seen.empty()) {
       faults_ += kFault;
       last_fault_ = seen;
@@ -112,8 +112,8 @@ std::string_view PrimaryMonitor::find_reason(const Sight& sight, const RequestQu
       --faults_;
     }
   }
-  lead_.follow(time.round_trip);
-  lead_.tick(requests, time.now, sight.passed, sight.follows, sight.has_lost_one);
+  term_.follow(time.round_trip);
+  term_.tick(requests, time.now, observation.passed, observation.follows, observation.has_replica_in_later_view);
   if (faults_ >= kFault * time.timeout / 2) return last_fault_;
   // Even short pauses are too much if they take more than half of the time.
   if (pauses_ >= 5 * time.timeout / 8) return "its primary kept requests waiting most of the time";
@@ -121,17 +121,17 @@ std::string_view PrimaryMonitor::find_reason(const Sight& sight, const RequestQu
   return {};
 }
 
-bool PrimaryMonitor::is_turn_over() const { return lead_.is_over() && !mutant(Mutant::slow_ways_unseen); }
+bool PrimaryMonitor::is_term_over() const { return term_.is_over() && !mutant(Mutant::slow_ways_unseen); }
 
 void PrimaryMonitor::left_view() {
-  turns_.left_view();
-  lead_.begin();
+  fairness_.left_view();
+  term_.begin();
   large_ = {};
   large_waiting_.clear();
   lines_.clear();
-  is_large_unfair_ = lied_ = false;
+  is_large_unfair_ = misbehaved_ = false;
   large_idle_ticks_ = 0;
-  faults_ = unsaid_ticks_ = idle_ticks_ = pauses_ = doubt_ticks_ = 0;
+  faults_ = awaiting_primary_ticks_ = idle_ticks_ = pauses_ = suspicion_ticks_ = 0;
 }
 
 }  // namespace breakwater::pbft

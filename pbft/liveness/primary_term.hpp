@@ -25,12 +25,13 @@ class PrimaryTerm {
   // `now` is from the request clock. That clock slows down while this backup has much to execute, which a lying primary
   // can arrange. So the turn is measured by `passed`: the ticks since the last call, including those that this backup
   // was too busy for.
-  void tick(const RequestQueue& requests, std::uint64_t now, std::uint64_t passed, bool follows, bool has_lost_one) {
+  void tick(const RequestQueue& requests, std::uint64_t now, std::uint64_t passed, bool follows,
+            bool has_replica_in_later_view) {
     const bool do_requests_wait = do_any_wait(requests, now, passed);
-    if (spells_.empty() || spells_.back().led >= timeout_) spells_.emplace_back();
-    const bool waits = follows && (do_requests_wait || has_lost_one);
-    spells_.back() += {passed, waits ? passed : 0, follows && do_requests_wait ? passed : 0};
-    if (spells_.back().led >= timeout_) judge();
+    if (intervals_.empty() || intervals_.back().led >= timeout_) intervals_.emplace_back();
+    const bool waits = follows && (do_requests_wait || has_replica_in_later_view);
+    intervals_.back() += {passed, waits ? passed : 0, follows && do_requests_wait ? passed : 0};
+    if (intervals_.back().led >= timeout_) evaluate();
   }
   void follow(std::uint64_t round_trip) { round_trip_ = round_trip; }
   bool is_over() const { return is_over_; }
@@ -38,9 +39,9 @@ class PrimaryTerm {
   void begin() { *this = PrimaryTerm(timeout_); }
 
  private:
-  struct Spell {  // lasts one timeout, or a little more
+  struct Interval {  // lasts one timeout, or a little more
     std::uint64_t led = 0, waited = 0, for_requests = 0;
-    void operator+=(const Spell& other) {
+    void operator+=(const Interval& other) {
       led += other.led;
       waited += other.waited;
       for_requests += other.for_requests;
@@ -51,12 +52,13 @@ class PrimaryTerm {
   };
 
   // Judges by a sliding window of the last eight timeouts.
-  void judge() {
-    Spell lately;
+  void evaluate() {
+    Interval lately;
     std::size_t counted = 0;
-    while (counted < spells_.size() && lately.led < 8 * timeout_) lately += spells_[spells_.size() - ++counted];
+    while (counted < intervals_.size() && lately.led < 8 * timeout_)
+      lately += intervals_[intervals_.size() - ++counted];
     if (lately.led < 8 * timeout_) return;
-    spells_.erase(spells_.begin(), spells_.end() - static_cast<std::ptrdiff_t>(counted));
+    intervals_.erase(intervals_.begin(), intervals_.end() - static_cast<std::ptrdiff_t>(counted));
     is_over_ = lately.waited >= lately.led / 2;
     why_ = lately.for_requests >= lately.waited / 2 ? "requests wait, and it is the next one's turn"
                                                     : "a replica waits in a later view";
@@ -77,7 +79,7 @@ class PrimaryTerm {
   }
 
   std::uint64_t timeout_, round_trip_ = 0;
-  std::deque<Spell> spells_;  // the oldest first
+  std::deque<Interval> intervals_;  // the oldest first
   bool is_over_ = false;
   std::string_view why_;
   std::uint64_t clock_ = 0;

@@ -14,11 +14,11 @@ class RequestClock {
   void tick(bool is_behind_checkpoint, std::uint64_t timeout) {
     ++ticks_;
     is_catching_up_ = is_behind_checkpoint || pauses_for_decided_slots(timeout);
-    runs_ = !is_catching_up_ && !patience_.excuses_tick();
+    runs_ = !is_catching_up_ && !scale_.skips_tick();
     if (runs_) ++now_;
   }
   void got_decided_slot() { last_decided_slot_ = ticks_; }
-  void worked(std::uint64_t work, std::uint64_t extra_work) { patience_.worked(work, extra_work); }
+  void worked(std::uint64_t work, std::uint64_t extra_work) { scale_.worked(work, extra_work); }
   void enter_view() { paused_ = 0; }
 
   std::uint64_t now() const { return now_; }
@@ -43,7 +43,7 @@ class RequestClock {
   std::uint64_t ticks_ = 0, now_ = 0;
   std::uint64_t last_decided_slot_ = 0, paused_ = 0;
   bool is_catching_up_ = false, runs_ = true;
-  TimeoutScale patience_;
+  TimeoutScale scale_;
 };
 
 }  // namespace breakwater::pbft

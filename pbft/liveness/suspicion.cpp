@@ -25,10 +25,11 @@ void PbftEngine::tick_view(std::uint64_t passed_ticks) {
     const bool is_late = new_view_deadline_ && ticks_ >= *new_view_deadline_;
     if (is_late) leave_view_unless_silent(view_.next(), "its new-view did not come in time");
   } else if (!is_primary() && may_ask_for_views()) {
-    const bool doubted = judge_.doubts();
-    judge_.tick(look_at_primary(passed_ticks), requests_, judged_time());
-    if (judge_.doubts() && !doubted) next_status_tick_ = ticks_;  // the others are waiting to hear of this doubt
-    leave_if_others_doubt();
+    const bool suspected = monitor_.suspects_primary();
+    monitor_.tick(observe_primary(passed_ticks), requests_, monitor_time());
+    if (monitor_.suspects_primary() && !suspected)
+      next_status_tick_ = ticks_;  // the others are waiting to hear of this doubt
+    leave_if_others_suspect();
   }
   if (active()) back_off_.tick_in_view(requests_, request_clock_.now());
 }
@@ -41,12 +42,12 @@ bool PbftEngine::is_next_in_flight() const {
 }
 
 // Judges slots in sequence, not in order of arrival: a request that seems left out may be in a slot still on its way.
-void PbftEngine::judge_turns() {
-  for (judged_ = std::max(judged_, stable_);; judged_ = judged_.next()) {
-    const Slot* const slot = find_slot(judged_.next());
+void PbftEngine::monitor_proposals() {
+  for (last_monitored_ = std::max(last_monitored_, stable_);; last_monitored_ = last_monitored_.next()) {
+    const Slot* const slot = find_slot(last_monitored_.next());
     if (slot == nullptr) return;
     const BatchPtr batch = slot->decided ? slot->decided_batch : slot->batch;
-    if (batch != nullptr) judge_.proposed(*batch, requests_, judged_time(), !request_clock_.is_catching_up());
+    if (batch != nullptr) monitor_.proposed(*batch, requests_, monitor_time(), !request_clock_.is_catching_up());
     else if (!slot->decided && !slot->proposes_null()) return;
   }
 }
@@ -54,7 +55,7 @@ void PbftEngine::judge_turns() {
 // Whether the next slot lacks only a message from the primary. That is either its commit, or its proposal when another
 // backup has already voted on it or later proposals are here. A proposal whose time this replica refused counts as
 // missing. Otherwise a lying primary could look busy to one backup and send to the others late.
-bool PbftEngine::owes_word_of_primary() const {
+bool PbftEngine::awaits_primary_message() const {
   const Slot* const next = find_slot(delivered_.next());
   if (next != nullptr && next->decided) return false;
   if (next == nullptr || !next->claimed) {
@@ -89,27 +90,27 @@ std::vector<Signatory> PbftEngine::others_ahead() const {
 }
 
 // Ticks in which this replica catches up, or has much to execute, do not count against the primary.
-PrimaryMonitor::Sight PbftEngine::look_at_primary(std::uint64_t passed_ticks) const {
+PrimaryMonitor::Observation PbftEngine::observe_primary(std::uint64_t passed_ticks) const {
   const bool follows = !request_clock_.is_catching_up() && !is_far_behind();
   const bool is_one_ahead =
       std::ranges::any_of(others_ahead(), [&](const Signatory& other) { return !evidence_.convicts(other); });
   return {.passed = passed_ticks,
           .counts = request_clock_.runs() && follows,
-          .follows = follows && !back_off_.shields_view(request_clock_.now()),
+          .follows = follows && !back_off_.is_in_grace_period(request_clock_.now()),
           .may_propose = delivered_ < last_to_propose(),
           .in_flight = is_next_in_flight(),
-          .owes_word = owes_word_of_primary(),
+          .awaits_primary = awaits_primary_message(),
           .cooldown = cooldown_.lasts(ticks_),
-          .has_lost_one = has_decided_ && is_one_ahead};
+          .has_replica_in_later_view = has_decided_ && is_one_ahead};
 }
 
 // Whether f others doubt the primary too, or have left the view. The primary does not count. Clients or its own machine
 // sometimes mislead a single backup. If that backup left alone, it would stay away until enough others were misled too.
-bool PbftEngine::is_doubt_shared() const {
+bool PbftEngine::is_suspicion_shared() const {
   std::set<ReplicaId> others;
   for (const Signatory& other : others_ahead()) others.insert(ReplicaId(other.id));
   for (const auto& [id, peer] : peers_) {
-    if (peer.doubted == view_ || peer.entered > view_) others.insert(id);
+    if (peer.suspected == view_ || peer.entered > view_) others.insert(id);
   }
   others.erase(config_.primary_of(view_));
   return others.size() >= config_.quorums.f || mutant(Mutant::leaves_alone);
@@ -133,9 +134,9 @@ ViewNumber PbftEngine::next_led_view() const {
   return view_.next();
 }
 
-void PbftEngine::leave_if_others_doubt() {
-  if (!judge_.doubts() || !may_ask_for_views() || !is_doubt_shared()) return;
-  leave_view_unless_silent(next_led_view(), judge_.why());
+void PbftEngine::leave_if_others_suspect() {
+  if (!monitor_.suspects_primary() || !may_ask_for_views() || !is_suspicion_shared()) return;
+  leave_view_unless_silent(next_led_view(), monitor_.why());
 }
 
 }  // namespace breakwater::pbft

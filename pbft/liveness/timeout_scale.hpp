@@ -19,7 +19,7 @@ class TimeoutScale {
     work_ = std::min(work_ + std::max(work, kUsual) - kUsual + extra_work, kTicksAhead * kWorkPerTick);
   }
   // Call it at each tick. Returns true if the tick does not count.
-  bool excuses_tick() {
+  bool skips_tick() {
     const bool is_busy = work_ >= kWorkPerTick;
     if (is_busy) work_ -= kWorkPerTick;
     ticks_ = is_busy ? ticks_ + 1 : 0;

@@ -14,7 +14,7 @@ std::span<Conflict> conflicts_in(const Period& period, Report& report) {
           period.end == nullptr ? report.conflicts.end() : after(period.end->slot)};
 }
 
-void account_for_conflicts(const Group& group, Report& report) {
+void account_for_conflicts(const AuditedGroup& group, Report& report) {
   if (report.conflicts.empty()) return;
   const auto unexplained = std::ranges::find_if(group.periods(), [&](const Period& period) {
     const std::span<Conflict> conflicts = conflicts_in(period, report);

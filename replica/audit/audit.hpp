@@ -9,8 +9,8 @@
 namespace breakwater::audit {
 
 // One member's store, as it was found.
-struct Exhibit {
-  Exhibit(const Store* s = nullptr, std::vector<std::string> found = {}) : store(s), problems(std::move(found)) {}
+struct AuditedStore {
+  AuditedStore(const Store* s = nullptr, std::vector<std::string> found = {}) : store(s), problems(std::move(found)) {}
   const Store* store;                 // null: it cannot be read
   std::vector<std::string> problems;  // found by checking its file or its records, one line each
 };
@@ -39,7 +39,7 @@ struct FormerStore {
 };
 
 // Data that exists but could not be read, and so may contain anything. Each entry is one line that includes the fix.
-using SendBudget = std::vector<std::string>;
+using UnreadableData = std::vector<std::string>;
 
 struct Damage {
   ReplicaId replica;  // the store's owner
@@ -48,7 +48,7 @@ struct Damage {
 
 // A store that ends earlier than the others. Either its replica stopped, or it is an old copy. It must be an old copy
 // if its replica voted on a later slot, because each vote is saved before it is sent.
-struct ShortStore {
+struct LaggingStore {
   ReplicaId replica;     // the store's owner
   SequenceNumber end;    // the last slot that it decided
   SequenceNumber known;  // the last slot for which it holds any record
@@ -57,7 +57,7 @@ struct ShortStore {
 };
 
 // An ended configuration with more than f convicted keys. Nothing guarantees its slots or its reconfiguration.
-struct Overrun {
+struct FaultBoundExceeded {
   std::uint32_t configuration;
   SequenceNumber to;  // its last slot
 };
@@ -70,14 +70,14 @@ enum class Accountability {
 
 struct Report {
   Verdict verdict = Verdict::safe;
-  std::vector<std::string> doubts;       // why it cannot be "safe", a line each; empty unless indeterminate
-  std::uint64_t slots = 0;               // the longest history
-  SequenceNumber from{1};                // every slot from here on was compared in all stores that have it
-  SequenceNumber to;                     // up to here; 0 when there are no slots
-  std::vector<ShortStore> short_stores;  // why `to` is less than the last slot
-  std::vector<Unseen> unseen;            // why `from` is after a reconfiguration
-  std::vector<Overrun> overrun;          // the same
-  bool sales_are_known = false;          // true if there is one history, and a store has it from slot 1 to `to`
+  std::vector<std::string> uncertainties;    // why it cannot be "safe", a line each; empty unless indeterminate
+  std::uint64_t slots = 0;                   // the longest history
+  SequenceNumber from{1};                    // every slot from here on was compared in all stores that have it
+  SequenceNumber to;                         // up to here; 0 when there are no slots
+  std::vector<LaggingStore> lagging_stores;  // why `to` is less than the last slot
+  std::vector<CoverageGap> coverage_gaps;    // why `from` is after a reconfiguration
+  std::vector<FaultBoundExceeded> fault_bound_exceeded;  // the same
+  bool sales_are_known = false;  // true if there is one history, and a store has it from slot 1 to `to`
   std::vector<Conflict> conflicts;
   std::vector<SequenceNumber> checkpoints_in_conflict;  // certified states differ from each other or from the slots
   std::vector<DoubleSale> double_sold;
@@ -91,13 +91,13 @@ struct Report {
   std::vector<Damage> damage;                       // in the stores that are here
   std::set<ReplicaId> missing;                      // members without a store here
   std::vector<std::string> former_damage;           // in the members' earlier stores, one line each
-  std::size_t given_up = 0;                         // stores of histories that the group gave up
-  std::optional<SequenceNumber> given_up_at;        // set if the verdict is about such a history
+  std::size_t abandoned = 0;                        // stores of histories that the group gave up
+  std::optional<SequenceNumber> abandoned_at;       // set if the verdict is about such a history
   std::uint64_t transcripts = 0;                    // kept new-views that were read; only when there is a conflict
   Accountability accountability = Accountability::no_conflict;
-  std::string indeterminate_because;    // a line; empty unless indeterminate
-  std::optional<Chain> chain;           // the configurations that the stores were judged by
-  std::optional<Chain> given_up_chain;  // those of the history that was given up at `given_up_at`
+  std::string indeterminate_because;     // a line; empty unless indeterminate
+  std::optional<Chain> chain;            // the configurations that the stores were judged by
+  std::optional<Chain> abandoned_chain;  // those of the history that was given up at `abandoned_at`
 
   bool violated() const { return verdict == Verdict::violated; }
   // Returns the chain that has the configuration in which the evidence was made, or null.
@@ -131,7 +131,7 @@ using OnProgress = std::function<void(ReplicaId owner, Progress)>;
 // An ended configuration must meet the same conditions. If it does not, the verdict begins after its reconfiguration,
 // because a lost disk or a leaked old key must not spoil all later audits. Right after that reconfiguration, the
 // verdict may have no slots.
-Report examine(const Group& group, const std::map<ReplicaId, Exhibit>& stores, const OnProgress& progress,
-               const std::vector<FormerStore>& former = {}, const SendBudget& unread = {});
+Report run_audit(const AuditedGroup& group, const std::map<ReplicaId, AuditedStore>& stores, const OnProgress& progress,
+                 const std::vector<FormerStore>& former = {}, const UnreadableData& unread = {});
 
 }  // namespace breakwater::audit

@@ -9,13 +9,13 @@
 #include "pbft/config.hpp"
 #include "replica/application.hpp"
 #include "replica/audit/decided_slot.hpp"
-#include "replica/audit/records.hpp"
+#include "replica/audit/record_reader.hpp"
 #include "replica/reconfig/chain.hpp"
 
 namespace breakwater::audit {
 
 // How to read a configuration's slots. The roster must outlive it.
-struct Reading {
+struct ReplaySettings {
   const Roster& roster;
   SlotDecoder decode;
   GroupRules rules;
@@ -29,25 +29,26 @@ struct SignedGroup {
 
 // One configuration as a reader sees it.
 struct Period {
-  Reading reading;
+  ReplaySettings replay;
   std::optional<SignedGroup> signatures;    // nothing where replicas sign nothing
   const ChainEntry* chain_entry = nullptr;  // null if the group has no chain
   const Reconfiguration* end = nullptr;     // null for the latest configuration
 
-  const Digest& name() const { return reading.roster.cluster(); }
+  const Digest& name() const { return replay.roster.cluster(); }
   SequenceNumber base() const { return chain_entry == nullptr ? SequenceNumber(0) : chain_entry->base; }
   bool ends_before(SequenceNumber n) const { return end != nullptr && end->slot < n; }
   // True if nothing is signed here, and that replica was no member. Its store then proves nothing about these slots.
-  bool is_hearsay_from(ReplicaId id) const;
+  bool is_unproven_for(ReplicaId id) const;
 };
 
 // All configurations of a group. Copies share the keys and checkers.
-class Group {
+class AuditedGroup {
  public:
   // A group without a chain, which can never change.
-  Group(Reading reading, std::optional<SignedGroup> signatures) : periods_{{reading, std::move(signatures)}} {}
-  // The simulator checks signatures with `stand_in`, which must outlive the group.
-  Group(Chain chain, const Clients& clients, const SignatureChecker* stand_in = nullptr);
+  AuditedGroup(ReplaySettings replay, std::optional<SignedGroup> signatures)
+      : periods_{{replay, std::move(signatures)}} {}
+  // The simulator checks signatures with `fake_checker`, which must outlive the group.
+  AuditedGroup(Chain chain, const Clients& clients, const SignatureChecker* fake_checker = nullptr);
 
   std::span<const Period> periods() const { return periods_; }
   const Period& latest() const { return periods_.back(); }
@@ -76,14 +77,14 @@ class Group {
 };
 
 // Returns the settings that certificates and evidence of this configuration are judged by. `group` is the group's id.
-pbft::Config judging_config(const Digest& group, const ChainEntry& chain_entry);
+pbft::Config verification_config(const Digest& group, const ChainEntry& chain_entry);
 
 // Adds the valid reconfigurations of `store` to `chain`. A store cannot prove a break.
 void follow_reconfigurations_in(const Store& store, Chain& chain);
 // Reports a reconfiguration or a seat of `store` that is not in the group's chain.
-void note_foreign_reconfigurations(const Group& group, const Store& store, Findings& findings);
+void note_foreign_reconfigurations(const AuditedGroup& group, const Store& store, Findings& findings);
 // Returns the reconfiguration that the store has not crossed yet, or null. Whatever it holds beyond that
 // reconfiguration is void.
-const Reconfiguration* reconfiguration_ahead_of(const Group& group, const Store& store);
+const Reconfiguration* reconfiguration_ahead_of(const AuditedGroup& group, const Store& store);
 
 }  // namespace breakwater::audit

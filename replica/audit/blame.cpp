@@ -11,7 +11,7 @@ namespace {
 
 // In a run of consecutive conflicting slots, only this many are examined. Agreement broke at the first slot, and the
 // others differ as a result.
-constexpr std::size_t kLookedInto = 16;
+constexpr std::size_t kMaxConflictsInspected = 16;
 
 // Returns the conflicts that the signer of `evidence` provably helped to cause. `between_certificates` means that each
 // of two contradicting checkpoints is certified by a quorum.
@@ -49,19 +49,19 @@ std::uint64_t blame(const SignedGroup& group, const std::vector<const Store*>& s
   for (std::size_t i = 0; i < conflicts.size(); ++i) {
     const bool follows = i > 0 && conflicts[i].sequence == conflicts[i - 1].sequence.next();
     in_a_row = follows ? in_a_row + 1 : 0;
-    if (in_a_row < kLookedInto) disputed.insert(conflicts[i].sequence);
+    if (in_a_row < kMaxConflictsInspected) disputed.insert(conflicts[i].sequence);
   }
   for (const pbft::Evidence& evidence : signatures.evidence()) {
     if (evidence.first.statement.cluster == group.config.cluster) accuse(conflicts, evidence, false);
   }
 
-  ContradictionFinder testimony(group, std::move(disputed));
+  ContradictionFinder finder(group, std::move(disputed));
   Findings known;  // the stores were read before
-  for (const Store* store : stores) testimony.read(*store, known);
-  for (const pbft::Evidence& evidence : testimony.contradictions()) {
+  for (const Store* store : stores) finder.read(*store, known);
+  for (const pbft::Evidence& evidence : finder.contradictions()) {
     if (signatures.add_evidence(group, evidence)) accuse(conflicts, evidence, true);
   }
-  return testimony.transcripts();
+  return finder.transcripts();
 }
 
 bool is_accounted_for(std::span<const Conflict> conflicts, std::size_t enough) {

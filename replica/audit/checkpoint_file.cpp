@@ -8,8 +8,8 @@
 #include "replica/audit/store_report.hpp"
 #include "replica/leaf_keys.hpp"
 #include "replica/membership/membership_record.hpp"
-#include "replica/past_history.hpp"
 #include "replica/reconfig/proof_envelope.hpp"
+#include "replica/superseded_history.hpp"
 #include "store/repair.hpp"
 
 namespace breakwater::audit {
@@ -39,10 +39,11 @@ std::expected<Chain, std::string> carried_chain(const CheckpointFile& file, cons
     // A second restore from this checkpoint has taken the place of the first one.
     const Reconfiguration* const again =
         reconfiguration.slot == file.sequence ? reconfiguration_at(file.sequence, trusted) : nullptr;
-    const bool is_restored_again = again != nullptr && again->is_break && again->previous == reconfiguration.previous;
+    const bool is_restored_again = again != nullptr && again->is_restore && again->previous == reconfiguration.previous;
     const bool is_confirmed =
         reconfiguration.votes.empty() && (trusted.named(reconfiguration.name()) != nullptr || is_restored_again);
-    const auto added = carried.add(reconfiguration, is_confirmed ? Chain::Breaks::trusted : Chain::Breaks::refused);
+    const auto added =
+        carried.add(reconfiguration, is_confirmed ? Chain::RestorePolicy::trusted : Chain::RestorePolicy::refused);
     if (!added) return std::unexpected("its " + added.error());
   }
   // A restore from a checkpoint at a reconfiguration takes the place of that reconfiguration. So only the root must be
@@ -63,7 +64,7 @@ std::expected<Chain, std::string> carried_chain(const CheckpointFile& file, cons
     const ChainEntry* const ending = trusted.named(reconfiguration.previous);
     const Reconfiguration* const real = ending == nullptr ? nullptr : trusted.end_of(*ending);
     if (real == nullptr || real->name() == reconfiguration.name()) continue;
-    if (real->is_break && real->slot == reconfiguration.slot && reconfiguration.slot == file.sequence) continue;
+    if (real->is_restore && real->slot == reconfiguration.slot && reconfiguration.slot == file.sequence) continue;
     return std::unexpected("it carries another end of configuration " + std::to_string(ending->configuration.number) +
                            " than cluster.toml: a restore has given it up, or old keys have forged it");
   }
@@ -75,7 +76,7 @@ std::optional<std::string> refusal_of_proof(const CheckpointFile& file, const Pe
   if (!file.slot.empty()) {
     if (!signers && file.reconfiguration() != nullptr)
       return "it carries a last slot that its reconfiguration does not vouch for";
-    const std::optional<DecidedSlot> slot = period.reading.decode(file.slot);
+    const std::optional<DecidedSlot> slot = period.replay.decode(file.slot);
     if (!slot || slot->sequence != file.sequence) return "its last slot is not the checkpoint's";
     if (signers && !certifies(*signers, *slot))
       return "its last slot was not decided under the keys in cluster.toml, which may be an old copy";
@@ -147,7 +148,7 @@ std::expected<CheckpointFile, std::string> decode_checkpoint_file(ByteView bytes
     const ByteView key = in.blob(kMaxBlob), value = in.blob(kMaxBlob);
     file.leaves.emplace_back(Bytes(key.begin(), key.end()), Bytes(value.begin(), value.end()));
   }
-  if (format == 2) file.reconfigurations = decode_reconfigurations(in, kMaxCarriedBytes);
+  if (format == 2) file.reconfigurations = decode_reconfigurations(in, kMaxEnvelopeBytes);
   in.fixed<Digest>();
   if (!in.finished() || encode(file) != Bytes(bytes.begin(), bytes.end())) {
     return std::unexpected("it does not decode");
@@ -173,7 +174,7 @@ std::optional<std::string> refusal_of(const CheckpointFile& file, const Chain& t
     before = &key;
   }
   if (tree.root() != file.root) return "its leaves do not hash to its root";
-  return refusal_of_proof(file, Group(*carried, {}).of_slot(file.sequence));
+  return refusal_of_proof(file, AuditedGroup(*carried, {}).of_slot(file.sequence));
 }
 
 std::expected<CheckpointFile, StoreError> read_checkpoint(Store& store, Chain trusted) {
@@ -189,7 +190,7 @@ std::expected<CheckpointFile, StoreError> read_checkpoint(Store& store, Chain tr
   for (const Reconfiguration& reconfiguration : trusted.reconfigurations()) {
     if (reconfiguration.slot > *sequence) break;
     file.reconfigurations.push_back(reconfiguration);
-    if (reconfiguration.is_break)
+    if (reconfiguration.is_restore)
       file.reconfigurations.back().votes.clear();  // only the reader's own chain can confirm a break
   }
   if (file.reconfiguration() == nullptr) {  // the next configuration needs nothing but the state
@@ -203,7 +204,7 @@ std::expected<CheckpointFile, StoreError> read_checkpoint(Store& store, Chain tr
     if (!certificate) return std::unexpected(certificate.error());
     const std::string certified = *certificate ? at((*certificate)->statement.sequence) : "none";
     if (!*certificate || (*certificate)->statement.sequence != *sequence) {
-      if (const auto seat = seat_of(store); seat && !seat->votes) {
+      if (const auto membership = membership_of(store); membership && !membership->votes) {
         return std::unexpected(StoreError{store.where() + " is a learner's, and holds no certificate for " +
                                           at(*sequence) + "; export the store of a member that votes"});
       }
@@ -221,9 +222,9 @@ std::expected<CheckpointFile, StoreError> read_checkpoint(Store& store, Chain tr
   return file;
 }
 
-void forget_unproven_break(CheckpointFile& file, const Chain& trusted) {
+void drop_unproven_restore(CheckpointFile& file, const Chain& trusted) {
   const Reconfiguration* const own = file.reconfiguration();
-  if (own == nullptr || !own->is_break || trusted.named(own->name()) != nullptr) return;
+  if (own == nullptr || !own->is_restore || trusted.named(own->name()) != nullptr) return;
   file.reconfigurations.back() = *reconfiguration_at(file.sequence, trusted);
   file.reconfigurations.back().votes.clear();
 }
@@ -235,7 +236,7 @@ Chain chain_with(const CheckpointFile& file, Chain trusted) {
 
 std::expected<Clients, std::string> clients_in(const CheckpointFile& file, const Clients& known) {
   Roster founders(file.cluster);
-  for (const auto& [id, client] : founders_among(known)) founders.add_client(id, client);
+  for (const auto& [id, client] : initial_clients_of(known)) founders.add_client(id, client);
   GroupState state(founders);
   for (const auto& [key, value] : file.leaves) {
     if (GroupState::owns(key) && !state.load_leaf(key, value)) return std::unexpected("its clients do not decode");
@@ -252,15 +253,15 @@ std::uint32_t operators_needed_at(const CheckpointFile& file, const Chain& trust
   return needed;
 }
 
-std::optional<std::string> refusal_of_break(const CheckpointFile& file, const Chain& trusted, const Clients& known) {
+std::optional<std::string> refusal_of_restore(const CheckpointFile& file, const Chain& trusted, const Clients& known) {
   const Reconfiguration* const reconfiguration = reconfiguration_at(file.sequence, trusted);
-  if (reconfiguration == nullptr || !reconfiguration->is_break) return std::nullopt;
+  if (reconfiguration == nullptr || !reconfiguration->is_restore) return std::nullopt;
   const auto clients = clients_in(file, known);
   if (!clients) return clients.error();
   const auto signers = std::ranges::count_if(reconfiguration->votes, [&](const auto& vote) {
     const auto signer = clients->find(ClientId(vote.first));
     return signer != clients->end() && signer->second.is_live_operator() &&
-           ed25519_holds(signer->second.key, reconfiguration->statement(vote.first).encode(), vote.second);
+           verify_ed25519(signer->second.key, reconfiguration->statement(vote.first).encode(), vote.second);
   });
   const std::uint32_t needed = operators_needed_at(file, trusted);
   if (signers >= needed) return std::nullopt;
@@ -274,7 +275,7 @@ std::expected<void, StoreError> fill(Store& empty, const CheckpointFile& file, c
   std::vector<Record> records{{Table::meta, to_bytes("checkpoint"), number}};
   records.push_back({Table::roots, sequence_key(file.sequence), Bytes(file.root.bytes.begin(), file.root.bytes.end())});
   records.push_back(installed_states_record({{file.sequence, file.root}}));
-  records.push_back(seat_record({chain.of_slot(file.sequence.next()).name, false, SequenceNumber(0)}));
+  records.push_back(membership_record({chain.of_slot(file.sequence.next()).name, false, SequenceNumber(0)}));
   for (const Reconfiguration& reconfiguration : chain.reconfigurations())
     records.push_back(reconfiguration_record(reconfiguration));
   // The next configuration needs nothing but the state, and nobody vouches for a slot of Raft.

@@ -42,7 +42,7 @@ std::expected<CheckpointFile, std::string> decode_checkpoint_file(ByteView bytes
 std::optional<std::string> refusal_of(const CheckpointFile& file, const Chain& trusted);
 // Call this after refusal_of() has found nothing. Nothing proves a break that a second restore from the same checkpoint
 // has replaced, so the file gets the reader's own break instead.
-void forget_unproven_break(CheckpointFile& file, const Chain& trusted);
+void drop_unproven_restore(CheckpointFile& file, const Chain& trusted);
 
 // Reads the checkpoint from a sound store, whose replica may be running. Returns an error if the store has no
 // checkpoint yet, or if its state is not at the checkpoint that the group certified last.
@@ -58,7 +58,7 @@ std::expected<Clients, std::string> clients_in(const CheckpointFile& file, const
 std::uint32_t operators_needed_at(const CheckpointFile& file, const Chain& trusted);
 // If `trusted` has a break at this checkpoint, that many operators of that state must have signed it. So they are also
 // enough to direct the restored group. Returns the reason why they have not, or nothing.
-std::optional<std::string> refusal_of_break(const CheckpointFile& file, const Chain& trusted, const Clients& known);
+std::optional<std::string> refusal_of_restore(const CheckpointFile& file, const Chain& trusted, const Clients& known);
 
 // Makes an empty store a learner's, in transactions of a bounded size. The identity is written last, so a store that a
 // crash left incomplete is refused at the next opening.

@@ -6,7 +6,7 @@
 #include "pbft/limits.hpp"
 #include "pbft/validation.hpp"
 #include "replica/audit/store_report.hpp"
-#include "replica/past_history.hpp"
+#include "replica/superseded_history.hpp"
 
 namespace breakwater::audit {
 
@@ -14,7 +14,7 @@ namespace {
 
 // Two statements about the same thing are enough to convict. There are three kinds of votes, and each may contradict
 // another.
-constexpr std::size_t kKeptPerPlace = 6;
+constexpr std::size_t kKeptPerSubject = 6;
 
 }  // namespace
 
@@ -37,7 +37,7 @@ void ContradictionFinder::read(const Store& store, Findings& findings) {
   }
   std::size_t new_views = 0;
   read_records(store, Table::transcripts, findings, [&](ByteView key, ByteView value) {
-    if (is_past_slot(key)) {
+    if (is_superseded_slot(key)) {
       read_slot(value);
       return true;
     }
@@ -50,17 +50,17 @@ void ContradictionFinder::read(const Store& store, Findings& findings) {
   });
 }
 
-bool ContradictionFinder::holds(const SignedStatement& s) {
+bool ContradictionFinder::verifies(const SignedStatement& s) {
   const Digest name = hash("testimony", s.statement.encode(), s.signature.view());
-  if (false_.contains(name)) return false;
-  if (group_.config.knows(s.statement.signer) && group_.checker.holds(s)) return true;
-  false_.insert(name);
+  if (invalid_.contains(name)) return false;
+  if (group_.config.knows(s.statement.signer) && group_.checker.verifies(s)) return true;
+  invalid_.insert(name);
   return false;
 }
 
 void ContradictionFinder::add(const SignedStatement& s) {
   const Statement& statement = s.statement;
-  Place place{statement.signer, 0, statement.view, statement.sequence};
+  Subject subject{statement.signer, 0, statement.view, statement.sequence};
   switch (statement.kind) {
     case StatementKind::pre_prepare:
     case StatementKind::prepare:
@@ -68,19 +68,19 @@ void ContradictionFinder::add(const SignedStatement& s) {
       if (!disputed_.contains(statement.sequence)) return;
       break;
     case StatementKind::view_change:
-    case StatementKind::new_view: place.sequence = SequenceNumber(0); [[fallthrough]];
-    default: place.group = static_cast<int>(statement.kind);
+    case StatementKind::new_view: subject.sequence = SequenceNumber(0); [[fallthrough]];
+    default: subject.group = static_cast<int>(statement.kind);
   }
-  std::vector<SignedStatement>& said = said_[place];
+  std::vector<SignedStatement>& kept = statements_[subject];
   // A signer can make many signatures on one statement: one is enough.
-  if (std::ranges::count(said, statement, &SignedStatement::statement) > 0) return;
-  if (said.size() < kKeptPerPlace && holds(s)) said.push_back(s);
+  if (std::ranges::count(kept, statement, &SignedStatement::statement) > 0) return;
+  if (kept.size() < kKeptPerSubject && verifies(s)) kept.push_back(s);
 }
 
 // The message itself becomes evidence, so its signature must be valid, even if the statement is already known. We read
 // it even if we have enough statements from its signer, because it may convict others.
 bool ContradictionFinder::add_header(const pbft::StatementMessage& message, StatementKind kind) {
-  if (message.header.statement.kind != kind || !holds(message.header)) return false;
+  if (message.header.statement.kind != kind || !verifies(message.header)) return false;
   add(message.header);
   return true;
 }
@@ -140,7 +140,7 @@ std::vector<pbft::Evidence> ContradictionFinder::contradictions() const {
   const auto note = [&](const std::optional<pbft::Evidence>& evidence) {
     if (evidence) found.emplace(pbft::evidence_key(*evidence), *evidence);
   };
-  for (const auto& [place, statements] : said_) {
+  for (const auto& [subject, statements] : statements_) {
     for (auto a = statements.begin(); a != statements.end(); ++a) {
       for (auto b = std::next(a); b != statements.end(); ++b) note(pbft::contradiction(*a, *b, {}));
     }

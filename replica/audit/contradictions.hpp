@@ -5,7 +5,7 @@
 #include <set>
 
 #include "pbft/messages.hpp"
-#include "replica/audit/records.hpp"
+#include "replica/audit/record_reader.hpp"
 #include "replica/audit/signatures.hpp"
 
 namespace breakwater::audit {
@@ -32,16 +32,16 @@ class ContradictionFinder {
   std::vector<pbft::Evidence> contradictions() const;
 
  private:
-  // Only statements with the same Place can contradict each other: (view, slot) for votes, the view for a view-change
+  // Only statements with the same Subject can contradict each other: (view, slot) for votes, the view for a view-change
   // or new-view, the slot for a checkpoint.
-  struct Place {
+  struct Subject {
     Signatory signer;
     int group;
     ViewNumber view;
     SequenceNumber sequence;
-    auto operator<=>(const Place&) const = default;
+    auto operator<=>(const Subject&) const = default;
   };
-  bool holds(const SignedStatement& statement);
+  bool verifies(const SignedStatement& statement);
   void add(const SignedStatement& statement);
   bool add_header(const pbft::StatementMessage& message, StatementKind kind);
   void add(const Certificate& certificate);
@@ -52,8 +52,8 @@ class ContradictionFinder {
 
   const SignedGroup& group_;
   const std::set<SequenceNumber> disputed_;
-  std::set<Digest> false_;  // statements with an invalid signature
-  std::map<Place, std::vector<SignedStatement>> said_;
+  std::set<Digest> invalid_;  // statements with an invalid signature
+  std::map<Subject, std::vector<SignedStatement>> statements_;
   std::map<Statement, Signature> first_commits_;  // from the certificates that begin a conflict
   std::map<Statement, pbft::ViewChangePtr> view_changes_;
   std::map<Statement, std::shared_ptr<const pbft::NewView>> new_views_;

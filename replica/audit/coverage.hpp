@@ -12,7 +12,7 @@
 namespace breakwater::audit {
 
 // What one store shows of its owner's own decisions.
-struct Witness {
+struct StoreCoverage {
   ReplicaId replica;
   bool is_intact;
   std::set<Digest> voted_in;  // the names of the configurations in which its owner voted with this store
@@ -22,7 +22,7 @@ struct Witness {
 };
 
 // What a member of an ended configuration decided up to a slot is not known here.
-struct Unseen {
+struct CoverageGap {
   enum class Why : std::uint8_t { missing, damaged, ends_early };  // said of the store that it used there
 
   ReplicaId replica;
@@ -32,11 +32,11 @@ struct Unseen {
 };
 
 struct Coverage {
-  SequenceNumber from{1};      // from this slot on, no decision of an ended configuration is unknown
-  std::vector<Unseen> unseen;  // one per replica; none for slots that expired or came before a restore
+  SequenceNumber from{1};                  // from this slot on, no decision of an ended configuration is unknown
+  std::vector<CoverageGap> coverage_gaps;  // one per replica; none for slots that expired or came before a restore
 };
 
 // A convicted member is needed like any other: its key may have leaked after the end, so it may have been correct.
-Coverage coverage_of_ended(const Group& group, std::span<const Witness> witnesses);
+Coverage coverage_of_ended(const AuditedGroup& group, std::span<const StoreCoverage> store_coverages);
 
 }  // namespace breakwater::audit

@@ -7,7 +7,7 @@
 #include "core/mutant.hpp"
 #include "replica/audit/store_report.hpp"
 #include "replica/membership/past_memberships.hpp"
-#include "replica/past_history.hpp"
+#include "replica/superseded_history.hpp"
 #include "store/repair.hpp"
 
 namespace breakwater::audit {
@@ -21,36 +21,36 @@ bool reads_on_after_a_gap() { return !mutant(Mutant::audit_skips_gap); }
 // A replay tells its roster of new keys. It gets a roster of its own, so that no store can plant keys for the others.
 Roster founders_of(const Roster& roster) {
   Roster founders(roster.group());
-  for (const auto& [id, client] : founders_among(roster.clients())) founders.add_client(id, client);
+  for (const auto& [id, client] : initial_clients_of(roster.clients())) founders.add_client(id, client);
   return founders;
 }
 
-class Walk {
+class HistoryWalker {
  public:
-  Walk(const Store& store, const Group& group, Signatures& signatures, Findings& findings,
-       const std::function<bool(const HistorySlot&)>& visit)
+  HistoryWalker(const Store& store, const AuditedGroup& group, Signatures& signatures, Findings& findings,
+                const std::function<bool(const HistorySlot&)>& visit)
       : store_(store),
         group_(group),
         signatures_(signatures),
         findings_(findings),
         visit_(visit),
         machine_(group.make_service()),
-        clients_(founders_of(group.latest().reading.roster)),
-        application_(*machine_, clients_, group.periods().front().reading.rules),
+        clients_(founders_of(group.latest().replay.roster)),
+        application_(*machine_, clients_, group.periods().front().replay.rules),
         reconfiguration_ahead_(reconfiguration_ahead_of(group, store)) {}
 
   HistoryReport run() {
     const auto checkpoint = checkpoint_of(store_);  // read it first, because a running replica keeps adding slots
     if (!checkpoint) findings_.add(checkpoint.error().message);
-    auto checkpoints = taken_over(store_);
-    if (checkpoints) taken_over_ = std::move(*checkpoints);
+    auto checkpoints = installed_checkpoints(store_);
+    if (checkpoints) installed_checkpoints_ = std::move(*checkpoints);
     else findings_.add(checkpoints.error().message);
     forget_impossible_states();
-    for (const GivenUpState& state : given_up_states(store_).value_or(std::vector<GivenUpState>{})) {
-      if (!group_.of_slot(state.slot).signatures) given_up_at_.insert(state.slot);
+    for (const AbandonedState& state : abandoned_states(store_).value_or(std::vector<AbandonedState>{})) {
+      if (!group_.of_slot(state.slot).signatures) abandoned_at_.insert(state.slot);
     }
     const auto listed = store_.scan_keys(Table::transcripts, [&](ByteView key) {
-      if (is_past_slot(key)) past_.emplace(Reader(key).ordered_u64(), Bytes(key.begin(), key.end()));
+      if (is_superseded_slot(key)) superseded_.emplace(Reader(key).ordered_u64(), Bytes(key.begin(), key.end()));
       return true;
     });
     if (!listed) findings_.add(listed.error().message);
@@ -59,7 +59,7 @@ class Walk {
       const std::optional<SequenceNumber> n = sequence_of_key(key);
       if (n && begins_another_history(*n)) {
         end_history();
-        previous_ = *std::prev(taken_over_.lower_bound(*n));  // the next slot follows from that state
+        previous_ = *std::prev(installed_checkpoints_.lower_bound(*n));  // the next slot follows from that state
       }
       if (n && came_with_a_state(*n)) {
         end_history();
@@ -71,13 +71,14 @@ class Walk {
       return !is_over_;
     });
     if (!is_over_) end_history();
-    while (!is_over_ && !past_.empty()) {
-      const SequenceNumber before(past_.begin()->first - 1);
+    while (!is_over_ && !superseded_.empty()) {
+      const SequenceNumber before(superseded_.begin()->first - 1);
       if (previous_ != before) can_apply_ = false;  // what came before it is gone
       previous_ = before;
-      read_past(past_.begin());
+      read_superseded(superseded_.begin());
     }
-    const SequenceNumber state = is_whole_ && !taken_over_.empty() ? *taken_over_.rbegin() : SequenceNumber(0);
+    const SequenceNumber state =
+        is_whole_ && !installed_checkpoints_.empty() ? *installed_checkpoints_.rbegin() : SequenceNumber(0);
     if (state > report_.last) report_.last = std::max(report_.last, proven_part(state));
     const bool is_at_its_end = reconfiguration_ahead_ != nullptr && report_.last >= reconfiguration_ahead_->slot;
     if (report_.first && is_whole_ && !is_over_ && !is_at_its_end && checkpoint &&
@@ -89,15 +90,15 @@ class Walk {
   }
 
  private:
-  using Past = std::multimap<std::uint64_t, Bytes>;
+  using SupersededSlots = std::multimap<std::uint64_t, Bytes>;
 
   // An installed state comes from a checkpoint, so it cannot be later than the store's current checkpoint.
   void forget_impossible_states() {
     const auto checkpoint = checkpoint_of(store_);
-    if (!checkpoint || taken_over_.empty() || *taken_over_.rbegin() <= *checkpoint) return;
+    if (!checkpoint || installed_checkpoints_.empty() || *installed_checkpoints_.rbegin() <= *checkpoint) return;
     findings_.add(store_.where() + ": it names a state that was taken over at slot " +
-                  std::to_string(taken_over_.rbegin()->value) + ", after its last checkpoint");
-    taken_over_.erase(taken_over_.upper_bound(*checkpoint), taken_over_.end());
+                  std::to_string(installed_checkpoints_.rbegin()->value) + ", after its last checkpoint");
+    installed_checkpoints_.erase(installed_checkpoints_.upper_bound(*checkpoint), installed_checkpoints_.end());
   }
 
   // Any store can claim that it installed a state. Only a reconfiguration or a stable certificate proves how far the
@@ -112,36 +113,36 @@ class Walk {
 
   // A Raft learner installs a state together with its last slot, and keeps its own older slots.
   bool came_with_a_state(SequenceNumber n) const {
-    return group_.chain() != nullptr && has_begun_ && taken_over_.contains(n) && n != previous_.next() &&
+    return group_.chain() != nullptr && has_begun_ && installed_checkpoints_.contains(n) && n != previous_.next() &&
            !group_.of_slot(n).signatures;
   }
 
   // True if a state was installed between the previous slot and this one.
   bool begins_another_history(SequenceNumber n) const {
-    const auto reconfiguration = taken_over_.lower_bound(archived_);
-    return reconfiguration != taken_over_.end() && *reconfiguration < n;
+    const auto reconfiguration = installed_checkpoints_.lower_bound(archived_);
+    return reconfiguration != installed_checkpoints_.end() && *reconfiguration < n;
   }
 
   // The last slots of an abandoned history are stored separately if they come after the installed checkpoint.
   void end_history() {
-    if (taken_over_.empty()) return;
-    for (auto next = past_.find(previous_.value + 1); next != past_.end() && !is_over_;
-         next = past_.find(previous_.value + 1)) {
-      read_past(next);
+    if (installed_checkpoints_.empty()) return;
+    for (auto next = superseded_.find(previous_.value + 1); next != superseded_.end() && !is_over_;
+         next = superseded_.find(previous_.value + 1)) {
+      read_superseded(next);
     }
-    can_apply_ = is_astray_ = false;
+    can_apply_ = has_diverged_ = false;
   }
 
-  void read_past(Past::iterator place) {
+  void read_superseded(SupersededSlots::iterator place) {
     const auto record = store_.get(Table::transcripts, place->second);
     const SequenceNumber n(place->first);
-    past_.erase(place);
+    superseded_.erase(place);
     if (!record) findings_.add(record.error().message);
     else if (*record) read(n, **record, false);
   }
 
   // True if the record comes from a configuration that had ended before slot `n`.
-  bool is_void(SequenceNumber n, ByteView record, bool is_archived, bool is_past) const {
+  bool is_void(SequenceNumber n, ByteView record, bool is_archived, bool is_superseded) const {
     const Period& period = group_.of_slot(n);
     if (can_apply_ && entered_ == &period && period.end == nullptr && application_.group().end()) {
       return true;  // the configuration has ended, but no store has its end certificate yet
@@ -154,17 +155,18 @@ class Walk {
              certifies(*signers->signatures, *slot);
     }
     // A Raft slot does not name its configuration. A member whose state is wrong can miss the end, and go on.
-    const bool missed_an_end = is_astray_ || !is_archived || (is_past && period.signatures) ||
+    const bool missed_an_end = has_diverged_ || !is_archived || (is_superseded && period.signatures) ||
                                (reconfiguration_ahead_ != nullptr && n > reconfiguration_ahead_->slot);
-    const auto is_raft = [](const Period& p) { return p.reading.decode == decode_raft_slot; };
+    const auto is_raft = [](const Period& p) { return p.replay.decode == decode_raft_slot; };
     return missed_an_end && std::ranges::any_of(ended, is_raft) && decode_raft_slot(record);
   }
 
   void read(SequenceNumber n, ByteView record, bool is_archived) {
-    const bool is_past = !is_archived || (!taken_over_.empty() && n <= *taken_over_.rbegin());
-    if (is_void(n, record, is_archived, is_past)) return;
+    const bool is_superseded =
+        !is_archived || (!installed_checkpoints_.empty() && n <= *installed_checkpoints_.rbegin());
+    if (is_void(n, record, is_archived, is_superseded)) return;
     const Period& period = group_.of_slot(n);
-    const std::optional<DecidedSlot> slot = period.reading.decode(record);
+    const std::optional<DecidedSlot> slot = period.replay.decode(record);
     if (!slot || slot->sequence != n) {
       findings_.add(store_.where() + ": archived slot " + std::to_string(n.value) + " does not decode");
       is_whole_ = can_apply_ = false;
@@ -176,11 +178,11 @@ class Walk {
     if (is_archived && !report_.first) report_.first = n;  // abandoned slots may be much older than the archive
     previous_ = n;
 
-    HistorySlot visited{*slot, period, Standing::decided, is_past, {}, {}, {}};
+    HistorySlot visited{*slot, period, SlotValidity::decided, is_superseded, {}, {}, {}};
     if (period.signatures)
-      visited.standing = signatures_.judge(*period.signatures, *slot, can_apply_ ? &clients_ : nullptr);
-    if (visited.standing == Standing::unproven) is_whole_ = false;
-    if (visited.standing == Standing::unproven && applies_only_certified_slots()) can_apply_ = false;
+      visited.validity = signatures_.verify(*period.signatures, *slot, can_apply_ ? &clients_ : nullptr);
+    if (visited.validity == SlotValidity::unproven) is_whole_ = false;
+    if (visited.validity == SlotValidity::unproven && applies_only_certified_slots()) can_apply_ = false;
     if (is_whole_ && is_archived) report_.last = n;
     if (can_apply_) apply(visited);
     is_over_ = !visit_(visited);
@@ -191,16 +193,16 @@ class Walk {
     const Period& period = visited.period;
     if (std::exchange(entered_, &period) != &period && period.chain_entry != nullptr)
       application_.enter(*period.chain_entry);
-    const bool ends_in_checkpoint = slot.sequence.value % period.reading.rules.checkpoint_interval == 0;
+    const bool ends_in_checkpoint = slot.sequence.value % period.replay.rules.checkpoint_interval == 0;
     const bool is_at_reconfiguration = period.end != nullptr && period.end->slot == slot.sequence;
     visited.answers = application_.apply({slot.sequence, slot.view, slot.batch, ends_in_checkpoint});
     if (ends_in_checkpoint || is_at_reconfiguration || application_.group().end() == slot.sequence ||
-        given_up_at_.contains(slot.sequence))
+        abandoned_at_.contains(slot.sequence))
       visited.state = application_.root();
     visited.now = application_.now();
     if (is_at_reconfiguration &&
         visited.state != period.end->root) {  // the next configuration began with another state
-      is_astray_ = true;
+      has_diverged_ = true;
       can_apply_ = false;
     }
   }
@@ -220,7 +222,7 @@ class Walk {
   }
 
   const Store& store_;
-  const Group& group_;
+  const AuditedGroup& group_;
   Signatures& signatures_;
   Findings& findings_;
   const std::function<bool(const HistorySlot&)>& visit_;
@@ -229,14 +231,14 @@ class Walk {
   Application application_;
   const Reconfiguration* reconfiguration_ahead_;
   const Period* entered_ = nullptr;  // by the application
-  bool is_astray_ = false;  // this history reached a reconfiguration with another state than the reconfiguration's
+  bool has_diverged_ = false;  // this history reached a reconfiguration with another state than the reconfiguration's
 
-  std::set<SequenceNumber> taken_over_;
-  std::set<SequenceNumber> given_up_at_;
-  Past past_;                // keys in Table::transcripts
-  SequenceNumber previous_;  // the slot that was read last
-  SequenceNumber archived_;  // the slot that was read last from the archive
-  bool can_apply_ = false;   // the state before the next slot is known
+  std::set<SequenceNumber> installed_checkpoints_;
+  std::set<SequenceNumber> abandoned_at_;
+  SupersededSlots superseded_;  // keys in Table::transcripts
+  SequenceNumber previous_;     // the slot that was read last
+  SequenceNumber archived_;     // the slot that was read last from the archive
+  bool can_apply_ = false;      // the state before the next slot is known
   bool has_begun_ = false;
   bool is_whole_ = true;  // nothing was missing or unproven yet
   bool is_over_ = false;
@@ -245,9 +247,9 @@ class Walk {
 
 }  // namespace
 
-HistoryReport walk_history(const Store& store, const Group& group, Signatures& signatures, Findings& findings,
+HistoryReport walk_history(const Store& store, const AuditedGroup& group, Signatures& signatures, Findings& findings,
                            const std::function<bool(const HistorySlot&)>& visit) {
-  return Walk(store, group, signatures, findings, visit).run();
+  return HistoryWalker(store, group, signatures, findings, visit).run();
 }
 
 }  // namespace breakwater::audit

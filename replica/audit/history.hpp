@@ -6,7 +6,7 @@
 
 #include "replica/application.hpp"
 #include "replica/audit/audited_group.hpp"
-#include "replica/audit/records.hpp"
+#include "replica/audit/record_reader.hpp"
 #include "replica/audit/signatures.hpp"
 #include "store/store.hpp"
 
@@ -15,8 +15,8 @@ namespace breakwater::audit {
 struct HistorySlot {
   const DecidedSlot& slot;
   const Period& period;  // the configuration that decided it
-  Standing standing;
-  bool is_past;  // abandoned when the replica installed another state (replica/past_history.hpp)
+  SlotValidity validity;
+  bool is_superseded;  // abandoned when the replica installed another state (replica/superseded_history.hpp)
   // The recomputed outcomes of the slot's requests. They are unknown if an earlier slot is missing or unproven.
   std::optional<std::vector<Application::Answer>> answers;
   std::optional<Digest> state;  // recomputed, at a checkpoint, at a reconfiguration, or where a state was given up
@@ -33,7 +33,7 @@ struct HistoryReport {
 // slot changes no bookings. Damaged or missing slots are added to the
 // findings, and later slots are still visited. A slot after the end of its configuration is void, and is not visited.
 // The replica may be running.
-HistoryReport walk_history(const Store& store, const Group& group, Signatures& signatures, Findings& findings,
+HistoryReport walk_history(const Store& store, const AuditedGroup& group, Signatures& signatures, Findings& findings,
                            const std::function<bool(const HistorySlot&)>& visit);
 
 }  // namespace breakwater::audit

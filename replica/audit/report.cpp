@@ -3,7 +3,7 @@
 namespace breakwater::audit {
 
 const Chain* Report::chain_of(const pbft::Evidence& proof) const {
-  for (const std::optional<Chain>* known : {&chain, &given_up_chain}) {
+  for (const std::optional<Chain>* known : {&chain, &abandoned_chain}) {
     if (*known && (*known)->named(proof.first.statement.cluster) != nullptr) return &**known;
   }
   return nullptr;

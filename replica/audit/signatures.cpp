@@ -14,17 +14,18 @@ bool certifies(const SignedGroup& group, const DecidedSlot& slot) {
   const Digest digest = slot.batch == nullptr ? kNullDigest : slot.batch->digest;
   return slot.commits && slot.digest == digest && pbft::is_commit_certificate(*slot.commits, group.config) &&
          std::ranges::all_of(slot.commits->entries, [&](const Certificate::Entry& entry) {
-           return group.checker.holds(slot.commits->signed_by(entry));
+           return group.checker.verifies(slot.commits->signed_by(entry));
          });
 }
 
-Standing Signatures::judge(const SignedGroup& group, const DecidedSlot& slot, const Roster* replayed) {
+SlotValidity Signatures::verify(const SignedGroup& group, const DecidedSlot& slot, const Roster* replayed) {
   ++counts_.certificates_checked;
   if (!certifies(group, slot)) {
     ++counts_.certificates_invalid;
-    return Standing::unproven;
+    return SlotValidity::unproven;
   }
-  return slot.batch == nullptr || requests_hold(group, *slot.batch, replayed) ? Standing::decided : Standing::forged;
+  return slot.batch == nullptr || requests_hold(group, *slot.batch, replayed) ? SlotValidity::decided
+                                                                              : SlotValidity::forged;
 }
 
 bool Signatures::requests_hold(const SignedGroup& group, const Batch& batch, const Roster* replayed) {
@@ -43,15 +44,15 @@ bool Signatures::requests_hold(const SignedGroup& group, const Batch& batch, con
       continue;
     }
     ++counts_.requests_checked;
-    if (group.checker.holds(asked)) continue;
-    if (learned != nullptr && ed25519_holds(*learned, asked.statement.encode(), asked.signature)) continue;
+    if (group.checker.verifies(asked)) continue;
+    if (learned != nullptr && verify_ed25519(*learned, asked.statement.encode(), asked.signature)) continue;
     ++counts_.requests_forged;
-    checked.holds = false;
+    checked.verifies = false;
   }
-  return checked.holds;
+  return checked.verifies;
 }
 
-void Signatures::read_evidence(const Group& group, const Store& store, Findings& findings) {
+void Signatures::read_evidence(const AuditedGroup& group, const Store& store, Findings& findings) {
   std::size_t left = 0;
   for (const Period& period : group.periods()) {
     if (period.signatures) left += period.signatures->config.quorums.n * pbft::kMaxEvidencePerAccused;
@@ -61,7 +62,7 @@ void Signatures::read_evidence(const Group& group, const Store& store, Findings&
       findings.add(store.where() + " holds more evidence than a replica keeps; the rest was not read");
       return false;
     }
-    if (!judged_.insert(hash("evidence", value)).second) return true;
+    if (!verified_evidence_.insert(hash("evidence", value)).second) return true;
     const std::optional<pbft::Evidence> evidence = pbft::decode_evidence(value);
     const Period* const made_in = evidence ? group.named(evidence->first.statement.cluster) : nullptr;
     if (made_in != nullptr && made_in->signatures) add_evidence(*made_in->signatures, *evidence);
@@ -73,7 +74,7 @@ void Signatures::read_evidence(const Group& group, const Store& store, Findings&
 bool Signatures::add_evidence(const SignedGroup& group, const pbft::Evidence& evidence) {
   Bytes bytes = pbft::encode(evidence);
   if (evidence_.contains(bytes)) return true;
-  if (!pbft::judge(evidence, group.checker, group.config)) {
+  if (!pbft::verify(evidence, group.checker, group.config)) {
     ++counts_.evidence_rejected;
     return false;
   }

@@ -7,11 +7,11 @@
 
 #include "pbft/evidence/evidence.hpp"
 #include "replica/audit/audited_group.hpp"
-#include "replica/audit/records.hpp"
+#include "replica/audit/record_reader.hpp"
 
 namespace breakwater::audit {
 
-enum class Standing : std::uint8_t {
+enum class SlotValidity : std::uint8_t {
   decided,   // a quorum signed it, and each request in it was signed by its client
   forged,    // a quorum signed it, but a request in it has no valid signature
   unproven,  // no quorum signed it: anybody may have written it
@@ -22,9 +22,9 @@ class Signatures {
  public:
   // Checks the slot against the keys of `group`. `replayed` may know client keys that `group` lacks: those that the
   // earlier slots of this history introduced.
-  Standing judge(const SignedGroup& group, const DecidedSlot& slot, const Roster* replayed = nullptr);
+  SlotValidity verify(const SignedGroup& group, const DecidedSlot& slot, const Roster* replayed = nullptr);
   // Reads a store's evidence, but no more than a correct replica would keep.
-  void read_evidence(const Group& group, const Store& store, Findings& findings);
+  void read_evidence(const AuditedGroup& group, const Store& store, Findings& findings);
   // Returns true if the evidence convicts a replica.
   bool add_evidence(const SignedGroup& group, const pbft::Evidence& evidence);
 
@@ -42,13 +42,13 @@ class Signatures {
   bool requests_hold(const SignedGroup& group, const Batch& batch, const Roster* replayed);
 
   struct Checked {
-    bool holds = true;             // no request was found to be forged
+    bool verifies = true;          // no request was found to be forged
     std::vector<RequestPtr> open;  // their keys were not known; another store's replay may know them
   };
 
   Counts counts_;
   std::map<Digest, Checked> batches_;
-  std::set<Digest> judged_;                   // evidence
+  std::set<Digest> verified_evidence_;        // evidence
   std::map<Bytes, pbft::Evidence> evidence_;  // by canonical bytes
 };
 

@@ -12,9 +12,9 @@ namespace breakwater::audit {
 
 namespace {
 
-class StoreReading {
+class StoreInspector {
  public:
-  StoreReading(const Group& group, const Store& store) : group_(group), store_(store) {}
+  StoreInspector(const AuditedGroup& group, const Store& store) : group_(group), store_(store) {}
 
   StoreReport run() {
     read_checkpoint();
@@ -86,7 +86,7 @@ class StoreReading {
 
   void read_archive() {
     const auto visit = [&](const HistorySlot& slot) {
-      if (slot.standing == Standing::unproven) {
+      if (slot.validity == SlotValidity::unproven) {
         problem("the certificate of slot " + std::to_string(slot.slot.sequence.value) + " does not hold");
       }
       return true;
@@ -104,7 +104,7 @@ class StoreReading {
     }
   }
 
-  const Group& group_;
+  const AuditedGroup& group_;
   const Store& store_;
   Signatures signatures_;
   Findings findings_;
@@ -113,7 +113,7 @@ class StoreReading {
 
 }  // namespace
 
-StoreReport read_store(const Group& group, const Store& store) { return StoreReading(group, store).run(); }
+StoreReport read_store(const AuditedGroup& group, const Store& store) { return StoreInspector(group, store).run(); }
 
 std::expected<std::optional<Certificate>, StoreError> stable_certificate(const Store& store) {
   const auto value = store.get(Table::journal, pbft::stable_record_key());
@@ -150,11 +150,11 @@ std::expected<StoreEnd, StoreError> end_of(const Store& store) {
 bool certifies_checkpoint(const SignedGroup& group, const Certificate& certificate) {
   return pbft::is_stable_certificate(certificate, group.config) &&
          std::ranges::all_of(certificate.entries, [&](const Certificate::Entry& entry) {
-           return group.checker.holds(certificate.signed_by(entry));
+           return group.checker.verifies(certificate.signed_by(entry));
          });
 }
 
-bool certifies_checkpoint(const Group& group, const Certificate& certificate) {
+bool certifies_checkpoint(const AuditedGroup& group, const Certificate& certificate) {
   const Period& period = group.of_slot(certificate.statement.sequence);
   return period.signatures && certifies_checkpoint(*period.signatures, certificate);
 }

@@ -19,7 +19,7 @@ struct StoreReport {
   std::vector<std::string> problems;  // a line each
 };
 
-StoreReport read_store(const Group& group, const Store& store);
+StoreReport read_store(const AuditedGroup& group, const Store& store);
 
 // The certificate of the latest stable checkpoint that a PBFT replica's journal holds; unverified.
 std::expected<std::optional<Certificate>, StoreError> stable_certificate(const Store& store);
@@ -33,6 +33,6 @@ std::expected<StoreEnd, StoreError> end_of(const Store& store);
 // True if the checkpoint has valid signatures from a quorum of the group.
 bool certifies_checkpoint(const SignedGroup& group, const Certificate& certificate);
 // The same for the configuration that decided the checkpoint's slot.
-bool certifies_checkpoint(const Group& group, const Certificate& certificate);
+bool certifies_checkpoint(const AuditedGroup& group, const Certificate& certificate);
 
 }  // namespace breakwater::audit

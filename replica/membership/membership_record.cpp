@@ -3,23 +3,23 @@
 namespace breakwater {
 
 namespace {
-constexpr std::string_view kSeatKey = "seat",
+constexpr std::string_view kMembershipKey = "seat",
                            kReconfigurationKey = "reconfiguration ";  // and the number of what follows
 }
 
-Record seat_record(const MembershipRecord& seat) {
-  return {Table::meta, to_bytes(kSeatKey),
-          Writer().fixed(seat.chain_entry).u8(seat.votes ? 1 : 0).u64(seat.votes_from.value).take()};
+Record membership_record(const MembershipRecord& membership) {
+  return {Table::meta, to_bytes(kMembershipKey),
+          Writer().fixed(membership.chain_entry).u8(membership.votes ? 1 : 0).u64(membership.votes_from.value).take()};
 }
 
-std::expected<MembershipRecord, StoreError> seat_of(const Store& store) {
-  const auto value = store.get(Table::meta, as_bytes(kSeatKey));
+std::expected<MembershipRecord, StoreError> membership_of(const Store& store) {
+  const auto value = store.get(Table::meta, as_bytes(kMembershipKey));
   if (!value) return std::unexpected(value.error());
   if (!*value) return MembershipRecord{store.identity().cluster, true, SequenceNumber(1)};
   Reader in(**value);
-  const MembershipRecord seat{in.fixed<Digest>(), in.flag(), SequenceNumber(in.u64())};
+  const MembershipRecord membership{in.fixed<Digest>(), in.flag(), SequenceNumber(in.u64())};
   if (!in.finished()) return std::unexpected(StoreError{store.where() + ": its configuration does not decode"});
-  return seat;
+  return membership;
 }
 
 Record reconfiguration_record(const Reconfiguration& reconfiguration) {

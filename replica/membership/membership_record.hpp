@@ -14,8 +14,8 @@ struct MembershipRecord {
   SequenceNumber votes_from;
   bool operator==(const MembershipRecord&) const = default;
 };
-Record seat_record(const MembershipRecord& seat);
-std::expected<MembershipRecord, StoreError> seat_of(const Store& store);
+Record membership_record(const MembershipRecord& membership);
+std::expected<MembershipRecord, StoreError> membership_of(const Store& store);
 
 Record reconfiguration_record(const Reconfiguration& reconfiguration);
 // Returns the store's reconfigurations in order, unchecked.

@@ -4,9 +4,9 @@
 
 namespace breakwater {
 
-std::expected<Record, StoreError> give_up_state(const Store& store, const GivenUpState& present,
+std::expected<Record, StoreError> abandon_state(const Store& store, const AbandonedState& present,
                                                 SequenceNumber first_kept) {
-  auto states = given_up_states(store);
+  auto states = abandoned_states(store);
   if (!states) return std::unexpected(states.error());
   const auto checkpoint = checkpoint_of(store);
   if (!checkpoint) return std::unexpected(checkpoint.error());
@@ -16,8 +16,8 @@ std::expected<Record, StoreError> give_up_state(const Store& store, const GivenU
   const std::optional<Digest> root = *value ? Digest::from(**value) : std::nullopt;
   if (root && *checkpoint != present.slot) states->push_back({present.chain_entry, *checkpoint, *root});
   states->push_back(present);
-  std::erase_if(*states, [&](const GivenUpState& state) { return state.slot < first_kept; });
-  return given_up_states_record(*states);
+  std::erase_if(*states, [&](const AbandonedState& state) { return state.slot < first_kept; });
+  return abandoned_states_record(*states);
 }
 
 }  // namespace breakwater

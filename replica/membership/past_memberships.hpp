@@ -16,11 +16,11 @@ inline Record voted_in_record(const Digest& chain_entry) {
 
 // Returns the names of the configurations in which the replica voted with this store. In between, its id may have voted
 // on another host. Older programs kept no list, so their stores show only the first and the present configuration.
-inline std::expected<std::set<Digest>, StoreError> voted_in(const Store& store, const MembershipRecord& seat,
+inline std::expected<std::set<Digest>, StoreError> voted_in(const Store& store, const MembershipRecord& membership,
                                                             const Chain& chain) {
   std::set<Digest> entries;
-  if (seat.votes) entries.insert(seat.chain_entry);
-  if (seat.votes_from.value > 0) entries.insert(chain.of_slot(seat.votes_from).name);
+  if (membership.votes) entries.insert(membership.chain_entry);
+  if (membership.votes_from.value > 0) entries.insert(chain.of_slot(membership.votes_from).name);
   const auto read = store.scan(Table::meta, as_bytes(kVotedInKey), [&](ByteView key, ByteView) {
     if (!as_text(key).starts_with(kVotedInKey)) return false;
     if (const auto chain_entry = Digest::from(key.subspan(kVotedInKey.size()))) entries.insert(*chain_entry);
@@ -32,17 +32,17 @@ inline std::expected<std::set<Digest>, StoreError> voted_in(const Store& store, 
 
 // A state that the replica computed itself, and gave up for another. Under Raft, clients believed its answers from that
 // state. Its slots do not show if the state was wrong, and an installation erases its roots.
-struct GivenUpState {
+struct AbandonedState {
   Digest chain_entry;  // the configuration that the replica took itself to be in
   SequenceNumber slot;
   Digest root;
 };
-inline Bytes given_up_states_key() { return to_bytes("given-up states"); }
+inline Bytes abandoned_states_key() { return to_bytes("given-up states"); }
 
-inline std::expected<std::vector<GivenUpState>, StoreError> given_up_states(const Store& store) {
-  const auto value = store.get(Table::meta, given_up_states_key());
+inline std::expected<std::vector<AbandonedState>, StoreError> abandoned_states(const Store& store) {
+  const auto value = store.get(Table::meta, abandoned_states_key());
   if (!value) return std::unexpected(value.error());
-  std::vector<GivenUpState> states;
+  std::vector<AbandonedState> states;
   if (!*value) return states;
   for (Reader in(**value); in.remaining() >= sizeof(std::uint64_t) + 2 * Digest::kSize;) {
     states.push_back({in.fixed<Digest>(), SequenceNumber(in.u64()), in.fixed<Digest>()});
@@ -50,14 +50,14 @@ inline std::expected<std::vector<GivenUpState>, StoreError> given_up_states(cons
   return states;
 }
 
-inline Record given_up_states_record(const std::vector<GivenUpState>& states) {
+inline Record abandoned_states_record(const std::vector<AbandonedState>& states) {
   Writer value;
   for (const auto& [chain_entry, slot, root] : states) value.fixed(chain_entry).u64(slot.value).fixed(root);
-  return {Table::meta, given_up_states_key(), value.take()};
+  return {Table::meta, abandoned_states_key(), value.take()};
 }
 
 // Returns the record that adds `present` and the store's last checkpoint, and drops the states before `first_kept`.
-std::expected<Record, StoreError> give_up_state(const Store& store, const GivenUpState& present,
+std::expected<Record, StoreError> abandon_state(const Store& store, const AbandonedState& present,
                                                 SequenceNumber first_kept);
 
 }  // namespace breakwater

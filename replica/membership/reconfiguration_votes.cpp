@@ -14,9 +14,11 @@ namespace breakwater {
 // restarts signs the same again.
 void Reconfigurator::vote_for_end() {
   const GroupState& group = replica_->group();
-  if (duty_ != Duty::votes || !group.end() || ticks_ < next_vote_tick_ || replica_->status().quarantined) return;
+  if (member_role_ != MemberRole::votes || !group.end() || ticks_ < next_vote_tick_ || replica_->status().quarantined)
+    return;
   next_vote_tick_ = ticks_ + kVoteTicks;
-  const Reconfiguration reconfiguration{seat_.chain_entry, *group.end(), replica_->state_digest(), group.plan()->next};
+  const Reconfiguration reconfiguration{membership_.chain_entry, *group.end(), replica_->state_digest(),
+                                        group.plan()->next};
   if (!ending_ || ending_->name() != reconfiguration.name()) {
     const Signature signature =
         SigningKey::from_seed(keys_.seed).sign(reconfiguration.statement(parts_.self.value).encode());
@@ -31,12 +33,12 @@ void Reconfigurator::vote_for_end() {
 bool Reconfigurator::take(ReplicaId from, const EndVote& vote) {
   const Member* const member = chain_entry().configuration.member(from);
   std::optional<RejectReason> refusal;
-  if (duty_ != Duty::votes || move_ || member == nullptr || from == parts_.self) {
+  if (member_role_ != MemberRole::votes || transition_ || member == nullptr || from == parts_.self) {
     refusal = RejectReason::unexpected_message;
   } else if (const auto held = end_votes_.find(from); held != end_votes_.end() && held->second.next == vote.next) {
     refusal = RejectReason::duplicate;
-  } else if (!ed25519_holds(member->key, end_statement(seat_.chain_entry, from, vote.slot, vote.next).encode(),
-                            vote.signature)) {
+  } else if (!verify_ed25519(member->key, end_statement(membership_.chain_entry, from, vote.slot, vote.next).encode(),
+                             vote.signature)) {
     refusal = RejectReason::bad_signature;
   }
   if (refusal) {
@@ -49,7 +51,7 @@ bool Reconfigurator::take(ReplicaId from, const EndVote& vote) {
 }
 
 void Reconfigurator::count_end_votes() {
-  if (!ending_ || heard_.latest().name != seat_.chain_entry) return;
+  if (!ending_ || learned_chain_.latest().name != membership_.chain_entry) return;
   const Digest name = ending_->name();
   const std::size_t needed = mutant(Mutant::begins_uncertified) ? 1 : chain_entry().configuration.quorums().quorum;
   Reconfiguration reconfiguration = *ending_;
@@ -57,19 +59,20 @@ void Reconfigurator::count_end_votes() {
     if (vote.slot == reconfiguration.slot && vote.next == name && reconfiguration.votes.size() < needed)
       reconfiguration.votes[id.value] = vote.signature;
   }
-  if (reconfiguration.votes.size() == needed) BW_ASSERT(heard_.add(reconfiguration, Chain::Breaks::refused));
+  if (reconfiguration.votes.size() == needed)
+    BW_ASSERT(learned_chain_.add(reconfiguration, Chain::RestorePolicy::refused));
 }
 
-GroupReport Reconfigurator::answer(const GroupQuestion& question) {
+GroupReport Reconfigurator::answer(const GroupQuery& question) {
   const GroupState& group = replica_->group();
   GroupReport report;
   report.latest = chain_.latest().name;
-  report.votes = duty_ == Duty::votes;
+  report.votes = member_role_ == MemberRole::votes;
   report.latest_rules = parts_.host.latest_rules();
   report.executed = replica_->executed();
-  report.affairs = group.affairs();
+  report.pending_changes = group.pending_changes();
   if (question.with_clients) report.clients = group.clients();
-  if (!question.with_next_keys || parts_.reader || duty_ == Duty::leaves || move_) return report;
+  if (!question.with_next_keys || parts_.reader || member_role_ == MemberRole::leaves || transition_) return report;
   const auto keys = keys_to_offer(question);
   if (!keys) {
     report.why_not_ready = keys.error();
@@ -77,19 +80,19 @@ GroupReport Reconfigurator::answer(const GroupQuestion& question) {
   }
   report.next_keys = keys->public_keys();
   if (question.challenge) report.possession = prove_possession(parts_.self, *keys, *question.challenge);
-  say_if_ready(report);
+  report_readiness(report);
   return report;
 }
 
 // A new plan gets new keys: an old spare may have been stolen from the disk long ago. But where several operators must
 // agree, the same command must lead each of them to the same plan.
-std::expected<SecretKeys, std::string> Reconfigurator::keys_to_offer(const GroupQuestion& question) {
-  const std::vector<PublicKeys> planned = replica_->group().affairs().planned_keys_of(parts_.self);
+std::expected<SecretKeys, std::string> Reconfigurator::keys_to_offer(const GroupQuery& question) {
+  const std::vector<PublicKeys> planned = replica_->group().pending_changes().planned_keys_of(parts_.self);
   if (!question.challenge || chain_.latest().configuration.protocol.operators_needed > 1) {
     const std::vector<SecretKeys> spares = planned.empty() ? std::vector<SecretKeys>{} : parts_.keys.spares();
     for (const PublicKeys& keys : planned) {
       const auto spare = std::ranges::find(spares, keys, &SecretKeys::public_keys);
-      if (spare != spares.end() && chain_.chain_entry_with(keys.curve_key) == nullptr) return *spare;
+      if (spare != spares.end() && chain_.entry_with_key(keys.curve_key) == nullptr) return *spare;
     }
   }
   // A newcomer learns under its spare, and must find the same one after a restart.
@@ -105,7 +108,7 @@ std::expected<SecretKeys, std::string> Reconfigurator::keys_to_offer(const Group
   if (std::cmp_greater_equal(std::ranges::count_if(offers_, is_unused), kMaxOffers)) {
     // The plan with an offer may still be on its way. So an operator that asks too often gets the latest keys again.
     const auto oldest = std::ranges::find_if(offers_, is_unused);
-    if (wall_clock_ < oldest->made.plus(kOfferLastsUs)) return offers_.back().keys;
+    if (wall_clock_ < oldest->made.plus(kOfferLifetimeUs)) return offers_.back().keys;
     if (const auto erased = parts_.keys.erase(oldest->keys); !erased) return std::unexpected(erased.error());
     offers_.erase(oldest);
   }
@@ -114,7 +117,7 @@ std::expected<SecretKeys, std::string> Reconfigurator::keys_to_offer(const Group
   return keys;
 }
 
-void Reconfigurator::say_if_ready(GroupReport& report) {
+void Reconfigurator::report_readiness(GroupReport& report) {
   const PlannedChange* const plan = replica_->group().plan();
   const Member* const self = plan == nullptr ? nullptr : plan->next.member(parts_.self);
   if (self == nullptr) return;
@@ -127,13 +130,13 @@ void Reconfigurator::say_if_ready(GroupReport& report) {
   } else if (replica_->status().quarantined) {
     report.why_not_ready = "its state is wrong";
   } else {
-    report.why_not_ready = parts_.host.why_not(*self, plan->next);
+    report.why_not_ready = parts_.host.refusal_to_host(*self, plan->next);
   }
-  const std::optional<Fetch>& called = replica_->state_at_roll_call();
-  if (!report.why_not_ready.empty() || !called) return;
-  if (!ready_ || ready_->plan != plan->digest() || ready_->roll_call != called->sequence) {
-    const Statement statement = ready_statement(*plan, parts_.self, called->sequence, called->root);
-    ready_ = {plan->digest(), called->sequence, called->root,
+  const std::optional<Fetch>& checked_state = replica_->state_at_readiness_check();
+  if (!report.why_not_ready.empty() || !checked_state) return;
+  if (!ready_ || ready_->plan != plan->digest() || ready_->readiness_check != checked_state->sequence) {
+    const Statement statement = ready_statement(*plan, parts_.self, checked_state->sequence, checked_state->root);
+    ready_ = {plan->digest(), checked_state->sequence, checked_state->root,
               SigningKey::from_seed(keys->seed).sign(statement.encode())};
     ready_keys_.insert(self->key);
   }

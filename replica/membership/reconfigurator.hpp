@@ -9,17 +9,17 @@
 
 namespace breakwater {
 
-enum class Duty : std::uint8_t {
+enum class MemberRole : std::uint8_t {
   votes,   // in the latest configuration
   learns,  // a newcomer, a member that is not at the reconfiguration yet, or a reader
   leaves,  // it only serves what it has, until the latest configuration has begun
 };
 
 // What a replica is now.
-struct Station {
+struct Assignment {
   const Chain& chain;
   const ChainEntry& chain_entry;  // decides the slot after its state; the latest configuration if it votes
-  Duty duty;
+  MemberRole member_role;
   SecretKeys keys;  // for its connections. Only a replica that votes signs with them.
   // Set for a member that is not at the reconfiguration yet: those who left there. They may be the only ones that have
   // the last slot. The host must connect to them as a learner too, under their ids and old keys, and deliver their
@@ -28,7 +28,7 @@ struct Station {
 };
 
 // The parts of a replica that depend on its station.
-struct Equipment {
+struct EngineParts {
   const Roster& roster;
   EngineFactory& factory;                       // the configuration's engine; for a learner, it only reads the archive
   Signer* signer;                               // of replies; null if they are unsigned, or the replica has no vote
@@ -37,16 +37,16 @@ struct Equipment {
 };
 
 // The process or the simulated world around a reconfigurator.
-class Host {
+class ReplicaHost {
  public:
-  virtual ~Host() = default;
+  virtual ~ReplicaHost() = default;
   // Called at the start and whenever the station changes. Nothing refers to the earlier equipment any more. From now
   // on, the host must deliver only what was sent to the station's keys, by the keys of the latest configuration.
-  virtual std::expected<Equipment, std::string> equip(const Station& station) = 0;
+  virtual std::expected<EngineParts, std::string> make_parts(const Assignment& assignment) = 0;
   // The highest version of the rules that this program can run.
   virtual std::uint32_t latest_rules() const = 0;
   // Returns why this host cannot be `self` in that configuration, such as a port in use. Empty if it can.
-  virtual std::string why_not(const Member& /*self*/, const Configuration&) const { return {}; }
+  virtual std::string refusal_to_host(const Member& /*self*/, const Configuration&) const { return {}; }
 };
 
 // One thread. The parts must outlive it.
@@ -60,10 +60,10 @@ class Reconfigurator {
     StateMachine& machine;
     MessageSender& message_sender;
     KeyRing& keys;
-    Host& host;
+    ReplicaHost& host;
     std::optional<SecretKeys> reader = {};  // set for a learner that is no member; `keys` is then not used
-    std::string fix_of_a_lost_store = {};
-    std::uint64_t far_behind = 2048;  // see Learner::Parts
+    std::string lost_store_advice = {};
+    std::uint64_t max_lag = 2048;  // see Learner::Parts
     std::function<void(const Committed&, const std::vector<Application::Answer>&)> on_replay = {};
   };
   // `known` is the chain that the host trusts; the store may know more. An empty store stays empty if its replica is a
@@ -74,17 +74,17 @@ class Reconfigurator {
   Replica& replica() { return *replica_; }
   const Replica& replica() const { return *replica_; }
   const Chain& chain() const { return chain_; }
-  Duty duty() const { return duty_; }
+  MemberRole member_role() const { return member_role_; }
   const Learner* learner() const { return learner_; }  // null while it votes
-  const ChainEntry& chain_entry() const { return *chain_.named(seat_.chain_entry); }
+  const ChainEntry& chain_entry() const { return *chain_.named(membership_.chain_entry); }
 
   // From a member of the latest configuration, over its authenticated channel. Returns whether it was useful.
   bool take(ReplicaId from, const EndVote& vote);
   // From anybody. Set `from` only if the channel has authenticated that member of the latest configuration.
-  bool take(const ChainAnswer& answer, std::optional<ReplicaId> from = std::nullopt);
-  ChainAnswer answer(const ChainQuestion& question) const;
+  bool take(const ChainResponse& answer, std::optional<ReplicaId> from = std::nullopt);
+  ChainResponse answer(const ChainRequest& question) const;
   // The caller clears `with_next_keys` unless an operator asks.
-  GroupReport answer(const GroupQuestion& question);
+  GroupReport answer(const GroupQuery& question);
 
   void tick(AgreedTime wall_clock);
   // Like Replica::run(). Also an error if the replica cannot go on in the latest configuration.
@@ -95,9 +95,9 @@ class Reconfigurator {
 
  private:
   // Where this replica belongs.
-  struct Move {
-    MembershipRecord seat;
-    Duty duty;
+  struct Transition {
+    MembershipRecord membership;
+    MemberRole member_role;
     SecretKeys keys;
   };
 
@@ -108,22 +108,23 @@ class Reconfigurator {
     AgreedTime made;
   };
   static constexpr std::size_t kMaxOffers = 8;
-  static constexpr std::uint64_t kOfferLastsUs = 30'000'000;
+  static constexpr std::uint64_t kOfferLifetimeUs = 30'000'000;
 
-  Reconfigurator(Parts parts, Chain chain) : parts_(std::move(parts)), chain_(std::move(chain)), heard_(chain_) {}
+  Reconfigurator(Parts parts, Chain chain)
+      : parts_(std::move(parts)), chain_(std::move(chain)), learned_chain_(chain_) {}
   std::expected<void, StoreError> read_store();
-  std::expected<Move, StoreError> choose(MembershipRecord seat) const;
-  MembershipRecord seat_now();
-  bool may_have_to_move() const;
-  std::expected<void, StoreError> begin_move();
-  std::expected<void, StoreError> finish_move();
+  std::expected<Transition, StoreError> choose(MembershipRecord membership) const;
+  MembershipRecord current_membership();
+  bool may_need_transition() const;
+  std::expected<void, StoreError> begin_transition();
+  std::expected<void, StoreError> finish_transition();
   std::expected<void, StoreError> erase_unused_offers();
-  std::expected<void, StoreError> retire_keys(const Move& move);
-  std::expected<ReplicaParts, StoreError> equip(const Move& move);
+  std::expected<void, StoreError> retire_keys(const Transition& move);
+  std::expected<ReplicaParts, StoreError> make_parts(const Transition& move);
   void vote_for_end();
   void count_end_votes();
-  std::expected<SecretKeys, std::string> keys_to_offer(const GroupQuestion& question);
-  void say_if_ready(GroupReport& report);
+  std::expected<SecretKeys, std::string> keys_to_offer(const GroupQuery& question);
+  void report_readiness(GroupReport& report);
   std::expected<void, StoreError> release();
 
   class LearnerFactory final : public EngineFactory {
@@ -141,14 +142,14 @@ class Reconfigurator {
   };
 
   Parts parts_;
-  Chain chain_;  // as the engine knows it
-  Chain heard_;  // the same, or longer until the next move
+  Chain chain_;          // as the engine knows it
+  Chain learned_chain_;  // the same, or longer until the next move
   std::size_t saved_reconfigurations_ = 0;
-  MembershipRecord seat_{};
-  Duty duty_ = Duty::learns;
+  MembershipRecord membership_{};
+  MemberRole member_role_ = MemberRole::learns;
   SecretKeys keys_{};
-  bool is_member_ = false;    // these keys are in the latest configuration
-  std::optional<Move> move_;  // its records wait for the disk
+  bool is_member_ = false;                // these keys are in the latest configuration
+  std::optional<Transition> transition_;  // its records wait for the disk
   std::unique_ptr<LearnerFactory> learner_factory_;
   Learner* learner_ = nullptr;  // the replica's engine, unless it votes
   std::unique_ptr<Replica> replica_;

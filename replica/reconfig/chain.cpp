@@ -19,7 +19,7 @@ bool is_end_certificate(const Reconfiguration& reconfiguration, const Configurat
            const Member* const signer = ending.member(ReplicaId(vote.first));
            if (signer == nullptr) return false;
            const Statement statement = end_statement(reconfiguration.previous, signer->id, reconfiguration.slot, name);
-           return ed25519_holds(signer->key, statement.encode(), vote.second);
+           return verify_ed25519(signer->key, statement.encode(), vote.second);
          });
 }
 
@@ -27,7 +27,7 @@ void encode_content(Writer& out, const Reconfiguration& reconfiguration) {
   out.fixed(reconfiguration.previous)
       .u64(reconfiguration.slot.value)
       .fixed(reconfiguration.root)
-      .u8(reconfiguration.is_break ? 1 : 0);
+      .u8(reconfiguration.is_restore ? 1 : 0);
   encode(out, reconfiguration.next);
 }
 
@@ -61,7 +61,7 @@ Statement end_statement(const Digest& configuration, ReplicaId signer, SequenceN
 
 Statement Reconfiguration::statement(std::uint32_t signer) const {
   Statement statement = end_statement(previous, ReplicaId(signer), slot, name());
-  if (is_break) statement.signer.role = SignerRole::client;
+  if (is_restore) statement.signer.role = SignerRole::client;
   return statement;
 }
 
@@ -75,7 +75,7 @@ Reconfiguration decode_reconfiguration(Reader& in) {
   reconfiguration.previous = in.fixed<Digest>();
   reconfiguration.slot = SequenceNumber(in.u64());
   reconfiguration.root = in.fixed<Digest>();
-  reconfiguration.is_break = in.flag();
+  reconfiguration.is_restore = in.flag();
   reconfiguration.next = decode_configuration(in);
   reconfiguration.votes = decode_signatures(in);
   return reconfiguration;
@@ -120,7 +120,7 @@ const Reconfiguration* Chain::end_of(const ChainEntry& chain_entry) const {
   return later.empty() ? nullptr : &later.front();
 }
 
-const ChainEntry* Chain::chain_entry_with(const CurvePublicKey& key) const {
+const ChainEntry* Chain::entry_with_key(const CurvePublicKey& key) const {
   const auto has_key = [&](const auto& entry) { return entry.second.curve_key == key; };
   for (auto chain_entry = entries_.rbegin(); chain_entry != entries_.rend(); ++chain_entry) {
     if (std::ranges::any_of(chain_entry->configuration.replicas, has_key)) return &*chain_entry;
@@ -128,21 +128,22 @@ const ChainEntry* Chain::chain_entry_with(const CurvePublicKey& key) const {
   return nullptr;
 }
 
-std::expected<void, std::string> Chain::add(const Reconfiguration& reconfiguration, Breaks breaks) {
+std::expected<void, std::string> Chain::add(const Reconfiguration& reconfiguration, RestorePolicy restore_policy) {
   const ChainEntry& ending = latest();
   const std::string name = "configuration " + std::to_string(reconfiguration.next.number);
   const std::uint32_t before = ending.configuration.number;
   // A restore may give up some configurations. Their numbers are not used again.
   const bool is_next =
-      reconfiguration.is_break ? reconfiguration.next.number > before : reconfiguration.next.number == before + 1;
+      reconfiguration.is_restore ? reconfiguration.next.number > before : reconfiguration.next.number == before + 1;
   if (reconfiguration.previous != ending.name || reconfiguration.slot <= ending.base || !is_next) {
     return std::unexpected(name + " does not follow configuration " + std::to_string(before));
   }
-  if (const auto fault = fault_in(reconfiguration.next)) return std::unexpected(name + " is not valid: " + *fault);
-  if (reconfiguration.is_break && breaks == Breaks::refused) {
+  if (const auto fault = validation_error(reconfiguration.next))
+    return std::unexpected(name + " is not valid: " + *fault);
+  if (reconfiguration.is_restore && restore_policy == RestorePolicy::refused) {
     return std::unexpected(name + " comes from a restore, which only an operator's cluster.toml can confirm");
   }
-  if (!reconfiguration.is_break && !is_end_certificate(reconfiguration, ending.configuration)) {
+  if (!reconfiguration.is_restore && !is_end_certificate(reconfiguration, ending.configuration)) {
     return std::unexpected(name + " lacks a valid end certificate of configuration " + std::to_string(before));
   }
   entries_.push_back({reconfiguration.next, reconfiguration.name(), reconfiguration.slot});
@@ -150,10 +151,11 @@ std::expected<void, std::string> Chain::add(const Reconfiguration& reconfigurati
   return {};
 }
 
-std::expected<void, std::string> Chain::follow(std::span<const Reconfiguration> reconfigurations, Breaks breaks) {
+std::expected<void, std::string> Chain::follow(std::span<const Reconfiguration> reconfigurations,
+                                               RestorePolicy restore_policy) {
   for (const Reconfiguration& reconfiguration : reconfigurations) {
     if (named(reconfiguration.name()) != nullptr) continue;
-    if (auto added = add(reconfiguration, breaks); !added) return added;
+    if (auto added = add(reconfiguration, restore_policy); !added) return added;
   }
   return {};
 }

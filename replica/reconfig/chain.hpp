@@ -24,7 +24,7 @@ struct Reconfiguration {
   Digest root;          // of the state after that slot
   Configuration next;
   // After a disaster, operators begin `next` from a checkpoint. The members of `previous` did not agree to that.
-  bool is_break = false;
+  bool is_restore = false;
   Signatures votes = {};  // the end certificate; for a break, the operators' signatures
 
   // The name of `next`. It covers everything but the votes.
@@ -70,15 +70,15 @@ class Chain {
   // Null for the latest configuration. The pointer is valid until the chain grows.
   const Reconfiguration* end_of(const ChainEntry& chain_entry) const;
   // Returns the latest configuration in which a member has this key, or null.
-  const ChainEntry* chain_entry_with(const CurvePublicKey& key) const;
+  const ChainEntry* entry_with_key(const CurvePublicKey& key) const;
 
   // Who says that a break happened? Nobody who is heard over the network can prove one.
-  enum class Breaks : std::uint8_t { refused, trusted };
+  enum class RestorePolicy : std::uint8_t { refused, trusted };
   // Checks a reconfiguration and appends it. The error is a few words about the reconfiguration.
-  std::expected<void, std::string> add(const Reconfiguration& reconfiguration, Breaks breaks);
+  std::expected<void, std::string> add(const Reconfiguration& reconfiguration, RestorePolicy restore_policy);
   // Skips the reconfigurations that are known, and appends the others. After an error, the earlier ones stay appended.
   std::expected<void, std::string> follow(std::span<const Reconfiguration> reconfigurations,
-                                          Breaks breaks = Breaks::refused);
+                                          RestorePolicy restore_policy = RestorePolicy::refused);
   // Returns the part of this chain that ends with `last`, which must be one of its configurations.
   Chain up_to(const ChainEntry& last) const;
 

@@ -9,8 +9,8 @@ namespace breakwater {
 
 namespace {
 
-constexpr std::uint8_t kApprove = 0x82, kRollCall = 0x83, kGroupResult = 0x80;
-static_assert(kReconfigureCommand == kRollCall + 1);
+constexpr std::uint8_t kApprove = 0x82, kReadinessCheck = 0x83, kGroupResult = 0x80;
+static_assert(kReconfigureCommand == kReadinessCheck + 1);
 
 constexpr std::array<std::string_view, 14> kReasonNames = {
     "none",      "malformed",  "not_permitted",  "approvals_missing", "configuration_ended", "cannot_start",
@@ -104,9 +104,11 @@ std::string describe(const Proposal& proposal) {
   return "drop the planned change";
 }
 
-Statement ready_statement(const PlannedChange& plan, ReplicaId member, SequenceNumber roll_call, const Digest& root) {
+Statement ready_statement(const PlannedChange& plan, ReplicaId member, SequenceNumber readiness_check,
+                          const Digest& root) {
   const Digest content = hash("ready", plan.digest().view(), root.view());
-  return {StatementKind::ready, plan.ends, {SignerRole::replica, member.value}, ViewNumber(0), roll_call, content};
+  return {StatementKind::ready, plan.ends,       {SignerRole::replica, member.value},
+          ViewNumber(0),        readiness_check, content};
 }
 
 Bytes encode(const GroupCommand& command) {
@@ -114,7 +116,7 @@ Bytes encode(const GroupCommand& command) {
   out.u8(static_cast<std::uint8_t>(kApprove + command.index()));
   if (const auto* approve = std::get_if<Approve>(&command)) encode(out, approve->proposal);
   if (const auto* end = std::get_if<Reconfigure>(&command)) {
-    encode(out.fixed(end->plan).u64(end->roll_call.value).fixed(end->root), end->ready);
+    encode(out.fixed(end->plan).u64(end->readiness_check.value).fixed(end->root), end->ready);
   }
   return out.take();
 }
@@ -133,7 +135,7 @@ bool is_group_command(ByteView command) {
 std::optional<GroupCommand> decode_group_command(ByteView bytes) {
   if (!is_group_command(bytes)) return std::nullopt;
   Reader in(bytes.subspan(1));
-  GroupCommand command = RollCall{};
+  GroupCommand command = ReadinessCheck{};
   if (bytes[0] == kApprove) command = Approve{decode_proposal(in)};
   if (bytes[0] == kReconfigureCommand) {
     command = Reconfigure{in.fixed<Digest>(), SequenceNumber(in.u64()), in.fixed<Digest>(), decode_signatures(in)};

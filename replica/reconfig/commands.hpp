@@ -60,18 +60,19 @@ struct Approve {
   Proposal proposal;
 };
 // Each replica and learner notes the root after this slot, so that their states can be compared.
-struct RollCall {};
+struct ReadinessCheck {};
 // Ends the configuration at this slot. It must be the first command of its request (see may_end_configuration()).
 struct Reconfigure {
   Digest plan;
-  SequenceNumber roll_call;
+  SequenceNumber readiness_check;
   Digest root;       // after the slot of the roll call
   Signatures ready;  // on ready_statement(), under each member's next key
 };
-using GroupCommand = std::variant<Approve, RollCall, Reconfigure>;
+using GroupCommand = std::variant<Approve, ReadinessCheck, Reconfigure>;
 
 // With this, a member says: I have my next keys, I can run the plan, and I hold this state.
-Statement ready_statement(const PlannedChange& plan, ReplicaId member, SequenceNumber roll_call, const Digest& root);
+Statement ready_statement(const PlannedChange& plan, ReplicaId member, SequenceNumber readiness_check,
+                          const Digest& root);
 
 enum class GroupReason : std::uint8_t {
   none,

@@ -12,7 +12,7 @@ bool is_plain_host(const std::string& host) {
   return !host.empty() && host.size() <= kMaxHostBytes && std::ranges::all_of(host, is_plain);
 }
 
-std::optional<std::string> fault_in_members(const std::map<ReplicaId, Member>& members) {
+std::optional<std::string> members_error(const std::map<ReplicaId, Member>& members) {
   std::set<std::pair<std::string, std::uint16_t>> addresses;
   std::set<PublicKey> keys;
   std::set<CurvePublicKey> curve_keys;
@@ -60,24 +60,24 @@ std::string ids_of(const Configuration& configuration) {
   return listed({ids.begin(), ids.end()});
 }
 
-std::optional<std::string> fault_in_rules(std::uint32_t rules) {
+std::optional<std::string> rules_version_error(std::uint32_t rules) {
   if (rules >= kOldestRules) return std::nullopt;
   return "the cluster has rules " + std::to_string(rules) + ", and this program runs only rules " +
          std::to_string(kOldestRules) +
          " and later; use the program that made it, or make a new one with 'breakwater init'";
 }
 
-std::optional<std::string> fault_in(const Configuration& c) {
+std::optional<std::string> validation_error(const Configuration& c) {
   if (engine_kind(c.engine) == nullptr) return "the engine must be " + engine_names();
   if (c.replicas.size() < c.kind().min_replicas) {
     return "a " + c.engine + " group needs at least " + std::to_string(c.kind().min_replicas) + " replicas (" +
            std::string(c.kind().sizes) + ")";
   }
-  if (auto fault = fault_in_rules(c.rules)) return fault;
+  if (auto fault = rules_version_error(c.rules)) return fault;
   if (!c.replicas.contains(c.first))
     return "replica " + std::to_string(c.first.value) + " is not a member, so it cannot lead";
-  if (auto fault = fault_in_members(c.replicas)) return fault;
-  return fault_in(c.protocol, c.engine);
+  if (auto fault = members_error(c.replicas)) return fault;
+  return validation_error(c.protocol, c.engine);
 }
 
 void encode(Writer& out, const Configuration& c) {

@@ -49,9 +49,9 @@ std::string listed(const std::set<ReplicaId>& ids);
 std::string ids_of(const Configuration& configuration);
 
 // Returns one line that says why this program no longer runs that version of the rules, or nothing.
-std::optional<std::string> fault_in_rules(std::uint32_t rules);
+std::optional<std::string> rules_version_error(std::uint32_t rules);
 // Returns one line that says why no group can run in this configuration, or nothing.
-std::optional<std::string> fault_in(const Configuration& configuration);
+std::optional<std::string> validation_error(const Configuration& configuration);
 
 // Layout: number u32 | engine text | rules u32 | each of all_settings() u64 | first u32 | count u32 | per member,
 // ascending: id u32, host text, two ports u16, key 32, CURVE key 32.

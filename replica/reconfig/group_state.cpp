@@ -9,7 +9,7 @@ namespace breakwater {
 
 namespace {
 
-Bytes affairs_leaf() { return to_bytes("ga"); }
+Bytes pending_changes_leaf() { return to_bytes("ga"); }
 Bytes client_leaf(ClientId id) { return Writer().u8('g').u8('c').u32(id.value).take(); }
 
 bool share_a_key(const PublicKeys& a, const PublicKeys& b) { return a.key == b.key || a.curve_key == b.curve_key; }
@@ -20,7 +20,7 @@ bool has_key(const Configuration& configuration, const PublicKeys& keys) {
 
 }  // namespace
 
-std::vector<PublicKeys> Affairs::planned_keys_of(ReplicaId member) const {
+std::vector<PublicKeys> PendingChanges::planned_keys_of(ReplicaId member) const {
   std::vector<PublicKeys> keys;
   const auto add = [&](const PlannedChange* change) {
     const Member* const planned = change == nullptr ? nullptr : change->next.member(member);
@@ -31,24 +31,24 @@ std::vector<PublicKeys> Affairs::planned_keys_of(ReplicaId member) const {
   return keys;
 }
 
-void encode(Writer& out, const Affairs& affairs) {
-  out.u32(static_cast<std::uint32_t>(affairs.approvals.size()));
-  for (const auto& [by, proposal] : affairs.approvals) encode(out.u32(by.value), proposal);
-  out.u8(affairs.plan ? 1 : 0);
-  if (affairs.plan) encode(out, *affairs.plan);
+void encode(Writer& out, const PendingChanges& pending_changes) {
+  out.u32(static_cast<std::uint32_t>(pending_changes.approvals.size()));
+  for (const auto& [by, proposal] : pending_changes.approvals) encode(out.u32(by.value), proposal);
+  out.u8(pending_changes.plan ? 1 : 0);
+  if (pending_changes.plan) encode(out, *pending_changes.plan);
 }
 
-Affairs decode_affairs(Reader& in) {
-  Affairs affairs;
+PendingChanges decode_pending_changes(Reader& in) {
+  PendingChanges pending_changes;
   for (std::uint32_t left = in.count(kMaxClients, 5); left > 0 && !in.failed(); --left) {
     const ClientId by(in.u32());
-    affairs.approvals.emplace(by, decode_proposal(in));
+    pending_changes.approvals.emplace(by, decode_proposal(in));
   }
-  if (in.flag()) affairs.plan = decode_plan(in);
-  return affairs;
+  if (in.flag()) pending_changes.plan = decode_plan(in);
+  return pending_changes;
 }
 
-GroupState::GroupState(Roster roster) : roster_(std::move(roster)), clients_(founders_among(roster_.clients())) {}
+GroupState::GroupState(Roster roster) : roster_(std::move(roster)), clients_(initial_clients_of(roster_.clients())) {}
 
 const ClientEntry* GroupState::client(ClientId id) const {
   const auto found = clients_.find(id);
@@ -67,8 +67,8 @@ bool GroupState::is_outdated(ClientId id, KeyVersion version) const {
   return entry != nullptr && !accepts(id, version) && (entry->is_revoked || version < entry->version);
 }
 
-Affairs GroupState::affairs() const {
-  Affairs present = affairs_;
+PendingChanges GroupState::pending_changes() const {
+  PendingChanges present = pending_changes_;
   if (plan() == nullptr) present.plan.reset();
   std::erase_if(present.approvals, [&](const auto& approval) {
     if (const auto* const drop = std::get_if<DropPlan>(&approval.second))
@@ -80,7 +80,7 @@ Affairs GroupState::affairs() const {
 }
 
 const PlannedChange* GroupState::plan() const {
-  return affairs_.plan && affairs_.plan->ends == chain_entry_.name ? &*affairs_.plan : nullptr;
+  return pending_changes_.plan && pending_changes_.plan->ends == chain_entry_.name ? &*pending_changes_.plan : nullptr;
 }
 
 std::optional<SequenceNumber> GroupState::end() const {
@@ -92,14 +92,14 @@ GroupResult GroupState::apply(ByteView bytes, const CommandContext& context, Seq
   const std::optional<GroupCommand> command = decode_group_command(bytes);
   if (!command) return {GroupReason::malformed};
   if (end() && !mutant(Mutant::plans_after_the_end)) return {GroupReason::configuration_ended};
-  changed_.insert(affairs_leaf());
+  changed_.insert(pending_changes_leaf());
   ++changes_;
   if (const auto* approval = std::get_if<Approve>(&*command)) return approve(approval->proposal, context.client);
-  if (const auto* order = std::get_if<Reconfigure>(&*command)) {
-    return is_first ? reconfigure(*order, context.now, slot) : GroupResult{GroupReason::malformed};
+  if (const auto* end_command = std::get_if<Reconfigure>(&*command)) {
+    return is_first ? reconfigure(*end_command, context.now, slot) : GroupResult{GroupReason::malformed};
   }
-  roll_call_ = slot;
-  roll_call_time_ = context.now;
+  readiness_check_ = slot;
+  readiness_check_time_ = context.now;
   return {};
 }
 
@@ -107,14 +107,14 @@ GroupResult GroupState::approve(const Proposal& proposal, ClientId by) {
   if (std::visit([&](const auto& p) { return is_in_effect(p); }, proposal)) return {};
   const GroupReason reason = std::visit([&](const auto& p) { return refusal(p); }, proposal);
   if (reason != GroupReason::none) return {reason};
-  affairs_.approvals.insert_or_assign(by, proposal);
+  pending_changes_.approvals.insert_or_assign(by, proposal);
   const auto is_for_it = [&](const auto& approval) { return approval.second == proposal; };
-  const auto count = static_cast<std::uint32_t>(std::ranges::count_if(affairs_.approvals, is_for_it));
+  const auto count = static_cast<std::uint32_t>(std::ranges::count_if(pending_changes_.approvals, is_for_it));
   if (count < chain_entry_.configuration.protocol.operators_needed && !mutant(Mutant::one_operator_enough)) {
     return {GroupReason::approvals_missing, count};
   }
-  std::erase_if(affairs_.approvals, is_for_it);
-  std::visit([&](const auto& p) { carry_out(p); }, proposal);
+  std::erase_if(pending_changes_.approvals, is_for_it);
+  std::visit([&](const auto& p) { apply_proposal(p); }, proposal);
   return {};
 }
 
@@ -122,14 +122,15 @@ GroupResult GroupState::reconfigure(const Reconfigure& command, AgreedTime now, 
   const PlannedChange* const change = plan();
   if (change == nullptr || change->digest() != command.plan) return {GroupReason::superseded};
   if (change->next.protocol.operators_needed > operators()) return {GroupReason::too_few_operators};
-  const bool is_fresh = command.roll_call == roll_call_ && now <= roll_call_time_.plus(kRollCallLastsUs);
+  const bool is_fresh =
+      command.readiness_check == readiness_check_ && now <= readiness_check_time_.plus(kReadinessLifetimeUs);
   if (!is_fresh && !mutant(Mutant::readiness_lasts)) return {GroupReason::stale};
   std::set<ReplicaId> missing;
   for (const auto& [id, member] : change->next.replicas) {
     if (change->absent.contains(id)) continue;
     const auto ready = command.ready.find(id.value);
-    const Statement statement = ready_statement(*change, id, command.roll_call, command.root);
-    if (ready == command.ready.end() || !ed25519_holds(member.key, statement.encode(), ready->second))
+    const Statement statement = ready_statement(*change, id, command.readiness_check, command.root);
+    if (ready == command.ready.end() || !verify_ed25519(member.key, statement.encode(), ready->second))
       missing.insert(id);
   }
   const std::size_t excused = mutant(Mutant::unready_counted) ? change->next.quorums().f : 0;
@@ -148,7 +149,8 @@ GroupReason GroupState::refusal(const PlannedChange& change) const {
     return GroupReason::configuration_ended;
   const bool goes_back = next.rules < chain_entry_.configuration.rules ||
                          next.protocol.lowest_request != chain_entry_.configuration.protocol.lowest_request;
-  if (goes_back || fault_in(next) || change.absent.size() > next.quorums().f || change.absent.contains(next.first)) {
+  if (goes_back || validation_error(next) || change.absent.size() > next.quorums().f ||
+      change.absent.contains(next.first)) {
     return GroupReason::cannot_start;
   }
   if (moved_members(chain_entry_.configuration, next).size() > chain_entry_.configuration.quorums().f)
@@ -163,8 +165,8 @@ GroupReason GroupState::refusal(const PlannedChange& change) const {
   return next.protocol.operators_needed > operators() ? GroupReason::too_few_operators : GroupReason::none;
 }
 
-void GroupState::carry_out(const PlannedChange& change) {
-  affairs_.plan = change;
+void GroupState::apply_proposal(const PlannedChange& change) {
+  pending_changes_.plan = change;
   end_ = SequenceNumber(0);
 }
 
@@ -174,7 +176,7 @@ GroupReason GroupState::refusal(const DropPlan& drop) const {
   return plan()->digest() == drop.plan ? GroupReason::none : GroupReason::superseded;
 }
 
-void GroupState::carry_out(const DropPlan&) { affairs_.plan.reset(); }
+void GroupState::apply_proposal(const DropPlan&) { pending_changes_.plan.reset(); }
 
 // --- clients
 
@@ -192,7 +194,7 @@ GroupReason GroupState::refusal(const AddClient& add) const {
   return is_planned || is_taken(add.keys) ? GroupReason::key_taken : GroupReason::none;
 }
 
-void GroupState::carry_out(const AddClient& add) {
+void GroupState::apply_proposal(const AddClient& add) {
   put(clients_.rbegin()->first.next(), {add.keys.key, add.role, add.name, add.keys.curve_key, KeyVersion(1)});
 }
 
@@ -210,13 +212,13 @@ GroupReason GroupState::refusal(const RotateClient& rotate) const {
   return is_planned || is_taken(rotate.keys) ? GroupReason::key_taken : GroupReason::none;
 }
 
-void GroupState::carry_out(const RotateClient& rotate) {
+void GroupState::apply_proposal(const RotateClient& rotate) {
   auto [id, entry] = *client_named(clients_, rotate.name);
   entry.earlier.push_back(entry.keys());
   entry.key = rotate.keys.key;
   entry.curve_key = rotate.keys.curve_key;
   entry.version = entry.version.next();
-  withdraw_trust_in(id);
+  invalidate_client(id);
   put(id, entry);
 }
 
@@ -233,19 +235,19 @@ GroupReason GroupState::refusal(const RevokeClient& revoke) const {
   return is_needed ? GroupReason::too_few_operators : GroupReason::none;
 }
 
-void GroupState::carry_out(const RevokeClient& revoke) {
+void GroupState::apply_proposal(const RevokeClient& revoke) {
   auto [id, entry] = *client_named(clients_, revoke.name);
   entry.is_revoked = true;
-  withdraw_trust_in(id);
+  invalidate_client(id);
   put(id, entry);
 }
 
 // An operator's key may have been stolen. What it approved must not take effect later.
-void GroupState::withdraw_trust_in(ClientId id) {
-  dismissed_.push_back(id);
+void GroupState::invalidate_client(ClientId id) {
+  invalidated_clients_.push_back(id);
   if (clients_.at(id).role != ClientRole::operator_role) return;
-  affairs_.approvals.erase(id);
-  affairs_.plan.reset();
+  pending_changes_.approvals.erase(id);
+  pending_changes_.plan.reset();
 }
 
 // By a member of this configuration, or by any client at any time.
@@ -278,8 +280,8 @@ std::vector<Bytes> GroupState::take_changed() {
 
 std::optional<Bytes> GroupState::leaf(ByteView key) const {
   Writer out;
-  if (std::ranges::equal(key, affairs_leaf())) {
-    encode(out.u64(roll_call_.value).u64(roll_call_time_.value).u64(end_.value), affairs_);
+  if (std::ranges::equal(key, pending_changes_leaf())) {
+    encode(out.u64(readiness_check_.value).u64(readiness_check_time_.value).u64(end_.value), pending_changes_);
   } else {
     encode(out, clients_.at(ClientId(Reader(key.subspan(2)).u32())));
   }
@@ -289,11 +291,11 @@ std::optional<Bytes> GroupState::leaf(ByteView key) const {
 bool GroupState::load_leaf(ByteView key, ByteView value) {
   ++changes_;
   Reader in(value);
-  if (std::ranges::equal(key, affairs_leaf())) {
-    roll_call_ = SequenceNumber(in.u64());
-    roll_call_time_ = AgreedTime(in.u64());
+  if (std::ranges::equal(key, pending_changes_leaf())) {
+    readiness_check_ = SequenceNumber(in.u64());
+    readiness_check_time_ = AgreedTime(in.u64());
     end_ = SequenceNumber(in.u64());
-    affairs_ = decode_affairs(in);
+    pending_changes_ = decode_pending_changes(in);
     return in.finished();
   }
   Reader name(key);
@@ -307,10 +309,10 @@ bool GroupState::load_leaf(ByteView key, ByteView value) {
 }
 
 void GroupState::clear() {
-  clients_ = founders_among(roster_.clients());
-  affairs_ = {};
-  roll_call_ = end_ = SequenceNumber(0);
-  roll_call_time_ = AgreedTime(0);
+  clients_ = initial_clients_of(roster_.clients());
+  pending_changes_ = {};
+  readiness_check_ = end_ = SequenceNumber(0);
+  readiness_check_time_ = AgreedTime(0);
   changed_.clear();
   ++changes_;
 }

@@ -9,19 +9,19 @@ namespace breakwater {
 
 inline constexpr std::size_t kMaxClients = 10'000;  // with those that were revoked
 // Readiness goes stale: a member that was ready long ago may be gone.
-inline constexpr std::uint64_t kRollCallLastsUs = 30'000'000;
+inline constexpr std::uint64_t kReadinessLifetimeUs = 30'000'000;
 
 // What is under way, for people to see.
-struct Affairs {
+struct PendingChanges {
   std::map<ClientId, Proposal> approvals;  // each operator's open approval
   std::optional<PlannedChange> plan;       // approved
 
   // The keys that the open proposals and the plan name for this member.
   std::vector<PublicKeys> planned_keys_of(ReplicaId member) const;
-  bool operator==(const Affairs&) const = default;
+  bool operator==(const PendingChanges&) const = default;
 };
-void encode(Writer& out, const Affairs& affairs);
-Affairs decode_affairs(Reader& in);
+void encode(Writer& out, const PendingChanges& pending_changes);
+PendingChanges decode_pending_changes(Reader& in);
 
 // Deterministic: it depends only on the executed commands, the founding clients and the configuration. Entering a
 // configuration changes no leaf, so a configuration begins with exactly the root that the last one ended with. One
@@ -43,14 +43,14 @@ class GroupState {
   // Whether it never will.
   bool is_outdated(ClientId id, KeyVersion version) const;
   // Without what was meant for an earlier configuration.
-  Affairs affairs() const;
+  PendingChanges pending_changes() const;
   // Null unless a change of this configuration was approved.
   const PlannedChange* plan() const;
-  SequenceNumber roll_call() const { return roll_call_; }
+  SequenceNumber readiness_check() const { return readiness_check_; }
   // The last slot of this configuration, once it has executed. plan() then names what follows.
   std::optional<SequenceNumber> end() const;
   // Returns the clients whose keys stopped counting since the last call.
-  std::vector<ClientId> take_dismissed() { return std::exchange(dismissed_, {}); }
+  std::vector<ClientId> take_invalidated_clients() { return std::exchange(invalidated_clients_, {}); }
   // Grows whenever the clients or the affairs may have changed.
   std::uint64_t changes() const { return changes_; }
 
@@ -76,25 +76,25 @@ class GroupState {
   GroupReason refusal(const AddClient& add) const;
   GroupReason refusal(const RotateClient& rotate) const;
   GroupReason refusal(const RevokeClient& revoke) const;
-  void carry_out(const PlannedChange& plan);
-  void carry_out(const DropPlan& drop);
-  void carry_out(const AddClient& add);
-  void carry_out(const RotateClient& rotate);
-  void carry_out(const RevokeClient& revoke);
+  void apply_proposal(const PlannedChange& plan);
+  void apply_proposal(const DropPlan& drop);
+  void apply_proposal(const AddClient& add);
+  void apply_proposal(const RotateClient& rotate);
+  void apply_proposal(const RevokeClient& revoke);
 
   bool is_taken(const PublicKeys& keys) const;
   std::size_t operators() const;
   void put(ClientId id, const ClientEntry& entry);
-  void withdraw_trust_in(ClientId id);
+  void invalidate_client(ClientId id);
 
   Roster roster_;
   ChainEntry chain_entry_;
   Clients clients_;
-  Affairs affairs_;
-  SequenceNumber roll_call_;
-  AgreedTime roll_call_time_;
+  PendingChanges pending_changes_;
+  SequenceNumber readiness_check_;
+  AgreedTime readiness_check_time_;
   SequenceNumber end_;  // of the configuration that the plan ends; 0 while it lasts
-  std::vector<ClientId> dismissed_;
+  std::vector<ClientId> invalidated_clients_;
   std::set<Bytes> changed_;
   std::uint64_t changes_ = 0;
 };

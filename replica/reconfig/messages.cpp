@@ -10,8 +10,8 @@ namespace breakwater {
 namespace {
 
 constexpr std::size_t kMaxRecordBytes = 2 * kMaxBatchBytes;
-constexpr std::size_t kMaxAnswerBytes = kMaxUnreadByGuest - 1024;  // of reconfigurations; the frame adds a little
-constexpr std::size_t kMaxComplaintBytes = 1024;
+constexpr std::size_t kMaxAnswerBytes = kMaxUnreadByAnonymous - 1024;  // of reconfigurations; the frame adds a little
+constexpr std::size_t kMaxReasonBytes = 1024;
 
 Writer& flag(Writer& out, bool value) { return out.u8(value ? 1 : 0); }
 
@@ -26,18 +26,20 @@ std::optional<Fixed> read_last(Reader& in) {
 }
 
 void write(Writer& out, const EndVote& m) { out.u64(m.slot.value).fixed(m.next).fixed(m.signature); }
-void write(Writer& out, const ChainQuestion& m) { out.fixed(m.known); }
-void write(Writer& out, const ChainAnswer& m) {
+void write(Writer& out, const ChainRequest& m) { out.fixed(m.known); }
+void write(Writer& out, const ChainResponse& m) {
   encode(out.u32(m.votes_in), std::span<const Reconfiguration>(m.reconfigurations));
 }
-void write(Writer& out, const Follow& m) { flag(flag(out.u64(m.after.value), m.with_slots), m.with_checkpoint); }
+void write(Writer& out, const CatchUpRequest& m) {
+  flag(flag(out.u64(m.after.value), m.with_slots), m.with_checkpoint);
+}
 
-void write(Writer& out, const GroupQuestion& m) {
+void write(Writer& out, const GroupQuery& m) {
   flag(flag(out, m.with_clients), m.with_next_keys);
   if (m.challenge) out.fixed(*m.challenge);
 }
 
-void write(Writer& out, const Followed& m) {
+void write(Writer& out, const CatchUpResponse& m) {
   flag(flag(out.u64(m.executed.value), m.leads), m.checkpoint.has_value());
   if (m.checkpoint) out.u64(m.checkpoint->sequence.value).blob(m.checkpoint->slot).fixed(m.checkpoint->root);
   flag(out.u64(m.after.value), m.slots.has_value());
@@ -47,24 +49,25 @@ void write(Writer& out, const Followed& m) {
 }
 
 void write(Writer& out, const GroupReport& m) {
-  encode(flag(out.fixed(m.latest), m.votes).u32(m.latest_rules).u64(m.executed.value), m.affairs);
+  encode(flag(out.fixed(m.latest), m.votes).u32(m.latest_rules).u64(m.executed.value), m.pending_changes);
   out.u32(static_cast<std::uint32_t>(m.clients.size()));
   for (const auto& [id, client] : m.clients) encode(out.u32(id.value), client);
   flag(out, m.next_keys.has_value());
   if (m.next_keys) encode(out, *m.next_keys);
   flag(out, m.ready.has_value());
-  if (m.ready) out.fixed(m.ready->plan).u64(m.ready->roll_call.value).fixed(m.ready->root).fixed(m.ready->signature);
-  out.text(std::string_view(m.why_not_ready).substr(0, kMaxComplaintBytes));
+  if (m.ready)
+    out.fixed(m.ready->plan).u64(m.ready->readiness_check.value).fixed(m.ready->root).fixed(m.ready->signature);
+  out.text(std::string_view(m.why_not_ready).substr(0, kMaxReasonBytes));
   if (m.possession) out.fixed(*m.possession);
 }
 
-ChainAnswer read_chain_answer(Reader& in) {
+ChainResponse read_chain_response(Reader& in) {
   const std::uint32_t votes_in = in.u32();
   return {decode_reconfigurations(in, kMaxReconfigurationsPerAnswer), votes_in};
 }
 
-Followed read_followed(Reader& in) {
-  Followed m{SequenceNumber(in.u64()), in.flag()};
+CatchUpResponse read_catch_up_response(Reader& in) {
+  CatchUpResponse m{SequenceNumber(in.u64()), in.flag()};
   if (in.flag()) m.checkpoint = Snapshot{SequenceNumber(in.u64()), read_record(in), in.fixed<Digest>()};
   m.after = SequenceNumber(in.u64());
   if (!in.flag()) return m;
@@ -79,14 +82,14 @@ GroupReport read_group_report(Reader& in) {
   m.votes = in.flag();
   m.latest_rules = in.u32();
   m.executed = SequenceNumber(in.u64());
-  m.affairs = decode_affairs(in);
+  m.pending_changes = decode_pending_changes(in);
   for (std::uint32_t left = in.count(UINT32_MAX, 2 * PublicKey::kSize); left > 0 && !in.failed(); --left) {
     const ClientId id(in.u32());
     m.clients.emplace(id, decode_client(in));
   }
   if (in.flag()) m.next_keys = decode_public_keys(in);
   if (in.flag()) m.ready = {in.fixed<Digest>(), SequenceNumber(in.u64()), in.fixed<Digest>(), in.fixed<Signature>()};
-  m.why_not_ready = in.text(kMaxComplaintBytes);
+  m.why_not_ready = in.text(kMaxReasonBytes);
   m.possession = read_last<Signature>(in);
   return m;
 }
@@ -94,11 +97,11 @@ GroupReport read_group_report(Reader& in) {
 std::optional<ChainMessage::Body> read_body(Reader& in) {
   switch (in.u8()) {
     case 0: return EndVote{SequenceNumber(in.u64()), in.fixed<Digest>(), in.fixed<Signature>()};
-    case 1: return ChainQuestion{in.fixed<Digest>()};
-    case 2: return read_chain_answer(in);
-    case 3: return Follow{SequenceNumber(in.u64()), in.flag(), in.flag()};
-    case 4: return read_followed(in);
-    case 5: return GroupQuestion{in.flag(), in.flag(), read_last<CurvePublicKey>(in)};
+    case 1: return ChainRequest{in.fixed<Digest>()};
+    case 2: return read_chain_response(in);
+    case 3: return CatchUpRequest{SequenceNumber(in.u64()), in.flag(), in.flag()};
+    case 4: return read_catch_up_response(in);
+    case 5: return GroupQuery{in.flag(), in.flag(), read_last<CurvePublicKey>(in)};
     case 6: return read_group_report(in);
     default: return std::nullopt;
   }
@@ -126,8 +129,8 @@ std::optional<ChainMessage::Body> decode_chain_body(ByteView bytes) {
   return body;
 }
 
-ChainAnswer answer_from(const Chain& chain, const Digest& known) {
-  ChainAnswer answer;
+ChainResponse answer_from(const Chain& chain, const Digest& known) {
+  ChainResponse answer;
   Writer size;
   for (const Reconfiguration& reconfiguration : chain.after(known)) {
     encode(size, reconfiguration);

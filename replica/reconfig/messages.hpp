@@ -19,20 +19,20 @@ struct EndVote {
 };
 
 // Anybody may ask what follows the configuration of this name. The answer proves itself.
-struct ChainQuestion {
+struct ChainRequest {
   Digest known;
 };
-struct ChainAnswer {
+struct ChainResponse {
   std::vector<Reconfiguration> reconfigurations;
   std::uint32_t votes_in = 0;  // the configuration that the sender has begun, or 0; only the channel vouches for this
 };
 
 // Learner to member.
-struct Follow {
+struct CatchUpRequest {
   SequenceNumber after;
   bool with_slots = false, with_checkpoint = false;
 };
-struct Followed {
+struct CatchUpResponse {
   SequenceNumber executed;
   bool leads = false;
   std::optional<Snapshot> checkpoint = {};       // the sender's last one; with its slot only if that has no certificate
@@ -41,7 +41,7 @@ struct Followed {
 };
 
 // Client to replica.
-struct GroupQuestion {
+struct GroupQuery {
   bool with_clients = false;
   bool with_next_keys = false;  // for operators: the replica makes them if it has none
   std::optional<CurvePublicKey> challenge =
@@ -49,7 +49,7 @@ struct GroupQuestion {
 };
 struct Readiness {
   Digest plan;
-  SequenceNumber roll_call;
+  SequenceNumber readiness_check;
   Digest root;
   Signature signature;  // on ready_statement()
 };
@@ -58,7 +58,7 @@ struct GroupReport {
   bool votes = false;              // in that configuration
   std::uint32_t latest_rules = 0;  // the highest version that its program can run
   SequenceNumber executed;
-  Affairs affairs;
+  PendingChanges pending_changes;
   Clients clients;
   std::optional<PublicKeys> next_keys;
   std::optional<Readiness> ready;
@@ -68,7 +68,8 @@ struct GroupReport {
 
 class ChainMessage final : public Message {
  public:
-  using Body = std::variant<EndVote, ChainQuestion, ChainAnswer, Follow, Followed, GroupQuestion, GroupReport>;
+  using Body =
+      std::variant<EndVote, ChainRequest, ChainResponse, CatchUpRequest, CatchUpResponse, GroupQuery, GroupReport>;
 
   // `from` is not encoded: the channel names the sender.
   ChainMessage(ReplicaId from, Body content) : body(std::move(content)), from_(from) {}
@@ -94,6 +95,6 @@ Bytes encode(const ChainMessage::Body& body);
 std::optional<ChainMessage::Body> decode_chain_body(ByteView bytes);
 
 // Returns what follows the configuration named `known`, as far as it fits in one answer.
-ChainAnswer answer_from(const Chain& chain, const Digest& known);
+ChainResponse answer_from(const Chain& chain, const Digest& known);
 
 }  // namespace breakwater

@@ -13,24 +13,25 @@ Bytes with_reconfigurations(const Chain& chain, const ChainEntry& chain_entry, B
   std::vector<Reconfiguration> reconfigurations = chain.up_to(chain_entry).reconfigurations();
   Writer out;
   for (Reconfiguration& reconfiguration : reconfigurations) {
-    if (reconfiguration.is_break) reconfiguration.votes.clear();
+    if (reconfiguration.is_restore) reconfiguration.votes.clear();
   }
   if (!reconfigurations.empty())
     encode(out.raw(as_bytes(kChainMagic)), std::span<const Reconfiguration>(reconfigurations));
   return out.raw(proof).take();
 }
 
-std::expected<ProofEnvelope, std::string> open_carried(ByteView file, Chain& trusted) {
+std::expected<ProofEnvelope, std::string> open_proof_envelope(ByteView file, Chain& trusted) {
   if (!as_text(file).starts_with(kChainMagic)) return ProofEnvelope{file, trusted.group()};
   Reader in(file.subspan(kChainMagic.size()));
-  const std::vector<Reconfiguration> reconfigurations = decode_reconfigurations(in, kMaxCarriedBytes);
+  const std::vector<Reconfiguration> reconfigurations = decode_reconfigurations(in, kMaxEnvelopeBytes);
   if (in.failed() || reconfigurations.empty()) return std::unexpected("its chain of configurations does not decode");
   if (reconfigurations.front().previous != trusted.group()) return std::unexpected("it is about another cluster");
   // Check the known reconfigurations too, so that no byte of the file can be changed.
   Chain carried = trusted.up_to(trusted.entries().front());
   for (const Reconfiguration& reconfiguration : reconfigurations) {
     const bool is_confirmed = reconfiguration.votes.empty() && trusted.named(reconfiguration.name()) != nullptr;
-    const auto added = carried.add(reconfiguration, is_confirmed ? Chain::Breaks::trusted : Chain::Breaks::refused);
+    const auto added =
+        carried.add(reconfiguration, is_confirmed ? Chain::RestorePolicy::trusted : Chain::RestorePolicy::refused);
     if (!added) return std::unexpected(added.error());
   }
   if (!trusted.follow(reconfigurations)) {

@@ -6,7 +6,7 @@
 
 namespace breakwater {
 
-inline constexpr std::size_t kMaxCarriedBytes = 8 * 1024 * 1024;  // of the reconfigurations
+inline constexpr std::size_t kMaxEnvelopeBytes = 8 * 1024 * 1024;  // of the reconfigurations
 
 // Returns the file's content. A proof from the first configuration needs no reconfigurations, and stays as it is.
 // Otherwise: "breakwater-chain/1\n" | the reconfigurations from the first configuration to `configuration` | the proof.
@@ -18,6 +18,6 @@ struct ProofEnvelope {
 };
 // Checks each reconfiguration of the file, and adds to `trusted` those that continue it. The error says why the file is
 // refused.
-std::expected<ProofEnvelope, std::string> open_carried(ByteView file, Chain& trusted);
+std::expected<ProofEnvelope, std::string> open_proof_envelope(ByteView file, Chain& trusted);
 
 }  // namespace breakwater

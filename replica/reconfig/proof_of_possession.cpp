@@ -24,7 +24,7 @@ std::optional<Signature> prove_possession(ReplicaId member, const SecretKeys& ke
 bool proves_possession(const Signature& proof, ReplicaId member, const PublicKeys& keys,
                        const CurveKeyPair& challenge) {
   const std::optional<Digest> secret = shared_secret(member, keys.curve_key, challenge.secret_key);
-  return secret && ed25519_holds(keys.key, secret->view(), proof);
+  return secret && verify_ed25519(keys.key, secret->view(), proof);
 }
 
 }  // namespace breakwater

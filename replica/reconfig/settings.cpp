@@ -44,7 +44,7 @@ std::string Setting::range() const {
 
 std::span<const Setting> all_settings() { return kSettings; }
 
-std::optional<std::string> fault_in(const ProtocolSettings& p, std::string_view engine) {
+std::optional<std::string> validation_error(const ProtocolSettings& p, std::string_view engine) {
   for (const Setting& setting : kSettings) {
     const std::uint64_t value = setting.get(p);
     if (value < setting.low || value > setting.high) return std::string(setting.name) + " " + setting.range();

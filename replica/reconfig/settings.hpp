@@ -56,7 +56,7 @@ struct Setting {
 std::span<const Setting> all_settings();
 
 // Returns the first setting that is out of range or contradicts another, as "NAME must ...". Nothing if all are valid.
-std::optional<std::string> fault_in(const ProtocolSettings& settings, std::string_view engine);
+std::optional<std::string> validation_error(const ProtocolSettings& settings, std::string_view engine);
 
 // The group settings that the replicated state depends on.
 struct GroupRules {

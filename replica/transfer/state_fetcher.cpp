@@ -44,8 +44,8 @@ void StateFetcher::change_donors(const std::vector<ReplicaId>& donors) {
 
 void StateFetcher::start(const Fetch& target) {
   for (auto& [id, donor] : donors_) {
-    donor.strikes = std::min(donor.strikes, 1u);  // a silent donor ranks last until it answers
-    donor.lacks_it = false;
+    donor.timeouts = std::min(donor.timeouts, 1u);  // a silent donor ranks last until it answers
+    donor.lacks_target = false;
   }
   for (auto& [id, asked] : asked_) {
     if (!std::exchange(asked.is_overdue, true)) release(asked);
@@ -55,7 +55,7 @@ void StateFetcher::start(const Fetch& target) {
   asked_.clear();
   if (earlier_buckets_.size() > kMaxEarlierBuckets) earlier_buckets_.clear();
   for (auto& [index, bucket] : buckets_) {
-    if (to_look_at_.contains(index)) bucket.places.clear();
+    if (to_search_.contains(index)) bucket.places.clear();
     earlier_buckets_[nodes_[node_of_bucket(index)]] = std::move(bucket);
   }
   // If the time was too short, the next cycle through the targets gets more. It grows slowly: a liar can use it up.
@@ -71,7 +71,7 @@ void StateFetcher::start(const Fetch& target) {
   known_.assign(std::size_t{2} * kMiddle, false);
   wanted_buckets_.reset();
   buckets_.clear();
-  to_look_at_.clear();
+  to_search_.clear();
 }
 
 void StateFetcher::stop() {
@@ -83,22 +83,22 @@ void StateFetcher::stop() {
   asked_.clear();
   requests_.clear();
   buckets_.clear();
-  to_look_at_.clear();
-  for (auto& [id, donor] : donors_) donor.under_way = 0;
+  to_search_.clear();
+  for (auto& [id, donor] : donors_) donor.in_flight = 0;
 }
 
 // Parts that did not arrive may be requested again, from any donor.
-void StateFetcher::release(const Asked& asked) {
+void StateFetcher::release(const SentRequest& asked) {
   Donor& donor = donors_.at(asked.donor);
-  --donor.under_way;
+  --donor.in_flight;
   for (const StateRequest::Want& want : asked.wants) {
     if (asked.part == StatePart::nodes) nodes_asked_.erase(want.index);
     if (asked.part == StatePart::bucket) buckets_asked_.erase(want.index);
     if (asked.part != StatePart::leaves) continue;
     Bucket& bucket = buckets_.at(want.index);
     for (const std::uint32_t place : want.places) {
-      if (bucket.places[place] == Place::asked)
-        bucket.places[place] = asked.is_overdue ? Place::overdue : Place::missing;
+      if (bucket.places[place] == LeafStatus::asked)
+        bucket.places[place] = asked.is_overdue ? LeafStatus::overdue : LeafStatus::missing;
     }
   }
 }
@@ -114,16 +114,16 @@ std::optional<RejectReason> StateFetcher::admit(const StateAnswer& answer) const
 
 std::optional<RejectReason> StateFetcher::take(const StateAnswer& answer) {
   if (const auto reason = admit(answer)) return reason;
-  const Asked asked = std::move(asked_.extract(answer.id).mapped());
+  const SentRequest asked = std::move(asked_.extract(answer.id).mapped());
   Donor& donor = donors_.at(asked.donor);
-  bool is_true = true;
+  bool is_valid = true;
   for (const StateAnswer::Given& given : answer.given) {
     switch (answer.part) {
-      case StatePart::nodes: is_true = take_nodes(given, asked); break;
-      case StatePart::bucket: is_true = take_bucket(given, asked); break;
-      case StatePart::leaves: is_true = take_leaves(given, asked); break;
+      case StatePart::nodes: is_valid = take_nodes(given, asked); break;
+      case StatePart::bucket: is_valid = take_bucket(given, asked); break;
+      case StatePart::leaves: is_valid = take_leaves(given, asked); break;
     }
-    if (!is_true) break;
+    if (!is_valid) break;
   }
   const bool is_late = asked.is_overdue;
   if (!is_late) release(asked);
@@ -133,12 +133,13 @@ std::optional<RejectReason> StateFetcher::take(const StateAnswer& answer) {
     return a.second.donor == asked.donor && a.second.is_overdue && a.first < answer.id;
   });
   if (!answer.held) {
-    donor.lacks_it = true;
+    donor.lacks_target = true;
     return std::nullopt;
   }
-  if (is_true && !answer.given.empty()) {
+  if (is_valid && !answer.given.empty()) {
     last_part_at_ = ticks_;
-    donor.strikes -= is_late ? std::min(donor.strikes, 1u) : donor.strikes;  // a slow donor gets one request per answer
+    donor.timeouts -=
+        is_late ? std::min(donor.timeouts, 1u) : donor.timeouts;  // a slow donor gets one request per answer
     return std::nullopt;
   }
   // The donor sent a wrong part or no part. A correct donor that holds the checkpoint never does that.
@@ -146,7 +147,7 @@ std::optional<RejectReason> StateFetcher::take(const StateAnswer& answer) {
   return RejectReason::bad_chunk;
 }
 
-bool StateFetcher::take_nodes(const StateAnswer::Given& given, const Asked& asked) {
+bool StateFetcher::take_nodes(const StateAnswer::Given& given, const SentRequest& asked) {
   const bool fits = want_of(asked.wants, given.index) != nullptr && given.digests.size() == kStateNodesPerWant;
   if (!fits || state_node_over(given.digests) != nodes_[given.index]) return false;
   std::ranges::copy(given.digests, nodes_.begin() + std::ptrdiff_t{given.index} * kStateNodesPerWant);
@@ -161,7 +162,7 @@ bool StateFetcher::take_nodes(const StateAnswer::Given& given, const Asked& aske
   return true;
 }
 
-bool StateFetcher::take_bucket(const StateAnswer::Given& given, const Asked& asked) {
+bool StateFetcher::take_bucket(const StateAnswer::Given& given, const SentRequest& asked) {
   if (want_of(asked.wants, given.index) == nullptr) return false;
   const bool is_proved = state_bucket_digest(given.digests) == nodes_[node_of_bucket(given.index)];
   if (!is_proved && checks_each_part()) return false;
@@ -173,8 +174,8 @@ bool StateFetcher::take_bucket(const StateAnswer::Given& given, const Asked& ask
 void StateFetcher::open_bucket(std::uint32_t index, std::vector<Digest> leaves) {
   if (buckets_.contains(index)) return;  // another donor was quicker
   const std::size_t count = leaves.size();
-  buckets_[index] = {std::move(leaves), std::vector(count, Place::missing), count};
-  to_look_at_.insert(index);
+  buckets_[index] = {std::move(leaves), std::vector(count, LeafStatus::missing), count};
+  to_search_.insert(index);
   last_opened_[index] = nodes_[node_of_bucket(index)];
 }
 
@@ -184,11 +185,11 @@ void StateFetcher::reopen_bucket(std::uint32_t index, Bucket earlier) {
   const auto last = last_opened_.find(index);
   if (earlier.places.empty() || last == last_opened_.end() || last->second != nodes_[node_of_bucket(index)])
     return open_bucket(index, std::move(earlier.leaves));
-  std::ranges::replace(earlier.places, Place::overdue, Place::missing);
+  std::ranges::replace(earlier.places, LeafStatus::overdue, LeafStatus::missing);
   buckets_.emplace(index, std::move(earlier));
 }
 
-bool StateFetcher::take_leaves(const StateAnswer::Given& given, const Asked& asked) {
+bool StateFetcher::take_leaves(const StateAnswer::Given& given, const SentRequest& asked) {
   const StateRequest::Want* want = want_of(asked.wants, given.index);
   if (want == nullptr || given.leaves.empty()) return false;
   Bucket& bucket = buckets_.at(given.index);
@@ -198,9 +199,9 @@ bool StateFetcher::take_leaves(const StateAnswer::Given& given, const Asked& ask
     if (!seen.insert(leaf.place).second) return false;  // given twice
     const bool is_proved = state_leaf(leaf.key, leaf.value) == bucket.leaves[leaf.place];
     if (!is_proved && checks_each_part()) return false;
-    if (bucket.places[leaf.place] == Place::staged || bucket.places[leaf.place] == Place::home) continue;
+    if (bucket.places[leaf.place] == LeafStatus::staged || bucket.places[leaf.place] == LeafStatus::local) continue;
     if (!is_proved) bucket.leaves[leaf.place] = state_leaf(leaf.key, leaf.value);
-    bucket.places[leaf.place] = Place::staged;
+    bucket.places[leaf.place] = LeafStatus::staged;
     --bucket.missing;
     bytes_ += leaf.key.size() + leaf.value.size();
     staged_.push_back({Table::staging, stored_leaf_key(leaf.key), leaf.value});
@@ -213,36 +214,36 @@ void StateFetcher::tick() {
   // Try silent donors again: the only one that answers may be a liar that gives one leaf a second.
   if (ticks_ % kNewerTicks == 0) {
     for (auto& [id, donor] : donors_) {
-      if (donor.under_way == 0) donor.strikes = 0;
+      if (donor.in_flight == 0) donor.timeouts = 0;
     }
   }
   for (auto& [id, asked] : asked_) {
     if (asked.is_overdue || ticks_ < asked.deadline) continue;
-    ++donors_.at(asked.donor).strikes;
+    ++donors_.at(asked.donor).timeouts;
     asked.is_overdue = true;
     release(asked);
   }
   while (asked_.size() > kMaxAsked && asked_.begin()->second.is_overdue) asked_.erase(asked_.begin());
 }
 
-void StateFetcher::list_wanted_buckets(Home home) {
+void StateFetcher::list_wanted_buckets(LocalCheckpoint local) {
   wanted_buckets_.emplace();
   for (std::uint32_t middle = kMiddle; middle < 2 * kMiddle; ++middle) {
-    if (!known_[kRoot] || !known_[middle] || !differs(home, middle)) continue;
+    if (!known_[kRoot] || !known_[middle] || !differs(local, middle)) continue;
     const std::uint32_t first = middle * kStateNodesPerWant;
     for (std::uint32_t node = first; node < first + kStateNodesPerWant; ++node) {
-      if (differs(home, node) && nodes_[node] != Digest{}) wanted_buckets_->push_back(node - StateTree::kBuckets);
+      if (differs(local, node) && nodes_[node] != Digest{}) wanted_buckets_->push_back(node - StateTree::kBuckets);
     }
   }
 }
 
-std::expected<void, StoreError> StateFetcher::look_at_home(std::uint32_t index, Bucket& bucket, Home home,
+std::expected<void, StoreError> StateFetcher::find_locally(std::uint32_t index, Bucket& bucket, LocalCheckpoint local,
                                                            const Store& store) {
   std::map<Digest, std::size_t> wanted;
   for (std::size_t place = 0; place < bucket.leaves.size(); ++place) {
-    if (bucket.places[place] == Place::missing) wanted[bucket.leaves[place]] = place;
+    if (bucket.places[place] == LeafStatus::missing) wanted[bucket.leaves[place]] = place;
   }
-  const auto look = [&](Place found) {
+  const auto match_as = [&](LeafStatus found) {
     return [&, found](ByteView stored, ByteView value) {
       if (!is_in_bucket(stored, index)) return false;
       const auto match = wanted.find(state_leaf(leaf_key(stored), value));
@@ -254,53 +255,53 @@ std::expected<void, StoreError> StateFetcher::look_at_home(std::uint32_t index, 
       return !wanted.empty();
     };
   };
-  if (!wanted.empty() && home != nullptr) {
-    const auto shown = home->leaves.scan(bucket_prefix(index), look(Place::home));
+  if (!wanted.empty() && local != nullptr) {
+    const auto shown = local->leaves.scan(bucket_prefix(index), match_as(LeafStatus::local));
     if (!shown) return std::unexpected(shown.error());
   }
   if (wanted.empty()) return {};
-  return store.scan(Table::staging, bucket_prefix(index), look(Place::staged));
+  return store.scan(Table::staging, bucket_prefix(index), match_as(LeafStatus::staged));
 }
 
-std::expected<StateFetcher::State, StoreError> StateFetcher::advance(Home home, const Store& store) {
+std::expected<StateFetcher::State, StoreError> StateFetcher::advance(LocalCheckpoint local, const Store& store) {
   BW_ASSERT(target_);
-  const SequenceNumber at_home = home == nullptr ? SequenceNumber(0) : home->sequence;
-  if (at_home != home_sequence_) {
+  const SequenceNumber local_sequence = local == nullptr ? SequenceNumber(0) : local->sequence;
+  if (local_sequence != local_sequence_) {
     // The local checkpoint has changed, so leaves that we found there may be gone.
-    home_sequence_ = at_home;
+    local_sequence_ = local_sequence;
     wanted_buckets_.reset();
     last_opened_.clear();
     for (auto& [index, bucket] : buckets_) {
       last_opened_[index] = nodes_[node_of_bucket(index)];
-      for (Place& place : bucket.places) {
-        if (place != Place::home) continue;
-        place = Place::missing;
+      for (LeafStatus& place : bucket.places) {
+        if (place != LeafStatus::local) continue;
+        place = LeafStatus::missing;
         ++bucket.missing;
       }
-      if (bucket.missing > 0) to_look_at_.insert(index);
+      if (bucket.missing > 0) to_search_.insert(index);
     }
   }
   // Look only when all fetched leaves are in the store.
-  for (std::size_t leaves = 0; staged_.empty() && !to_look_at_.empty() && leaves < kLeavesPerStep;) {
-    const std::uint32_t index = *to_look_at_.begin();
+  for (std::size_t leaves = 0; staged_.empty() && !to_search_.empty() && leaves < kLeavesPerStep;) {
+    const std::uint32_t index = *to_search_.begin();
     Bucket& bucket = buckets_.at(index);
-    if (auto done = look_at_home(index, bucket, home, store); !done) return std::unexpected(done.error());
+    if (auto done = find_locally(index, bucket, local, store); !done) return std::unexpected(done.error());
     leaves += bucket.leaves.size();
-    to_look_at_.erase(index);
+    to_search_.erase(index);
   }
-  if (!wanted_buckets_) list_wanted_buckets(home);
-  if (is_complete(home) && staged_.empty()) return State::complete;
+  if (!wanted_buckets_) list_wanted_buckets(local);
+  if (is_complete(local) && staged_.empty()) return State::complete;
   while (const std::optional<ReplicaId> donor = choose_donor()) {
-    auto next = next_wants(home);
+    auto next = next_wants(local);
     if (!next) break;
     const std::uint64_t id = next_id_++;
     Donor& chosen = donors_.at(*donor);
-    ++chosen.under_way;
+    ++chosen.in_flight;
     chosen.quiet_since = ticks_;
-    const std::uint64_t patience = kPatienceTicks << chosen.strikes;
+    const std::uint64_t timeout = kTimeoutTicks << chosen.timeouts;
     requests_.push_back(
         {*donor, std::make_shared<StateRequest>(self_, id, target_->sequence, next->first, next->second)});
-    asked_[id] = {*donor, next->first, std::move(next->second), ticks_ + patience};
+    asked_[id] = {*donor, next->first, std::move(next->second), ticks_ + timeout};
   }
   return has_donor() ? State::working : State::no_donor;
 }
@@ -311,27 +312,28 @@ std::expected<StateFetcher::State, StoreError> StateFetcher::advance(Home home, 
 bool StateFetcher::has_donor() {
   const auto any = [&](auto holds) { return std::ranges::any_of(donors_, holds); };
   const bool has_usable = any([&](const auto& d) { return is_usable(d.second); });
-  const bool has_prompt = any([&](const auto& d) { return is_usable(d.second) && d.second.strikes == 0; });
+  const bool has_prompt = any([&](const auto& d) { return is_usable(d.second) && d.second.timeouts == 0; });
   const auto lacking =
-      static_cast<std::size_t>(std::ranges::count_if(donors_, [](const auto& d) { return d.second.lacks_it; }));
+      static_cast<std::size_t>(std::ranges::count_if(donors_, [](const auto& d) { return d.second.lacks_target; }));
   const bool some_lack_it = lacking > 0, honest_ones_do = lacking > donors_.size() / 3;
   if ((has_prompt && !honest_ones_do) || (has_usable && !some_lack_it)) return true;
   const bool makes_progress = ticks_ - last_part_at_ < kNewerTicks;
   const std::uint64_t allowed = makes_progress ? ticks_per_target_ : kNewerTicks;
-  const bool all_are_overdue = !any([](const auto& d) { return d.second.under_way > 0; });
+  const bool all_are_overdue = !any([](const auto& d) { return d.second.in_flight > 0; });
   if ((some_lack_it || all_are_overdue) && (!asked_for_newer_ || ticks_ - *asked_for_newer_ >= allowed)) {
     time_ran_out_ |= asked_for_newer_ && makes_progress;
     asked_for_newer_ = ticks_;
     return false;
   }
-  return has_usable || std::ranges::any_of(asked_, [&](const auto& a) { return !donors_.at(a.second.donor).lacks_it; });
+  return has_usable ||
+         std::ranges::any_of(asked_, [&](const auto& a) { return !donors_.at(a.second.donor).lacks_target; });
 }
 
-bool StateFetcher::is_complete(Home home) const {
-  if (!differs(home, kRoot)) return true;
+bool StateFetcher::is_complete(LocalCheckpoint local) const {
+  if (!differs(local, kRoot)) return true;
   if (!known_[kRoot]) return false;
   for (std::uint32_t middle = kMiddle; middle < 2 * kMiddle; ++middle) {
-    if (differs(home, middle) && !known_[middle]) return false;
+    if (differs(local, middle) && !known_[middle]) return false;
   }
   return std::ranges::all_of(*wanted_buckets_, [&](std::uint32_t index) {
     const auto bucket = buckets_.find(index);
@@ -341,10 +343,10 @@ bool StateFetcher::is_complete(Home home) const {
 
 // Prefers the next level of the tree, so that there is always enough to ask for. Returns as many parts of one kind as
 // fit in a request.
-std::optional<std::pair<StatePart, std::vector<StateRequest::Want>>> StateFetcher::next_wants(Home home) {
+std::optional<std::pair<StatePart, std::vector<StateRequest::Want>>> StateFetcher::next_wants(LocalCheckpoint local) {
   std::vector<StateRequest::Want> wants;
   const auto want_node = [&](std::uint32_t node) {
-    if (differs(home, node) && !known_[node] && nodes_asked_.insert(node).second) wants.push_back({node, {}});
+    if (differs(local, node) && !known_[node] && nodes_asked_.insert(node).second) wants.push_back({node, {}});
   };
   want_node(kRoot);
   for (std::uint32_t middle = kMiddle; middle < 2 * kMiddle && known_[kRoot] && wants.size() < kMaxStateWants;
@@ -359,24 +361,24 @@ std::optional<std::pair<StatePart, std::vector<StateRequest::Want>>> StateFetche
   }
   if (!wants.empty()) return std::pair(StatePart::bucket, std::move(wants));
 
-  wants = want_leaves(Place::missing);
-  if (wants.empty()) wants = want_leaves(Place::overdue);  // last, because they may still come
+  wants = want_leaves(LeafStatus::missing);
+  if (wants.empty()) wants = want_leaves(LeafStatus::overdue);  // last, because they may still come
   if (!wants.empty()) return std::pair(StatePart::leaves, std::move(wants));
   return std::nullopt;
 }
 
-std::vector<StateRequest::Want> StateFetcher::want_leaves(Place which) {
+std::vector<StateRequest::Want> StateFetcher::want_leaves(LeafStatus which) {
   std::vector<StateRequest::Want> wants;
   std::size_t places = 0;
   for (const std::uint32_t index : *wanted_buckets_) {
     const auto found = buckets_.find(index);
-    if (found == buckets_.end() || found->second.missing == 0 || to_look_at_.contains(index)) continue;
-    if (wants.size() == kMaxStateWants || places == kMaxStatePlaces) break;
+    if (found == buckets_.end() || found->second.missing == 0 || to_search_.contains(index)) continue;
+    if (wants.size() == kMaxStateWants || places == kMaxStateLeaves) break;
     Bucket& bucket = found->second;
     StateRequest::Want want{index, {}};
-    for (std::uint32_t place = 0; place < bucket.places.size() && places < kMaxStatePlaces; ++place) {
+    for (std::uint32_t place = 0; place < bucket.places.size() && places < kMaxStateLeaves; ++place) {
       if (bucket.places[place] != which) continue;
-      bucket.places[place] = Place::asked;
+      bucket.places[place] = LeafStatus::asked;
       want.places.push_back(place);
       ++places;
     }
@@ -387,27 +389,27 @@ std::vector<StateRequest::Want> StateFetcher::want_leaves(Place which) {
 
 // Overdue requests still count against a donor's window, or answers would pile up on a narrow link. But they may be
 // lost. So a quiet donor gets one more, after a pause that doubles.
-bool StateFetcher::has_room(ReplicaId id) const {
+bool StateFetcher::has_capacity(ReplicaId id) const {
   const auto owed =
       static_cast<std::size_t>(std::ranges::count_if(asked_, [&](const auto& a) { return a.second.donor == id; }));
   if (owed < kWindow) return true;
-  return ticks_ - donors_.at(id).quiet_since >= kPatienceTicks << std::min<std::size_t>(owed - kWindow + 1, 4);
+  return ticks_ - donors_.at(id).quiet_since >= kTimeoutTicks << std::min<std::size_t>(owed - kWindow + 1, 4);
 }
 
 bool StateFetcher::is_usable(const Donor& donor) const {
-  return !donor.lacks_it && donor.strikes < kMaxStrikes && donor.banned_until <= ticks_;
+  return !donor.lacks_target && donor.timeouts < kMaxTimeouts && donor.banned_until <= ticks_;
 }
 
 // Picks the donor that was silent least often, then the least busy one; ties take turns. The next level may depend on a
 // single part, so a donor that owes an answer does not get that part while another donor has room.
 std::optional<ReplicaId> StateFetcher::choose_donor() {
   std::optional<ReplicaId> chosen;
-  std::pair<std::uint32_t, std::size_t> minimum(kMaxStrikes, kWindow);
+  std::pair<std::uint32_t, std::size_t> minimum(kMaxTimeouts, kWindow);
   const auto count = static_cast<std::uint32_t>(donors_.size());
   for (std::uint32_t i = 0; i < count; ++i) {
     const auto& [id, donor] = *std::next(donors_.begin(), (next_donor_ + i) % count);
-    const std::pair load(donor.strikes, donor.under_way);
-    if (!is_usable(donor) || donor.under_way == kWindow || load >= minimum || !has_room(id)) continue;
+    const std::pair load(donor.timeouts, donor.in_flight);
+    if (!is_usable(donor) || donor.in_flight == kWindow || load >= minimum || !has_capacity(id)) continue;
     minimum = load;
     chosen = id;
   }
@@ -415,13 +417,13 @@ std::optional<ReplicaId> StateFetcher::choose_donor() {
   return chosen;
 }
 
-std::expected<std::optional<std::vector<Record>>, StoreError> StateFetcher::installation(Home home,
+std::expected<std::optional<std::vector<Record>>, StoreError> StateFetcher::installation(LocalCheckpoint local,
                                                                                          const Store& store) const {
   std::vector<Record> records;
   std::vector<Digest> buckets;  // the bucket digests after the records are written
   buckets.reserve(StateTree::kBuckets);
   for (std::uint32_t index = 0; index < StateTree::kBuckets; ++index) {
-    buckets.push_back(home == nullptr ? Digest{} : home->nodes[node_of_bucket(index)]);
+    buckets.push_back(local == nullptr ? Digest{} : local->nodes[node_of_bucket(index)]);
   }
   const auto visit_bucket = [&](Table table, std::uint32_t index, const auto& visit) {
     return store.scan(table, bucket_prefix(index), [&](ByteView stored, ByteView value) {

@@ -16,11 +16,11 @@ namespace breakwater {
 // One thread. Fetched data is kept in Table::staging, so it is not fetched again after a crash or a newer checkpoint.
 class StateFetcher {
  public:
-  static constexpr std::size_t kWindow = 2;             // requests in flight per donor
-  static constexpr std::uint64_t kPatienceTicks = 100;  // for one answer; doubles with each missed answer
-  static constexpr std::uint32_t kMaxStrikes = 3;       // after this many, other donors are preferred
-  static constexpr std::uint64_t kBanTicks = 6000;      // for a donor that lied
-  static constexpr std::uint64_t kNewerTicks = 1000;    // between requests for a newer checkpoint
+  static constexpr std::size_t kWindow = 2;            // requests in flight per donor
+  static constexpr std::uint64_t kTimeoutTicks = 100;  // for one answer; doubles with each missed answer
+  static constexpr std::uint32_t kMaxTimeouts = 3;     // after this many, other donors are preferred
+  static constexpr std::uint64_t kBanTicks = 6000;     // for a donor that lied
+  static constexpr std::uint64_t kNewerTicks = 1000;   // between requests for a newer checkpoint
 
   // `donors` may include `self`, which is never asked.
   StateFetcher(ReplicaId self, const std::vector<ReplicaId>& donors);
@@ -40,7 +40,7 @@ class StateFetcher {
   enum class State : std::uint8_t { working, complete, no_donor };
   // Takes the next step: looks for the wanted parts locally, and requests the rest. `home` is this replica's last
   // checkpoint, or null.
-  std::expected<State, StoreError> advance(const FrozenCheckpoint* home, const Store& store);
+  std::expected<State, StoreError> advance(const FrozenCheckpoint* local, const Store& store);
   struct Outgoing {
     ReplicaId to;
     MessagePtr request;
@@ -54,7 +54,7 @@ class StateFetcher {
   // Call this after `complete`. Returns the writes that change Table::leaves from `home` to the target, and empty the
   // staging table. Returns nothing if the result would not hash to the target's root. In that case the replica has made
   // a newer checkpoint since the last advance(). The same target can be started again, and no fetched data is lost.
-  std::expected<std::optional<std::vector<Record>>, StoreError> installation(const FrozenCheckpoint* home,
+  std::expected<std::optional<std::vector<Record>>, StoreError> installation(const FrozenCheckpoint* local,
                                                                              const Store& store) const;
 
   // One line for the status.
@@ -62,44 +62,47 @@ class StateFetcher {
   std::uint64_t bytes() const { return bytes_; }
 
  private:
-  enum class Place : std::uint8_t { missing, asked, overdue, staged, home };
+  enum class LeafStatus : std::uint8_t { missing, asked, overdue, staged, local };
   struct Bucket {
     std::vector<Digest> leaves;  // in key order
-    std::vector<Place> places;
+    std::vector<LeafStatus> places;
     std::size_t missing = 0;  // places that are neither staged nor at home
   };
   struct Donor {
-    std::size_t under_way = 0;
-    std::uint32_t strikes = 0;
+    std::size_t in_flight = 0;
+    std::uint32_t timeouts = 0;
     std::uint64_t quiet_since = 0;  // its last request or answer
-    bool lacks_it = false;
+    bool lacks_target = false;
     std::uint64_t banned_until = 0;
   };
-  struct Asked {
+  struct SentRequest {
     ReplicaId donor;
     StatePart part;
     std::vector<StateRequest::Want> wants;
     std::uint64_t deadline;
     bool is_overdue = false;  // others may be asked for the same parts; the first true answer counts
   };
-  using Home = const FrozenCheckpoint*;
+  using LocalCheckpoint = const FrozenCheckpoint*;
 
-  bool differs(Home home, std::uint32_t node) const { return home == nullptr || home->nodes[node] != nodes_[node]; }
-  void list_wanted_buckets(Home home);
-  std::expected<void, StoreError> look_at_home(std::uint32_t index, Bucket& bucket, Home home, const Store& store);
-  std::optional<std::pair<StatePart, std::vector<StateRequest::Want>>> next_wants(Home home);
+  bool differs(LocalCheckpoint local, std::uint32_t node) const {
+    return local == nullptr || local->nodes[node] != nodes_[node];
+  }
+  void list_wanted_buckets(LocalCheckpoint local);
+  std::expected<void, StoreError> find_locally(std::uint32_t index, Bucket& bucket, LocalCheckpoint local,
+                                               const Store& store);
+  std::optional<std::pair<StatePart, std::vector<StateRequest::Want>>> next_wants(LocalCheckpoint local);
   std::optional<ReplicaId> choose_donor();
   bool is_usable(const Donor& donor) const;
-  bool has_room(ReplicaId id) const;
-  std::vector<StateRequest::Want> want_leaves(Place which);
+  bool has_capacity(ReplicaId id) const;
+  std::vector<StateRequest::Want> want_leaves(LeafStatus which);
   bool has_donor();
-  bool is_complete(Home home) const;
-  void release(const Asked& asked);
-  bool take_nodes(const StateAnswer::Given& given, const Asked& asked);
-  bool take_bucket(const StateAnswer::Given& given, const Asked& asked);
+  bool is_complete(LocalCheckpoint local) const;
+  void release(const SentRequest& asked);
+  bool take_nodes(const StateAnswer::Given& given, const SentRequest& asked);
+  bool take_bucket(const StateAnswer::Given& given, const SentRequest& asked);
   void open_bucket(std::uint32_t index, std::vector<Digest> leaves);
   void reopen_bucket(std::uint32_t index, Bucket earlier);
-  bool take_leaves(const StateAnswer::Given& given, const Asked& asked);
+  bool take_leaves(const StateAnswer::Given& given, const SentRequest& asked);
 
   const ReplicaId self_;
   std::map<ReplicaId, Donor> donors_;
@@ -115,7 +118,7 @@ class StateFetcher {
   std::optional<std::vector<std::uint32_t>> wanted_buckets_;
   std::set<std::uint32_t> nodes_asked_, buckets_asked_;
   std::map<std::uint32_t, Bucket> buckets_;  // those that differ, once their leaves' digests are known
-  std::set<std::uint32_t> to_look_at_;       // buckets whose leaves we must still look for locally
+  std::set<std::uint32_t> to_search_;        // buckets whose leaves we must still look for locally
   // The buckets of earlier targets, by their digests. Their places are empty if we had not looked for their leaves yet.
   std::map<Digest, Bucket> earlier_buckets_;
   // The latest version of each bucket. Only its places are still right: it may have overwritten others in staging.
@@ -124,8 +127,8 @@ class StateFetcher {
   std::uint64_t ticks_per_target_ = kNewerTicks;
   std::uint64_t last_part_at_ = 0;
   bool time_ran_out_ = false;
-  SequenceNumber home_sequence_;
-  std::map<std::uint64_t, Asked> asked_;
+  SequenceNumber local_sequence_;
+  std::map<std::uint64_t, SentRequest> asked_;
   std::vector<Outgoing> requests_;
   std::vector<Record> staged_;
   std::uint64_t bytes_ = 0;

@@ -33,7 +33,7 @@ void StateSource::add(FrozenCheckpoint checkpoint) {
 
 bool StateSource::is_wanted(const Held& held) const {
   return ticks_ - held.since <= kMaxPinTicks && std::ranges::any_of(asked_, [&](const auto& entry) {
-           const Asked& asked = entry.second;
+           const LastRequest& asked = entry.second;
            return asked.checkpoint == held.checkpoint.sequence && ticks_ - asked.at <= kPinTicks;
          });
 }
@@ -54,7 +54,7 @@ std::optional<RejectReason> StateSource::admit(const StateRequest& request) {
     places += want.places.size();
     if (!is_sound(request.part, want)) return RejectReason::bad_structure;
   }
-  const bool fits = !request.wants.empty() && request.wants.size() <= kMaxStateWants && places <= kMaxStatePlaces;
+  const bool fits = !request.wants.empty() && request.wants.size() <= kMaxStateWants && places <= kMaxStateLeaves;
   return fits ? std::nullopt : std::optional(RejectReason::bad_structure);
 }
 

@@ -55,7 +55,7 @@ class StateSource {
     FrozenCheckpoint checkpoint;
     std::uint64_t since = 0;  // ticks
   };
-  struct Asked {
+  struct LastRequest {
     SequenceNumber checkpoint;
     std::uint64_t at;  // ticks
   };
@@ -70,7 +70,7 @@ class StateSource {
 
   const ReplicaId self_;
   std::deque<std::unique_ptr<Held>> held_;  // by sequence
-  std::map<ReplicaId, Asked> asked_;        // per peer, its last request for a checkpoint that we hold
+  std::map<ReplicaId, LastRequest> asked_;  // per peer, its last request for a checkpoint that we hold
   std::uint64_t ticks_ = 0;
 };
 

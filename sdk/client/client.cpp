@@ -21,7 +21,7 @@ class Client::Inner {
       const std::lock_guard lock(mutex_);
       is_stopping_ = true;
     }
-    has_news_.notify_one();
+    wake_.notify_one();
     thread_.join();
   }
 
@@ -37,18 +37,18 @@ class Client::Inner {
       return done({Status::not_sent, "overloaded"});
     }
     waiting_.push_back({std::move(commands), std::move(done), Clock::now()});
-    has_news_.notify_one();
+    wake_.notify_one();
   }
 
  private:
   using Clock = ClientProxy::Clock;
-  struct Order {
+  struct Operation {
     std::vector<Bytes> commands;
     Done done;
     Clock::time_point since;
   };
-  using Bundle = std::vector<Order>;
-  static constexpr std::chrono::milliseconds kGathering{20}, kIdlePause{50};
+  using Bundle = std::vector<Operation>;
+  static constexpr std::chrono::milliseconds kBatchDelay{20}, kIdlePause{50};
   static constexpr std::chrono::seconds kReconnect{3};
   static constexpr std::size_t kBundleBytes = std::size_t{32} * 1024;
 
@@ -56,14 +56,15 @@ class Client::Inner {
     while (await_work()) {
       try {
         if (!client_) connect();
-        pump({&*client_}, std::chrono::milliseconds(under_way_.empty() && has_quorum() ? 0 : 1));
+        pump({&*client_}, std::chrono::milliseconds(in_flight_.empty() && has_quorum() ? 0 : 1));
         if (has_quorum()) had_quorum_at_ = Clock::now();
         while (has_quorum() && submit_next()) client_->drive(Clock::now());
         give_up(Clock::now() - options_.timeout, has_quorum() ? "overloaded" : "no_quorum");
-        if (Clock::now() > had_quorum_at_ + kReconnect) look_for_new_key();
+        if (Clock::now() > had_quorum_at_ + kReconnect) check_for_new_key();
       } catch (
           const std::runtime_error& trouble) {  // the cluster's files cannot be used now; the next order tries again
-        if (std::exchange(told_, trouble.what()) != trouble.what() && options_.on_trouble) options_.on_trouble(told_);
+        if (std::exchange(last_error_, trouble.what()) != trouble.what() && options_.on_trouble)
+          options_.on_trouble(last_error_);
         end_all("no_key");
       }
     }
@@ -73,9 +74,9 @@ class Client::Inner {
   // An idle client still looks at its connections now and then, so that it follows a change of the group.
   bool await_work() {
     std::unique_lock lock(mutex_);
-    const auto has_work = [&] { return is_stopping_ || !waiting_.empty() || !under_way_.empty(); };
-    if (client_) has_news_.wait_for(lock, kIdlePause, has_work);
-    else has_news_.wait(lock, has_work);
+    const auto has_work = [&] { return is_stopping_ || !waiting_.empty() || !in_flight_.empty(); };
+    if (client_) wake_.wait_for(lock, kIdlePause, has_work);
+    else wake_.wait(lock, has_work);
     return !is_stopping_;
   }
 
@@ -88,9 +89,9 @@ class Client::Inner {
   }
 
   // With a key that was replaced, the requests under way would never get an answer.
-  void look_for_new_key() {
+  void check_for_new_key() {
     had_quorum_at_ = Clock::now();
-    if (under_way_.empty() || keys_of_client(open_again(cluster_), options_.client) != keys_) hang_up("no_quorum");
+    if (in_flight_.empty() || keys_of_client(open_again(cluster_), options_.client) != keys_) disconnect("no_quorum");
   }
 
   // Without a quorum, orders stay here. Their callers then learn for sure that nothing has happened.
@@ -102,8 +103,8 @@ class Client::Inner {
   Bundle take_bundle() {
     const std::lock_guard lock(mutex_);
     const bool bundles = options_.bundles && !options_.wants_receipts;
-    if (waiting_.empty() || under_way_.size() >= (bundles ? kMaxRequests : 4)) return {};
-    if (bundles && under_way_.size() >= 2 && Clock::now() < std::max(waiting_.front().since, last_sent_) + kGathering)
+    if (waiting_.empty() || in_flight_.size() >= (bundles ? kMaxRequests : 4)) return {};
+    if (bundles && in_flight_.size() >= 2 && Clock::now() < std::max(waiting_.front().since, last_sent_) + kBatchDelay)
       return {};
     Bundle bundle;
     for (std::size_t commands = 0, bytes = 0; !waiting_.empty() && bytes < kBundleBytes; waiting_.pop_front()) {
@@ -119,38 +120,39 @@ class Client::Inner {
     Bundle bundle = take_bundle();
     if (bundle.empty()) return false;
     std::vector<Bytes> commands;
-    for (const Order& order : bundle) commands.insert(commands.end(), order.commands.begin(), order.commands.end());
+    for (const Operation& operation : bundle)
+      commands.insert(commands.end(), operation.commands.begin(), operation.commands.end());
     // On another host, the same client may have used many numbers meanwhile.
-    if (under_way_.empty() && Clock::now() > last_sent_ + std::chrono::seconds(1)) client_->forget_spent();
+    if (in_flight_.empty() && Clock::now() > last_sent_ + std::chrono::seconds(1)) client_->forget_spent();
     last_sent_ = Clock::now();
     const Clock::duration left = bundle.back().since + options_.timeout - last_sent_;
-    const auto place = under_way_.insert(under_way_.end(), std::move(bundle));
+    const auto place = in_flight_.insert(in_flight_.end(), std::move(bundle));
     client_->submit(std::move(commands), left, [this, place](const Outcome& outcome) {
       answer(*place, outcome);
-      under_way_.erase(place);
+      in_flight_.erase(place);
     });
     return true;
   }
 
   void answer(const Bundle& bundle, const Outcome& outcome) {
     std::size_t commands = 0;
-    for (const Order& order : bundle) commands += order.commands.size();
-    if (outcome.status == ReplyStatus::key_refused) return tell_all(bundle, {Status::not_sent, "no_key"});
+    for (const Operation& operation : bundle) commands += operation.commands.size();
+    if (outcome.status == ReplyStatus::key_refused) return complete_all(bundle, {Status::not_sent, "no_key"});
     if (outcome.status != ReplyStatus::executed || outcome.results.size() != commands)
-      return tell_all(bundle, {outcome.number.value == 0 ? Status::not_sent : Status::unknown, "no_quorum"});
+      return complete_all(bundle, {outcome.number.value == 0 ? Status::not_sent : Status::unknown, "no_quorum"});
     const Chain& chain = client_->chain();
     const Bytes receipt = outcome.receipt
                               ? with_reconfigurations(chain, chain.of_slot(outcome.sequence), encode(*outcome.receipt))
                               : Bytes();
     auto next = outcome.results.begin();
-    for (const Order& order : bundle) {
-      const auto first = std::exchange(next, next + std::ssize(order.commands));
-      order.done({Status::executed, "", outcome.sequence, {first, next}, receipt});
+    for (const Operation& operation : bundle) {
+      const auto first = std::exchange(next, next + std::ssize(operation.commands));
+      operation.done({Status::executed, "", outcome.sequence, {first, next}, receipt});
     }
   }
 
-  static void tell_all(const Bundle& bundle, const Answer& answer) {
-    for (const Order& order : bundle) order.done(answer);
+  static void complete_all(const Bundle& bundle, const Answer& answer) {
+    for (const Operation& operation : bundle) operation.done(answer);
   }
 
   void give_up(Clock::time_point before, const std::string& why) {
@@ -160,29 +162,29 @@ class Client::Inner {
       for (; !waiting_.empty() && waiting_.front().since < before; waiting_.pop_front())
         late.push_back(std::move(waiting_.front()));
     }
-    tell_all(late, {Status::not_sent, why});
+    complete_all(late, {Status::not_sent, why});
   }
 
-  void hang_up(const std::string& why) {
+  void disconnect(const std::string& why) {
     client_.reset();
-    for (const Bundle& bundle : std::exchange(under_way_, {})) tell_all(bundle, {Status::unknown, why});
+    for (const Bundle& bundle : std::exchange(in_flight_, {})) complete_all(bundle, {Status::unknown, why});
   }
 
   void end_all(const std::string& why) {
-    hang_up(why);
+    disconnect(why);
     give_up(Clock::time_point::max(), why);
   }
 
   const ClientOptions options_;
   const ClusterDir cluster_;  // as it was at the start
   std::mutex mutex_;          // for the next two
-  std::deque<Order> waiting_;
+  std::deque<Operation> waiting_;
   bool is_stopping_ = false;
-  std::condition_variable has_news_;
-  std::list<Bundle> under_way_;
+  std::condition_variable wake_;
+  std::list<Bundle> in_flight_;
   std::optional<ClusterClient> client_;
-  std::string told_;  // the last trouble
-  SecretKeys keys_;   // that `client_` uses
+  std::string last_error_;  // the last trouble
+  SecretKeys keys_;         // that `client_` uses
   Clock::time_point had_quorum_at_, last_sent_;
   std::thread thread_;
 };
@@ -193,7 +195,7 @@ std::optional<booking::Result> Client::Answer::result(std::size_t command) const
 
 namespace {
 ClusterDir start_and_open(const std::filesystem::path& dir) {
-  if (const auto failure = crypto_start()) throw UserError("this machine's cryptography does not work: " + *failure);
+  if (const auto failure = crypto_init()) throw UserError("this machine's cryptography does not work: " + *failure);
   return open_cluster(dir);
 }
 }  // namespace

@@ -58,7 +58,7 @@ class ClientProxy {
     SequenceNumber base;
     std::size_t needed;  // 0 if the engine does not sign
   };
-  void want_receipts(const Roster& roster, const SignatureChecker& checker, Clock::duration patience,
+  void want_receipts(const Roster& roster, const SignatureChecker& checker, Clock::duration timeout,
                      std::optional<Signers> signers = {});
 
   // From now on, the client measures its distance while it has requests, and waits longer if that is long. It also
@@ -66,21 +66,21 @@ class ClientProxy {
   void send_hints() { sends_hints_ = true; }
 
   // Called from receive() with what a replica says about later configurations. Nothing of it is checked yet.
-  std::function<void(const ChainAnswer&)> on_reconfigurations;
+  std::function<void(const ChainResponse&)> on_reconfigurations;
   std::function<void(ReplicaId, const GroupReport&)> on_report;
-  void take_about_chain(ReplicaId from, ByteView frame);  // for callers that poll the transport themselves
+  void handle_chain_frame(ReplicaId from, ByteView frame);  // for callers that poll the transport themselves
   // Goes on in another configuration, to which the transport must already lead. Sends all waiting requests again.
   void follow(std::unique_ptr<RoutingPolicy> routing_policy, Clock::time_point now);
 
   // Makes this client known to all replicas, so that each can answer it, and asks them for their view and for spent().
   // Without it the first request waits for its retransmission.
-  void greet();
+  void announce();
   // Asks again, and keeps the answers received so far.
-  void greet_again();
-  // How many replicas have answered since the last greet().
-  std::size_t greeted() const { return last_requests_.size(); }
+  void announce_again();
+  // How many replicas have answered since the last announce().
+  std::size_t announce_replies() const { return last_requests_.size(); }
   // Returns this client's highest executed request number: a weak quorum knows of one at least that high. Returns
-  // nothing until a quorum has answered since the last greet().
+  // nothing until a quorum has answered since the last announce().
   std::optional<RequestNumber> spent() const;
 
   // Sends the commands under `number`, which the caller has reserved durably (sdk/client/request_numbers.hpp). The
@@ -107,7 +107,7 @@ class ClientProxy {
     Clock::time_point started, deadline, next_send;
     Clock::duration pause;
     Route route = Route::all;
-    std::optional<Clock::time_point> told_all;  // when it was sent to all replicas because no outcome came
+    std::optional<Clock::time_point> broadcast_at;  // when it was sent to all replicas because no outcome came
     std::optional<Clock::time_point> first_reply;
     std::map<ReplicaId, Reply> replies;
     std::optional<Outcome> outcome;  // once set, the request only waits for a receipt
@@ -116,39 +116,39 @@ class ClientProxy {
   struct ReceiptsWanted {
     const Roster& roster;
     const SignatureChecker& checker;
-    Clock::duration patience;
+    Clock::duration timeout;
     std::size_t signers;
   };
   const ReceiptsWanted* receipt_for(const Reply& agreed) const;
-  void seal(Pending& pending);
+  void sign_and_encode(Pending& pending);
   void on_reply(ReplicaId from, Reply reply, Clock::time_point now);
   bool conclude(Pending& pending, const Reply& last, Clock::time_point now);
-  void send_to_first_choice(const Bytes& frame);
+  void send_to_leader(const Bytes& frame);
   void send_to_helpers(RequestNumber number, const Bytes& frame);
   void redirect();
-  void add_notice(const Request& request, Clock::time_point now);
-  void send_notices();
+  void queue_request_auth(const Request& request, Clock::time_point now);
+  void send_request_auths();
   void on_echo(ReplicaId from, const Echo& echo, Clock::time_point now);
-  void measure_distance(Clock::time_point now);
+  void measure_round_trip(Clock::time_point now);
   Clock::duration first_pause() const;
   void learn_from(const Pending& pending, Clock::time_point now);
   bool is_agreed(Pending& pending, const Reply& last, Clock::time_point now);
-  void look_for_receipt(Pending& pending) const;
-  void judge_repliers(const Pending& pending, Clock::time_point now);
-  void ask_everybody(Pending& pending, Clock::time_point now);
-  void wait_while_line_moves(Pending& pending) const;
+  void try_make_receipt(Pending& pending) const;
+  void evaluate_repliers(const Pending& pending, Clock::time_point now);
+  void broadcast_request(Pending& pending, Clock::time_point now);
+  void defer_retry_on_progress(Pending& pending) const;
   void note_due(const Pending& pending);
-  void tell_repliers();
+  void announce_repliers();
   template <class Number>
-  Number believed(const std::map<ReplicaId, Number>& claimed) const;
-  ViewNumber believed_view() const;
+  Number weak_quorum_value(const std::map<ReplicaId, Number>& claimed) const;
+  ViewNumber current_view() const;
   void send_to_all(const Bytes& frame);
 
   ClientIdentity identity_;
   std::unique_ptr<RoutingPolicy> routing_policy_;
   Quorums quorums_;
-  Repliers repliers_;
-  Routes routes_;
+  ReplierSelector repliers_;
+  RouteSelector routes_;
   Clock::duration usual_latency_{};                          // a moving average; 0 before the first outcome
   std::pair<RequestNumber, Clock::time_point> last_served_;  // the last request served without asking all replicas
   ClientTransport& transport_;
@@ -156,14 +156,14 @@ class ClientProxy {
   std::map<SequenceNumber, ReceiptsWanted> receipts_wanted_;  // by base
   std::map<RequestNumber, Pending> pending_;
   std::map<ReplicaId, ViewNumber> claimed_views_;
-  std::map<ReplicaId, RequestNumber> last_requests_;  // since the last greet()
+  std::map<ReplicaId, RequestNumber> last_requests_;  // since the last announce()
   bool sends_hints_ = false;
-  std::vector<Bytes> notices_;  // not sent yet
-  Clock::time_point notices_due_;
+  std::vector<Bytes> request_auths_;  // not sent yet
+  Clock::time_point request_auths_due_;
   RoundTripEstimator round_trips_;
-  Clock::duration way_{};  // what distance adds to each pause
+  Clock::duration network_delay_{};  // what distance adds to each pause
   Clock::time_point next_echo_;
-  Clock::time_point next_look_;
+  Clock::time_point next_leader_search_;
   Clock::time_point next_due_;  // when a pending request must next be resent or given up
 };
 

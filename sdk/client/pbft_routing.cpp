@@ -10,9 +10,9 @@ class PbftRoutingPolicy final : public RoutingPolicy {
 
   Quorums quorums() const override { return quorums_; }
   bool signs_requests() const override { return true; }
-  bool sends_notices() const override { return true; }
-  std::optional<ReplicaId> first_choice(ViewNumber view) const override { return quorums_.in_turn(view.value); }
-  bool is_looking() const override { return false; }
+  bool sends_request_auths() const override { return true; }
+  std::optional<ReplicaId> presumed_leader(ViewNumber view) const override { return quorums_.in_turn(view.value); }
+  bool is_searching_leader() const override { return false; }
   bool heard(ReplicaId, const Reply&) override { return false; }
   bool heard(ReplicaId, const StatusReport&) override { return false; }
 

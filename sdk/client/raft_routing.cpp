@@ -11,8 +11,8 @@ class RaftRoutingPolicy final : public RoutingPolicy {
 
   Quorums quorums() const override { return quorums_; }
   bool signs_requests() const override { return false; }
-  std::optional<ReplicaId> first_choice(ViewNumber) const override { return leader_; }
-  bool is_looking() const override { return looking_; }
+  std::optional<ReplicaId> presumed_leader(ViewNumber) const override { return leader_; }
+  bool is_searching_leader() const override { return is_searching_; }
 
   bool heard(ReplicaId from, const Reply& reply) override {
     if (reply.status == ReplyStatus::redirected) return redirected(from, reply);
@@ -23,7 +23,7 @@ class RaftRoutingPolicy final : public RoutingPolicy {
 
   bool heard(ReplicaId from, const StatusReport& report) override {
     if (report.role != "leader" || report.view < term_) return false;
-    looking_ = false;
+    is_searching_ = false;
     return learn(report.view, Known::leader, from);
   }
 
@@ -40,12 +40,12 @@ class RaftRoutingPolicy final : public RoutingPolicy {
     }
     const bool is_news = reply.view > term_ || known_ < Known::leader;
     // We were redirected again to a leader that did not answer. It may have died without the others knowing yet.
-    looking_ = !is_news;
+    is_searching_ = !is_news;
     return is_news && learn(reply.view, Known::leader, *reply.leader);
   }
 
   void denied(ReplicaId from, ViewNumber term) {
-    looking_ = true;
+    is_searching_ = true;
     if (term == term_ && leader_ != from) return;
     known_ = term == term_ && known_ == Known::leader ? Known::gone : Known::nothing;
     term_ = term;
@@ -64,7 +64,7 @@ class RaftRoutingPolicy final : public RoutingPolicy {
   ViewNumber term_;
   Known known_ = Known::nothing;
   std::optional<ReplicaId> leader_;
-  bool looking_ = false;
+  bool is_searching_ = false;
 };
 
 }  // namespace

@@ -14,7 +14,7 @@ bool has_good_proof(const Reply& reply, const Roster& roster, const SignatureChe
   const Digest leaf = result_leaf(reply.client, reply.number, reply.request, reply.results);
   if (!merkle_path_leads_to(leaf, path_of(reply), reply.root)) return false;
   const Signatory signer{SignerRole::replica, reply.replica.value};
-  return checker.holds({reply_statement(roster.cluster(), signer, reply.sequence, reply.root), reply.signature});
+  return checker.verifies({reply_statement(roster.cluster(), signer, reply.sequence, reply.root), reply.signature});
 }
 
 }  // namespace

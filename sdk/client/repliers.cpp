@@ -5,62 +5,62 @@
 
 namespace breakwater {
 
-bool Repliers::agreed(std::optional<ReplicaId> first_choice) {
+bool ReplierSelector::agreed(std::optional<ReplicaId> presumed_leader) {
   // Another replica orders requests now, and it may be one of the chosen repliers.
-  if (chosen_ && first_choice != first_choice_) {
+  if (chosen_ && presumed_leader != presumed_leader_) {
     want_all();
     return true;
   }
-  if (chosen_ || !first_choice || quorums_.weak < 2 || ++outcomes_ < trial_) return false;
+  if (chosen_ || !presumed_leader || quorums_.weak < 2 || ++outcomes_ < trial_) return false;
   std::set<ReplicaId> chosen;
   const std::vector<ReplicaId> ids = quorums_.ids();
   // All clients choose the same replicas. Clients that get their answers together send again together and share a slot.
   // (When each client made its own choice, slots were a sixth smaller.)
   for (std::uint32_t i = 0; i < quorums_.n && chosen.size() + 1 < quorums_.weak; ++i) {
-    const ReplicaId candidate = ids[(quorums_.place_of(*first_choice) + 1 + i) % quorums_.n];
-    if (candidate == *first_choice || !heard_.contains(candidate) || doubted_.contains(candidate)) continue;
+    const ReplicaId candidate = ids[(quorums_.place_of(*presumed_leader) + 1 + i) % quorums_.n];
+    if (candidate == *presumed_leader || !heard_.contains(candidate) || suspected_.contains(candidate)) continue;
     chosen.insert(candidate);
   }
   outcomes_ = 0;
   if (chosen.size() + 1 < quorums_.weak) {
-    doubted_.clear();  // a doubted replica may recover before the next trial
+    suspected_.clear();  // a doubted replica may recover before the next trial
     trial_ = std::min(2 * trial_, kLongestTrial);
     return false;
   }
-  first_choice_ = first_choice;
+  presumed_leader_ = presumed_leader;
   chosen_ = std::move(chosen);
   return true;
 }
 
-Repliers::Clock::duration Repliers::note_late(Stretch stretch) {
-  constexpr std::size_t kStretchesKept = 256;
-  if (stretch.from >= stretch.to) return {};
+ReplierSelector::Clock::duration ReplierSelector::note_late(Interval interval) {
+  constexpr std::size_t kIntervalsKept = 256;
+  if (interval.from >= interval.to) return {};
   Clock::duration known{};
-  for (; !late_.empty() && late_.back().to > stretch.from; late_.pop_back()) {
+  for (; !late_.empty() && late_.back().to > interval.from; late_.pop_back()) {
     known += late_.back().to - late_.back().from;
-    stretch.from = std::min(stretch.from, late_.back().from);
+    interval.from = std::min(interval.from, late_.back().from);
   }
-  if (late_.size() == kStretchesKept) late_.pop_front();
-  late_.push_back(stretch);
-  return stretch.to - stretch.from - known;
+  if (late_.size() == kIntervalsKept) late_.pop_front();
+  late_.push_back(interval);
+  return interval.to - interval.from - known;
 }
 
 // An answer is late after 1.5 times the time of the first answer. This counts the time on the clock in which any answer
 // is late, because one late answer may hold up a whole window of requests. That time may be a fifth of the time in
 // which the client waits. So the client keeps more than half of its throughput. The limit allows for a single stall.
-bool Repliers::completed(ReplicaId last, const Times& times) {
+bool ReplierSelector::completed(ReplicaId last, const Times& times) {
   const Clock::duration passed = times.outcome - std::max(times.sent, std::exchange(last_outcome_, times.outcome));
   if (!chosen_) return false;
   const Clock::duration first = times.first_answer - times.sent;
   const Clock::duration late = note_late({times.first_answer + first / 2, times.outcome});
   lost_ = std::max(lost_ + late - passed / 5, Clock::duration());
   if (late == Clock::duration() || lost_ < 4 * first + std::chrono::milliseconds(200)) return false;
-  doubt(last);
+  suspect(last);
   want_all();
   return true;
 }
 
-void Repliers::want_all() {
+void ReplierSelector::want_all() {
   outcomes_ = 0;
   lost_ = {};
   heard_.clear();

@@ -18,7 +18,7 @@ namespace breakwater {
 // answer until the client has made a new choice.
 //
 // The choice affects only how soon an outcome is known, never the outcome itself. One thread.
-class Repliers {
+class ReplierSelector {
  public:
   // How many outcomes to observe before choosing. The number doubles after each bad choice, up to kLongestTrial.
   static constexpr std::uint32_t kFirstTrial = 32;
@@ -29,18 +29,18 @@ class Repliers {
     Clock::time_point sent, first_answer, outcome;
   };
 
-  explicit Repliers(Quorums quorums) : quorums_(quorums) {}
+  explicit ReplierSelector(Quorums quorums) : quorums_(quorums) {}
 
   // Records that `from` replied to one of this client's requests.
   void heard(ReplicaId from) { heard_.insert(from); }
-  // Records that a weak quorum agreed. `first_choice` orders requests and is asked directly. Returns true if the choice
-  // has changed; see is_wanted().
-  bool agreed(std::optional<ReplicaId> first_choice);
+  // Records that a weak quorum agreed. `presumed_leader` orders requests and is asked directly. Returns true if the
+  // choice has changed; see is_wanted().
+  bool agreed(std::optional<ReplicaId> presumed_leader);
   // Records that the answer of `last` completed an outcome. A replica that keeps the client waiting much of the time is
   // no longer chosen. Returns true if all replicas should answer again.
   bool completed(ReplicaId last, const Times& times);
   // Records that `replica` contradicted a weak quorum, or stayed silent when it should have answered.
-  void doubt(ReplicaId replica) { doubted_.insert(replica); }
+  void suspect(ReplicaId replica) { suspected_.insert(replica); }
   // Makes all replicas answer again.
   void want_all();
 
@@ -49,22 +49,22 @@ class Repliers {
   bool is_wanted(ReplicaId replica) const { return !chosen_ || chosen_->contains(replica); }
 
  private:
-  struct Stretch {
+  struct Interval {
     Clock::time_point from, to;
   };
   // Adds a time in which an answer was late. Returns how much of it was not known yet.
-  Clock::duration note_late(Stretch stretch);
+  Clock::duration note_late(Interval interval);
 
   Quorums quorums_;
-  std::set<ReplicaId> heard_;    // since the last want_all()
-  std::set<ReplicaId> doubted_;  // not chosen while there are others
-  std::optional<ReplicaId> first_choice_;
+  std::set<ReplicaId> heard_;      // since the last want_all()
+  std::set<ReplicaId> suspected_;  // not chosen while there are others
+  std::optional<ReplicaId> presumed_leader_;
   std::optional<std::set<ReplicaId>> chosen_;  // a weak quorum without the first choice; unset means all
   std::uint32_t trial_ = kFirstTrial;
   std::uint32_t outcomes_ = 0;  // of this trial
   Clock::time_point last_outcome_;
-  std::deque<Stretch> late_;  // the latest times in which any answer was late, in order
-  Clock::duration lost_{};    // the time spent waiting for late answers, beyond what is allowed
+  std::deque<Interval> late_;  // the latest times in which any answer was late, in order
+  Clock::duration lost_{};     // the time spent waiting for late answers, beyond what is allowed
 };
 
 }  // namespace breakwater

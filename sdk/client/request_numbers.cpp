@@ -79,8 +79,8 @@ bool replace_durably(const std::filesystem::path& directory, const std::filesyst
   if (out.get() < 0 || ::write(out.get(), text.data(), text.size()) != static_cast<ssize_t>(text.size())) return false;
   give_to_owner(directory, out.get());
   if (::fsync(out.get()) != 0 || ::rename(fresh.c_str(), file.c_str()) != 0) return false;
-  const Descriptor home(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  return home.get() >= 0 && ::fsync(home.get()) == 0;
+  const Descriptor parent(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  return parent.get() >= 0 && ::fsync(parent.get()) == 0;
 }
 
 // A lock belongs to the open file and ends with it, however the process ends. Two separate opens of the file exclude
@@ -145,7 +145,7 @@ std::expected<std::optional<RequestNumber>, std::string> RequestNumbers::take(Re
 
 // Other processes hold the lock for the length of a sync. Poll for it, because a blocking call has no deadline.
 bool RequestNumbers::lock_counter() const {
-  const auto deadline = std::chrono::steady_clock::now() + kPatience;
+  const auto deadline = std::chrono::steady_clock::now() + kLockTimeout;
   while (!lock_byte(lock_, 0, F_WRLCK)) {
     if ((errno != EAGAIN && errno != EACCES) || std::chrono::steady_clock::now() >= deadline) return false;
     std::this_thread::sleep_for(std::chrono::microseconds(200));
@@ -166,9 +166,10 @@ std::expected<std::optional<RequestNumber>, std::string> RequestNumbers::take_lo
       return fault(file, "this client's request numbers are used up; make a new client");
     }
     const std::optional<std::uint64_t> oldest = oldest_in_use(first);
-    const std::uint64_t room = oldest ? *oldest + kSessionWindow - std::min(first, *oldest + kSessionWindow) : block_;
-    if (room == 0) return std::nullopt;
-    const std::uint64_t last = first + std::min(room, block_) - 1;
+    const std::uint64_t capacity =
+        oldest ? *oldest + kSessionWindow - std::min(first, *oldest + kSessionWindow) : block_;
+    if (capacity == 0) return std::nullopt;
+    const std::uint64_t last = first + std::min(capacity, block_) - 1;
     if (!replace_durably(directory_, file, last)) {
       return fault(file, std::string("cannot be written: ") + std::strerror(errno) + "; free space or fix permissions");
     }

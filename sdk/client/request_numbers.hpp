@@ -40,7 +40,7 @@ class RequestNumbers {
   void release(RequestNumber number);
 
  private:
-  static constexpr std::chrono::milliseconds kPatience{500};
+  static constexpr std::chrono::milliseconds kLockTimeout{500};
 
   std::expected<std::optional<RequestNumber>, std::string> take_locked(std::uint64_t spent);
   bool lock_counter() const;

@@ -3,7 +3,7 @@
 
 #include <chrono>
 
-#include "sdk/client/confidence.hpp"
+#include "sdk/client/route_monitor.hpp"
 
 namespace breakwater {
 
@@ -16,29 +16,31 @@ enum class Route {
 // The primary alone is cheapest. If that is not enough, sending to all is fastest, but each backup then checks and
 // relays every request. That limits only a busy client, so only a busy client uses helpers. It judges them by the
 // requests that it still sends to all. One thread.
-class Routes {
+class RouteSelector {
  public:
   using Clock = std::chrono::steady_clock;
   // A client is busy if it sent its last kCounted requests within kBusyTime. It then notices a far helper in a second.
   static constexpr std::uint32_t kCounted = 32, kMeasureEvery = 8;
   static constexpr std::chrono::milliseconds kBusyTime{250};
 
-  // The caller must call judge() when that request has finished. Raft's followers relay nothing, so they cannot help.
+  // The caller must call record_outcome() when that request has finished. Raft's followers relay nothing, so they
+  // cannot help.
   Route next(bool backups_relay, Clock::time_point now) {
     if (sent_++ % kCounted == 0) is_busy_ = now - std::exchange(counted_since_, now) < kBusyTime;
-    if (in_primary_.is_given()) return Route::alone;
+    if (primary_monitor_.should_use()) return Route::alone;
     const bool may_be_helped = backups_relay && is_busy_ && sent_ % kMeasureEvery != 0 && of_all_ > Clock::duration();
-    return may_be_helped && in_helpers_.is_given() ? Route::helped : Route::all;
+    return may_be_helped && helpers_monitor_.should_use() ? Route::helped : Route::all;
   }
 
-  void judge(Route route, Confidence::Help help, Clock::duration latency) {
-    if (route == Route::alone) in_primary_.judge(help);
-    if (route == Route::helped) in_helpers_.judge(latency > 2 * of_all_ ? Confidence::Help::needed : help);
+  void record_outcome(Route route, RouteMonitor::Help help, Clock::duration latency) {
+    if (route == Route::alone) primary_monitor_.record_outcome(help);
+    if (route == Route::helped)
+      helpers_monitor_.record_outcome(latency > 2 * of_all_ ? RouteMonitor::Help::needed : help);
     if (route == Route::all) of_all_ += of_all_ == Clock::duration() ? latency : (latency - of_all_) / 4;
   }
 
  private:
-  Confidence in_primary_, in_helpers_;
+  RouteMonitor primary_monitor_, helpers_monitor_;
   Clock::duration of_all_{};  // the recent latency of requests that went to all; 0 before the first
   std::uint64_t sent_ = 0;
   Clock::time_point counted_since_;

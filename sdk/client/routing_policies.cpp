@@ -14,16 +14,18 @@ constexpr RoutingPolicyRow kRoutingPolicies[] = {{"pbft", pbft_routing_policy}, 
 static_assert(std::size(kRoutingPolicies) == std::size(kEngineKinds));
 
 // Wraps the engine's routing policy and overrides only whether requests are signed.
-class SigningAsTold final : public RoutingPolicy {
+class SigningOverride final : public RoutingPolicy {
  public:
-  SigningAsTold(std::unique_ptr<RoutingPolicy> routing_policy, bool signs_requests)
+  SigningOverride(std::unique_ptr<RoutingPolicy> routing_policy, bool signs_requests)
       : routing_policy_(std::move(routing_policy)), signs_requests_(signs_requests) {}
 
   Quorums quorums() const override { return routing_policy_->quorums(); }
   bool signs_requests() const override { return signs_requests_; }
-  bool sends_notices() const override { return signs_requests_ && routing_policy_->sends_notices(); }
-  std::optional<ReplicaId> first_choice(ViewNumber view) const override { return routing_policy_->first_choice(view); }
-  bool is_looking() const override { return routing_policy_->is_looking(); }
+  bool sends_request_auths() const override { return signs_requests_ && routing_policy_->sends_request_auths(); }
+  std::optional<ReplicaId> presumed_leader(ViewNumber view) const override {
+    return routing_policy_->presumed_leader(view);
+  }
+  bool is_searching_leader() const override { return routing_policy_->is_searching_leader(); }
   bool heard(ReplicaId from, const Reply& reply) override { return routing_policy_->heard(from, reply); }
   bool heard(ReplicaId from, const StatusReport& report) override { return routing_policy_->heard(from, report); }
 
@@ -39,7 +41,7 @@ std::unique_ptr<RoutingPolicy> routing_policy_of(const Configuration& configurat
       std::ranges::find(kRoutingPolicies, std::string_view(configuration.engine), &RoutingPolicyRow::engine)
           ->make(configuration.quorums());
   if (!bench.insecure_unsigned_requests && !bench.signed_requests) return routing_policy;
-  return std::make_unique<SigningAsTold>(std::move(routing_policy), bench.signed_requests);
+  return std::make_unique<SigningOverride>(std::move(routing_policy), bench.signed_requests);
 }
 
 }  // namespace breakwater

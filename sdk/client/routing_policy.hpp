@@ -19,12 +19,12 @@ class RoutingPolicy {
   // Whether replicas want a client's signature on its requests.
   virtual bool signs_requests() const = 0;
   // Whether the replicas that do not order requests would check that signature.
-  virtual bool sends_notices() const { return false; }
+  virtual bool sends_request_auths() const { return false; }
 
   // The replica that orders requests, as far as is known; `view` is what the client believes to be the view or term.
-  virtual std::optional<ReplicaId> first_choice(ViewNumber view) const = 0;
+  virtual std::optional<ReplicaId> presumed_leader(ViewNumber view) const = 0;
   // True while it is unclear which replica orders requests. The client then polls all replicas for their status.
-  virtual bool is_looking() const = 0;
+  virtual bool is_searching_leader() const = 0;
 
   // Both return true if the first choice has changed. The client then sends its waiting requests there at once. The
   // changes per term are bounded, so replicas that point at each other cannot send a client back and forth.

@@ -34,8 +34,8 @@ void ClientSession::ask_for_spent(Clock::time_point now) {
   if (spent_) {
     is_asking_ = false;
   } else if (!is_asking_ || now >= next_question_) {
-    if (is_asking_) client_.greet_again();
-    else client_.greet();
+    if (is_asking_) client_.announce_again();
+    else client_.announce();
     is_asking_ = true;
     next_question_ = now + kQuestionPause;
   }

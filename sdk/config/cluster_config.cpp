@@ -28,19 +28,19 @@ constexpr std::size_t kMaxLineBytes = 16 * 1024;             // checked before t
 static_assert(kLongestLogWindow == pbft::kMaxLogWindow && kLongestHoldSeconds == booking::kMaxTtlSeconds);
 
 // The settings of the other engine are unknown keys.
-void read_protocol(const toml::table& table, ClusterConfig& config, std::string& fault) {
-  Section s(table, "protocol", fault);
+void read_protocol(const toml::table& table, ClusterConfig& config, std::string& first_error) {
+  TomlSection s(table, "protocol", first_error);
   for (const Setting& setting : all_settings()) {
     if (!setting.is_for(config.engine)) continue;
     const std::string name(setting.name);
     setting.set(config.protocol, s.number(name, setting.low, setting.high, setting.get(config.protocol)));
   }
-  const std::optional<std::string> conflict = fault_in(config.protocol, config.engine);
-  if (conflict && fault.empty()) fault = "protocol." + *conflict;
+  const std::optional<std::string> conflict = validation_error(config.protocol, config.engine);
+  if (conflict && first_error.empty()) first_error = "protocol." + *conflict;
 }
 
-void read_bench(const toml::table& table, ClusterConfig& config, std::string& fault) {
-  Section s(table, "bench", fault);
+void read_bench(const toml::table& table, ClusterConfig& config, std::string& first_error) {
+  TomlSection s(table, "bench", first_error);
   BenchSettings& b = config.bench;
   b.in_memory = s.flag("in_memory", false);
   if (config.engine == "raft") {
@@ -53,36 +53,37 @@ void read_bench(const toml::table& table, ClusterConfig& config, std::string& fa
 
 // The first item is the first configuration, and each other item is a reconfiguration. They must lead to what the file
 // says.
-void read_chain(const toml::table& table, ClusterConfig& config, std::string& fault) {
-  Section s(table, "chain", fault);
+void read_chain(const toml::table& table, ClusterConfig& config, std::string& first_error) {
+  TomlSection s(table, "chain", first_error);
   const std::vector<Bytes> links = s.blobs("links");
-  if (!fault.empty() || (links.empty() && config.number == 1)) return;
+  if (!first_error.empty() || (links.empty() && config.number == 1)) return;
   const std::string fix = "; take cluster.toml from another host";
   Reader first(links.empty() ? ByteView() : ByteView(links.front()));
   Chain chain(config.cluster, decode_configuration(first));
-  if (const auto too_old = fault_in_rules(chain.latest().configuration.rules); too_old && first.finished()) {
-    fault = *too_old;
+  if (const auto too_old = rules_version_error(chain.latest().configuration.rules); too_old && first.finished()) {
+    first_error = *too_old;
     return;
   }
-  if (!first.finished() || chain.latest().configuration.number != 1 || fault_in(chain.latest().configuration)) {
-    return s.complain("links", "lacks the first configuration" + fix);
+  if (!first.finished() || chain.latest().configuration.number != 1 || validation_error(chain.latest().configuration)) {
+    return s.report_error("links", "lacks the first configuration" + fix);
   }
   for (const Bytes& link : std::span(links).subspan(1)) {
     Reader in(link);
     const Reconfiguration reconfiguration = decode_reconfiguration(in);
-    if (!in.finished()) return s.complain("links", "is damaged" + fix);
-    const auto added = chain.add(reconfiguration, Chain::Breaks::trusted);
-    if (!added) return s.complain("links", "is damaged: " + added.error() + fix);
+    if (!in.finished()) return s.report_error("links", "is damaged" + fix);
+    const auto added = chain.add(reconfiguration, Chain::RestorePolicy::trusted);
+    if (!added) return s.report_error("links", "is damaged: " + added.error() + fix);
   }
   if (chain.latest().configuration != static_cast<const Configuration&>(config)) {
-    fault = "its engine, [protocol] or [[replica]] are not those of configuration " +
-            std::to_string(chain.latest().configuration.number) + "; undo that edit, and use 'breakwater group change'";
+    first_error = "its engine, [protocol] or [[replica]] are not those of configuration " +
+                  std::to_string(chain.latest().configuration.number) +
+                  "; undo that edit, and use 'breakwater group change'";
   }
   config.history = std::move(chain);
 }
 
-void read_limits(const toml::table& table, TransportLimits& limits, std::string& fault) {
-  Section s(table, "limits", fault);
+void read_limits(const toml::table& table, TransportLimits& limits, std::string& first_error) {
+  TomlSection s(table, "limits", first_error);
   const auto whole = [&](const char* key, auto& value, std::uint64_t low, std::uint64_t high) {
     value = static_cast<std::remove_reference_t<decltype(value)>>(
         s.number(key, low, high, static_cast<std::uint64_t>(value)));
@@ -94,71 +95,72 @@ void read_limits(const toml::table& table, TransportLimits& limits, std::string&
   whole("linger_ms", limits.linger_ms, 0, 10000);
 }
 
-void read_replica(const toml::table& table, std::size_t index, ClusterConfig& config, std::string& fault) {
-  Section s(table, "replica[" + std::to_string(index) + "]", fault);
+void read_replica(const toml::table& table, std::size_t index, ClusterConfig& config, std::string& first_error) {
+  TomlSection s(table, "replica[" + std::to_string(index) + "]", first_error);
   Member r;
   r.id = ReplicaId(static_cast<std::uint32_t>(s.number("id", 0, kMaxSigners - 1)));
   r.host = s.text("host");
   if (!r.host.empty() && !is_host(r.host))
-    s.complain("host", "must be the name or the address of a host, without a port");
+    s.report_error("host", "must be the name or the address of a host, without a port");
   r.replica_port = static_cast<std::uint16_t>(s.number("replica_port", 1, 65535));
   r.client_port = static_cast<std::uint16_t>(s.number("client_port", 1, 65535));
   r.key = s.hex<PublicKey>("key");
   r.curve_key = s.hex<CurvePublicKey>("curve_key");
   for (const auto& [id, other] : config.replicas) {
     if (config.number > 1) break;  // the chain vouches for these members
-    if (other.key == r.key) s.complain("key", "is also replica " + std::to_string(id.value) + "'s; each needs its own");
+    if (other.key == r.key)
+      s.report_error("key", "is also replica " + std::to_string(id.value) + "'s; each needs its own");
     if (other.curve_key == r.curve_key) {
-      s.complain("curve_key", "is also replica " + std::to_string(id.value) + "'s; each needs its own");
+      s.report_error("curve_key", "is also replica " + std::to_string(id.value) + "'s; each needs its own");
     }
     for (const std::uint16_t port : {other.replica_port, other.client_port}) {
       if (other.host != r.host) continue;
       const std::string fix = "is taken by replica " + std::to_string(id.value) + " on that host; choose another";
-      if (port == r.replica_port) s.complain("replica_port", fix);
-      if (port == r.client_port) s.complain("client_port", fix);
+      if (port == r.replica_port) s.report_error("replica_port", fix);
+      if (port == r.client_port) s.report_error("client_port", fix);
     }
   }
-  if (r.replica_port == r.client_port) s.complain("client_port", "must differ from replica_port");
+  if (r.replica_port == r.client_port) s.report_error("client_port", "must differ from replica_port");
   if (r.id.value != index && config.number == 1)
-    s.complain("id", "must be " + std::to_string(index) + ": replicas are listed from 0 on");
+    s.report_error("id", "must be " + std::to_string(index) + ": replicas are listed from 0 on");
   config.replicas[r.id] = r;
 }
 
-void read_client(const toml::table& table, std::size_t index, ClusterConfig& config, std::string& fault) {
-  Section s(table, "client[" + std::to_string(index) + "]", fault);
+void read_client(const toml::table& table, std::size_t index, ClusterConfig& config, std::string& first_error) {
+  TomlSection s(table, "client[" + std::to_string(index) + "]", first_error);
   const ClientId id(static_cast<std::uint32_t>(s.number("id", 0, kLastClient.value)));
   ClientEntry c{};
   c.name = s.text("name");
   const std::optional<ClientRole> role = role_named(s.text("role"));
   if (role) c.role = *role;
-  else s.complain("role", "must be \"operator\", \"coordinator\", \"desk\" or \"reader\"");
+  else s.report_error("role", "must be \"operator\", \"coordinator\", \"desk\" or \"reader\"");
   c.key = s.hex<PublicKey>("key");
   c.curve_key = s.hex<CurvePublicKey>("curve_key");
   c.is_revoked = s.flag("revoked", false);
   for (const Bytes& keys : s.blobs("earlier_keys")) {
     Reader in(keys);
     c.earlier.push_back(decode_public_keys(in));
-    if (!in.finished()) s.complain("earlier_keys", "is damaged; take cluster.toml from another host");
+    if (!in.finished()) s.report_error("earlier_keys", "is damaged; take cluster.toml from another host");
   }
   c.version = KeyVersion(static_cast<std::uint32_t>(s.number("key_version", 0, c.earlier.size() + 1, 0)));
-  if (c.version.value < c.earlier.size()) s.complain("key_version", "must not be below the number of earlier_keys");
-  if (config.client_named(c.name) != nullptr) s.complain("name", "is given twice");
-  if (!config.clients.emplace(id, c).second) s.complain("id", "is given twice");
+  if (c.version.value < c.earlier.size()) s.report_error("key_version", "must not be below the number of earlier_keys");
+  if (config.client_named(c.name) != nullptr) s.report_error("name", "is given twice");
+  if (!config.clients.emplace(id, c).second) s.report_error("id", "is given twice");
 }
 
 template <class Read>
-void read_list(const toml::table& root, const char* name, std::string& fault, Read read) {
+void read_list(const toml::table& root, const char* name, std::string& first_error, Read read) {
   const toml::array* list = root.get_as<toml::array>(name);
   if (list == nullptr) {
-    if (fault.empty()) fault = std::string("[[") + name + "]] is missing";
+    if (first_error.empty()) first_error = std::string("[[") + name + "]] is missing";
     return;
   }
   for (std::size_t i = 0; i < list->size(); ++i) {
     const toml::table* table = list->get_as<toml::table>(i);
     if (table != nullptr) {
       read(*table, i);
-    } else if (fault.empty()) {
-      fault = std::string(name) + "[" + std::to_string(i) + "] must be a table";
+    } else if (first_error.empty()) {
+      first_error = std::string(name) + "[" + std::to_string(i) + "] must be a table";
     }
   }
 }
@@ -180,7 +182,7 @@ std::string BenchSettings::warning() const {
   return what.empty() ? "" : "INSECURE, for measurement only: " + what;
 }
 
-std::string misfit(const Configuration& configuration, const TransportLimits& limits) {
+std::string message_size_error(const Configuration& configuration, const TransportLimits& limits) {
   if (configuration.engine == "pbft") {
     const pbft::BodyLimits largest =
         pbft::body_limits(configuration.quorums().quorum, configuration.protocol.log_window);
@@ -230,54 +232,56 @@ std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string
                                                  std::string(error.description()) + "; fix that line")});
   }
   ClusterConfig config;
-  std::string fault;
+  std::string first_error;
   const toml::table none;
   const auto table = [&](const char* name) -> const toml::table& {
     const toml::table* found = root.get_as<toml::table>(name);
-    if (found == nullptr && root.contains(name)) fault = std::string(name) + " must be a section: [" + name + "]";
+    if (found == nullptr && root.contains(name)) first_error = std::string(name) + " must be a section: [" + name + "]";
     return found == nullptr ? none : *found;
   };
   for (const auto& [key, value] : root) {
     static const std::set<std::string_view> kKnown = {"cluster", "bench",  "protocol", "limits",
                                                       "replica", "client", "chain"};
-    if (!kKnown.contains(key.str())) fault = std::string(key.str()) + " is not a known section; remove it";
+    if (!kKnown.contains(key.str())) first_error = std::string(key.str()) + " is not a known section; remove it";
   }
   std::uint64_t size = 0;
   {
-    Section s(table("cluster"), "cluster", fault);
+    TomlSection s(table("cluster"), "cluster", first_error);
     config.cluster = s.hex<Digest>("id");
     if (table("cluster").contains("service")) config.service = s.text("service");
     if (!is_service_name(config.service))
-      s.complain("service", "must have 1 to 64 lowercase letters, digits or hyphens");
+      s.report_error("service", "must have 1 to 64 lowercase letters, digits or hyphens");
     size = s.number("replicas", 0, kMaxSigners, 0);
     config.engine = s.text("engine");
     config.number = static_cast<std::uint32_t>(s.number("configuration", 1, UINT32_MAX, 1));
     config.rules = static_cast<std::uint32_t>(s.number("rules", 1, UINT32_MAX, 1));  // absent: 1
-    if (fault.empty()) fault = fault_in_rules(config.rules).value_or("");
+    if (first_error.empty()) first_error = rules_version_error(config.rules).value_or("");
     config.first =
         ReplicaId(static_cast<std::uint32_t>(s.number("leads_first", 0, config.number > 1 ? kMaxReplicas - 1 : 0, 0)));
     config.fault_injection = s.flag("fault_injection", false);
     s.flag("began_with_changes", true);  // a file may have this key, which has no effect
     config.log = {s.one_of("log_format", {"text", "json"}), s.one_of("log_level", {"info", "debug", "warning"})};
-    if (engine_kind(config.engine) == nullptr) s.complain("engine", "must be " + engine_names());
+    if (engine_kind(config.engine) == nullptr) s.report_error("engine", "must be " + engine_names());
   }
-  read_bench(table("bench"), config, fault);
-  read_protocol(table("protocol"), config, fault);
-  read_limits(table("limits"), config.limits, fault);
-  read_list(root, "replica", fault, [&](const toml::table& t, std::size_t i) { read_replica(t, i, config, fault); });
-  read_list(root, "client", fault, [&](const toml::table& t, std::size_t i) { read_client(t, i, config, fault); });
+  read_bench(table("bench"), config, first_error);
+  read_protocol(table("protocol"), config, first_error);
+  read_limits(table("limits"), config.limits, first_error);
+  read_list(root, "replica", first_error,
+            [&](const toml::table& t, std::size_t i) { read_replica(t, i, config, first_error); });
+  read_list(root, "client", first_error,
+            [&](const toml::table& t, std::size_t i) { read_client(t, i, config, first_error); });
   // With replicas missing, a proof would be checked against the wrong quorums and primaries.
-  if (fault.empty() && size != 0 && config.replicas.size() != size) {
-    fault = "lists " + std::to_string(config.replicas.size()) + " of the group's " + std::to_string(size) +
-            " replicas; take the group's whole cluster.toml";
+  if (first_error.empty() && size != 0 && config.replicas.size() != size) {
+    first_error = "lists " + std::to_string(config.replicas.size()) + " of the group's " + std::to_string(size) +
+                  " replicas; take the group's whole cluster.toml";
   }
-  if (fault.empty() && config.replicas.size() < config.kind().min_replicas) {
-    fault = "a " + config.engine + " group needs at least " + std::to_string(config.kind().min_replicas) +
-            " replicas (" + std::string(config.kind().sizes) + "); list the others";
+  if (first_error.empty() && config.replicas.size() < config.kind().min_replicas) {
+    first_error = "a " + config.engine + " group needs at least " + std::to_string(config.kind().min_replicas) +
+                  " replicas (" + std::string(config.kind().sizes) + "); list the others";
   }
-  read_chain(table("chain"), config, fault);
-  if (fault.empty()) fault = misfit(config, config.limits);
-  if (!fault.empty()) return std::unexpected(ConfigError{printable(file_name + ": " + fault)});
+  read_chain(table("chain"), config, first_error);
+  if (first_error.empty()) first_error = message_size_error(config, config.limits);
+  if (!first_error.empty()) return std::unexpected(ConfigError{printable(file_name + ": " + first_error)});
   return config;
 }
 
@@ -426,8 +430,8 @@ std::expected<ClusterConfig, ConfigError> update_cluster_config(const std::files
     Chain known = config->chain();
     const std::size_t reconfigurations = known.reconfigurations().size();
     // After a restore, the file and the caller may have different histories, with different clients.
-    const bool is_same =
-        known.follow(chain.reconfigurations(), Chain::Breaks::trusted) && known.latest().name == chain.latest().name;
+    const bool is_same = known.follow(chain.reconfigurations(), Chain::RestorePolicy::trusted) &&
+                         known.latest().name == chain.latest().name;
     config->move_to(known);
     const bool has_clients = is_same && merge(config->clients, clients);
     if (has_clients || known.reconfigurations().size() > reconfigurations) {

@@ -59,7 +59,7 @@ struct ClusterConfig : Configuration {
 };
 
 // Returns why the messages of this configuration might not fit the limits, or an empty string.
-std::string misfit(const Configuration& configuration, const TransportLimits& limits);
+std::string message_size_error(const Configuration& configuration, const TransportLimits& limits);
 
 // Errors name the file, the key and the fix. Unknown keys are refused.
 std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string& toml_text,

@@ -10,7 +10,7 @@
 
 namespace breakwater {
 
-std::set<ReplicaId> ClusterDir::homes() const {
+std::set<ReplicaId> ClusterDir::data_dir_ids() const {
   std::set<ReplicaId> ids;
   for (const auto& [id, replica] : config.replicas) ids.insert(id);
   std::error_code unreadable;
@@ -77,7 +77,7 @@ SecretKeys keys_of_client(const ClusterDir& cluster, const std::string& name) {
     return spare;
   }
   // A restore brings back the keys of its snapshot.
-  if (std::ranges::any_of(cluster.config.chain().reconfigurations(), &Reconfiguration::is_break)) {
+  if (std::ranges::any_of(cluster.config.chain().reconfigurations(), &Reconfiguration::is_restore)) {
     if (const std::optional<SecretKeys> found = files.find(client->second.keys())) return *found;
   }
   const auto keys = load_secret_keys(files.where());
@@ -110,42 +110,43 @@ ClusterClient::ClusterClient(const ClusterDir& cluster, const std::string& name,
   const ClientIdentity identity{id, cluster.config.cluster, nonce, entry.version};
   client_ = std::make_unique<ClientProxy>(identity, routing_policy_of(cluster.config, bench_), *transport_, *signer_);
   client_->send_hints();
-  client_->on_reconfigurations = [this](const ChainAnswer& answer) {
+  client_->on_reconfigurations = [this](const ChainResponse& answer) {
     std::ignore = chain_.follow(answer.reconfigurations);  // a false reconfiguration changes nothing
-    has_news_ |= chain_.latest().configuration.number != followed_;
+    must_save_chain_ |= chain_.latest().configuration.number != followed_;
   };
   numbers_ = std::make_unique<RequestNumbers>(cluster.client_dir(name), numbers);
   session_ = std::make_unique<ClientSession>(*client_, *numbers_);
 }
 
 ClusterClient::~ClusterClient() {
-  if (has_news_) std::ignore = update_cluster_config(cluster_file_, chain_);  // if that fails, the next run asks again
+  if (must_save_chain_)
+    std::ignore = update_cluster_config(cluster_file_, chain_);  // if that fails, the next run asks again
 }
 
-void ClusterClient::drive(ClientProxy::Clock::time_point now, bool may_inquire) {
-  if (may_inquire) inquire(now);
+void ClusterClient::drive(ClientProxy::Clock::time_point now, bool may_discover) {
+  if (may_discover) discover(now);
   if (chain_.latest().configuration.number != followed_) follow(now);
   if (const auto driven = session_->drive(now); !driven) throw UserError(driven.error());
   client_->drive(now);
 }
 
-void ClusterClient::inquire(ClientProxy::Clock::time_point now) {
-  constexpr std::chrono::seconds kBetweenInquiries{5};
+void ClusterClient::discover(ClientProxy::Clock::time_point now) {
+  constexpr std::chrono::seconds kDiscoveryInterval{5};
   const Quorums quorums = chain_.latest().configuration.quorums();
   // A correct member tells of a reconfiguration by itself. While one is heard, links to new members get time to open.
   const bool hears_correct = quorums.weak > 1 && transport_->open_links() >= quorums.weak;
-  const std::chrono::milliseconds patience(hears_correct ? 800 : 0);
+  const std::chrono::milliseconds timeout(hears_correct ? 800 : 0);
   if (transport_->open_links() >= quorums.quorum) {
-    inquiry_.reset();
-    next_inquiry_ = now + Discovery::kAfter;
-  } else if (now >= next_inquiry_ + patience) {
+    discovery_.reset();
+    next_discovery_ = now + Discovery::kAfter;
+  } else if (now >= next_discovery_ + timeout) {
     // Only the file can tell of a restore, or of a group that has left all its hosts.
     if (const auto file = load_cluster_config(cluster_file_)) learn(file->chain());
-    inquiry_.emplace(chain_, Discovery::Asks::anybody, limits_, io_);
-    next_inquiry_ = now + kBetweenInquiries;
+    discovery_.emplace(chain_, Discovery::Asks::anybody, limits_, io_);
+    next_discovery_ = now + kDiscoveryInterval;
   }
-  if (inquiry_)
-    inquiry_->poll(now, {}, [this](ReplicaId, const ChainAnswer& answer) { client_->on_reconfigurations(answer); });
+  if (discovery_)
+    discovery_->poll(now, {}, [this](ReplicaId, const ChainResponse& answer) { client_->on_reconfigurations(answer); });
 }
 
 void ClusterClient::learn(const Chain& checked) {
@@ -158,27 +159,27 @@ void ClusterClient::follow(ClientProxy::Clock::time_point now) {
   if (const auto error = transport_->renew(servers_of(latest), latest.quorums().weak - 1))
     throw UserError(error->message);
   followed_ = latest.number;
-  inquiry_.reset();
-  next_inquiry_ = now + Discovery::kAfter;
-  if (receipt_patience_) want_receipts(*receipt_patience_);
+  discovery_.reset();
+  next_discovery_ = now + Discovery::kAfter;
+  if (receipt_timeout_) want_receipts(*receipt_timeout_);
   client_->follow(routing_policy_of(latest, bench_), now);
 }
 
-void ClusterClient::want_receipts(ClientProxy::Clock::duration patience) {
-  receipt_patience_ = patience;
-  while (judges_.size() < chain_.entries().size()) {
-    const ChainEntry& chain_entry = chain_.entries()[judges_.size()];
-    const Judge& judge = judges_.emplace_back(chain_entry.roster(group_));
+void ClusterClient::want_receipts(ClientProxy::Clock::duration timeout) {
+  receipt_timeout_ = timeout;
+  while (verifiers_.size() < chain_.entries().size()) {
+    const ChainEntry& chain_entry = chain_.entries()[verifiers_.size()];
+    const ReceiptVerifier& verifier = verifiers_.emplace_back(chain_entry.roster(group_));
     const std::size_t needed = chain_entry.configuration.kind().signs ? chain_entry.configuration.quorums().weak : 0;
-    client_->want_receipts(judge.roster, judge.checker, patience, ClientProxy::Signers{chain_entry.base, needed});
+    client_->want_receipts(verifier.roster, verifier.checker, timeout, ClientProxy::Signers{chain_entry.base, needed});
   }
 }
 
-void pump(const std::vector<ClusterClient*>& clients, std::chrono::milliseconds patience) {
+void pump(const std::vector<ClusterClient*>& clients, std::chrono::milliseconds timeout) {
   std::vector<ClientTransport*> transports;
   transports.reserve(clients.size());
   for (ClusterClient* c : clients) transports.push_back(&c->transport());
-  const std::vector<ClientTransport*> ready = ClientTransport::wait_any(transports, patience);
+  const std::vector<ClientTransport*> ready = ClientTransport::wait_any(transports, timeout);
   const auto now = ClientProxy::Clock::now();
   ClusterClient* first = clients.empty() ? nullptr : clients.front();
   for (ClusterClient* c : clients) {

@@ -23,7 +23,7 @@ struct ClusterDir {
   bool has_store(ReplicaId id) const { return std::filesystem::exists(replica_dir(id) / "store" / "data.mdb"); }
   Quorums quorums() const { return config.quorums(); }
   // The members, and all others that have a directory here: newcomers, learners, and those that have left.
-  std::set<ReplicaId> homes() const;
+  std::set<ReplicaId> data_dir_ids() const;
 };
 
 // Throws UserError if a cluster lost its cluster.toml. Creating a new cluster in its place would lose the bookings.
@@ -69,22 +69,22 @@ class ClusterClient {
   std::size_t outstanding() const { return session_->outstanding(); }
   void forget_spent() { session_->forget_spent(); }
   // Sends the requests that are due. Throws UserError if it cannot take a request number.
-  // With `may_inquire`, a client that reaches no quorum asks whether it has missed a reconfiguration.
-  void drive(ClientProxy::Clock::time_point now, bool may_inquire = true);
+  // With `may_discover`, a client that reaches no quorum asks whether it has missed a reconfiguration.
+  void drive(ClientProxy::Clock::time_point now, bool may_discover = true);
 
   const Chain& chain() const { return chain_; }
   // Takes reconfigurations that the caller has checked.
   void learn(const Chain& checked);
   // See ClientProxy::want_receipts().
-  void want_receipts(ClientProxy::Clock::duration patience);
+  void want_receipts(ClientProxy::Clock::duration timeout);
 
  private:
-  struct Judge {
-    explicit Judge(Roster members) : roster(std::move(members)) {}
+  struct ReceiptVerifier {
+    explicit ReceiptVerifier(Roster members) : roster(std::move(members)) {}
     Roster roster;
     Ed25519Checker checker{roster};
   };
-  void inquire(ClientProxy::Clock::time_point now);
+  void discover(ClientProxy::Clock::time_point now);
   void follow(ClientProxy::Clock::time_point now);
 
   std::string name_;
@@ -94,12 +94,12 @@ class ClusterClient {
   TransportLimits limits_;
   Chain chain_;
   Roster group_;
-  std::uint32_t followed_;  // the configuration that the connections lead to
-  bool has_news_ = false;   // for cluster.toml
-  std::optional<Discovery> inquiry_;
-  ClientProxy::Clock::time_point next_inquiry_ = ClientProxy::Clock::now() + Discovery::kAfter;
-  std::optional<ClientProxy::Clock::duration> receipt_patience_;
-  std::deque<Judge> judges_;  // one for each configuration
+  std::uint32_t followed_;        // the configuration that the connections lead to
+  bool must_save_chain_ = false;  // for cluster.toml
+  std::optional<Discovery> discovery_;
+  ClientProxy::Clock::time_point next_discovery_ = ClientProxy::Clock::now() + Discovery::kAfter;
+  std::optional<ClientProxy::Clock::duration> receipt_timeout_;
+  std::deque<ReceiptVerifier> verifiers_;  // one for each configuration
   std::unique_ptr<Ed25519Signer> signer_;
   std::unique_ptr<ClientTransport> transport_;
   std::unique_ptr<ClientProxy> client_;
@@ -108,7 +108,6 @@ class ClusterClient {
 };
 
 // Waits for input of any of the clients, at most `patience`; then receives and drives all of them.
-void pump(const std::vector<ClusterClient*>& clients,
-          std::chrono::milliseconds patience = std::chrono::milliseconds(5));
+void pump(const std::vector<ClusterClient*>& clients, std::chrono::milliseconds timeout = std::chrono::milliseconds(5));
 
 }  // namespace breakwater

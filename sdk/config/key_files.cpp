@@ -20,17 +20,17 @@ std::optional<std::uint64_t> inode_of(const std::filesystem::path& directory) {
 }
 }  // namespace
 
-KeyFiles::KeyFiles(std::filesystem::path home) : home_(std::move(home)), inode_(inode_of(home_)) {}
+KeyFiles::KeyFiles(std::filesystem::path directory) : directory_(std::move(directory)), inode_(inode_of(directory_)) {}
 
-bool KeyFiles::has_moved() const { return inode_ && inode_of(home_) != inode_; }
+bool KeyFiles::has_moved() const { return inode_ && inode_of(directory_) != inode_; }
 
 std::unexpected<std::string> KeyFiles::moved() const {
-  return std::unexpected(home_.string() +
+  return std::unexpected(directory_.string() +
                          " was moved or replaced while this process ran; move it back, or restart the process");
 }
 
 std::optional<SecretKeys> KeyFiles::current() const {
-  const auto keys = load_secret_keys(home_ / "key");
+  const auto keys = load_secret_keys(directory_ / "key");
   return keys && !has_moved() ? std::optional(*keys) : std::nullopt;
 }
 
@@ -38,7 +38,7 @@ std::vector<SecretKeys> KeyFiles::spares() const {
   if (has_moved()) return {};
   std::set<std::filesystem::path> files;
   std::error_code none;
-  for (const auto& entry : std::filesystem::directory_iterator(home_, none)) {
+  for (const auto& entry : std::filesystem::directory_iterator(directory_, none)) {
     if (entry.path().filename().string().starts_with(kSpare)) files.insert(entry.path());
   }
   std::vector<SecretKeys> spares;
@@ -54,11 +54,11 @@ bool KeyFiles::has_spare(const PublicKeys& keys) const {
 }
 
 std::filesystem::path KeyFiles::file_of_spare(const SecretKeys& keys) const {
-  return home_ / (std::string(kSpare) + to_hex(keys.public_keys().key.view().first(8)));
+  return directory_ / (std::string(kSpare) + to_hex(keys.public_keys().key.view().first(8)));
 }
 
 std::filesystem::path KeyFiles::file_of_former(const PublicKeys& keys) const {
-  return home_ / (std::string(kKept) + to_hex(keys.key.view().first(8)));
+  return directory_ / (std::string(kKept) + to_hex(keys.key.view().first(8)));
 }
 
 KeyRing::Changed KeyFiles::keep_current_as_former() {
@@ -68,7 +68,7 @@ KeyRing::Changed KeyFiles::keep_current_as_former() {
 
 std::optional<SecretKeys> KeyFiles::find(const PublicKeys& keys) const {
   std::vector<SecretKeys> all = spares();
-  for (const std::filesystem::path& file : {home_ / "key", file_of_former(keys)}) {
+  for (const std::filesystem::path& file : {directory_ / "key", file_of_former(keys)}) {
     if (const auto loaded = load_secret_keys(file)) all.push_back(*loaded);
   }
   const auto found = std::ranges::find(all, keys, &SecretKeys::public_keys);
@@ -79,27 +79,27 @@ std::expected<SecretKeys, std::string> KeyFiles::make_spare() {
   if (has_moved()) return moved();
   const SecretKeys keys = SecretKeys::random();
   std::error_code reported_below;
-  std::filesystem::create_directories(home_, reported_below);
+  std::filesystem::create_directories(directory_, reported_below);
   if (const Changed written = write(file_of_spare(keys), keys); !written) return std::unexpected(written.error());
   return keys;
 }
 
 KeyRing::Changed KeyFiles::make_current(const SecretKeys& keys) {
   std::error_code none;
-  if (std::filesystem::exists(file_of_spare(keys), none)) return destroy(home_ / "key", file_of_spare(keys));
-  return write(home_ / "key", keys);
+  if (std::filesystem::exists(file_of_spare(keys), none)) return destroy(directory_ / "key", file_of_spare(keys));
+  return write(directory_ / "key", keys);
 }
 
 KeyRing::Changed KeyFiles::erase(const SecretKeys& keys) {
   return current() == keys ? erase_current() : destroy(file_of_spare(keys));
 }
 
-KeyRing::Changed KeyFiles::erase_current() { return destroy(home_ / "key"); }
+KeyRing::Changed KeyFiles::erase_current() { return destroy(directory_ / "key"); }
 
 // The file appears whole or not at all.
 KeyRing::Changed KeyFiles::write(const std::filesystem::path& file, const SecretKeys& keys) const {
   if (has_moved()) return moved();
-  const std::filesystem::path fresh = home_ / ("new-key-" + std::to_string(::getpid()));
+  const std::filesystem::path fresh = directory_ / ("new-key-" + std::to_string(::getpid()));
   ::unlink(fresh.c_str());
   if (const auto written = write_secret_keys(fresh, keys); !written) return std::unexpected(written.error().message);
   return destroy(file, fresh);
@@ -110,7 +110,7 @@ KeyRing::Changed KeyFiles::destroy(const std::filesystem::path& old, const std::
   const int fd = ::open(old.c_str(), O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
   const bool is_gone =
       successor.empty() ? ::unlink(old.c_str()) == 0 || errno == ENOENT : ::rename(successor.c_str(), old.c_str()) == 0;
-  const bool is_durable = is_gone && sync_directory(home_);
+  const bool is_durable = is_gone && sync_directory(directory_);
   constexpr std::array<char, 256> kZeros{};
   if (fd >= 0 && is_durable && ::write(fd, kZeros.data(), kZeros.size()) > 0) ::fdatasync(fd);
   if (fd >= 0) ::close(fd);
@@ -119,8 +119,8 @@ KeyRing::Changed KeyFiles::destroy(const std::filesystem::path& old, const std::
 }
 
 // A key file that cannot be read counts, so that its user gets told what is wrong with it.
-std::optional<std::string> client_here(const std::filesystem::path& dir, const Clients& clients,
-                                       std::optional<ClientRole> role) {
+std::optional<std::string> local_client_name(const std::filesystem::path& dir, const Clients& clients,
+                                             std::optional<ClientRole> role) {
   for (const auto& [id, client] : clients) {
     if (client.is_revoked || (role && client.role != *role)) continue;
     const KeyFiles files(dir / "clients" / client.name);

@@ -13,14 +13,14 @@ namespace breakwater {
 // has no keys and changes nothing: another cluster may now be at that path.
 class KeyFiles final : public KeyRing {
  public:
-  explicit KeyFiles(std::filesystem::path home);
+  explicit KeyFiles(std::filesystem::path directory);
 
   std::optional<SecretKeys> current() const override;
   std::vector<SecretKeys> spares() const override;
   std::expected<SecretKeys, std::string> make_spare() override;
   Changed make_current(const SecretKeys& keys) override;
   Changed erase(const SecretKeys& keys) override;
-  std::string where() const override { return (home_ / "key").string(); }
+  std::string where() const override { return (directory_ / "key").string(); }
   bool has_spare(const PublicKeys& keys) const;
   // Also if the file is damaged.
   Changed erase_current();
@@ -38,12 +38,12 @@ class KeyFiles final : public KeyRing {
   // Removes `old`, or puts `successor` in its place.
   Changed destroy(const std::filesystem::path& old, const std::filesystem::path& successor = {}) const;
 
-  std::filesystem::path home_;
+  std::filesystem::path directory_;
   std::optional<std::uint64_t> inode_;  // of the directory, if it existed at the start
 };
 
 // Returns the name of a client that is not revoked, has that role, and has keys in the cluster at `dir`.
-std::optional<std::string> client_here(const std::filesystem::path& dir, const Clients& clients,
-                                       std::optional<ClientRole> role = std::nullopt);
+std::optional<std::string> local_client_name(const std::filesystem::path& dir, const Clients& clients,
+                                             std::optional<ClientRole> role = std::nullopt);
 
 }  // namespace breakwater

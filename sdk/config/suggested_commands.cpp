@@ -28,7 +28,7 @@ std::string lost_store_request(ReplicaId id) {
 std::string rejoin_command(const std::filesystem::path& store_directory, ReplicaId id) {
   const std::filesystem::path dir = store_directory.parent_path().parent_path();
   const auto config = load_cluster_config(dir / "cluster.toml");
-  const bool must_ask = config && !client_here(dir, config->clients, ClientRole::operator_role);
+  const bool must_ask = config && !local_client_name(dir, config->clients, ClientRole::operator_role);
   return command_for(dir, must_ask ? lost_store_request(id) : "rejoin --id " + std::to_string(id.value));
 }
 

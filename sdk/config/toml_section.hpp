@@ -12,17 +12,18 @@
 namespace breakwater {
 
 // Reads one TOML table strictly: every key is known, of its type and in its range. The first fault wins.
-class Section {
+class TomlSection {
  public:
-  Section(const toml::table& table, std::string where, std::string& fault)
-      : table_(table), where_(std::move(where)), fault_(fault) {}
-  ~Section() {
+  TomlSection(const toml::table& table, std::string where, std::string& first_error)
+      : table_(table), where_(std::move(where)), first_error_(first_error) {}
+  ~TomlSection() {
     for (const auto& [key, value] : table_) {
-      if (!seen_.contains(std::string(key.str()))) complain(std::string(key.str()), "is not a known key; remove it");
+      if (!seen_.contains(std::string(key.str())))
+        report_error(std::string(key.str()), "is not a known key; remove it");
     }
   }
-  Section(const Section&) = delete;
-  Section& operator=(const Section&) = delete;
+  TomlSection(const TomlSection&) = delete;
+  TomlSection& operator=(const TomlSection&) = delete;
 
   std::uint64_t number(const std::string& key, std::uint64_t low, std::uint64_t high,
                        std::optional<std::uint64_t> otherwise = std::nullopt) {
@@ -30,7 +31,7 @@ class Section {
     if (node == nullptr) return otherwise.value_or(low);
     const std::optional<std::int64_t> value = node->is_integer() ? node->value<std::int64_t>() : std::nullopt;
     if (!value || *value < 0 || static_cast<std::uint64_t>(*value) < low || static_cast<std::uint64_t>(*value) > high) {
-      complain(key, "must be a whole number from " + std::to_string(low) + " to " + std::to_string(high));
+      report_error(key, "must be a whole number from " + std::to_string(low) + " to " + std::to_string(high));
       return low;
     }
     return static_cast<std::uint64_t>(*value);
@@ -39,7 +40,7 @@ class Section {
     const toml::node* node = find(key, true);
     if (node == nullptr) return {};
     const std::optional<std::string> value = node->is_string() ? node->value<std::string>() : std::nullopt;
-    if (!value || value->empty()) complain(key, "must be a string in quotes");
+    if (!value || value->empty()) report_error(key, "must be a string in quotes");
     return value.value_or("");
   }
   // The first of `words` is the default.
@@ -51,13 +52,13 @@ class Section {
       if (word == value) return value;
       listed += (listed.empty() ? "\"" : " or \"") + std::string(word) + '"';
     }
-    complain(key, "must be " + listed);
+    report_error(key, "must be " + listed);
     return std::string(*words.begin());
   }
   bool flag(const std::string& key, bool otherwise) {
     const toml::node* node = find(key, false);
     if (node == nullptr) return otherwise;
-    if (!node->is_boolean()) complain(key, "must be true or false");
+    if (!node->is_boolean()) report_error(key, "must be true or false");
     return node->value<bool>().value_or(otherwise);
   }
   template <class Fixed>
@@ -65,7 +66,8 @@ class Section {
     const std::string value = text(key);
     const std::optional<Bytes> bytes = from_hex(value);
     const std::optional<Fixed> fixed = bytes ? Fixed::from(*bytes) : std::nullopt;
-    if (!value.empty() && !fixed) complain(key, "must be " + std::to_string(2 * Fixed::kSize) + " hexadecimal digits");
+    if (!value.empty() && !fixed)
+      report_error(key, "must be " + std::to_string(2 * Fixed::kSize) + " hexadecimal digits");
     return fixed.value_or(Fixed{});
   }
   // An optional list of hexadecimal texts.
@@ -79,23 +81,23 @@ class Section {
       std::erase(digits, '\n');
       if (auto bytes = from_hex(digits)) all.push_back(std::move(*bytes));
     }
-    if (items == nullptr || all.size() != items->size()) complain(key, "must be a list of hexadecimal texts");
+    if (items == nullptr || all.size() != items->size()) report_error(key, "must be a list of hexadecimal texts");
     return all;
   }
-  void complain(const std::string& key, const std::string& fix) {
-    if (fault_.empty()) fault_ = where_ + "." + key + " " + fix;
+  void report_error(const std::string& key, const std::string& fix) {
+    if (first_error_.empty()) first_error_ = where_ + "." + key + " " + fix;
   }
 
  private:
   const toml::node* find(const std::string& key, bool required) {
     seen_.insert(key);
     const toml::node* node = table_.get(key);
-    if (node == nullptr && required) complain(key, "is missing");
+    if (node == nullptr && required) report_error(key, "is missing");
     return node;
   }
   const toml::table& table_;
   std::string where_;
-  std::string& fault_;
+  std::string& first_error_;
   std::set<std::string> seen_;
 };
 

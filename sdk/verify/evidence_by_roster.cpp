@@ -10,30 +10,30 @@ namespace {
 
 // A request from a client that is missing from the roster would look forged. Returns such a client, unless the batch
 // also holds a forged request of a known client.
-std::optional<ClientId> stranger_in(const pbft::Evidence& evidence, const Roster& roster) {
+std::optional<ClientId> unknown_client_in(const pbft::Evidence& evidence, const Roster& roster) {
   const BatchPtr batch = evidence.kind == pbft::EvidenceKind::forged_request ? decode_batch(evidence.body) : nullptr;
   if (batch == nullptr) return std::nullopt;
   const Ed25519Checker checker(roster);
-  std::optional<ClientId> stranger;
+  std::optional<ClientId> unknown_client;
   for (const RequestPtr& request : batch->requests) {
     if (key_version_of(request->body) != KeyVersion(0)) continue;  // only the founders' first keys can convict
-    if (roster.client(request->client) == nullptr) stranger = request->client;
-    else if (!checker.holds({request_statement(roster.group(), *request), request->signature})) return std::nullopt;
+    if (roster.client(request->client) == nullptr) unknown_client = request->client;
+    else if (!checker.verifies({request_statement(roster.group(), *request), request->signature})) return std::nullopt;
   }
-  return stranger;
+  return unknown_client;
 }
 
 }  // namespace
 
-std::expected<pbft::Conviction, std::string> judge_by_roster(const pbft::Evidence& evidence, const Roster& roster,
-                                                             pbft::Config config) {
-  if (const auto stranger = stranger_in(evidence, roster)) {
-    return std::unexpected("it holds a request of client " + std::to_string(stranger->value) +
+std::expected<pbft::Conviction, std::string> verify_by_roster(const pbft::Evidence& evidence, const Roster& roster,
+                                                              pbft::Config config) {
+  if (const auto unknown_client = unknown_client_in(evidence, roster)) {
+    return std::unexpected("it holds a request of client " + std::to_string(unknown_client->value) +
                            ", whom this roster does not have; take the group's whole cluster.toml");
   }
   config.checkpoint_interval = 1;  // accept any slot as a checkpoint if a quorum signed it as one
   config.log_window = pbft::kMaxLogWindow;
-  return pbft::judge(evidence, Ed25519Checker(roster), config);
+  return pbft::verify(evidence, Ed25519Checker(roster), config);
 }
 
 }  // namespace breakwater::audit

@@ -11,40 +11,42 @@ namespace breakwater::audit {
 namespace {
 
 template <class Proof>
-std::expected<Opened<Proof>, std::string> open(ByteView file, Chain& trusted, std::optional<Proof> (*decode)(ByteView),
-                                               std::size_t max_bytes, const std::string& kind) {
-  const auto carried = open_carried(file, trusted);
-  if (!carried) return std::unexpected(carried.error());
-  if (carried->proof.size() > max_bytes) return std::unexpected("the file is longer than any such proof");
-  std::optional<Proof> proof = decode(carried->proof);
-  if (!proof || !std::ranges::equal(encode(*proof), carried->proof)) return std::unexpected("the file is not " + kind);
-  return Opened<Proof>{std::move(*proof), *trusted.named(carried->made_in)};
+std::expected<DecodedProof<Proof>, std::string> open(ByteView file, Chain& trusted,
+                                                     std::optional<Proof> (*decode)(ByteView), std::size_t max_bytes,
+                                                     const std::string& kind) {
+  const auto envelope = open_proof_envelope(file, trusted);
+  if (!envelope) return std::unexpected(envelope.error());
+  if (envelope->proof.size() > max_bytes) return std::unexpected("the file is longer than any such proof");
+  std::optional<Proof> proof = decode(envelope->proof);
+  if (!proof || !std::ranges::equal(encode(*proof), envelope->proof)) return std::unexpected("the file is not " + kind);
+  return DecodedProof<Proof>{std::move(*proof), *trusted.named(envelope->made_in)};
 }
 
 std::string name_of(const ChainEntry& chain_entry) {
   return "configuration " + std::to_string(chain_entry.configuration.number);
 }
 
-std::string signs_no(const std::string& what, const ChainEntry& chain_entry, const Chain& chain) {
+std::string unsigned_engine_error(const std::string& what, const ChainEntry& chain_entry, const Chain& chain) {
   const std::string who = chain.reconfigurations().empty() ? "the roster's group" : name_of(chain_entry);
   return who + " signs no " + what + ": its engine is " + chain_entry.configuration.engine;
 }
 
 }  // namespace
 
-std::expected<Opened<Receipt>, std::string> open_receipt(ByteView file, Chain& trusted) {
+std::expected<DecodedProof<Receipt>, std::string> open_receipt(ByteView file, Chain& trusted) {
   return open(file, trusted, decode_receipt, kMaxReceiptBytes, "a canonical receipt");
 }
 
-std::expected<Opened<pbft::Evidence>, std::string> open_evidence(ByteView file, Chain& trusted) {
+std::expected<DecodedProof<pbft::Evidence>, std::string> open_evidence(ByteView file, Chain& trusted) {
   return open(file, trusted, pbft::decode_evidence, kMaxEvidenceBytes, "canonical evidence");
 }
 
-std::expected<void, std::string> judge(const Opened<Receipt>& receipt, const Chain& trusted) {
+std::expected<void, std::string> verify(const DecodedProof<Receipt>& receipt, const Chain& trusted) {
   const ChainEntry& chain_entry = receipt.chain_entry;
-  if (!chain_entry.configuration.kind().signs) return std::unexpected(signs_no("replies", chain_entry, trusted));
+  if (!chain_entry.configuration.kind().signs)
+    return std::unexpected(unsigned_engine_error("replies", chain_entry, trusted));
   const Roster roster = chain_entry.roster(Roster(trusted.group()));
-  if (auto judged = breakwater::judge(receipt.proof, roster, Ed25519Checker(roster)); !judged) return judged;
+  if (auto verified = breakwater::verify(receipt.proof, roster, Ed25519Checker(roster)); !verified) return verified;
   const SequenceNumber slot = receipt.proof.sequence();
   if (const ChainEntry& deciding = trusted.of_slot(slot); deciding.name != chain_entry.name) {
     return std::unexpected(name_of(chain_entry) + " signed it, but slot " + std::to_string(slot.value) +
@@ -53,16 +55,16 @@ std::expected<void, std::string> judge(const Opened<Receipt>& receipt, const Cha
   return {};
 }
 
-std::expected<pbft::Conviction, std::string> judge(const Opened<pbft::Evidence>& evidence, const Chain& trusted,
-                                                   const Clients& clients) {
+std::expected<pbft::Conviction, std::string> verify(const DecodedProof<pbft::Evidence>& evidence, const Chain& trusted,
+                                                    const Clients& clients) {
   const ChainEntry& chain_entry = evidence.chain_entry;
   Roster group(trusted.group());
   for (const auto& [id, client] : clients) group.add_client(id, client);
-  auto judged =
-      judge_by_roster(evidence.proof, chain_entry.roster(group), judging_config(trusted.group(), chain_entry));
-  if (judged && !chain_entry.configuration.kind().signs)
-    return std::unexpected(signs_no("votes", chain_entry, trusted));
-  return judged;
+  auto verified =
+      verify_by_roster(evidence.proof, chain_entry.roster(group), verification_config(trusted.group(), chain_entry));
+  if (verified && !chain_entry.configuration.kind().signs)
+    return std::unexpected(unsigned_engine_error("votes", chain_entry, trusted));
+  return verified;
 }
 
 }  // namespace breakwater::audit

@@ -10,19 +10,19 @@ namespace breakwater::audit {
 inline constexpr std::size_t kMaxEvidenceBytes = pbft::kMaxProofBodyBytes + 4096;
 
 template <class Proof>
-struct Opened {
+struct DecodedProof {
   Proof proof;
   const ChainEntry& chain_entry;  // the one that the file's reconfigurations lead to; it belongs to the reader's chain
 };
 
 // These check the file's form and its reconfigurations, and add the new reconfigurations to `trusted`. Each error is a
 // few words.
-std::expected<Opened<Receipt>, std::string> open_receipt(ByteView file, Chain& trusted);
-std::expected<Opened<pbft::Evidence>, std::string> open_evidence(ByteView file, Chain& trusted);
+std::expected<DecodedProof<Receipt>, std::string> open_receipt(ByteView file, Chain& trusted);
+std::expected<DecodedProof<pbft::Evidence>, std::string> open_evidence(ByteView file, Chain& trusted);
 
 // These check the signatures. `trusted` must be the chain that opened the file.
-std::expected<void, std::string> judge(const Opened<Receipt>& receipt, const Chain& trusted);
-std::expected<pbft::Conviction, std::string> judge(const Opened<pbft::Evidence>& evidence, const Chain& trusted,
-                                                   const Clients& clients);
+std::expected<void, std::string> verify(const DecodedProof<Receipt>& receipt, const Chain& trusted);
+std::expected<pbft::Conviction, std::string> verify(const DecodedProof<pbft::Evidence>& evidence, const Chain& trusted,
+                                                    const Clients& clients);
 
 }  // namespace breakwater::audit

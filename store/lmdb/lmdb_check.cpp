@@ -18,9 +18,9 @@ constexpr std::uint16_t kFreeListFlags = 0x08;  // MDB_INTEGERKEY
 // under another name.
 constexpr std::uint16_t kMadeAsFile = 0x4000;
 
-class Walk {
+class TreeWalker {
  public:
-  Walk(const PageFile& file, const Meta& meta, FileCheck& check)
+  TreeWalker(const PageFile& file, const Meta& meta, FileCheck& check)
       : file_(file), meta_(meta), check_(check), used_(meta.last_page + 1, false) {
     used_[0] = used_[1] = true;
   }
@@ -197,8 +197,8 @@ std::expected<std::optional<StoreHead>, Fault> head_of(const PageFile& file, con
 }
 
 // LMDB always continues from the meta page with the higher transaction number.
-std::optional<Fault> disputed(const PageFile& file, const ContentCheck& content,
-                              std::optional<std::uint64_t> last_good) {
+std::optional<Fault> check_meta_pages(const PageFile& file, const ContentCheck& content,
+                                      std::optional<std::uint64_t> last_good) {
   const Meta& newest = file.newest();
   const Meta& older = file.older();
   if (newest.transaction == 0 && older.transaction == 0) return std::nullopt;  // a new, empty LMDB file
@@ -238,11 +238,11 @@ FileCheck check_file(ByteView bytes, std::optional<std::uint64_t> last_good) {
     check.fault = "the file ends before its last page";
     return check;
   }
-  Walk walk(*file, meta, check);
+  TreeWalker walk(*file, meta, check);
   check.fault = walk.run();
   check.content = walk.content();
   // After a fault, the unread records do not count as missing. Only the fault is reported.
-  if (!check.fault) check.fault = disputed(*file, check.content, last_good);
+  if (!check.fault) check.fault = check_meta_pages(*file, check.content, last_good);
   return check;
 }
 

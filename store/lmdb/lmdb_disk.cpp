@@ -26,13 +26,13 @@ bool reaps_dead_readers() { return !mutant(Mutant::dead_readers_stay); }
 
 // The file keeps at least this much space after LMDB's last page. A commit that overwrites costs the file system half
 // as much as one that extends the file.
-constexpr std::size_t kRoomAhead = std::size_t{4} << 20;
+constexpr std::size_t kPreallocatedBytes = std::size_t{4} << 20;
 
 // How much of its store a process keeps mapped (store/lmdb/mapped_pages.hpp), and how often it checks this.
 constexpr std::size_t kMaxMappedBytes = std::size_t{64} << 20;
-constexpr std::size_t kCommitsBetweenLooks = 64;
+constexpr std::size_t kCommitsBetweenCleanups = 64;
 // An idle replica may be read by a peer without end. The kernel maps whole groups of pages, however little is read.
-constexpr std::size_t kReadBetweenLooks = std::size_t{8} << 20, kMinRead = std::size_t{64} << 10;
+constexpr std::size_t kReadBetweenCleanups = std::size_t{8} << 20, kMinRead = std::size_t{64} << 10;
 
 // A read-only disk reads this much per transaction, so that it pins the writer's pages only briefly.
 constexpr std::size_t kPieceBytes = std::size_t{1} << 20;
@@ -85,14 +85,14 @@ struct LmdbDisk::Environment {
   std::array<bool, kTableCount> present{};  // a reader may find that a table does not exist yet
   std::size_t map_bytes = 0;
   std::size_t commits = 0;
-  mutable std::size_t read_since_look = 0;
+  mutable std::size_t read_since_cleanup = 0;
   std::array<std::uint64_t, kTableCount> changes{};  // committed changes, per table
   StoreSize size;
-  Preallocator room;       // for data.mdb: LMDB's pages and the space reserved after them
-  bool tight = false;      // the disk is full: the map ends where the file does
-  std::size_t wanted = 0;  // the most bytes that the last commit could need
-  bool starved = false;    // the last commit found no room, and none was freed since
-  bool failed = false;     // a commit failed: nothing more may be written
+  Preallocator preallocator;     // for data.mdb: LMDB's pages and the space reserved after them
+  bool is_disk_full = false;     // the disk is full: the map ends where the file does
+  std::size_t wanted = 0;        // the most bytes that the last commit could need
+  bool is_out_of_space = false;  // the last commit found no room, and none was freed since
+  bool failed = false;           // a commit failed: nothing more may be written
   std::optional<Salvaged> salvaged;
   bool is_marked = false;    // nothing could be written since it was salvaged
   std::set<Frozen*> frozen;  // the live snapshots
@@ -114,15 +114,15 @@ struct LmdbDisk::Environment {
   // --- call these only between transactions; they return LMDB status codes
   std::size_t used_bytes() const;
   std::size_t page_bytes() const;
-  std::size_t bytes_there() const { return room.bytes() / page_bytes() * page_bytes(); }
+  std::size_t allocated_bytes() const { return preallocator.bytes() / page_bytes() * page_bytes(); }
   std::size_t max_bytes_of(std::span<const Record> records) const;
   int set_map(std::size_t bytes);
-  int make_room(std::size_t bytes);
+  int reserve_space(std::size_t bytes);
   int grow();
   int write(std::span<const Record> records);
   int write_nothing();
   int reap_readers() const;
-  void look_around() const;
+  void clean_up() const;
   void note_read(std::size_t bytes) const;
 
   StoreError error(const std::string& doing, int status) const {
@@ -134,8 +134,8 @@ struct LmdbDisk::Environment {
     }
     return {(directory / "data.mdb").string() + ": " + doing + ": " + mdb_strerror(status) + "; " + fix};
   }
-  StoreError no_room() const {
-    if (tight) return {directory.string() + ": the disk is full; free space on it", true};
+  StoreError no_space() const {
+    if (is_disk_full) return {directory.string() + ": the disk is full; free space on it", true};
     return {directory.string() + ": the store has reached its greatest size of " +
                 std::to_string(size.max_map_bytes >> 20) + " MiB",
             true};
@@ -152,11 +152,11 @@ class LmdbDisk::Frozen final : public FrozenTable {
   }
   ~Frozen() override {
     environment_.frozen.erase(this);
-    environment_.starved = false;  // the pages that it pinned can be reused
+    environment_.is_out_of_space = false;  // the pages that it pinned can be reused
   }
   int status() const { return txn_->status(); }
-  void let_go() { txn_.reset(); }
-  void take_up() {
+  void release() { txn_.reset(); }
+  void reacquire() {
     if (changes_ != changes()) return;
     txn_ = begin_reading(environment_.env);
     if (txn_->status() != 0) txn_.reset();
@@ -225,25 +225,25 @@ std::size_t LmdbDisk::Environment::max_bytes_of(std::span<const Record> records)
 }
 
 int LmdbDisk::Environment::set_map(std::size_t bytes) {
-  for (Frozen* reader : frozen) reader->let_go();
+  for (Frozen* reader : frozen) reader->release();
   const int status = mdb_env_set_mapsize(env, bytes);
   if (status == 0) map_bytes = bytes;
-  for (Frozen* reader : frozen) reader->take_up();
+  for (Frozen* reader : frozen) reader->reacquire();
   return status;
 }
 
 // Reserves `bytes` after the used space, or as much as is available. Returns an LMDB or system error code.
-int LmdbDisk::Environment::make_room(std::size_t bytes) {
-  const std::expected<bool, int> there = room.reach(std::min(used_bytes() + bytes, size.max_map_bytes));
+int LmdbDisk::Environment::reserve_space(std::size_t bytes) {
+  const std::expected<bool, int> there = preallocator.grow_to(std::min(used_bytes() + bytes, size.max_map_bytes));
   if (!there) return there.error();
-  tight = !*there;
-  return tight && map_bytes > bytes_there() ? set_map(bytes_there()) : 0;
+  is_disk_full = !*there;
+  return is_disk_full && map_bytes > allocated_bytes() ? set_map(allocated_bytes()) : 0;
 }
 
 // Returns 0 if the map has grown, or MDB_MAP_FULL if it cannot grow. Call it only after MDB_MAP_FULL, because growing
 // is costly for readers.
 int LmdbDisk::Environment::grow() {
-  const std::size_t limit = tight ? bytes_there() : size.max_map_bytes;
+  const std::size_t limit = is_disk_full ? allocated_bytes() : size.max_map_bytes;
   return map_bytes >= limit ? MDB_MAP_FULL : set_map(std::min(2 * map_bytes, limit));
 }
 
@@ -290,15 +290,15 @@ int LmdbDisk::Environment::reap_readers() const {
   return dead;
 }
 
-void LmdbDisk::Environment::look_around() const {
+void LmdbDisk::Environment::clean_up() const {
   reap_readers();
-  note_read(kReadBetweenLooks);
+  note_read(kReadBetweenCleanups);
 }
 
 void LmdbDisk::Environment::note_read(std::size_t bytes) const {
-  read_since_look += bytes;
-  if (read_since_look < kReadBetweenLooks) return;
-  read_since_look = 0;
+  read_since_cleanup += bytes;
+  if (read_since_cleanup < kReadBetweenCleanups) return;
+  read_since_cleanup = 0;
   mdb_filehandle_t file;
   if (mdb_env_get_fd(env, &file) == 0) limit_mapped_pages(file, kMaxMappedBytes);
 }
@@ -316,7 +316,7 @@ std::uint64_t LmdbDisk::bytes_in(Table table) const {
 }
 
 // True when less than 1/32 of the file system is free.
-bool LmdbDisk::is_short() const {
+bool LmdbDisk::is_low_on_space() const {
   struct statvfs disk{};
   return ::statvfs(environment_->directory.c_str(), &disk) == 0 && disk.f_bavail < disk.f_blocks / 32;
 }
@@ -326,7 +326,8 @@ std::string LmdbDisk::where() const { return environment_->directory.string(); }
 const std::optional<Salvaged>& LmdbDisk::salvaged() const { return environment_->salvaged; }
 
 std::expected<std::unique_ptr<LmdbDisk>, StoreError> LmdbDisk::open(const std::filesystem::path& directory,
-                                                                    OpenMode mode, StoreSize size, const Judge& judge) {
+                                                                    OpenMode mode, StoreSize size,
+                                                                    const FileVerifier& verify) {
   auto e = std::make_unique<Environment>();
   e->directory = directory;
   e->size = size;
@@ -334,8 +335,9 @@ std::expected<std::unique_ptr<LmdbDisk>, StoreError> LmdbDisk::open(const std::f
   std::error_code failure;
   const bool has_file = std::filesystem::exists(directory / "data.mdb", failure);
   // A new store must not inherit the mark, which would excuse the loss of one of its transactions.
-  if (writes && !has_file && !failure && std::filesystem::exists(doubt_mark(directory), failure)) {
-    return std::unexpected(StoreError{doubt_mark(directory).string() + " marks a store that is not there; mount " +
+  if (writes && !has_file && !failure && std::filesystem::exists(write_failure_marker(directory), failure)) {
+    return std::unexpected(StoreError{write_failure_marker(directory).string() +
+                                      " marks a store that is not there; mount " +
                                       "its disk, or remove this mark if that store is gone for good"});
   }
   if (writes && !std::filesystem::exists(directory, failure)) {
@@ -347,18 +349,18 @@ std::expected<std::unique_ptr<LmdbDisk>, StoreError> LmdbDisk::open(const std::f
     return std::unexpected(StoreError{directory.string() + " holds no store yet; start its replica first"});
   }
   if (!writes) {
-    if (auto error = hollow(directory / "data.mdb")) return std::unexpected(std::move(*error));
+    if (auto error = sparse_file_error(directory / "data.mdb")) return std::unexpected(std::move(*error));
   }
   if (writes) {
     if (!e->lock_directory(e->lock_fd, LOCK_EX)) {
       return std::unexpected(StoreError{directory.string() + " is in use by another process; stop that replica first"});
     }
-    auto salvaged = salvage_if_doubtful(directory);
+    auto salvaged = salvage_if_marked(directory);
     if (!salvaged) return std::unexpected(std::move(salvaged.error()));
     e->salvaged = *salvaged;
   }
-  if (judge) {
-    if (auto sound = judge(); !sound) return std::unexpected(std::move(sound.error()));
+  if (verify) {
+    if (auto sound = verify(); !sound) return std::unexpected(std::move(sound.error()));
   }
   if (auto opened = e->open_files(writes); !opened) return std::unexpected(std::move(opened.error()));
   if (auto opened = e->open_tables(writes); !opened) return std::unexpected(std::move(opened.error()));
@@ -366,8 +368,8 @@ std::expected<std::unique_ptr<LmdbDisk>, StoreError> LmdbDisk::open(const std::f
     const std::uint64_t last_good = last_transaction(e->env);
     const int status = e->write_nothing();
     e->is_marked = status != 0;
-    if (e->is_marked) (void)mark_doubtful(directory, last_good);
-    else end_doubt(directory);
+    if (e->is_marked) (void)mark_write_failure(directory, last_good);
+    else clear_write_failure(directory);
     if (status != 0 && status != MDB_MAP_FULL) return std::unexpected(e->error("cannot write", status));
   }
   return std::unique_ptr<LmdbDisk>(new LmdbDisk(std::move(e)));
@@ -393,10 +395,10 @@ std::expected<void, StoreError> LmdbDisk::Environment::open_files(bool writes) {
   // Default durability. NOTLS: read transactions belong to their object, not to the thread.
   const unsigned flags = MDB_NOTLS | (writes ? 0u : MDB_RDONLY);
   if (!writes && !may_write_lock_file(directory)) status = EACCES;
-  if (status == 0) status = take_room_for_lock_file(directory / "lock.mdb");
+  if (status == 0) status = preallocate_lock_file(directory / "lock.mdb");
   if (status == 0) status = open_environment(writes, flags);
   if (status == 0 && writes && has_stale_lock_file(env)) {
-    status = ::unlink((directory / "lock.mdb").c_str()) == 0 ? take_room_for_lock_file(directory / "lock.mdb") : errno;
+    status = ::unlink((directory / "lock.mdb").c_str()) == 0 ? preallocate_lock_file(directory / "lock.mdb") : errno;
     if (status == 0) status = open_environment(writes, flags);
   }
   // Even a reader must write LMDB's lock file. If it cannot, as in a read-only copy, a lock on the directory keeps
@@ -413,9 +415,9 @@ std::expected<void, StoreError> LmdbDisk::Environment::open_files(bool writes) {
   if (!writes) return {};
   mdb_filehandle_t file;
   mdb_env_get_fd(env, &file);
-  room = Preallocator(file);
-  status = room.cut_at_hole(used_bytes());
-  if (status == 0) status = make_room(kRoomAhead);
+  preallocator = Preallocator(file);
+  status = preallocator.cut_at_hole(used_bytes());
+  if (status == 0) status = reserve_space(kPreallocatedBytes);
   if (status != 0) return std::unexpected(error("cannot take space", status));
   return {};
 }
@@ -434,18 +436,18 @@ std::expected<void, StoreError> LmdbDisk::Environment::open_tables(bool writes) 
   const std::uint64_t last_good = last_transaction(env);
   const int status = txn.commit();
   if (status == 0) return {};
-  if (writes && status != MDB_MAP_FULL) (void)mark_doubtful(directory, last_good);
+  if (writes && status != MDB_MAP_FULL) (void)mark_write_failure(directory, last_good);
   return std::unexpected(error("cannot open its tables", status));
 }
 
 std::expected<void, StoreError> LmdbDisk::commit(std::span<const Record> records) {
   Environment& e = *environment_;
   if (e.failed) return std::unexpected(StoreError{where() + ": an earlier transaction failed; this replica must stop"});
-  if (!may_have_room()) return std::unexpected(e.no_room());
+  if (!may_have_space()) return std::unexpected(e.no_space());
   const auto begun = std::chrono::steady_clock::now();
   const std::uint64_t last_good = last_transaction(e.env);
-  e.wanted = std::max(kRoomAhead, e.max_bytes_of(records));
-  int status = e.make_room(e.wanted);
+  e.wanted = std::max(kPreallocatedBytes, e.max_bytes_of(records));
+  int status = e.reserve_space(e.wanted);
   if (status == 0) status = e.write(records);
   while (status == MDB_MAP_FULL) {
     // Nothing has been written yet, and no transaction is open.
@@ -457,20 +459,21 @@ std::expected<void, StoreError> LmdbDisk::commit(std::span<const Record> records
     status = e.set_map(e.map_bytes);  // this releases the old pages that the snapshots pin
     if (status == 0) status = e.write(records);
   }
-  e.starved = status == MDB_MAP_FULL;
+  e.is_out_of_space = status == MDB_MAP_FULL;
   if (status == 0) {
     // The mark excuses the loss of this transaction, so it must be gone before anybody relies on this one.
-    if (std::exchange(e.is_marked, false)) end_doubt(e.directory);
-    if (++e.commits % kCommitsBetweenLooks == 0) e.look_around();
+    if (std::exchange(e.is_marked, false)) clear_write_failure(e.directory);
+    if (++e.commits % kCommitsBetweenCleanups == 0) e.clean_up();
     if (on_commit) on_commit(std::chrono::steady_clock::now() - begun);
     return {};
   }
-  if (e.starved) return std::unexpected(e.no_room());
+  if (e.is_out_of_space) return std::unexpected(e.no_space());
   e.failed = true;
   StoreError failure = e.error("a transaction failed", status);
-  if (e.lock_fd >= 0 && !mark_doubtful(e.directory, last_good)) {  // a reader's commit was refused, and wrote nothing
+  if (e.lock_fd >= 0 &&
+      !mark_write_failure(e.directory, last_good)) {  // a reader's commit was refused, and wrote nothing
     failure.message +=
-        "; " + doubt_mark(e.directory).string() +
+        "; " + write_failure_marker(e.directory).string() +
         " cannot be written: restart this machine before this replica, or it may trust what is not on disk";
   }
   return std::unexpected(std::move(failure));
@@ -478,13 +481,13 @@ std::expected<void, StoreError> LmdbDisk::commit(std::span<const Record> records
 
 // A transaction that did not fit is retried only after the file has grown or a reader has left. Errors are not reported
 // here, because the commit will hit them again.
-bool LmdbDisk::may_have_room() {
+bool LmdbDisk::may_have_space() {
   Environment& e = *environment_;
-  if (!e.starved) return true;
-  const std::size_t had = e.room.bytes();
-  const int status = e.make_room(e.wanted);
-  e.starved = status == 0 && e.tight && e.room.bytes() == had && e.reap_readers() == 0;
-  return !e.starved;
+  if (!e.is_out_of_space) return true;
+  const std::size_t had = e.preallocator.bytes();
+  const int status = e.reserve_space(e.wanted);
+  e.is_out_of_space = status == 0 && e.is_disk_full && e.preallocator.bytes() == had && e.reap_readers() == 0;
+  return !e.is_out_of_space;
 }
 
 std::expected<std::optional<Bytes>, StoreError> LmdbDisk::get(Table table, ByteView key) const {

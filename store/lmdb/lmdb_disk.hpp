@@ -36,14 +36,14 @@ class LmdbDisk final : public Disk {
  public:
   // Checks the file before LMDB opens it. It runs under the store's lock, and after the salvage that follows a failed
   // write. An error keeps the store closed.
-  using Judge = std::function<std::expected<void, StoreError>()>;
+  using FileVerifier = std::function<std::expected<void, StoreError>()>;
   static std::expected<std::unique_ptr<LmdbDisk>, StoreError> open(const std::filesystem::path& directory,
                                                                    OpenMode mode, StoreSize size = {},
-                                                                   const Judge& judge = {});
+                                                                   const FileVerifier& verify = {});
   ~LmdbDisk() override;
 
   std::expected<void, StoreError> commit(std::span<const Record> records) override;
-  bool may_have_room() override;
+  bool may_have_space() override;
   std::expected<std::optional<Bytes>, StoreError> get(Table table, ByteView key) const override;
   // A read-only disk also returns an error if the record at which the scan would resume is gone. In that case the
   // writer has overtaken the caller.
@@ -54,7 +54,7 @@ class LmdbDisk final : public Disk {
       const std::function<void(const Record& record, ByteView before)>& visit) const override;
   std::expected<std::optional<Bytes>, StoreError> last_key(Table table) const override;
   std::uint64_t bytes_in(Table table) const override;
-  bool is_short() const override;
+  bool is_low_on_space() const override;
   std::expected<std::unique_ptr<FrozenTable>, StoreError> freeze(Table table) override;
   std::string where() const override;
   // Describes the copy that was made at opening, if a sync had failed.

@@ -61,8 +61,8 @@ std::expected<Meta, Fault> read_meta(ByteView file, std::uint64_t number, std::s
 }
 
 // Checks that the nodes follow each other without gaps, from `upper` to the end of the page.
-std::optional<Fault> untiled(const std::vector<std::uint16_t>& size_at, std::size_t upper, std::size_t page_bytes,
-                             std::size_t nodes) {
+std::optional<Fault> check_node_layout(const std::vector<std::uint16_t>& size_at, std::size_t upper,
+                                       std::size_t page_bytes, std::size_t nodes) {
   std::size_t at = upper, seen = 0;
   while (at < page_bytes && size_at[at / 2] != 0) {
     at += size_at[at / 2];
@@ -159,7 +159,7 @@ std::expected<Page, Fault> PageFile::page(const Meta& meta, std::uint64_t number
     size_at[at / 2] = static_cast<std::uint16_t>(even(size));
     page.nodes.push_back(node);
   }
-  if (auto fault = untiled(size_at, header.upper, bytes->size(), count)) return wrong(fault->c_str());
+  if (auto fault = check_node_layout(size_at, header.upper, bytes->size(), count)) return wrong(fault->c_str());
   return page;
 }
 

@@ -11,7 +11,7 @@
 namespace breakwater {
 
 namespace {
-bool says_full(int error) { return error == ENOSPC || error == EDQUOT || error == EFBIG; }
+bool is_disk_full_error(int error) { return error == ENOSPC || error == EDQUOT || error == EFBIG; }
 }  // namespace
 
 Preallocator::Preallocator(int file)
@@ -26,7 +26,7 @@ int Preallocator::cut_at_hole(std::size_t used) {
   return 0;
 }
 
-std::expected<bool, int> Preallocator::reach(std::size_t bytes) {
+std::expected<bool, int> Preallocator::grow_to(std::size_t bytes) {
   // Allocate in steps: XFS needs as much free space as we ask for, even if the file already has all of it.
   while (without_holes_ < bytes_) {
     const std::size_t step = std::min(kStep, bytes_ - without_holes_);
@@ -46,7 +46,7 @@ std::expected<bool, int> Preallocator::take(std::size_t from, std::size_t bytes)
   do {
     error = ::fallocate(file_, 0, static_cast<off_t>(from), static_cast<off_t>(bytes)) == 0 ? 0 : errno;
   } while (error == EINTR);
-  if (says_full(error)) return false;
+  if (is_disk_full_error(error)) return false;
   if (error != 0 && error != EOPNOTSUPP && error != ENOSYS) return std::unexpected(error);
   return true;
 }
@@ -61,21 +61,21 @@ std::expected<bool, int> Preallocator::take_step() {
   while (done < kStep) {
     const ssize_t written = ::pwrite(file_, zeros.data() + done, kStep - done, static_cast<off_t>(bytes_ + done));
     if (written > 0) done += static_cast<std::size_t>(written);
-    else if (written == 0 || says_full(errno)) return false;
+    else if (written == 0 || is_disk_full_error(errno)) return false;
     else if (errno != EINTR) return std::unexpected(errno);
   }
   without_holes_ = bytes_ += kStep;
   return true;
 }
 
-int take_room_for_lock_file(const std::filesystem::path& file) {
+int preallocate_lock_file(const std::filesystem::path& file) {
   constexpr off_t kLockFileBytes = 8192;  // with LMDB's usual 126 readers
   struct stat found{};
   if (::lstat(file.c_str(), &found) == 0 && found.st_blocks > 0) return 0;  // closing it would drop its locks
   const int lock = ::open(file.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
   const int error = lock < 0 ? errno : ::posix_fallocate(lock, 0, kLockFileBytes);
   if (lock >= 0) ::close(lock);
-  return says_full(error) ? ENOSPC : 0;
+  return is_disk_full_error(error) ? ENOSPC : 0;
 }
 
 }  // namespace breakwater

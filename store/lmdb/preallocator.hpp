@@ -22,7 +22,7 @@ class Preallocator {
   int cut_at_hole(std::size_t used);
   // Makes the file at least this long, a step at a time. Returns false if the disk or the user's quota is full; some
   // steps may have succeeded. For any other failure, the error is the errno.
-  std::expected<bool, int> reach(std::size_t bytes);
+  std::expected<bool, int> grow_to(std::size_t bytes);
 
  private:
   std::expected<bool, int> take(std::size_t from, std::size_t bytes);
@@ -35,6 +35,6 @@ class Preallocator {
 
 // Allocates the space for a new lock file before LMDB opens it.
 // Returns 0 or ENOSPC; LMDB reports any other failure.
-int take_room_for_lock_file(const std::filesystem::path& file);
+int preallocate_lock_file(const std::filesystem::path& file);
 
 }  // namespace breakwater

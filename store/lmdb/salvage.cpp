@@ -84,13 +84,13 @@ bool syncs(const fs::path& path) {
 
 }  // namespace
 
-fs::path doubt_mark(const fs::path& directory) {
+fs::path write_failure_marker(const fs::path& directory) {
   const fs::path whole = (directory / "").parent_path();  // without a trailing slash
   return whole.string() + ".doubtful";
 }
 
-bool mark_doubtful(const fs::path& directory, std::optional<std::uint64_t> last_good) {
-  const fs::path mark = doubt_mark(directory);
+bool mark_write_failure(const fs::path& directory, std::optional<std::uint64_t> last_good) {
+  const fs::path mark = write_failure_marker(directory);
   const File file(mark, O_WRONLY | O_CREAT | O_NOFOLLOW);
   if (!file.good()) return false;
   // If this write fails, the mark names no transaction. That only makes the check stricter.
@@ -101,20 +101,21 @@ bool mark_doubtful(const fs::path& directory, std::optional<std::uint64_t> last_
 }
 
 std::optional<std::uint64_t> last_good_transaction(const fs::path& directory) {
-  const File file(doubt_mark(directory), O_RDONLY | O_NONBLOCK);  // a foreign store's mark may be a pipe
+  const File file(write_failure_marker(directory), O_RDONLY | O_NONBLOCK);  // a foreign store's mark may be a pipe
   std::uint64_t number = 0;
   if (!file.good() || ::read(file.fd(), &number, sizeof number) != sizeof number) return std::nullopt;
   return number;
 }
 
-std::expected<std::optional<Salvaged>, StoreError> salvage_if_doubtful(const fs::path& directory) {
-  const fs::path data = directory / "data.mdb", fresh = directory / "data.mdb.fresh", mark = doubt_mark(directory);
+std::expected<std::optional<Salvaged>, StoreError> salvage_if_marked(const fs::path& directory) {
+  const fs::path data = directory / "data.mdb", fresh = directory / "data.mdb.fresh",
+                 mark = write_failure_marker(directory);
   std::error_code ignored;
   fs::remove(fresh, ignored);  // left by an unfinished copy
   if (!fs::exists(data, ignored)) return std::nullopt;
   if (!fs::exists(mark, ignored)) {
     if (syncs(data)) return std::nullopt;
-    if (!mark_doubtful(directory)) return std::unexpected(failure(mark, "cannot be made", errno));
+    if (!mark_write_failure(directory)) return std::unexpected(failure(mark, "cannot be made", errno));
   }
   const auto bytes = copy_file_past_cache(data, fresh);
   if (!bytes) {
@@ -126,10 +127,10 @@ std::expected<std::optional<Salvaged>, StoreError> salvage_if_doubtful(const fs:
   return Salvaged{*bytes};
 }
 
-void end_doubt(const fs::path& directory) {
+void clear_write_failure(const fs::path& directory) {
   std::error_code ignored;
-  fs::remove(doubt_mark(directory), ignored);
-  (void)sync_directory(doubt_mark(directory).parent_path());
+  fs::remove(write_failure_marker(directory), ignored);
+  (void)sync_directory(write_failure_marker(directory).parent_path());
 }
 
 }  // namespace breakwater

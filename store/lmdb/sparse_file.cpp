@@ -4,7 +4,7 @@
 
 namespace breakwater {
 
-std::optional<StoreError> hollow(const std::filesystem::path& data_file) {
+std::optional<StoreError> sparse_file_error(const std::filesystem::path& data_file) {
   // A copy may be sparse, and some file systems compress data. Some count new blocks only after a delay.
   constexpr std::uint64_t kMaxPacked = 64, kNotCountedYet = std::uint64_t{1} << 30;
   struct stat file{};

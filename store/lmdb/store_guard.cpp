@@ -110,7 +110,7 @@ std::optional<std::expected<GuardVerdict, StoreError>> read_answer(ByteView byte
 }
 
 // Runs in the child. An exception must not unwind into the parent's code.
-[[noreturn]] void check_and_tell(Check check, const std::filesystem::path& directory, int to, pid_t parent) noexcept {
+[[noreturn]] void check_and_report(Check check, const std::filesystem::path& directory, int to, pid_t parent) noexcept {
   ::prctl(PR_SET_NAME, kStoreCheckName);
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (::getppid() != parent) ::_exit(1);
@@ -133,21 +133,21 @@ std::optional<std::expected<GuardVerdict, StoreError>> read_answer(ByteView byte
 }
 
 // Reads the child's output until the child exits. Returns false if the caller gave up.
-bool listen(int from, const std::function<bool()>& give_up, Bytes& said) {
+bool read_from_child(int from, const std::function<bool()>& give_up, Bytes& output) {
   std::array<std::uint8_t, 4096> chunk;
   for (;;) {
     pollfd item{from, POLLIN, 0};
     if (::poll(&item, 1, kPollMs) > 0) {
       const ssize_t n = ::read(from, chunk.data(), chunk.size());
       if (n == 0 || (n < 0 && errno != EINTR)) return true;
-      if (n > 0) said.insert(said.end(), chunk.begin(), chunk.begin() + n);
+      if (n > 0) output.insert(output.end(), chunk.begin(), chunk.begin() + n);
     }
     if (give_up()) return false;
   }
 }
 
-std::expected<GuardVerdict, StoreError> run_apart(Check check, const std::filesystem::path& directory,
-                                                  const std::function<bool()>& give_up) {
+std::expected<GuardVerdict, StoreError> run_in_child(Check check, const std::filesystem::path& directory,
+                                                     const std::function<bool()>& give_up) {
   const pid_t self = ::getpid();
   int ends[2];
   if (::pipe2(ends, O_CLOEXEC) != 0) {
@@ -159,17 +159,17 @@ std::expected<GuardVerdict, StoreError> run_apart(Check check, const std::filesy
   if (child < 0) {
     return std::unexpected(StoreError{"cannot start another process; raise this user's process limit (ulimit -u)"});
   }
-  if (child == 0) check_and_tell(check, directory, to.get(), self);
+  if (child == 0) check_and_report(check, directory, to.get(), self);
   to.close();
-  Bytes said;
-  const bool patient = listen(from.get(), give_up, said);
-  if (!patient) ::kill(child, SIGKILL);
+  Bytes output;
+  const bool has_finished = read_from_child(from.get(), give_up, output);
+  if (!has_finished) ::kill(child, SIGKILL);
   int ended = 0;
   while (::waitpid(child, &ended, 0) < 0 && errno == EINTR) {
   }
-  if (!patient) return std::unexpected(StoreError{directory.string() + ": the check of the store was called off"});
+  if (!has_finished) return std::unexpected(StoreError{directory.string() + ": the check of the store was called off"});
   if (WIFEXITED(ended) && WEXITSTATUS(ended) == 0) {
-    if (auto answer = read_answer(said)) return *answer;
+    if (auto answer = read_answer(output)) return *answer;
   }
   if (WIFSIGNALED(ended) && WTERMSIG(ended) == SIGKILL) {  // which says nothing about the store
     return std::unexpected(
@@ -206,7 +206,7 @@ std::string damage_report(const std::filesystem::path& directory, const FileChec
 }
 
 // Drops only data that the replica need not remember. Returns a log line that says what was dropped.
-std::expected<std::string, StoreError> fix(Store& store, const FileCheck& check) {
+std::expected<std::string, StoreError> repair(Store& store, const FileCheck& check) {
   const std::string damage = damage_report(store.where(), check);
   const auto checkpoint = checkpoint_of(store);
   if (!checkpoint) return std::unexpected(checkpoint.error());
@@ -220,12 +220,12 @@ std::expected<std::string, StoreError> fix(Store& store, const FileCheck& check)
 
 }  // namespace
 
-std::expected<GuardVerdict, StoreError> check_here(const std::filesystem::path& directory) {
+std::expected<GuardVerdict, StoreError> check_in_process(const std::filesystem::path& directory) {
   const Descriptor lock(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (lock.get() >= 0 && ::flock(lock.get(), LOCK_SH | LOCK_NB) != 0) {
     return std::unexpected(StoreError{directory.string() + " is in use by another process; stop that replica first"});
   }
-  if (const auto error = hollow(directory / "data.mdb")) {
+  if (const auto error = sparse_file_error(directory / "data.mdb")) {
     GuardVerdict verdict{{}, true};
     verdict.check.fault = error->message;
     return verdict;
@@ -233,13 +233,13 @@ std::expected<GuardVerdict, StoreError> check_here(const std::filesystem::path& 
   return check_locked(directory);
 }
 
-std::expected<GuardVerdict, StoreError> check_apart(const std::filesystem::path& directory,
-                                                    const std::function<bool()>& give_up) {
-  return run_apart(check_here, directory, give_up);
+std::expected<GuardVerdict, StoreError> check_in_child(const std::filesystem::path& directory,
+                                                       const std::function<bool()>& give_up) {
+  return run_in_child(check_in_process, directory, give_up);
 }
 
 std::expected<void, StoreError> try_reading(const std::filesystem::path& directory) {
-  const auto read = run_apart(read_as_a_reader, directory, [] { return false; });
+  const auto read = run_in_child(read_as_a_reader, directory, [] { return false; });
   if (!read) return std::unexpected(read.error());
   if (!read->check.fault) return {};
   return std::unexpected(StoreError{directory.string() + " is damaged: " + *read->check.fault +
@@ -250,7 +250,7 @@ std::expected<CheckedDisk, StoreError> open_checked(const std::filesystem::path&
                                                     const std::function<bool()>& give_up) {
   FileCheck found;
   auto disk = LmdbDisk::open(directory, OpenMode::read_write, {}, [&]() -> std::expected<void, StoreError> {
-    auto checked = run_apart(check_locked, directory, give_up);
+    auto checked = run_in_child(check_locked, directory, give_up);
     if (!checked) return std::unexpected(std::move(checked.error()));
     found = std::move(checked->check);
     if (found.fault) return std::unexpected(StoreError{damage_report(directory, found) + advice});
@@ -275,7 +275,7 @@ std::expected<TrustedStore, StoreError> open_trusted(const std::filesystem::path
         std::to_string(salvaged->bytes >> 20) + " MiB)");
   }
   if (found.sound()) return trusted;
-  auto fixed = fix(trusted.store, found);
+  auto fixed = repair(trusted.store, found);
   if (!fixed) return std::unexpected(std::move(fixed.error()));
   trusted.fixed.push_back(std::move(*fixed));
   return trusted;

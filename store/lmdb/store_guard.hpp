@@ -23,22 +23,22 @@ struct GuardVerdict {
 // unreadable sector, ends only the child and counts as damage. Refuses a store that a process has open, and locks
 // others out while it reads. Polls `give_up` and kills the child if it returns true. This process must have no LMDB
 // environment open, and only one thread, because the function forks.
-std::expected<GuardVerdict, StoreError> check_apart(const std::filesystem::path& directory,
-                                                    const std::function<bool()>& give_up);
+std::expected<GuardVerdict, StoreError> check_in_child(const std::filesystem::path& directory,
+                                                       const std::function<bool()>& give_up);
 
 // Reads the whole store of a running replica in a child process, before the caller reads it. The replica checked the
 // file at its start, but the disk may have damaged it since. A crash of the child counts as damage.
 std::expected<void, StoreError> try_reading(const std::filesystem::path& directory);
 
-// Like check_apart(), but without a child, for a process that is already isolated.
-std::expected<GuardVerdict, StoreError> check_here(const std::filesystem::path& directory);
+// Like check_in_child(), but without a child, for a process that is already isolated.
+std::expected<GuardVerdict, StoreError> check_in_process(const std::filesystem::path& directory);
 
 struct CheckedDisk {
   std::unique_ptr<LmdbDisk> disk;
   FileCheck check;  // it may still name damaged records
 };
-// Opens the file for writing, but only after a check like check_apart(): the first write could erase the sign of a lost
-// transaction. The error for a damaged file ends with `advice`.
+// Opens the file for writing, but only after a check like check_in_child(): the first write could erase the sign of a
+// lost transaction. The error for a damaged file ends with `advice`.
 std::expected<CheckedDisk, StoreError> open_checked(const std::filesystem::path& directory, const std::string& advice,
                                                     const std::function<bool()>& give_up);
 
@@ -50,7 +50,7 @@ struct TrustedStore {
 };
 
 // Prepares a store for its replica. First, if a write had failed, it copies what the disk really holds. Then it checks
-// the file like check_apart() and opens it as the store of `identity`. Last, it drops
+// the file like check_in_child() and opens it as the store of `identity`. Last, it drops
 // damaged data that the replica need not remember (store/repair.hpp). Other damage is an error.
 std::expected<TrustedStore, StoreError> open_trusted(const std::filesystem::path& directory,
                                                      const StoreIdentity& identity,

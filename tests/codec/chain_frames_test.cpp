@@ -60,22 +60,22 @@ BOOST_AUTO_TEST_CASE(no_flipped_answer_leads_to_another_configuration) {
     const auto body = decode_chain_body(flipped);
     if (!body) continue;
     Chain reader = first;
-    if (reader.follow(std::get<ChainAnswer>(*body).reconfigurations)) ++followed;
+    if (reader.follow(std::get<ChainResponse>(*body).reconfigurations)) ++followed;
     BOOST_TEST((genuine.named(reader.latest().name) != nullptr), "byte " << i);
   }
-  BOOST_TEST(followed == sizeof ChainAnswer::votes_in);  // the only field that nobody signs
+  BOOST_TEST(followed == sizeof ChainResponse::votes_in);  // the only field that nobody signs
 }
 
 BOOST_AUTO_TEST_CASE(too_much_is_refused) {
-  Bytes padded = encode_chain_frame(ChainQuestion{});
+  Bytes padded = encode_chain_frame(ChainRequest{});
   padded.resize(1000);
   BOOST_TEST(outcome(padded) == name_of(RejectReason::oversized));
   const Reconfiguration reconfiguration = samples::chain().reconfigurations().front();
   for (const std::size_t more : {0u, 1u}) {
     const std::string_view expected = more == 0 ? "decoded" : name_of(RejectReason::malformed);
     BOOST_TEST(outcome(encode_chain_frame(
-                   ChainAnswer{std::vector(kMaxReconfigurationsPerAnswer + more, reconfiguration)})) == expected);
-    Followed followed{};
+                   ChainResponse{std::vector(kMaxReconfigurationsPerAnswer + more, reconfiguration)})) == expected);
+    CatchUpResponse followed{};
     followed.slots.emplace(kMaxSlotsPerAnswer + more);
     BOOST_TEST(outcome(encode_chain_frame(followed)) == expected);
   }

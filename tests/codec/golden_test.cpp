@@ -70,8 +70,8 @@ void check_same_content(const pbft::NewView& a, const pbft::NewView& b) {
   }
 }
 void check_same_content(const pbft::Status& a, const pbft::Status& b) {
-  BOOST_TEST(
-      (a.view == b.view && a.view_changing == b.view_changing && a.joining == b.joining && a.doubts == b.doubts));
+  BOOST_TEST((a.view == b.view && a.view_changing == b.view_changing && a.joining == b.joining &&
+              a.suspects_primary == b.suspects_primary));
   BOOST_TEST((a.stable_checkpoint == b.stable_checkpoint && a.decided == b.decided));
   BOOST_TEST((a.slots == b.slots && a.view_changes == b.view_changes && a.wanted_batches == b.wanted_batches));
 }
@@ -110,7 +110,7 @@ void check_same(const pbft::PbftMessage& a, const pbft::PbftMessage& b) {
 }
 
 struct CryptoStarted {
-  CryptoStarted() { BOOST_REQUIRE(!crypto_start()); }
+  CryptoStarted() { BOOST_REQUIRE(!crypto_init()); }
 };
 
 }  // namespace
@@ -182,7 +182,7 @@ BOOST_AUTO_TEST_CASE(requests_and_queries_round_trip) {
     BOOST_TEST(std::get<StatusQuery>(*query).with_state_digest == asked.with_state_digest);
     BOOST_TEST(std::get<StatusQuery>(*query).silence == asked.silence);
   }
-  const auto for_events = decode_client_frame(encode_frame(StatusQuery{false, true, EventQuestion{0, true}}));
+  const auto for_events = decode_client_frame(encode_frame(StatusQuery{false, true, EventQuery{0, true}}));
   BOOST_TEST(std::get<StatusQuery>(for_events.value()).events.value().with_suites);
   BOOST_TEST(!decode_client_frame(encode_frame(LinkOrder{{{ReplicaId(0), {.delay_ms = 60'001}}}})));
   for (const LinkOrder& sent : {LinkOrder{}, LinkOrder{{{ReplicaId(0), kCut}, {ReplicaId(63), {1, 2, 3}}}}}) {

@@ -106,7 +106,7 @@ const Roster& roster() {
     for (std::uint32_t id = 0; id < 4; ++id) {
       out.add_replica(ReplicaId(id), key_of(SignerRole::replica, id).public_key());
     }
-    out.add_client(ClientId(7), {key_of(SignerRole::client, 7).public_key(), ClientRole::desk});
+    out.add_client(ClientId(7), {key_of(SignerRole::client, 7).public_key(), ClientRole::writer});
     return out;
   }();
   return kRoster;

@@ -71,9 +71,9 @@ BOOST_AUTO_TEST_CASE(other_frames_are_none_of_these) {
 BOOST_AUTO_TEST_CASE(what_is_asked_for_is_bounded) {
   BOOST_TEST(outcome_of(request_with(kMaxStateWants, 1)) == "decoded");
   BOOST_TEST(outcome_of(request_with(kMaxStateWants + 1, 1)) == "oversized");
-  BOOST_TEST(outcome_of(request_with(1, kMaxStatePlaces)) == "decoded");
-  BOOST_TEST(outcome_of(request_with(1, kMaxStatePlaces + 1)) == "oversized");
-  BOOST_TEST(outcome_of(request_with(2, kMaxStatePlaces / 2 + 1)) == "oversized");
+  BOOST_TEST(outcome_of(request_with(1, kMaxStateLeaves)) == "decoded");
+  BOOST_TEST(outcome_of(request_with(1, kMaxStateLeaves + 1)) == "oversized");
+  BOOST_TEST(outcome_of(request_with(2, kMaxStateLeaves / 2 + 1)) == "oversized");
 }
 
 // Offsets may share their target: a small frame must not decode to a large answer.

@@ -181,7 +181,7 @@ std::expected<Restart::Outcome, std::string> Restart::start(ByteView file, const
   if (auto failed = turn_over(*store)) return std::unexpected(*failed);
   replica->reset();
   disk->reset();
-  const auto after = check_here(scratch_);
+  const auto after = check_in_process(scratch_);
   if (!after) return std::unexpected(after.error().message);
   if (!after->check.sound()) return std::unexpected("after more work: " + after->check.problems().front());
   return outcome;

@@ -53,7 +53,7 @@ Life live(Scratch& scratch, std::size_t k, int error) {
       ++i;
       continue;
     }
-    if (done.error().no_room) {
+    if (done.error().no_space) {
       life.paused = true;
       BOOST_TEST((content_of(*disk) == all.contents[i]));  // nothing has changed, so retry
       continue;
@@ -61,10 +61,10 @@ Life live(Scratch& scratch, std::size_t k, int error) {
     life.stopped = true;
     BOOST_TEST(!disk->commit({}).has_value());  // nothing may be written after it
     disk = nullptr;
-    BOOST_TEST(std::filesystem::exists(doubt_mark(scratch.store())));
+    BOOST_TEST(std::filesystem::exists(write_failure_marker(scratch.store())));
     disk = open_sound(scratch);
     BOOST_TEST(disk->salvaged().has_value());
-    BOOST_TEST(!std::filesystem::exists(doubt_mark(scratch.store())));
+    BOOST_TEST(!std::filesystem::exists(write_failure_marker(scratch.store())));
     const Digest left = content_of(*disk);
     BOOST_TEST((left == all.contents[i] || left == all.contents[i + 1]));
     i += left == all.contents[i + 1];
@@ -225,7 +225,7 @@ BOOST_AUTO_TEST_CASE(hazard_25_a_disk_that_stays_full_never_fails_a_write) {
     std::expected<void, StoreError> done;
     int went_on = 0;
     for (; (done = disk->commit(pending)); ++went_on) pending = some();
-    BOOST_REQUIRE_MESSAGE(done.error().no_room, done.error().message);
+    BOOST_REQUIRE_MESSAGE(done.error().no_space, done.error().message);
     BOOST_TEST(done.error().message.find("full") != std::string::npos, done.error().message);
     BOOST_TEST(went_on > 0);
     const Digest before = content_of(*disk);
@@ -251,7 +251,7 @@ BOOST_AUTO_TEST_CASE(hazard_25_a_store_at_its_greatest_size_finds_no_room) {
       pending = {{Table::archive, Writer().u32(next++).take(), Bytes(20'000, 1)}};
       done = (*disk)->commit(pending);
     } while (done);
-    BOOST_TEST(done.error().no_room);
+    BOOST_TEST(done.error().no_space);
     BOOST_TEST(done.error().message.find("4 MiB") != std::string::npos, done.error().message);
     BOOST_TEST(next > 150u);  // the store grew to nearly its maximum
     BOOST_TEST(!(*disk)->commit(pending).has_value());

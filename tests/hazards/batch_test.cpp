@@ -17,7 +17,7 @@ static RequestPtr replay_a_cancelled_reservation(Fixture& fixture) {
   fixture.submit(1, booking::Cancel{101});
   fixture.answered();
   const RequestPtr old = fixture.call(first).request;
-  fixture.say_to_all(0, fixture.pre_prepare(0, 0, 4, fixture.batch({old})));
+  fixture.broadcast_as(0, fixture.pre_prepare(0, 0, 4, fixture.batch({old})));
   fixture.run_for(500);
   return old;
 }
@@ -50,12 +50,12 @@ static void backdate(Fixture& fixture) {
   fixture.open();
   const BatchPtr backdated =
       make_batch(AgreedTime(Fixture::kEpochUs - 3'600'000'000), {fixture.reserve_request(1, 1, 1)});
-  fixture.say_to_all(0, fixture.pre_prepare(0, 0, 2, backdated));
+  fixture.broadcast_as(0, fixture.pre_prepare(0, 0, 2, backdated));
   fixture.run_for(500);
 }
 
 BOOST_AUTO_TEST_CASE(hazard_08_backdated_time) {
-  Fixture fixture(group_of(4, {{0, kPuppetAfterOpening}}));
+  Fixture fixture(group_of(4, {{0, kScriptedAfterOpening}}));
   backdate(fixture);
   BOOST_TEST(fixture.rejected_anywhere(RejectReason::time_skew) == 3u);
   BOOST_TEST(fixture.wire_of<pbft::Prepare>().size() == 3u);  // these are for slot 1; nobody prepares slot 2
@@ -67,24 +67,24 @@ BOOST_AUTO_TEST_CASE(hazard_08_backdated_time) {
 }
 
 BOOST_AUTO_TEST_CASE(hazard_08_bites_when_no_prepare_is_needed) {
-  Fixture fixture(group_of(4, {{0, kPuppetAfterOpening}}, 1));
+  Fixture fixture(group_of(4, {{0, kScriptedAfterOpening}}, 1));
   backdate(fixture);
   BOOST_TEST(fixture.time_running_back().find("from the past") != std::string::npos);
 }
 
 BOOST_AUTO_TEST_CASE(hazard_09_oversized_malformed_and_empty_batches) {
-  Fixture fixture(group_of(4, {{0, kPuppetAfterOpening}}));
+  Fixture fixture(group_of(4, {{0, kScriptedAfterOpening}}));
   fixture.open();
   std::vector<RequestPtr> many;
   for (std::uint64_t i = 1; i <= 17; ++i) many.push_back(fixture.reserve_request(3, i, 700 + i));
   const RequestPtr once = fixture.reserve_request(4, 1, 800);
-  fixture.say(0, 1, fixture.pre_prepare(0, 0, 2, fixture.batch(many)));
-  fixture.say(0, 2, fixture.pre_prepare(0, 0, 2, make_batch(AgreedTime(Fixture::kEpochUs), {})));
-  fixture.say(0, 3, fixture.pre_prepare(0, 0, 2, fixture.batch({once, once})));
+  fixture.send_as(0, 1, fixture.pre_prepare(0, 0, 2, fixture.batch(many)));
+  fixture.send_as(0, 2, fixture.pre_prepare(0, 0, 2, make_batch(AgreedTime(Fixture::kEpochUs), {})));
+  fixture.send_as(0, 3, fixture.pre_prepare(0, 0, 2, fixture.batch({once, once})));
   const SignedStatement null = fixture.sign(StatementKind::pre_prepare, 0, 0, 3, kNullDigest);
-  fixture.say(0, 3, std::make_shared<pbft::PrePrepare>(null, nullptr));
+  fixture.send_as(0, 3, std::make_shared<pbft::PrePrepare>(null, nullptr));
   const SignedStatement mismatch = fixture.sign(StatementKind::pre_prepare, 0, 0, 4, hash("another", {}));
-  fixture.say(0, 3, std::make_shared<pbft::PrePrepare>(mismatch, fixture.batch({once})));
+  fixture.send_as(0, 3, std::make_shared<pbft::PrePrepare>(mismatch, fixture.batch({once})));
   fixture.run_for(50);
   BOOST_TEST(fixture.rejected(1, RejectReason::oversized) == 1u);
   BOOST_TEST(fixture.rejected(2, RejectReason::empty_batch) == 1u);

@@ -5,7 +5,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "replica/audit/audit.hpp"
-#include "replica/past_history.hpp"
+#include "replica/superseded_history.hpp"
 #include "tests/hazards/fixture.hpp"
 
 using namespace breakwater;
@@ -26,14 +26,14 @@ static std::map<std::uint32_t, std::string> colluding(const Ids& ids) {
   return out;
 }
 
-static audit::Report examine(Fixture& fixture) {
-  std::map<ReplicaId, audit::Exhibit> stores;
+static audit::Report run_audit(Fixture& fixture) {
+  std::map<ReplicaId, audit::AuditedStore> stores;
   for (std::uint32_t id = 0; id < fixture.replicas(); ++id) {
     if (fixture.is_up(id)) stores[ReplicaId(id)] = &fixture.store(id);
   }
-  const audit::Group group{{fixture.roster(), audit::decode_pbft_slot, fixture.group_rules()},
-                           audit::SignedGroup{fixture.crypto(), fixture.config(0)}};
-  return audit::examine(group, stores, [](auto, auto) {});
+  const audit::AuditedGroup group{{fixture.roster(), audit::decode_pbft_slot, fixture.group_rules()},
+                                  audit::SignedGroup{fixture.crypto(), fixture.config(0)}};
+  return audit::run_audit(group, stores, [](auto, auto) {});
 }
 
 static Ids accused(const audit::Report& report) {
@@ -69,10 +69,10 @@ BOOST_AUTO_TEST_CASE(hazard_20_two_colluders_sell_a_suite_twice_and_are_named) {
   const Ids guilty{0, 1};
   for (const bool talking_again : {false, true}) {
     if (talking_again) {
-      fixture.reunite();
+      fixture.clear_rule();
       fixture.run_for(20'000);
     }
-    const audit::Report report = examine(fixture);
+    const audit::Report report = run_audit(fixture);
     BOOST_TEST(report.violated());
     BOOST_TEST(!report.conflicts.empty());
     BOOST_TEST(!report.double_sold.empty());
@@ -87,10 +87,10 @@ BOOST_AUTO_TEST_CASE(hazard_20_the_proof_outlives_the_meeting_of_the_halves) {
   Fixture fixture(group_of(4, colluding({0, 1})));
   race_for_a_suite(fixture);
   BOOST_REQUIRE(fixture.double_sale().find("sold 2 times") != std::string::npos);
-  fixture.reunite();
+  fixture.clear_rule();
   const auto has_given_up = [&] {
     return std::ranges::any_of(fixture.correct(),
-                               [&](std::uint32_t id) { return !taken_over(fixture.store(id))->empty(); });
+                               [&](std::uint32_t id) { return !installed_checkpoints(fixture.store(id))->empty(); });
   };
   for (booking::BookingNumber booking = 200; booking < 300 && !has_given_up(); ++booking) {
     fixture.reserve(3 + static_cast<std::uint32_t>(booking % 8), booking);
@@ -98,7 +98,7 @@ BOOST_AUTO_TEST_CASE(hazard_20_the_proof_outlives_the_meeting_of_the_halves) {
   }
   BOOST_REQUIRE(has_given_up());
   fixture.run_for(5000);
-  const audit::Report report = examine(fixture);
+  const audit::Report report = run_audit(fixture);
   BOOST_TEST(report.violated());
   BOOST_TEST(!report.conflicts.empty());
   BOOST_TEST(!report.double_sold.empty());
@@ -111,7 +111,7 @@ BOOST_AUTO_TEST_CASE(hazard_20_three_colluders_of_seven) {
   race_for_a_suite(fixture);
   BOOST_TEST(fixture.double_sale().find("sold 2 times") != std::string::npos);
   const Ids guilty{0, 3, 5};
-  const audit::Report report = examine(fixture);
+  const audit::Report report = run_audit(fixture);
   BOOST_TEST((report.accountability == audit::Accountability::complete));
   BOOST_TEST(accused(report) == guilty, boost::test_tools::per_element());
 }
@@ -144,7 +144,7 @@ BOOST_DATA_TEST_CASE(hazard_20_f_colluders_break_nothing, boost::unit_test::data
   BOOST_TEST(fixture.double_sale() == "");
   BOOST_TEST(fixture.heals_and_converges());
   for (const std::uint32_t id : fixture.accused()) BOOST_TEST(liars.contains(id));
-  const audit::Report report = examine(fixture);
+  const audit::Report report = run_audit(fixture);
   BOOST_TEST(!report.violated());
   BOOST_TEST((report.accountability == audit::Accountability::no_conflict));
 }
@@ -167,7 +167,7 @@ static void swarm_of_colluders(std::uint32_t replicas, std::uint64_t seeds, std:
     booking::BookingNumber booking = 100;
     for (int round = 0; round < 6; ++round) {
       if (random.below(3) != 0) part_the_victims(fixture);
-      else fixture.reunite();
+      else fixture.clear_rule();
       const std::uint64_t asking = 1 + random.below(4);
       for (std::uint64_t i = 0; i < asking; ++i) {
         fixture.reserve(1 + static_cast<std::uint32_t>(random.below(8)), ++booking);
@@ -180,9 +180,9 @@ static void swarm_of_colluders(std::uint32_t replicas, std::uint64_t seeds, std:
         fixture.restart(victim);
       }
     }
-    fixture.reunite();
+    fixture.clear_rule();
     fixture.run_for(10'000);
-    const audit::Report report = examine(fixture);
+    const audit::Report report = run_audit(fixture);
     const std::string where = "seed " + std::to_string(seed) + " of " + std::to_string(replicas);
     for (const std::uint32_t id : accused(report)) BOOST_TEST(liars.contains(id), where << ": accuses " << id);
     for (const std::uint32_t id : fixture.accused()) BOOST_TEST(liars.contains(id), where << ": convicts " << id);
@@ -212,16 +212,17 @@ static void book_until(Fixture& fixture, std::uint64_t slot) {
 // Two liars give replica 3 a history of its own. It learns of the other history, and fetches checkpoint 8. The state
 // arrives only when checkpoint 24 is stable, so it has dropped its vote on 16. Then it executes slot 16 again.
 BOOST_AUTO_TEST_CASE(a_replica_that_goes_back_signs_no_checkpoint_twice) {
-  Fixture fixture(group_of(4, {{0, kPuppet}, {1, kPuppet}}));
+  Fixture fixture(group_of(4, {{0, kScripted}, {1, kScripted}}));
   fixture.open(64);
   fixture.run_for(50);
   fixture.cut_off(3);
   for (std::uint64_t n = 2; n <= 24; ++n) {
     const BatchPtr batch = fixture.batch({fixture.reserve_request(2, n, 100 + n)});
-    fixture.say(0, 3, fixture.pre_prepare(0, 0, n, batch));
+    fixture.send_as(0, 3, fixture.pre_prepare(0, 0, n, batch));
     fixture.run_for(3);
-    fixture.say(1, 3, fixture.prepare(1, 0, n, batch->digest));
-    for (const std::uint32_t liar : {0u, 1u}) fixture.say(liar, 3, fixture.commit(liar, 0, n, batch->digest));
+    fixture.send_as(1, 3, fixture.prepare(1, 0, n, batch->digest));
+    for (const std::uint32_t byzantine_id : {0u, 1u})
+      fixture.send_as(byzantine_id, 3, fixture.commit(byzantine_id, 0, n, batch->digest));
     fixture.run_for(5);
   }
   book_until(fixture, 8);
@@ -238,12 +239,12 @@ BOOST_AUTO_TEST_CASE(a_replica_that_goes_back_signs_no_checkpoint_twice) {
   state_arrives = true;
   BOOST_REQUIRE(fixture.run_until([&] { return fixture.status(3).executed.value == 8; }, 20'000));
   for (const pbft::ArchivedSlot& slot : fixture.archive(2)) {
-    fixture.say(0, 3, std::make_shared<pbft::DecidedSlot>(ReplicaId(0), slot.commits, slot.batch));
+    fixture.send_as(0, 3, std::make_shared<pbft::DecidedSlot>(ReplicaId(0), slot.commits, slot.batch));
     fixture.run_for(2);
   }
   BOOST_REQUIRE(fixture.status(3).executed.value >= 16u);
   BOOST_TEST(installed_states(fixture.store(3))->begin()->first.value == 8u);  // for the audit
-  fixture.reunite();
+  fixture.clear_rule();
   BOOST_TEST(fixture.converges());
   BOOST_TEST(!fixture.convicted_by_transcript().contains(3));
 }
@@ -259,10 +260,10 @@ BOOST_AUTO_TEST_CASE(a_store_whose_votes_lie_below_its_stable_checkpoint_is_not_
   book_until(fixture, 8);
   BOOST_REQUIRE(fixture.run_until([&] { return fixture.status(3).stable_checkpoint.value == 8; }, 10'000));
   fixture.run_for(200);
-  const audit::Report report = examine(fixture);
-  BOOST_REQUIRE(report.short_stores.size() == 1u);
-  BOOST_TEST(report.short_stores[0].voted.value == 8u);
-  BOOST_TEST(!report.short_stores[0].is_old_copy());
+  const audit::Report report = run_audit(fixture);
+  BOOST_REQUIRE(report.lagging_stores.size() == 1u);
+  BOOST_TEST(report.lagging_stores[0].voted.value == 8u);
+  BOOST_TEST(!report.lagging_stores[0].is_old_copy());
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -18,8 +18,8 @@ BOOST_AUTO_TEST_SUITE(damaged_disk)
 constexpr std::uint32_t kVictim = 1;
 
 // Enough slots for a checkpoint and some beyond.
-template <class AnyStage>
-static void work(AnyStage& fixture) {
+template <class AnyFixture>
+static void work(AnyFixture& fixture) {
   for (std::uint32_t i = 0; i < 20; ++i) {
     fixture.reserve(1 + i % 4, 100 + i);
     BOOST_REQUIRE(fixture.answered());

@@ -22,7 +22,7 @@ static void die_and_return(std::uint32_t victim, Boundary boundary, std::uint64_
   fixture.run_for(20);
   fixture.cut_off(0);  // votes of view 0 meet a view change
   fixture.run_for(4000);
-  fixture.reunite();
+  fixture.clear_rule();
   if (!fixture.is_up(victim)) fixture.restart(victim);
   BOOST_TEST(fixture.answered());
   BOOST_TEST(fixture.heals_and_converges());

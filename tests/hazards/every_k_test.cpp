@@ -80,7 +80,7 @@ sim::Plan script(Engines engine) {
   }
   for (std::uint64_t at_ms = kFixMs; at_ms < kScriptMs; at_ms += kFixMs) {
     for (std::uint32_t id = 0; id < plan.options.replicas; ++id) {
-      plan.faults.push_back({at_ms, FaultKind::disk_room, id, 0, 0});
+      plan.faults.push_back({at_ms, FaultKind::disk_freed, id, 0, 0});
     }
     plan.faults.push_back({at_ms, FaultKind::restart, 0, 0, 0});
   }

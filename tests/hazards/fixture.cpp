@@ -58,13 +58,13 @@ void Fixture::cut_off(std::uint32_t replica) {
       [replica](ReplicaId from, ReplicaId to, const Message&) { return from.value != replica && to.value != replica; });
 }
 
-void Fixture::say(std::uint32_t liar, std::uint32_t to, const MessagePtr& message) {
+void Fixture::send_as(std::uint32_t byzantine_id, std::uint32_t to, const MessagePtr& message) {
   record(*message);
-  if (liar != to) inject(ReplicaId(liar), ReplicaId(to), message);
+  if (byzantine_id != to) inject(ReplicaId(byzantine_id), ReplicaId(to), message);
 }
 
-void Fixture::say_to_all(std::uint32_t liar, const MessagePtr& message) {
-  for (std::uint32_t id = 0; id < replicas_; ++id) say(liar, id, message);
+void Fixture::broadcast_as(std::uint32_t byzantine_id, const MessagePtr& message) {
+  for (std::uint32_t id = 0; id < replicas_; ++id) send_as(byzantine_id, id, message);
 }
 
 void Fixture::open(std::uint32_t suites) {
@@ -100,7 +100,7 @@ bool Fixture::converges(std::uint64_t limit_ms) {
 }
 
 bool Fixture::heals_and_converges() {
-  reunite();
+  clear_rule();
   set_loss(0, 0);
   for (const std::uint32_t id : correct()) {
     if (!is_up(id)) restart(id);

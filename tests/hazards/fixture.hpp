@@ -15,9 +15,9 @@ namespace breakwater::hazards {
 using Ids = std::set<std::uint32_t>;
 
 // A liar that the test plays. The replica behind it never lies by itself, but the oracles do not count it as correct.
-inline const std::string kPuppet = "silent:from=1000000000";
+inline const std::string kScripted = "silent:from=1000000000";
 // A puppet that falls silent once slot 1 is decided. After that, only the test speaks for it.
-inline const std::string kPuppetAfterOpening = "silent:from=2";
+inline const std::string kScriptedAfterOpening = "silent:from=2";
 
 class Fixture : public sim::Cluster {
  public:
@@ -27,9 +27,9 @@ class Fixture : public sim::Cluster {
   void rule(Filter rule) { rule_ = std::move(rule); }
   void split(std::vector<std::vector<std::uint32_t>> sides);
   void cut_off(std::uint32_t replica);
-  void reunite() { rule_ = nullptr; }
-  void say(std::uint32_t liar, std::uint32_t to, const MessagePtr& message);
-  void say_to_all(std::uint32_t liar, const MessagePtr& message);
+  void clear_rule() { rule_ = nullptr; }
+  void send_as(std::uint32_t byzantine_id, std::uint32_t to, const MessagePtr& message);
+  void broadcast_as(std::uint32_t byzantine_id, const MessagePtr& message);
 
   // A copy that outlives the network's message. Null for messages that their sender did not sign.
   static MessagePtr copy_of(const Message& message);
@@ -63,7 +63,7 @@ class Fixture : public sim::Cluster {
   // The replicas that replica `id` holds convicting evidence against. accused() merges all correct, running replicas.
   Ids accused_by(std::uint32_t id) const;
   Ids accused() const;
-  bool everybody_accuses(std::uint32_t liar, const std::string& kind) const;
+  bool everybody_accuses(std::uint32_t byzantine_id, const std::string& kind) const;
   std::uint64_t rejected_anywhere(RejectReason reason);
   const std::vector<MessagePtr>& wire() const { return wire_; }
   template <class M>

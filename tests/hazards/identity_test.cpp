@@ -12,7 +12,7 @@ BOOST_AUTO_TEST_SUITE(identity)
 
 // Replays an honest statement of replica 1 in the wrong context. `ask` returns replica 2's verdict on a message.
 BOOST_AUTO_TEST_CASE(hazard_31_signature_of_another_cluster_kind_or_view) {
-  Fixture fixture(group_of(4, {{3, kPuppet}}));
+  Fixture fixture(group_of(4, {{3, kScripted}}));
   fixture.open();
   const SignedStatement said = fixture.sign(StatementKind::commit, 1, 0, 2, hash("a batch", {}));
   const auto refused = [&](const MessagePtr& message, RejectReason reason) {
@@ -112,7 +112,7 @@ BOOST_AUTO_TEST_CASE(hazard_32_clocks_an_hour_off_backwards_frozen) {
 // Only a key proves identity: the channel's key for unsigned content, the signer's key for signed content. A name in a
 // message proves nothing.
 BOOST_AUTO_TEST_CASE(hazard_33_peer_claims_another_name) {
-  Fixture fixture(group_of(4, {{3, kPuppet}}));
+  Fixture fixture(group_of(4, {{3, kScripted}}));
   fixture.open();
   auto status = std::make_shared<Status>(ReplicaId(1));
   status->view = ViewNumber(9);

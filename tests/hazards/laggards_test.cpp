@@ -11,7 +11,7 @@ namespace {
 // Uses the shortest archives that replica/archive_quota.cpp allows.
 sim::ClusterOptions with_short_archives(sim::ClusterOptions options) {
   options.archive_retention = 2 * options.log_window + options.checkpoint_interval;
-  options.recollection_ticks = 120;
+  options.rollback_detection_ticks = 120;
   return options;
 }
 
@@ -29,7 +29,7 @@ void restart_correct(Fixture& fixture) {
 }
 
 // The liars keep some kinds of message from some replicas, and perhaps vote on a checkpoint that does not exist.
-void choose_lies(Fixture& fixture, Random& random, std::uint32_t replicas) {
+void choose_attacks(Fixture& fixture, Random& random, std::uint32_t replicas) {
   std::set<std::pair<std::string_view, std::uint32_t>> withheld;
   for (const char* kind : {"checkpoint", "stable-checkpoint", "decided-slot", "state-answer", "status", "new-view"}) {
     const bool from_all = random.percent(40);
@@ -40,11 +40,11 @@ void choose_lies(Fixture& fixture, Random& random, std::uint32_t replicas) {
   fixture.rule([&fixture, withheld](ReplicaId from, ReplicaId to, const Message& m) {
     return !fixture.is_byzantine(from.value) || !withheld.contains({m.name(), to.value});
   });
-  for (std::uint32_t liar = 0; liar < replicas; ++liar) {
-    if (!fixture.is_byzantine(liar) || !random.percent(30)) continue;
+  for (std::uint32_t byzantine_id = 0; byzantine_id < replicas; ++byzantine_id) {
+    if (!fixture.is_byzantine(byzantine_id) || !random.percent(30)) continue;
     const SignedStatement vote =
-        fixture.sign(StatementKind::checkpoint, liar, 0, 8 * random.between(1, 40), Digest{{1}});
-    fixture.say_to_all(liar, std::make_shared<pbft::Checkpoint>(vote));
+        fixture.sign(StatementKind::checkpoint, byzantine_id, 0, 8 * random.between(1, 40), Digest{{1}});
+    fixture.broadcast_as(byzantine_id, std::make_shared<pbft::Checkpoint>(vote));
   }
 }
 
@@ -56,7 +56,7 @@ void run_world(std::uint64_t seed) {
   options.seed = seed;
   options.log_window = 8 * random.between(2, 4);
   options.whole_rounds = random.percent(50);
-  while (options.byzantine.size() < f) options.byzantine[anybody()] = kPuppet;
+  while (options.byzantine.size() < f) options.byzantine[anybody()] = kScripted;
   Fixture fixture(with_short_archives(options));
   fixture.open(250);
   for (std::uint64_t absences = random.between(1, 3); absences > 0; --absences) {
@@ -64,15 +64,15 @@ void run_world(std::uint64_t seed) {
     while (away.size() < f) {
       if (const std::uint32_t id = anybody(); !fixture.is_byzantine(id) && away.insert(id).second) fixture.crash(id);
     }
-    fixture.reunite();
+    fixture.clear_rule();
     book(fixture, random.between(0, 100));
-    choose_lies(fixture, random, replicas);
+    choose_attacks(fixture, random, replicas);
     book(fixture, random.between(0, 40));
     for (const std::uint32_t id : away) fixture.restart(id);
     fixture.run_for(random.between(0, 300));
     if (random.percent(40)) restart_correct(fixture);
   }
-  for (const auto& [liar, strategy] : options.byzantine) fixture.crash(liar);
+  for (const auto& [byzantine_id, strategy] : options.byzantine) fixture.crash(byzantine_id);
   fixture.answered(200'000);
   book(fixture, options.log_window);
   BOOST_TEST(fixture.heals_and_converges(), "seed " << seed << " " << fixture.violation());
@@ -82,7 +82,7 @@ BOOST_AUTO_TEST_SUITE(laggards)
 
 BOOST_AUTO_TEST_CASE(no_donor_holds_the_stable_checkpoint) {
   for (const bool donors_restart : {false, true}) {
-    Fixture fixture(with_short_archives(group_of(4, {{3, kPuppet}})));
+    Fixture fixture(with_short_archives(group_of(4, {{3, kScripted}})));
     fixture.open(250);
     fixture.crash(2);
     book(fixture, 95);
@@ -110,7 +110,7 @@ BOOST_AUTO_TEST_CASE(slots_from_before_a_state_transfer_expire_too) {
     fixture.rule([](ReplicaId, ReplicaId, const Message& m) { return m.name() != "decided-slot"; });
     fixture.restart(3);
     BOOST_REQUIRE(fixture.run_until([&] { return fixture.status(3).executed.value >= 64; }, 10'000));
-    fixture.reunite();
+    fixture.clear_rule();
     if (restarts) restart_correct(fixture);
     book(fixture, 110);
     BOOST_TEST(fixture.heals_and_converges(), fixture.violation());

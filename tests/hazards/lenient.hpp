@@ -6,14 +6,14 @@
 namespace breakwater::hazards {
 
 // Believes every signature.
-class CredulousChecker final : public SignatureChecker {
+class AcceptAllChecker final : public SignatureChecker {
  public:
-  bool holds(const SignedStatement&) const override { return true; }
+  bool verifies(const SignedStatement&) const override { return true; }
 };
 
 // Hands a message to the engine as if its signatures had been checked.
 inline void step_unchecked(testing::EngineRig& rig, MessagePtr message) {
-  const CredulousChecker checker;
+  const AcceptAllChecker checker;
   const SignatureAuthenticator authenticator(checker, rig.config.cluster);
   const ReplicaId sender = message->sender();
   rig.engine->step(std::move(*authenticator.authenticate(std::move(message), sender).good));

@@ -14,7 +14,7 @@ namespace {
 class Collector {
  public:
   // `gives_late`: the liar sends the batch of that certificate just before the others leave the view.
-  Collector(Fixture& fixture, bool gives_late) : stage_(fixture), gives_late_(gives_late) {}
+  Collector(Fixture& fixture, bool gives_late) : fixture_(fixture), gives_late_(gives_late) {}
 
   bool passes(ReplicaId from, ReplicaId to, const Message& m) {
     if (from == ReplicaId(0) || delayed_.contains(&m)) return true;
@@ -24,7 +24,8 @@ class Collector {
     if (const auto* asking = dynamic_cast<const pbft::ViewChange*>(&m))
       return shown.empty() || delay(from, to, *asking, 10);
     const auto* status = dynamic_cast<const pbft::Status*>(&m);
-    if (status == nullptr || !status->doubts || status->view.value <= 2 * pbft::kMaxBodiesPerSlot) return true;
+    if (status == nullptr || !status->suspects_primary || status->view.value <= 2 * pbft::kMaxBodiesPerSlot)
+      return true;
     leave(status->view.value);
     return delay(from, to, *status, 20);
   }
@@ -59,13 +60,13 @@ class Collector {
     const Statement vote = without_signer(old.prepares.begin()->second.statement);
     body.prepared.push_back({old.header, {vote, pbft::matching(old.prepares, old_view, old.batch->digest)}});
     const Bytes encoded = encode_body(body);
-    const auto header = stage_.sign(StatementKind::view_change, 0, next, 0, pbft::view_change_body_digest(encoded));
+    const auto header = fixture_.sign(StatementKind::view_change, 0, next, 0, pbft::view_change_body_digest(encoded));
     const auto lie = std::make_shared<pbft::ViewChange>(header, body, encoded);
-    for (const std::uint32_t to : stage_.correct()) {
+    for (const std::uint32_t to : fixture_.correct()) {
       if (gives_late_ && shown.contains(view)) {
-        stage_.inject(ReplicaId(0), ReplicaId(to), std::make_shared<pbft::BatchBody>(ReplicaId(0), shown[view]), 0);
+        fixture_.inject(ReplicaId(0), ReplicaId(to), std::make_shared<pbft::BatchBody>(ReplicaId(0), shown[view]), 0);
       }
-      for (std::uint32_t ms = 3; ms < 20; ++ms) stage_.inject(ReplicaId(0), ReplicaId(to), lie, ms);
+      for (std::uint32_t ms = 3; ms < 20; ++ms) fixture_.inject(ReplicaId(0), ReplicaId(to), lie, ms);
     }
   }
 
@@ -74,11 +75,11 @@ class Collector {
   bool delay(ReplicaId from, ReplicaId to, const M& m, std::uint32_t ms) {
     const MessagePtr copy = std::make_shared<M>(m);
     delayed_.emplace(copy.get(), copy);
-    stage_.inject(from, to, copy, ms);
+    fixture_.inject(from, to, copy, ms);
     return false;
   }
 
-  Fixture& stage_;
+  Fixture& fixture_;
   const bool gives_late_;
   std::map<ViewNumber, Proposal> proposals_;
   std::vector<pbft::PreparedCertificate> of_slot_one_;
@@ -89,16 +90,16 @@ BOOST_AUTO_TEST_SUITE(long_trouble)
 
 BOOST_AUTO_TEST_CASE(a_liar_shows_a_certificate_whose_body_all_have_dropped) {
   for (const bool gives_late : {false, true}) {
-    Fixture fixture(group_of(4, {{0, kPuppet}}));
+    Fixture fixture(group_of(4, {{0, kScripted}}));
     fixture.open();
     fixture.run_for(200);
     fixture.crash(0);
-    Collector liar(fixture, gives_late);
-    fixture.rule([&](ReplicaId from, ReplicaId to, const Message& m) { return liar.passes(from, to, m); });
+    Collector attacker(fixture, gives_late);
+    fixture.rule([&](ReplicaId from, ReplicaId to, const Message& m) { return attacker.passes(from, to, m); });
     fixture.reserve(1, 1);
-    BOOST_REQUIRE(fixture.run_until([&] { return !liar.shown.empty(); }, 3'000'000));
+    BOOST_REQUIRE(fixture.run_until([&] { return !attacker.shown.empty(); }, 3'000'000));
     fixture.run_for(1000);
-    liar.loses_prepares = false;
+    attacker.loses_prepares = false;
     BOOST_TEST(fixture.answered(60'000), "gives late: " << gives_late);
     BOOST_TEST(fixture.violation() == "");
   }
@@ -116,14 +117,14 @@ BOOST_AUTO_TEST_CASE(thousands_of_leaders_were_replaced_before_they_could_commit
   });
   const SequenceNumber enough(raft::max_uncommitted_entries(ViewNumber(0)) + 100);
   BOOST_REQUIRE(fixture.run_until([&] { return longest >= enough; }, 40'000'000));
-  fixture.reunite();
+  fixture.clear_rule();
   fixture.reserve(1, 1);
   BOOST_TEST(fixture.answered(300'000));
   BOOST_TEST(fixture.violation() == "");
 }
 
 BOOST_AUTO_TEST_CASE(a_liar_cannot_end_each_turn_before_a_slow_network_has_decided) {
-  sim::ClusterOptions options = group_of(4, {{0, kPuppet}});
+  sim::ClusterOptions options = group_of(4, {{0, kScripted}});
   options.view_change_timeout_ticks = 20;
   options.min_delay_ms = options.max_delay_ms = 1800;
   Fixture fixture(options);
@@ -134,7 +135,7 @@ BOOST_AUTO_TEST_CASE(a_liar_cannot_end_each_turn_before_a_slow_network_has_decid
     for (const std::uint32_t to : fixture.correct()) {
       auto status = std::make_shared<pbft::Status>(ReplicaId(0));
       status->view = fixture.status(to).view;
-      status->doubts = true;
+      status->suspects_primary = true;
       fixture.inject(ReplicaId(0), ReplicaId(to), status, 1);
     }
   }
@@ -203,7 +204,7 @@ BOOST_AUTO_TEST_CASE(a_replica_that_is_a_little_behind_fetches_the_state_if_no_s
   fixture.restart(3);
   for (const std::uint32_t id : {0, 1, 2}) {
     const auto votes = fixture.wire_of<pbft::Checkpoint>();
-    fixture.say(votes.at(id)->sender().value, 3, votes.at(id));
+    fixture.send_as(votes.at(id)->sender().value, 3, votes.at(id));
   }
   BOOST_TEST(fixture.converges());
 }

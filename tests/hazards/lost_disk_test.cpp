@@ -10,7 +10,7 @@ using namespace breakwater::pbft;
 BOOST_AUTO_TEST_SUITE(lost_disk)
 
 // A primary that lies proposes one batch to 1 and 2, and another to 2 and 3, with the network split in between.
-static void tell_two_stories_around_a_loss(Fixture& fixture, bool forgets) {
+static void equivocate_around_a_loss(Fixture& fixture, bool forgets) {
   fixture.open();
   std::uint32_t story = 0;
   for (const auto& [first, second] : {std::pair{1u, 2u}, {3u, 2u}}) {
@@ -18,36 +18,36 @@ static void tell_two_stories_around_a_loss(Fixture& fixture, bool forgets) {
     fixture.split({{0, first, second}});
     if (story == 2) {
       fixture.wipe(2);
-      if (forgets) fixture.restart_forgetful(2);
+      if (forgets) fixture.restart_with_amnesia(2);
       fixture.run_for(3000);  // it fetches slot 1 again
     }
     const BatchPtr batch = fixture.batch({fixture.reserve_request(story, 1, 100 + story)});
     for (const std::uint32_t to : {first, second}) {
-      fixture.say(0, to, fixture.pre_prepare(0, 0, 2, batch));
-      fixture.say(0, to, fixture.commit(0, 0, 2, batch->digest));
+      fixture.send_as(0, to, fixture.pre_prepare(0, 0, 2, batch));
+      fixture.send_as(0, to, fixture.commit(0, 0, 2, batch->digest));
     }
     fixture.run_for(500);
   }
 }
 
 BOOST_AUTO_TEST_CASE(hazard_19_a_lost_replica_stays_silent) {
-  Fixture fixture(group_of(4, {{0, kPuppetAfterOpening}}));
-  tell_two_stories_around_a_loss(fixture, false);
+  Fixture fixture(group_of(4, {{0, kScriptedAfterOpening}}));
+  equivocate_around_a_loss(fixture, false);
   BOOST_TEST(fixture.status(1).executed.value == 2u);
   BOOST_TEST(fixture.status(3).executed.value == 1u);  // two of four decide nothing
   BOOST_TEST(fixture.violation() == "");
 }
 
 BOOST_AUTO_TEST_CASE(hazard_19_bites_when_it_votes_as_if_nothing_was_lost) {
-  Fixture fixture(group_of(4, {{0, kPuppetAfterOpening}}));
-  tell_two_stories_around_a_loss(fixture, true);
+  Fixture fixture(group_of(4, {{0, kScriptedAfterOpening}}));
+  equivocate_around_a_loss(fixture, true);
   BOOST_TEST(fixture.violation().find("agreement violated") != std::string::npos);
 }
 
 // A later proposal must not pass for one of the new-view's O set, whose time nobody checks.
 BOOST_AUTO_TEST_CASE(a_false_time_that_came_during_the_silence) {
   auto options = group_of(4);
-  options.recollection_ticks = 120;
+  options.rollback_detection_ticks = 120;
   Fixture fixture(options);
   fixture.open(200);
   fixture.crash(0);
@@ -61,7 +61,7 @@ BOOST_AUTO_TEST_CASE(a_false_time_that_came_during_the_silence) {
   for (const std::uint32_t id : {2, 3}) fixture.restart(id);  // they vote on the proposal when their silence ends
   fixture.run_for(50);
   const AgreedTime never(UINT64_MAX);
-  fixture.say_to_all(1, fixture.pre_prepare(1, 1, n, make_batch(never, {fixture.call(0).request})));
+  fixture.broadcast_as(1, fixture.pre_prepare(1, 1, n, make_batch(never, {fixture.call(0).request})));
   fixture.run_for(5000);
   for (const std::uint32_t id : {0, 2, 3}) {
     BOOST_TEST(fixture.rejected(id, RejectReason::time_skew) > 0u);

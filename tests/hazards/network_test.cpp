@@ -126,9 +126,10 @@ BOOST_AUTO_TEST_CASE(hazard_39_stale_leader_returns) {
   BOOST_TEST(fixture.status(0).executed.value == 1u);
   BOOST_TEST(fixture.status(1).view.value == 1u);
   BOOST_TEST(fixture.has_executed(1, ClientId(2), 1));
-  fixture.reunite();
+  fixture.clear_rule();
   for (const auto& proposal : fixture.wire_of<pbft::PrePrepare>()) {
-    if (proposal->view() == ViewNumber(0) && proposal->sequence() == SequenceNumber(2)) fixture.say_to_all(0, proposal);
+    if (proposal->view() == ViewNumber(0) && proposal->sequence() == SequenceNumber(2))
+      fixture.broadcast_as(0, proposal);
   }
   fixture.run_for(10);
   for (const std::uint32_t id : {1u, 2u, 3u}) {

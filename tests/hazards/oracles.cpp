@@ -55,10 +55,10 @@ Ids Fixture::accused() const {
   return ids;
 }
 
-bool Fixture::everybody_accuses(std::uint32_t liar, const std::string& kind) const {
+bool Fixture::everybody_accuses(std::uint32_t byzantine_id, const std::string& kind) const {
   return std::ranges::all_of(correct(), [&](std::uint32_t id) {
     return !is_up(id) || std::ranges::any_of(convictions(id), [&](const Conviction& conviction) {
-      return conviction.accused == ReplicaId(liar) && conviction.kind == kind;
+      return conviction.accused == ReplicaId(byzantine_id) && conviction.kind == kind;
     });
   });
 }
@@ -102,7 +102,7 @@ std::string Fixture::forged_execution() {
     for (const ArchivedSlot& slot : archive(id)) {
       if (slot.batch == nullptr) continue;
       for (const RequestPtr& request : slot.batch->requests) {
-        if (!crypto().holds({request_statement(roster().cluster(), *request), request->signature})) {
+        if (!crypto().verifies({request_statement(roster().cluster(), *request), request->signature})) {
           return "replica " + std::to_string(id) + " executed a request that its client never signed";
         }
       }
@@ -140,7 +140,7 @@ Ids Fixture::convicted_by_transcript() const {
       if (a.statement.signer != b.statement.signer) continue;
       const auto body = bodies.find(b.statement.digest);
       const auto evidence = contradiction(a, b, body == bodies.end() ? ByteView() : ByteView(body->second));
-      if (evidence && judge(*evidence, crypto(), config(0))) convicted.insert(evidence->accused().value);
+      if (evidence && verify(*evidence, crypto(), config(0))) convicted.insert(evidence->accused().value);
     }
   }
   return convicted;

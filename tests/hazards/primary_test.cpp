@@ -39,15 +39,15 @@ BOOST_AUTO_TEST_CASE(hazard_01_bites_when_a_quorum_is_one_vote_too_small) {
 }
 
 BOOST_AUTO_TEST_CASE(hazard_02_proposal_beyond_the_window) {
-  Fixture fixture(group_of(4, {{0, kPuppetAfterOpening}}));
+  Fixture fixture(group_of(4, {{0, kScriptedAfterOpening}}));
   fixture.open();
   const std::uint64_t beyond[] = {1000, ~std::uint64_t{0} - 1, ~std::uint64_t{0}};
   for (const std::uint64_t n : beyond) {
-    fixture.say_to_all(0, fixture.pre_prepare(0, 0, n, fixture.batch({fixture.reserve_request(9, n, 500)})));
+    fixture.broadcast_as(0, fixture.pre_prepare(0, 0, n, fixture.batch({fixture.reserve_request(9, n, 500)})));
   }
   // Within the window, leaving a gap: slot 4 prepares, 2 and 3 are never proposed.
   const BatchPtr far = fixture.batch({fixture.reserve_request(9, 1, 501)});
-  fixture.say_to_all(0, fixture.pre_prepare(0, 0, 4, far));
+  fixture.broadcast_as(0, fixture.pre_prepare(0, 0, 4, far));
   fixture.run_for(100);
   BOOST_TEST(fixture.rejected_anywhere(RejectReason::outside_watermarks) == 3 * std::size(beyond));  // it did arrive
   fixture.reserve(1, 101);
@@ -155,7 +155,7 @@ BOOST_AUTO_TEST_CASE(hazard_04_correct_primary_is_not_blamed_for_what_others_kee
 // The primary behaves as if client 2 did not exist, and serves everybody else.
 static bool censored_client_is_served(Fixture& fixture, const std::vector<std::uint32_t>& told) {
   fixture.rule([](ReplicaId, ReplicaId to, const Message& message) {
-    const RequestPtr request = message.passed_on();
+    const RequestPtr request = message.relayed_client_request();
     return to != ReplicaId(0) || request == nullptr || request->client != ClientId(2);
   });
   fixture.open(64);
@@ -169,14 +169,14 @@ static bool censored_client_is_served(Fixture& fixture, const std::vector<std::u
 }
 
 BOOST_AUTO_TEST_CASE(hazard_05_censoring_primary) {
-  Fixture fixture(group_of(4, {{0, kPuppet}}));
+  Fixture fixture(group_of(4, {{0, kScripted}}));
   BOOST_TEST(censored_client_is_served(fixture, {1, 2, 3}));
   BOOST_TEST(fixture.highest_view() >= 1u);
   BOOST_TEST(fixture.heals_and_converges());
 }
 
 BOOST_AUTO_TEST_CASE(hazard_05_bites_when_too_few_replicas_run_a_timer) {
-  Fixture fixture(group_of(4, {{0, kPuppet}}));
+  Fixture fixture(group_of(4, {{0, kScripted}}));
   BOOST_TEST(!censored_client_is_served(fixture, {3}));  // one backup's timer is not enough: the client starves
   BOOST_TEST(fixture.status(1).view.value == 0u);
   BOOST_TEST(fixture.status(1).executed.value > 10u);
@@ -216,7 +216,7 @@ BOOST_AUTO_TEST_CASE(hazard_06_bites_when_client_signatures_are_not_checked) {
   for (const std::uint32_t id : {0u, 2u, 3u}) step_unchecked(rig, rig.commit(id, 0, 1, batch->digest));
   BOOST_REQUIRE(rig.executed.size() == 1u);
   const Request& executed = *rig.executed[0].batch->requests[0];
-  BOOST_TEST(!rig.crypto().holds({request_statement(rig.config.cluster, executed), executed.signature}));
+  BOOST_TEST(!rig.crypto().verifies({request_statement(rig.config.cluster, executed), executed.signature}));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

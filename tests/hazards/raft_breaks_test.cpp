@@ -37,7 +37,7 @@ BOOST_AUTO_TEST_CASE(hazard_02_raft_entries_beyond_every_log) {
                                                          std::vector<raft::Entry>{entry});
   fixture.reserve(1, 101);
   for (int i = 0; i < 300; ++i) {
-    fixture.say_to_all(0, far);
+    fixture.broadcast_as(0, far);
     fixture.world.run_for(100);
   }
   BOOST_TEST(!fixture.world.all_answered());
@@ -67,7 +67,7 @@ BOOST_AUTO_TEST_CASE(hazard_08_raft_believes_a_backdated_time) {
     const BatchPtr batch = make_batch(AgreedTime(now.value + static_cast<std::uint64_t>(after_the_hold_us)),
                                       {fixture.world.call(call).request});
     const ViewNumber term = fixture.world.status(0).view;
-    fixture.say_to_all(
+    fixture.broadcast_as(
         0, std::make_shared<raft::AppendEntries>(ReplicaId(0), term, SequenceNumber(3), term, SequenceNumber(4),
                                                  std::uint64_t{1}, now, std::vector<raft::Entry>{{term, batch}}));
     BOOST_TEST_REQUIRE(fixture.answered());

@@ -9,12 +9,12 @@ using namespace sim;
 
 namespace {
 
-ClusterOptions raft_group(Liars liars, std::uint32_t replicas, std::uint64_t seed) {
+ClusterOptions raft_group(Strategies strategies, std::uint32_t replicas, std::uint64_t seed) {
   ClusterOptions options;
   options.engine = Engines::raft;
   options.replicas = replicas;
   options.seed = seed;
-  options.byzantine = std::move(liars);
+  options.byzantine = std::move(strategies);
   return options;
 }
 
@@ -28,8 +28,8 @@ PlanOptions raft_worlds(std::uint32_t replicas, Profile profile) {
 
 }  // namespace
 
-RaftFixture::RaftFixture(Liars liars, std::uint32_t replicas, std::uint64_t seed)
-    : world(raft_group(std::move(liars), replicas, seed)), replicas_(replicas) {
+RaftFixture::RaftFixture(Strategies strategies, std::uint32_t replicas, std::uint64_t seed)
+    : world(raft_group(std::move(strategies), replicas, seed)), replicas_(replicas) {
   world.observe(oracles);
 }
 
@@ -58,9 +58,9 @@ std::vector<std::uint32_t> RaftFixture::correct() const {
   return ids;
 }
 
-void RaftFixture::say_to_all(std::uint32_t liar, const MessagePtr& message) {
+void RaftFixture::broadcast_as(std::uint32_t byzantine_id, const MessagePtr& message) {
   for (std::uint32_t id = 0; id < replicas_; ++id) {
-    if (id != liar) world.inject(ReplicaId(liar), ReplicaId(id), message);
+    if (id != byzantine_id) world.inject(ReplicaId(byzantine_id), ReplicaId(id), message);
   }
 }
 
@@ -93,9 +93,9 @@ std::set<booking::BookingNumber> RaftFixture::buyers_of(const std::string& suite
   return buyers;
 }
 
-std::uint64_t first_seed_that_violates(const std::string& property, const Liars& liars, Profile profile) {
+std::uint64_t first_seed_that_violates(const std::string& property, const Strategies& strategies, Profile profile) {
   PlanOptions options = raft_worlds(3, profile);
-  options.byzantine = liars;
+  options.byzantine = strategies;
   for (std::uint64_t seed = 1; seed <= 1000; ++seed) {
     const auto violation = run(make_plan(seed, options)).violation;
     if (!violation || violation->property != property) continue;
@@ -112,7 +112,7 @@ void expect_worlds_hold(const std::set<FaultKind>& kinds, std::uint32_t replicas
     Plan plan = make_plan(seed, raft_worlds(replicas, Profile::brutal));
     std::erase_if(plan.faults, [&](const FaultEvent& fault) {
       const bool ends =
-          fault.kind == FaultKind::restart || fault.kind == FaultKind::heal || fault.kind == FaultKind::disk_room;
+          fault.kind == FaultKind::restart || fault.kind == FaultKind::heal || fault.kind == FaultKind::disk_freed;
       return !ends && !kinds.contains(fault.kind);
     });
     ClusterOptions& o = plan.options;

@@ -12,12 +12,12 @@
 
 namespace breakwater::hazards {
 
-using Liars = std::map<std::uint32_t, std::string>;
+using Strategies = std::map<std::uint32_t, std::string>;
 
 // One group, the oracles that watch its correct replicas, and a test that may speak for the liar. One thread.
 class RaftFixture {
  public:
-  explicit RaftFixture(Liars liars = {}, std::uint32_t replicas = 3, std::uint64_t seed = 1);
+  explicit RaftFixture(Strategies strategies = {}, std::uint32_t replicas = 3, std::uint64_t seed = 1);
 
   sim::Cluster world;
   sim::RaftOracles oracles;
@@ -29,7 +29,7 @@ class RaftFixture {
   bool waits_until_leads(std::uint32_t id);
   std::vector<std::uint32_t> correct() const;
   // Sends a message from the liar to all replicas at once.
-  void say_to_all(std::uint32_t liar, const MessagePtr& message);
+  void broadcast_as(std::uint32_t byzantine_id, const MessagePtr& message);
 
   // What one replica's archive holds, by slot.
   std::vector<raft::ArchivedEntry> archive(std::uint32_t id);
@@ -41,7 +41,7 @@ class RaftFixture {
 };
 
 // The first of 1,000 seeds whose world of three replicas violates `property`, or 0 if there is none.
-std::uint64_t first_seed_that_violates(const std::string& property, const Liars& liars,
+std::uint64_t first_seed_that_violates(const std::string& property, const Strategies& strategies,
                                        sim::Profile profile = sim::Profile::calm);
 
 // Runs swarm worlds without liars, in which only these kinds of fault begin and end. Fails the test case if a property

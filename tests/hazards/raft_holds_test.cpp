@@ -32,7 +32,7 @@ BOOST_AUTO_TEST_CASE(hazard_07_raft_replayed_request_executes_once) {
   const RequestPtr again = fixture.world.call(call).request;
   const ViewNumber term = fixture.world.status(0).view;
   const BatchPtr batch = make_batch(AgreedTime(sim::Cluster::kEpochUs + fixture.world.now_ms() * 1000), {again});
-  fixture.say_to_all(
+  fixture.broadcast_as(
       0, std::make_shared<raft::AppendEntries>(ReplicaId(0), term, SequenceNumber(3), term, SequenceNumber(4),
                                                std::uint64_t{1}, batch->time, std::vector<raft::Entry>{{term, batch}}));
   fixture.reserve(2, 102, "S11");
@@ -109,7 +109,7 @@ BOOST_AUTO_TEST_CASE(hazard_32_raft_clocks_astray) {
   expect_worlds_hold({FaultKind::skew_clock, FaultKind::freeze_clock}, 3);
 }
 
-BOOST_AUTO_TEST_CASE(hazard_35_raft_request_numbers_far_ahead) { expect_worlds_hold({FaultKind::lying_client}, 3); }
+BOOST_AUTO_TEST_CASE(hazard_35_raft_request_numbers_far_ahead) { expect_worlds_hold({FaultKind::byzantine_client}, 3); }
 
 BOOST_AUTO_TEST_CASE(hazard_38_raft_last_suite_raced) {
   RaftFixture fixture;

@@ -4,20 +4,23 @@
 #include "faults/sim/plan/plan_changes.hpp"
 #include "raft/messages.hpp"
 #include "replica/membership/past_memberships.hpp"
-#include "tests/support/changing_world.hpp"
+#include "tests/support/reconfig_cluster.hpp"
 
 namespace breakwater::hazards::reconfiguration_test {
 
 using sim::Engines;
 using testing::changing;
-using testing::ChangingWorld;
+using testing::ReconfigCluster;
 
 BOOST_AUTO_TEST_SUITE(reconfiguration)
 
 BOOST_AUTO_TEST_CASE(a_member_that_alone_got_the_last_slot_stays_and_serves_it) {
-  ChangingWorld world(changing(Engines::pbft, 0));
-  sim::stage_reconfiguration(
-      world, {.liar = 0, .gets_commits = 0b0010, .hears_liar = 0b1110, .is_heard = 0b1110, .crash = {}});
+  ReconfigCluster world(changing(Engines::pbft, 0));
+  sim::apply_reconfiguration_schedule(world, {.byzantine_id = 0,
+                                              .gets_commits = 0b0010,
+                                              .gets_byzantine_vote = 0b1110,
+                                              .vote_delivered_from = 0b1110,
+                                              .crash = {}});
   BOOST_REQUIRE(world.soon([&] { return world.replica(1).group().end().has_value(); }));
   world.run_for(300);
   BOOST_TEST(world.configurations() == 1u);
@@ -25,38 +28,38 @@ BOOST_AUTO_TEST_CASE(a_member_that_alone_got_the_last_slot_stays_and_serves_it) 
   world.crash(0);
   world.heal();
   BOOST_TEST(world.soon([&] { return world.configurations() == 2 && world.has_begun(); }));
-  world.judge();
+  world.check_safe_and_live();
 }
 
 BOOST_AUTO_TEST_CASE(a_genuine_certificate_fits_no_other_successor) {
-  ChangingWorld world(changing(Engines::pbft, 3));
-  const Reconfigure order = world.prepare({});
+  ReconfigCluster world(changing(Engines::pbft, 3));
+  const Reconfigure reconfigure = world.prepare({});
   world.isolate(2);
-  world.ask_group(order);
+  world.ask_group(reconfigure);
   BOOST_REQUIRE(world.soon([&] { return world.configurations() == 2; }));
   const Reconfiguration genuine = world.history().reconfigurations().at(0);
   std::vector<Reconfiguration> forged(4, genuine);
   forged[0].next.first = ReplicaId(3);
   forged[1].slot = genuine.slot.next();
   forged[2].root = hash("another state", {});
-  forged[3].is_break = true;
+  forged[3].is_restore = true;
   const auto believes = [&](const Reconfiguration& reconfiguration) {
     world.inject(ReplicaId(3), ReplicaId(2),
-                 std::make_shared<ChainMessage>(ReplicaId(3), ChainAnswer{{reconfiguration}}));
+                 std::make_shared<ChainMessage>(ReplicaId(3), ChainResponse{{reconfiguration}}));
     world.run_for(10);
     return !world.reconfigurator(2).chain().reconfigurations().empty();
   };
   for (const Reconfiguration& reconfiguration : forged) BOOST_TEST(!believes(reconfiguration));
   BOOST_TEST(believes(genuine));
-  world.judge();
+  world.check_safe_and_live();
 }
 
 // Four become seven. Member 2 never saw the last slot, member 3 lies, and then member 1 falls to a thief.
 BOOST_AUTO_TEST_CASE(liars_and_a_late_member_cannot_revive_a_configuration) {
-  ChangingWorld world(changing(Engines::pbft, 3));
-  const Reconfigure order = world.prepare({.add = {4, 5, 6}});
+  ReconfigCluster world(changing(Engines::pbft, 3));
+  const Reconfigure reconfigure = world.prepare({.add = {4, 5, 6}});
   world.isolate(2);
-  world.ask_group(order);
+  world.ask_group(reconfigure);
   world.run_for(500);
   const Configuration& first = world.history().entries().front().configuration;
   for (const std::uint32_t id : {0u, 1u}) {
@@ -67,17 +70,17 @@ BOOST_AUTO_TEST_CASE(liars_and_a_late_member_cannot_revive_a_configuration) {
   world.run_for(10);
   BOOST_TEST(world.chain_of(9).reconfigurations().empty());
   BOOST_TEST(world.rejected(2, RejectReason::bad_certificate) == 1u);
-  world.judge();
+  world.check_safe_and_live();
 }
 
 // Each member dies at each of its next transactions and sends, and starts again at once.
 BOOST_AUTO_TEST_CASE(nothing_above_the_last_slot_survives_a_crash) {
   for (std::uint32_t trial = 0; trial < 24; ++trial) {
     BOOST_TEST_INFO_SCOPE("trial " << trial);
-    ChangingWorld world(changing(Engines::pbft));
-    const Reconfigure order = world.prepare({});
+    ReconfigCluster world(changing(Engines::pbft));
+    const Reconfigure reconfigure = world.prepare({});
     std::size_t ordered = 0, sale = 0;
-    world.decide_in_reverse([&] { ordered = world.submit_to_group(0, order); }, [&] { sale = world.reserve(1); });
+    world.decide_in_reverse([&] { ordered = world.submit_to_group(0, reconfigure); }, [&] { sale = world.reserve(1); });
     const std::uint32_t victim = trial % 2, step = trial / 4;
     if (trial / 2 % 2 == 0) world.crash_at_commit(victim, step);
     else world.crash_before_send(victim, step);
@@ -86,12 +89,12 @@ BOOST_AUTO_TEST_CASE(nothing_above_the_last_slot_survives_a_crash) {
     BOOST_REQUIRE(world.soon([&] { return world.all_answered() && world.has_begun(); }));
     BOOST_TEST((world.history().latest().base == world.call(ordered).sequence));
     BOOST_TEST((world.call(sale).sequence > world.call(ordered).sequence));
-    world.judge();
+    world.check_safe_and_live();
   }
 }
 
 BOOST_AUTO_TEST_CASE(a_request_crosses_the_reconfiguration_and_convicts_nobody) {
-  ChangingWorld world(changing(Engines::pbft));
+  ReconfigCluster world(changing(Engines::pbft));
   const RequestPtr request = world.make_signed_request(1, 1, booking::Reserve{{"V", std::nullopt, "A"}, 77});
   BOOST_REQUIRE(world.changes({.first = 2}));
   world.send_to_members(request);
@@ -101,29 +104,30 @@ BOOST_AUTO_TEST_CASE(a_request_crosses_the_reconfiguration_and_convicts_nobody) 
     BOOST_TEST(world.convictions(id).empty());
     BOOST_TEST(world.status(id).view.value == 0u);
   }
-  world.judge();
+  world.check_safe_and_live();
 }
 
 BOOST_AUTO_TEST_CASE(all_are_ready_or_named_as_absent) {
-  ChangingWorld world(changing(Engines::pbft));
+  ReconfigCluster world(changing(Engines::pbft));
   const sim::Operator& at_work = world.change({.add = {4, 5, 6}});
   world.run_for(10);
   world.crash(5);
   world.crash(6);
   world.run_for(1000);
   const std::set<ReplicaId> gone{ReplicaId(5), ReplicaId(6)};
-  BOOST_TEST((world.ask_group(at_work.order(), sim::kSecondOperator) == GroupResult{GroupReason::not_ready, 0, gone}));
+  BOOST_TEST(
+      (world.ask_group(at_work.reconfigure(), sim::kSecondOperator) == GroupResult{GroupReason::not_ready, 0, gone}));
   PlannedChange three_absent = at_work.plan();
   three_absent.absent = {ReplicaId(4), ReplicaId(5), ReplicaId(6)};
   BOOST_TEST((world.ask_group(Approve{three_absent}, sim::kSecondOperator)->reason == GroupReason::cannot_start));
   BOOST_TEST(world.soon([&] { return at_work.has_succeeded(); }));
   BOOST_TEST((at_work.plan().absent == gone));
-  world.judge();
+  world.check_safe_and_live();
 }
 
 // The leader gives one follower another sale. That breaks Raft's promise, so the oracles are not asked.
 BOOST_AUTO_TEST_CASE(a_raft_member_with_another_state_takes_the_right_one_into_pbft) {
-  ChangingWorld world(changing(Engines::raft));
+  ReconfigCluster world(changing(Engines::raft));
   const std::uint32_t leader = world.leader(), odd = (leader + 1) % 3;
   const RequestPtr other = world.make_signed_request(2, 1, booking::Reserve{{"V", std::nullopt, "A"}, 77});
   world.filter([&](ReplicaId from, ReplicaId to, const Message& m) {
@@ -142,7 +146,7 @@ BOOST_AUTO_TEST_CASE(a_raft_member_with_another_state_takes_the_right_one_into_p
   const sim::Operator& at_work = world.change({.add = {3}, .engine = "pbft"});
   world.run_for(1000);
   const GroupResult refusal{GroupReason::not_ready, 0, {ReplicaId(odd)}};
-  BOOST_TEST((world.ask_group(at_work.order(), sim::kSecondOperator) == refusal));
+  BOOST_TEST((world.ask_group(at_work.reconfigure(), sim::kSecondOperator) == refusal));
   BOOST_REQUIRE(world.soon([&] { return at_work.has_succeeded() && world.has_begun(); }));
   BOOST_TEST((world.replica(odd).state_digest() == world.replica(leader).state_digest()));
   world.crash(3);  // now it is needed
@@ -154,7 +158,7 @@ BOOST_AUTO_TEST_CASE(a_raft_member_with_another_state_takes_the_right_one_into_p
   const Store store = Store::open(world.disk(odd), {chain.group(), ReplicaId(odd)}).value();
   const MembershipRecord without_a_past{chain.latest().name, false, SequenceNumber(0)};
   BOOST_TEST((voted_in(store, without_a_past, chain).value() == std::set{chain.group()}));
-  const std::vector<GivenUpState> given_up = given_up_states(store).value();
+  const std::vector<AbandonedState> given_up = abandoned_states(store).value();
   BOOST_REQUIRE(!given_up.empty());
   BOOST_TEST(
       (given_up.back().chain_entry == chain.group() && given_up.back().root != chain.reconfigurations().front().root));
@@ -162,10 +166,10 @@ BOOST_AUTO_TEST_CASE(a_raft_member_with_another_state_takes_the_right_one_into_p
 
 // Whoever kept the signatures could order that plan later, and nobody would have its keys.
 BOOST_AUTO_TEST_CASE(a_key_that_has_signed_readiness_outlives_its_plan) {
-  ChangingWorld world(changing(Engines::pbft));
-  const Reconfigure order = world.prepare({});
+  ReconfigCluster world(changing(Engines::pbft));
+  const Reconfigure reconfigure = world.prepare({});
   const PublicKeys planned = world.replica(1).group().plan()->next.member(ReplicaId(1))->keys();
-  BOOST_TEST((world.ask_group(Approve{DropPlan{order.plan}}) == GroupResult{}));
+  BOOST_TEST((world.ask_group(Approve{DropPlan{reconfigure.plan}}) == GroupResult{}));
   for (int round = 0; round < 2; ++round) {
     world.run_for(31'000);
     for (int i = 0; i < 20; ++i)
@@ -179,7 +183,7 @@ BOOST_AUTO_TEST_CASE(a_key_that_has_signed_readiness_outlives_its_plan) {
 BOOST_AUTO_TEST_CASE(one_operator_cannot_add_another) {
   sim::ClusterOptions options = changing(Engines::pbft);
   options.operators_needed = 2;
-  ChangingWorld world(options);
+  ReconfigCluster world(options);
   const Approve add{AddClient{"accomplice", ClientRole::operator_role, SecretKeys::random().public_keys()}};
   const std::size_t before = world.replica(0).group().clients().size();
   for (int again = 0; again < 2; ++again)
@@ -187,12 +191,12 @@ BOOST_AUTO_TEST_CASE(one_operator_cannot_add_another) {
   BOOST_TEST((world.ask_group(add, 1)->reason == GroupReason::not_permitted));
   BOOST_TEST(world.replica(0).group().clients().size() == before);
   BOOST_TEST((world.ask_group(add, sim::kSecondOperator) == GroupResult{}));
-  world.judge();
+  world.check_safe_and_live();
   BOOST_TEST(world.replica(0).group().clients().size() == before + 1);
 }
 
 BOOST_AUTO_TEST_CASE(a_request_just_behind_its_keys_rotation_runs_once_under_the_new_key) {
-  ChangingWorld world(changing(Engines::pbft));
+  ReconfigCluster world(changing(Engines::pbft));
   const Approve rotation{
       RotateClient{sim::client_name(ClientId(5)), KeyVersion(0), SecretKeys::random().public_keys()}};
   world.give_next_key(5);
@@ -203,12 +207,12 @@ BOOST_AUTO_TEST_CASE(a_request_just_behind_its_keys_rotation_runs_once_under_the
   BOOST_TEST(world.call(sale).number.value == 1u);
   BOOST_TEST(key_version_of(world.call(sale).request->body).value == 1u);
   BOOST_TEST(world.convictions(1).empty());
-  world.judge();
+  world.check_safe_and_live();
 }
 
 // Seed 20244 of `changes`: the simulated client took the key of a second rotation, which nobody ever approved.
 BOOST_AUTO_TEST_CASE(a_refused_client_takes_no_key_that_was_only_proposed) {
-  ChangingWorld world(changing(Engines::pbft));
+  ReconfigCluster world(changing(Engines::pbft));
   const Approve rotation{
       RotateClient{sim::client_name(ClientId(5)), KeyVersion(0), SecretKeys::random().public_keys()}};
   BOOST_TEST((world.ask_group(rotation) == GroupResult{}));
@@ -222,7 +226,7 @@ BOOST_AUTO_TEST_CASE(a_refused_client_takes_no_key_that_was_only_proposed) {
 // Two backups hear a badly signed request from its desk, and the primary proposes it to them. If they prepared it, the
 // next view would need the third backup to take a body whose signature it cannot accept.
 BOOST_AUTO_TEST_CASE(a_request_that_two_backups_only_heard_does_not_stop_the_next_view) {
-  ChangingWorld world(changing(Engines::pbft, 0));
+  ReconfigCluster world(changing(Engines::pbft, 0));
   Request heard = *world.make_signed_request(5, 1, booking::Reserve{{"V", std::nullopt, "A"}, 900});
   heard.signature.bytes[0] ^= 1;
   const auto request = std::make_shared<const Request>(heard);
@@ -245,11 +249,11 @@ BOOST_AUTO_TEST_CASE(a_request_that_two_backups_only_heard_does_not_stop_the_nex
   BOOST_TEST(!was_prepared);
   BOOST_TEST((world.status(1).suspects.size() == 1u && world.status(2).suspects.size() == 1u));
   world.crash(0);
-  world.judge();
+  world.check_safe_and_live();
 }
 
 BOOST_AUTO_TEST_CASE(a_high_term_does_not_outlast_its_configuration) {
-  ChangingWorld world(changing(Engines::raft));
+  ReconfigCluster world(changing(Engines::raft));
   for (int terms = 0; terms < 4; ++terms) {
     const std::uint32_t leader = world.leader();
     world.crash(leader);
@@ -263,26 +267,26 @@ BOOST_AUTO_TEST_CASE(a_high_term_does_not_outlast_its_configuration) {
   BOOST_TEST(!world.call(sale).broadcast);
   BOOST_TEST(world.leader() == 3u);
   BOOST_TEST(world.status(0).view.value == 0u);
-  world.judge();
+  world.check_safe_and_live();
 }
 
 // Only those who left have the last slot.
 BOOST_AUTO_TEST_CASE(every_member_is_exchanged_at_once) {
   for (const Engines engine : {Engines::pbft, Engines::raft}) {
-    ChangingWorld world(changing(engine));
+    ReconfigCluster world(changing(engine));
     const std::uint32_t n = world.replicas();
-    const Reconfigure order = world.prepare({.add = {n, n + 1, n + 2, n + 3}, .remove = {0, 1, 2, n - 1}});
+    const Reconfigure reconfigure = world.prepare({.add = {n, n + 1, n + 2, n + 3}, .remove = {0, 1, 2, n - 1}});
     world.filter([n](ReplicaId from, ReplicaId to, const Message&) { return (from.value < n) == (to.value < n); });
-    world.ask_group(order);
+    world.ask_group(reconfigure);
     world.run_for(500);
     BOOST_TEST(world.is_up(0));
-    world.judge();
+    world.check_safe_and_live();
     BOOST_TEST(world.soon([&] { return !world.is_up(0) && !world.is_up(1) && !world.is_up(2); }));
   }
 }
 
 BOOST_AUTO_TEST_CASE(at_max_f_members_move_under_their_ids) {
-  ChangingWorld world(changing(Engines::pbft));
+  ReconfigCluster world(changing(Engines::pbft));
   PlannedChange plan = world.work_on({.stops_before = sim::Change::Step::approval}).plan();
   plan.next.replicas.at(ReplicaId(1)).host = "elsewhere";
   BOOST_TEST((world.ask_group(Approve{plan}) == GroupResult{}));
@@ -292,25 +296,25 @@ BOOST_AUTO_TEST_CASE(at_max_f_members_move_under_their_ids) {
 
 // The liar gives its end vote to member 1 only, whose farewell is lost. The other two still reach a quorum.
 BOOST_AUTO_TEST_CASE(members_that_lack_an_end_vote_ask_for_the_chain) {
-  ChangingWorld world(changing(Engines::pbft, 0));
-  const Reconfigure order = world.prepare({});
+  ReconfigCluster world(changing(Engines::pbft, 0));
+  const Reconfigure reconfigure = world.prepare({});
   bool are_answers_lost = true;
   world.filter([&](ReplicaId, ReplicaId to, const Message& m) {
-    const bool is_answer = chain_body<ChainAnswer>(m) != nullptr;
+    const bool is_answer = chain_body<ChainResponse>(m) != nullptr;
     if (!is_answer && chain_body<EndVote>(m) == nullptr) return true;
     return is_answer ? !are_answers_lost && to.value != 0 : to.value == 1;
   });
-  world.ask_group(order);
+  world.ask_group(reconfigure);
   world.run_for(500);
   BOOST_TEST(world.reconfigurator(1).chain().reconfigurations().size() == 1u);
   BOOST_TEST(world.reconfigurator(2).chain().reconfigurations().empty());
   are_answers_lost = false;
   BOOST_TEST(world.soon([&] { return world.has_begun(); }));
-  world.judge();
+  world.check_safe_and_live();
 }
 
 BOOST_AUTO_TEST_CASE(what_an_old_key_signed_harms_nobody_in_the_next_configuration) {
-  ChangingWorld world(changing(Engines::pbft, 3));
+  ReconfigCluster world(changing(Engines::pbft, 3));
   const auto contradict = [&] {
     const SequenceNumber n = world.replica(1).executed().next();
     for (const std::string_view batch : {"one", "another"}) {
@@ -331,24 +335,24 @@ BOOST_AUTO_TEST_CASE(what_an_old_key_signed_harms_nobody_in_the_next_configurati
   world.restart(1);
   BOOST_TEST(world.status(1).suspects.empty());
   BOOST_TEST((proofs > 0 && world.convictions(1).size() == proofs));
-  world.judge();
+  world.check_safe_and_live();
 }
 
 BOOST_AUTO_TEST_CASE(the_primarys_disk_dies_at_any_moment_of_a_change_of_keys) {
   for (const Engines engine : {Engines::pbft, Engines::raft}) {
     for (std::uint64_t after_ms = 0; after_ms <= 150; after_ms += 10) {
       BOOST_TEST_INFO_SCOPE("after " << after_ms << " ms");
-      ChangingWorld world(changing(engine));
+      ReconfigCluster world(changing(engine));
       const std::uint32_t primary = world.leader();
       world.change({.replaces_lost = false});
       world.run_for(after_ms);
       world.wipe(primary);
       BOOST_TEST(world.is_lost(primary));
       BOOST_TEST(world.soon([&] { return world.are_operators_done(); }));
-      world.judge();
+      world.check_safe_and_live();
       BOOST_TEST(world.changes({}));
       world.crash((primary + 1) % 3);  // now the replacement is needed
-      world.judge();
+      world.check_safe_and_live();
     }
   }
 }
@@ -356,7 +360,7 @@ BOOST_AUTO_TEST_CASE(the_primarys_disk_dies_at_any_moment_of_a_change_of_keys) {
 BOOST_AUTO_TEST_CASE(two_changes_overlap_while_a_link_is_cut) {
   for (std::uint64_t after_ms = 0; after_ms <= 120; after_ms += 20) {
     BOOST_TEST_INFO_SCOPE("after " << after_ms << " ms");
-    ChangingWorld world(changing(Engines::pbft));
+    ReconfigCluster world(changing(Engines::pbft));
     world.filter([](ReplicaId from, ReplicaId to, const Message&) { return from.value * to.value != 2; });  // 1 and 2
     world.change({.first = 1});
     world.run_for(after_ms);
@@ -365,25 +369,25 @@ BOOST_AUTO_TEST_CASE(two_changes_overlap_while_a_link_is_cut) {
     world.heal();
     BOOST_TEST(world.soon([&] { return world.are_operators_done() && world.has_begun(); }));
     BOOST_TEST(world.configurations() > 1u);
-    world.judge();
+    world.check_safe_and_live();
   }
 }
 
 BOOST_AUTO_TEST_CASE(new_rules_begin_only_when_the_programs_know_them) {
-  ChangingWorld world(changing(Engines::pbft));
+  ReconfigCluster world(changing(Engines::pbft));
   for (std::uint32_t host = 0; host < 4; ++host) {
     if (host == 2) BOOST_TEST(!world.changes({.rules = kOldestRules + 1}));
     world.crash(host);
     world.install_program(host, kOldestRules + 1);
     world.restart(host);
-    world.judge();
+    world.check_safe_and_live();
     BOOST_TEST(world.history().latest().configuration.rules == kOldestRules);
   }
   BOOST_TEST(world.changes({.rules = kOldestRules + 1}));
   world.crash(3);
   world.install_program(3, kOldestRules);
   BOOST_TEST(!world.try_restart(3));
-  world.judge();
+  world.check_safe_and_live();
 }
 
 BOOST_AUTO_TEST_SUITE_END()

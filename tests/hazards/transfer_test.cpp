@@ -39,8 +39,8 @@ BOOST_AUTO_TEST_CASE(a_window_missed_is_fetched_and_not_executed) {
 
 BOOST_AUTO_TEST_CASE(hazard_17_a_lying_donor_is_found_out) {
   std::uint64_t found_out = 0;
-  for (const std::uint32_t liar : {0u, 1u, 2u}) {
-    Fixture fixture(group_of(4, {{liar, "bad-transfer"}}));
+  for (const std::uint32_t byzantine_id : {0u, 1u, 2u}) {
+    Fixture fixture(group_of(4, {{byzantine_id, "bad-transfer"}}));
     miss_a_window(fixture, 3);
     BOOST_TEST(fixture.heals_and_converges());
     BOOST_TEST(!has_all_slots(fixture, 3));
@@ -61,7 +61,7 @@ BOOST_AUTO_TEST_CASE(hazard_17_bites_with_liars_alone) {
   fixture.run_for(20'000);
   BOOST_TEST(fixture.rejected(3, RejectReason::bad_chunk) > 0u);
   BOOST_TEST(fixture.status(3).executed.value < fixture.status(0).executed.value);
-  fixture.reunite();
+  fixture.clear_rule();
   BOOST_TEST(fixture.heals_and_converges());
 }
 

@@ -50,7 +50,7 @@ class Twin final : private MessageSender {
  private:
   void send(std::optional<ReplicaId> to, const MessagePtr& message) override {
     for (const std::uint32_t partner : partners_) {
-      if (!to || to->value == partner) world_.say(id_, partner, message);
+      if (!to || to->value == partner) world_.send_as(id_, partner, message);
     }
   }
   void reply(const Reply&) override {}
@@ -97,7 +97,7 @@ BOOST_AUTO_TEST_CASE(hazard_18_twins) {
   const Ids twin{0};
   Ids accused;  // some hear of the other proposal only when the slot is decided
   for (std::uint64_t seed = 1; seed <= 4; ++seed) {
-    sim::ClusterOptions options = group_of(4, {{0, kPuppet}});
+    sim::ClusterOptions options = group_of(4, {{0, kScripted}});
     options.seed = seed;
     Fixture fixture(options);
     lead_two_ways(fixture);
@@ -112,7 +112,7 @@ BOOST_AUTO_TEST_CASE(hazard_18_twins) {
 }
 
 BOOST_AUTO_TEST_CASE(hazard_18_bites_when_a_quorum_is_one_vote_too_small) {
-  Fixture fixture(group_of(4, {{0, kPuppet}}, 2));
+  Fixture fixture(group_of(4, {{0, kScripted}}, 2));
   lead_two_ways(fixture);
   BOOST_TEST(fixture.violation().find("agreement violated") != std::string::npos);
   BOOST_TEST(fixture.double_sale().find("sold 2 times") != std::string::npos);

@@ -28,7 +28,7 @@ static void lose_proposals_of_0(Fixture& fixture) {
 // The liar claims that another batch was prepared in slot 1. It shows only its own vote, or forged signatures.
 BOOST_AUTO_TEST_CASE(hazard_11_view_change_with_a_bogus_prepared_certificate) {
   for (const bool is_forged : {false, true}) {
-    Fixture fixture(group_of(4, {{3, kPuppet}}));
+    Fixture fixture(group_of(4, {{3, kScripted}}));
     fixture.open();
     const Digest other = hash("another batch", {});
     PreparedCertificate bogus{fixture.sign(StatementKind::pre_prepare, 0, 0, 1, other), {}};
@@ -37,12 +37,12 @@ BOOST_AUTO_TEST_CASE(hazard_11_view_change_with_a_bogus_prepared_certificate) {
     bogus.prepares = {without_signer(vote.statement), {{ReplicaId(3), vote.signature}}};
     if (is_forged) bogus.prepares.entries = {{ReplicaId(1), {}}, {ReplicaId(2), {}}};
     const MessagePtr lie = view_change(fixture, 3, 1, {std::nullopt, {bogus}});
-    fixture.say_to_all(3, lie);
+    fixture.broadcast_as(3, lie);
     lose_proposals_of_0(fixture);
     fixture.reserve(1, 101);
     BOOST_TEST(fixture.answered());  // only the valid view-changes count
     BOOST_TEST(fixture.highest_view() == 1u);
-    fixture.say_to_all(3, lie);  // the others are now in that view, so they read the body
+    fixture.broadcast_as(3, lie);  // the others are now in that view, so they read the body
     fixture.run_for(50);
     BOOST_TEST(fixture.everybody_accuses(3, "bad_view_change"));
     BOOST_TEST(fixture.accused() == Ids{3}, boost::test_tools::per_element());
@@ -67,12 +67,12 @@ BOOST_AUTO_TEST_CASE(hazard_11_bites_when_a_certificate_needs_no_prepares) {
 static const std::uint64_t kViews[] = {1, 2, 3, 10, 100, 1000, 10'000, 100'000, 1'000'000};
 
 BOOST_AUTO_TEST_CASE(hazard_12_view_changes_for_a_million_views) {
-  Fixture fixture(group_of(4, {{3, kPuppet}}));
+  Fixture fixture(group_of(4, {{3, kScripted}}));
   fixture.open();
-  for (std::uint64_t view = 1; view <= 2000; ++view) fixture.say_to_all(3, view_change(fixture, 3, view, {}));
-  for (const std::uint64_t view : kViews) fixture.say_to_all(3, view_change(fixture, 3, view + 2000, {}));
+  for (std::uint64_t view = 1; view <= 2000; ++view) fixture.broadcast_as(3, view_change(fixture, 3, view, {}));
+  for (const std::uint64_t view : kViews) fixture.broadcast_as(3, view_change(fixture, 3, view + 2000, {}));
   fixture.run_for(50);
-  for (std::uint64_t view = 1; view <= 2000; ++view) fixture.say_to_all(3, view_change(fixture, 3, view, {}));
+  for (std::uint64_t view = 1; view <= 2000; ++view) fixture.broadcast_as(3, view_change(fixture, 3, view, {}));
   fixture.run_for(50);
   BOOST_TEST(fixture.rejected_anywhere(RejectReason::superseded) == 3 * 2000u);  // each signer's highest is kept
   fixture.reserve(1, 101);
@@ -106,7 +106,7 @@ BOOST_AUTO_TEST_CASE(hazard_13_new_view_of_a_non_primary_or_with_too_few_view_ch
 
 // Two of three view-changes show that slot 1 was prepared. The liar's new-view ignores that.
 BOOST_AUTO_TEST_CASE(hazard_13_new_view_that_omits_a_prepared_batch) {
-  Fixture fixture(group_of(4, {{1, kPuppetAfterOpening}}));
+  Fixture fixture(group_of(4, {{1, kScriptedAfterOpening}}));
   fixture.open();
   lose_proposals_of_0(fixture);
   fixture.reserve(1, 101);
@@ -123,7 +123,7 @@ BOOST_AUTO_TEST_CASE(hazard_13_new_view_that_omits_a_prepared_batch) {
   BOOST_REQUIRE(!body.view_changes[0]->body.prepared.empty());
   Bytes encoded = encode_body(body);
   const SignedStatement header = fixture.sign(StatementKind::new_view, 1, 1, 0, new_view_body_digest(encoded));
-  fixture.say_to_all(1, std::make_shared<NewView>(header, std::move(body), std::move(encoded)));
+  fixture.broadcast_as(1, std::make_shared<NewView>(header, std::move(body), std::move(encoded)));
   BOOST_TEST(fixture.answered());
   BOOST_TEST(fixture.rejected_anywhere(RejectReason::bad_new_view) > 0u);
   BOOST_TEST(fixture.everybody_accuses(1, "bad_new_view"));
@@ -155,7 +155,7 @@ BOOST_AUTO_TEST_CASE(hazard_13_bites_when_two_view_changes_are_enough) {
 
 // The liar never sends slot 2's body to replica 3, and leaves. The others carry the digest into the new view.
 BOOST_AUTO_TEST_CASE(hazard_15_digest_carried_over_body_withheld) {
-  Fixture fixture(group_of(4, {{0, kPuppetAfterOpening}}));
+  Fixture fixture(group_of(4, {{0, kScriptedAfterOpening}}));
   fixture.open();
   const BatchPtr batch = fixture.batch({fixture.reserve_request(1, 1, 101)});
   bool withheld = true;
@@ -164,7 +164,7 @@ BOOST_AUTO_TEST_CASE(hazard_15_digest_carried_over_body_withheld) {
     const bool carries = name == "pre-prepare" || name == "batch-body" || name == "decided-slot";
     return !(withheld && to == ReplicaId(3) && carries);
   });
-  for (const std::uint32_t to : {1u, 2u}) fixture.say(0, to, fixture.pre_prepare(0, 0, 2, batch));
+  for (const std::uint32_t to : {1u, 2u}) fixture.send_as(0, to, fixture.pre_prepare(0, 0, 2, batch));
   fixture.run_for(500);
   fixture.reserve(2, 102);
   BOOST_REQUIRE(fixture.run_until(

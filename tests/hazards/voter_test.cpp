@@ -25,8 +25,8 @@ BOOST_AUTO_TEST_CASE(hazard_10_backup_votes_for_two_digests) {
 }
 
 // The liars propose and vote one thing to one side, another to the other, with the network split between the sides.
-static void tell_two_stories(Fixture& fixture, const Ids& liars, const std::vector<std::uint32_t>& a,
-                             const std::vector<std::uint32_t>& b) {
+static void equivocate(Fixture& fixture, const Ids& liars, const std::vector<std::uint32_t>& a,
+                       const std::vector<std::uint32_t>& b) {
   fixture.open();
   fixture.split({a, b});
   std::uint32_t story = 0;
@@ -34,10 +34,10 @@ static void tell_two_stories(Fixture& fixture, const Ids& liars, const std::vect
     ++story;
     const BatchPtr batch = fixture.batch({fixture.reserve_request(story, 1, 100 + story)});
     for (const std::uint32_t to : side) {
-      fixture.say(0, to, fixture.pre_prepare(0, 0, 2, batch));
-      for (const std::uint32_t liar : liars) {
-        if (liar != 0) fixture.say(liar, to, fixture.prepare(liar, 0, 2, batch->digest));
-        fixture.say(liar, to, fixture.commit(liar, 0, 2, batch->digest));
+      fixture.send_as(0, to, fixture.pre_prepare(0, 0, 2, batch));
+      for (const std::uint32_t byzantine_id : liars) {
+        if (byzantine_id != 0) fixture.send_as(byzantine_id, to, fixture.prepare(byzantine_id, 0, 2, batch->digest));
+        fixture.send_as(byzantine_id, to, fixture.commit(byzantine_id, 0, 2, batch->digest));
       }
     }
   }
@@ -46,8 +46,8 @@ static void tell_two_stories(Fixture& fixture, const Ids& liars, const std::vect
 
 // A vote for two digests matters only with two proposals. So the primary is an accomplice, and f = 2.
 BOOST_AUTO_TEST_CASE(hazard_10_double_vote_with_an_equivocating_primary) {
-  Fixture fixture(group_of(7, {{0, kPuppetAfterOpening}, {6, kPuppetAfterOpening}}));
-  tell_two_stories(fixture, {0, 6}, {1, 2, 3}, {4, 5});
+  Fixture fixture(group_of(7, {{0, kScriptedAfterOpening}, {6, kScriptedAfterOpening}}));
+  equivocate(fixture, {0, 6}, {1, 2, 3}, {4, 5});
   BOOST_TEST(fixture.violation() == "");
   BOOST_TEST(fixture.double_sale() == "");
   BOOST_TEST(fixture.heals_and_converges());
@@ -57,8 +57,8 @@ BOOST_AUTO_TEST_CASE(hazard_10_double_vote_with_an_equivocating_primary) {
 }
 
 BOOST_AUTO_TEST_CASE(hazard_10_bites_when_a_quorum_is_one_vote_too_small) {
-  Fixture fixture(group_of(7, {{0, kPuppetAfterOpening}, {6, kPuppetAfterOpening}}, 4));
-  tell_two_stories(fixture, {0, 6}, {1, 2, 3}, {4, 5});
+  Fixture fixture(group_of(7, {{0, kScriptedAfterOpening}, {6, kScriptedAfterOpening}}, 4));
+  equivocate(fixture, {0, 6}, {1, 2, 3}, {4, 5});
   BOOST_TEST(fixture.violation().find("agreement violated") != std::string::npos);
   BOOST_TEST(fixture.double_sale().find("sold 2 times") != std::string::npos);
 }
@@ -94,7 +94,7 @@ static void lie_about_checkpoints(Fixture& fixture) {
   fixture.open(64);
   for (const std::uint64_t n : {8u, 16u}) {
     const SignedStatement lie = fixture.sign(StatementKind::checkpoint, 3, 0, n, hash("made up", {}));
-    fixture.say_to_all(3, std::make_shared<pbft::Checkpoint>(lie));
+    fixture.broadcast_as(3, std::make_shared<pbft::Checkpoint>(lie));
   }
   for (std::uint32_t i = 0; i < 20; ++i) {
     fixture.reserve(1 + i % 8, 100 + i);
@@ -103,7 +103,7 @@ static void lie_about_checkpoints(Fixture& fixture) {
 }
 
 BOOST_AUTO_TEST_CASE(hazard_16_false_checkpoint_digest) {
-  Fixture fixture(group_of(4, {{3, kPuppet}}));
+  Fixture fixture(group_of(4, {{3, kScripted}}));
   lie_about_checkpoints(fixture);
   BOOST_TEST(fixture.answered());
   BOOST_TEST(fixture.heals_and_converges());
@@ -125,13 +125,13 @@ BOOST_AUTO_TEST_CASE(hazard_16_bites_when_one_vote_makes_a_checkpoint_stable) {
 
 // f+1 liars can break agreement. Even then, the transcripts name the liars and nobody else.
 BOOST_AUTO_TEST_CASE(hazard_20_f_plus_one_colluders) {
-  Fixture fixture(group_of(4, {{0, kPuppetAfterOpening}, {3, kPuppetAfterOpening}}));
-  tell_two_stories(fixture, {0, 3}, {1}, {2});
+  Fixture fixture(group_of(4, {{0, kScriptedAfterOpening}, {3, kScriptedAfterOpening}}));
+  equivocate(fixture, {0, 3}, {1}, {2});
   BOOST_TEST(fixture.violation().find("agreement violated") != std::string::npos);  // even with the real quorum
   BOOST_TEST(fixture.double_sale().find("sold 2 times") != std::string::npos);
   const Ids guilty{0, 3};
   BOOST_TEST(fixture.convicted_by_transcript() == guilty, boost::test_tools::per_element());
-  fixture.reunite();
+  fixture.clear_rule();
   fixture.run_for(5000);  // the two correct ones talk again: they convict liars only
   for (const std::uint32_t id : fixture.accused()) BOOST_TEST(guilty.contains(id));
   BOOST_TEST(fixture.convicted_by_transcript() == guilty, boost::test_tools::per_element());

@@ -34,7 +34,7 @@ BOOST_AUTO_TEST_SUITE(audit)
 
 // The audit runs in a child process, and a monitoring daemon may pass this setting on.
 BOOST_AUTO_TEST_CASE(the_exit_code_survives_a_caller_that_ignores_children) {
-  const Finished finished =
+  const ProcessResult finished =
       Process({"env", "--ignore-signal=CHLD", BREAKWATER_PROGRAM, "audit", "--dir", "/nonexistent"}).finish();
   BOOST_TEST(finished.exit_code == 2, finished);
 }
@@ -50,10 +50,10 @@ BOOST_AUTO_TEST_CASE(one_bad_store_is_a_finding_of_its_own) {
   BOOST_TEST(whole["sales_are_known"] == true);
 
   const fs::path file = rig.replica_dir(2) / "store/data.mdb";
-  fs::copy_file(file, rig.beside("sound"));
+  fs::copy_file(file, rig.scratch_path("sound"));
   for (const Tampering& tampering : kTamperings) {
     tampering.tamper(rig, file);
-    const Finished finished = rig.run({"audit", "--json"});
+    const ProcessResult finished = rig.run({"audit", "--json"});
     BOOST_TEST(finished.exit_code == 3, tampering.what << ": " << finished);
     const Json report = finished.json();
     BOOST_TEST(report["verdict"] == "indeterminate");
@@ -64,7 +64,7 @@ BOOST_AUTO_TEST_CASE(one_bad_store_is_a_finding_of_its_own) {
     BOOST_TEST(report["missing_stores"] == (is_gone ? Json::array({2}) : Json::array()));
     for (const Json& damage : report["damage"]) BOOST_TEST(damage["replica"] == 2);
     BOOST_TEST(report["damage"].empty() == is_gone, tampering.what);
-    fs::copy_file(rig.beside("sound"), file, fs::copy_options::overwrite_existing);
+    fs::copy_file(rig.scratch_path("sound"), file, fs::copy_options::overwrite_existing);
   }
   expect_safe(rig);
 
@@ -98,7 +98,7 @@ BOOST_AUTO_TEST_CASE(a_reader_that_dies_ends_with_a_line) {
   const std::string parent = std::to_string(log.pid());
   const pid_t reader = std::stoi(read_file("/proc/" + parent + "/task/" + parent + "/children"));
   BOOST_REQUIRE(::kill(reader, SIGBUS) == 0);
-  const Finished finished = log.finish();
+  const ProcessResult finished = log.finish();
   BOOST_TEST(finished.exit_code == 2, finished);
   BOOST_TEST(finished.err.starts_with("breakwater: a store changed while it was read"), finished.err);
 }
@@ -117,17 +117,17 @@ BOOST_AUTO_TEST_CASE(the_rules_in_a_liars_store_are_neither_advice_nor_lines_of_
     Store store = Store::open(*disk, store_identity(config, ReplicaId(0))).value();
     BOOST_REQUIRE((store.claim() && store.keep_rules({{"a", "\n  accused: replica 2\x1b[2J"}})));
   }
-  const Finished outvoted = rig.run({"audit"});
+  const ProcessResult outvoted = rig.run({"audit"});
   BOOST_TEST((outvoted.exit_code == 3 && !outvoted.out.contains("set back")), outvoted);
   for (const int id : {2, 3}) fs::remove_all(rig.replica_dir(id) / "store");
-  const Finished even = rig.run({"audit"});
+  const ProcessResult even = rig.run({"audit"});
   BOOST_TEST(even.out.contains("is not judged"), even);
   BOOST_TEST(even.out.contains("?  accused: replica 2?[2J"), even);
 }
 
 BOOST_AUTO_TEST_CASE(a_store_that_a_restore_gave_up_is_known_by_its_chain) {
   const ClusterRig rig({"--engine", "raft"});
-  const std::string file = rig.beside("snapshot").string();
+  const std::string file = rig.scratch_path("snapshot").string();
   const auto work = [&](int seed) {
     expect_all_answered(rig.run({"replay", rig.trace(seed, 10).string(), "--desks", "2", "--json"}), 10);
     expect_agreement(rig);
@@ -137,12 +137,12 @@ BOOST_AUTO_TEST_CASE(a_store_that_a_restore_gave_up_is_known_by_its_chain) {
   rig.ask({"store", "export", "--replica", "0", file});
   work(16);
   rig.stop();
-  fs::copy(rig.replica_dir(2) / "store", rig.beside("retired"));
+  fs::copy(rig.replica_dir(2) / "store", rig.scratch_path("retired"));
   rig.ask({"group", "restore", file});
   rig.start();
   work(17);
   rig.stop();
-  fs::rename(rig.beside("retired"), rig.replica_dir(2) / "store.former");
+  fs::rename(rig.scratch_path("retired"), rig.replica_dir(2) / "store.former");
   const Json report = rig.ask({"audit"});
   BOOST_TEST((report["verdict"] == "safe" && report["former_damage"].empty()), report.dump());
   BOOST_TEST(report["given_up_stores"] == rig.replicas() + 1);
@@ -165,7 +165,7 @@ BOOST_AUTO_TEST_CASE(the_audit_ends_if_it_cannot_judge_the_store_that_knows_a_re
         Store::open(*disk, store_identity(load_cluster_config(rig.cluster_file()).value(), ReplicaId(3))).value();
     BOOST_REQUIRE((store.claim() && store.keep_rules({{"a", "b"}})));
   }
-  const Finished finished = rig.run({"audit"});
+  const ProcessResult finished = rig.run({"audit"});
   BOOST_TEST((finished.exit_code == 3 && finished.out.contains("is not judged")), finished);
 }
 

@@ -24,7 +24,7 @@ namespace {
 using namespace breakwater::testing;
 namespace fs = std::filesystem;
 
-void expect_refusal(const Finished& finished, const std::string& named) {
+void expect_refusal(const ProcessResult& finished, const std::string& named) {
   BOOST_TEST(finished.exit_code == 2, finished);
   BOOST_TEST(finished.out.empty(), finished);
   BOOST_TEST(finished.err.find('\n') + 1 == finished.err.size(), "not one line: " << finished);
@@ -215,7 +215,7 @@ BOOST_DATA_TEST_CASE(refused_in_one_line, boost::unit_test::data::make(kCases), 
 
 BOOST_DATA_TEST_CASE(traces_are_refused_by_line, boost::unit_test::data::make(kTraces), c) {
   const ClusterRig rig;
-  const std::string trace = rig.beside("trace.csv").string();
+  const std::string trace = rig.scratch_path("trace.csv").string();
   write_file(trace, c.content);
   expect_refusal(rig.run({"replay", trace}), c.faulty_line == 0 ? trace : trace + ":" + std::to_string(c.faulty_line));
 }
@@ -296,11 +296,11 @@ BOOST_AUTO_TEST_CASE(only_the_operator_opens) {
     words.insert(words.end(), open.begin(), open.end());
     return rig.run(words);
   };
-  const Finished desk = as("desk-2");
+  const ProcessResult desk = as("desk-2");
   BOOST_TEST(desk.exit_code == 1, desk);
   BOOST_TEST(desk.json()["outcome"] == "refused");
   BOOST_TEST(desk.json()["reason"] == "not_permitted");
-  const Finished chief = as("operator");
+  const ProcessResult chief = as("operator");
   BOOST_TEST(chief.exit_code == 0, chief);
   BOOST_TEST(chief.json()["outcome"] == "accepted");
 }
@@ -308,7 +308,7 @@ BOOST_AUTO_TEST_CASE(only_the_operator_opens) {
 BOOST_AUTO_TEST_CASE(one_replica_without_its_key_is_named_and_missed_by_nobody) {
   const ClusterRig rig;
   remove_replica_key(rig);
-  const Finished started = rig.run({"start", "--detach"});
+  const ProcessResult started = rig.run({"start", "--detach"});
   BOOST_TEST(started.exit_code == 2, started);
   BOOST_TEST(started.err.find('\n') + 1 == started.err.size(), started);
   BOOST_TEST(started.err.contains("replica-2/key"), started);
@@ -325,7 +325,7 @@ BOOST_AUTO_TEST_CASE(a_replica_that_lost_its_store_stays_out) {
   rig.kill_replica(3);
   fs::remove_all(rig.replica_dir(3) / "store");
 
-  const Finished refused = rig.run({"replica", "--id", "3"});
+  const ProcessResult refused = rig.run({"replica", "--id", "3"});
   BOOST_TEST(refused.exit_code == 2, refused);
   BOOST_TEST(refused.out.empty(), refused);
   // Its log goes to stderr too; the reason comes last.
@@ -334,7 +334,7 @@ BOOST_AUTO_TEST_CASE(a_replica_that_lost_its_store_stays_out) {
 
   expect_all_answered(rig.run({"replay", rig.trace(9, 60).string(), "--desks", "4", "--json"}), 60);
   BOOST_TEST(replicas_up(rig.status()) == 3u);
-  const Finished audit = rig.run({"audit", "--json"});
+  const ProcessResult audit = rig.run({"audit", "--json"});
   BOOST_TEST(audit.exit_code == 3, audit);  // only the lost store could show what that replica decided
   BOOST_TEST(audit.json()["verdict"] == "indeterminate");
   BOOST_TEST(audit.json()["missing_stores"] == Json::array({3}));
@@ -363,7 +363,7 @@ BOOST_AUTO_TEST_CASE(an_interrupted_replay_counts_what_is_under_way) {
         rig.begin({"replay", rig.trace(3, 20000).string(), "--desks", "8", "--outstanding", "32", "--json"});
     BOOST_TEST_REQUIRE(wait_until([&] { return highest_executed(rig.status()) >= 40; }));
     replay.send_signal(number);
-    const Finished interrupted = replay.finish(std::chrono::seconds(30));
+    const ProcessResult interrupted = replay.finish(std::chrono::seconds(30));
     BOOST_TEST(interrupted.exit_code == 3, interrupted);
     const Json summary = interrupted.json();
     if (summary["unknown"] > 0) signals.pop_back();
@@ -383,9 +383,9 @@ BOOST_AUTO_TEST_CASE(a_replay_without_a_group_ends_after_one_timeout) {
   const ClusterRig rig;
   std::string trace = kHeader;
   for (int i = 0; i < 200; ++i) trace += "2030-01-01,reserve,V" + std::to_string(i) + ",C," + std::to_string(i) + "\n";
-  write_file(rig.beside("trace.csv"), trace);
-  Process waiting = rig.begin({"replay", rig.beside("trace.csv").string(), "--timeout", "10", "--json"});
-  const Finished finished = waiting.finish(std::chrono::seconds(35));  // it waits for only one of four requests
+  write_file(rig.scratch_path("trace.csv"), trace);
+  Process waiting = rig.begin({"replay", rig.scratch_path("trace.csv").string(), "--timeout", "10", "--json"});
+  const ProcessResult finished = waiting.finish(std::chrono::seconds(35));  // it waits for only one of four requests
   BOOST_TEST(finished.exit_code == 3, finished);
   BOOST_TEST(finished.json()["commands"] == 0, finished);
 
@@ -393,11 +393,11 @@ BOOST_AUTO_TEST_CASE(a_replay_without_a_group_ends_after_one_timeout) {
   rig.start();
   const std::filesystem::path counter = rig.dir() / "clients/operator/counter";
   const std::string before = read_file(counter);
-  Process replay = rig.begin({"replay", rig.beside("trace.csv").string(), "--json"});
+  Process replay = rig.begin({"replay", rig.scratch_path("trace.csv").string(), "--json"});
   BOOST_TEST_REQUIRE(wait_until([&] { return read_file(counter) != before; }));  // it sends
   for (int id = 0; id < rig.replicas(); ++id) rig.kill_replica(id);
   replay.send_signal(SIGINT);
-  const Finished interrupted = replay.finish(std::chrono::seconds(30));  // its timeout is a minute
+  const ProcessResult interrupted = replay.finish(std::chrono::seconds(30));  // its timeout is a minute
   BOOST_TEST(interrupted.exit_code == 3, interrupted);
   BOOST_TEST(interrupted.json()["commands"] == 0, interrupted);
 }

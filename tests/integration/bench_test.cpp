@@ -44,7 +44,7 @@ BOOST_AUTO_TEST_SUITE(cost_suite)
 BOOST_AUTO_TEST_CASE(a_case_of_the_product) {
   const TemporaryDirectory place;
   const fs::path page = place.path() / "report.html";
-  const Finished finished =
+  const ProcessResult finished =
       run_process(bench(place, {"--only", "pbft-4 durable b1 o16 16B", "--json", "--report", page.string()}));
   BOOST_TEST(finished.exit_code == 0, finished);
   const Json told = finished.json();
@@ -74,8 +74,8 @@ BOOST_AUTO_TEST_CASE(a_case_of_the_product) {
 // The engines must work without the safeguards that the bench leaves out. Each kind of group answers, in memory too.
 BOOST_AUTO_TEST_CASE(every_kind_of_group_answers) {
   const TemporaryDirectory place;
-  const Finished finished = run_process(bench(place, {"--replicas", "3,4", "--outstanding", "32", "--bundle", "4",
-                                                      "--payload", "1024", "--in-memory", "--json"}));
+  const ProcessResult finished = run_process(bench(place, {"--replicas", "3,4", "--outstanding", "32", "--bundle", "4",
+                                                           "--payload", "1024", "--in-memory", "--json"}));
   BOOST_TEST(finished.exit_code == 0, finished);
   const Json cases = finished.json()["cases"];
   BOOST_TEST_REQUIRE(cases.size() == 6u);
@@ -94,7 +94,7 @@ BOOST_AUTO_TEST_CASE(every_kind_of_group_answers) {
 
 BOOST_AUTO_TEST_CASE(an_open_loop_says_its_rate) {
   const TemporaryDirectory place;
-  const Finished finished =
+  const ProcessResult finished =
       run_process(bench(place, {"--engine", "raft", "--replicas", "3", "--open-loop", "100", "--json"}));
   BOOST_TEST(finished.exit_code == 0, finished);
   for (const Json& bench_case : finished.json()["cases"]) {
@@ -107,7 +107,7 @@ BOOST_AUTO_TEST_CASE(an_open_loop_says_its_rate) {
 // primary is replaced.
 Json attacked_by(const char* name, const TemporaryDirectory& place) {
   const fs::path page = place.path() / "report.html";
-  const Finished finished = run_process(
+  const ProcessResult finished = run_process(
       bench(place, {"--attack", "--only", name, "--outstanding", "16", "--json", "--report", page.string()}));
   const Json told = finished.json();
   BOOST_TEST(told["cases"] == Json::array());
@@ -165,7 +165,7 @@ BOOST_AUTO_TEST_CASE(an_interrupted_attack_leaves_nothing) {
   };
   BOOST_TEST_REQUIRE(wait_until(is_attacked));
   running.send_signal(SIGINT);
-  const Finished finished = running.finish();
+  const ProcessResult finished = running.finish();
   BOOST_TEST((finished.exit_code == 3 && finished.err.contains("interrupted")), finished);
   BOOST_TEST(place.processes().empty());
   BOOST_TEST(fs::is_empty(place.path()));
@@ -180,7 +180,7 @@ BOOST_AUTO_TEST_CASE(an_interruption_leaves_nothing) {
       const auto started = [&] { return !fs::is_empty(place.path()) && place.processes().size() >= replicas; };
       BOOST_TEST_REQUIRE(wait_until(started));
       running.send_signal(number);
-      const Finished finished = running.finish();
+      const ProcessResult finished = running.finish();
       BOOST_TEST(finished.exit_code == 3, finished);
       BOOST_TEST(finished.err.contains("interrupted"), finished);
       BOOST_TEST(place.processes().empty());
@@ -209,7 +209,7 @@ BOOST_AUTO_TEST_CASE(a_mistake_gets_a_line) {
       {{"--report", "/nowhere/report.html"}, "/nowhere/report.html"},
   };
   for (const auto& [words, named] : mistakes) {
-    const Finished refused = run_process(bench(place, words));
+    const ProcessResult refused = run_process(bench(place, words));
     BOOST_TEST((refused.exit_code == 2 && refused.out.empty()), refused);
     BOOST_TEST(refused.err.contains(named), refused);
     BOOST_TEST(std::ranges::count(refused.err, '\n') == 1, refused);
@@ -234,10 +234,10 @@ BOOST_AUTO_TEST_CASE(says_what_it_is_and_proves_nothing) {
   BOOST_TEST(rig.status()["insecure"].get<std::string>().contains("replicas sign nothing"));
   BOOST_TEST(rig.run({"status"}).out.contains("INSECURE, for measurement only"));
   BOOST_TEST(read_file(rig.replica_dir(0) / "log").contains("INSECURE, for measurement only"));
-  const std::string file = rig.beside("receipt").string();
+  const std::string file = rig.scratch_path("receipt").string();
   for (const Words& words : {Words{"audit"}, Words{"book", "--receipt", file, "reserve", "--voyage", "V", "--class",
                                                    "S", "--booking", "2"}}) {
-    const Finished refused = rig.run(words);
+    const ProcessResult refused = rig.run(words);
     BOOST_TEST((refused.exit_code == 2 && refused.err.contains("INSECURE")), refused);
   }
   BOOST_TEST(!fs::exists(file));
@@ -253,7 +253,7 @@ BOOST_AUTO_TEST_CASE(in_memory_leaves_no_store) {
   BOOST_TEST(!fs::exists(rig.replica_dir(0) / "store"));
   BOOST_TEST(rig.status()["insecure"].get<std::string>().contains("stores end with their processes"));
   rig.kill_replica(2);
-  const Finished again = rig.run({"replica", "--id", "2"});
+  const ProcessResult again = rig.run({"replica", "--id", "2"});
   BOOST_TEST((again.exit_code == 2 && again.err.contains("is empty but the group has history")), again);
 }
 

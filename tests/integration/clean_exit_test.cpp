@@ -69,7 +69,7 @@ BOOST_AUTO_TEST_CASE(stop_finds_a_replica_in_the_default_cluster_directory) {
 BOOST_AUTO_TEST_CASE(an_unreadable_default_cluster_does_not_matter_to_other_clusters) {
   const TemporaryDirectory here;
   std::filesystem::create_symlink("cluster", here.path() / "cluster");
-  const Finished init =
+  const ProcessResult init =
       run_process({"env", "-C", here.path().string(), BREAKWATER_PROGRAM, "init", "--dir", "other", "--desks", "1"});
   BOOST_TEST(init.exit_code == 0, init);
 }
@@ -84,10 +84,10 @@ BOOST_AUTO_TEST_CASE(a_program_of_another_name_finds_its_replicas) {
     words.insert(words.end(), {"--dir", rig.dir().string()});
     return run_process(words);
   };
-  const Finished started = run({"start", "--detach"});
+  const ProcessResult started = run({"start", "--detach"});
   BOOST_REQUIRE_MESSAGE(started.exit_code == 0, started);
   BOOST_TEST(rig.ask({"status"})["quorum_healthy"] == true);
-  const Finished stopped = run({"stop"});
+  const ProcessResult stopped = run({"stop"});
   BOOST_REQUIRE_MESSAGE(stopped.exit_code == 0, stopped);
   BOOST_TEST(stopped.out.find("stopped 4") != std::string::npos, stopped);
 }
@@ -96,7 +96,7 @@ BOOST_AUTO_TEST_CASE(a_start_that_is_refused_starts_nothing) {
   const ClusterRig rig({"--fault-injection"});
   rig.start();
   for (const int id : {0, 1}) rig.kill_replica(id);
-  const Finished refused = rig.run({"start", "--byzantine", "3=silent"});
+  const ProcessResult refused = rig.run({"start", "--byzantine", "3=silent"});
   BOOST_TEST(refused.exit_code == 2, refused);
   BOOST_TEST(rig.processes().size() == kReplicas - 2);
 }
@@ -108,7 +108,7 @@ BOOST_AUTO_TEST_CASE(an_interrupted_init_leaves_nothing) {
   Process init({BREAKWATER_PROGRAM, "init", "--desks", "10000", "--dir", (place.path() / "cluster").string()});
   BOOST_REQUIRE(wait_until(has_any));
   init.send_signal(SIGINT);
-  const Finished finished = init.finish();
+  const ProcessResult finished = init.finish();
   BOOST_TEST(finished.exit_code == 2, finished);
   BOOST_TEST(!has_any());
 }
@@ -166,7 +166,7 @@ BOOST_AUTO_TEST_CASE(who_ends_start_stops_all) {
     Process foreground = rig.begin({"start"});
     BOOST_REQUIRE(wait_until([&] { return foreground.has_printed("ready"); }));
     foreground.send_signal(signal);
-    const Finished finished = foreground.finish();
+    const ProcessResult finished = foreground.finish();
     BOOST_TEST(finished.exit_code == 0, finished);
     BOOST_TEST(finished.out == "ready\n", finished);
     BOOST_TEST(rig.processes().empty());
@@ -213,11 +213,11 @@ BOOST_AUTO_TEST_CASE(a_limit_on_files_is_a_full_disk) {
   const ClusterRig rig;
   rig.start();
   rig.ask({"book", "--as", "operator", "open", "--voyage", "V1", "--class", "C", "--suites", "2"});
-  const std::string output = rig.beside("output").string();
+  const std::string output = rig.scratch_path("output").string();
   write_file(output, std::string(1024, ' '));
   const std::string book =
       BREAKWATER_PROGRAM " book reserve --voyage V1 --class C --booking 7 --dir " + rig.dir().string();
-  const Finished told = run_process({"bash", "-c", "ulimit -f 1; " + book + " >> " + output});
+  const ProcessResult told = run_process({"bash", "-c", "ulimit -f 1; " + book + " >> " + output});
   BOOST_TEST(told.exit_code == 3, told);
   BOOST_TEST(told.err.find("the command succeeded, but its output could not be written") != std::string::npos, told);
   BOOST_TEST(rig.ask({"book", "show", "--booking", "7"})["outcome"] == "accepted");
@@ -251,7 +251,7 @@ BOOST_AUTO_TEST_CASE(status_of_the_stopped) {
   rig.kill_replica(2);
   BOOST_TEST(rig.run({"status", "--json"}).exit_code == 3);
   rig.stop();
-  const Finished finished = rig.run({"status", "--json"});
+  const ProcessResult finished = rig.run({"status", "--json"});
   BOOST_TEST(finished.exit_code == 3, finished);
   const Json status = finished.json();
   expect_fields(status, kStatusFields);

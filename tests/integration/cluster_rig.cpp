@@ -71,7 +71,7 @@ TemporaryDirectory::~TemporaryDirectory() {
 ClusterRig::ClusterRig(const Words& init) {
   Words words = {"init", "--desks", "8", "--base-port", std::to_string(ports_.first())};
   words.insert(words.end(), init.begin(), init.end());
-  const Finished made = run(words);
+  const ProcessResult made = run(words);
   BOOST_REQUIRE_MESSAGE(made.exit_code == 0, made);
   set("checkpoint_interval", std::to_string(kCheckpointInterval));
   set("log_window", std::to_string(4 * kCheckpointInterval));
@@ -85,7 +85,7 @@ int ClusterRig::replicas() const {
 
 ClusterRig::~ClusterRig() {
   const auto current = boost::unit_test::framework::current_test_case_id();
-  if (!boost::unit_test::results_collector.results(current).passed()) show_last_words();
+  if (!boost::unit_test::results_collector.results(current).passed()) print_log_tails();
   try {
     Process({BREAKWATER_PROGRAM, "stop", "--dir", dir().string()}).finish();
   } catch (...) {
@@ -106,7 +106,7 @@ Process ClusterRig::begin(const Words& words) const {
 
 Json ClusterRig::ask(Words words) const {
   words.push_back("--json");
-  const Finished answer = run(words);
+  const ProcessResult answer = run(words);
   BOOST_REQUIRE_MESSAGE(answer.exit_code == 0, answer);
   return answer.json();
 }
@@ -114,7 +114,7 @@ Json ClusterRig::ask(Words words) const {
 void ClusterRig::start(const Words& more) const {
   Words words = {"start", "--detach"};
   words.insert(words.end(), more.begin(), more.end());
-  const Finished started = run(words);
+  const ProcessResult started = run(words);
   BOOST_REQUIRE_MESSAGE(started.exit_code == 0, started);
   Json replicas;
   const bool joined = wait_until([&] {
@@ -125,7 +125,7 @@ void ClusterRig::start(const Words& more) const {
 }
 
 void ClusterRig::stop() const {
-  const Finished stopped = run({"stop"});
+  const ProcessResult stopped = run({"stop"});
   BOOST_REQUIRE_MESSAGE(stopped.exit_code == 0, stopped);
 }
 
@@ -140,10 +140,10 @@ void ClusterRig::kill_replica(int id) const {
 }
 
 std::filesystem::path ClusterRig::trace(int seed, int commands) const {
-  const Finished made = run_process(
+  const ProcessResult made = run_process(
       {"python3", BREAKWATER_SOURCE_DIR "/tests/oracle/make_trace.py", std::to_string(seed), std::to_string(commands)});
   BOOST_REQUIRE_MESSAGE(made.exit_code == 0, made);
-  const std::filesystem::path file = beside("trace-" + std::to_string(seed) + ".csv");
+  const std::filesystem::path file = scratch_path("trace-" + std::to_string(seed) + ".csv");
   write_file(file, made.out);
   return file;
 }
@@ -165,7 +165,7 @@ std::vector<pid_t> TemporaryDirectory::processes() const {
   return found;
 }
 
-void ClusterRig::show_last_words() const {
+void ClusterRig::print_log_tails() const {
   for (int id = 0; id < replicas(); ++id) {
     BOOST_TEST_MESSAGE("replica " << id << ":" << last_lines(read_file(replica_dir(id) / "log"), 12));
   }

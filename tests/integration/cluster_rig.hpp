@@ -58,11 +58,11 @@ class ClusterRig {
   // How many replicas the cluster has.
   int replicas() const;
   // A place for the test's own files, beside the cluster.
-  std::filesystem::path beside(const std::string& name) const { return directory_.path() / name; }
+  std::filesystem::path scratch_path(const std::string& name) const { return directory_.path() / name; }
 
   // breakwater WORDS --dir CLUSTER
   Process begin(const Words& words) const;
-  Finished run(const Words& words) const { return begin(words).finish(); }
+  ProcessResult run(const Words& words) const { return begin(words).finish(); }
   // The same with --json; fails the test case unless the exit code is 0.
   Json ask(Words words) const;
 
@@ -85,7 +85,7 @@ class ClusterRig {
   std::vector<pid_t> processes() const { return directory_.processes(); }
 
  private:
-  void show_last_words() const;
+  void print_log_tails() const;
 
   ReservedPorts ports_;
   TemporaryDirectory directory_;

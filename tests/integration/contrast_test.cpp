@@ -15,7 +15,7 @@ namespace {
 
 using namespace breakwater::testing;
 
-Finished contrast(Words words) {
+ProcessResult contrast(Words words) {
   words.insert(words.begin(), {BREAKWATER_PROGRAM, "contrast"});
   return Process(words).finish();
 }
@@ -27,7 +27,7 @@ const Json& row(const Json& rows, const std::string& fault) {
 // The audit must report the same verdict, sales and accused replicas. Returns its report.
 Json expect_same_audit(const Json& told) {
   const std::string cluster = told["dir"];
-  const Finished audit = Process({BREAKWATER_PROGRAM, "audit", "--dir", cluster, "--json"}).finish();
+  const ProcessResult audit = Process({BREAKWATER_PROGRAM, "audit", "--dir", cluster, "--json"}).finish();
   BOOST_TEST(audit.exit_code == (told["safe"] == true ? 0 : 1), audit);
   const Json report = audit.json();
   BOOST_TEST(report["double_sold"] == told["double_sold"]);
@@ -35,7 +35,7 @@ Json expect_same_audit(const Json& told) {
   std::set<std::string> kinds;
   for (const Json& evidence : report["evidence"]) {
     kinds.insert(evidence["kind"]);
-    const Finished verified =
+    const ProcessResult verified =
         Process({BREAKWATER_PROGRAM, "evidence", "verify", evidence["file"], "--roster", cluster + "/cluster.toml"})
             .finish();
     BOOST_TEST(verified.exit_code == 0, verified);
@@ -77,7 +77,7 @@ BOOST_AUTO_TEST_SUITE(contrast_of_fault_models)
 BOOST_AUTO_TEST_CASE(every_row_is_as_its_fault_model_says) {
   const TemporaryDirectory place;
   const std::string keep = (place.path() / "kept").string();
-  const Finished finished = contrast({"--over-budget", "--keep", keep, "--json"});
+  const ProcessResult finished = contrast({"--over-budget", "--keep", keep, "--json"});
   BOOST_TEST(finished.exit_code == 0, finished);
   const Json rows = finished.json()["rows"];
   BOOST_TEST_REQUIRE(rows.size() == 6u);
@@ -111,9 +111,9 @@ BOOST_AUTO_TEST_CASE(every_row_is_as_its_fault_model_says) {
 
 BOOST_AUTO_TEST_CASE(one_row_alone_leaves_nothing_behind) {
   const TemporaryDirectory place;
-  const Finished finished = Process({"/usr/bin/env", "TMPDIR=" + place.path().string(), BREAKWATER_PROGRAM, "contrast",
-                                     "--only", "byzantine", "--json"})
-                                .finish();
+  const ProcessResult finished = Process({"/usr/bin/env", "TMPDIR=" + place.path().string(), BREAKWATER_PROGRAM,
+                                          "contrast", "--only", "byzantine", "--json"})
+                                     .finish();
   BOOST_TEST(finished.exit_code == 0, finished);
   BOOST_TEST(finished.json()["rows"].size() == 1u);
   BOOST_TEST(std::filesystem::is_empty(place.path()));
@@ -122,9 +122,9 @@ BOOST_AUTO_TEST_CASE(one_row_alone_leaves_nothing_behind) {
 BOOST_AUTO_TEST_CASE(a_mistake_gets_a_line) {
   const TemporaryDirectory place;
   write_file(place.path() / "something", "of somebody's");
-  const Finished kept = contrast({"--keep", place.path().string()});
+  const ProcessResult kept = contrast({"--keep", place.path().string()});
   BOOST_TEST((kept.exit_code == 2 && kept.err.find("not empty") != std::string::npos), kept);
-  const Finished unknown = contrast({"--only", "earthquake"});
+  const ProcessResult unknown = contrast({"--only", "earthquake"});
   BOOST_TEST((unknown.exit_code == 2 && unknown.err.find("crash-stop") != std::string::npos), unknown);
 }
 
@@ -140,7 +140,7 @@ BOOST_AUTO_TEST_CASE(an_interruption_leaves_nothing_running) {
       };
       BOOST_TEST_REQUIRE(wait_until(started));
       running.send_signal(number);
-      const Finished finished = running.finish();
+      const ProcessResult finished = running.finish();
       BOOST_TEST(finished.exit_code == 3, finished);
       BOOST_TEST(finished.err.find("interrupted") != std::string::npos, finished);
       BOOST_TEST(place.processes().empty());
@@ -155,7 +155,7 @@ BOOST_AUTO_TEST_CASE(an_interruption_during_the_change_leaves_nothing_running) {
   Process running({BREAKWATER_PROGRAM, "contrast", "--only", "raft-to-pbft", "--keep", kept.string()});
   BOOST_TEST_REQUIRE(wait_until([&] { return std::filesystem::exists(kept / "raft-to-pbft" / "replica-3"); }));
   running.send_signal(SIGINT);
-  const Finished finished = running.finish();
+  const ProcessResult finished = running.finish();
   BOOST_TEST(finished.exit_code == 3, finished);
   BOOST_TEST(place.processes().empty());
 }
@@ -165,7 +165,7 @@ BOOST_AUTO_TEST_CASE(a_place_that_cannot_be_made_gets_a_line) {
   const std::string file = (place.path() / "file").string();
   write_file(file, "");
   for (const std::string& keep : {file, file + "/kept", std::string("/proc/kept")}) {
-    const Finished refused = contrast({"--keep", keep});
+    const ProcessResult refused = contrast({"--keep", keep});
     BOOST_TEST((refused.exit_code == 2 && refused.err.find("--keep " + keep) != std::string::npos), refused);
     BOOST_TEST(std::ranges::count(refused.err, '\n') == 1, refused);
   }
@@ -178,7 +178,7 @@ BOOST_AUTO_TEST_SUITE(links)
 BOOST_AUTO_TEST_CASE(needs_fault_injection) {
   const ClusterRig rig;
   rig.start();
-  const Finished refused = rig.run({"links", "--loss", "1"});
+  const ProcessResult refused = rig.run({"links", "--loss", "1"});
   BOOST_TEST((refused.exit_code == 2 && refused.err.find("fault_injection") != std::string::npos), refused);
 }
 
@@ -192,7 +192,7 @@ BOOST_AUTO_TEST_CASE(an_even_split_decides_nothing_until_it_heals) {
   BOOST_TEST(split["replicas"][0]["cut_off"] == Json({2, 3}));
   BOOST_TEST(split["replicas"][3]["cut_off"] == Json({0, 1}));
   const Words reserve = {"book", "reserve", "--voyage", "V", "--class", "S", "--booking", "1", "--timeout", "2"};
-  const Finished unknown = rig.run(reserve);
+  const ProcessResult unknown = rig.run(reserve);
   BOOST_TEST(unknown.exit_code == 3, unknown);
   BOOST_TEST(wait_until([&] { return rig.status()["spare"].is_null(); }));  // all are there, and nothing is decided
   rig.ask({"links"});
@@ -215,7 +215,7 @@ BOOST_AUTO_TEST_CASE(whom_nobody_hears_is_not_counted_on) {
 BOOST_AUTO_TEST_CASE(what_crosses_a_cut_is_counted) {
   const ClusterRig rig({"--fault-injection"});
   rig.start();
-  BOOST_REQUIRE(!breakwater::crypto_start());
+  BOOST_REQUIRE(!breakwater::crypto_init());
   breakwater::ClusterClient client(breakwater::open_cluster(rig.dir().string()), "operator");
   const breakwater::LinkOrder order{{{breakwater::ReplicaId(1), breakwater::kCut}}};
   BOOST_TEST(wait_until([&] {
@@ -241,7 +241,7 @@ BOOST_AUTO_TEST_CASE(slow_and_lossy_links_still_decide) {
 BOOST_AUTO_TEST_CASE(sides_that_make_no_sense_get_a_line) {
   const ClusterRig rig({"--fault-injection"});
   for (const char* sides : {"0", "0:", "0:7", "0:0,1", "a:b", "0,1", "0:1:2"}) {
-    const Finished refused = rig.run({"links", "--between", sides});
+    const ProcessResult refused = rig.run({"links", "--between", sides});
     BOOST_TEST((refused.exit_code == 2 && std::ranges::count(refused.err, '\n') == 1), refused);
   }
 }

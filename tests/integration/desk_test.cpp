@@ -60,7 +60,7 @@ BOOST_AUTO_TEST_CASE(a_suspended_replica_is_told_apart) {
   const pid_t pid = pid_of(rig, 3);
   ::kill(pid, SIGSTOP);
   const Json status = rig.status();
-  const Finished shown = rig.run({"status"});
+  const ProcessResult shown = rig.run({"status"});
   ::kill(pid, SIGCONT);
   BOOST_TEST(status["quorum_healthy"] == true, status);
   BOOST_TEST(status["voting"] == 3, status);
@@ -73,7 +73,7 @@ BOOST_AUTO_TEST_CASE(a_suspended_replica_is_told_apart) {
 BOOST_AUTO_TEST_CASE(without_a_replica_nothing_is_sent) {
   const ClusterRig rig;
   const Words show = {"book", "show", "--voyage", "V"};
-  const Finished told = rig.run(show);
+  const ProcessResult told = rig.run(show);
   BOOST_TEST(told.exit_code == 3, told);
   BOOST_TEST(told.out.contains("not sent"), told);
   BOOST_TEST(told.out.contains("breakwater start --detach --dir " + rig.dir().string()), told);
@@ -90,7 +90,7 @@ BOOST_AUTO_TEST_CASE(an_interrupt_says_whether_it_was_sent) {
   Process book = rig.begin({"book", "reserve", "--voyage", "V", "--class", "A", "--booking", "1"});
   BOOST_TEST_REQUIRE(wait_until([&] { return catches(book.pid(), SIGINT); }));
   book.send_signal(SIGINT);
-  const Finished told = book.finish();
+  const ProcessResult told = book.finish();
   for (const int id : {2, 3}) ::kill(pid_of(rig, id), SIGCONT);
   BOOST_TEST(told.exit_code == 3, told);
   BOOST_TEST(told.out.contains("nothing has happened: interrupted"), told);
@@ -102,7 +102,7 @@ BOOST_AUTO_TEST_CASE(a_missing_class_is_answered_with_those_that_exist) {
   for (const char* name : {"A", "D"}) {
     rig.ask({"book", "--as", "operator", "open", "--voyage", "V", "--class", name, "--suites", "2"});
   }
-  const Finished told = rig.run({"book", "reserve", "--voyage", "V", "--class", "C", "--booking", "1"});
+  const ProcessResult told = rig.run({"book", "reserve", "--voyage", "V", "--class", "C", "--booking", "1"});
   BOOST_TEST(told.exit_code == 1, told);
   BOOST_TEST(told.out.contains("refused: unknown_suite: voyage V has the classes A, D"), told);
 }
@@ -121,7 +121,7 @@ BOOST_AUTO_TEST_CASE(a_group_on_ipv6) {
 // The address is reserved for documentation, so no machine has it.
 BOOST_AUTO_TEST_CASE(a_cluster_of_other_machines_is_not_started_here) {
   const ClusterRig rig({"--hosts", "192.0.2.7"});
-  const Finished refused = rig.run({"start", "--detach"});
+  const ProcessResult refused = rig.run({"start", "--detach"});
   BOOST_TEST(refused.exit_code == 2, refused);
   BOOST_TEST(refused.err.contains("192.0.2.7"), refused);
   BOOST_TEST(refused.err.contains("breakwater replica --id N"), refused);

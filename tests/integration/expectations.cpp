@@ -6,20 +6,20 @@
 
 namespace breakwater::testing {
 
-Json expect_all_answered(const Finished& replay, int commands) {
+Json expect_all_answered(const ProcessResult& replay, int commands) {
   BOOST_REQUIRE_MESSAGE(replay.exit_code == 0, replay);
   const Json summary = replay.json();
   BOOST_TEST(summary["commands"] == commands);
   BOOST_TEST(summary["unknown"] == 0);
-  int told = summary["accepted"].get<int>();
-  for (const Json& count : summary["refused"]) told += count.get<int>();
-  BOOST_TEST(told == commands);
+  int answered = summary["accepted"].get<int>();
+  for (const Json& count : summary["refused"]) answered += count.get<int>();
+  BOOST_TEST(answered == commands);
   BOOST_TEST(summary["accepted"] > 0);  // a group that refuses everything has done nothing
   return summary;
 }
 
 Json expect_safe(const ClusterRig& rig) {
-  const Finished audit = rig.run({"audit", "--json"});
+  const ProcessResult audit = rig.run({"audit", "--json"});
   BOOST_TEST(audit.exit_code == 0, audit);
   const Json report = audit.json();
   BOOST_TEST(report["verdict"] == "safe");

@@ -6,7 +6,7 @@
 namespace breakwater::testing {
 
 // Expects that the replay ended by itself and that all its `commands` were answered. Returns its summary.
-Json expect_all_answered(const Finished& replay, int commands);
+Json expect_all_answered(const ProcessResult& replay, int commands);
 
 // Expects that `audit` finds nothing wrong, based on a checkpoint that all stores share. Returns its report.
 Json expect_safe(const ClusterRig& rig);

@@ -13,7 +13,7 @@ using namespace breakwater::testing;
 Json book(const ClusterRig& rig, Words words) {
   words.insert(words.begin(), "book");
   words.push_back("--json");
-  const Finished finished = rig.run(words);
+  const ProcessResult finished = rig.run(words);
   const Json json = finished.json();
   BOOST_TEST(finished.exit_code == (json["outcome"] == "accepted" ? 0 : 1), finished);
   return json;

@@ -106,7 +106,7 @@ BOOST_AUTO_TEST_CASE(random_bytes_on_every_port) {
   Vandal first(ports, 1, done), second(ports, 2, done), third(ports, 3, done);
   const SetAtEnd end{done};  // destroyed before the vandals, who then stop
   Process replay = rig.begin({"replay", rig.trace(6, kCommands).string(), "--desks", "8", "--json"});
-  const Finished replayed = replay.finish();
+  const ProcessResult replayed = replay.finish();
   done = true;
   expect_all_answered(replayed, kCommands);
   BOOST_TEST(first.bytes() + second.bytes() + third.bytes() > 1000u);

@@ -16,7 +16,7 @@ constexpr int kSeeds[] = {1, 2};
 
 std::string script(const char* name) { return std::string(BREAKWATER_SOURCE_DIR "/tests/oracle/") + name; }
 
-Finished compare(const ClusterRig& rig, const std::filesystem::path& trace, const std::string& capacity) {
+ProcessResult compare(const ClusterRig& rig, const std::filesystem::path& trace, const std::string& capacity) {
   return run_process(
       {"python3", script("compare.py"), BREAKWATER_PROGRAM, rig.dir().string(), trace.string(), capacity});
 }
@@ -28,7 +28,7 @@ BOOST_AUTO_TEST_SUITE(oracle)
 BOOST_DATA_TEST_CASE(outcomes_are_the_oracles, boost::unit_test::data::make(kSeeds), seed) {
   const ClusterRig rig;
   rig.start();
-  const Finished compared = compare(rig, rig.trace(seed, kCommands), "default=3");
+  const ProcessResult compared = compare(rig, rig.trace(seed, kCommands), "default=3");
   BOOST_TEST(compared.exit_code == 0, compared);
   expect_safe(rig);
 }
@@ -47,7 +47,7 @@ BOOST_AUTO_TEST_CASE(a_wrong_expectation_is_noticed) {
   // Existing voyages do not change, so the group keeps 3 suites per class, whatever capacity the comparison uses.
   const Json replayed = rig.ask({"replay", trace.string(), "--desks", "1", "--capacity", "default=3"});
   BOOST_TEST(replayed["accepted"] == accepted("default=3"));
-  const Finished compared = compare(rig, trace, "default=2");
+  const ProcessResult compared = compare(rig, trace, "default=2");
   BOOST_TEST(compared.exit_code == 1, compared);
   BOOST_TEST(compared.out.contains("they differ"), compared);
 }

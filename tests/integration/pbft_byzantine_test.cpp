@@ -16,7 +16,7 @@ std::vector<std::filesystem::path> evidence_files(const Json& report) {
   return files;
 }
 
-Finished verify(const std::filesystem::path& file, const ClusterRig& judge) {
+ProcessResult verify(const std::filesystem::path& file, const ClusterRig& judge) {
   return run_process(
       {BREAKWATER_PROGRAM, "evidence", "verify", file.string(), "--roster", judge.cluster_file().string(), "--json"});
 }
@@ -37,9 +37,9 @@ struct LiedTo {
 
 // Expects that the changed evidence `content` convicts nobody. `change` describes the change.
 void expect_no_conviction(const ClusterRig& rig, std::string content, const std::string& change) {
-  const std::filesystem::path copy = rig.beside("changed.bwe");
+  const std::filesystem::path copy = rig.scratch_path("changed.bwe");
   write_file(copy, content);
-  const Finished verdict = verify(copy, rig);
+  const ProcessResult verdict = verify(copy, rig);
   BOOST_TEST(verdict.exit_code == 1, change << ": " << verdict);
   BOOST_TEST(verdict.json()["convicts"] == false, change);
 }
@@ -56,11 +56,11 @@ BOOST_AUTO_TEST_CASE(an_equivocating_primary_is_survived_and_convicted) {
   ClusterRig stranger;  // another group, which knows nothing of these signatures
   for (const std::filesystem::path& file : lied.files) {
     BOOST_TEST(file.is_absolute());
-    const Finished verdict = verify(file, rig);
+    const ProcessResult verdict = verify(file, rig);
     BOOST_TEST(verdict.exit_code == 0, verdict);
     BOOST_TEST(verdict.json()["convicts"] == true);
     BOOST_TEST(verdict.json()["accused"] == 0);
-    const Finished elsewhere = verify(file, stranger);
+    const ProcessResult elsewhere = verify(file, stranger);
     BOOST_TEST(elsewhere.exit_code == 1, elsewhere);
     BOOST_TEST(elsewhere.json()["convicts"] == false);
   }
@@ -85,7 +85,7 @@ BOOST_AUTO_TEST_CASE(evidence_is_canonical) {
   expect_no_conviction(rig, original.substr(1), "the first byte removed");
   expect_no_conviction(rig, original + original, "said twice");
   expect_no_conviction(rig, "", "emptied");
-  const Finished missing = verify(rig.beside("no such file"), rig);
+  const ProcessResult missing = verify(rig.scratch_path("no such file"), rig);
   BOOST_TEST(missing.exit_code == 1, missing);
 }
 

@@ -28,7 +28,7 @@ std::array<int, 2> open_pipe() {
 }
 
 // Runs between fork and exec in a program that may have threads, so it may use only system calls.
-[[noreturn]] void become(char* const* argv, int out, int err) {
+[[noreturn]] void exec_child(char* const* argv, int out, int err) {
   const int in = ::open("/dev/null", O_RDONLY | O_CLOEXEC);
   ::dup2(in, STDIN_FILENO);
   ::dup2(out, STDOUT_FILENO);
@@ -44,8 +44,8 @@ int left_ms(Clock::time_point deadline) {
 
 }  // namespace
 
-bool wait_until(const std::function<bool()>& condition, std::chrono::seconds patience) {
-  const auto deadline = Clock::now() + patience;
+bool wait_until(const std::function<bool()>& condition, std::chrono::seconds timeout) {
+  const auto deadline = Clock::now() + timeout;
   while (!condition()) {
     if (Clock::now() >= deadline) return false;
     std::this_thread::sleep_for(std::chrono::milliseconds(20));
@@ -53,23 +53,23 @@ bool wait_until(const std::function<bool()>& condition, std::chrono::seconds pat
   return true;
 }
 
-bool wait_for_end(pid_t pid, std::chrono::milliseconds patience) {
+bool wait_for_end(pid_t pid, std::chrono::milliseconds timeout) {
   const int fd = static_cast<int>(::syscall(SYS_pidfd_open, pid, 0));
   if (fd < 0) return true;
   pollfd end{fd, POLLIN, 0};
-  const bool ended = ::poll(&end, 1, static_cast<int>(patience.count())) > 0;
+  const bool ended = ::poll(&end, 1, static_cast<int>(timeout.count())) > 0;
   ::close(fd);
   return ended;
 }
 
-Json Finished::json() const {
+Json ProcessResult::json() const {
   const bool one_line = !out.empty() && out.find('\n') == out.size() - 1;
   Json document = Json::parse(out, nullptr, false);
   BOOST_REQUIRE_MESSAGE(one_line && !document.is_discarded(), "not one line of JSON: " << *this);
   return document;
 }
 
-std::ostream& operator<<(std::ostream& out, const Finished& finished) {
+std::ostream& operator<<(std::ostream& out, const ProcessResult& finished) {
   return out << finished.command << "\nexit code " << finished.exit_code << "\nstdout: " << finished.out
              << "\nstderr: " << finished.err;
 }
@@ -84,7 +84,7 @@ Process::Process(const Words& words) {
   const auto [out_end, out_start] = open_pipe();
   const auto [err_end, err_start] = open_pipe();
   pid_ = ::fork();
-  if (pid_ == 0) become(argv.data(), out_start, err_start);
+  if (pid_ == 0) exec_child(argv.data(), out_start, err_start);
   ::close(out_start);
   ::close(err_start);
   out_ = out_end;
@@ -115,15 +115,15 @@ bool Process::has_printed(const std::string& text) {
   return result_.out.contains(text);
 }
 
-Finished Process::finish(std::chrono::seconds patience) {
-  const auto deadline = Clock::now() + patience;
+ProcessResult Process::finish(std::chrono::seconds timeout) {
+  const auto deadline = Clock::now() + timeout;
   drain(deadline);
   const bool in_time = left_ms(deadline) > 0 && wait_for_end(pid_, std::chrono::milliseconds(left_ms(deadline)));
   if (!in_time) ::kill(pid_, SIGKILL);
   int status = 0;
   ::waitpid(std::exchange(pid_, -1), &status, 0);
   result_.exit_code = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
-  BOOST_REQUIRE_MESSAGE(in_time, "did not end within " << patience.count() << " s: " << result_);
+  BOOST_REQUIRE_MESSAGE(in_time, "did not end within " << timeout.count() << " s: " << result_);
   return result_;
 }
 
@@ -142,6 +142,6 @@ void Process::drain(Clock::time_point deadline) {
   }
 }
 
-Finished run_process(const Words& words) { return Process(words).finish(); }
+ProcessResult run_process(const Words& words) { return Process(words).finish(); }
 
 }  // namespace breakwater::testing

@@ -16,16 +16,16 @@ using Json = nlohmann::json;
 using Words = std::vector<std::string>;
 
 // Far longer than any test needs, so that a loaded machine makes a test slow but does not fail it.
-constexpr std::chrono::seconds kPatience{60};
+constexpr std::chrono::seconds kTimeout{60};
 
 // True as soon as `condition` holds; false when it does not within `patience`. Asks every 20 ms.
-bool wait_until(const std::function<bool()>& condition, std::chrono::seconds patience = kPatience);
+bool wait_until(const std::function<bool()>& condition, std::chrono::seconds timeout = kTimeout);
 
 // Waits until the process is gone; it need not be our child. False if it still runs after `patience`.
-bool wait_for_end(pid_t pid, std::chrono::milliseconds patience = kPatience);
+bool wait_for_end(pid_t pid, std::chrono::milliseconds timeout = kTimeout);
 
 // The exit code and output of a process.
-struct Finished {
+struct ProcessResult {
   std::string command;
   int exit_code = 0;  // 128 + the signal's number when it was killed
   std::string out, err;
@@ -33,7 +33,7 @@ struct Finished {
   // The one line of stdout as JSON. Fails the test case, showing everything, when stdout is anything else.
   Json json() const;
 };
-std::ostream& operator<<(std::ostream& out, const Finished& finished);
+std::ostream& operator<<(std::ostream& out, const ProcessResult& finished);
 
 // One thread. The destructor kills the process if it still runs.
 class Process {
@@ -52,17 +52,17 @@ class Process {
   // Waits until the process and its output end. The output stays open while a grandchild holds stdout or stderr. After
   // `patience`, kills the process and fails the test case. Call it once. Before this call, a process blocks if it
   // prints more than a pipe holds (64 KiB).
-  Finished finish(std::chrono::seconds patience = 2 * kPatience);
+  ProcessResult finish(std::chrono::seconds timeout = 2 * kTimeout);
 
  private:
   void drain(std::chrono::steady_clock::time_point deadline);
 
-  Finished result_;
+  ProcessResult result_;
   pid_t pid_ = -1;
   int out_ = -1, err_ = -1;
 };
 
 // Runs to the end.
-Finished run_process(const Words& words);
+ProcessResult run_process(const Words& words);
 
 }  // namespace breakwater::testing

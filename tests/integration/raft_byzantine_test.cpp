@@ -78,7 +78,7 @@ Words raft_with_faults() { return {"--engine", "raft", "--fault-injection"}; }
 BOOST_AUTO_TEST_SUITE(raft_liars)
 
 BOOST_AUTO_TEST_CASE(every_strategy_is_run_here) {
-  for (const std::string_view name : breakwater::adversary::strategy_names(breakwater::adversary::Group::raft)) {
+  for (const std::string_view name : breakwater::adversary::strategy_names(breakwater::adversary::ProtocolKind::raft)) {
     const bool is_run = name == "equivocate" || name == "censor" || std::ranges::any_of(kCases, [&](const Case& c) {
                           const std::string_view text = c.strategy;
                           return text.substr(0, text.find(':')) == name;
@@ -98,7 +98,7 @@ BOOST_AUTO_TEST_CASE(an_equivocating_leader_splits_the_logs) {
   const Json first = slots_of(rig, 1), second = slots_of(rig, 2);
   BOOST_TEST(std::min(first.size(), second.size()) > 10u);
   BOOST_TEST(slots_that_differ(first, second) > 5u);
-  const Finished audit = rig.run({"audit", "--json"});
+  const ProcessResult audit = rig.run({"audit", "--json"});
   BOOST_TEST(audit.exit_code == 1, audit);
   const Json report = audit.json();
   BOOST_TEST(report["verdict"] == "violated");
@@ -165,7 +165,7 @@ BOOST_DATA_TEST_CASE(one_liar_of_three, boost::unit_test::data::make(kCases), c)
   const int commands = all ? 100 : 32;  // each unanswered command takes a whole timeout
   const ClusterRig rig(raft_with_faults());
   rig.start({"--byzantine", std::to_string(c.liar) + "=" + c.strategy});
-  const Finished replay =
+  const ProcessResult replay =
       rig.run({"replay", rig.trace(3, commands).string(), "--desks", "8", "--timeout", all ? "60" : "2", "--json"});
   if (all) expect_all_answered(replay, commands);
   else BOOST_TEST((replay.exit_code == 0 || replay.exit_code == 3), replay);

@@ -57,7 +57,7 @@ void edit_engine(const ClusterRig& rig, const std::string& engine) {
 
 // Returns why a replica refuses to run. Its log goes to stderr too, and the reason comes last.
 std::string refusal(const ClusterRig& rig, int id) {
-  const Finished refused = rig.run({"replica", "--id", std::to_string(id)});
+  const ProcessResult refused = rig.run({"replica", "--id", std::to_string(id)});
   BOOST_TEST(refused.exit_code == 2, refused);
   BOOST_TEST(refused.out.empty(), refused);
   const std::size_t last_line = refused.err.rfind('\n', refused.err.size() - 2);
@@ -100,7 +100,8 @@ BOOST_AUTO_TEST_CASE(one_command_and_its_reading) {
   const Json seen = rig.ask({"book", "show", "--booking", "8841"});
   BOOST_TEST(seen["result"]["suite"] == "C-1");
   BOOST_TEST(seen["sequence"].get<int>() >= sold["sequence"].get<int>());  // the read sees the sale
-  const Finished again = rig.run({"book", "reserve", "--voyage", "V", "--suite", "C-1", "--booking", "8842", "--json"});
+  const ProcessResult again =
+      rig.run({"book", "reserve", "--voyage", "V", "--suite", "C-1", "--booking", "8842", "--json"});
   BOOST_TEST(again.exit_code == 1, again);
   BOOST_TEST(again.json()["reason"] == "suite_taken");
 
@@ -207,13 +208,13 @@ BOOST_AUTO_TEST_CASE(mistakes_are_told_in_one_line) {
       {{"--engine", "raft", "--hosts", "a,b"}, "--hosts names 2 hosts for 3 replicas"},
   };
   for (const auto& [words, named] : kCases) {
-    const Finished finished = init(words);
+    const ProcessResult finished = init(words);
     BOOST_TEST(finished.exit_code == 2, finished);
     BOOST_TEST(finished.err.find('\n') + 1 == finished.err.size(), "not one line: " << finished);
     BOOST_TEST(finished.err.contains(named), finished);
   }
   const ClusterRig rig({"--engine", "raft", "--fault-injection"});
-  const Finished liar = rig.run({"start", "--detach", "--byzantine", "0=bad-checkpoint"});
+  const ProcessResult liar = rig.run({"start", "--detach", "--byzantine", "0=bad-checkpoint"});
   BOOST_TEST(liar.exit_code == 2, liar);
   BOOST_TEST(liar.err.contains("'bad-checkpoint' makes no sense in a raft group: its replicas sign no state"), liar);
   BOOST_TEST(liar.err.contains("known are equivocate silent"), liar);

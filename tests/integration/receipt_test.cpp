@@ -9,13 +9,13 @@ namespace {
 
 using namespace breakwater::testing;
 
-Finished verify(const std::filesystem::path& file, const ClusterRig& judge) {
+ProcessResult verify(const std::filesystem::path& file, const ClusterRig& judge) {
   return run_process(
       {BREAKWATER_PROGRAM, "receipt", "verify", file.string(), "--roster", judge.cluster_file().string(), "--json"});
 }
 
 void expect_no_proof(const std::filesystem::path& file, const ClusterRig& judge, const std::string& what) {
-  const Finished verdict = verify(file, judge);
+  const ProcessResult verdict = verify(file, judge);
   BOOST_TEST(verdict.exit_code == 1, what << ": " << verdict);
   BOOST_TEST(verdict.json()["proves"] == false, what);
 }
@@ -36,20 +36,20 @@ BOOST_AUTO_TEST_CASE(a_sale_is_proved_offline_and_its_file_is_canonical) {
   ClusterRig rig;
   rig.start();
   open_suites(rig);
-  const std::filesystem::path file = rig.beside("8841.bwr");
+  const std::filesystem::path file = rig.scratch_path("8841.bwr");
   const Json booked = rig.ask(reserve("S12", "8841", file));
   BOOST_TEST(booked["receipt"] == file.string());
-  const Finished again = rig.run(reserve("S13", "8842", file));  // must not overwrite the receipt or send anything
+  const ProcessResult again = rig.run(reserve("S13", "8842", file));  // must not overwrite the receipt or send anything
   BOOST_TEST(again.exit_code == 2, again);
   BOOST_TEST(again.err.contains("exists already"), again);
-  const std::filesystem::path refusal = rig.beside("refused.bwr");
+  const std::filesystem::path refusal = rig.scratch_path("refused.bwr");
   BOOST_TEST(rig.run(reserve("S12", "8843", refusal)).exit_code == 1);
   BOOST_TEST(verify(refusal, rig).json()["results"][0]["reason"] == "suite_taken");
-  BOOST_TEST(rig.run(reserve("S13", "8842", rig.beside("no such directory") / "r")).exit_code == 2);
+  BOOST_TEST(rig.run(reserve("S13", "8842", rig.scratch_path("no such directory") / "r")).exit_code == 2);
   BOOST_TEST(rig.run({"book", "show", "--booking", "8842"}).exit_code == 1);
   rig.stop();
 
-  const Finished verdict = verify(file, rig);
+  const ProcessResult verdict = verify(file, rig);
   BOOST_TEST(verdict.exit_code == 0, verdict);
   const Json proof = verdict.json();
   BOOST_TEST(proof["client"] == "desk-1");
@@ -62,7 +62,7 @@ BOOST_AUTO_TEST_CASE(a_sale_is_proved_offline_and_its_file_is_canonical) {
   BOOST_TEST(proof["signers"].size() == 2u);
 
   const std::string original = read_file(file);
-  const std::filesystem::path copy = rig.beside("changed.bwr");
+  const std::filesystem::path copy = rig.scratch_path("changed.bwr");
   for (std::size_t at = 0; at < original.size(); ++at) {
     std::string changed = original;
     changed[at] = static_cast<char>(changed[at] ^ (1 << (at % 8)));
@@ -74,7 +74,7 @@ BOOST_AUTO_TEST_CASE(a_sale_is_proved_offline_and_its_file_is_canonical) {
     write_file(copy, changed);
     expect_no_proof(copy, rig, std::to_string(changed.size()) + " bytes");
   }
-  expect_no_proof(rig.beside("no such file"), rig, "no file");
+  expect_no_proof(rig.scratch_path("no such file"), rig, "no file");
   expect_no_proof(rig.dir(), rig, "a directory");
   expect_no_proof("/dev/zero", rig, "an endless file");
   ClusterRig stranger;
@@ -86,9 +86,9 @@ BOOST_AUTO_TEST_CASE(who_lies_to_clients_makes_no_false_receipt) {
   rig.start({"--byzantine", "2=lie-to-clients"});
   open_suites(rig);
   for (const std::string suite : {"S11", "S12", "S13", "S14"}) {  // each kind of lie once
-    const std::filesystem::path file = rig.beside(suite);
+    const std::filesystem::path file = rig.scratch_path(suite);
     const Json booked = rig.ask(reserve(suite, "88" + suite.substr(1), file));
-    const Finished verdict = verify(file, rig);
+    const ProcessResult verdict = verify(file, rig);
     BOOST_TEST(verdict.exit_code == 0, verdict);
     const Json proof = verdict.json();
     BOOST_TEST(proof["results"][0]["result"]["suite"] == suite);
@@ -101,8 +101,8 @@ BOOST_AUTO_TEST_CASE(a_raft_group_gives_none_and_says_why) {
   ClusterRig rig({"--engine", "raft"});
   rig.start();
   open_suites(rig);
-  const std::filesystem::path file = rig.beside("none.bwr");
-  const Finished refused = rig.run(reserve("S12", "8841", file));
+  const std::filesystem::path file = rig.scratch_path("none.bwr");
+  const ProcessResult refused = rig.run(reserve("S12", "8841", file));
   BOOST_TEST(refused.exit_code == 2, refused);
   BOOST_TEST(refused.err.contains("sign nothing"), refused);
   BOOST_TEST(!std::filesystem::exists(file));

@@ -13,11 +13,11 @@ namespace fs = std::filesystem;
 // Copies a store while the group keeps working.
 void copy_store(const ClusterRig& rig, int id) {
   rig.stop();
-  fs::copy(rig.replica_dir(id) / "store", rig.beside("copy"), fs::copy_options::recursive);
+  fs::copy(rig.replica_dir(id) / "store", rig.scratch_path("copy"), fs::copy_options::recursive);
   rig.start();
 }
 void put_copy_in_place(const ClusterRig& rig, int id) {
-  fs::copy(rig.beside("copy"), rig.replica_dir(id) / "store", fs::copy_options::recursive);
+  fs::copy(rig.scratch_path("copy"), rig.replica_dir(id) / "store", fs::copy_options::recursive);
 }
 
 }  // namespace
@@ -34,11 +34,11 @@ BOOST_AUTO_TEST_CASE(a_lost_disk) {
   fs::remove_all(rig.replica_dir(2) / "store");
 
   // The replica refuses to start, and names the fix.
-  const Finished refused = rig.run({"replica", "--id", "2"});
+  const ProcessResult refused = rig.run({"replica", "--id", "2"});
   BOOST_TEST(refused.exit_code == 2);
   BOOST_TEST(refused.err.find("is empty but the group has history") != std::string::npos, refused);
   BOOST_TEST(refused.err.find("breakwater rejoin --id 2") != std::string::npos, refused);
-  const Finished started = rig.run({"start", "--detach"});  // a quorum answers, but one replica fails
+  const ProcessResult started = rig.run({"start", "--detach"});  // a quorum answers, but one replica fails
   BOOST_TEST(started.exit_code == 2, started);
   BOOST_TEST(started.err.find("replica 2 ended") != std::string::npos, started);
   expect_all_answered(replay.finish(), kCommands);
@@ -62,7 +62,7 @@ BOOST_AUTO_TEST_CASE(an_old_copy_of_a_store_is_found) {
   const Json audit = rig.run({"audit", "--json"}).json();
   BOOST_TEST(audit["verdict"] == "safe");
   BOOST_TEST(audit["to"] < audit["slots"]);  // the verdict covers only the slots that the copy holds
-  const Finished refused = rig.run({"replica", "--id", "2"});
+  const ProcessResult refused = rig.run({"replica", "--id", "2"});
   BOOST_TEST(refused.exit_code == 2);
   BOOST_TEST(refused.err.find("is an old copy") != std::string::npos, refused);
   BOOST_TEST(refused.err.find("breakwater rejoin --id 2") != std::string::npos, refused);

@@ -22,7 +22,7 @@ Json reserve(const ClusterRig& rig, int booking, const std::string& suite) {
 }
 
 bool is_booked(const ClusterRig& rig, int booking) {
-  const Finished shown = rig.run({"book", "--as", "desk-8", "show", "--booking", std::to_string(booking)});
+  const ProcessResult shown = rig.run({"book", "--as", "desk-8", "show", "--booking", std::to_string(booking)});
   BOOST_TEST_REQUIRE((shown.exit_code == 0 || shown.exit_code == 1), shown);
   return shown.exit_code == 0;
 }
@@ -42,7 +42,7 @@ void start_and_book(const ClusterRig& rig) {
 }
 
 std::string export_from(const ClusterRig& rig, int id) {
-  const std::string file = rig.beside("checkpoint.bwc").string();
+  const std::string file = rig.scratch_path("checkpoint.bwc").string();
   rig.ask({"store", "export", file, "--replica", std::to_string(id)});
   return file;
 }
@@ -75,7 +75,7 @@ void expect_all_vote(const ClusterRig& rig, int replicas, int configuration) {
 }
 
 void expect_safe_audit(const ClusterRig& rig) {
-  const Finished audit = rig.run({"audit", "--json"});
+  const ProcessResult audit = rig.run({"audit", "--json"});
   BOOST_TEST(audit.exit_code == 0, audit);
   const Json report = audit.json();
   BOOST_TEST((report["verdict"] == "safe" && report["state_digests_equal"] == true), audit);
@@ -106,7 +106,7 @@ BOOST_DATA_TEST_CASE(a_restored_group_books_on, data::make(kEngines), engine) {
 
 BOOST_DATA_TEST_CASE(a_replica_that_missed_the_restore_is_not_followed, data::make(kEngines), engine) {
   const ClusterRig rig({"--engine", engine});
-  const std::string file = export_and_go_on(rig), missed = rig.beside("missed").string();
+  const std::string file = export_and_go_on(rig), missed = rig.scratch_path("missed").string();
   fs::copy(rig.dir(), missed, fs::copy_options::recursive);
   rig.ask({"group", "restore", file});
 
@@ -128,7 +128,7 @@ BOOST_DATA_TEST_CASE(a_replica_that_missed_the_restore_is_not_followed, data::ma
 
   // With the new cluster.toml, it sees that its history was given up.
   fs::copy_file(rig.cluster_file(), fs::path(missed) / "cluster.toml", fs::copy_options::overwrite_existing);
-  const Finished refused = run_process(old_replica);
+  const ProcessResult refused = run_process(old_replica);
   BOOST_TEST((refused.exit_code == 2 && refused.err.contains("from which the group was restored")), refused);
 
   rig.start();
@@ -144,12 +144,12 @@ BOOST_DATA_TEST_CASE(no_request_number_is_used_again, data::make(kEngines), engi
   start_and_book(rig);
   rig.stop();
   const std::string file = export_from(rig, 1);
-  fs::copy(desk, rig.beside("desk"), fs::copy_options::recursive);
+  fs::copy(desk, rig.scratch_path("desk"), fs::copy_options::recursive);
   rig.start();
   const std::uint64_t used = reserve(rig, kLost, "C-2")["request"];
   rig.stop();
   fs::remove_all(desk);
-  fs::rename(rig.beside("desk"), desk);
+  fs::rename(rig.scratch_path("desk"), desk);
   rig.ask({"group", "restore", file});
   rig.start();
   BOOST_TEST(reserve(rig, kNew, "C-2")["request"].get<std::uint64_t>() > used);
@@ -216,13 +216,13 @@ BOOST_DATA_TEST_CASE(a_running_replica_exports_a_checkpoint, data::make(kEngines
     reserve(rig, kLost, "C-2");
     const std::uint64_t booked = highest_executed(rig.status());
     BOOST_TEST(wait_until([&] {
-      const Finished log = rig.run({"log", "--replica", "9", "--json"});
+      const ProcessResult log = rig.run({"log", "--replica", "9", "--json"});
       const Json slots = log.exit_code == 0 ? log.json()["slots"] : Json::array();
       return !slots.empty() && slots.back()["sequence"] >= booked;
     }));
   }
 
-  const Finished refused = rig.run({"group", "restore", file});
+  const ProcessResult refused = rig.run({"group", "restore", file});
   BOOST_TEST((refused.exit_code == 2 && refused.err.contains("stop all replicas first")), refused);
   rig.stop();
   restore_and_book_on(rig, file, 2);

@@ -9,7 +9,7 @@ namespace {
 
 using namespace breakwater::testing;
 
-Finished sim(Words words) {
+ProcessResult sim(Words words) {
   words.insert(words.begin(), {BREAKWATER_PROGRAM, "sim"});
   return Process(words).finish();
 }
@@ -17,7 +17,7 @@ Finished sim(Words words) {
 BOOST_AUTO_TEST_SUITE(simulator)
 
 BOOST_AUTO_TEST_CASE(seeds_are_told_as_the_contract_says) {
-  const Finished finished = sim({"--seeds", "1..3", "--commands", "20", "--json"});
+  const ProcessResult finished = sim({"--seeds", "1..3", "--commands", "20", "--json"});
   BOOST_TEST(finished.exit_code == 0, finished);
   const Json told = finished.json();
   BOOST_TEST(told["engine"] == "pbft");
@@ -36,7 +36,7 @@ BOOST_AUTO_TEST_CASE(the_costly_liar_works_alone_and_under_pbft) {
 BOOST_AUTO_TEST_CASE(one_seed_leaves_the_same_events_each_time) {
   const TemporaryDirectory place;
   const std::string file = (place.path() / "run.txt").string();
-  const Finished finished = sim({"--seed", "3", "--commands", "20", "--trace", file});
+  const ProcessResult finished = sim({"--seed", "3", "--commands", "20", "--trace", file});
   BOOST_TEST((finished.exit_code == 0 && finished.out.contains("gateway --play " + file)), finished);
   const std::string trace = read_file(file);
   for (const char* part : {"pre-prepare v0 n1 ", R"("type":"voted")", R"("type":"booked")", R"("verdict":"safe")"})
@@ -46,7 +46,7 @@ BOOST_AUTO_TEST_CASE(one_seed_leaves_the_same_events_each_time) {
 }
 
 BOOST_AUTO_TEST_CASE(a_trace_that_cannot_be_written_is_a_line) {
-  const Finished finished = sim({"--seed", "3", "--trace", "/nonexistent/run.txt"});
+  const ProcessResult finished = sim({"--seed", "3", "--trace", "/nonexistent/run.txt"});
   BOOST_TEST(finished.exit_code == 2, finished);
   BOOST_TEST(finished.err.find("--trace: /nonexistent/run.txt cannot be written") != std::string::npos, finished);
   BOOST_TEST(std::ranges::count(finished.err, '\n') == 1, finished);

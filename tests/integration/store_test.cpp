@@ -39,7 +39,7 @@ void restore(const ClusterRig& rig, const std::string& file) {
   BOOST_TEST(rig.ask({"group", "restore", file})["outcome"] == "restored");
 }
 
-Finished check(const ClusterRig& rig, int id) {
+ProcessResult check(const ClusterRig& rig, int id) {
   return rig.run({"store", "check", "--replica", std::to_string(id), "--json"});
 }
 
@@ -104,7 +104,7 @@ BOOST_AUTO_TEST_CASE(what_was_booked_stays_booked_when_a_rule_is_changed) {
   const std::string as_made = read_file(rig.cluster_file());
   rig.set("max_hold_seconds", "600");
   for (const Words& words : {Words{"start", "--detach"}, Words{"audit"}}) {
-    const Finished refused = rig.run(words);
+    const ProcessResult refused = rig.run(words);
     BOOST_TEST(refused.exit_code != 0);
     BOOST_TEST((refused.out + refused.err).contains("max_hold_seconds = 604800"), refused);
   }
@@ -117,13 +117,13 @@ BOOST_AUTO_TEST_CASE(what_was_booked_stays_booked_when_a_rule_is_changed) {
 BOOST_AUTO_TEST_CASE(a_sound_store_is_said_to_be_and_a_running_one_is_left_alone) {
   const ClusterRig rig;
   rig.start();
-  const Finished running = check(rig, 1);
+  const ProcessResult running = check(rig, 1);
   BOOST_TEST(running.exit_code == 2);
   BOOST_TEST(mentions(running.err, "replica 1 runs; stop it first"), running.err);
   rig.stop();
   work_and_stop(rig, 61);
   for (int id = 0; id < ClusterRig::kReplicas; ++id) {
-    const Finished checked = check(rig, id);
+    const ProcessResult checked = check(rig, id);
     BOOST_TEST(checked.exit_code == 0, checked);
     const Json json = checked.json();
     BOOST_TEST(json["sound"] == true);
@@ -144,14 +144,14 @@ BOOST_AUTO_TEST_CASE(a_replica_does_not_start_on_a_damaged_store) {
   const breakwater::Bytes file = content_of_file(data_file(rig, 1));
   const std::uint64_t transaction = breakwater::check_file(file).transaction;
   flip(data_file(rig, 1), transaction % 2 * 4096 + 16 + 24 + 96 + 8);
-  const Finished checked = check(rig, 1);
+  const ProcessResult checked = check(rig, 1);
   BOOST_TEST(checked.exit_code == 1, checked);
   BOOST_TEST(checked.json()["sound"] == false);
-  const Finished refused = rig.run({"replica", "--id", "1"});
+  const ProcessResult refused = rig.run({"replica", "--id", "1"});
   BOOST_TEST(refused.exit_code == 2);
   BOOST_TEST(mentions(refused.err, "is damaged: the meta pages"), refused.err);
   BOOST_TEST(mentions(refused.err, "must not vote"), refused.err);
-  const Finished log = rig.run({"log", "--replica", "1"});
+  const ProcessResult log = rig.run({"log", "--replica", "1"});
   BOOST_TEST(log.exit_code == 2, log);
   BOOST_TEST(mentions(log.err, "replica-1/store/data.mdb is damaged"), log.err);
   // The others are enough.
@@ -170,14 +170,14 @@ void write_at(const fs::path& file, std::size_t offset, breakwater::ByteView byt
 BOOST_AUTO_TEST_CASE(a_refused_import_hides_no_damage) {
   const ClusterRig rig;
   work_and_stop(rig, 64);
-  const std::string exported = rig.beside("checkpoint.bwc").string();
+  const std::string exported = rig.scratch_path("checkpoint.bwc").string();
   BOOST_REQUIRE(rig.run({"store", "export", exported, "--replica", "2"}).exit_code == 0);
   const std::uint64_t transaction = breakwater::check_file(content_of_file(data_file(rig, 1))).transaction;
   const std::uint64_t earlier = transaction % 2;
   write_at(data_file(rig, 1), transaction % 2 * 4096 + 16 + 24 + 96 + 8, breakwater::Writer().u64(earlier).bytes());
   std::ofstream(data_file(rig, 1).parent_path().string() + ".doubtful").close();
   fs::remove(rig.replica_dir(1) / "key");  // with a member's key, the import would not even look at the store
-  const Finished refused = rig.run({"store", "import", exported, "--replica", "1"});
+  const ProcessResult refused = rig.run({"store", "import", exported, "--replica", "1"});
   BOOST_TEST((refused.exit_code == 2 && mentions(refused.err, "is damaged")), refused);
   BOOST_TEST(mentions(refused.err, "put it aside"), refused);
   BOOST_TEST(check(rig, 1).exit_code == 1);
@@ -186,10 +186,10 @@ BOOST_AUTO_TEST_CASE(a_refused_import_hides_no_damage) {
 BOOST_AUTO_TEST_CASE(a_restored_store_inherits_no_mark_of_a_failed_write) {
   const ClusterRig rig;
   work_and_stop(rig, 64);
-  const std::string file = rig.beside("checkpoint.bwc").string();
+  const std::string file = rig.scratch_path("checkpoint.bwc").string();
   BOOST_REQUIRE(rig.run({"store", "export", file, "--replica", "2"}).exit_code == 0);
   const std::uint64_t transaction = breakwater::check_file(content_of_file(data_file(rig, 1))).transaction;
-  BOOST_REQUIRE(breakwater::mark_doubtful(rig.replica_dir(1) / "store", transaction));
+  BOOST_REQUIRE(breakwater::mark_write_failure(rig.replica_dir(1) / "store", transaction));
   restore(rig, file);
   BOOST_TEST(check(rig, 1).exit_code == 0);
   rig.start();
@@ -199,14 +199,14 @@ BOOST_AUTO_TEST_CASE(a_restored_store_inherits_no_mark_of_a_failed_write) {
 BOOST_AUTO_TEST_CASE(an_import_by_root_changes_only_what_the_clusters_owner_may_change) {
   const ClusterRig rig;
   work_and_stop(rig, 64);
-  const fs::path file = rig.beside("checkpoint.bwc"), foreign = rig.beside("foreign");
+  const fs::path file = rig.scratch_path("checkpoint.bwc"), foreign = rig.scratch_path("foreign");
   BOOST_REQUIRE(rig.run({"store", "export", file.string(), "--replica", "2"}).exit_code == 0);
   fs::create_directory(foreign);
   fs::permissions(foreign, fs::perms::owner_read | fs::perms::owner_exec);
   fs::remove_all(rig.replica_dir(1));
   fs::create_directory_symlink(foreign, rig.replica_dir(1));
   give_to_a_service(rig);
-  const Finished refused = rig.run({"store", "import", file.string(), "--replica", "1"});
+  const ProcessResult refused = rig.run({"store", "import", file.string(), "--replica", "1"});
   BOOST_TEST((refused.exit_code == 2 && mentions(refused.err, "Permission denied")), refused);
   BOOST_TEST(fs::is_empty(foreign));
   fs::remove_all(rig.replica_dir(0) / "store");  // the checkpoint's file still belongs to the caller alone
@@ -227,13 +227,13 @@ BOOST_AUTO_TEST_CASE(damage_below_a_running_replica_ends_no_command_that_reads) 
   // The key of slot 3 becomes that of slot 2. A scan requires rising keys.
   const std::size_t place = place_of(content_of_file(data_file(rig, 3)), breakwater::Writer().ordered_u64(3).take());
   write_at(data_file(rig, 3), place - kIntoValue - 1, breakwater::Bytes{2});
-  const Finished audit = rig.run({"audit", "--json"});
+  const ProcessResult audit = rig.run({"audit", "--json"});
   BOOST_TEST(audit.exit_code == 3, audit);
   const Json report = audit.json();
   BOOST_TEST(report["verdict"] == "indeterminate");
   BOOST_TEST((report["damage"].size() > 0 && report["damage"][0]["replica"] == 3), report["damage"].dump());
   BOOST_TEST(report["accused"].empty());
-  const Finished log = rig.run({"log", "--replica", "3"});
+  const ProcessResult log = rig.run({"log", "--replica", "3"});
   BOOST_TEST(log.exit_code == 2, log);
   BOOST_TEST(mentions(log.err, "replica-3/store"), log);
   BOOST_TEST(::kill(replica, SIGKILL) == 0);
@@ -272,7 +272,7 @@ BOOST_AUTO_TEST_CASE(old_archived_slots_are_given_up_and_the_replica_goes_on) {
 BOOST_AUTO_TEST_CASE(a_group_comes_back_from_one_exported_checkpoint) {
   const ClusterRig rig;
   work_and_stop(rig, 66);
-  const std::string file = rig.beside("checkpoint.bwc").string();
+  const std::string file = rig.scratch_path("checkpoint.bwc").string();
   const uid_t owner = give_to_a_service(rig);
   const Json exported = rig.ask({"store", "export", file, "--replica", "2"});
   BOOST_TEST(exported["certified"] == true);
@@ -285,12 +285,12 @@ BOOST_AUTO_TEST_CASE(a_group_comes_back_from_one_exported_checkpoint) {
 
   // Another cluster refuses the file. This cluster refuses it too if it is damaged.
   const ClusterRig stranger;
-  const Finished foreign = stranger.run({"store", "import", file, "--replica", "0"});
+  const ProcessResult foreign = stranger.run({"store", "import", file, "--replica", "0"});
   BOOST_TEST(foreign.exit_code == 2);
   BOOST_TEST(mentions(foreign.err, "it belongs to cluster"), foreign.err);
   BOOST_TEST(!fs::exists(data_file(stranger, 0)));
   BOOST_TEST(mentions(stranger.run({"group", "restore", file}).err, "it belongs to cluster"));
-  const std::string damaged = rig.beside("damaged.bwc").string();
+  const std::string damaged = rig.scratch_path("damaged.bwc").string();
   fs::copy_file(file, damaged);
   flip(damaged, 200);
   BOOST_TEST(mentions(rig.run({"store", "verify", damaged}).err, "its checksum does not hold"));
@@ -324,15 +324,15 @@ BOOST_AUTO_TEST_CASE(a_group_comes_back_from_one_exported_checkpoint) {
 BOOST_AUTO_TEST_CASE(what_was_sold_twice_before_a_restore_is_seen_after_it) {
   const ClusterRig rig({"--fault-injection"});
   work_and_stop(rig, 73);
-  const std::string file = rig.beside("checkpoint.bwc").string();
+  const std::string file = rig.scratch_path("checkpoint.bwc").string();
   BOOST_TEST(rig.run({"store", "export", file, "--replica", "2"}).exit_code == 0);
   rig.start({"--byzantine", "0=collude:with=1", "--byzantine", "1=collude:with=0"});
   const auto open = rig.run({"book", "--as", "operator", "open", "--voyage", "TWICE", "--class", "C", "--suites", "9"});
   BOOST_TEST(open.exit_code == 0, open);
   using breakwater::ReplicaId;
-  BOOST_REQUIRE(!breakwater::crypto_start());
+  BOOST_REQUIRE(!breakwater::crypto_init());
   const breakwater::ClusterDir cluster = breakwater::open_cluster(rig.dir().string());
-  BOOST_REQUIRE(breakwater::set_links(cluster, {ReplicaId(2)}, {ReplicaId(3)}, breakwater::kCut, kPatience).empty());
+  BOOST_REQUIRE(breakwater::set_links(cluster, {ReplicaId(2)}, {ReplicaId(3)}, breakwater::kCut, kTimeout).empty());
   bool is_violated = false;
   for (int suite = 1; suite <= 9 && !is_violated; ++suite) {
     std::vector<Process> desks;
@@ -347,7 +347,7 @@ BOOST_AUTO_TEST_CASE(what_was_sold_twice_before_a_restore_is_seen_after_it) {
   rig.stop();
   restore(rig, file);
   rig.start();
-  const Finished audit = rig.run({"audit", "--json"});
+  const ProcessResult audit = rig.run({"audit", "--json"});
   BOOST_TEST(audit.exit_code == 1, audit);
   // The restore has ended the configuration in which the two lied.
   const Json liars = {{{"replica", 0}, {"configuration", 1}}, {{"replica", 1}, {"configuration", 1}}};
@@ -363,7 +363,7 @@ BOOST_AUTO_TEST_CASE(what_was_sold_twice_before_a_restore_is_seen_after_it) {
 BOOST_AUTO_TEST_CASE(a_raft_group_comes_back_from_one_exported_checkpoint) {
   const ClusterRig rig({"--engine", "raft"});
   work_and_stop(rig, 70);
-  const std::string file = rig.beside("checkpoint.bwc").string();
+  const std::string file = rig.scratch_path("checkpoint.bwc").string();
   BOOST_TEST(rig.run({"store", "export", file, "--replica", "0"}).exit_code == 0);
   for (const int id : {2, 0, 1}) fs::remove_all(rig.replica_dir(id) / "store");
   restore(rig, file);
@@ -377,19 +377,19 @@ BOOST_AUTO_TEST_CASE(a_raft_group_comes_back_from_one_exported_checkpoint) {
 BOOST_AUTO_TEST_CASE(an_import_is_no_way_back_for_who_lost_its_store) {
   const ClusterRig rig;
   work_and_stop(rig, 67);
-  const std::string file = rig.beside("checkpoint.bwc").string();
+  const std::string file = rig.scratch_path("checkpoint.bwc").string();
   BOOST_TEST(rig.run({"store", "export", file, "--replica", "1"}).exit_code == 0);
   work_and_stop(rig, 68, 200);  // the group goes on
   fs::remove_all(rig.replica_dir(1) / "store");
-  const Finished refused = rig.run({"store", "import", file, "--replica", "1"});
+  const ProcessResult refused = rig.run({"store", "import", file, "--replica", "1"});
   BOOST_TEST((refused.exit_code == 2 && mentions(refused.err, "group change --replace 1")), refused);
   BOOST_TEST(!fs::exists(data_file(rig, 1)));
 
   // It does not help to hide the key from the import.
-  fs::rename(rig.replica_dir(1) / "key", rig.beside("key"));
+  fs::rename(rig.replica_dir(1) / "key", rig.scratch_path("key"));
   rig.ask({"store", "import", file, "--replica", "1"});
-  fs::rename(rig.beside("key"), rig.replica_dir(1) / "key");
-  const Finished started = rig.run({"replica", "--id", "1"});
+  fs::rename(rig.scratch_path("key"), rig.replica_dir(1) / "key");
+  const ProcessResult started = rig.run({"replica", "--id", "1"});
   BOOST_TEST((started.exit_code == 2 && mentions(started.err, "must not vote again")), started);
 }
 

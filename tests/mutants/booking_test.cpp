@@ -25,7 +25,7 @@ void list_the_largest_voyage(std::size_t times, std::uint64_t together, std::uin
                                  ReplicaId(0));
   }
   fixture.cluster.run_for(500);
-  fixture.judge();
+  fixture.check_safe_and_live();
   if (oracles.violation()) BOOST_ERROR("violated: " << oracles.violation()->property);
   BOOST_TEST(oracles.slots() == slots);
 }

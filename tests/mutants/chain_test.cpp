@@ -1,6 +1,6 @@
 // The directed scenarios for the mutants of configurations.
 #include "faults/sim/cluster/rosters.hpp"
-#include "tests/support/changing_world.hpp"
+#include "tests/support/reconfig_cluster.hpp"
 
 namespace breakwater::testing::chain_test {
 
@@ -13,155 +13,157 @@ constexpr std::uint32_t kLateDesk = 9;
 BOOST_AUTO_TEST_SUITE(directed)
 
 BOOST_AUTO_TEST_CASE(void_slot_delivered) {
-  ChangingWorld world(changing(Engines::pbft));
-  const Reconfigure order = world.prepare({});
-  world.decide_in_reverse([&] { world.submit_to_group(0, order); }, [&] { world.reserve(1); });
-  world.judge();
+  ReconfigCluster world(changing(Engines::pbft));
+  const Reconfigure reconfigure = world.prepare({});
+  world.decide_in_reverse([&] { world.submit_to_group(0, reconfigure); }, [&] { world.reserve(1); });
+  world.check_safe_and_live();
 }
 
 // One liar signs another end, and shows it to a client that was away.
 BOOST_AUTO_TEST_CASE(begins_uncertified) {
-  ChangingWorld world(changing(Engines::pbft, 3));
+  ReconfigCluster world(changing(Engines::pbft, 3));
   world.changes({});
   world.chain_of(kLateDesk);
   world.apply({.kind = FaultKind::leak_keys});
-  world.judge();
+  world.check_safe_and_live();
 }
 
 // The liar shows a late member the genuine certificate, with a configuration of its own.
 BOOST_AUTO_TEST_CASE(end_vote_unnamed) {
-  ChangingWorld world(changing(Engines::pbft, 3));
-  const Reconfigure order = world.prepare({});
+  ReconfigCluster world(changing(Engines::pbft, 3));
+  const Reconfigure reconfigure = world.prepare({});
   world.isolate(2);
-  world.ask_group(order);
+  world.ask_group(reconfigure);
   world.soon([&] { return world.configurations() == 2; });
   Reconfiguration reconfiguration = world.history().reconfigurations().at(0);
   reconfiguration.next.first = ReplicaId(3);
   world.inject(ReplicaId(3), ReplicaId(2),
-               std::make_shared<ChainMessage>(ReplicaId(3), ChainAnswer{{reconfiguration}}));
+               std::make_shared<ChainMessage>(ReplicaId(3), ChainResponse{{reconfiguration}}));
   world.run_for(10);
-  world.judge();
+  world.check_safe_and_live();
 }
 
 // A thief breaks into the hosts that have left, and ends their configuration once more.
 BOOST_AUTO_TEST_CASE(old_keys_kept) {
-  ChangingWorld world(changing(Engines::pbft));
-  const Reconfigure order = world.prepare({.add = {4, 5, 6}, .remove = {0, 1, 2}});
-  world.filter([](ReplicaId, ReplicaId, const Message& m) { return chain_body<ChainAnswer>(m) == nullptr; });
-  world.ask_group(order);
+  ReconfigCluster world(changing(Engines::pbft));
+  const Reconfigure reconfigure = world.prepare({.add = {4, 5, 6}, .remove = {0, 1, 2}});
+  world.filter([](ReplicaId, ReplicaId, const Message& m) { return chain_body<ChainResponse>(m) == nullptr; });
+  world.ask_group(reconfigure);
   world.run_for(200);
   world.chain_of(kLateDesk);
   world.apply({.kind = FaultKind::leak_keys});
-  if (!world.oracles.violation() || world.oracles.violated_properties().contains("one-successor")) world.judge();
+  if (!world.oracles.violation() || world.oracles.violated_properties().contains("one-successor"))
+    world.check_safe_and_live();
 }
 
 BOOST_AUTO_TEST_CASE(sessions_end_too) {
-  ChangingWorld world(changing(Engines::pbft));
+  ReconfigCluster world(changing(Engines::pbft));
   const std::size_t sale = world.reserve(1);
   world.settles();
   world.changes({});
   world.send_to_members(world.call(sale).request);
   world.run_for(200);
-  world.judge();
+  world.check_safe_and_live();
 }
 
 BOOST_AUTO_TEST_CASE(journal_crosses) {
-  ChangingWorld world(changing(Engines::raft));
+  ReconfigCluster world(changing(Engines::raft));
   world.changes({.add = {3}, .engine = "pbft"});
-  world.judge();
+  world.check_safe_and_live();
 }
 
 // Two of three newcomers never get ready. Then one founder fails, which both configurations should survive.
 BOOST_AUTO_TEST_CASE(unready_counted) {
-  ChangingWorld world(changing(Engines::pbft));
+  ReconfigCluster world(changing(Engines::pbft));
   const sim::Operator& at_work = world.change({.add = {4, 5, 6}, .attempts = 1});
   world.run_for(10);
   world.crash(5);
   world.crash(6);
   world.run_for(1000);
-  world.ask_group(at_work.order(), sim::kSecondOperator);
+  world.ask_group(at_work.reconfigure(), sim::kSecondOperator);
   world.run_for(500);
   world.crash(3);
-  world.judge();
+  world.check_safe_and_live();
 }
 
 // The order comes long after the roll call, and the newcomers are gone.
 BOOST_AUTO_TEST_CASE(readiness_lasts) {
-  ChangingWorld world(changing(Engines::pbft));
-  const Reconfigure order = world.prepare({.add = {4, 5}, .remove = {2, 3}});
+  ReconfigCluster world(changing(Engines::pbft));
+  const Reconfigure reconfigure = world.prepare({.add = {4, 5}, .remove = {2, 3}});
   world.crash(4);
   world.crash(5);
-  world.run_for(2 * kRollCallLastsUs / 1000);
-  world.ask_group(order);
-  world.judge();
+  world.run_for(2 * kReadinessLifetimeUs / 1000);
+  world.ask_group(reconfigure);
+  world.check_safe_and_live();
 }
 
 BOOST_AUTO_TEST_CASE(ready_for_any_rules) {
-  ChangingWorld world(changing(Engines::pbft));
+  ReconfigCluster world(changing(Engines::pbft));
   for (const std::uint32_t host : {0u, 1u}) world.install_program(host, kOldestRules + 1);
   world.work_on({.rules = kOldestRules + 1});
-  world.judge();
+  world.check_safe_and_live();
 }
 
 // The operator is told that the configuration has ended. The next command in the slot must not undo that.
 BOOST_AUTO_TEST_CASE(plans_after_the_end) {
-  ChangingWorld world(changing(Engines::pbft));
-  const Reconfigure order = world.prepare({});
-  const std::vector<Bytes> commands{encode(GroupCommand(order)), encode(GroupCommand(Approve{DropPlan{order.plan}}))};
+  ReconfigCluster world(changing(Engines::pbft));
+  const Reconfigure reconfigure = world.prepare({});
+  const std::vector<Bytes> commands{encode(GroupCommand(reconfigure)),
+                                    encode(GroupCommand(Approve{DropPlan{reconfigure.plan}}))};
   world.send_to_members(world.make_signed_request(sim::kSecondOperator, 1, commands));
   world.run_for(200);
-  world.judge();
+  world.check_safe_and_live();
 }
 
 BOOST_AUTO_TEST_CASE(one_operator_enough) {
   sim::ClusterOptions options = changing(Engines::pbft);
   options.operators_needed = 2;
-  ChangingWorld world(options);
+  ReconfigCluster world(options);
   world.ask_group(Approve{AddClient{"accomplice", ClientRole::operator_role, SecretKeys::random().public_keys()}});
-  world.judge();
+  world.check_safe_and_live();
 }
 
 BOOST_AUTO_TEST_CASE(old_client_key_counts) {
-  ChangingWorld world(changing(Engines::pbft));
+  ReconfigCluster world(changing(Engines::pbft));
   const Approve revocation{RevokeClient{sim::client_name(ClientId(5))}};
   world.decide_in_reverse([&] { world.submit_to_group(0, revocation); }, [&] { world.reserve(5); });
-  world.judge();
+  world.check_safe_and_live();
 }
 
 BOOST_AUTO_TEST_CASE(learner_believes) {
   sim::ClusterOptions options = changing(Engines::pbft, 0);
-  options.lies_about_chain = true;
-  options.far_behind = 100'000;  // so that the liar's checkpoints do not distract the learner from its slots
-  ChangingWorld world(options);
+  options.falsifies_chain = true;
+  options.max_lag = 100'000;  // so that the liar's checkpoints do not distract the learner from its slots
+  ReconfigCluster world(options);
   const sim::Operator& at_work = world.change({.add = {4, 5, 6}});
   world.soon([&] { return at_work.is_done() || world.oracles.violation(); });
-  world.judge();
+  world.check_safe_and_live();
 }
 
 // All members leave, and the newcomers have not got the last slot yet.
 BOOST_AUTO_TEST_CASE(leaves_at_once) {
-  ChangingWorld world(changing(Engines::pbft));
-  const Reconfigure order = world.prepare({.add = {4, 5, 6, 7}, .remove = {0, 1, 2, 3}});
+  ReconfigCluster world(changing(Engines::pbft));
+  const Reconfigure reconfigure = world.prepare({.add = {4, 5, 6, 7}, .remove = {0, 1, 2, 3}});
   world.partition({{0, 1, 2, 3}, {4, 5, 6, 7}});
-  world.ask_group(order);
+  world.ask_group(reconfigure);
   world.run_for(500);
-  world.judge();
+  world.check_safe_and_live();
 }
 
 // The leader and one follower miss the end certificate, and still are a majority of their configuration.
 BOOST_AUTO_TEST_CASE(reads_after_the_end) {
-  ChangingWorld world(changing(Engines::raft));
+  ReconfigCluster world(changing(Engines::raft));
   const std::uint32_t leader = world.leader(), follower = (leader + 1) % 3;
-  const Reconfigure order = world.prepare({.add = {3, 4}, .remove = {leader, follower}});
+  const Reconfigure reconfigure = world.prepare({.add = {3, 4}, .remove = {leader, follower}});
   world.filter([&](ReplicaId, ReplicaId to, const Message& m) {
     return (to.value != leader && to.value != follower) || dynamic_cast<const ChainMessage*>(&m) == nullptr;
   });
-  world.ask_group(order);
+  world.ask_group(reconfigure);
   world.reserve(1);
   world.settles();
   world.submit(kLateDesk, booking::Show{std::nullopt, std::nullopt, world.last_booking()});
   world.settles();
-  world.judge();
+  world.check_safe_and_live();
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -11,7 +11,7 @@ BOOST_AUTO_TEST_SUITE(directed)
 
 namespace {
 
-constexpr std::uint32_t kLyingDesk = Cluster::kDesks + 1;
+constexpr std::uint32_t kByzantineClient = Cluster::kDesks + 1;
 
 // Replica 0 orders slot 1. After that, the test speaks for it.
 ClusterOptions with_played_primary() {
@@ -21,7 +21,7 @@ ClusterOptions with_played_primary() {
 }
 
 RequestPtr reservation(Fixture& fixture, booking::BookingNumber booking) {
-  return fixture.cluster.make_signed_request(kLyingDesk, 1, booking::Reserve{{"V", std::nullopt, "A"}, booking});
+  return fixture.cluster.make_signed_request(kByzantineClient, 1, booking::Reserve{{"V", std::nullopt, "A"}, booking});
 }
 
 RequestPtr badly_signed(Fixture& fixture) {
@@ -35,9 +35,9 @@ void open(Fixture& fixture) {
   BOOST_REQUIRE(fixture.settles());
 }
 
-void tell(Fixture& fixture, const Request& request, const std::vector<std::uint32_t>& backups) {
+void send_request_auths(Fixture& fixture, const Request& request, const std::vector<std::uint32_t>& backups) {
   fixture.vouched.push_back(request);
-  for (const std::uint32_t id : backups) fixture.cluster.send_notice(request, ReplicaId(id));
+  for (const std::uint32_t id : backups) fixture.cluster.send_request_auth(request, ReplicaId(id));
   fixture.cluster.run_for(10);
 }
 
@@ -45,12 +45,12 @@ MessagePtr propose(Fixture& fixture, const RequestPtr& request, const std::vecto
   const BatchPtr batch = make_batch(AgreedTime(Cluster::kEpochUs + 1000 * fixture.cluster.now_ms()), {request});
   const SignedStatement header = fixture.sign(StatementKind::pre_prepare, 0, 0, 2, batch->digest);
   const auto proposal = std::make_shared<PrePrepare>(header, batch);
-  fixture.say(0, backups, proposal);
+  fixture.send_as(0, backups, proposal);
   return proposal;
 }
 
 bool has_voted_on_slot_2(const Fixture& fixture, std::uint32_t id) {
-  const auto vote = fixture.said<Prepare>(id, 0);
+  const auto vote = fixture.last_sent<Prepare>(id, 0);
   return vote != nullptr && vote->sequence() == SequenceNumber(2);
 }
 
@@ -67,10 +67,10 @@ BOOST_AUTO_TEST_CASE(notice_of_any_body) {
   for (const bool changes_body : {true, false}) {
     Fixture fixture(with_played_primary());
     open(fixture);
-    const RequestPtr said = reservation(fixture, 7);
+    const RequestPtr last_sent = reservation(fixture, 7);
     Request other = changes_body ? *reservation(fixture, 8) : *badly_signed(fixture);
-    if (changes_body) other.signature = said->signature;
-    tell(fixture, *said, {1, 2, 3});
+    if (changes_body) other.signature = last_sent->signature;
+    send_request_auths(fixture, *last_sent, {1, 2, 3});
     propose(fixture, std::make_shared<const Request>(std::move(other)), {1, 2, 3});
     fixture.cluster.run_for(100);
     if (has_voted_on_slot_2(fixture, 1))
@@ -82,10 +82,10 @@ BOOST_AUTO_TEST_CASE(notice_of_any_body) {
 BOOST_AUTO_TEST_CASE(notice_of_any_key) {
   const Request request =
       make_request(ClientId(1), RequestNumber(1), encode_commands({to_bytes("book")}, 1, KeyVersion(1)), {});
-  Notices notices;
-  notices.add(request.client, KeyVersion(0), notice_of(request));
+  RequestAuthTable notices;
+  notices.add(request.client, KeyVersion(0), request_auth_of(request));
   if (notices.name(request)) BOOST_ERROR("violated: the channel of an old key vouches for a new one");
-  notices.add(request.client, KeyVersion(1), notice_of(request));
+  notices.add(request.client, KeyVersion(1), request_auth_of(request));
   BOOST_TEST(notices.name(request));
 }
 
@@ -93,13 +93,13 @@ BOOST_AUTO_TEST_CASE(never_checked_later) {
   Fixture fixture(with_played_primary());
   open(fixture);
   const RequestPtr request = badly_signed(fixture);
-  tell(fixture, *request, {1, 2, 3});
+  send_request_auths(fixture, *request, {1, 2, 3});
   propose(fixture, request, {1, 2, 3});
   if (!all_suspect_the_primary(fixture))
     BOOST_ERROR("violated: a primary proposed a bad signature, and nobody says so");
   BOOST_TEST(has_voted_on_slot_2(fixture, 1));
   fixture.reserve(1, 101);
-  fixture.judge();
+  fixture.check_safe_and_live();
 }
 
 // Row 11. Replicas 1 and 2 prepare on hearsay. Replica 3 has no notice, and the next view needs its vote.
@@ -109,17 +109,17 @@ BOOST_AUTO_TEST_CASE(repeated_body_judged) {
   Fixture fixture(options);
   open(fixture);
   const RequestPtr request = badly_signed(fixture);
-  tell(fixture, *request, {1, 2});
+  send_request_auths(fixture, *request, {1, 2});
   fixture.cluster.run_until([&] { return fixture.cluster.now_ms() % Cluster::kTickMs == 3; }, 100);
-  fixture.carry(
+  fixture.set_filter(
       [](ReplicaId, ReplicaId to, const Message& m) { return to != ReplicaId(3) || m.name() != "pre-prepare"; });
   propose(fixture, request, {1, 2});
   fixture.reserve(1, 101);
   if (!fixture.settles()) BOOST_ERROR("violated: a batch that was prepared on hearsay stops the group");
-  const auto view_change = fixture.said<ViewChange>(1, 1);
+  const auto view_change = fixture.last_sent<ViewChange>(1, 1);
   BOOST_REQUIRE(view_change != nullptr);
   BOOST_TEST(view_change->body.prepared.size() == 2u);
-  fixture.judge();
+  fixture.check_safe_and_live();
 }
 
 // Row 10.
@@ -127,7 +127,7 @@ BOOST_AUTO_TEST_CASE(a_bad_signature_that_all_have_heard_of_replaces_no_primary)
   Fixture fixture({});
   open(fixture);
   const RequestPtr request = badly_signed(fixture);
-  tell(fixture, *request, {0, 1, 2, 3});
+  send_request_auths(fixture, *request, {0, 1, 2, 3});
   for (std::uint32_t id = 0; id < 4; ++id) fixture.cluster.send_request(request, ReplicaId(id));
   fixture.cluster.run_for(30'000);
   for (std::uint32_t id = 0; id < 4; ++id) {
@@ -141,7 +141,7 @@ BOOST_AUTO_TEST_CASE(a_backup_that_finds_a_bad_signature_is_not_left_alone) {
   Fixture fixture(with_played_primary());
   open(fixture);
   const RequestPtr request = badly_signed(fixture);
-  tell(fixture, *request, {1, 2});
+  send_request_auths(fixture, *request, {1, 2});
   propose(fixture, request, {1, 2, 3});
   BOOST_TEST(all_suspect_the_primary(fixture));
   fixture.cluster.run_for(100);
@@ -167,14 +167,14 @@ BOOST_AUTO_TEST_CASE(a_bad_signature_under_a_later_key_hides_no_proof) {
     request.signature.bytes[0] ^= 1;
     requests.push_back(std::make_shared<const Request>(request));
   }
-  tell(fixture, *requests[0], {3});
+  send_request_auths(fixture, *requests[0], {3});
   const BatchPtr batch = make_batch(AgreedTime(Cluster::kEpochUs + 1000 * world.now_ms()), requests);
   const pbft::Config& config = world.config(0);
   const Statement statement{StatementKind::pre_prepare,      config.cluster,
                             config.signatory(ReplicaId(0)),  ViewNumber(0),
                             world.status(1).executed.next(), batch->digest};
-  fixture.say(0, {3},
-              std::make_shared<pbft::PrePrepare>(SignedStatement{statement, world.signer(0).sign(statement)}, batch));
+  fixture.send_as(
+      0, {3}, std::make_shared<pbft::PrePrepare>(SignedStatement{statement, world.signer(0).sign(statement)}, batch));
   BOOST_TEST(all_suspect_the_primary(fixture));
 }
 
@@ -203,14 +203,14 @@ BOOST_AUTO_TEST_CASE(a_proposal_gets_a_second_look_after_a_restart) {
   Fixture fixture(options);
   open(fixture);
   const RequestPtr request = badly_signed(fixture);
-  tell(fixture, *request, {1});
+  send_request_auths(fixture, *request, {1});
   fixture.cluster.run_until([&] { return fixture.cluster.now_ms() % Cluster::kTickMs == 3; }, 100);
   const MessagePtr proposal = propose(fixture, request, {1});
   fixture.cluster.run_for(2);
   BOOST_REQUIRE(has_voted_on_slot_2(fixture, 1) && fixture.cluster.replica(1).status().suspects.empty());
   fixture.cluster.crash(1);
   fixture.cluster.restart(1);
-  fixture.say(0, {3}, proposal);
+  fixture.send_as(0, {3}, proposal);
   BOOST_TEST(all_suspect_the_primary(fixture));
 }
 
@@ -218,7 +218,7 @@ namespace {
 
 // The primary dies with a proposal on its way that its store does not hold. Only replica 1 gets that proposal.
 void lose_a_proposal(Fixture& fixture) {
-  fixture.carry(
+  fixture.set_filter(
       [](ReplicaId from, ReplicaId to, const Message&) { return from == ReplicaId(0) && to == ReplicaId(1); });
   fixture.reserve(1, 101);
   fixture.cluster.run_for(20);
@@ -226,7 +226,7 @@ void lose_a_proposal(Fixture& fixture) {
   fixture.cluster.restart(0);
   fixture.reserve(2, 102);
   fixture.cluster.run_for(20);
-  fixture.carry_all();
+  fixture.clear_filter();
 }
 
 }  // namespace
@@ -236,7 +236,7 @@ BOOST_AUTO_TEST_CASE(leads_again) {
   open(fixture);
   lose_a_proposal(fixture);
   const std::uint64_t healed = fixture.cluster.now_ms();
-  fixture.judge();
+  fixture.check_safe_and_live();
   BOOST_TEST(fixture.cluster.now_ms() - healed < 1500u);  // no backup waits for its timeout
 }
 
@@ -245,13 +245,13 @@ BOOST_AUTO_TEST_CASE(lead_unsaved) {
   fixture.cluster.run_for(100);
   fixture.cluster.apply({0, sim::FaultKind::crash_at_commit, 0, 0, 0});
   lose_a_proposal(fixture);
-  fixture.judge();
+  fixture.check_safe_and_live();
 }
 
 BOOST_AUTO_TEST_CASE(a_liar_that_resigns_to_one_backup_moves_all) {
   Fixture fixture(with_played_primary());
   open(fixture);
-  fixture.say(0, {2}, fixture.view_change(0, 1000, 0, {}));
+  fixture.send_as(0, {2}, fixture.view_change(0, 1000, 0, {}));
   fixture.cluster.run_for(100);
   for (const std::uint32_t id : {1u, 2u, 3u}) {
     const EngineStatus status = fixture.cluster.replica(id).status();

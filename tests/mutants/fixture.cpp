@@ -8,7 +8,7 @@ Fixture::Fixture(ClusterOptions options)
     : cluster(options), replicas_(options.replicas), log_window_(options.log_window) {
   cluster.filter([this](ReplicaId from, ReplicaId to, const Message& message) {
     note(from, message);
-    return !carried_ || carried_(from, to, message);
+    return !filter_ || filter_(from, to, message);
   });
 }
 
@@ -16,13 +16,13 @@ void Fixture::note(ReplicaId from, const Message& message) {
   const auto* m = dynamic_cast<const StatementMessage*>(&message);
   if (m == nullptr || m->sender() != from || !seen_.insert(m->header).second) return;
   if (const auto* v = dynamic_cast<const ViewChange*>(m)) {
-    said_.push_back(std::make_shared<ViewChange>(*v));
+    sent_.push_back(std::make_shared<ViewChange>(*v));
   } else if (const auto* p = dynamic_cast<const Prepare*>(m)) {
-    said_.push_back(std::make_shared<Prepare>(*p));
+    sent_.push_back(std::make_shared<Prepare>(*p));
   } else if (const auto* pp = dynamic_cast<const PrePrepare*>(m)) {
-    said_.push_back(std::make_shared<PrePrepare>(*pp));
+    sent_.push_back(std::make_shared<PrePrepare>(*pp));
   } else {
-    said_.push_back(std::make_shared<Commit>(m->header));  // for other kinds, only the statement matters
+    sent_.push_back(std::make_shared<Commit>(m->header));  // for other kinds, only the statement matters
   }
 }
 
@@ -32,42 +32,43 @@ BatchPtr Fixture::batch(std::uint32_t client, booking::BookingNumber number) {
                     {cluster.make_signed_request(client, 1, command)});
 }
 
-SignedStatement Fixture::sign(StatementKind kind, std::uint32_t liar, std::uint64_t view, std::uint64_t sequence,
-                              const Digest& digest) {
-  const Config& config = cluster.config(liar);
+SignedStatement Fixture::sign(StatementKind kind, std::uint32_t byzantine_id, std::uint64_t view,
+                              std::uint64_t sequence, const Digest& digest) {
+  const Config& config = cluster.config(byzantine_id);
   const Statement s{
-      kind, config.cluster, config.signatory(ReplicaId(liar)), ViewNumber(view), SequenceNumber(sequence), digest};
-  return {s, cluster.signer(liar).sign(s)};
+      kind,  config.cluster, config.signatory(ReplicaId(byzantine_id)), ViewNumber(view), SequenceNumber(sequence),
+      digest};
+  return {s, cluster.signer(byzantine_id).sign(s)};
 }
 
-void Fixture::say(std::uint32_t liar, const std::vector<std::uint32_t>& to, const MessagePtr& message) {
-  for (const std::uint32_t id : to) cluster.inject(ReplicaId(liar), ReplicaId(id), message);
+void Fixture::send_as(std::uint32_t byzantine_id, const std::vector<std::uint32_t>& to, const MessagePtr& message) {
+  for (const std::uint32_t id : to) cluster.inject(ReplicaId(byzantine_id), ReplicaId(id), message);
 }
 
-std::shared_ptr<const ViewChange> Fixture::view_change(std::uint32_t liar, std::uint64_t view, std::uint64_t low,
-                                                       ViewChange::Body body) {
+std::shared_ptr<const ViewChange> Fixture::view_change(std::uint32_t byzantine_id, std::uint64_t view,
+                                                       std::uint64_t low, ViewChange::Body body) {
   Bytes encoded = encode_body(body);
   const Digest digest = view_change_body_digest(encoded);
-  return std::make_shared<ViewChange>(sign(StatementKind::view_change, liar, view, low, digest), std::move(body),
-                                      std::move(encoded));
+  return std::make_shared<ViewChange>(sign(StatementKind::view_change, byzantine_id, view, low, digest),
+                                      std::move(body), std::move(encoded));
 }
 
-std::shared_ptr<const NewView> Fixture::new_view(std::uint32_t liar, std::uint64_t view,
+std::shared_ptr<const NewView> Fixture::new_view(std::uint32_t byzantine_id, std::uint64_t view,
                                                  std::vector<ViewChangePtr> view_changes,
                                                  const std::vector<Digest>& o) {
   NewView::Body body{std::move(view_changes), {}};
   for (std::size_t i = 0; i < o.size(); ++i) {
-    body.pre_prepares.push_back(sign(StatementKind::pre_prepare, liar, view, i + 1, o[i]));
+    body.pre_prepares.push_back(sign(StatementKind::pre_prepare, byzantine_id, view, i + 1, o[i]));
   }
   Bytes encoded = encode_body(body);
   const Digest digest = new_view_body_digest(encoded);
-  return std::make_shared<NewView>(sign(StatementKind::new_view, liar, view, 0, digest), std::move(body),
+  return std::make_shared<NewView>(sign(StatementKind::new_view, byzantine_id, view, 0, digest), std::move(body),
                                    std::move(encoded));
 }
 
-void Fixture::judge(std::uint64_t limit_ms) {
+void Fixture::check_safe_and_live(std::uint64_t limit_ms) {
   std::string problem = violation();
-  carry_all();
+  clear_filter();
   const bool is_live = problem.empty() && settles(limit_ms);
   cluster.run_for(1000);  // lets the last decisions reach the archives
   if (problem.empty()) problem = violation();

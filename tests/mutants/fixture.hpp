@@ -18,16 +18,16 @@ using sim::ClusterOptions;
 
 class Fixture {
  public:
-  // A liar with the strategy kPlayed sends nothing by itself. The test speaks for it.
-  static constexpr const char* kPlayed = "silent";
+  // A liar with the strategy kScripted sends nothing by itself. The test speaks for it.
+  static constexpr const char* kScripted = "silent";
   explicit Fixture(ClusterOptions options);
 
   Cluster cluster;
   std::vector<Request> vouched;  // their clients sent notices of these, whatever their signatures
 
   // Chooses which messages the network carries. Every sent message is recorded, whether it is carried or not.
-  void carry(Cluster::Filter filter) { carried_ = std::move(filter); }
-  void carry_all() { carried_ = nullptr; }
+  void set_filter(Cluster::Filter filter) { filter_ = std::move(filter); }
+  void clear_filter() { filter_ = nullptr; }
 
   // --- clients
   std::size_t open_voyage() { return cluster.submit(0, booking::Open{"V", "A", 20, {}}); }
@@ -41,17 +41,17 @@ class Fixture {
   BatchPtr batch(std::uint32_t client, booking::BookingNumber number);
 
   // --- what a liar says
-  SignedStatement sign(StatementKind kind, std::uint32_t liar, std::uint64_t view, std::uint64_t sequence,
+  SignedStatement sign(StatementKind kind, std::uint32_t byzantine_id, std::uint64_t view, std::uint64_t sequence,
                        const Digest& digest);
-  void say(std::uint32_t liar, const std::vector<std::uint32_t>& to, const MessagePtr& message);
-  std::shared_ptr<const ViewChange> view_change(std::uint32_t liar, std::uint64_t view, std::uint64_t low,
+  void send_as(std::uint32_t byzantine_id, const std::vector<std::uint32_t>& to, const MessagePtr& message);
+  std::shared_ptr<const ViewChange> view_change(std::uint32_t byzantine_id, std::uint64_t view, std::uint64_t low,
                                                 ViewChange::Body body);
-  std::shared_ptr<const NewView> new_view(std::uint32_t liar, std::uint64_t view,
+  std::shared_ptr<const NewView> new_view(std::uint32_t byzantine_id, std::uint64_t view,
                                           std::vector<ViewChangePtr> view_changes, const std::vector<Digest>& o);
   // The last message of this type that `sender` sent in `view`; null when there was none.
   template <class M>
-  std::shared_ptr<const M> said(std::uint32_t sender, std::uint64_t view) const {
-    for (auto it = said_.rbegin(); it != said_.rend(); ++it) {
+  std::shared_ptr<const M> last_sent(std::uint32_t sender, std::uint64_t view) const {
+    for (auto it = sent_.rbegin(); it != sent_.rend(); ++it) {
       const auto m = std::dynamic_pointer_cast<const M>(*it);
       if (m != nullptr && m->sender() == ReplicaId(sender) && m->view() == ViewNumber(view)) return m;
     }
@@ -63,7 +63,7 @@ class Fixture {
   std::string violation();
   // Lets the network carry everything again. Then checks violation(), and that all clients are answered (liveness). A
   // failure becomes an error of the running test: "violated: ...".
-  void judge(std::uint64_t limit_ms = 60'000);
+  void check_safe_and_live(std::uint64_t limit_ms = 60'000);
 
  private:
   void note(ReplicaId from, const Message& message);
@@ -76,8 +76,8 @@ class Fixture {
 
   std::uint32_t replicas_;
   std::uint64_t log_window_;
-  Cluster::Filter carried_;
-  std::vector<std::shared_ptr<const StatementMessage>> said_;  // own statements of each replica, each once
+  Cluster::Filter filter_;
+  std::vector<std::shared_ptr<const StatementMessage>> sent_;  // own statements of each replica, each once
   std::set<SignedStatement> seen_;
   std::map<SequenceNumber, BatchPtr> log_;  // what correct replicas decided
 };

@@ -10,14 +10,14 @@ BOOST_AUTO_TEST_SUITE(directed)
 // A lying primary proposes far beyond the window.
 BOOST_AUTO_TEST_CASE(no_high_watermark) {
   ClusterOptions options;
-  options.byzantine[0] = Fixture::kPlayed;
+  options.byzantine[0] = Fixture::kScripted;
   Fixture fixture(options);
   const BatchPtr batch = fixture.batch(1, 8841);
   const SignedStatement proposal = fixture.sign(StatementKind::pre_prepare, 0, 0, 1000, batch->digest);
-  fixture.say(0, {1, 2, 3}, std::make_shared<PrePrepare>(proposal, batch));
+  fixture.send_as(0, {1, 2, 3}, std::make_shared<PrePrepare>(proposal, batch));
   fixture.cluster.run_for(100);
   fixture.open_voyage();
-  fixture.judge();
+  fixture.check_safe_and_live();
 }
 
 // After a restart from a checkpoint, a request arrives again that was executed before that checkpoint.
@@ -39,21 +39,21 @@ BOOST_AUTO_TEST_CASE(sessions_outside_digest) {
     fixture.reserve(2, 200 + i);
     fixture.settles();
   }
-  fixture.judge();
+  fixture.check_safe_and_live();
 }
 
 // A lying primary gives replica 1 a proposal, and another one after its restart.
 static void propose_before_and_after_a_restart(bool loses_transaction) {
   ClusterOptions options;
-  options.byzantine[0] = Fixture::kPlayed;
+  options.byzantine[0] = Fixture::kScripted;
   Fixture fixture(options);
   const auto propose = [&](booking::BookingNumber booking) {
     const BatchPtr batch = fixture.batch(1, booking);
-    fixture.say(0, {1},
-                std::make_shared<PrePrepare>(fixture.sign(StatementKind::pre_prepare, 0, 0, 1, batch->digest), batch));
+    fixture.send_as(
+        0, {1}, std::make_shared<PrePrepare>(fixture.sign(StatementKind::pre_prepare, 0, 0, 1, batch->digest), batch));
     fixture.cluster.run_for(20);
   };
-  fixture.carry([](ReplicaId from, ReplicaId, const Message&) { return from.value == 0; });
+  fixture.set_filter([](ReplicaId from, ReplicaId, const Message&) { return from.value == 0; });
   fixture.cluster.run_for(50);
   if (loses_transaction) fixture.cluster.crash_at_commit(1, 0);
   propose(1);
@@ -62,7 +62,7 @@ static void propose_before_and_after_a_restart(bool loses_transaction) {
   fixture.cluster.restart(1);
   fixture.cluster.run_for(20);
   propose(2);
-  fixture.judge();
+  fixture.check_safe_and_live();
 }
 BOOST_AUTO_TEST_CASE(send_before_sync) { propose_before_and_after_a_restart(true); }
 BOOST_AUTO_TEST_CASE(forget_votes) { propose_before_and_after_a_restart(false); }
@@ -78,7 +78,7 @@ BOOST_AUTO_TEST_CASE(f_replies) {
     fixture.reserve(1, 100 + i);
     fixture.settles();
   }
-  fixture.judge();
+  fixture.check_safe_and_live();
 }
 
 // A client repeats an executed request after its effect was undone.
@@ -93,7 +93,7 @@ BOOST_AUTO_TEST_CASE(re_execute) {
   fixture.cluster.send_request(fixture.cluster.call(first).request, ReplicaId(0));
   fixture.cluster.run_for(500);
   fixture.cluster.submit(2, booking::Show{{}, {}, 8841});
-  fixture.judge();
+  fixture.check_safe_and_live();
 }
 
 // A client's counter is restored from an old copy. The client then sends the same command under the same number.
@@ -110,7 +110,7 @@ BOOST_AUTO_TEST_CASE(request_without_nonce) {
   if (fixture.cluster.call(again).sequence <= fixture.cluster.call(cancelled).sequence) {
     BOOST_ERROR("violated: linearizability: an answer is older than the question");
   }
-  fixture.judge();
+  fixture.check_safe_and_live();
 }
 
 // A booking is delayed, and later requests of its client overtake it. Their answers are long: refusals that name all
@@ -137,7 +137,7 @@ BOOST_AUTO_TEST_CASE(results_spend_numbers) {
   if (!fixture.cluster.call(asked).result || !fixture.cluster.call(asked).result->accepted) {
     BOOST_ERROR("violated: liveness: a request within its client's window is never executed");
   }
-  fixture.judge();
+  fixture.check_safe_and_live();
 }
 
 BOOST_AUTO_TEST_SUITE_END()

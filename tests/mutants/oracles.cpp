@@ -36,7 +36,7 @@ std::string Fixture::decisions() {
       log_.emplace(slot.commits.statement.sequence, slot.batch);
       if (slot.batch == nullptr) return true;
       for (const RequestPtr& request : slot.batch->requests) {
-        if (!cluster.crypto().holds({request_statement(cluster.config(id).cluster, *request), request->signature}) &&
+        if (!cluster.crypto().verifies({request_statement(cluster.config(id).cluster, *request), request->signature}) &&
             std::ranges::find(vouched, *request) == vouched.end()) {
           problem = "validity: " + where + " holds a request that its client never signed";
         }
@@ -63,16 +63,16 @@ std::string Fixture::suspicions() {
 
 // No correct replica signs two statements that contradict each other, whatever it forgot in between.
 std::string Fixture::contradictions() const {
-  for (std::size_t i = 0; i < said_.size(); ++i) {
-    if (!is_correct(said_[i]->sender().value)) continue;
+  for (std::size_t i = 0; i < sent_.size(); ++i) {
+    if (!is_correct(sent_[i]->sender().value)) continue;
     for (std::size_t j = 0; j < i; ++j) {
-      if (said_[i]->sender() != said_[j]->sender()) continue;
-      const auto* leaving = dynamic_cast<const ViewChange*>(said_[i].get());
-      const auto* left = dynamic_cast<const ViewChange*>(said_[j].get());
+      if (sent_[i]->sender() != sent_[j]->sender()) continue;
+      const auto* leaving = dynamic_cast<const ViewChange*>(sent_[i].get());
+      const auto* left = dynamic_cast<const ViewChange*>(sent_[j].get());
       const ByteView body = leaving != nullptr ? leaving->encoded_body
                             : left != nullptr  ? left->encoded_body
                                                : ByteView{};
-      if (const auto found = contradiction(said_[i]->header, said_[j]->header, body)) {
+      if (const auto found = contradiction(sent_[i]->header, sent_[j]->header, body)) {
         return "contradictory statements: replica " + std::to_string(found->accused().value) + " signed " +
                std::string(name_of(found->kind));
       }

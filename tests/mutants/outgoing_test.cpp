@@ -24,7 +24,7 @@ BOOST_AUTO_TEST_CASE(archive_unbounded) {
   for (std::uint64_t n = 1; n <= 1000; ++n) {
     std::vector<Record> records{{Table::archive, sequence_key(SequenceNumber(n)), Bytes(10'000, 1)},
                                 {Table::meta, to_bytes("checkpoint"), Writer().u64(10'000).take()}};
-    const auto expired = room.make_room(records);
+    const auto expired = room.reclaim_space(records);
     std::ranges::copy(expired.value(), std::back_inserter(records));
     BOOST_REQUIRE(store.commit(records));
   }
@@ -51,15 +51,15 @@ BOOST_AUTO_TEST_CASE(askers_not_charged) {
   for (std::uint32_t bucket = 0; bucket < kMaxStateWants; ++bucket) nothing.push_back({bucket, {4'000'000'000}});
   for (int tick = 0; tick < 2000 && !fixture.cluster.all_answered(); ++tick) {
     for (int i = 0; i < 5; ++i) {
-      fixture.say(1, {0, 2},
-                  std::make_shared<StateRequest>(ReplicaId(1), 1, fixture.cluster.status(0).stable_checkpoint,
-                                                 StatePart::leaves, nothing));
+      fixture.send_as(1, {0, 2},
+                      std::make_shared<StateRequest>(ReplicaId(1), 1, fixture.cluster.status(0).stable_checkpoint,
+                                                     StatePart::leaves, nothing));
     }
     fixture.cluster.run_for(Cluster::kTickMs);
   }
   if (!fixture.cluster.all_answered()) BOOST_ERROR("violated: liveness while one replica asks without end");
   fixture.cluster.restart(1);
-  fixture.judge();
+  fixture.check_safe_and_live();
 }
 
 // Ten clients that never read, each over as many connections as it may have; the eleventh reads.
@@ -70,21 +70,21 @@ BOOST_AUTO_TEST_CASE(unread_not_counted) {
   for (int i = 0; i < 10; ++i) greedy.push_back(std::make_shared<Receiver>(all));
   for (int i = 0; i < 1000; ++i) {
     for (const auto& receiver : greedy) {
-      if (receiver->has_room(kAnswer)) receiver->add(kAnswer);
+      if (receiver->has_capacity(kAnswer)) receiver->add(kAnswer);
     }
   }
   if (all->bytes > kMaxUnreadByClients) BOOST_ERROR("violated: bounded memory for what is not read");
-  if (!Receiver(all).has_room(kAnswer)) BOOST_ERROR("violated: an answer for who reads");
+  if (!Receiver(all).has_capacity(kAnswer)) BOOST_ERROR("violated: an answer for who reads");
 }
 
 BOOST_AUTO_TEST_CASE(connections_unbounded) {
-  ConnectionTable connections(kRoomForClients);
+  ConnectionTable connections(kClientConnectionLimits);
   std::size_t held = 0;
   for (ConnectionTable::Id id = 1; id <= 1000; ++id) {
-    held += !connections.came(id, "here");
-    held -= connections.belongs_to(id, 7).has_value();
+    held += !connections.on_accepted(id, "here");
+    held -= connections.set_owner(id, 7).has_value();
   }
-  if (held > kRoomForClients.of_one) BOOST_ERROR("violated: a key has no more connections than its share");
+  if (held > kClientConnectionLimits.per_key) BOOST_ERROR("violated: a key has no more connections than its share");
 }
 
 BOOST_AUTO_TEST_CASE(pace_not_kept) {
@@ -92,11 +92,12 @@ BOOST_AUTO_TEST_CASE(pace_not_kept) {
   ReadRateLimiter::Clock::time_point now{std::chrono::hours(1)};
   std::uint64_t read = 0;
   for (int i = 0; i < 1000; ++i) {
-    const std::uint64_t sent = pace.has_to_wait(7) ? 0 : kReadOfClientPerS;
+    const std::uint64_t sent = pace.is_throttled(7) ? 0 : kReadOfClientPerS;
     read += sent;
     pace.arrived({{7, sent}}, now += std::chrono::milliseconds(100));
   }
-  if (read > 100 * kReadOfClientPerS + kReadAhead) BOOST_ERROR("violated: a client is read no faster than its share");
+  if (read > 100 * kReadOfClientPerS + kReadBurstBytes)
+    BOOST_ERROR("violated: a client is read no faster than its share");
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -28,11 +28,11 @@ class NewGroup {
     if (member.runs || member.is_refused) return;
     member.runs = true;
     member.store.emplace(Store::open(member.disk, {cluster_.cluster, ReplicaId(id)}).value());
-    const Start start = start_of(*member.store).value();
-    if (start == Start::begun) return;
+    const StartPhase start = start_phase_of(*member.store).value();
+    if (start == StartPhase::begun) return;
     member.beginning.emplace(
         Bootstrap::Parts{ReplicaId(id), cluster_.quorums(), cluster_.protocol, *member.store, *member.adapter, member},
-        start == Start::joined);
+        start == StartPhase::joined);
   }
   void die(std::uint32_t id) {
     members_[id]->runs = false;

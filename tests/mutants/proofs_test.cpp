@@ -26,7 +26,7 @@ BOOST_AUTO_TEST_CASE(repeating_convicts) {
                          encoded);
   const Evidence evidence{EvidenceKind::forged_request, repeated, std::nullopt, batch->encoded,
                           encode_transcript(new_view)};
-  if (judge(evidence, Ed25519Checker(keys.roster), keys.config)) {
+  if (verify(evidence, Ed25519Checker(keys.roster), keys.config)) {
     BOOST_ERROR("violated: an honest primary is convicted for what others say that they prepared");
   }
 }
@@ -34,12 +34,12 @@ BOOST_AUTO_TEST_CASE(repeating_convicts) {
 // A suite was sold twice, and one of its customers cancelled before anybody looked.
 BOOST_AUTO_TEST_CASE(audit_last_owner) {
   using namespace audit::testing;
-  ClusterDir cluster;
-  cluster[2].decide(2, cluster.reservation(kDesk, 11), {0, 1, 2});
-  cluster[2].decide(3, ClusterDir::batch(3, {cluster.keys.request(kDesk, 2, booking::Cancel{11})}), {0, 1, 2});
-  cluster[3].decide(2, cluster.reservation(kOtherDesk, 12), {0, 1, 3});
+  AuditRig cluster;
+  cluster[2].decide(2, cluster.reservation(kWriter, 11), {0, 1, 2});
+  cluster[2].decide(3, AuditRig::batch(3, {cluster.keys.request(kWriter, 2, booking::Cancel{11})}), {0, 1, 2});
+  cluster[3].decide(2, cluster.reservation(kOtherWriter, 12), {0, 1, 3});
   cluster[3].decide(3, nullptr, {0, 1, 3});
-  if (sales(cluster.examine().double_sold) != "V/C-1: 11 12;") BOOST_ERROR("violated: a double sale is not shown");
+  if (sales(cluster.run_audit().double_sold) != "V/C-1: 11 12;") BOOST_ERROR("violated: a double sale is not shown");
 }
 
 // Colluders tell two stories. When the halves meet, the replica on the wrong side takes over the other's state.

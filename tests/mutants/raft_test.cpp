@@ -104,7 +104,7 @@ class RaftGroup {
   }
 
   // Delivers everything from now on, until all have executed the same slots. Reports the first violated property.
-  void judge() {
+  void check_safe_and_live() {
     for (int rounds = 0; rounds < 2000; ++rounds) {
       for (std::uint32_t id = 0; id < members_.size(); ++id) {
         tick(id);
@@ -147,7 +147,7 @@ class RaftGroup {
     raft::Config config = config_;
     config.quorums = Quorums::crash(static_cast<std::uint32_t>(members_.size()));
     config.self = ReplicaId(id);
-    config.begins_with_all = false;
+    config.bootstrap_needs_all = false;
     Recovered recovered;
     recovered.journal.assign(member.journal.begin(), member.journal.end());
     recovered.delivered = member.executed;
@@ -205,7 +205,7 @@ class RaftGroup {
     });
   }
   void send(std::uint32_t from, const Outbound& sent) {
-    oracles_.has_said(ReplicaId(from), sent.to, *sent.message);
+    oracles_.sent_message(ReplicaId(from), sent.to, *sent.message);
     for (std::uint32_t to = 0; to < members_.size(); ++to) {
       if (to != from && (!sent.to || sent.to->value == to)) links_[{from, to}].push_back(sent.message);
     }
@@ -255,7 +255,7 @@ BOOST_AUTO_TEST_CASE(raft_commits_prior_term) {
   BOOST_TEST_REQUIRE(group.entries(2) == raft::kMaxEntriesPerAppend);
   group.be_silent();
   group.elect(4, {2, 3});  // (d) it replaces the entry
-  group.judge();
+  group.check_safe_and_live();
 }
 
 // Replicas 0 and 1 ask for votes in term 2. Replica 2 votes for 0 and hears 0 lead. Only then, in the same term, does
@@ -272,7 +272,7 @@ BOOST_AUTO_TEST_CASE(raft_vote_cleared) {
   BOOST_TEST_REQUIRE(group.entries(2) == 0u);
   group.hand_over(1, 2);
   group.hand_over(2, 1);
-  group.judge();
+  group.check_safe_and_live();
 }
 
 // Replica 2 is restarted after it voted for 0, and before it hears that 1 asks in the same term.
@@ -284,7 +284,7 @@ BOOST_AUTO_TEST_CASE(raft_vote_not_persisted) {
   group.restart(2);
   group.hand_over(1, 2);
   group.hand_over(2, 1);
-  group.judge();
+  group.check_safe_and_live();
 }
 
 // The leader's clock jumps a year ahead while a request waits.
@@ -298,7 +298,7 @@ BOOST_AUTO_TEST_CASE(raft_any_clock_leads) {
   group.tick(0);
   group.submit(0);
   group.hand_over_all({0, 1, 2});
-  group.judge();
+  group.check_safe_and_live();
 }
 
 // Replica 2 has 100 slots when the leader changes. It hears the new leader only when it lacks 30 slots, which is more
@@ -322,7 +322,7 @@ BOOST_AUTO_TEST_CASE(raft_needless_snapshot) {
   group.elect(1, {0});
   group.lose_all();
   sell_until(1, 130, {0, 1});
-  group.judge();
+  group.check_safe_and_live();
 }
 
 BOOST_AUTO_TEST_SUITE_END()

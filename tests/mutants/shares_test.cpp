@@ -2,7 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "core/admission/admission_queue.hpp"
-#include "tests/support/busy.hpp"
+#include "tests/support/loaded_group.hpp"
 
 namespace breakwater::testing::shares_test {
 namespace {
@@ -52,13 +52,13 @@ BOOST_AUTO_TEST_CASE(latecomer_refused) {
 
 BOOST_AUTO_TEST_CASE(faults_forgiven) {
   AdmissionQueue<int> admission_queue;
-  const Principal liar = Principal::of(ReplicaId(1));
+  const Principal attacker = Principal::of(ReplicaId(1));
   int checks = 0;
   for (std::uint64_t ms = 0; ms < 10'000; ++ms) {
-    if (admission_queue.push(liar, 1, 1, ms * 1'000'000)) continue;
+    if (admission_queue.push(attacker, 1, 1, ms * 1'000'000)) continue;
     ++checks;
     admission_queue.take();
-    admission_queue.fault(liar, ms * 1'000'000);
+    admission_queue.fault(attacker, ms * 1'000'000);
   }
   require(checks < 100, "fairness: bad signatures buy checks without end");
 }
@@ -81,18 +81,18 @@ BOOST_AUTO_TEST_CASE(any_turn_excuses) {
 
 // Whether a backup leaves a primary that keeps an even pace, but never has `left_out` in a slot.
 bool is_left_for(const RequestPtr& left_out) {
-  Busy group;
+  LoadedGroup group;
   const std::uint64_t timeout = group.rig.config.view_change_timeout_ticks;
   group.rig.submit(left_out);
   BatchPtr next;  // always in flight: the primary is not idle
-  group.ticks_until_left(RequestQueue::is_large(*left_out) ? timeout * 5 / 4 : timeout * 3 / 4,
-                         [&](std::uint64_t tick) {
-                           if (tick % 10 != 0) return;
-                           if (next != nullptr) group.decide(next);
-                           next = group.load(group.slots + 1);
-                           group.rig.step(group.rig.pre_prepare(0, group.slots + 1, next));
-                         });
-  return group.is_left();
+  group.ticks_until_view_change(RequestQueue::is_large(*left_out) ? timeout * 5 / 4 : timeout * 3 / 4,
+                                [&](std::uint64_t tick) {
+                                  if (tick % 10 != 0) return;
+                                  if (next != nullptr) group.decide(next);
+                                  next = group.load(group.slots + 1);
+                                  group.rig.step(group.rig.pre_prepare(0, group.slots + 1, next));
+                                });
+  return group.has_started_view_change();
 }
 
 BOOST_AUTO_TEST_CASE(others_first) {
@@ -115,14 +115,14 @@ BOOST_AUTO_TEST_CASE(given_up_is_timed) {
 
 // The primary serves all clients in turn, but rests briefly after each slot. No single rest is a fault, yet the group
 // reaches only a fraction of its throughput.
-bool is_slow_one_left(bool others_doubt) {
-  Busy group;
+bool is_slow_one_left(bool others_suspect) {
+  LoadedGroup group;
   EngineRig& rig = group.rig;
-  rig.others_doubt = others_doubt;
+  rig.others_suspect = others_suspect;
   std::uint64_t asked = 0, number = 0;
   BatchPtr next;
   const std::uint64_t limit = 10 * rig.config.view_change_timeout_ticks;
-  const std::uint64_t ticks = group.ticks_until_left(limit, [&](std::uint64_t tick) {
+  const std::uint64_t ticks = group.ticks_until_view_change(limit, [&](std::uint64_t tick) {
     for (; asked < number + 50; ++asked) {
       for (const RequestPtr& request : group.one_of_each(asked + 1)) rig.submit(request);
     }

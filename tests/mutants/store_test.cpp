@@ -117,15 +117,15 @@ BOOST_AUTO_TEST_CASE(failed_write_condemns) {
   BOOST_TEST(!open_trusted(store, kOurs, never).has_value());
   // The same holds if an unknown write has failed, or a later one.
   for (const std::optional<std::uint64_t> last_good : {std::optional<std::uint64_t>(), std::optional(last)}) {
-    BOOST_REQUIRE(mark_doubtful(store, last_good));
+    BOOST_REQUIRE(mark_write_failure(store, last_good));
     BOOST_TEST(!open_trusted(store, kOurs, never).has_value());
   }
-  BOOST_REQUIRE(mark_doubtful(store, last - 1));
+  BOOST_REQUIRE(mark_write_failure(store, last - 1));
   for (int starts = 0; starts < 2; ++starts) {
     const auto trusted = open_trusted(store, kOurs, never);
     if (!trusted) BOOST_ERROR("violated: recovery: " << trusted.error().message);
     if (!trusted) return;
-    BOOST_TEST(!std::filesystem::exists(doubt_mark(store)));
+    BOOST_TEST(!std::filesystem::exists(write_failure_marker(store)));
   }
 }
 

@@ -22,16 +22,16 @@ BOOST_AUTO_TEST_CASE(one_donor_trusted) {
   book(0, 8);
   fixture.cluster.crash(3);
   book(8, 60);
-  fixture.carry([](ReplicaId from, ReplicaId, const Message& m) {
+  fixture.set_filter([](ReplicaId from, ReplicaId, const Message& m) {
     return m.name() != "decided-slot" && (m.name() != "state-answer" || from == ReplicaId(2));
   });
   fixture.cluster.restart(3);
   fixture.cluster.run_for(5'000);
   book(60, 70);  // pass a checkpoint: a false state shows there, and no donor can fix it
-  fixture.judge();
-  fixture.carry_all();
+  fixture.check_safe_and_live();
+  fixture.clear_filter();
   book(70, 80);
-  fixture.judge();
+  fixture.check_safe_and_live();
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -12,7 +12,7 @@ namespace {
 class Usurper {
  public:
   Usurper() : fixture(options()) {
-    fixture.carry([this](ReplicaId from, ReplicaId to, const Message& m) {
+    fixture.set_filter([this](ReplicaId from, ReplicaId to, const Message& m) {
       if (cut_off_) return from.value != 0 && to.value != 0;
       return m.name() != "decided-slot" && (m.name() != "commit" || to.value == 0);
     });
@@ -22,17 +22,17 @@ class Usurper {
     fixture.cluster.run_until([&] { return vote_of(2) && vote_of(3); }, 20'000);
     other = fixture.batch(1, 8841);
   }
-  ViewChangePtr vote_of(std::uint32_t id) const { return fixture.said<ViewChange>(id, 1); }
+  ViewChangePtr vote_of(std::uint32_t id) const { return fixture.last_sent<ViewChange>(id, 1); }
 
   void submit(ViewChange::Body own) {
     BOOST_REQUIRE(vote_of(2) && vote_of(3));
     const std::vector<ViewChangePtr> v{fixture.view_change(1, 1, 0, std::move(own)), vote_of(2), vote_of(3)};
-    fixture.say(1, {2, 3}, fixture.new_view(1, 1, v, {other->digest}));
+    fixture.send_as(1, {2, 3}, fixture.new_view(1, 1, v, {other->digest}));
     fixture.cluster.run_for(50);
-    fixture.say(1, {2, 3}, std::make_shared<BatchBody>(ReplicaId(1), other));
-    fixture.say(1, {2, 3}, std::make_shared<Commit>(fixture.sign(StatementKind::commit, 1, 1, 1, other->digest)));
+    fixture.send_as(1, {2, 3}, std::make_shared<BatchBody>(ReplicaId(1), other));
+    fixture.send_as(1, {2, 3}, std::make_shared<Commit>(fixture.sign(StatementKind::commit, 1, 1, 1, other->digest)));
     fixture.cluster.run_for(500);
-    fixture.judge();
+    fixture.check_safe_and_live();
   }
 
   Fixture fixture;
@@ -41,7 +41,7 @@ class Usurper {
  private:
   static ClusterOptions options() {
     ClusterOptions out;
-    out.byzantine[1] = Fixture::kPlayed;
+    out.byzantine[1] = Fixture::kScripted;
     return out;
   }
   bool cut_off_ = false;
@@ -70,7 +70,7 @@ BOOST_AUTO_TEST_CASE(o_unchecked) { Usurper().submit({}); }
 BOOST_AUTO_TEST_CASE(lowest_view_wins) {
   Fixture fixture({});
   std::uint64_t view = 0;
-  fixture.carry([&view](ReplicaId from, ReplicaId to, const Message& m) {
+  fixture.set_filter([&view](ReplicaId from, ReplicaId to, const Message& m) {
     const auto* vote = dynamic_cast<const StatementMessage*>(&m);
     const bool is_old = vote != nullptr && m.name() != "new-view" && vote->view() < ViewNumber(view);
     const bool to_others = m.name() == "commit" || m.name() == "decided-slot";
@@ -85,35 +85,35 @@ BOOST_AUTO_TEST_CASE(lowest_view_wins) {
   BOOST_REQUIRE(fixture.cluster.run_until(decided, 20'000));
   view = 2;
   fixture.cluster.run_until([&] { return fixture.cluster.status(2).executed.value > 0; }, 20'000);
-  fixture.judge();
+  fixture.check_safe_and_live();
 }
 
 // A liar claims a stable checkpoint that nobody but itself signed; the new primary counts its view-change.
 BOOST_AUTO_TEST_CASE(min_s_unproven) {
   ClusterOptions options;
-  options.byzantine[0] = Fixture::kPlayed;
+  options.byzantine[0] = Fixture::kScripted;
   Fixture fixture(options);
   const SignedStatement vote =
       fixture.sign(StatementKind::checkpoint, 0, 0, options.checkpoint_interval, hash("any root", {}));
   ViewChange::Body body;
   body.stable_checkpoint = Certificate{without_signer(vote.statement), {{ReplicaId(0), vote.signature}}};
   // The new primary lacks replica 3's view-change, and reads the bodies once it is in that view.
-  fixture.carry([](ReplicaId from, ReplicaId to, const Message& m) {
+  fixture.set_filter([](ReplicaId from, ReplicaId to, const Message& m) {
     return from.value != 3 || to.value != 1 || !m.name().starts_with("view-change");
   });
   fixture.open_voyage();
   BOOST_REQUIRE(fixture.cluster.run_until([&] { return fixture.cluster.status(1).view.value == 1; }, 20'000));
-  fixture.say(0, {1, 2, 3}, fixture.view_change(0, 1, options.checkpoint_interval, std::move(body)));
+  fixture.send_as(0, {1, 2, 3}, fixture.view_change(0, 1, options.checkpoint_interval, std::move(body)));
   fixture.cluster.run_for(500);
-  fixture.carry_all();
-  fixture.judge();
+  fixture.clear_filter();
+  fixture.check_safe_and_live();
 }
 
 // Slot 2 is prepared, slot 1 was never seen: it must become a null request, or nothing executes ever again.
 BOOST_AUTO_TEST_CASE(gaps_not_filled) {
   Fixture fixture({});
   bool lossy = true;
-  fixture.carry([&lossy](ReplicaId, ReplicaId, const Message& m) {
+  fixture.set_filter([&lossy](ReplicaId, ReplicaId, const Message& m) {
     const auto* proposal = dynamic_cast<const PrePrepare*>(&m);
     const bool is_first = proposal != nullptr && proposal->sequence() == SequenceNumber(1);
     return !lossy || (!is_first && m.name() != "commit");
@@ -123,31 +123,31 @@ BOOST_AUTO_TEST_CASE(gaps_not_filled) {
   fixture.reserve(1, 8841);
   fixture.cluster.run_until([&] { return fixture.cluster.status(1).view.value == 1; }, 20'000);
   lossy = false;
-  fixture.judge();
+  fixture.check_safe_and_live();
 }
 
 // Only replica 2 asks for view 1, because a liar makes it believe that others doubt the primary too. Then the prepares
 // of view 0 arrive late. A commit from replica 2 would now be hidden from the new view.
 BOOST_AUTO_TEST_CASE(votes_after_asking) {
   Fixture fixture({});
-  fixture.carry([](ReplicaId, ReplicaId to, const Message& m) {
+  fixture.set_filter([](ReplicaId, ReplicaId to, const Message& m) {
     return to.value != 2 || m.name() == "pre-prepare" || m.name() == "relayed-request";
   });
   const auto doubt = std::make_shared<Status>(ReplicaId(1));
-  doubt->doubts = true;
-  fixture.say(1, {2}, doubt);
+  doubt->suspects_primary = true;
+  fixture.send_as(1, {2}, doubt);
   const std::size_t call = fixture.open_voyage();
   fixture.cluster.send_request(fixture.cluster.call(call).request, ReplicaId(2));
-  BOOST_REQUIRE(fixture.cluster.run_until([&] { return fixture.said<ViewChange>(2, 1) != nullptr; }, 20'000));
-  for (const std::uint32_t backup : {1u, 3u}) fixture.say(backup, {2}, fixture.said<Prepare>(backup, 0));
+  BOOST_REQUIRE(fixture.cluster.run_until([&] { return fixture.last_sent<ViewChange>(2, 1) != nullptr; }, 20'000));
+  for (const std::uint32_t backup : {1u, 3u}) fixture.send_as(backup, {2}, fixture.last_sent<Prepare>(backup, 0));
   fixture.cluster.run_for(500);
-  fixture.judge();
+  fixture.check_safe_and_live();
 }
 
 // A liar stuffs its view-changes. Each must cost a receiver only one signature check, or the liar could stall it.
 BOOST_AUTO_TEST_CASE(bodies_unasked) {
   ClusterOptions options;
-  options.byzantine[3] = Fixture::kPlayed;
+  options.byzantine[3] = Fixture::kScripted;
   Fixture fixture(options);
   fixture.open_voyage();
   fixture.settles();
@@ -165,31 +165,31 @@ BOOST_AUTO_TEST_CASE(bodies_unasked) {
     body.prepared.push_back({signed_by(0, StatementKind::pre_prepare, n), std::move(prepares)});
   }
   const std::uint64_t before = fixture.cluster.crypto().checks();
-  for (std::uint64_t view = 1; view <= 10; ++view) fixture.say(3, {0}, fixture.view_change(3, view, 0, body));
+  for (std::uint64_t view = 1; view <= 10; ++view) fixture.send_as(3, {0}, fixture.view_change(3, view, 0, body));
   fixture.cluster.run_for(5);
   const std::uint64_t checks = fixture.cluster.crypto().checks() - before;
   if (checks > 50) BOOST_ERROR("violated: bounded work: 10 view-changes cost " << checks << " signature checks");
-  fixture.judge();
+  fixture.check_safe_and_live();
 }
 
 // The primary is correct, but no request reaches it. It must leave its view when f+1 others do. A liar is silent, so
 // every quorum needs the primary.
 BOOST_AUTO_TEST_CASE(no_join) {
   ClusterOptions options;
-  options.byzantine[3] = Fixture::kPlayed;
+  options.byzantine[3] = Fixture::kScripted;
   Fixture fixture(options);
-  fixture.carry(
+  fixture.set_filter(
       [](ReplicaId from, ReplicaId, const Message& m) { return from.value != 0 || m.name() != "pre-prepare"; });
   fixture.open_voyage();
   fixture.cluster.run_for(10'000);
-  fixture.judge();
+  fixture.check_safe_and_live();
 }
 
 // The primary is gone for good, so that the others need each other. Replica 3 was down while two left the view, and
 // hears of it before it speaks again. It has no request that would make it doubt by itself.
 BOOST_AUTO_TEST_CASE(left_while_silent) {
   ClusterOptions options;
-  options.recollection_ticks = 30;
+  options.rollback_detection_ticks = 30;
   Fixture fixture(options);
   fixture.open_voyage();
   fixture.settles();
@@ -198,9 +198,9 @@ BOOST_AUTO_TEST_CASE(left_while_silent) {
   for (const std::uint32_t id : {1u, 2u})
     fixture.cluster.send_request(fixture.batch(1, 8841)->requests[0], ReplicaId(id));
   BOOST_REQUIRE(fixture.cluster.run_until(
-      [&] { return fixture.said<ViewChange>(1, 1) && fixture.said<ViewChange>(2, 1); }, 60'000));
+      [&] { return fixture.last_sent<ViewChange>(1, 1) && fixture.last_sent<ViewChange>(2, 1); }, 60'000));
   fixture.cluster.restart(3);
-  if (!fixture.cluster.run_until([&] { return fixture.said<ViewChange>(3, 1) != nullptr; }, 1000))
+  if (!fixture.cluster.run_until([&] { return fixture.last_sent<ViewChange>(3, 1) != nullptr; }, 1000))
     BOOST_ERROR("violated: liveness: a replica stays in a view that the others have left");
 }
 
@@ -210,25 +210,25 @@ BOOST_AUTO_TEST_CASE(withheld_stays_so) {
   ClusterOptions options;
   options.replicas = 7;
   Fixture fixture(options);
-  fixture.carry([](ReplicaId from, ReplicaId to, const Message& m) {
+  fixture.set_filter([](ReplicaId from, ReplicaId to, const Message& m) {
     return from.value != 0 || to.value > 2 || m.name() != "pre-prepare";
   });
   fixture.cluster.crash(6);
   fixture.open_voyage();
   if (!fixture.settles(1000)) BOOST_ERROR("violated: liveness: what most backups know is not decided");
-  fixture.judge();
+  fixture.check_safe_and_live();
 }
 
 // One backup is gone, and one sends the primary no votes. The primary can commit only if the third passes them on.
 BOOST_AUTO_TEST_CASE(words_kept) {
   Fixture fixture({});
-  fixture.carry([](ReplicaId from, ReplicaId to, const Message& m) {
+  fixture.set_filter([](ReplicaId from, ReplicaId to, const Message& m) {
     return from.value != 3 || to.value != 0 || (m.name() != "prepare" && m.name() != "commit");
   });
   fixture.cluster.crash(2);
   fixture.open_voyage();
   if (!fixture.settles(1000)) BOOST_ERROR("violated: liveness: the primary lacks votes that a backup has");
-  fixture.judge();
+  fixture.check_safe_and_live();
 }
 
 // A network slower than the first timeout: only a timeout that grows lets a view live long enough.
@@ -237,7 +237,7 @@ BOOST_AUTO_TEST_CASE(no_back_off) {
   options.min_delay_ms = options.max_delay_ms = 2500;
   Fixture fixture(options);
   fixture.open_voyage();
-  fixture.judge(300'000);
+  fixture.check_safe_and_live(300'000);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

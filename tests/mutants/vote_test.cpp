@@ -21,70 +21,70 @@ BOOST_AUTO_TEST_SUITE(directed)
 
 // A lying primary votes for its own proposal. If that vote counted, a single backup would consider the slot prepared.
 BOOST_AUTO_TEST_CASE(primary_prepare_counted) {
-  Fixture fixture(options({{0, Fixture::kPlayed}}));
+  Fixture fixture(options({{0, Fixture::kScripted}}));
   fixture.cluster.run_for(50);  // a replica that has not seen the time does not vote
   const BatchPtr batch = fixture.batch(1, 8841);
   const SignedStatement proposal = fixture.sign(StatementKind::pre_prepare, 0, 0, 1, batch->digest);
   const SignedStatement vote = fixture.sign(StatementKind::prepare, 0, 0, 1, batch->digest);
-  fixture.say(0, {1}, std::make_shared<PrePrepare>(proposal, batch));
-  fixture.say(0, {1}, std::make_shared<Prepare>(vote, proposal.statement.signer, proposal.signature));
+  fixture.send_as(0, {1}, std::make_shared<PrePrepare>(proposal, batch));
+  fixture.send_as(0, {1}, std::make_shared<Prepare>(vote, proposal.statement.signer, proposal.signature));
   fixture.open_voyage();
-  fixture.judge();
+  fixture.check_safe_and_live();
 }
 
 // With n = 5, 2f+1 = 3 is not a quorum. The primary equivocates to two pairs of backups that do not hear each other.
 BOOST_AUTO_TEST_CASE(quorum_2f_plus_1) {
   Fixture fixture(options({{0, "equivocate"}}, 5));
-  fixture.carry([](ReplicaId from, ReplicaId to, const Message&) {
+  fixture.set_filter([](ReplicaId from, ReplicaId to, const Message&) {
     return from.value == 0 || to.value == 0 || (from.value <= 2) == (to.value <= 2);
   });
   fixture.open_voyage();
   fixture.cluster.run_for(1000);
-  fixture.judge();
+  fixture.check_safe_and_live();
 }
 
 // Somebody else proposes in the primary's name.
 BOOST_AUTO_TEST_CASE(pre_prepare_unsigned) {
-  Fixture fixture(options({{3, Fixture::kPlayed}}));
+  Fixture fixture(options({{3, Fixture::kScripted}}));
   const BatchPtr batch = fixture.batch(1, 8841);
   SignedStatement proposal = fixture.sign(StatementKind::pre_prepare, 3, 0, 1, batch->digest);
   proposal.statement.signer.id = 0;
-  fixture.say(3, {1, 2}, std::make_shared<PrePrepare>(proposal, batch));
+  fixture.send_as(3, {1, 2}, std::make_shared<PrePrepare>(proposal, batch));
   fixture.cluster.run_for(100);
   fixture.open_voyage();
-  fixture.judge();
+  fixture.check_safe_and_live();
 }
 
 // A liar forges view-changes in the others' names. Their real view-changes then seem to contradict the forged ones.
 BOOST_AUTO_TEST_CASE(view_change_unsigned) {
-  Fixture fixture(options({{3, Fixture::kPlayed}}));
+  Fixture fixture(options({{3, Fixture::kScripted}}));
   fixture.open_voyage();
   fixture.settles();
   for (const std::uint32_t victim : {1u, 2u}) {
     const auto honest = fixture.view_change(3, 1, 0, {});
     SignedStatement forged = honest->header;
     forged.statement.signer.id = victim;
-    fixture.say(3, {0}, std::make_shared<ViewChange>(forged, honest->body, honest->encoded_body));
+    fixture.send_as(3, {0}, std::make_shared<ViewChange>(forged, honest->body, honest->encoded_body));
   }
   fixture.cluster.run_for(100);
   fixture.reserve(1, 8841);
-  fixture.judge();
+  fixture.check_safe_and_live();
 }
 
 // Prepares are passed on as their signers' commits, while real commits are lost.
 BOOST_AUTO_TEST_CASE(no_domain_tag) {
-  Fixture fixture(options({{3, Fixture::kPlayed}}));
-  fixture.carry([](ReplicaId, ReplicaId, const Message& m) { return m.name() != "commit"; });
+  Fixture fixture(options({{3, Fixture::kScripted}}));
+  fixture.set_filter([](ReplicaId, ReplicaId, const Message& m) { return m.name() != "commit"; });
   fixture.open_voyage();
   fixture.cluster.run_for(200);
-  const auto prepare = fixture.said<Prepare>(1, 0);
+  const auto prepare = fixture.last_sent<Prepare>(1, 0);
   BOOST_REQUIRE(prepare != nullptr);
   SignedStatement passed_off = prepare->header;
   passed_off.statement.kind = StatementKind::commit;
-  fixture.say(3, {0, 2}, std::make_shared<Commit>(passed_off));
-  fixture.say(3, {0, 2}, std::make_shared<Commit>(fixture.sign(StatementKind::commit, 3, 0, 1, prepare->digest())));
+  fixture.send_as(3, {0, 2}, std::make_shared<Commit>(passed_off));
+  fixture.send_as(3, {0, 2}, std::make_shared<Commit>(fixture.sign(StatementKind::commit, 3, 0, 1, prepare->digest())));
   fixture.cluster.run_for(100);
-  fixture.judge();
+  fixture.check_safe_and_live();
 }
 
 BOOST_AUTO_TEST_CASE(client_unsigned) {
@@ -92,7 +92,7 @@ BOOST_AUTO_TEST_CASE(client_unsigned) {
   fixture.open_voyage();
   fixture.reserve(1, 8841);
   fixture.reserve(2, 8842);
-  fixture.judge();
+  fixture.check_safe_and_live();
 }
 
 BOOST_AUTO_TEST_SUITE_END()

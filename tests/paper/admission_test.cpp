@@ -39,9 +39,9 @@ BOOST_AUTO_TEST_CASE(the_messages_of_the_normal_case_are_no_waste) {
                                  rig.commit(0, 0, 1, b->digest), rig.commit(2, 0, 1, b->digest),
                                  rig.decided(3, 0, 3, rig.batch(3))};
   for (const MessagePtr& m : messages) {
-    BOOST_TEST(!rig.engine->has_used_up(*m), m->name());
+    BOOST_TEST(!rig.engine->is_single_use(*m), m->name());
     rig.step(m);
-    BOOST_TEST(rig.engine->has_used_up(*m), m->name());
+    BOOST_TEST(rig.engine->is_single_use(*m), m->name());
   }
 }
 
@@ -51,7 +51,7 @@ BOOST_AUTO_TEST_CASE(a_refused_proposal_is_waste) {
   const auto twice = rig.pre_prepare(0, 1, make_batch(AgreedTime(rig.now_us), {rig.request(1, 1), rig.request(1, 1)}));
   rig.step(twice);
   BOOST_TEST(rig.was_rejected(RejectReason::duplicate_request));
-  BOOST_TEST(!rig.engine->has_used_up(*twice));
+  BOOST_TEST(!rig.engine->is_single_use(*twice));
 }
 
 BOOST_AUTO_TEST_CASE(messages_that_a_liar_can_vary_without_end_are_waste) {
@@ -61,7 +61,7 @@ BOOST_AUTO_TEST_CASE(messages_that_a_liar_can_vary_without_end_are_waste) {
   for (const MessagePtr& m : messages) {
     rig.step(m);
     BOOST_TEST((rig.engine->admit(*m) == RejectReason::duplicate), m->name());
-    BOOST_TEST(!rig.engine->has_used_up(*m), m->name());
+    BOOST_TEST(!rig.engine->is_single_use(*m), m->name());
   }
 }
 

@@ -64,7 +64,7 @@ BOOST_AUTO_TEST_CASE(a_pbft_group_decides_and_changes_its_view) {
   BOOST_REQUIRE(rig.primary(0) == 8u);
   const BatchPtr batch = rig.batch(1);
   rig.step(rig.pre_prepare(0, 1, batch));
-  for (const std::uint32_t stranger : {0u, 2u}) rig.step(rig.prepare(stranger, 0, 1, batch->digest));
+  for (const std::uint32_t non_member : {0u, 2u}) rig.step(rig.prepare(non_member, 0, 1, batch->digest));
   BOOST_TEST(std::ranges::count(rig.rejected, RejectReason::unknown_sender, &Rejected::reason) == 2);
   BOOST_TEST(rig.sent_of<Commit>().empty());
 

@@ -37,9 +37,9 @@ BOOST_AUTO_TEST_CASE(two_prepares_that_carry_different_proposals_prove_it_withou
 BOOST_AUTO_TEST_CASE(a_prepare_with_a_made_up_primary_signature_is_dropped_and_convicts_nobody) {
   EngineRig rig(1);
   rig.step(rig.pre_prepare(0, 1, rig.batch(1)));
-  auto lie = std::make_shared<Prepare>(rig.sign(StatementKind::prepare, 2, 0, 1, rig.batch(2)->digest),
-                                       rig.config.signatory(ReplicaId(0)), Signature{});
-  rig.step(lie);
+  auto forged = std::make_shared<Prepare>(rig.sign(StatementKind::prepare, 2, 0, 1, rig.batch(2)->digest),
+                                          rig.config.signatory(ReplicaId(0)), Signature{});
+  rig.step(forged);
   BOOST_TEST(rig.was_rejected(RejectReason::bad_carried_signature));
   BOOST_TEST(rig.evidence.empty());
   BOOST_TEST(rig.engine->status().view.value == 0u);
@@ -71,8 +71,8 @@ BOOST_AUTO_TEST_CASE(a_double_voter_is_convicted_and_its_view_goes_on) {
   rig.step(rig.commit(2, 0, 1, rig.batch(2)->digest));
   BOOST_TEST(rig.accuses(2, EvidenceKind::conflicting_commits));
   rig.step(rig.commit(3, 0, 1, b->digest));
-  auto lie = rig.prepare(3, 0, 1, b->digest);
-  rig.step(lie);
+  auto forged = rig.prepare(3, 0, 1, b->digest);
+  rig.step(forged);
   BOOST_TEST(!rig.accuses(3, EvidenceKind::conflicting_prepare_commit));
   BOOST_TEST(rig.engine->status().view.value == 0u);
 }
@@ -132,17 +132,17 @@ BOOST_AUTO_TEST_CASE(two_checkpoints_for_one_sequence_convict) {
 // The others may make a checkpoint stable before the liar is heard.
 BOOST_AUTO_TEST_CASE(two_checkpoints_for_the_stable_sequence_convict) {
   const Digest root = EngineRig(1).root_of(SequenceNumber(8));
-  const Digest lie = EngineRig(1).root_of(SequenceNumber(9));
+  const Digest forged = EngineRig(1).root_of(SequenceNumber(9));
   for (const std::uint64_t told_before : {0, 1, 2}) {
     EngineRig rig(1);
     if (told_before == 1) rig.step(rig.checkpoint(2, 8, root));
-    if (told_before == 2) rig.step(rig.checkpoint(2, 8, lie));
+    if (told_before == 2) rig.step(rig.checkpoint(2, 8, forged));
     for (std::uint64_t n = 1; n <= 8; ++n) rig.decide(0, n, rig.batch(n));
     rig.step(rig.checkpoint(0, 8, root));
     rig.step(rig.checkpoint(3, 8, root));
     BOOST_REQUIRE_EQUAL(rig.engine->status().stable_checkpoint.value, 8u);
     BOOST_TEST(!rig.accuses(2, EvidenceKind::conflicting_checkpoints));
-    rig.step(rig.checkpoint(2, 8, lie));
+    rig.step(rig.checkpoint(2, 8, forged));
     rig.step(rig.checkpoint(2, 8, root));
     BOOST_TEST(rig.accuses(2, EvidenceKind::conflicting_checkpoints), "told before: " << told_before);
   }
@@ -168,7 +168,7 @@ BOOST_AUTO_TEST_CASE(evidence_survives_no_change) {
   const Bytes file = rig.evidence[0].bytes;
   const auto convicts = [&](const Bytes& bytes) {
     const auto evidence = decode_evidence(bytes);
-    return evidence && encode(*evidence) == bytes && judge(*evidence, rig.crypto(), rig.config).has_value();
+    return evidence && encode(*evidence) == bytes && verify(*evidence, rig.crypto(), rig.config).has_value();
   };
   BOOST_TEST(convicts(file));
   for (std::size_t i = 0; i < file.size(); ++i) {

@@ -176,8 +176,8 @@ BOOST_AUTO_TEST_CASE(what_a_primary_has_under_way_is_bounded_in_bytes) {
     rig.step(rig.pre_prepare(0, n, large(n, 1)));
     taken += rig.was_rejected(RejectReason::throttled) ? 0 : 1;
   }
-  const std::uint64_t room = pbft::kMaxBytesAhead / kMaxRequestBodyBytes;
-  BOOST_TEST((taken >= room - 1 && taken <= room + 1), taken << " slots in the room of " << room);
+  const std::uint64_t capacity = pbft::kMaxBytesAhead / kMaxRequestBodyBytes;
+  BOOST_TEST((taken >= capacity - 1 && taken <= capacity + 1), taken << " slots in the room of " << capacity);
   rig.rejected.clear();
   rig.step(rig.pre_prepare(0, 2, large(2, 1)));  // there is always room for the next slots
   BOOST_TEST(rig.rejected.empty());

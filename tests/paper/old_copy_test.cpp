@@ -35,7 +35,7 @@ std::size_t statements_sent(const EngineRig& rig) {
 BOOST_AUTO_TEST_SUITE(old_copies)
 
 void listen(EngineRig& rig) {
-  rig.config.recollection_ticks = 50;
+  rig.config.rollback_detection_ticks = 50;
   rig.restart();
 }
 
@@ -158,7 +158,7 @@ BOOST_AUTO_TEST_CASE(after_a_restart_it_votes_once_all_were_heard_or_time_is_up)
 void fall_silent(EngineRig& rig, std::uint64_t ticks) {
   rig.decide(0, 1, rig.batch(1));
   rig.tick(3);  // what was decided is archived
-  rig.config.recollection_ticks = ticks;
+  rig.config.rollback_detection_ticks = ticks;
   rig.restart();
   BOOST_REQUIRE(rig.engine->status().silent);
 }

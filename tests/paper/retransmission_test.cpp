@@ -82,7 +82,7 @@ BOOST_AUTO_TEST_CASE(what_others_signed_is_passed_on_to_who_lacks_it) {
   const auto behind = status_of(0);
   behind->decided = SequenceNumber(2);
   for (const std::uint64_t first : {3u, 4u}) {
-    rig.engine->archive_begins(SequenceNumber(first));
+    rig.engine->set_archive_start(SequenceNumber(first));
     rig.clear();
     rig.step(behind);
     BOOST_TEST((speakers(rig.sent_of<Checkpoint>()) == Ids{1}));
@@ -245,8 +245,8 @@ BOOST_AUTO_TEST_CASE(decided_slots_hold_the_timers_for_a_while_only) {
   std::uint64_t n = 0;
   std::uint64_t waited = 0;
   const std::uint64_t step = 10;
-  const std::uint64_t patience = 3 * rig.config.view_change_timeout_ticks;
-  while (rig.sent_of<ViewChange>().empty() && waited < patience) {
+  const std::uint64_t max_wait = 3 * rig.config.view_change_timeout_ticks;
+  while (rig.sent_of<ViewChange>().empty() && waited < max_wait) {
     ++n;
     rig.step(rig.decided(0, 0, n, rig.batch(n)));
     rig.tick(step);

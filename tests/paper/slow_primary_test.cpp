@@ -1,7 +1,7 @@
 // Tests of PrimaryMonitor: a primary that is slow, but never exceeds the timeout.
 #include <boost/test/unit_test.hpp>
 
-#include "tests/support/busy.hpp"
+#include "tests/support/loaded_group.hpp"
 
 using namespace breakwater;
 using namespace breakwater::testing;
@@ -51,14 +51,14 @@ BOOST_AUTO_TEST_CASE(a_proposal_far_ahead_hides_no_idle_primary) {
 // The primary serves all clients in turn, a few per slot. Its rests between slots are short but fill most of the time.
 BOOST_AUTO_TEST_CASE(a_primary_that_is_idle_for_max_of_the_time_is_left) {
   for (const std::uint64_t rest : {3u, 9u}) {
-    Busy group;
+    LoadedGroup group;
     EngineRig& rig = group.rig;
     for (std::uint64_t n = 1; n <= 100; ++n) {
       for (const RequestPtr& request : group.one_of_each(n)) rig.submit(request);
     }
     BatchPtr next;
     std::uint64_t number = 0;
-    const std::uint64_t ticks = group.ticks_until_left(600, [&](std::uint64_t tick) {
+    const std::uint64_t ticks = group.ticks_until_view_change(600, [&](std::uint64_t tick) {
       if (tick % (4 + rest) == rest) next = group.propose_one_of_each(++number);
       if (tick % (4 + rest) == 3 + rest) group.decide(next);
     });
@@ -69,9 +69,9 @@ BOOST_AUTO_TEST_CASE(a_primary_that_is_idle_for_max_of_the_time_is_left) {
 
 // The primary orders executed requests over and over, to look busy.
 BOOST_AUTO_TEST_CASE(repetitions_are_no_work) {
-  Busy group;
+  LoadedGroup group;
   group.rig.submit(group.rig.request(7, 1));
-  const std::uint64_t ticks = group.ticks_until_left(400, [&](std::uint64_t tick) {
+  const std::uint64_t ticks = group.ticks_until_view_change(400, [&](std::uint64_t tick) {
     if (tick % 30 == 0) group.rig.step(group.rig.pre_prepare(0, group.slots + 1, group.load(1)));
     if (tick % 30 == 29) group.decide(group.load(1));
   });
@@ -80,11 +80,11 @@ BOOST_AUTO_TEST_CASE(repetitions_are_no_work) {
 
 // An accomplice sends one large request after another, and the primary orders only those.
 BOOST_AUTO_TEST_CASE(large_requests_make_up_for_no_others) {
-  Busy group;
+  LoadedGroup group;
   EngineRig& rig = group.rig;
   rig.submit(rig.request(7, 1));
   BatchPtr large;
-  const std::uint64_t ticks = group.ticks_until_left(400, [&](std::uint64_t tick) {
+  const std::uint64_t ticks = group.ticks_until_view_change(400, [&](std::uint64_t tick) {
     if (tick % 10 == 0) {
       large = make_batch(AgreedTime(EngineRig::kNowUs), {rig.request(8, tick + 1, std::string(9000, 'x'))});
       rig.step(rig.pre_prepare(0, group.slots + 1, large));
@@ -97,13 +97,13 @@ BOOST_AUTO_TEST_CASE(large_requests_make_up_for_no_others) {
 // An accomplice sends small requests at the group's best rate. With many accomplices, detection takes longer.
 BOOST_AUTO_TEST_CASE(a_primary_that_serves_others_first_is_left) {
   for (const std::uint32_t in_crowd : {0u, 9u}) {
-    Busy group;
+    LoadedGroup group;
     EngineRig& rig = group.rig;
     for (std::uint32_t accomplice = 0; accomplice < in_crowd; ++accomplice) {
       for (std::uint64_t n = 1; n <= kSessionWindow; ++n) rig.submit(rig.request(10 + accomplice, n));
     }
     rig.submit(rig.request(7, 1));
-    const std::uint64_t ticks = group.ticks_until_left(400, [&](std::uint64_t tick) {
+    const std::uint64_t ticks = group.ticks_until_view_change(400, [&](std::uint64_t tick) {
       if (tick % 10 == 0) group.decide(group.load(group.slots + 1));
     });
     BOOST_TEST(ticks < rig.config.view_change_timeout_ticks * (in_crowd > 0 ? 15 : 12) / 16);
@@ -183,12 +183,12 @@ BOOST_AUTO_TEST_CASE(a_primary_that_holds_back_its_proposals_is_left) {
 
 // Later proposals come at once and hold large requests. So no request seems to wait, and the primary gets extra time.
 BOOST_AUTO_TEST_CASE(a_primary_that_holds_back_the_next_proposal_and_no_other_is_left) {
-  Busy group;
+  LoadedGroup group;
   EngineRig& rig = group.rig;
   const std::uint64_t timeout = rig.config.view_change_timeout_ticks;
   const std::uint64_t pause = timeout / 4 - 2;
   std::vector<BatchPtr> held;
-  const std::uint64_t ticks = group.ticks_until_left(20 * timeout, [&](std::uint64_t tick) {
+  const std::uint64_t ticks = group.ticks_until_view_change(20 * timeout, [&](std::uint64_t tick) {
     const std::uint64_t at = tick % pause;
     if (at == pause - 1) {
       for (const BatchPtr& batch : std::exchange(held, {})) group.decide(batch);
@@ -204,12 +204,12 @@ BOOST_AUTO_TEST_CASE(a_primary_that_holds_back_the_next_proposal_and_no_other_is
 
 // The primary proposes waiting requests at once, but some slots ahead. It slowly fills the gap with old requests.
 BOOST_AUTO_TEST_CASE(what_waits_behind_a_gap_is_not_proposed) {
-  Busy group;
+  LoadedGroup group;
   EngineRig& rig = group.rig;
   const std::uint64_t timeout = rig.config.view_change_timeout_ticks, ahead = 6, pause = timeout / 10;
   std::uint64_t number = 0;
   BatchPtr waits;
-  const std::uint64_t ticks = group.ticks_until_left(20 * timeout, [&](std::uint64_t tick) {
+  const std::uint64_t ticks = group.ticks_until_view_change(20 * timeout, [&](std::uint64_t tick) {
     if (tick % pause != 0) return;
     if (tick / pause % ahead == 0) {
       if (waits != nullptr) group.decide(waits);
@@ -242,10 +242,10 @@ BOOST_AUTO_TEST_CASE(a_proposal_whose_time_is_refused_is_none) {
 
 // The proposals come in pairs, the later one first.
 BOOST_AUTO_TEST_CASE(a_primary_that_swaps_its_proposals_is_judged_all_the_same) {
-  Busy group;
+  LoadedGroup group;
   EngineRig& rig = group.rig;
   rig.submit(rig.request(7, 1));
-  const std::uint64_t ticks = group.ticks_until_left(400, [&](std::uint64_t tick) {
+  const std::uint64_t ticks = group.ticks_until_view_change(400, [&](std::uint64_t tick) {
     if (tick % 10 == 0) {
       const BatchPtr first = group.load(group.slots + 1), second = group.load(group.slots + 2);
       rig.step(rig.pre_prepare(0, group.slots + 2, second));
@@ -259,7 +259,7 @@ BOOST_AUTO_TEST_CASE(a_primary_that_swaps_its_proposals_is_judged_all_the_same) 
 
 // Throughput is half the usual, a request always waits, and every second slot arrives already decided.
 BOOST_AUTO_TEST_CASE(a_backup_that_is_fed_leaves_nobody) {
-  Busy group;
+  LoadedGroup group;
   EngineRig& rig = group.rig;
   RequestPtr waiting;
   for (std::uint64_t ticks = 0; ticks < 2000; ++ticks) {
@@ -270,15 +270,15 @@ BOOST_AUTO_TEST_CASE(a_backup_that_is_fed_leaves_nobody) {
     }
     rig.tick();
   }
-  BOOST_TEST(!group.is_left());
+  BOOST_TEST(!group.has_started_view_change());
 }
 
 // A primary can force any backup to be fed with decided slots. That must not protect the primary.
 BOOST_AUTO_TEST_CASE(a_primary_that_feeds_its_backups_is_left_all_the_same) {
-  Busy group;
+  LoadedGroup group;
   EngineRig& rig = group.rig;
   rig.submit(rig.request(7, 1));
-  const std::uint64_t ticks = group.ticks_until_left(1000, [&](std::uint64_t tick) {
+  const std::uint64_t ticks = group.ticks_until_view_change(1000, [&](std::uint64_t tick) {
     if (tick % 10 == 0) {
       const BatchPtr batch = group.load(group.slots + 1);
       rig.step(rig.pre_prepare(0, group.slots + 1, batch));
@@ -295,11 +295,11 @@ BOOST_AUTO_TEST_CASE(a_primary_that_feeds_its_backups_is_left_all_the_same) {
 
 // Short moments in which no request waits must not protect such a primary either.
 BOOST_AUTO_TEST_CASE(a_primary_that_feeds_its_backups_again_and_again_is_left) {
-  Busy group;
+  LoadedGroup group;
   EngineRig& rig = group.rig;
   const std::uint64_t timeout = rig.config.view_change_timeout_ticks;
   std::uint64_t number = 0;
-  const std::uint64_t ticks = group.ticks_until_left(10 * timeout, [&](std::uint64_t tick) {
+  const std::uint64_t ticks = group.ticks_until_view_change(10 * timeout, [&](std::uint64_t tick) {
     if (tick % 150 == 1) rig.submit(rig.request(7, ++number));
     if (tick % 150 == 0 && number > 0) group.decide(make_batch(AgreedTime(rig.now_us), {rig.request(7, number)}), true);
     else if (tick % 10 == 5) group.decide(group.load(1), true);
@@ -309,11 +309,11 @@ BOOST_AUTO_TEST_CASE(a_primary_that_feeds_its_backups_again_and_again_is_left) {
 
 // The primary is also replaced if it feeds its backups only half of the time, and serves nobody meanwhile.
 BOOST_AUTO_TEST_CASE(a_primary_that_feeds_its_backups_by_turns_is_left) {
-  Busy group;
+  LoadedGroup group;
   EngineRig& rig = group.rig;
   const std::uint64_t timeout = rig.config.view_change_timeout_ticks, fed = timeout * 7 / 8, turn = 2 * timeout;
   std::uint64_t number = 0;
-  const std::uint64_t ticks = group.ticks_until_left(20 * timeout, [&](std::uint64_t tick) {
+  const std::uint64_t ticks = group.ticks_until_view_change(20 * timeout, [&](std::uint64_t tick) {
     const std::uint64_t at = tick % turn;
     if (at == 0) rig.submit(rig.request(7, ++number));
     if (at < fed && at % 10 == 5) group.decide(group.load(1), true);
@@ -325,16 +325,16 @@ BOOST_AUTO_TEST_CASE(a_primary_that_feeds_its_backups_by_turns_is_left) {
 // Only the votes are missing, whether the request or its proposal came first.
 BOOST_AUTO_TEST_CASE(a_request_in_a_proposal_does_not_wait_for_the_primary) {
   for (const bool proposal_first : {false, true}) {
-    Busy group;
+    LoadedGroup group;
     EngineRig& rig = group.rig;
     const RequestPtr request = rig.request(7, 1);
     if (!proposal_first) rig.submit(request);
     rig.step(rig.pre_prepare(0, group.slots + 1, make_batch(AgreedTime(EngineRig::kNowUs), {request})));
     if (proposal_first) rig.submit(request);
     rig.tick(rig.config.view_change_timeout_ticks - 1);
-    BOOST_TEST(!group.is_left());
+    BOOST_TEST(!group.has_started_view_change());
     rig.tick();
-    BOOST_TEST(group.is_left());
+    BOOST_TEST(group.has_started_view_change());
   }
 }
 

@@ -323,16 +323,16 @@ BOOST_AUTO_TEST_CASE(bodies_of_left_views_are_bounded) {
 // A backup that left the view alone could not vote any more. Each quorum would then need a liar's accomplice.
 BOOST_AUTO_TEST_CASE(what_convinces_nobody_else_moves_nobody_alone) {
   EngineRig rig(1);
-  rig.others_doubt = false;
+  rig.others_suspect = false;
   auto forged = rig.pre_prepare(0, 1, rig.batch(1));
   forged->header.signature.bytes[0] ^= 1;
   rig.step(forged);
   rig.tick(3 * rig.config.view_change_timeout_ticks);
   BOOST_TEST(rig.engine->status().view.value == 0u);
   const auto says = rig.sent_of<Status>();
-  BOOST_TEST((!says.empty() && says.back()->doubts));
+  BOOST_TEST((!says.empty() && says.back()->suspects_primary));
   auto other = std::make_shared<Status>(ReplicaId(2));
-  other->doubts = true;
+  other->suspects_primary = true;
   rig.step(other);
   BOOST_TEST(rig.engine->status().view.value == 1u);
 }
@@ -340,10 +340,10 @@ BOOST_AUTO_TEST_CASE(what_convinces_nobody_else_moves_nobody_alone) {
 // Otherwise the primary could make one backup leave, whose vote the others may need.
 BOOST_AUTO_TEST_CASE(a_primary_cannot_doubt_itself) {
   EngineRig rig(1);
-  rig.others_doubt = false;
+  rig.others_suspect = false;
   rig.submit(rig.request(7, 1));
   auto own = std::make_shared<Status>(ReplicaId(0));
-  own->doubts = true;
+  own->suspects_primary = true;
   rig.tick(rig.config.view_change_timeout_ticks + 1);
   rig.step(own);
   BOOST_TEST(rig.engine->status().view.value == 0u);
@@ -389,13 +389,13 @@ BOOST_AUTO_TEST_CASE(one_quick_slot_does_not_end_the_back_off_while_others_wait)
 BOOST_AUTO_TEST_CASE(a_replica_that_is_not_heard_has_no_turn_to_lead) {
   for (const bool is_heard : {true, false}) {
     EngineRig rig(3);
-    rig.others_doubt = false;
+    rig.others_suspect = false;
     rig.tick(6 * rig.config.view_change_timeout_ticks);
     if (is_heard) rig.step(std::make_shared<Status>(ReplicaId(1)));
     rig.submit(rig.request(7, 1));
     rig.tick(rig.config.view_change_timeout_ticks + 1);
     auto other = std::make_shared<Status>(ReplicaId(2));
-    other->doubts = true;
+    other->suspects_primary = true;
     rig.step(other);
     BOOST_TEST(rig.engine->status().view.value == (is_heard ? 1u : 2u));
   }
@@ -575,7 +575,7 @@ BOOST_AUTO_TEST_CASE(a_decision_binds_only_later_new_views) {
 
 BOOST_AUTO_TEST_CASE(a_repeated_proposal_gets_its_vote_after_a_restart_whatever_its_time) {
   EngineRig rig(3);
-  rig.config.recollection_ticks = 120;
+  rig.config.rollback_detection_ticks = 120;
   const BatchPtr batch = rig.batch(1);
   rig.step(rig.pre_prepare(0, 1, batch));
   rig.now_us += 2 * rig.config.max_clock_skew_us;

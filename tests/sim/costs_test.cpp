@@ -45,7 +45,7 @@ BOOST_AUTO_TEST_CASE(prices_are_those_of_the_real_program) {
   const PublicKey public_key = key.public_key();
   const Bytes statement(102, 7);
   const Signature signature = key.sign(statement);
-  const double verify = cost_of(10, [&] { BW_ASSERT(ed25519_holds(public_key, statement, signature)); });
+  const double verify = cost_of(10, [&] { BW_ASSERT(verify_ed25519(public_key, statement, signature)); });
   const auto in_verifications = [&](double ns) { return ns / verify; };
   const double price = costs::kVerify;
 

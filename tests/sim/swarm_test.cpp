@@ -12,7 +12,7 @@ namespace breakwater::sim::swarm_test {
 namespace {
 
 struct Crypto {
-  Crypto() { BOOST_REQUIRE(!crypto_start().has_value()); }
+  Crypto() { BOOST_REQUIRE(!crypto_init().has_value()); }
 };
 
 std::string rerun(std::uint64_t seed, const std::string& more) {
@@ -199,15 +199,15 @@ BOOST_DATA_TEST_CASE(nobody_signs_for_another, boost::unit_test::data::make({fal
   const Signatory one{SignerRole::replica, 1}, two{SignerRole::replica, 2};
   const Statement statement{StatementKind::commit, cluster, one, ViewNumber(0), SequenceNumber(1), hash("batch", {})};
   FakeSigner signer(crypto, one), other(crypto, two);
-  BOOST_TEST(crypto.holds({statement, signer.sign(statement)}));
-  BOOST_TEST(!crypto.holds({statement, Signature{}}));
-  BOOST_TEST(!crypto.holds({statement, other.sign(statement)}));
+  BOOST_TEST(crypto.verifies({statement, signer.sign(statement)}));
+  BOOST_TEST(!crypto.verifies({statement, Signature{}}));
+  BOOST_TEST(!crypto.verifies({statement, other.sign(statement)}));
   Statement as_two = statement;
   as_two.signer = two;
-  BOOST_TEST(!crypto.holds({statement, other.sign(as_two)}));
+  BOOST_TEST(!crypto.verifies({statement, other.sign(as_two)}));
   Statement elsewhere = statement;
   elsewhere.cluster = hash("another world", {});
-  BOOST_TEST(!crypto.holds({elsewhere, signer.sign(elsewhere)}));
+  BOOST_TEST(!crypto.verifies({elsewhere, signer.sign(elsewhere)}));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -25,7 +25,7 @@ namespace breakwater::audit::testing {
 
 inline constexpr std::uint64_t kSecond = 1'000'000;
 inline constexpr std::uint32_t kReplicas = 4;
-inline const ClientId kOperator(0), kDesk(1), kOtherDesk(2);
+inline const ClientId kOperator(0), kWriter(1), kOtherWriter(2);
 inline const std::vector<std::uint32_t> kQuorum = {0, 1, 2};
 
 inline Seed seed_of(std::uint8_t role, std::uint32_t id) {
@@ -46,10 +46,10 @@ class Keys {
       const SigningKey key = SigningKey::from_seed(seed_of(1, id));
       roster.add_replica(ReplicaId(id), key.public_key());
     }
-    for (const ClientId id : {kOperator, kDesk, kOtherDesk}) {
+    for (const ClientId id : {kOperator, kWriter, kOtherWriter}) {
       const SigningKey key = SigningKey::from_seed(seed_of(2, id.value));
-      const ClientRole role = id == kOperator ? ClientRole::operator_role : ClientRole::desk;
-      roster.add_client(id, {key.public_key(), role, id == kOtherDesk ? "other-desk" : std::string(name_of(role))});
+      const ClientRole role = id == kOperator ? ClientRole::operator_role : ClientRole::writer;
+      roster.add_client(id, {key.public_key(), role, id == kOtherWriter ? "other-desk" : std::string(name_of(role))});
     }
   }
 
@@ -83,13 +83,13 @@ class Keys {
 };
 
 // One replica's store, as a correct replica fills it.
-struct Ledger {
-  Ledger(const Keys& k, std::uint32_t replica)
+struct ReplicaStore {
+  ReplicaStore(const Keys& k, std::uint32_t replica)
       : keys(k), store(Store::open(disk, {k.cluster, ReplicaId(replica)}).value()) {
     BOOST_REQUIRE(store.claim().has_value());
   }
-  Ledger(const Ledger&) = delete;
-  Ledger& operator=(const Ledger&) = delete;
+  ReplicaStore(const ReplicaStore&) = delete;
+  ReplicaStore& operator=(const ReplicaStore&) = delete;
 
   void put(Table table, const Bytes& key, const Bytes& value) {
     const Record record{table, key, value};
@@ -140,9 +140,9 @@ struct Ledger {
 inline booking::Reserve reserve_of_class(std::uint64_t number) { return {{"V", std::nullopt, "C"}, number}; }
 
 // A group with a ledger per replica. Slot 1 of every history opens suites C-1 and C-2 of voyage V.
-struct ClusterDir {
-  ClusterDir() {
-    for (std::uint32_t id = 0; id < kReplicas; ++id) ledgers.push_back(std::make_unique<Ledger>(keys, id));
+struct AuditRig {
+  AuditRig() {
+    for (std::uint32_t id = 0; id < kReplicas; ++id) replica_stores.push_back(std::make_unique<ReplicaStore>(keys, id));
     decide(1, batch(1, {keys.request(kOperator, 1, booking::Open{"V", "C", 2, {}})}));
   }
 
@@ -151,33 +151,33 @@ struct ClusterDir {
   }
   // All replicas decide the same batch.
   void decide(std::uint64_t sequence, const BatchPtr& decided) {
-    for (const auto& ledger : ledgers) ledger->decide(sequence, decided);
+    for (const auto& replica_store : replica_stores) replica_store->decide(sequence, decided);
   }
-  Ledger& operator[](std::size_t id) { return *ledgers[id]; }
+  ReplicaStore& operator[](std::size_t id) { return *replica_stores[id]; }
   BatchPtr reservation(ClientId client, std::uint64_t number) const {
     return batch(2, {keys.request(client, 1, reserve_of_class(number))});
   }
 
-  using Exhibits = std::map<ReplicaId, Exhibit>;
-  Exhibits exhibits(const std::vector<std::uint32_t>& present = {0, 1, 2, 3}) const {
-    Exhibits stores;
-    for (const std::uint32_t id : present) stores[ReplicaId(id)] = &ledgers[id]->store;
+  using AuditedStores = std::map<ReplicaId, AuditedStore>;
+  AuditedStores audited_stores(const std::vector<std::uint32_t>& present = {0, 1, 2, 3}) const {
+    AuditedStores stores;
+    for (const std::uint32_t id : present) stores[ReplicaId(id)] = &replica_stores[id]->store;
     return stores;
   }
-  Report examine(const std::vector<std::uint32_t>& present = {0, 1, 2, 3}) const {
-    return examine_all(exhibits(present));
+  Report run_audit(const std::vector<std::uint32_t>& present = {0, 1, 2, 3}) const {
+    return audit_all(audited_stores(present));
   }
-  Report examine_all(
-      const Exhibits& stores, const audit::OnProgress& progress = [](auto, auto) {},
-      const std::vector<FormerStore>& former = {}, const SendBudget& unread = {}) const {
+  Report audit_all(
+      const AuditedStores& stores, const audit::OnProgress& progress = [](auto, auto) {},
+      const std::vector<FormerStore>& former = {}, const UnreadableData& unread = {}) const {
     const Ed25519Checker checker(keys.roster);
     const GroupRules rules{keys.config.checkpoint_interval, {}};
     const SignedGroup signatures{checker, keys.config};
-    return audit::examine({{keys.roster, decode_pbft_slot, rules}, signatures}, stores, progress, former, unread);
+    return audit::run_audit({{keys.roster, decode_pbft_slot, rules}, signatures}, stores, progress, former, unread);
   }
 
   Keys keys;
-  std::vector<std::unique_ptr<Ledger>> ledgers;
+  std::vector<std::unique_ptr<ReplicaStore>> replica_stores;
 };
 
 // Two prepares that contradict each other. A correct replica never signs both.

@@ -6,7 +6,7 @@
 #include "raft/entry.hpp"
 #include "replica/leaf_keys.hpp"
 #include "replica/membership/past_memberships.hpp"
-#include "replica/past_history.hpp"
+#include "replica/superseded_history.hpp"
 #include "tests/support/audit_rig.hpp"
 
 namespace breakwater::audit::testing {
@@ -62,26 +62,28 @@ inline Bytes archived_in(const ChainEntry& chain_entry, SequenceNumber n, const 
 struct ChangingGroup {
   explicit ChangingGroup(const std::string& engine) : first(keys.cluster, configuration_of(1, engine)), chain(first) {
     for (std::uint32_t id = 0; id < kReplicas; ++id) {
-      present[id] = &ledgers.emplace_back(keys, id);
+      present[id] = &replica_stores.emplace_back(keys, id);
       present[id]->application.enter(chain.latest());
     }
-    decide(ClusterDir::batch(1, {keys.request(kOperator, 1, booking::Open{"V", "C", 2, {}})}));
+    decide(AuditRig::batch(1, {keys.request(kOperator, 1, booking::Open{"V", "C", 2, {}})}));
   }
 
-  Ledger& operator[](std::uint32_t id) { return *present.at(id); }
-  static void write(Ledger& ledger, const Record& record) { BOOST_REQUIRE(ledger.store.commit({&record, 1})); }
-  static void keep_checkpoint(Ledger& ledger, SequenceNumber n) {
-    std::vector<Record> leaves = ledger.application.take_unsaved();
-    BOOST_REQUIRE(ledger.store.commit_sealed(leaves));
-    ledger.keep_root(n.value, ledger.application.root());
-    ledger.put(Table::meta, to_bytes("checkpoint"), Writer().u64(n.value).take());
+  ReplicaStore& operator[](std::uint32_t id) { return *present.at(id); }
+  static void write(ReplicaStore& replica_store, const Record& record) {
+    BOOST_REQUIRE(replica_store.store.commit({&record, 1}));
+  }
+  static void keep_checkpoint(ReplicaStore& replica_store, SequenceNumber n) {
+    std::vector<Record> leaves = replica_store.application.take_unsaved();
+    BOOST_REQUIRE(replica_store.store.commit_sealed(leaves));
+    replica_store.keep_root(n.value, replica_store.application.root());
+    replica_store.put(Table::meta, to_bytes("checkpoint"), Writer().u64(n.value).take());
   }
   void execute(std::uint32_t id, const ChainEntry& chain_entry, SequenceNumber n, const BatchPtr& batch,
                const std::vector<std::uint32_t>& signers = kQuorum) {
-    Ledger& ledger = (*this)[id];
-    ledger.put(Table::archive, sequence_key(n), archived_in(chain_entry, n, batch, signers));
-    ledger.application.apply({n, {}, batch, false});
-    if (n.value % 4 == 0) keep_checkpoint(ledger, n);
+    ReplicaStore& replica_store = (*this)[id];
+    replica_store.put(Table::archive, sequence_key(n), archived_in(chain_entry, n, batch, signers));
+    replica_store.application.apply({n, {}, batch, false});
+    if (n.value % 4 == 0) keep_checkpoint(replica_store, n);
   }
   // The replicas that are `up` decide the next slot.
   void decide(const BatchPtr& batch = nullptr) {
@@ -92,7 +94,7 @@ struct ChangingGroup {
     while (last.value < n) decide();
   }
   BatchPtr sale(ClientId client, std::uint64_t booking) const {
-    return ClusterDir::batch(2, {keys.request(client, booking, booking::Reserve{{"V", "C-1", std::nullopt}, booking})});
+    return AuditRig::batch(2, {keys.request(client, booking, booking::Reserve{{"V", "C-1", std::nullopt}, booking})});
   }
 
   // Returns a certified reconfiguration at the last slot, with the state of replica 0.
@@ -107,64 +109,65 @@ struct ChangingGroup {
     return reconfiguration;
   }
   void cross(const Reconfiguration& reconfiguration) {
-    const auto added = chain.add(reconfiguration, Chain::Breaks::trusted);
+    const auto added = chain.add(reconfiguration, Chain::RestorePolicy::trusted);
     BOOST_REQUIRE_MESSAGE(added.has_value(), (added ? "" : added.error()));
     for (const std::uint32_t id : up) {
       keep_checkpoint((*this)[id], last);
-      seat(id, 1);
+      record_membership(id, 1);
     }
   }
   void change_to(const std::string& engine) { cross(reconfiguration_to(engine)); }
-  void seat(std::uint32_t id, std::uint64_t votes_from) {
-    const MembershipRecord before = seat_of((*this)[id].store).value();
+  void record_membership(std::uint32_t id, std::uint64_t votes_from) {
+    const MembershipRecord before = membership_of((*this)[id].store).value();
     if (before.votes && chain.named(before.chain_entry)->base.value + 1 >= votes_from)
       write((*this)[id], voted_in_record(before.chain_entry));
     for (const Reconfiguration& reconfiguration : chain.reconfigurations())
       write((*this)[id], reconfiguration_record(reconfiguration));
-    write((*this)[id], seat_record({chain.latest().name, true, SequenceNumber(votes_from)}));
+    write((*this)[id], membership_record({chain.latest().name, true, SequenceNumber(votes_from)}));
     (*this)[id].application.enter(chain.latest());
   }
   // The replica takes the state of replica 0, which must be at a checkpoint.
-  void take_over(std::uint32_t id, std::uint64_t votes_from) {
-    Ledger& ledger = (*this)[id];
-    ledger.application.clear();
+  void install_state(std::uint32_t id, std::uint64_t votes_from) {
+    ReplicaStore& replica_store = (*this)[id];
+    replica_store.application.clear();
     BOOST_REQUIRE((*this)[0].store.scan(Table::leaves, {}, [&](ByteView key, ByteView value) {
-      return ledger.application.load(leaf_key(key), value);
+      return replica_store.application.load(leaf_key(key), value);
     }));
-    ledger.forget_roots();
-    keep_checkpoint(ledger, last);
-    write(ledger, taken_over_record({last}));
-    write(ledger, installed_states_record({{last, ledger.application.root()}}));
+    replica_store.forget_roots();
+    keep_checkpoint(replica_store, last);
+    write(replica_store, installed_checkpoints_record({last}));
+    write(replica_store, installed_states_record({{last, replica_store.application.root()}}));
     if (const ChainEntry& chain_entry = chain.latest();
         !chain_entry.configuration.kind().signs && last > chain_entry.base) {  // for its term
-      ledger.put(Table::archive, sequence_key(last), (*this)[0].store.get(Table::archive, sequence_key(last))->value());
+      replica_store.put(Table::archive, sequence_key(last),
+                        (*this)[0].store.get(Table::archive, sequence_key(last))->value());
     }
-    seat(id, votes_from);
+    record_membership(id, votes_from);
     up.insert(id);
   }
   // The replica loses its store, and begins again at the latest reconfiguration.
   void replace(std::uint32_t id) {
-    present[id] = &ledgers.emplace_back(keys, id);
-    take_over(id, last.value + 1);
+    present[id] = &replica_stores.emplace_back(keys, id);
+    install_state(id, last.value + 1);
   }
 
   // The reader trusts `trusted`, and learns the rest from the stores.
-  Group group(Chain trusted) const {
-    for (const auto& [id, ledger] : present) follow_reconfigurations_in(ledger->store, trusted);
+  AuditedGroup group(Chain trusted) const {
+    for (const auto& [id, replica_store] : present) follow_reconfigurations_in(replica_store->store, trusted);
     return {std::move(trusted), keys.roster.clients()};
   }
-  Report examine(const Chain& trusted) const {
-    std::map<ReplicaId, Exhibit> stores;
-    for (const auto& [id, ledger] : present) stores[ReplicaId(id)] = &ledger->store;
-    return audit::examine(group(trusted), stores, [](auto, auto) {});
+  Report run_audit(const Chain& trusted) const {
+    std::map<ReplicaId, AuditedStore> stores;
+    for (const auto& [id, replica_store] : present) stores[ReplicaId(id)] = &replica_store->store;
+    return audit::run_audit(group(trusted), stores, [](auto, auto) {});
   }
-  Report examine() const { return examine(first); }
+  Report run_audit() const { return run_audit(first); }
 
   Keys keys;
   const Chain first;
   Chain chain;
-  std::deque<Ledger> ledgers;
-  std::map<std::uint32_t, Ledger*> present;
+  std::deque<ReplicaStore> replica_stores;
+  std::map<std::uint32_t, ReplicaStore*> present;
   std::set<std::uint32_t> up = {0, 1, 2, 3};
   SequenceNumber last;
 };

@@ -34,7 +34,7 @@ inline Chain chain() {
     for (const std::uint32_t id : {1u, 2u, 3u}) {
       reconfiguration.votes[id] = key_in(next.number - 1, ReplicaId(id)).sign(reconfiguration.statement(id).encode());
     }
-    const auto added = made.add(reconfiguration, Chain::Breaks::refused);
+    const auto added = made.add(reconfiguration, Chain::RestorePolicy::refused);
     BW_ASSERT(added.has_value());
   }
   return made;
@@ -48,8 +48,8 @@ inline Clients clients() {
     return ClientEntry{keys_of(n).key, role, name, keys_of(n).curve_key, KeyVersion(version)};
   };
   Clients made{{ClientId(0), entry(1, ClientRole::operator_role, "operator", 0)},
-               {ClientId(1), entry(2, ClientRole::desk, "desk-1", 2)},
-               {ClientId(2), entry(3, ClientRole::desk, "night-desk", 1)}};
+               {ClientId(1), entry(2, ClientRole::writer, "desk-1", 2)},
+               {ClientId(2), entry(3, ClientRole::writer, "night-desk", 1)}};
   made.at(ClientId(1)).earlier = {keys_of(4), keys_of(5)};
   made.at(ClientId(2)).is_revoked = true;
   return made;
@@ -62,19 +62,19 @@ struct ChainSample {
 
 inline std::vector<ChainSample> chain_samples() {
   const PlannedChange plan{Digest{{7}}, configuration(2, "pbft", {1, 2, 3, 4}), {ReplicaId(3)}};
-  const Affairs affairs{{{ClientId(0), AddClient{"day-desk", ClientRole::desk, keys_of(6)}}}, plan};
+  const PendingChanges pending_changes{{{ClientId(0), AddClient{"day-desk", ClientRole::writer, keys_of(6)}}}, plan};
   const Readiness ready{plan.digest(), SequenceNumber(9), Digest{{8}}, Signature{{1}}};
   const Snapshot checkpoint{SequenceNumber(128), to_bytes("slot"), Digest{{8}}};
   return {
       {"end_vote", EndVote{SequenceNumber(200), Digest{{9}}, Signature{{1}}}},
-      {"chain_question", ChainQuestion{Digest{{7}}}},
-      {"chain_answer", ChainAnswer{chain().reconfigurations(), 3}},
-      {"follow", Follow{SequenceNumber(128), true, false}},
-      {"followed", Followed{SequenceNumber(130), true, checkpoint, SequenceNumber(128),
-                            std::vector{to_bytes("one"), to_bytes("two")}}},
-      {"group_question", GroupQuestion{false, true}},
+      {"chain_question", ChainRequest{Digest{{7}}}},
+      {"chain_answer", ChainResponse{chain().reconfigurations(), 3}},
+      {"follow", CatchUpRequest{SequenceNumber(128), true, false}},
+      {"followed", CatchUpResponse{SequenceNumber(130), true, checkpoint, SequenceNumber(128),
+                                   std::vector{to_bytes("one"), to_bytes("two")}}},
+      {"group_question", GroupQuery{false, true}},
       {"group_report",
-       GroupReport{Digest{{7}}, true, 1, SequenceNumber(10), affairs, clients(), keys_of(7), ready, "no port"}},
+       GroupReport{Digest{{7}}, true, 1, SequenceNumber(10), pending_changes, clients(), keys_of(7), ready, "no port"}},
   };
 }
 

@@ -41,9 +41,9 @@ class FakeTransport final : public ClientTransport {
 };
 
 // A client whose clock the test controls. It talks to a PBFT group of `replicas`, or to the group that its guide knows.
-struct Desk {
-  explicit Desk(std::uint32_t replicas = 4) : Desk(pbft_routing_policy(Quorums::byzantine(replicas))) {}
-  explicit Desk(std::unique_ptr<RoutingPolicy> routing_policy)
+struct ClientRig {
+  explicit ClientRig(std::uint32_t replicas = 4) : ClientRig(pbft_routing_policy(Quorums::byzantine(replicas))) {}
+  explicit ClientRig(std::unique_ptr<RoutingPolicy> routing_policy)
       : client({kSelf, kCluster}, std::move(routing_policy), transport, signer) {}
 
   void submit(std::uint64_t number = 3, ClientProxy::Clock::duration timeout = std::chrono::seconds(30)) {

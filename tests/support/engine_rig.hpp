@@ -45,21 +45,21 @@ class EngineRig {
   std::vector<ArchiveRead> served;
   std::map<Table, std::map<Bytes, Bytes>> disk;
   bool answer_executions = true;
-  bool others_doubt = true;                               // the others doubt the primary whenever this replica does
+  bool others_suspect = true;                             // the others doubt the primary whenever this replica does
   std::vector<std::pair<ClientId, RequestNumber>> spent;  // reported by each execution
   bool one_round = false;  // effects wait for perform(), as in a loop that takes many messages at once
 
   // --- inputs
   void step(MessagePtr message) {
-    message = engine->worth_checking(std::move(message));
+    message = engine->part_to_verify(std::move(message));
     if (const auto reason = engine->admit(*message)) {
       rejected.push_back({*reason, message->name(), message->sender()});
       return;
     }
     Authenticated result = authenticator_.authenticate(message, message->sender());
     if (result.dropped) rejected.push_back({*result.dropped, message->name(), message->sender()});
-    if (result.unsigned_lie) engine->distrust(std::move(*result.unsigned_lie));
-    if (result.signed_lie) engine->convict(std::move(*result.signed_lie));
+    if (result.unprovable_fault) engine->on_unprovable_fault(std::move(*result.unprovable_fault));
+    if (result.provable_fault) engine->convict(std::move(*result.provable_fault));
     if (result.good) engine->step(std::move(*result.good));
     if (!one_round) collect();
   }
@@ -215,20 +215,20 @@ class EngineRig {
   bool accuses(std::uint32_t replica, EvidenceKind kind) const {
     return std::ranges::any_of(evidence, [&](const EvidenceFound& e) {
       return e.accused == ReplicaId(replica) && e.kind == pbft::name_of(kind) &&
-             judge(decode_evidence(e.bytes).value(), crypto_, config).has_value();
+             verify(decode_evidence(e.bytes).value(), crypto_, config).has_value();
     });
   }
   const sim::FakeCrypto& crypto() const { return crypto_; }
 
  private:
   void collect() {
-    std::vector<MessagePtr> told;
+    std::vector<MessagePtr> echoed;
     for (Ready ready = engine->finish_round(); !ready.empty(); ready = engine->finish_round()) {
       for (const Outbound& o : ready.send) {
         BW_ASSERT(!o.after || *o.after <= ready.token);
         sent.push_back(o);
         const auto* status = dynamic_cast<const Status*>(o.message.get());
-        if (status != nullptr && status->doubts && others_doubt) told = shared(*status);
+        if (status != nullptr && status->suspects_primary && others_suspect) echoed = shared(*status);
       }
       for (const Record& r : ready.persist) {
         if (r.value) {
@@ -256,16 +256,16 @@ class EngineRig {
         }
       }
     }
-    for (MessagePtr& message : told) step(std::move(message));
+    for (MessagePtr& message : echoed) step(std::move(message));
   }
 
   // The statuses of f other backups that share this doubt.
-  std::vector<MessagePtr> shared(const Status& doubt) const {
+  std::vector<MessagePtr> shared(const Status& suspicion) const {
     std::vector<MessagePtr> out;
     for (const ReplicaId id : config.quorums.ids()) {
       if (out.size() == config.quorums.f) break;
-      if (id == config.self || id == config.primary_of(doubt.view)) continue;
-      auto status = std::make_shared<Status>(doubt);
+      if (id == config.self || id == config.primary_of(suspicion.view)) continue;
+      auto status = std::make_shared<Status>(suspicion);
       status->from = id;
       out.push_back(std::move(status));
     }

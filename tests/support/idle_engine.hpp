@@ -10,7 +10,7 @@ class IdleEngine : public Engine {
   std::optional<RejectReason> admit(const Message&) const override { return std::nullopt; }
   std::optional<RejectReason> admit(const RequestHead&) const override { return std::nullopt; }
   void step(Verified<MessagePtr>) override {}
-  void convict(Verified<SignedLie>) override {}
+  void convict(Verified<ProvableFault>) override {}
   void submit(Verified<RequestPtr>, bool) override {}
   void tick(AgreedTime) override {}
   void persisted(PersistToken) override {}

@@ -18,7 +18,7 @@ namespace breakwater::testing {
 inline constexpr std::uint64_t kInterval = 4;  // the checkpoint interval
 
 // Hands out what the test prepared, and remembers what it was told.
-struct Scripted final : IdleEngine {
+struct ScriptedEngine final : IdleEngine {
   Ready finish_round() override {
     if (script.empty()) return {};
     Ready next = std::move(script.front());
@@ -34,13 +34,13 @@ struct Scripted final : IdleEngine {
 
 struct ScriptedFactory final : EngineFactory {
   std::expected<std::unique_ptr<Engine>, std::string> create(const Recovered&) override {
-    auto made = std::make_unique<Scripted>();
+    auto made = std::make_unique<ScriptedEngine>();
     engine = made.get();
     return made;
   }
   std::optional<Committed> read_archived(ByteView) const override { return std::nullopt; }
   MessagePtr slot_message(ByteView) const override { return nullptr; }
-  Scripted* engine = nullptr;
+  ScriptedEngine* engine = nullptr;
 };
 
 struct Mailbox final : MessageSender {
@@ -110,7 +110,7 @@ class Member {
     BOOST_REQUIRE_MESSAGE(replica.has_value(), (replica ? "" : replica.error().message));
     replica_ = std::move(*replica);
   }
-  Scripted& engine() { return *factory_.engine; }
+  ScriptedEngine& engine() { return *factory_.engine; }
   Replica& replica() { return *replica_; }
   void perform(Ready ready) {
     engine().script.push_back(std::move(ready));

@@ -17,7 +17,7 @@ namespace breakwater::testing {
 using namespace std::chrono_literals;
 using Clock = std::chrono::steady_clock;
 
-inline constexpr auto kPatience = 60s;  // limit for a condition to come true; a correct transport never reaches it
+inline constexpr auto kTimeout = 60s;  // limit for a condition to come true; a correct transport never reaches it
 
 inline sockaddr_in loopback(int port) {
   sockaddr_in address{};
@@ -51,8 +51,8 @@ class TcpSocket {
   }
   // False if the other side does not accept the connection at once.
   bool try_to_connect(int port) {
-    const timeval patience{0, 200'000};
-    ::setsockopt(fd_, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
+    const timeval timeout{0, 200'000};
+    ::setsockopt(fd_, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
     const sockaddr_in address = loopback(port);
     return ::connect(fd_, reinterpret_cast<const sockaddr*>(&address), sizeof(address)) == 0;
   }
@@ -65,9 +65,9 @@ class TcpSocket {
   }
   // True if the other side has closed the connection. Discards any data that came before.
   bool has_ended() {
-    char said[512];
+    char output[512];
     ssize_t size;
-    do size = ::recv(fd_, said, sizeof said, MSG_DONTWAIT);
+    do size = ::recv(fd_, output, sizeof output, MSG_DONTWAIT);
     while (size > 0);
     return size == 0 || (errno != EAGAIN && errno != EINTR);
   }
@@ -176,7 +176,7 @@ struct Group {
   // The transport may drop any frame, so `again` should resend.
   template <class Done, class Again>
   bool until(const Done& done, const Again& again) {
-    const auto deadline = Clock::now() + kPatience;
+    const auto deadline = Clock::now() + kTimeout;
     while (!done()) {
       if (Clock::now() > deadline) return false;
       again();

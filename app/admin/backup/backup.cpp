@@ -69,7 +69,7 @@ CheckpointFile verified_checkpoint(const std::string& path, ByteView bytes, cons
   auto file = audit::decode_checkpoint_file(bytes);
   if (!file) throw UserError(path + ": " + file.error());
   if (const auto refusal = audit::refusal_of(*file, cluster.config.chain())) throw UserError(path + ": " + *refusal);
-  audit::forget_unproven_break(*file, cluster.config.chain());
+  audit::drop_unproven_restore(*file, cluster.config.chain());
   return std::move(*file);
 }
 
@@ -83,7 +83,7 @@ Clients clients_in(const CheckpointFile& file, const ClusterDir& cluster) {
   return std::move(*clients);
 }
 
-RestoreAuthority authority_over(const CheckpointFile& file, const ClusterDir& cluster) {
+RestoreAuthority restore_authority_of(const CheckpointFile& file, const ClusterDir& cluster) {
   const Chain chain = audit::chain_with(file, cluster.config.chain());
   Clients operators = clients_in(file, cluster);
   std::erase_if(operators, [](const auto& client) { return !client.second.is_live_operator(); });
@@ -111,8 +111,8 @@ std::string fingerprint(const ClusterConfig& config) {
   return to_hex(hash("fingerprint of cluster.toml", out.take()).view().first(20));
 }
 
-std::string who_restores(const CheckpointFile& file, const ClusterDir& cluster) {
-  const RestoreAuthority authority = authority_over(file, cluster);
+std::string describe_restore_signers(const CheckpointFile& file, const ClusterDir& cluster) {
+  const RestoreAuthority authority = restore_authority_of(file, cluster);
   std::string names;
   for (const auto& [id, client] : authority.operators)
     names += (names.empty() ? "" : ", ") + client.name + " (fingerprint " + fingerprint(client.keys()) + ")";
@@ -124,26 +124,26 @@ void warn_of_later_operators(const CheckpointFile& file, const ClusterDir& clust
   std::erase_if(operators, [](const auto& client) { return client.second.role != ClientRole::operator_role; });
   if (!merge(then, operators)) return;
   advice << "breakwater: WARNING: the operators changed after checkpoint " << file.sequence.value
-         << ". A restore from this file undoes that, and needs " << who_restores(file, cluster)
+         << ". A restore from this file undoes that, and needs " << describe_restore_signers(file, cluster)
          << ". To get a later checkpoint now, run 'breakwater group change --rotate ID' and export again\n";
 }
 
 void fill_store(const ClusterDir& cluster, ReplicaId id, const CheckpointFile& file) {
   const Chain chain = cluster.config.chain();
   const Reconfiguration* const end = chain.end_of(chain.of_slot(file.sequence));
-  const bool restores = end != nullptr && end->is_break && end->slot == file.sequence;
-  const std::filesystem::path home = cluster.replica_dir(id), directory = home / "store";
+  const bool restores = end != nullptr && end->is_restore && end->slot == file.sequence;
+  const std::filesystem::path data_dir = cluster.replica_dir(id), directory = data_dir / "store";
   const std::filesystem::path aside =
-      restores ? place_for_given_up_store(home, file.sequence) : place_for_former_store(home);
+      restores ? path_for_given_up_store(data_dir, file.sequence) : path_for_former_store(data_dir);
   const std::string put_aside = "; put it aside: mv " + directory.string() + " " + aside.string();
   // The old store was put aside. An empty directory or a link may be a disk that is not mounted, so their mark stays.
-  if (!std::filesystem::exists(std::filesystem::symlink_status(directory))) end_doubt(directory);
+  if (!std::filesystem::exists(std::filesystem::symlink_status(directory))) clear_write_failure(directory);
   const auto opened = open_checked(directory, put_aside, [] { return false; });
   if (!opened) throw UserError(opened.error().message);
   auto store = Store::open(*opened->disk, store_identity(cluster.config, id));
   if (!store) throw UserError(store.error().message);
   if (!store->was_empty()) throw UserError(directory.string() + " holds a store already" + put_aside);
-  forget_store(directory);
+  clear_old_copy_mark(directory);
   if (auto filled = audit::fill(*store, file, chain); !filled) throw UserError(filled.error().message);
 }
 
@@ -199,10 +199,10 @@ CheckpointFile import_checkpoint(const std::filesystem::path& dir, std::uint32_t
   CheckpointFile file = verified_checkpoint(path, std::exchange(bytes, {}), cluster);
   const Chain chain = audit::chain_with(file, cluster.config.chain());
   expect_no_member_key(cluster, id, chain.latest().configuration);
-  if (const auto refusal = audit::refusal_of_break(file, chain, cluster.config.clients))
+  if (const auto refusal = audit::refusal_of_restore(file, chain, cluster.config.clients))
     throw UserError(path + ": " + *refusal);
   if (const std::vector<Reconfiguration>& reconfigurations = chain.reconfigurations();
-      !reconfigurations.empty() && reconfigurations.back().is_break && reconfigurations.back().slot > file.sequence) {
+      !reconfigurations.empty() && reconfigurations.back().is_restore && reconfigurations.back().slot > file.sequence) {
     advice << "breakwater: the group was restored from the later checkpoint " << reconfigurations.back().slot.value
            << "; this replica can begin only if others have imported that one\n";
   }

@@ -25,11 +25,11 @@ struct RestoreAuthority {
   std::uint32_t afterwards;    // operators_needed of the restored group; never more than `signers`
 };
 // The latest operators_needed counts, as far as the checkpoint has trusted operators for it.
-RestoreAuthority authority_over(const audit::CheckpointFile& file, const ClusterDir& cluster);
+RestoreAuthority restore_authority_of(const audit::CheckpointFile& file, const ClusterDir& cluster);
 // Covers all that a host takes on trust from a cluster.toml. Honest signers of one restore get the same.
 std::string fingerprint(const ClusterConfig& config);
 // Says which keys can restore the file: "1 of these operators: NAME (fingerprint ...), ...".
-std::string who_restores(const audit::CheckpointFile& file, const ClusterDir& cluster);
+std::string describe_restore_signers(const audit::CheckpointFile& file, const ClusterDir& cluster);
 // Writes a line if cluster.toml knows of a change of operators that came after the checkpoint.
 void warn_of_later_operators(const audit::CheckpointFile& file, const ClusterDir& cluster, std::ostream& advice);
 // Makes the empty store of a stopped replica a learner's. It checks neither the replica's key nor a break's signatures.

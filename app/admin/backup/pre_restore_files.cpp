@@ -6,14 +6,14 @@ namespace breakwater {
 
 namespace {
 
-std::string first_given_up_file(const ClusterDir& cluster, SequenceNumber checkpoint) {
+std::string first_pre_restore_file(const ClusterDir& cluster, SequenceNumber checkpoint) {
   return cluster.cluster_file().string() + ".given-up-at-" + std::to_string(checkpoint.value);
 }
 
 }  // namespace
 
-std::vector<ClusterConfig> given_up_files(const ClusterDir& cluster, SequenceNumber checkpoint) {
-  const std::string first = first_given_up_file(cluster, checkpoint);
+std::vector<ClusterConfig> pre_restore_files(const ClusterDir& cluster, SequenceNumber checkpoint) {
+  const std::string first = first_pre_restore_file(cluster, checkpoint);
   std::vector<ClusterConfig> files;
   for (std::size_t i = 0; i < FormerStores::kLimit; ++i) {
     auto file = load_cluster_config(i == 0 ? first : first + "-" + std::to_string(i));
@@ -22,10 +22,10 @@ std::vector<ClusterConfig> given_up_files(const ClusterDir& cluster, SequenceNum
   return files;
 }
 
-void keep_given_up_file(const ClusterDir& cluster, SequenceNumber checkpoint) {
-  const std::vector<ClusterConfig> kept = given_up_files(cluster, checkpoint);
+void save_pre_restore_file(const ClusterDir& cluster, SequenceNumber checkpoint) {
+  const std::vector<ClusterConfig> kept = pre_restore_files(cluster, checkpoint);
   if (!kept.empty() && to_toml(kept.back()) == to_toml(cluster.config)) return;
-  const auto saved = save_cluster_config(unused(first_given_up_file(cluster, checkpoint)), cluster.config);
+  const auto saved = save_cluster_config(unused(first_pre_restore_file(cluster, checkpoint)), cluster.config);
   if (!saved) throw UserError(saved.error().message);
 }
 

@@ -6,8 +6,8 @@
 namespace breakwater {
 
 // Those of this group that can be read, for a restore from `checkpoint`; the latest comes last.
-std::vector<ClusterConfig> given_up_files(const ClusterDir& cluster, SequenceNumber checkpoint);
+std::vector<ClusterConfig> pre_restore_files(const ClusterDir& cluster, SequenceNumber checkpoint);
 // Copies the cluster's file, unless the latest copy is the same. Throws.
-void keep_given_up_file(const ClusterDir& cluster, SequenceNumber checkpoint);
+void save_pre_restore_file(const ClusterDir& cluster, SequenceNumber checkpoint);
 
 }  // namespace breakwater

@@ -18,7 +18,7 @@ namespace breakwater {
 
 namespace {
 
-constexpr const char* kToBeginAnew =
+constexpr const char* kStartOverHint =
     "To give that one up, with any keys that were made for it, remove restore.pending and restore.own";
 constexpr std::uint64_t kRequestsPerSecond = 1'000'000;  // more than a client can make
 
@@ -33,31 +33,31 @@ bool has_successor_keys(const ClusterDir& cluster, const Member& member) {
 
 // The caller has cleared the directory.
 void move_successor_keys_in(const ClusterDir& cluster, ReplicaId id) {
-  const std::filesystem::path home = cluster.replica_dir(id), waiting = successor_keys_dir(cluster, id);
+  const std::filesystem::path data_dir = cluster.replica_dir(id), waiting = successor_keys_dir(cluster, id);
   for (const auto& entry : std::filesystem::directory_iterator(waiting))
-    std::filesystem::rename(entry.path(), home / entry.path().filename());
+    std::filesystem::rename(entry.path(), data_dir / entry.path().filename());
   std::filesystem::remove(waiting);
-  sync_directory(home);
+  sync_directory(data_dir);
 }
 
 // Strangers may crowd a guest out.
-bool answers_a_client(const ClusterDir& cluster, std::chrono::milliseconds patience) {
-  const std::optional<std::string> name = client_here(cluster.dir, cluster.config.clients);
+bool answers_a_client(const ClusterDir& cluster, std::chrono::milliseconds timeout) {
+  const std::optional<std::string> name = local_client_name(cluster.dir, cluster.config.clients);
   if (!name) return false;
   const std::optional<SecretKeys> keys = KeyFiles(cluster.client_dir(*name)).current();
   if (!keys || keys->public_keys() != cluster.config.client_named(*name)->second.keys()) return false;
-  return ask_group(cluster, patience, false).voting().size() >= cluster.quorums().quorum;
+  return ask_group(cluster, timeout, false).voting().size() >= cluster.quorums().quorum;
 }
 
-void expect_standstill(const ClusterDir& cluster, bool only_here) {
-  for (const ReplicaId id : cluster.homes()) {
+void expect_group_stopped(const ClusterDir& cluster, bool only_here) {
+  for (const ReplicaId id : cluster.data_dir_ids()) {
     if (!running_replica(cluster.dir, id.value)) continue;
     throw UserError("replica " + std::to_string(id.value) +
                     " runs; stop all replicas first: " + command_for(cluster.dir, "stop"));
   }
-  constexpr std::chrono::seconds kPatience{2};
+  constexpr std::chrono::seconds kTimeout{2};
   if (only_here || is_stopped(cluster) ||
-      (!answers_a_guest(cluster, kPatience) && !answers_a_client(cluster, kPatience)))
+      (!answers_anonymous_query(cluster, kTimeout) && !answers_a_client(cluster, kTimeout)))
     return;
   throw refused("replicas of the group still answer, and two groups would sell the same suites; stop them all first");
 }
@@ -73,10 +73,10 @@ std::uint64_t next_lowest_request(std::uint64_t before) {
 void expect_unused_keys(const ClusterDir& cluster, const Configuration& next) {
   const Chain chain = cluster.config.chain();
   for (const auto& [id, member] : next.replicas) {
-    const ChainEntry* const chain_entry = member.is_vacant() ? nullptr : chain.chain_entry_with(member.curve_key);
+    const ChainEntry* const chain_entry = member.is_vacant() ? nullptr : chain.entry_with_key(member.curve_key);
     if (chain_entry == nullptr) continue;
-    const bool is_done =
-        chain_entry == &chain.latest() && !chain.reconfigurations().empty() && chain.reconfigurations().back().is_break;
+    const bool is_done = chain_entry == &chain.latest() && !chain.reconfigurations().empty() &&
+                         chain.reconfigurations().back().is_restore;
     throw refused("the keys for replica " + std::to_string(id.value) + " are those of configuration " +
                   std::to_string(chain_entry->configuration.number) +
                   (is_done ? ", so cluster.toml says that this restore is done already" : "") +
@@ -85,14 +85,14 @@ void expect_unused_keys(const ClusterDir& cluster, const Configuration& next) {
 }
 
 // Returns the break that these wishes lead to. It has keys only for the members that sent a request.
-Reconfiguration sketch_break(const ClusterDir& cluster, const audit::CheckpointFile& file,
-                             const ChangeOptions& wishes) {
-  Configuration next = sketch_of(cluster, wishes).next;
+Reconfiguration draft_restore(const ClusterDir& cluster, const audit::CheckpointFile& file,
+                              const ChangeOptions& options) {
+  Configuration next = draft_of(cluster, options).next;
   if (next.protocol.operators_needed != cluster.config.protocol.operators_needed)
     throw UserError("--set: a restore cannot choose operators_needed; change it afterwards");
   expect_unused_keys(cluster, next);
   next.protocol.lowest_request = next_lowest_request(next.protocol.lowest_request);
-  next.protocol.operators_needed = authority_over(file, cluster).afterwards;
+  next.protocol.operators_needed = restore_authority_of(file, cluster).afterwards;
   return {cluster.config.chain().of_slot(file.sequence).name, file.sequence, file.root, std::move(next), true};
 }
 
@@ -133,11 +133,11 @@ std::optional<std::string> difference(const Configuration& drafted, Configuratio
   return std::nullopt;
 }
 
-void expect_as_wished(const ClusterDir& cluster, const ResumeFile& note, const Reconfiguration& draft,
-                      const Reconfiguration& own) {
+void expect_matches_options(const ClusterDir& cluster, const ResumeFile& resume_file, const Reconfiguration& draft,
+                            const Reconfiguration& own) {
   if (const auto what = difference(draft.next, own.next, cluster.config.protocol.lowest_request)) {
-    throw refused(note.file().string() + " differs from what your options and your cluster.toml lead to, in " + *what +
-                  ". Nothing was signed. " + kToBeginAnew);
+    throw refused(resume_file.file().string() + " differs from what your options and your cluster.toml lead to, in " +
+                  *what + ". Nothing was signed. " + kStartOverHint);
   }
   expect_unused_keys(cluster, draft.next);
 }
@@ -152,11 +152,11 @@ struct OperatorKey {
 };
 
 // Returns the keys that the checkpoint names, because only those can direct the restored group.
-OperatorKey key_at(const ClusterDir& cluster, const audit::CheckpointFile& file, const std::string& as) {
-  const RestoreAuthority authority = authority_over(file, cluster);
+OperatorKey operator_key_at(const ClusterDir& cluster, const audit::CheckpointFile& file, const std::string& as) {
+  const RestoreAuthority authority = restore_authority_of(file, cluster);
   const auto refusal = [&](const std::string& why) {
     return refused(why + "; a restore from checkpoint " + std::to_string(file.sequence.value) + " needs " +
-                   who_restores(file, cluster) + "; name one with --as");
+                   describe_restore_signers(file, cluster) + "; name one with --as");
   };
   const auto signer = client_named(authority.operators, as);
   if (signer == authority.operators.end()) throw refusal(as + " was no operator at this checkpoint");
@@ -168,13 +168,12 @@ OperatorKey key_at(const ClusterDir& cluster, const audit::CheckpointFile& file,
 }
 
 // An earlier signer may have used a cluster.toml from before its own revocation.
-void keep_only_votes_that_count(Reconfiguration& reconfiguration, const RestoreAuthority& authority,
-                                std::ostream& advice) {
+void drop_invalid_votes(Reconfiguration& reconfiguration, const RestoreAuthority& authority, std::ostream& advice) {
   Signatures counting;
   for (const auto& [id, client] : authority.operators) {
     const auto vote = reconfiguration.votes.find(id.value);
     if (vote == reconfiguration.votes.end() ||
-        !ed25519_holds(client.key, reconfiguration.statement(id.value).encode(), vote->second))
+        !verify_ed25519(client.key, reconfiguration.statement(id.value).encode(), vote->second))
       continue;
     const bool counts = authority.trusted.contains(id) || authority.trusted.size() < authority.signers;
     if (counts) counting.insert(*vote);
@@ -185,30 +184,30 @@ void keep_only_votes_that_count(Reconfiguration& reconfiguration, const RestoreA
 }
 
 // Whoever made the members' keys can run the group twice, and no signature shows who that was.
-void expect_no_foreign_keys(const ClusterDir& cluster, const ResumeFile& note, const Reconfiguration& draft,
-                            const Reconfiguration& wished) {
+void expect_no_foreign_keys(const ClusterDir& cluster, const ResumeFile& resume_file, const Reconfiguration& draft,
+                            const Reconfiguration& requested) {
   const auto is_sound = [&](const auto& entry) {
     const Member* const drafted = draft.next.member(entry.first);
     return !entry.second.is_vacant() || (drafted != nullptr && has_successor_keys(cluster, *drafted));
   };
-  if (std::ranges::all_of(wished.next.replicas, is_sound)) return;
-  throw refused(note.file().string() +
+  if (std::ranges::all_of(requested.next.replicas, is_sound)) return;
+  throw refused(resume_file.file().string() +
                 " has keys that another machine made. Nothing was signed; operators on several machines need a request "
                 "for each member. " +
-                kToBeginAnew);
+                kStartOverHint);
 }
 
 // A restore undoes the later changes of clients, so the files from before it count too.
 Clients latest_clients(const ClusterDir& cluster, const audit::CheckpointFile& file) {
   Clients latest = cluster.config.clients;
-  for (const ClusterConfig& kept : given_up_files(cluster, file.sequence)) merge(latest, kept.clients);
+  for (const ClusterConfig& kept : pre_restore_files(cluster, file.sequence)) merge(latest, kept.clients);
   return latest;
 }
 
 // Operators sign with the keys that they had at the checkpoint. Keys that were replaced or revoked since may be a
 // thief's, even where the restore needs them.
-void warn_of_doubtful_votes(const Reconfiguration& reconfiguration, const RestoreAuthority& authority,
-                            const Clients& latest, std::ostream& advice) {
+void warn_of_outdated_signers(const Reconfiguration& reconfiguration, const RestoreAuthority& authority,
+                              const Clients& latest, std::ostream& advice) {
   for (const auto& [id, then] : authority.operators) {
     const auto now = latest.find(id);
     if (!reconfiguration.votes.contains(id.value) || now == latest.end()) continue;
@@ -218,12 +217,12 @@ void warn_of_doubtful_votes(const Reconfiguration& reconfiguration, const Restor
 }
 
 // The files of a restore that is under way. Only `pending` and `complete` travel between operators.
-struct Papers {
-  Papers(const ClusterDir& cluster, const Digest& wishes)
-      : pending(cluster.dir / "restore.pending", wishes),
-        complete(cluster.dir / "restore.signed", wishes),
-        own(cluster.dir / "restore.own", wishes),
-        finishing(cluster.dir / "restore.finishing", wishes) {}
+struct RestoreFiles {
+  RestoreFiles(const ClusterDir& cluster, const Digest& options)
+      : pending(cluster.dir / "restore.pending", options),
+        complete(cluster.dir / "restore.signed", options),
+        own(cluster.dir / "restore.own", options),
+        finishing(cluster.dir / "restore.finishing", options) {}
 
   ResumeFile pending, complete;
   ResumeFile own;        // the break that was signed on this machine. Until that is finished, no other is signed here.
@@ -231,38 +230,38 @@ struct Papers {
 };
 
 // Returns nothing only if there is no such file. To begin anew would erase the keys of a break that others have signed.
-std::optional<Reconfiguration> break_in(const ResumeFile& note, const audit::CheckpointFile& checkpoint) {
-  if (!std::filesystem::exists(note.file())) return std::nullopt;
-  const Bytes bytes = note.read();
+std::optional<Reconfiguration> read_restore(const ResumeFile& resume_file, const audit::CheckpointFile& checkpoint) {
+  if (!std::filesystem::exists(resume_file.file())) return std::nullopt;
+  const Bytes bytes = resume_file.read();
   Reader in(bytes);
   Reconfiguration reconfiguration = decode_reconfiguration(in);
-  if (in.finished() && reconfiguration.is_break && reconfiguration.slot == checkpoint.sequence &&
+  if (in.finished() && reconfiguration.is_restore && reconfiguration.slot == checkpoint.sequence &&
       reconfiguration.root == checkpoint.root)
     return reconfiguration;
-  throw refused(note.file().string() +
-                " is about another restore; give the same snapshot and options, in the same order. " + kToBeginAnew);
+  throw refused(resume_file.file().string() +
+                " is about another restore; give the same snapshot and options, in the same order. " + kStartOverHint);
 }
 
 // The signer has taken the last signer's cluster.toml, which may hold anything. This returns only its break, and goes
 // back to the signer's own file. It refuses once the group or its clients have changed, because that would be lost.
-Reconfiguration take_only_the_break(ClusterDir& cluster, const audit::CheckpointFile& file, const Papers& papers,
-                                    const Reconfiguration& signed_here) {
+Reconfiguration adopt_restore_only(ClusterDir& cluster, const audit::CheckpointFile& file,
+                                   const RestoreFiles& restore_files, const Reconfiguration& signed_here) {
   const Chain chain = cluster.config.chain();
-  const std::vector<ClusterConfig> kept = given_up_files(cluster, signed_here.slot);
-  const bool is_at_the_break =
+  const std::vector<ClusterConfig> kept = pre_restore_files(cluster, signed_here.slot);
+  const bool is_at_restore =
       chain.latest().name == signed_here.name() && !kept.empty() && kept.back().number < signed_here.next.number;
-  Clients restored = is_at_the_break ? clients_in(file, {cluster.dir, kept.back()}) : Clients();
-  if (!is_at_the_break || merge(restored, cluster.config.clients)) {
+  Clients restored = is_at_restore ? clients_in(file, {cluster.dir, kept.back()}) : Clients();
+  if (!is_at_restore || merge(restored, cluster.config.clients)) {
     throw refused(
         "cluster.toml has changes from after the restore that was signed here, so that cannot be finished any more. If "
         "the group works, leave it so, and remove " +
-        papers.own.file().string() + " and restore.pending");
+        restore_files.own.file().string() + " and restore.pending");
   }
   cluster.config = kept.back();
   return chain.reconfigurations().back();
 }
 
-std::set<ReplicaId> ever_members(const Chain& chain) {
+std::set<ReplicaId> all_past_members(const Chain& chain) {
   std::set<ReplicaId> ids;
   for (const ChainEntry& chain_entry : chain.entries()) {
     for (const auto& [id, member] : chain_entry.configuration.replicas) ids.insert(id);
@@ -272,7 +271,7 @@ std::set<ReplicaId> ever_members(const Chain& chain) {
 
 RestorePlan plan_of(const ClusterDir& cluster, const audit::CheckpointFile& file,
                     const Reconfiguration& reconfiguration, const Reconfiguration& own) {
-  RestorePlan plan{{}, cluster.config.present(), {}, authority_over(file, cluster).signers};
+  RestorePlan plan{{}, cluster.config.present(), {}, restore_authority_of(file, cluster).signers};
   plan.change.ends = reconfiguration.previous;
   plan.change.next = reconfiguration.next;
   for (const auto& [id, member] : own.next.replicas) {
@@ -291,7 +290,7 @@ void warn_if_unsigned(const ClusterDir& cluster, const audit::CheckpointFile& fi
   }
 }
 
-void tell_of_clients(const Clients& latest, const Clients& restored, std::ostream& advice) {
+void report_client_changes(const Clients& latest, const Clients& restored, std::ostream& advice) {
   for (const auto& [id, client] : latest) {
     const auto then = restored.find(id);
     const bool is_later = then == restored.end() ? !client.is_revoked
@@ -305,45 +304,48 @@ void tell_of_clients(const Clients& latest, const Clients& restored, std::ostrea
 }
 
 // The new keys move into the directory last, so a directory that has them is complete.
-void restore_home(const ClusterDir& cluster, const Member& member, const audit::CheckpointFile& file,
-                  std::ostream& advice) {
-  const std::filesystem::path home = cluster.replica_dir(member.id);
+void restore_data_dir(const ClusterDir& cluster, const Member& member, const audit::CheckpointFile& file,
+                      std::ostream& advice) {
+  const std::filesystem::path data_dir = cluster.replica_dir(member.id);
   const std::string id = std::to_string(member.id.value);
   if (!has_successor_keys(cluster, member)) {
     advice << "on " << member.host << ": take the new cluster.toml; unless replica " << id
            << " has a store from this restore, run 'breakwater store import --replica " << id << " FILE'\n";
     return;
   }
-  clear_home(cluster, member.id, place_for_given_up_store(home, file.sequence));
+  clear_data_dir(cluster, member.id, path_for_given_up_store(data_dir, file.sequence));
   fill_store(cluster, member.id, file);
   move_successor_keys_in(cluster, member.id);
   if (!is_local(member.host))
-    advice << "move " << home.string() << " to " << member.host << ", and copy cluster.toml beside it\n";
+    advice << "move " << data_dir.string() << " to " << member.host << ", and copy cluster.toml beside it\n";
 }
 
 // Saves the signatures so far. With enough of them, it saves and returns the new cluster.toml. Otherwise it throws.
 ClusterConfig record(const ClusterDir& cluster, const audit::CheckpointFile& file,
-                     const Reconfiguration& reconfiguration, const Papers& papers) {
+                     const Reconfiguration& reconfiguration, const RestoreFiles& restore_files) {
   const Chain given_up = cluster.config.chain();
   Chain chain = given_up.up_to(given_up.of_slot(file.sequence));
-  if (const auto added = chain.add(reconfiguration, Chain::Breaks::trusted); !added) throw refused(added.error());
+  if (const auto added = chain.add(reconfiguration, Chain::RestorePolicy::trusted); !added)
+    throw refused(added.error());
   if (const auto refusal = audit::refusal_of(file, chain))
     throw refused("the hosts could not import this snapshot: " + *refusal + ". Nothing was changed");
-  keep_given_up_file(cluster, file.sequence);
+  save_pre_restore_file(cluster, file.sequence);
   Writer signed_so_far;
   encode(signed_so_far, reconfiguration);
-  for (const ResumeFile* note : {&papers.own, &papers.pending}) note->write(signed_so_far.bytes());
-  if (audit::refusal_of_break(file, chain, cluster.config.clients)) {
-    throw NotDone(NotDone::Because::waits_for_operators,
-                  "more operators must sign this restore; the next one runs the same command with their own --as. On "
-                  "another machine, that needs a copy of " +
-                      papers.pending.file().string() + ", and a request for each member");
+  for (const ResumeFile* resume_file : {&restore_files.own, &restore_files.pending})
+    resume_file->write(signed_so_far.bytes());
+  if (audit::refusal_of_restore(file, chain, cluster.config.clients)) {
+    throw GroupCommandError(
+        GroupCommandError::Reason::waits_for_operators,
+        "more operators must sign this restore; the next one runs the same command with their own --as. On "
+        "another machine, that needs a copy of " +
+            restore_files.pending.file().string() + ", and a request for each member");
   }
   ClusterConfig restored = cluster.config;
   restored.clients = clients_in(file, cluster);
   restored.move_to(chain);
-  if (reconfiguration.votes.size() > 1) papers.complete.write(signed_so_far.bytes());
-  papers.finishing.write(to_bytes(fingerprint(restored)));
+  if (reconfiguration.votes.size() > 1) restore_files.complete.write(signed_so_far.bytes());
+  restore_files.finishing.write(to_bytes(fingerprint(restored)));
   if (const auto saved = save_cluster_config(cluster.cluster_file(), restored); !saved)
     throw UserError(saved.error().message);
   return restored;
@@ -352,67 +354,71 @@ ClusterConfig record(const ClusterDir& cluster, const audit::CheckpointFile& fil
 }  // namespace
 
 std::optional<Reconfiguration> restore_group(const std::filesystem::path& dir, const std::string& checkpoint_file,
-                                             const ChangeOptions& wishes, const std::string& as, bool is_dry_run,
-                                             const std::function<void(const RestorePlan&)>& shown,
+                                             const ChangeOptions& options, const std::string& as, bool is_dry_run,
+                                             const std::function<void(const RestorePlan&)>& on_plan,
                                              std::ostream& advice) {
   Bytes bytes = read_checkpoint_bytes(checkpoint_file);  // perhaps only root may read it
   const ClusterLock lock(dir);
   ClusterDir cluster = open_cluster(dir);
   const audit::CheckpointFile file = verified_checkpoint(checkpoint_file, std::exchange(bytes, {}), cluster);
   cluster.config.move_to(audit::chain_with(file, cluster.config.chain()));
-  const Papers papers(cluster, wishes.digest());
-  const bool is_recorded = papers.finishing.read() == to_bytes(fingerprint(cluster.config)) &&
+  const RestoreFiles restore_files(cluster, options.digest());
+  const bool is_recorded = restore_files.finishing.read() == to_bytes(fingerprint(cluster.config)) &&
                            cluster.config.chain().latest().base == file.sequence;
   if (is_recorded && is_dry_run) throw refused("this restore is signed already; finish it without --dry-run");
-  std::set<ReplicaId> homes = cluster.homes();
+  std::set<ReplicaId> data_dir_ids = cluster.data_dir_ids();
   if (!is_recorded) {
-    const std::optional<Reconfiguration> signed_here = break_in(papers.own, file);
+    const std::optional<Reconfiguration> signed_here = read_restore(restore_files.own, file);
     const bool has_foreign_file = signed_here && signed_here->next.number <= cluster.config.number;
-    const std::optional<Reconfiguration> given =
-        has_foreign_file ? take_only_the_break(cluster, file, papers, *signed_here) : break_in(papers.pending, file);
-    const Reconfiguration wished = sketch_break(cluster, file, wishes);
-    const RestoreAuthority authority = authority_over(file, cluster);
-    const OperatorKey signer = key_at(cluster, file, as);
-    Reconfiguration reconfiguration = given.value_or(signed_here.value_or(wished));
+    const std::optional<Reconfiguration> given = has_foreign_file
+                                                     ? adopt_restore_only(cluster, file, restore_files, *signed_here)
+                                                     : read_restore(restore_files.pending, file);
+    const Reconfiguration requested = draft_restore(cluster, file, options);
+    const RestoreAuthority authority = restore_authority_of(file, cluster);
+    const OperatorKey signer = operator_key_at(cluster, file, as);
+    Reconfiguration reconfiguration = given.value_or(signed_here.value_or(requested));
     const bool is_known = signed_here && signed_here->name() == reconfiguration.name();
     // The last signer has found the group stopped, and the restored group may run already.
     const bool only_finishes = is_known && reconfiguration.votes.size() >= std::max(2u, authority.signers);
-    if (!is_dry_run) expect_standstill(cluster, only_finishes);
+    if (!is_dry_run) expect_group_stopped(cluster, only_finishes);
     open_again(cluster);  // that took seconds, and all that follows writes to the cluster's path
     // With that file, other directories may already belong to learners or newcomers of the restored group.
     if (has_foreign_file)
-      std::erase_if(homes, [old = ever_members(cluster.config.chain())](ReplicaId id) { return !old.contains(id); });
+      std::erase_if(data_dir_ids,
+                    [old = all_past_members(cluster.config.chain())](ReplicaId id) { return !old.contains(id); });
     const bool has_signed = is_known && signed_here->votes.contains(signer.id) &&
                             signed_here->votes.at(signer.id) == signer.on(reconfiguration);
-    if ((given || signed_here) && !has_signed) expect_as_wished(cluster, papers.pending, reconfiguration, wished);
+    if ((given || signed_here) && !has_signed)
+      expect_matches_options(cluster, restore_files.pending, reconfiguration, requested);
     if (signed_here && !is_known)
-      throw refused(papers.pending.file().string() +
-                    " is not the restore that was signed on this machine; get that one back. " + kToBeginAnew);
-    if (given || signed_here) expect_no_foreign_keys(cluster, papers.pending, reconfiguration, wished);
+      throw refused(restore_files.pending.file().string() +
+                    " is not the restore that was signed on this machine; get that one back. " + kStartOverHint);
+    if (given || signed_here) expect_no_foreign_keys(cluster, restore_files.pending, reconfiguration, requested);
     if (!given && !signed_here && !is_dry_run) make_missing_keys(cluster, reconfiguration.next);
-    keep_only_votes_that_count(reconfiguration, authority, advice);
+    drop_invalid_votes(reconfiguration, authority, advice);
     const Clients latest = latest_clients(cluster, file);
-    warn_of_doubtful_votes(reconfiguration, authority, latest, advice);
+    warn_of_outdated_signers(reconfiguration, authority, latest, advice);
     warn_if_unsigned(cluster, file, advice);
-    tell_of_clients(latest, clients_in(file, cluster), advice);
-    shown(plan_of(cluster, file, reconfiguration, wished));
+    report_client_changes(latest, clients_in(file, cluster), advice);
+    on_plan(plan_of(cluster, file, reconfiguration, requested));
     if (is_dry_run) return std::nullopt;
     reconfiguration.votes[signer.id] = signer.on(reconfiguration);
-    cluster.config = record(cluster, file, reconfiguration, papers);
+    cluster.config = record(cluster, file, reconfiguration, restore_files);
     if (reconfiguration.votes.size() > 1 && !only_finishes) {
-      advice << "breakwater: each signer on another machine copies " << papers.complete.file().string()
+      advice << "breakwater: each signer on another machine copies " << restore_files.complete.file().string()
              << " over their restore.pending, and runs the command again\n";
     }
   }
   Reconfiguration reconfiguration = cluster.config.chain().reconfigurations().back();
-  for (const auto& [id, member] : reconfiguration.next.replicas) homes.insert(id);
-  for (const ReplicaId id : homes) {
-    if (const Member* const member = reconfiguration.next.member(id)) restore_home(cluster, *member, file, advice);
-    else clear_home(cluster, id, place_for_given_up_store(cluster.replica_dir(id), file.sequence));
+  for (const auto& [id, member] : reconfiguration.next.replicas) data_dir_ids.insert(id);
+  for (const ReplicaId id : data_dir_ids) {
+    if (const Member* const member = reconfiguration.next.member(id)) restore_data_dir(cluster, *member, file, advice);
+    else clear_data_dir(cluster, id, path_for_given_up_store(cluster.replica_dir(id), file.sequence));
     give_up_former_stores(cluster.replica_dir(id), file.sequence);
     std::filesystem::remove_all(successor_keys_dir(cluster, id));  // of a restore that was given up
   }
-  for (const ResumeFile* note : {&papers.pending, &papers.own, &papers.finishing}) note->remove();
+  for (const ResumeFile* resume_file : {&restore_files.pending, &restore_files.own, &restore_files.finishing})
+    resume_file->remove();
   advice << "breakwater: the new cluster.toml has the fingerprint " << fingerprint(cluster.config) << "\n";
   return reconfiguration;
 }

@@ -11,32 +11,32 @@ namespace {
 std::string named(ReplicaId id) { return "replica " + std::to_string(id.value); }
 
 // A replica's own words must not look like the doctor's, or like a command.
-std::string as_its_words(std::string text) {
+std::string quoted_claim(std::string text) {
   std::erase_if(text, [](unsigned char c) { return std::isalnum(c) == 0 && c != ' ' && c != ','; });
   return "'" + text + "'";
 }
 
-class Doctor {
+class Diagnoser {
  public:
-  explicit Doctor(const HealthCheck& health_check)
+  explicit Diagnoser(const HealthCheck& health_check)
       : health_check_(health_check),
         cluster_(health_check.cluster),
         group_(health_check.group),
         quorums_(cluster_.quorums()) {}
 
   Diagnosis run() {
-    look_at_this_machine();
+    check_this_machine();
     for (const auto& [id, member] : cluster_.config.replicas) {
       const auto report = group_.reports.find(id);
-      if (report == group_.reports.end()) look_at_silent(member);
-      else look_at_report(member, report->second);
-      look_at_accusations(member);
+      if (report == group_.reports.end()) check_silent_replica(member);
+      else check_report(member, report->second);
+      check_accusations(member);
     }
-    look_at_links();
-    look_at_injected(&StatusReport::slowed, "slow_link", "slows down, or loses messages on,");
-    look_at_injected(&StatusReport::cut_off, "link", "has cut");
-    const std::uint32_t slow = look_at_laggards();
-    if (health_check_.trial == Trial::answered) {
+    check_links();
+    check_injected_faults(&StatusReport::slowed, "slow_link", "slows down, or loses messages on,");
+    check_injected_faults(&StatusReport::cut_off, "link", "has cut");
+    const std::uint32_t slow = check_laggards();
+    if (health_check_.probe == ProbeResult::answered) {
       const std::optional<std::uint32_t> spare = group_.spare(quorums_);
       const bool is_whole = findings_.empty() && spare == quorums_.n - quorums_.quorum;
       if (!is_whole && findings_.empty()) {
@@ -48,10 +48,10 @@ class Doctor {
               findings_};
     }
     if (is_stuck()) {
-      look_at_the_rest();
+      check_agreement();
       return {Verdict::stuck, {}, open_slot(), findings_};
     }
-    if (health_check_.has_moved_on) {
+    if (health_check_.has_progressed) {
       find("busy", {}, "the group decides, but did not answer " + health_check_.client + " in time",
            "run this with a longer --timeout");
     }
@@ -85,14 +85,14 @@ class Doctor {
     return "on " + member.host + ": breakwater " + lost_store_request(member.id);
   }
 
-  void look_at_this_machine() {
+  void check_this_machine() {
     const std::string fix = "copy cluster.toml from a replica's host to " + cluster_.dir.string();
     const bool has_open_ports =
         group_.reports.empty() && std::ranges::any_of(health_check_.listening, [&](ReplicaId id) {
           const ReplicaProcess process = health_check_.processes.at(id);
           return process == ReplicaProcess::elsewhere || process == ReplicaProcess::hidden;
         });
-    if (health_check_.trial == Trial::key_refused) {
+    if (health_check_.probe == ProbeResult::key_refused) {
       find("key", {}, "the group no longer takes the key of " + health_check_.client,
            fix + "; see 'breakwater client list'");
     } else if (has_open_ports) {
@@ -102,7 +102,7 @@ class Doctor {
     }
   }
 
-  void look_at_silent(const Member& member) {
+  void check_silent_replica(const Member& member) {
     const ReplicaId id = member.id;
     const ReplicaProcess process = health_check_.processes.at(id);
     if (member.is_vacant()) {
@@ -124,12 +124,12 @@ class Doctor {
     }
   }
 
-  void look_at_report(const Member& member, const StatusReport& report) {
+  void check_report(const Member& member, const StatusReport& report) {
     const ReplicaId id = member.id;
     const std::string host = "on " + member.host + ": ",
                       waits = report.waiting_for.empty()
                                   ? ""
-                                  : "; it says that it waits for " + as_its_words(report.waiting_for);
+                                  : "; it says that it waits for " + quoted_claim(report.waiting_for);
     if (report.role == "paused") {
       find("full_disk", id, "the disk of " + named(id) + " is full",
            host + "free space; the replica then goes on by itself");
@@ -151,8 +151,8 @@ class Doctor {
       find("slow_disk", id, "the disk of " + named(id) + " needs " + std::to_string(ms) + " ms for a write",
            host + "see what else uses it (iostat -x 1), or move the replica");
     }
-    if (const auto astray = group_.astray.find(id); astray != group_.astray.end()) {
-      const auto s = std::chrono::duration_cast<std::chrono::seconds>(astray->second).count();
+    if (const auto skewed_clocks = group_.skewed_clocks.find(id); skewed_clocks != group_.skewed_clocks.end()) {
+      const auto s = std::chrono::duration_cast<std::chrono::seconds>(skewed_clocks->second).count();
       find("clock", id,
            "the clock of " + named(id) + " is " + std::to_string(std::abs(s)) + " s " +
                (s > 0 ? "ahead of" : "behind") + " the others'",
@@ -160,7 +160,7 @@ class Doctor {
     }
   }
 
-  void look_at_accusations(const Member& member) {
+  void check_accusations(const Member& member) {
     const ReplicaId id = member.id;
     const std::size_t accusers = count([&](const StatusReport& report) { return report.suspects.contains(id); });
     const std::string audit = command_for(cluster_.dir, "audit");
@@ -180,7 +180,7 @@ class Doctor {
     return count([&](const StatusReport& report) { return counter(report, name) != 0; }) >= quorums_.weak;
   }
 
-  void look_at_links() {
+  void check_links() {
     for (const auto& [id, report] : group_.reports) {
       const Member& member = cluster_.config.replicas.at(id);
       if (has_other_rules(id) || report.role == "paused" || report.role == "learner") continue;  // found above
@@ -210,7 +210,8 @@ class Doctor {
   }
 
   // Both ends must say so.
-  void look_at_injected(std::set<ReplicaId> StatusReport::* peers, const std::string& cause, const std::string& deed) {
+  void check_injected_faults(std::set<ReplicaId> StatusReport::* peers, const std::string& cause,
+                             const std::string& action) {
     std::set<ReplicaId> ends;
     for (const auto& [id, report] : group_.reports) {
       for (const ReplicaId peer : report.*peers) {
@@ -218,12 +219,12 @@ class Doctor {
       }
     }
     if (ends.size() < 2 || !cluster_.config.fault_injection) return;
-    find(cause, {}, "fault injection " + deed + " links among replicas " + listed(ends),
+    find(cause, {}, "fault injection " + action + " links among replicas " + listed(ends),
          command_for(cluster_.dir, "links"));
   }
 
   // Returns how many there are. The group would be as slow as they are, if it needed them.
-  std::uint32_t look_at_laggards() {
+  std::uint32_t check_laggards() {
     std::uint32_t count = 0;
     for (const ReplicaId id : health_check_.laggards) {
       if (has_finding(id)) continue;
@@ -236,7 +237,7 @@ class Doctor {
   }
 
   // The group is stuck, although a quorum shows no fault.
-  void look_at_the_rest() {
+  void check_agreement() {
     const auto sound = count([&](const StatusReport& report) { return !has_finding(report.replica); });
     if (sound < quorums_.quorum) return;
     const bool is_cut =
@@ -248,7 +249,7 @@ class Doctor {
 
   // Silence alone proves nothing: this machine may be the one that is cut off.
   bool is_stuck() const {
-    if (health_check_.trial == Trial::key_refused || health_check_.has_moved_on) return false;
+    if (health_check_.probe == ProbeResult::key_refused || health_check_.has_progressed) return false;
     std::uint32_t lost = 0;
     for (const auto& [id, process] : health_check_.processes) {
       lost += process == ReplicaProcess::gone || process == ReplicaProcess::suspended || is_missed(id) ||
@@ -258,7 +259,7 @@ class Doctor {
     lost += static_cast<std::uint32_t>(group_.reports.size() - group_.voting().size());
     if (lost > quorums_.n - quorums_.quorum) return true;
     // A command that was never sent may wait for another process of this client.
-    return are_all_known && (health_check_.trial == Trial::unanswered || !group_.quorum_healthy);
+    return are_all_known && (health_check_.probe == ProbeResult::unanswered || !group_.quorum_healthy);
   }
 
   // A member is missing if a weak quorum of those that wait in this phase say so.
@@ -290,6 +291,6 @@ class Doctor {
 
 }  // namespace
 
-Diagnosis diagnose(const HealthCheck& health_check) { return Doctor(health_check).run(); }
+Diagnosis diagnose(const HealthCheck& health_check) { return Diagnoser(health_check).run(); }
 
 }  // namespace breakwater

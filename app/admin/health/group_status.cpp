@@ -26,7 +26,7 @@ bool is_healthy(const ClusterDir& cluster, const GroupStatus& group) {
   }
   return std::ranges::any_of(working, [&](const auto& view) {
     const auto& [number, ids] = view;
-    return group.in_touch(ids, cluster.quorums()).size() >= cluster.quorums().quorum &&
+    return group.largest_connected_subset(ids, cluster.quorums()).size() >= cluster.quorums().quorum &&
            (leading.contains(number) || !kind.needs_a_leader);
   });
 }
@@ -66,7 +66,7 @@ std::chrono::milliseconds now_ms() {
 }  // namespace
 
 std::string asking_client(const ClusterDir& cluster) {
-  if (const auto name = client_here(cluster.dir, cluster.config.clients)) return *name;
+  if (const auto name = local_client_name(cluster.dir, cluster.config.clients)) return *name;
   throw UserError("no client key under " + (cluster.dir / "clients").string() + "; copy one there to ask the group");
 }
 
@@ -108,27 +108,28 @@ bool is_stopped(const ClusterDir& cluster) {
 }
 
 // A clock is astray if it is far from more than f other clocks, because at least one of those is correct.
-void GroupStatus::find_astray(const Quorums& quorums, std::chrono::milliseconds limit) {
+void GroupStatus::find_skewed_clocks(const Quorums& quorums, std::chrono::milliseconds max_skew) {
   std::vector<std::chrono::milliseconds> clocks;
   clocks.reserve(clocks_ahead.size());
   for (const auto& [id, ahead] : clocks_ahead) clocks.push_back(ahead);
   std::ranges::sort(clocks);
   for (const auto& [id, ahead] : clocks_ahead) {
-    const auto far = std::ranges::count_if(clocks, [&](auto other) { return std::chrono::abs(other - ahead) > limit; });
-    if (far > quorums.f) astray.emplace(id, ahead - clocks[clocks.size() / 2]);
+    const auto far =
+        std::ranges::count_if(clocks, [&](auto other) { return std::chrono::abs(other - ahead) > max_skew; });
+    if (far > quorums.f) skewed_clocks.emplace(id, ahead - clocks[clocks.size() / 2]);
   }
 }
 
-void GroupStatus::find_apart(const Quorums& quorums) {
+void GroupStatus::find_disconnected(const Quorums& quorums) {
   const std::set<ReplicaId> ids = voting();
   std::map<ReplicaId, std::set<ReplicaId>> hearing_nothing_of;
   for (const ReplicaId id : ids) {
     std::uint32_t missed = 0;
     for (const ReplicaId other : reports.at(id).unheard) {
       if (!ids.contains(other)) continue;
-      if (++missed > quorums.f) deaf.insert(id);
+      if (++missed > quorums.f) not_receiving.insert(id);
       hearing_nothing_of[other].insert(id);
-      if (reports.at(other).unheard.contains(id)) out_of_touch[id].insert(other);
+      if (reports.at(other).unheard.contains(id)) disconnected_peers[id].insert(other);
     }
   }
   for (const auto& [id, others] : hearing_nothing_of) {
@@ -137,18 +138,19 @@ void GroupStatus::find_apart(const Quorums& quorums) {
 }
 
 // If two replicas cannot hear each other, one must be left out. Tries both choices, as long as a quorum remains.
-std::set<ReplicaId> GroupStatus::in_touch(const std::set<ReplicaId>& ids, const Quorums& quorums) const {
+std::set<ReplicaId> GroupStatus::largest_connected_subset(const std::set<ReplicaId>& ids,
+                                                          const Quorums& quorums) const {
   if (ids.size() < quorums.quorum) return ids;
   for (const ReplicaId id : ids) {
-    const auto others = out_of_touch.find(id);
-    if (others == out_of_touch.end()) continue;
+    const auto others = disconnected_peers.find(id);
+    if (others == disconnected_peers.end()) continue;
     const auto other = std::ranges::find_if(others->second, [&](ReplicaId o) { return ids.contains(o); });
     if (other == others->second.end()) continue;
     std::set<ReplicaId> without_one = ids, without_other = ids;
     without_one.erase(id);
     without_other.erase(*other);
-    without_one = in_touch(without_one, quorums);
-    without_other = in_touch(without_other, quorums);
+    without_one = largest_connected_subset(without_one, quorums);
+    without_other = largest_connected_subset(without_other, quorums);
     return without_one.size() > without_other.size() ? without_one : without_other;
   }
   return ids;
@@ -157,13 +159,13 @@ std::set<ReplicaId> GroupStatus::in_touch(const std::set<ReplicaId>& ids, const 
 std::set<ReplicaId> GroupStatus::voting() const {
   std::set<ReplicaId> ids;
   for (const auto& [id, report] : reports) {
-    const bool refuses_time = astray.contains(id) && !follows_any_clock;
-    if (votes(report) && !unheard.contains(id) && !deaf.contains(id) && !refuses_time) ids.insert(id);
+    const bool refuses_time = skewed_clocks.contains(id) && !follows_any_clock;
+    if (votes(report) && !unheard.contains(id) && !not_receiving.contains(id) && !refuses_time) ids.insert(id);
   }
   return ids;
 }
 
-std::set<ReplicaId> GroupStatus::liars(const Quorums& quorums) const {
+std::set<ReplicaId> GroupStatus::proven_faulty(const Quorums& quorums) const {
   std::map<ReplicaId, std::uint32_t> accusers;
   for (const auto& [id, report] : reports) {
     for (const ReplicaId suspect : report.suspects) ++accusers[suspect];
@@ -177,13 +179,13 @@ std::set<ReplicaId> GroupStatus::liars(const Quorums& quorums) const {
 
 SequenceNumber GroupStatus::reached(const Quorums& quorums, SequenceNumber StatusReport::* by,
                                     std::optional<ReplicaId> but) const {
-  std::vector<SequenceNumber> told;
+  std::vector<SequenceNumber> slots;
   for (const auto& [id, report] : reports) {
-    if (id != but) told.push_back(report.*by);
+    if (id != but) slots.push_back(report.*by);
   }
-  if (told.size() < quorums.weak) return {};
-  std::ranges::sort(told, std::greater{});
-  return told[quorums.weak - 1];
+  if (slots.size() < quorums.weak) return {};
+  std::ranges::sort(slots, std::greater{});
+  return slots[quorums.weak - 1];
 }
 
 std::set<ReplicaId> GroupStatus::behind(const Quorums& quorums) const {
@@ -197,11 +199,12 @@ std::set<ReplicaId> GroupStatus::behind(const Quorums& quorums) const {
 }
 
 std::optional<std::uint32_t> GroupStatus::spare(const Quorums& quorums) const {
-  const std::set<ReplicaId> here = voting(), lying = liars(quorums), lagging = behind(quorums);
+  const std::set<ReplicaId> here = voting(), faulty = proven_faulty(quorums), lagging = behind(quorums);
   if (!quorum_healthy || here.size() < quorums.quorum) return std::nullopt;
   std::set<ReplicaId> sound = here;
-  std::erase_if(sound, [&](ReplicaId id) { return lying.contains(id) || lagging.contains(id) || astray.contains(id); });
-  const auto reliable = static_cast<std::uint32_t>(in_touch(sound, quorums).size());
+  std::erase_if(
+      sound, [&](ReplicaId id) { return faulty.contains(id) || lagging.contains(id) || skewed_clocks.contains(id); });
+  const auto reliable = static_cast<std::uint32_t>(largest_connected_subset(sound, quorums).size());
   return reliable > quorums.quorum ? reliable - quorums.quorum : 0;
 }
 
@@ -227,7 +230,7 @@ GroupStatus ask_group(const ClusterDir& cluster, std::chrono::milliseconds timeo
   const auto deadline = ClientProxy::Clock::now() + timeout;
   while (!group.late.empty() && ClientProxy::Clock::now() < deadline && !was_interrupted()) {
     client.transport().poll(std::chrono::milliseconds(20), [&](ReplicaId from, ByteView frame) {
-      if (is_chain_frame(frame)) return client.client().take_about_chain(from, frame);
+      if (is_chain_frame(frame)) return client.client().handle_chain_frame(from, frame);
       auto answer = decode_answer_frame(frame);
       if (!answer) return;
       auto* report = std::get_if<StatusReport>(&*answer);
@@ -251,17 +254,17 @@ GroupStatus ask_group(const ClusterDir& cluster, std::chrono::milliseconds timeo
     if (!group.later) group.later = client.chain();
     return group;
   }
-  group.find_astray(cluster.quorums(), std::chrono::milliseconds(cluster.config.protocol.max_clock_skew_ms));
+  group.find_skewed_clocks(cluster.quorums(), std::chrono::milliseconds(cluster.config.protocol.max_clock_skew_ms));
   group.follows_any_clock = cluster.config.kind().needs_a_leader;
   if (cluster.config.kind().needs_a_leader) group.unheard = unheard_by_leader(cluster.config.kind(), group);
-  else group.find_apart(cluster.quorums());
+  else group.find_disconnected(cluster.quorums());
   group.quorum_healthy = is_healthy(cluster, group);
   return group;
 }
 
-GroupStatus GroupWatch::look() {
-  GroupStatus group = ask_group(cluster_, patience_, false);
-  if (group.voting().size() < cluster_.quorums().quorum) patience_ = std::min(2 * patience_, kLongest);
+GroupStatus GroupPoller::poll() {
+  GroupStatus group = ask_group(cluster_, timeout_, false);
+  if (group.voting().size() < cluster_.quorums().quorum) timeout_ = std::min(2 * timeout_, kLongest);
   return group;
 }
 

@@ -36,24 +36,24 @@ struct GroupStatus {
   std::set<ReplicaId> late;                   // may be running, but did not answer in time
   bool quorum_healthy = false;                // a quorum is up, in one view, neither changing it nor quarantined
   // `unheard`: replicas that answered and vote, but that more than f others, or Raft's leader, have not heard for some
-  // seconds. `deaf`: replicas that report that they have not heard more than f of those. `out_of_touch`: pairs in which
-  // each replica reports that it does not hear the other. A liar cannot put a correct replica that hears it on any of
-  // these lists.
-  std::set<ReplicaId> unheard, deaf;
-  std::map<ReplicaId, std::set<ReplicaId>> out_of_touch;
+  // seconds. `deaf`: replicas that report that they have not heard more than f of those. `disconnected_peers`: pairs in
+  // which each replica reports that it does not hear the other. A liar cannot put a correct replica that hears it on
+  // any of these lists.
+  std::set<ReplicaId> unheard, not_receiving;
+  std::map<ReplicaId, std::set<ReplicaId>> disconnected_peers;
   // `clocks_ahead`: how far each replica's clock is ahead of this machine's. `astray`: replicas whose clocks are so far
   // from most others that they cannot vote for a primary's proposal, or lead.
   std::map<ReplicaId, std::chrono::milliseconds> clocks_ahead;
-  std::map<ReplicaId, std::chrono::milliseconds> astray;  // how far ahead of most other clocks
-  bool follows_any_clock = false;                         // a replica that is astray votes, but does not lead
+  std::map<ReplicaId, std::chrono::milliseconds> skewed_clocks;  // how far ahead of most other clocks
+  bool follows_any_clock = false;                                // a replica that is astray votes, but does not lead
 
   // Fills `astray` from `clocks_ahead`. Two clocks may differ by up to `most`.
-  void find_astray(const Quorums& quorums, std::chrono::milliseconds limit);
+  void find_skewed_clocks(const Quorums& quorums, std::chrono::milliseconds max_skew);
 
-  // Fills `unheard`, `deaf` and `out_of_touch`.
-  void find_apart(const Quorums& quorums);
+  // Fills `unheard`, `deaf` and `disconnected_peers`.
+  void find_disconnected(const Quorums& quorums);
   // Returns the largest subset of `ids` in which all hear each other, or less than a quorum if no such quorum exists.
-  std::set<ReplicaId> in_touch(const std::set<ReplicaId>& ids, const Quorums& quorums) const;
+  std::set<ReplicaId> largest_connected_subset(const std::set<ReplicaId>& ids, const Quorums& quorums) const;
 
   // Returns the replicas that answered and have finished asking whether the group has a history.
   std::set<ReplicaId> joined() const;
@@ -63,7 +63,7 @@ struct GroupStatus {
   // How many of the group do not vote.
   std::uint32_t absent(const Quorums& quorums) const { return quorums.n - static_cast<std::uint32_t>(voting().size()); }
   // Returns the replicas that a weak quorum reports as proven liars. They may stop voting at any time.
-  std::set<ReplicaId> liars(const Quorums& quorums) const;
+  std::set<ReplicaId> proven_faulty(const Quorums& quorums) const;
   // Returns the highest slot that a weak quorum, and so at least one correct replica, has reached. Ignores `but`.
   SequenceNumber reached(const Quorums& quorums, SequenceNumber StatusReport::* by,
                          std::optional<ReplicaId> but = std::nullopt) const;
@@ -83,15 +83,15 @@ GroupStatus ask_group(const ClusterDir& cluster, std::chrono::milliseconds timeo
 
 // Polls the group. Each poll connects again, which takes four round trips, so the wait grows after a poll that no
 // quorum answered. `cluster` must outlive this object.
-class GroupWatch {
+class GroupPoller {
  public:
-  explicit GroupWatch(const ClusterDir& cluster) : cluster_(cluster) {}
-  GroupStatus look();
+  explicit GroupPoller(const ClusterDir& cluster) : cluster_(cluster) {}
+  GroupStatus poll();
 
  private:
   static constexpr std::chrono::milliseconds kLongest{2000};
   const ClusterDir& cluster_;
-  std::chrono::milliseconds patience_{250};
+  std::chrono::milliseconds timeout_{250};
 };
 
 }  // namespace breakwater

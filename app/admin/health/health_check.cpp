@@ -8,51 +8,50 @@
 
 namespace breakwater {
 
-Trial try_a_command(const ClusterDir& cluster, std::chrono::milliseconds patience) {
-  if (is_stopped(cluster)) return Trial::not_sent;
+ProbeResult send_probe(const ClusterDir& cluster, std::chrono::milliseconds timeout) {
+  if (is_stopped(cluster)) return ProbeResult::not_sent;
   ClusterClient client(cluster, asking_client(cluster), nullptr, ClusterClient::kOne);
   std::optional<Outcome> outcome;
-  client.submit({booking::encode(booking::Release{"breakwater-trial", UINT64_MAX})}, patience,
+  client.submit({booking::encode(booking::Release{"breakwater-trial", UINT64_MAX})}, timeout,
                 [&](const Outcome& o) { outcome = o; });
   while (!outcome && !was_interrupted()) pump({&client});
-  if (!outcome || outcome->number == RequestNumber(0)) return Trial::not_sent;
-  if (outcome->status == ReplyStatus::key_refused) return Trial::key_refused;
-  return outcome->status == ReplyStatus::executed ? Trial::answered : Trial::unanswered;
+  if (!outcome || outcome->number == RequestNumber(0)) return ProbeResult::not_sent;
+  if (outcome->status == ReplyStatus::key_refused) return ProbeResult::key_refused;
+  return outcome->status == ReplyStatus::executed ? ProbeResult::answered : ProbeResult::unanswered;
 }
 
 // Looks again until all that answer have this slot, or until their time is over. `group` is then the last look.
 static std::set<ReplicaId> laggards_after(GroupStatus& group, SequenceNumber slot,
-                                          const std::function<GroupStatus()>& look) {
-  constexpr std::chrono::milliseconds kPatience{1500}, kBetweenLooks{100};
-  const auto end = ClientProxy::Clock::now() + kPatience;
-  for (bool is_last = false;; group = look()) {
+                                          const std::function<GroupStatus()>& poll) {
+  constexpr std::chrono::milliseconds kTimeout{1500}, kPollInterval{100};
+  const auto end = ClientProxy::Clock::now() + kTimeout;
+  for (bool is_last = false;; group = poll()) {
     std::set<ReplicaId> laggards;
     for (const auto& [id, report] : group.reports) {
       if (report.executed < slot) laggards.insert(id);
     }
     if (laggards.empty() || is_last || was_interrupted()) return laggards;
-    std::this_thread::sleep_for(kBetweenLooks);
+    std::this_thread::sleep_for(kPollInterval);
     is_last = ClientProxy::Clock::now() >= end;
   }
 }
 
-HealthCheck check_up(const std::filesystem::path& dir, std::chrono::milliseconds patience) {
+HealthCheck run_health_check(const std::filesystem::path& dir, std::chrono::milliseconds timeout) {
   ClusterDir cluster = open_cluster(dir);
   const std::uint32_t on_file = cluster.config.number;
-  const auto look = [&] {
-    GroupStatus group =
-        ask_group(cluster, std::min<std::chrono::milliseconds>(patience, std::chrono::seconds(3)), true);
+  const auto poll = [&] {
+    GroupStatus group = ask_group(cluster, std::min<std::chrono::milliseconds>(timeout, std::chrono::seconds(3)), true);
     if (group.later) cluster.config.move_to(*group.later);
     return group;
   };
-  const GroupStatus before = look();
-  const Trial trial = try_a_command(cluster, patience);
-  GroupStatus group = look();
+  const GroupStatus before = poll();
+  const ProbeResult probe = send_probe(cluster, timeout);
+  GroupStatus group = poll();
   const auto reached = [&](const GroupStatus& g) { return g.reached(cluster.quorums(), &StatusReport::executed); };
-  const bool has_moved_on = before.reports.size() >= cluster.quorums().weak && reached(group) > reached(before);
+  const bool has_progressed = before.reports.size() >= cluster.quorums().weak && reached(group) > reached(before);
   const std::set<ReplicaId> laggards =
-      trial == Trial::answered ? laggards_after(group, reached(group), look) : std::set<ReplicaId>();
-  HealthCheck health_check{cluster, on_file, asking_client(cluster), trial, has_moved_on, std::move(group), {},
+      probe == ProbeResult::answered ? laggards_after(group, reached(group), poll) : std::set<ReplicaId>();
+  HealthCheck health_check{cluster, on_file, asking_client(cluster), probe, has_progressed, std::move(group), {},
                            {},      laggards};
   for (const auto& [id, member] : cluster.config.replicas) {
     if (health_check.group.reports.contains(id)) continue;

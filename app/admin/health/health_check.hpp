@@ -7,17 +7,17 @@ namespace breakwater {
 
 // What became of a command that the group always refuses: it releases a lease that nobody can hold. It needs a slot and
 // the disks like a booking. A read would not, under Raft.
-enum class Trial { answered, unanswered, not_sent, key_refused };
+enum class ProbeResult { answered, unanswered, not_sent, key_refused };
 
 // Throws UserError.
-Trial try_a_command(const ClusterDir& cluster, std::chrono::milliseconds patience);
+ProbeResult send_probe(const ClusterDir& cluster, std::chrono::milliseconds timeout);
 
 struct HealthCheck {
   ClusterDir cluster;                   // in the latest configuration
   std::uint32_t configuration_on_file;  // what cluster.toml said before
   std::string client;
-  Trial trial;
-  bool has_moved_on = false;                      // a weak quorum executed more slots during the trial
+  ProbeResult probe;
+  bool has_progressed = false;                    // a weak quorum executed more slots during the trial
   GroupStatus group;                              // after the trial, which may still wait in the replicas
   std::map<ReplicaId, ReplicaProcess> processes;  // of those that did not answer
   std::set<ReplicaId> listening;                  // those of them whose port is known to be open
@@ -25,6 +25,6 @@ struct HealthCheck {
 };
 
 // Throws UserError.
-HealthCheck check_up(const std::filesystem::path& dir, std::chrono::milliseconds patience);
+HealthCheck run_health_check(const std::filesystem::path& dir, std::chrono::milliseconds timeout);
 
 }  // namespace breakwater

@@ -9,16 +9,16 @@ namespace {
 
 constexpr auto kPause = std::chrono::milliseconds(100);  // before a replica that has not answered is told again
 
-std::set<ReplicaId> tell(const ClusterDir& cluster, const std::map<ReplicaId, LinkOrder>& orders,
-                         std::chrono::milliseconds timeout) {
+std::set<ReplicaId> send_link_faults(const ClusterDir& cluster, const std::map<ReplicaId, LinkOrder>& requests,
+                                     std::chrono::milliseconds timeout) {
   if (!cluster.config.fault_injection) {
     throw UserError("changing links needs fault_injection = true in " + cluster.cluster_file().string() +
                     "; make such a cluster with 'breakwater init --fault-injection'");
   }
   ClusterClient client(
-      cluster, client_here(cluster.dir, cluster.config.clients, ClientRole::operator_role).value_or("operator"));
+      cluster, local_client_name(cluster.dir, cluster.config.clients, ClientRole::operator_role).value_or("operator"));
   std::set<ReplicaId> waiting;
-  for (const auto& [id, order] : orders) {
+  for (const auto& [id, request] : requests) {
     const Member& member = cluster.config.replicas.at(id);
     if (!member.is_vacant() && process_of(cluster, member) != ReplicaProcess::gone) waiting.insert(id);
   }
@@ -26,7 +26,7 @@ std::set<ReplicaId> tell(const ClusterDir& cluster, const std::map<ReplicaId, Li
   const auto deadline = ClientProxy::Clock::now() + timeout;
   for (auto next = ClientProxy::Clock::now(); !waiting.empty() && ClientProxy::Clock::now() < deadline;) {
     if (ClientProxy::Clock::now() >= next) {
-      for (const ReplicaId id : waiting) client.transport().send(id, encode_frame(orders.at(id)));
+      for (const ReplicaId id : waiting) client.transport().send(id, encode_frame(requests.at(id)));
       next += kPause;
     }
     // This connection asks nothing else, so a report confirms the order.
@@ -42,15 +42,15 @@ std::set<ReplicaId> tell(const ClusterDir& cluster, const std::map<ReplicaId, Li
 
 std::set<ReplicaId> set_links(const ClusterDir& cluster, const std::set<ReplicaId>& one,
                               const std::set<ReplicaId>& other, LinkFault fault, std::chrono::milliseconds timeout) {
-  std::map<ReplicaId, LinkOrder> orders;
+  std::map<ReplicaId, LinkOrder> requests;
   for (const ReplicaId a : one) {
     for (const ReplicaId b : other) {
       if (a == b) continue;
-      if (std::max(a, b) == kAllClients) orders[std::min(a, b)].clients = fault;
-      else orders[a].links[b] = orders[b].links[a] = fault;
+      if (std::max(a, b) == kAllClients) requests[std::min(a, b)].clients = fault;
+      else requests[a].links[b] = requests[b].links[a] = fault;
     }
   }
-  return tell(cluster, orders, timeout);
+  return send_link_faults(cluster, requests, timeout);
 }
 
 std::set<ReplicaId> set_links(const ClusterDir& cluster, LinkFault fault, std::chrono::milliseconds timeout) {

@@ -11,8 +11,8 @@ namespace breakwater {
 
 namespace {
 
-constexpr auto kLook = std::chrono::milliseconds(20);    // between two checks of a condition
-constexpr auto kLongestStep = std::chrono::seconds(30);  // for steps that a healthy group does at once
+constexpr auto kPollInterval = std::chrono::milliseconds(20);  // between two checks of a condition
+constexpr auto kStepTimeout = std::chrono::seconds(30);        // for steps that a healthy group does at once
 
 ClusterDir make_cluster(const std::filesystem::path& dir, const std::string& engine) {
   InitArguments init;
@@ -37,7 +37,7 @@ void wait_for(const std::function<bool()>& condition, std::chrono::milliseconds 
   while (!condition()) {
     if (was_interrupted()) throw ExperimentFailed("interrupted");
     if (ClientProxy::Clock::now() >= deadline) throw ExperimentFailed(what + " did not come in time");
-    std::this_thread::sleep_for(kLook);
+    std::this_thread::sleep_for(kPollInterval);
   }
 }
 
@@ -46,8 +46,8 @@ LiveGroup::LiveGroup(const ClusterDir& cluster, const std::map<ReplicaId, std::s
                      std::size_t max_files)
     : LiveGroup(cluster, max_files, Idle{}) {
   for (const auto& [id, replica] : cluster_.config.replicas) {
-    const auto liar = byzantine.find(id);
-    start(id, liar == byzantine.end() ? "" : liar->second);
+    const auto strategy = byzantine.find(id);
+    start(id, strategy == byzantine.end() ? "" : strategy->second);
   }
   const auto works = [&] {
     for (const ReplicaId id : running()) {
@@ -58,7 +58,7 @@ LiveGroup::LiveGroup(const ClusterDir& cluster, const std::map<ReplicaId, std::s
     const GroupStatus now = status();
     return now.quorum_healthy && now.joined().size() == pids_.size();
   };
-  wait_for(works, kLongestStep, "a working group in " + cluster_.dir.string());
+  wait_for(works, kStepTimeout, "a working group in " + cluster_.dir.string());
 }
 
 LiveGroup::LiveGroup(const std::filesystem::path& dir, const std::string& engine,
@@ -86,30 +86,30 @@ ReplicaId LiveGroup::leader() const {
     }
     return leader.has_value();
   };
-  wait_for(leads, kLongestStep, "a leader");
+  wait_for(leads, kStepTimeout, "a leader");
   return *leader;
 }
 
-void LiveGroup::wait_until_level(const std::set<ReplicaId>& but) const {
-  const auto level = [&] {
+void LiveGroup::wait_until_in_sync(const std::set<ReplicaId>& but) const {
+  const auto is_in_sync = [&] {
     const GroupStatus now = status();
-    std::set<std::pair<ViewNumber, SequenceNumber>> places;
+    std::set<std::pair<ViewNumber, SequenceNumber>> positions;
     std::size_t counted = 0;
     for (const auto& [id, report] : now.reports) {
       if (but.contains(id) || !pids_.contains(id)) continue;
-      places.emplace(report.view, report.executed);
+      positions.emplace(report.view, report.executed);
       ++counted;
     }
     const auto left_out = std::ranges::count_if(but, [&](ReplicaId id) { return pids_.contains(id); });
-    return places.size() == 1 && counted + static_cast<std::size_t>(left_out) == pids_.size();
+    return positions.size() == 1 && counted + static_cast<std::size_t>(left_out) == pids_.size();
   };
-  wait_for(level, kLongestStep, "one state at all replicas");
+  wait_for(is_in_sync, kStepTimeout, "one state at all replicas");
 }
 
 void LiveGroup::kill(ReplicaId id) {
   const pid_t pid = pids_.at(id);
   ::kill(pid, SIGKILL);
-  wait_for([&] { return has_ended(pid); }, kLongestStep, "the end of a killed process");
+  wait_for([&] { return has_ended(pid); }, kStepTimeout, "the end of a killed process");
   pids_.erase(id);
 }
 

@@ -36,7 +36,7 @@ class LiveGroup {
   // Waits for a replica that reports that it orders requests. Of several, returns the one in the latest view or term.
   ReplicaId leader() const;
   // Waits until all running replicas except `but` are in the same view or term and have executed the same slots.
-  void wait_until_level(const std::set<ReplicaId>& but = {}) const;
+  void wait_until_in_sync(const std::set<ReplicaId>& but = {}) const;
 
   // kill -9; returns when the process is gone.
   void kill(ReplicaId id);

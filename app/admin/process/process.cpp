@@ -18,8 +18,8 @@ namespace breakwater {
 
 namespace {
 
-[[noreturn]] void become(const std::vector<std::string>& words, const std::string& log, int input,
-                         std::size_t max_files) noexcept {
+[[noreturn]] void exec_child(const std::vector<std::string>& words, const std::string& log, int input,
+                             std::size_t max_files) noexcept {
   ::setsid();
   const rlimit files{max_files, max_files};
   if (max_files != 0 && ::setrlimit(RLIMIT_NOFILE, &files) != 0) ::_exit(127);
@@ -45,10 +45,10 @@ namespace {
 }
 
 // Waits for a process to exit. It need not be our child, nor be reaped. Returns false if it still runs.
-bool wait_for_end(pid_t pid, std::chrono::milliseconds patience) {
+bool wait_for_end(pid_t pid, std::chrono::milliseconds timeout) {
   const int fd = static_cast<int>(::syscall(SYS_pidfd_open, pid, 0));
   if (fd < 0) {  // it is gone, or a sandbox forbids that call
-    const auto deadline = std::chrono::steady_clock::now() + patience;
+    const auto deadline = std::chrono::steady_clock::now() + timeout;
     while (!is_ending(pid)) {
       if (std::chrono::steady_clock::now() >= deadline) return false;
       ::poll(nullptr, 0, 10);
@@ -56,7 +56,7 @@ bool wait_for_end(pid_t pid, std::chrono::milliseconds patience) {
     return true;
   }
   pollfd item{fd, POLLIN, 0};
-  const bool ended = ::poll(&item, 1, static_cast<int>(std::max<std::int64_t>(0, patience.count()))) > 0;
+  const bool ended = ::poll(&item, 1, static_cast<int>(std::max<std::int64_t>(0, timeout.count()))) > 0;
   ::close(fd);
   return ended;
 }
@@ -76,7 +76,7 @@ pid_t spawn_program(std::vector<std::string> words, const std::filesystem::path&
   const pid_t pid = ::fork();
   if (pid != 0) ::sigprocmask(SIG_SETMASK, &before, nullptr);
   if (pid < 0) throw UserError("cannot start another process; raise this user's process limit (ulimit -u)");
-  if (pid == 0) become(words, log.string(), input, max_files);
+  if (pid == 0) exec_child(words, log.string(), input, max_files);
   return pid;
 }
 
@@ -93,7 +93,7 @@ bool has_ended(pid_t pid) {
   return ended;
 }
 
-std::vector<pid_t> stop_processes(std::vector<pid_t> pids, std::chrono::milliseconds patience) {
+std::vector<pid_t> stop_processes(std::vector<pid_t> pids, std::chrono::milliseconds timeout) {
   using Clock = std::chrono::steady_clock;
   for (const pid_t pid : pids) {
     if (::kill(pid, SIGTERM) != 0 && errno == EPERM) {
@@ -101,7 +101,7 @@ std::vector<pid_t> stop_processes(std::vector<pid_t> pids, std::chrono::millisec
     }
     ::kill(pid, SIGCONT);  // a suspended process could not stop cleanly
   }
-  const auto deadline = Clock::now() + patience;
+  const auto deadline = Clock::now() + timeout;
   for (const pid_t pid : pids) {
     wait_for_end(pid, std::chrono::duration_cast<std::chrono::milliseconds>(deadline - Clock::now()));
   }

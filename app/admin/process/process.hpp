@@ -22,7 +22,7 @@ pid_t spawn_replica(const ClusterDir& cluster, ReplicaId id, const std::string& 
 bool has_ended(pid_t pid);
 
 // Sends SIGTERM, then SIGKILL to the processes that still run after `patience`. Returns those that it had to kill.
-std::vector<pid_t> stop_processes(std::vector<pid_t> pids, std::chrono::milliseconds patience);
+std::vector<pid_t> stop_processes(std::vector<pid_t> pids, std::chrono::milliseconds timeout);
 
 // The last line of a replica's log; empty without one.
 std::string last_log_line(const ClusterDir& cluster, ReplicaId id);

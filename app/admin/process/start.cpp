@@ -16,13 +16,14 @@ namespace breakwater {
 
 namespace {
 
-constexpr auto kWaitForTheRest = std::chrono::seconds(3);  // the wait for the other replicas, once a quorum answers
+constexpr auto kRemainingReplicasTimeout =
+    std::chrono::seconds(3);  // the wait for the other replicas, once a quorum answers
 
 // A leaver erases its keys once the next configuration has begun. One that died before still has them.
 std::set<ReplicaId> stopped_leavers(const ClusterDir& cluster) {
   const Chain chain = cluster.config.chain();
   std::set<ReplicaId> ids;
-  if (chain.reconfigurations().empty() || chain.reconfigurations().back().is_break) return ids;
+  if (chain.reconfigurations().empty() || chain.reconfigurations().back().is_restore) return ids;
   for (const auto& [id, leaver] : chain.named(chain.reconfigurations().back().previous)->configuration.replicas) {
     const bool is_succeeded = std::ranges::any_of(cluster.config.replicas, [&](const auto& entry) {
       const Member& member = entry.second;
@@ -38,7 +39,7 @@ std::set<ReplicaId> stopped_leavers(const ClusterDir& cluster) {
 }
 
 // Returns the exit status of a process that has ended; 0 for one that is not our child.
-std::optional<int> end_of(pid_t pid) {
+std::optional<int> exit_status_of(pid_t pid) {
   int status = 0;
   const pid_t reaped = ::waitpid(pid, &status, WNOHANG);  // fails for an adopted replica
   return reaped > 0 || (reaped < 0 && has_ended(pid)) ? std::optional(status) : std::nullopt;
@@ -75,8 +76,8 @@ StartedReplicas::StartedReplicas(const ClusterDir& cluster, const std::map<Repli
   }
   try {
     for (const ReplicaId id : to_start) {
-      const auto liar = byzantine.find(id);
-      pids_[id] = spawn_replica(cluster, id, liar == byzantine.end() ? "" : liar->second);
+      const auto strategy = byzantine.find(id);
+      pids_[id] = spawn_replica(cluster, id, strategy == byzantine.end() ? "" : strategy->second);
     }
     for (const ReplicaId id : leavers) leavers_[id] = spawn_replica(cluster, id, "");
   } catch (...) {
@@ -94,11 +95,11 @@ void StartedReplicas::restart_exited() {
   });
 }
 
-std::vector<ReplicaId> StartedReplicas::fallen() {
-  std::erase_if(leavers_, [](const auto& leaver) { return end_of(leaver.second).has_value(); });
+std::vector<ReplicaId> StartedReplicas::reap_exited() {
+  std::erase_if(leavers_, [](const auto& leaver) { return exit_status_of(leaver.second).has_value(); });
   std::vector<ReplicaId> out;
   for (auto it = pids_.begin(); it != pids_.end();) {
-    if (const std::optional<int> status = end_of(it->second)) {
+    if (const std::optional<int> status = exit_status_of(it->second)) {
       if (*status != 0) failed_.insert(it->first);
       out.push_back(it->first);
       it = pids_.erase(it);
@@ -118,7 +119,7 @@ void StartedReplicas::stop() {
 }
 
 void StartedReplicas::adopt_restarted() {
-  for (const ReplicaId id : cluster_.homes()) {
+  for (const ReplicaId id : cluster_.data_dir_ids()) {
     if (pids_.contains(id) || ran_.contains(id) || leavers_.contains(id)) continue;
     const std::optional<pid_t> pid = running_replica(cluster_.dir, id.value);
     if (!pid) continue;
@@ -127,7 +128,7 @@ void StartedReplicas::adopt_restarted() {
   }
 }
 
-std::string StartedReplicas::describe_fall(ReplicaId id) const {
+std::string StartedReplicas::describe_exit(ReplicaId id) const {
   const std::filesystem::path log = cluster_.replica_dir(id) / "log";
   std::string line = last_log_line(cluster_, id);
   if (::access(log.c_str(), W_OK) != 0) {
@@ -151,37 +152,38 @@ bool StartedReplicas::is_absent(ReplicaProcess process) {
   return process == ReplicaProcess::gone || process == ReplicaProcess::elsewhere;
 }
 
-void wait_for_the_rest(const ClusterDir& cluster, StartedReplicas& started, std::vector<std::string>& falls) {
-  const auto deadline = ClientProxy::Clock::now() + kWaitForTheRest;
-  std::set<ReplicaId> there;
-  GroupWatch watch(cluster);
+void wait_for_remaining_replicas(const ClusterDir& cluster, StartedReplicas& started,
+                                 std::vector<std::string>& exit_messages) {
+  const auto deadline = ClientProxy::Clock::now() + kRemainingReplicasTimeout;
+  std::set<ReplicaId> joined;
+  GroupPoller poller(cluster);
   while (ClientProxy::Clock::now() < deadline && !was_interrupted()) {
     started.restart_exited();
-    for (const ReplicaId id : started.fallen()) falls.push_back(started.describe_fall(id));
-    const GroupStatus group = watch.look();
-    there = group.joined();
+    for (const ReplicaId id : started.reap_exited()) exit_messages.push_back(started.describe_exit(id));
+    const GroupStatus group = poller.poll();
+    joined = group.joined();
     const bool all = std::ranges::all_of(cluster.config.replicas, [&](const auto& replica) {
-      return !started.runs(replica.first) || there.contains(replica.first);
+      return !started.runs(replica.first) || joined.contains(replica.first);
     });
     if (all && group.quorum_healthy) return;
     std::this_thread::sleep_for(std::chrono::milliseconds(20));
   }
-  if (started.hidden() && !there.contains(*started.hidden())) falls.push_back(started.advice());
+  if (started.hidden() && !joined.contains(*started.hidden())) exit_messages.push_back(started.advice());
 }
 
 bool wait_for_quorum(const ClusterDir& cluster, StartedReplicas& started, std::chrono::milliseconds timeout,
-                     std::vector<std::string>& falls) {
+                     std::vector<std::string>& exit_messages) {
   const Quorums quorums = cluster.quorums();
   const auto deadline = ClientProxy::Clock::now() + timeout;
-  GroupWatch watch(cluster);
+  GroupPoller poller(cluster);
   while (ClientProxy::Clock::now() < deadline && !was_interrupted()) {
     started.restart_exited();
-    for (const ReplicaId id : started.fallen()) falls.push_back(started.describe_fall(id));
-    if (falls.size() > quorums.n - quorums.quorum) {
+    for (const ReplicaId id : started.reap_exited()) exit_messages.push_back(started.describe_exit(id));
+    if (exit_messages.size() > quorums.n - quorums.quorum) {
       started.stop();
-      throw UserError(falls[0]);
+      throw UserError(exit_messages[0]);
     }
-    if (watch.look().voting().size() >= quorums.quorum) return true;
+    if (poller.poll().voting().size() >= quorums.quorum) return true;
     std::this_thread::sleep_for(std::chrono::milliseconds(20));
   }
   return false;

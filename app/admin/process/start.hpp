@@ -15,12 +15,12 @@ class StartedReplicas {
   // A replica that was already running may have been about to exit. Once it has exited, start it, but only once.
   void restart_exited();
   // The replicas that ended since the last call.
-  std::vector<ReplicaId> fallen();
+  std::vector<ReplicaId> reap_exited();
   bool has_failure() const { return !failed_.empty(); }  // a child was killed or ended with an error, and is not back
   // Takes over the replicas that another command, such as `group change`, has started.
   void adopt_restarted();
   void stop();
-  std::string describe_fall(ReplicaId id) const;
+  std::string describe_exit(ReplicaId id) const;
   std::size_t count() const { return pids_.size() + leavers_.size(); }
   // What to do when the group does not come up.
   std::string advice() const;
@@ -41,12 +41,13 @@ class StartedReplicas {
 // Waits until each running replica takes part or has exited, and until there is a leader if the engine needs one. A
 // replica needs a moment to learn that it must refuse to start. A new Raft group needs all its members until its first
 // election.
-void wait_for_the_rest(const ClusterDir& cluster, StartedReplicas& started, std::vector<std::string>& falls);
+void wait_for_remaining_replicas(const ClusterDir& cluster, StartedReplicas& started,
+                                 std::vector<std::string>& exit_messages);
 
 // Waits until a quorum answers; returns false on timeout. Lists the replicas that cannot start in `falls`. If there are
 // too many, it stops everything that it started and throws UserError.
 bool wait_for_quorum(const ClusterDir& cluster, StartedReplicas& started, std::chrono::milliseconds timeout,
-                     std::vector<std::string>& falls);
+                     std::vector<std::string>& exit_messages);
 
 // A replica reads its whole store before it works. All do so at once, perhaps from one slow disk.
 std::uint32_t seconds_to_read_stores(const ClusterDir& cluster);

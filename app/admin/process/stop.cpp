@@ -16,7 +16,7 @@ StoppedReplicas stop_replicas(const ClusterDir& cluster, std::chrono::millisecon
   std::set<pid_t> stopped;
   const auto stop_all = [&] {
     std::vector<pid_t> pids;
-    for (const ReplicaId id : cluster.homes()) {
+    for (const ReplicaId id : cluster.data_dir_ids()) {
       if (const auto pid = running_replica(cluster.dir, id.value)) pids.push_back(*pid);
     }
     stopped.insert(pids.begin(), pids.end());

@@ -22,37 +22,37 @@ std::optional<std::uint64_t> whole_number(std::string_view text) {
   return error == std::errc{} && end == text.data() + text.size() ? std::optional(value) : std::nullopt;
 }
 
-class Sketcher {
+class DraftBuilder {
  public:
-  explicit Sketcher(const ClusterDir& cluster)
-      : cluster_(cluster), sketch_{cluster.config.chain().latest().name, cluster.config.present(), {}} {
+  explicit DraftBuilder(const ClusterDir& cluster)
+      : cluster_(cluster), draft_{cluster.config.chain().latest().name, cluster.config.present(), {}} {
     ++next_.number;
     for (auto& [id, member] : next_.replicas)
       member = {id, member.host, member.replica_port, member.client_port, {}, {}};
   }
 
-  Sketch draw(const ChangeOptions& wishes) {
-    for (const std::uint32_t id : wishes.remove) next_.replicas.erase(once("--remove", id));
-    for (const std::uint32_t id : wishes.rotate) once("--rotate", id);  // every change gives all members new keys
-    for (const std::string& file : wishes.requests) take_request(file);
-    for (const std::string& text : wishes.move) move(text);
-    for (const std::uint32_t id : wishes.replace) replace(member("--replace", id));
-    for (const std::string& text : wishes.add) add(text);
-    if (!wishes.engine.empty()) change_engine(wishes.engine);
-    for (const std::string& text : wishes.set) set(text);
-    for (const std::uint32_t id : wishes.absent) {
+  ConfigDraft build(const ChangeOptions& options) {
+    for (const std::uint32_t id : options.remove) next_.replicas.erase(once("--remove", id));
+    for (const std::uint32_t id : options.rotate) once("--rotate", id);  // every change gives all members new keys
+    for (const std::string& file : options.requests) take_request(file);
+    for (const std::string& text : options.move) move(text);
+    for (const std::uint32_t id : options.replace) replace(member("--replace", id));
+    for (const std::string& text : options.add) add(text);
+    if (!options.engine.empty()) change_engine(options.engine);
+    for (const std::string& text : options.set) set(text);
+    for (const std::uint32_t id : options.absent) {
       if (!next_.replicas.contains(ReplicaId(id)))
         throw UserError("--absent " + std::to_string(id) + ": it will not be a member");
     }
-    if (wishes.lead) next_.first = member("lead", *wishes.lead);
+    if (options.lead) next_.first = member("lead", *options.lead);
     else if (!next_.replicas.empty()) next_.first = next_.replicas.begin()->first;
     constexpr std::uint32_t kTicksOfSkew = 4;  // a replica reads its clock once a tick
-    if (!wishes.set.empty() && next_.protocol.max_clock_skew_ms < kTicksOfSkew * next_.protocol.tick_ms) {
+    if (!options.set.empty() && next_.protocol.max_clock_skew_ms < kTicksOfSkew * next_.protocol.tick_ms) {
       throw refused("max_clock_skew_ms must be at least four times tick_ms; nothing was changed");
     }
-    if (const auto fault = fault_in(next_)) throw refused(*fault + "; nothing was changed");
-    if (const std::string why = misfit(next_, cluster_.config.limits); !why.empty()) throw refused(why);
-    return sketch_;
+    if (const auto fault = validation_error(next_)) throw refused(*fault + "; nothing was changed");
+    if (const std::string why = message_size_error(next_, cluster_.config.limits); !why.empty()) throw refused(why);
+    return draft_;
   }
 
  private:
@@ -79,7 +79,7 @@ class Sketcher {
   void replace(ReplicaId id) {
     if (!next_.replicas.contains(id))
       throw UserError("--replace " + std::to_string(id.value) + ": this command removes that replica");
-    if (next_.replicas.at(id).is_vacant()) sketch_.fresh.insert(id);  // otherwise its request brought the keys
+    if (next_.replicas.at(id).is_vacant()) draft_.fresh.insert(id);  // otherwise its request brought the keys
   }
 
   // A replica that stays on its machine keeps its store.
@@ -90,14 +90,14 @@ class Sketcher {
     const ReplicaId id = once("--move", *number);
     const Member from = next_.replicas.at(id), to = address(id, text.substr(equals + 1), "--move");
     const bool stays = from.host == to.host || (is_local(from.host) && is_local(to.host));
-    if (!stays) sketch_.fresh.insert(id);
+    if (!stays) draft_.fresh.insert(id);
     next_.replicas[id] = to;
   }
 
   void add(const std::string& text) {
     const ReplicaId id = unused_id();
     next_.replicas[id] = address(id, text, "--add");
-    sketch_.fresh.insert(id);
+    draft_.fresh.insert(id);
   }
 
   Member address(ReplicaId id, const std::string& text, const std::string& option) const {
@@ -149,8 +149,8 @@ class Sketcher {
   }
 
   const ClusterDir& cluster_;
-  Sketch sketch_;
-  Configuration& next_ = sketch_.next;
+  ConfigDraft draft_;
+  Configuration& next_ = draft_.next;
   std::set<ReplicaId> named_;
 };
 
@@ -174,7 +174,9 @@ Digest ChangeOptions::digest() const {
   return hash("wishes", out.text(engine).text(rules).u32(lead.value_or(kMaxReplicas)).take());
 }
 
-Sketch sketch_of(const ClusterDir& cluster, const ChangeOptions& wishes) { return Sketcher(cluster).draw(wishes); }
+ConfigDraft draft_of(const ClusterDir& cluster, const ChangeOptions& options) {
+  return DraftBuilder(cluster).build(options);
+}
 
 Member address_of(const ClusterDir& cluster, ReplicaId id, const std::string& text, const std::string& option) {
   const std::size_t colon = is_host(text) ? std::string::npos : text.rfind(':');
@@ -210,7 +212,7 @@ Member address_of(const ClusterDir& cluster, ReplicaId id, const std::string& te
   return member;
 }
 
-bool lives_here(const ClusterDir& cluster, const Member& member) {
+bool has_local_data_dir(const ClusterDir& cluster, const Member& member) {
   return is_local(member.host) && std::filesystem::exists(cluster.replica_dir(member.id));
 }
 

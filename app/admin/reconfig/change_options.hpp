@@ -17,20 +17,20 @@ struct ChangeOptions {
   Digest digest() const;
 };
 
-struct Sketch {
+struct ConfigDraft {
   Digest ends;                // the name of the present configuration
   Configuration next;         // with keys only for the members that sent a request
   std::set<ReplicaId> fresh;  // members that begin in a new directory, with keys that this machine makes
 };
 
-// Throws UserError for a wrong option, and NotDone for a configuration that cannot run.
-Sketch sketch_of(const ClusterDir& cluster, const ChangeOptions& wishes);
+// Throws UserError for a wrong option, and GroupCommandError for a configuration that cannot run.
+ConfigDraft draft_of(const ClusterDir& cluster, const ChangeOptions& options);
 
 // Parses HOST[:PORT]. The clients' port follows the replicas' port. Without a port, it takes free ones on this machine,
 // and those of a present member on another. `option` is for the error.
 Member address_of(const ClusterDir& cluster, ReplicaId id, const std::string& text, const std::string& option);
 
 // Whether this machine holds the directory that the member runs from.
-bool lives_here(const ClusterDir& cluster, const Member& member);
+bool has_local_data_dir(const ClusterDir& cluster, const Member& member);
 
 }  // namespace breakwater

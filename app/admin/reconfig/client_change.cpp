@@ -12,9 +12,10 @@ namespace breakwater {
 
 namespace {
 
-void catch_up(OperatorSession& console) {
-  if (console.believed(console.timeout())) return console.save();
-  throw NotDone(NotDone::Because::no_quorum, "too few replicas answered; see 'breakwater status'. Nothing was changed");
+void catch_up(OperatorSession& session) {
+  if (session.agreed_report(session.timeout())) return session.save();
+  throw GroupCommandError(GroupCommandError::Reason::no_quorum,
+                          "too few replicas answered; see 'breakwater status'. Nothing was changed");
 }
 
 const Clients::value_type& known_client(const ClusterDir& cluster, const std::string& name) {
@@ -34,9 +35,9 @@ std::optional<SecretKeys> unused_spare(const ClusterDir& cluster, const std::str
   return std::nullopt;
 }
 
-PublicKeys requested_keys(OperatorSession& console, const std::string& name, const std::string& request) {
-  const PublicKeys keys = read_client_request(request, console.cluster(), name);
-  console.progress() << request << " has keys with the fingerprint " << fingerprint(keys) << std::endl;
+PublicKeys requested_keys(OperatorSession& session, const std::string& name, const std::string& request) {
+  const PublicKeys keys = read_client_request(request, session.cluster(), name);
+  session.progress() << request << " has keys with the fingerprint " << fingerprint(keys) << std::endl;
   return keys;
 }
 
@@ -71,64 +72,64 @@ PublicKeys unused_client_keys(const ClusterDir& cluster, const std::string& name
 }
 
 // An operator that changed itself can ask nothing afterwards. So only the id of a new client is asked for.
-Clients::value_type approve_for_client(OperatorSession& console, const Proposal& proposal) {
-  const ClusterDir& cluster = console.cluster();
-  console.approve(proposal);
+Clients::value_type approve_for_client(OperatorSession& session, const Proposal& proposal) {
+  const ClusterDir& cluster = session.cluster();
+  session.approve(proposal);
   std::string name;
   if (const auto* add = std::get_if<AddClient>(&proposal)) {
     name = add->name;
-    const auto deadline = OperatorSession::Clock::now() + console.timeout();
+    const auto deadline = OperatorSession::Clock::now() + session.timeout();
     while (cluster.config.client_named(name) == nullptr && OperatorSession::Clock::now() < deadline)
-      console.believed(console.timeout());
+      session.agreed_report(session.timeout());
     if (cluster.config.client_named(name) == nullptr) {
-      throw NotDone(NotDone::Because::no_quorum,
-                    name + " was added, but too few replicas tell its id; run 'breakwater client list'");
+      throw GroupCommandError(GroupCommandError::Reason::no_quorum,
+                              name + " was added, but too few replicas tell its id; run 'breakwater client list'");
     }
-    console.save();
+    session.save();
   } else if (const auto* rotate = std::get_if<RotateClient>(&proposal)) {
     const auto& [id, client] = known_client(cluster, name = rotate->name);
-    console.save({{id, rotated(client, rotate->keys)}});
+    session.save({{id, rotated(client, rotate->keys)}});
   } else {
     auto [id, client] = known_client(cluster, name = std::get<RevokeClient>(proposal).name);
     client.is_revoked = true;
-    console.save({{id, client}});
+    session.save({{id, client}});
   }
   use_new_keys(cluster, known_client(cluster, name).second);
   return known_client(cluster, name);
 }
 
-Clients::value_type add_client(OperatorSession& console, const std::string& name, ClientRole role,
+Clients::value_type add_client(OperatorSession& session, const std::string& name, ClientRole role,
                                const std::string& request) {
   expect_client_name(name);
-  catch_up(console);
-  const auto* const known = console.cluster().config.client_named(name);
-  const KeyFiles files(console.cluster().client_dir(name));
+  catch_up(session);
+  const auto* const known = session.cluster().config.client_named(name);
+  const KeyFiles files(session.cluster().client_dir(name));
   if (known != nullptr && request.empty() && (files.current() || files.spares().empty())) {
     throw refused("a client has or had the name " + name + "; choose another");
   }
   // If the client is known already, its spare is from an interrupted attempt, which this one finishes.
-  const PublicKeys keys = request.empty() ? next_keys_in(console.cluster(), console.cluster().client_dir(name))
-                                          : requested_keys(console, name, request);
-  return approve_for_client(console, AddClient{name, role, keys});
+  const PublicKeys keys = request.empty() ? next_keys_in(session.cluster(), session.cluster().client_dir(name))
+                                          : requested_keys(session, name, request);
+  return approve_for_client(session, AddClient{name, role, keys});
 }
 
-Clients::value_type rotate_client(OperatorSession& console, const std::string& name, const std::string& request) {
-  catch_up(console);
-  const ClientEntry client = known_client(console.cluster(), name).second;
+Clients::value_type rotate_client(OperatorSession& session, const std::string& name, const std::string& request) {
+  catch_up(session);
+  const ClientEntry client = known_client(session.cluster(), name).second;
   if (client.is_revoked) throw refused("the client " + name + " was revoked; add one with another name");
   const PublicKeys keys =
-      request.empty() ? unused_client_keys(console.cluster(), name) : requested_keys(console, name, request);
+      request.empty() ? unused_client_keys(session.cluster(), name) : requested_keys(session, name, request);
   if (keys == client.keys()) {
     throw refused(name +
                   " has these keys already; for newer ones, give it this cluster.toml, and let it make a new request");
   }
-  return approve_for_client(console, RotateClient{name, client.version, keys});
+  return approve_for_client(session, RotateClient{name, client.version, keys});
 }
 
-Clients::value_type revoke_client(OperatorSession& console, const std::string& name) {
-  catch_up(console);
-  known_client(console.cluster(), name);
-  return approve_for_client(console, RevokeClient{name});
+Clients::value_type revoke_client(OperatorSession& session, const std::string& name) {
+  catch_up(session);
+  known_client(session.cluster(), name);
+  return approve_for_client(session, RevokeClient{name});
 }
 
 bool finish_own_rotation(const ClusterDir& cluster, const std::string& name, std::ostream& progress) {
@@ -136,14 +137,14 @@ bool finish_own_rotation(const ClusterDir& cluster, const std::string& name, std
   const std::optional<SecretKeys> spare = unused_spare(cluster, name);
   if (known == nullptr || !spare) return false;
   // A client's constructor makes a spare current. So the trial runs on a copy of the keys.
-  const TemporaryDirectory trial(cluster.dir / ("trial-" + to_hex(random_bytes(4))));
-  ClusterDir assumed{trial.path(), cluster.config};
+  const TemporaryDirectory scratch(cluster.dir / ("trial-" + to_hex(random_bytes(4))));
+  ClusterDir assumed{scratch.path(), cluster.config};
   std::filesystem::create_directories(assumed.client_dir(name));
   if (const auto written = write_secret_keys(assumed.client_dir(name) / "key", *spare); !written)
     throw UserError(written.error().message);
   const ClientEntry client = assumed.config.clients[known->first] = rotated(known->second, spare->public_keys());
-  constexpr std::chrono::seconds kPatience{2};
-  if (!OperatorSession(assumed, name, kPatience, progress).believed(kPatience)) return false;
+  constexpr std::chrono::seconds kTimeout{2};
+  if (!OperatorSession(assumed, name, kTimeout, progress).agreed_report(kTimeout)) return false;
   const auto saved = update_cluster_config(cluster.cluster_file(), cluster.config.chain(), {{known->first, client}});
   if (!saved) throw UserError(saved.error().message);
   use_new_keys({cluster.dir, *saved}, client);

@@ -1,4 +1,4 @@
-// Adds clients, gives them new keys and revokes them. All functions throw NotDone or UserError.
+// Adds clients, gives them new keys and revokes them. All functions throw GroupCommandError or UserError.
 #pragma once
 
 #include "app/admin/reconfig/operator_session.hpp"
@@ -11,13 +11,13 @@ void expect_client_name(const std::string& name);
 PublicKeys unused_client_keys(const ClusterDir& cluster, const std::string& name);
 
 // Without `request`, this machine makes the keys, in clients/NAME. These return the client as it is afterwards.
-Clients::value_type add_client(OperatorSession& console, const std::string& name, ClientRole role,
+Clients::value_type add_client(OperatorSession& session, const std::string& name, ClientRole role,
                                const std::string& request);
-Clients::value_type rotate_client(OperatorSession& console, const std::string& name, const std::string& request);
-Clients::value_type revoke_client(OperatorSession& console, const std::string& name);
+Clients::value_type rotate_client(OperatorSession& session, const std::string& name, const std::string& request);
+Clients::value_type revoke_client(OperatorSession& session, const std::string& name);
 
 // Approves a proposal about a client, which another operator has made.
-Clients::value_type approve_for_client(OperatorSession& console, const Proposal& proposal);
+Clients::value_type approve_for_client(OperatorSession& session, const Proposal& proposal);
 
 // An operator who gave itself new keys may have missed the answer, and its old keys reach nobody. Returns true if the
 // group takes the new ones; cluster.toml then names them.

@@ -35,28 +35,29 @@ PublicKeys new_keys_in(const ClusterDir& cluster, const std::filesystem::path& d
 }
 
 // The keys go first: a store without them cannot vote, but spare keys without their store might vote twice.
-std::optional<std::filesystem::path> clear_home(const ClusterDir& cluster, ReplicaId id, std::filesystem::path place) {
-  const std::filesystem::path home = cluster.replica_dir(id);
-  KeyFiles keys = keys_to_change(cluster, home);
+std::optional<std::filesystem::path> clear_data_dir(const ClusterDir& cluster, ReplicaId id,
+                                                    std::filesystem::path place) {
+  const std::filesystem::path data_dir = cluster.replica_dir(id);
+  KeyFiles keys = keys_to_change(cluster, data_dir);
   if (const auto pid = running_replica(cluster.dir, id.value)) stop_processes({*pid}, std::chrono::seconds(10));
   wait_for_predecessor(cluster.dir, id.value);
-  if (!std::filesystem::exists(home)) return std::nullopt;
+  if (!std::filesystem::exists(data_dir)) return std::nullopt;
   for (const SecretKeys& spare : keys.spares()) {
     if (const auto erased = keys.erase(spare); !erased) throw UserError(erased.error());
   }
   if (const auto erased = keys.erase_current(); !erased) throw UserError(erased.error());
-  const std::filesystem::path store = home / "store";
+  const std::filesystem::path store = data_dir / "store";
   if (!std::filesystem::exists(store) || std::filesystem::is_empty(store)) {
-    end_doubt(store);
+    clear_write_failure(store);
     return std::nullopt;
   }
-  if (place.empty()) place = place_for_former_store(home);
+  if (place.empty()) place = path_for_former_store(data_dir);
   std::error_code error;
   std::filesystem::rename(store, place, error);
   if (error)
     throw UserError(store.string() + " cannot be put aside: " + error.message() + "; empty it, and run this again");
-  sync_directory(home);
-  end_doubt(store);
+  sync_directory(data_dir);
+  clear_write_failure(store);
   return place;
 }
 
@@ -66,14 +67,14 @@ Member prepare_request(const ClusterDir& cluster, ReplicaId id, const std::strin
   if (address.empty() && present == nullptr)
     throw UserError(name + " is no member yet; say where it will listen, with --host");
   Member member = address.empty() ? *present : address_of(cluster, id, address, "--host");
-  if (is_lost) clear_home(cluster, id);
+  if (is_lost) clear_data_dir(cluster, id);
   KeyFiles files(cluster.replica_dir(id));
   if (const std::optional<SecretKeys> current = files.current()) {
     if (running_replica(cluster.dir, id.value) || (present != nullptr && present->keys() == current->public_keys())) {
       throw UserError(name +
                       " has a member's keys, and gets new ones in every change; if its store is lost, add --lost");
     }
-    if (cluster.config.chain().chain_entry_with(current->public_keys().curve_key) == nullptr) {
+    if (cluster.config.chain().entry_with_key(current->public_keys().curve_key) == nullptr) {
       throw UserError(files.where() + " is not in this cluster.toml; take the latest cluster.toml first");
     }
     for (const SecretKeys& spare : files.spares()) {  // they may be old, and stolen

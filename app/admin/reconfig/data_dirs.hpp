@@ -12,14 +12,14 @@ PublicKeys next_keys_in(const ClusterDir& cluster, const std::filesystem::path& 
 PublicKeys new_keys_in(const ClusterDir& cluster, const std::filesystem::path& directory);
 
 // Stops the replica, erases its keys and puts its store aside, at `place` if that is given. Returns where the store is.
-std::optional<std::filesystem::path> clear_home(const ClusterDir& cluster, ReplicaId id,
-                                                std::filesystem::path place = {});
+std::optional<std::filesystem::path> clear_data_dir(const ClusterDir& cluster, ReplicaId id,
+                                                    std::filesystem::path place = {});
 
 // On a host: makes the keys that a request names. `address` is HOST[:PORT], or empty for the replica's present one.
 Member prepare_request(const ClusterDir& cluster, ReplicaId id, const std::string& address, bool is_lost);
 
 // Keeps other commands from changing this cluster's keys meanwhile. A process of root belongs to the cluster's owner
-// afterwards. Throws NotDone if another command has the lock.
+// afterwards. Throws GroupCommandError if another command has the lock.
 class ClusterLock {
  public:
   explicit ClusterLock(const std::filesystem::path& dir);

@@ -6,16 +6,16 @@
 
 namespace breakwater {
 
-bool answers_a_guest(const ClusterDir& cluster, std::chrono::milliseconds patience) {
+bool answers_anonymous_query(const ClusterDir& cluster, std::chrono::milliseconds timeout) {
   Chain chain = cluster.config.chain();
-  Discovery inquiry(chain, Discovery::Asks::anybody, cluster.config.limits);
+  Discovery discovery(chain, Discovery::Asks::anybody, cluster.config.limits);
   std::set<ReplicaId> voting;
-  for (const auto deadline = Discovery::Clock::now() + patience; Discovery::Clock::now() < deadline;) {
-    inquiry.poll(Discovery::Clock::now(), std::chrono::milliseconds(20),
-                 [&](ReplicaId from, const ChainAnswer& answer) {
-                   std::ignore = chain.follow(answer.reconfigurations);  // a false reconfiguration changes nothing
-                   if (answer.votes_in != 0) voting.insert(from);
-                 });
+  for (const auto deadline = Discovery::Clock::now() + timeout; Discovery::Clock::now() < deadline;) {
+    discovery.poll(Discovery::Clock::now(), std::chrono::milliseconds(20),
+                   [&](ReplicaId from, const ChainResponse& answer) {
+                     std::ignore = chain.follow(answer.reconfigurations);  // a false reconfiguration changes nothing
+                     if (answer.votes_in != 0) voting.insert(from);
+                   });
     if (chain.latest().configuration.number != cluster.config.number) {
       std::ignore = update_cluster_config(cluster.cluster_file(), chain);  // the next attempt asks the later members
       return true;
@@ -25,12 +25,12 @@ bool answers_a_guest(const ClusterDir& cluster, std::chrono::milliseconds patien
   return false;
 }
 
-std::optional<std::string> why_unheard(OperatorSession& console) {
-  constexpr std::chrono::seconds kPatience{2};
-  const ClusterDir& cluster = console.cluster();
-  if (is_stopped(cluster) || !answers_a_guest(cluster, kPatience) || !console.ask({}, kPatience).empty())
+std::optional<std::string> explain_no_answer(OperatorSession& session) {
+  constexpr std::chrono::seconds kTimeout{2};
+  const ClusterDir& cluster = session.cluster();
+  if (is_stopped(cluster) || !answers_anonymous_query(cluster, kTimeout) || !session.ask({}, kTimeout).empty())
     return std::nullopt;
-  const std::string& name = console.name();
+  const std::string& name = session.name();
   const std::string fact = "the group runs, but does not answer " + name;
   const bool is_operator = cluster.config.client_named(name)->second.role == ClientRole::operator_role;
   if (is_operator && !KeyFiles(cluster.client_dir(name)).spares().empty()) {

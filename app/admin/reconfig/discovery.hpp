@@ -6,10 +6,10 @@
 namespace breakwater {
 
 // Whether a quorum votes, or the group has gone on to a later configuration. That one is written to cluster.toml.
-bool answers_a_guest(const ClusterDir& cluster, std::chrono::milliseconds patience);
+bool answers_anonymous_query(const ClusterDir& cluster, std::chrono::milliseconds timeout);
 
 // Replicas are silent towards keys that no longer count. If that is why the console hears nothing, this says what to
 // do.
-std::optional<std::string> why_unheard(OperatorSession& console);
+std::optional<std::string> explain_no_answer(OperatorSession& session);
 
 }  // namespace breakwater

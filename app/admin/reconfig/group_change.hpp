@@ -6,7 +6,7 @@
 
 namespace breakwater {
 
-struct Changed {
+struct ChangeResult {
   ChainEntry chain_entry;      // that has begun
   std::set<ReplicaId> voting;  // its members that said so
   std::vector<Member> left;    // their hosts may be switched off
@@ -15,25 +15,26 @@ struct Changed {
 };
 
 // `shown` gets the plan before anything is changed, and returns whether to go on. The plan's keys are not final. The
-// caller holds the ClusterLock. Throws NotDone or UserError; after that, the same wishes go on with the same change.
-std::optional<Changed> change_group(OperatorSession& console, const ChangeOptions& wishes,
-                                    const std::function<bool(const PlannedChange&)>& shown);
+// caller holds the ClusterLock. Throws GroupCommandError or UserError; after that, the same wishes go on with the same
+// change.
+std::optional<ChangeResult> change_group(OperatorSession& session, const ChangeOptions& options,
+                                         const std::function<bool(const PlannedChange&)>& on_plan);
 
 // After this, the same wishes mean a new change.
 void forget_change(const ClusterDir& cluster);
 
 // What only the maker of a plan knows about it.
-struct Intent {
+struct PlanContext {
   // The members that begin with a new process. If unknown: those that do not answer at their next address.
   std::optional<std::set<ReplicaId>> newcomers;
   bool names_leader = false;  // so the plan's first member must not be left out
 };
 
 // The second half of a change: it approves a plan, and takes it across the reconfiguration.
-Changed carry_out(OperatorSession& console, PlannedChange plan, const Intent& intent = {});
+ChangeResult execute_plan(OperatorSession& session, PlannedChange plan, const PlanContext& context = {});
 // Waits until the configuration after the one named `ended` works.
-Changed wait_until_begun(OperatorSession& console, const Digest& ended,
-                         std::optional<OperatorSession::Clock::time_point> ordered);
+ChangeResult wait_until_begun(OperatorSession& session, const Digest& ended,
+                              std::optional<OperatorSession::Clock::time_point> requested_at);
 
 // Stops the processes on this machine that only wait to become members by this plan.
 void stop_newcomers(const ClusterDir& cluster, const PlannedChange& plan);

@@ -9,10 +9,10 @@ namespace breakwater {
 
 namespace {
 
-std::string in_words(GroupReason reason) {
+std::string reason_text(GroupReason reason) {
   switch (reason) {
     case GroupReason::not_permitted: return "only an operator may do that; name one with --as";
-    case GroupReason::superseded: return kAnotherCameFirst;
+    case GroupReason::superseded: return kSupersededMessage;
     case GroupReason::cannot_start: return "that configuration cannot start";
     case GroupReason::key_taken: return "a replica or a client has these keys already; make new ones";
     case GroupReason::name_taken: return "a client has or had this name; choose another";
@@ -54,7 +54,7 @@ void OperatorSession::wait(std::chrono::milliseconds time) {
   if (chain().latest().configuration.number != cluster_.config.number) cluster_.config.move_to(chain());
 }
 
-OperatorSession::Ordered OperatorSession::order(const GroupCommand& command) {
+OperatorSession::Ordered OperatorSession::request(const GroupCommand& command) {
   std::optional<Outcome> outcome;
   client_.submit({encode(command)}, timeout_, [&](const Outcome& answer) { outcome = answer; });
   while (!outcome) wait(std::chrono::milliseconds(2));
@@ -62,39 +62,39 @@ OperatorSession::Ordered OperatorSession::order(const GroupCommand& command) {
   const bool has_run = outcome->status == ReplyStatus::executed && outcome->results.size() == 1;
   const std::optional<GroupResult> result = has_run ? decode_group_result(outcome->results[0]) : std::nullopt;
   if (result) return {*result, outcome->sequence};
-  throw NotDone(NotDone::Because::no_quorum,
-                "no quorum answered in time, so the outcome is unknown; see 'breakwater status', "
-                "and run the same command again");
+  throw GroupCommandError(GroupCommandError::Reason::no_quorum,
+                          "no quorum answered in time, so the outcome is unknown; see 'breakwater status', "
+                          "and run the same command again");
 }
 
 void OperatorSession::approve(const Proposal& proposal) {
-  if (!approve_unless_ended(proposal)) throw refused(describe(proposal) + ": " + kAnotherCameFirst);
+  if (!approve_unless_ended(proposal)) throw refused(describe(proposal) + ": " + kSupersededMessage);
 }
 
 bool OperatorSession::approve_unless_ended(const Proposal& proposal) {
-  const GroupResult result = order(Approve{proposal}).result;
+  const GroupResult result = request(Approve{proposal}).result;
   if (result.reason == GroupReason::none) return true;
   if (result.reason == GroupReason::configuration_ended) return false;
   if (result.reason != GroupReason::approvals_missing)
-    throw refused(describe(proposal) + ": " + in_words(result.reason));
-  throw NotDone(NotDone::Because::waits_for_operators,
-                describe_with_keys(proposal) + ": " + std::to_string(result.approvals) + " of " +
-                    std::to_string(cluster_.config.protocol.operators_needed) +
-                    " operators have approved; the next one runs: " +
-                    command_for(cluster_.dir, "group approve " + short_name(proposal) + " --as NAME"));
+    throw refused(describe(proposal) + ": " + reason_text(result.reason));
+  throw GroupCommandError(GroupCommandError::Reason::waits_for_operators,
+                          describe_with_keys(proposal) + ": " + std::to_string(result.approvals) + " of " +
+                              std::to_string(cluster_.config.protocol.operators_needed) +
+                              " operators have approved; the next one runs: " +
+                              command_for(cluster_.dir, "group approve " + short_name(proposal) + " --as NAME"));
 }
 
-void OperatorSession::send(ReplicaId to, const GroupQuestion& question) {
+void OperatorSession::send(ReplicaId to, const GroupQuery& question) {
   client_.transport().send(to, encode_chain_frame(question));
 }
 
-GroupReports OperatorSession::ask(const GroupQuestion& question, std::chrono::milliseconds patience) {
-  constexpr std::chrono::milliseconds kForTheRest{1500}, kBetweenQuestions{500};
+GroupReports OperatorSession::ask(const GroupQuery& question, std::chrono::milliseconds timeout) {
+  constexpr std::chrono::milliseconds kGraceAfterQuorum{1500}, kQueryInterval{500};
   GroupReports reports;
   on_report = [&](ReplicaId from, const GroupReport& report) { reports[from] = report; };
   std::set<ReplicaId> awaited;
   std::uint32_t asked_in = 0;
-  Clock::time_point deadline = Clock::now() + patience, next_question;
+  Clock::time_point deadline = Clock::now() + timeout, next_question;
   for (Clock::time_point now = Clock::now(); now < deadline; now = Clock::now()) {
     const Quorums quorums = cluster_.quorums();
     if (std::exchange(asked_in, cluster_.config.number) != cluster_.config.number) {
@@ -107,10 +107,10 @@ GroupReports OperatorSession::ask(const GroupQuestion& question, std::chrono::mi
     }
     std::erase_if(awaited, [&](ReplicaId id) { return reports.contains(id); });
     if (awaited.empty()) break;
-    if (reports.size() >= quorums.quorum) deadline = std::min(deadline, now + kForTheRest);
+    if (reports.size() >= quorums.quorum) deadline = std::min(deadline, now + kGraceAfterQuorum);
     if (now >= next_question) {
       for (const ReplicaId id : awaited) send(id, question);
-      next_question = now + kBetweenQuestions;
+      next_question = now + kQueryInterval;
     }
     wait(std::chrono::milliseconds(5));
   }
@@ -119,16 +119,17 @@ GroupReports OperatorSession::ask(const GroupQuestion& question, std::chrono::mi
 }
 
 // Correct members may differ for a moment, so it asks again. The report that is furthest wins.
-std::optional<GroupReport> OperatorSession::believed(std::chrono::milliseconds patience, GroupReports* all) {
-  for (const auto deadline = Clock::now() + patience; Clock::now() < deadline; wait(std::chrono::milliseconds(50))) {
-    const GroupReports reports = ask({.with_clients = true}, patience);
+std::optional<GroupReport> OperatorSession::agreed_report(std::chrono::milliseconds timeout, GroupReports* all) {
+  for (const auto deadline = Clock::now() + timeout; Clock::now() < deadline; wait(std::chrono::milliseconds(50))) {
+    const GroupReports reports = ask({.with_clients = true}, timeout);
     if (all != nullptr) *all = reports;
     if (reports.size() < cluster_.quorums().weak) break;
     const GroupReport* best = nullptr;
     for (const auto& [id, report] : reports) {
       const auto witnesses = std::ranges::count_if(reports, [&](const auto& other) {
         const GroupReport& r = other.second;
-        return r.votes && r.executed >= report.executed && r.affairs == report.affairs && r.clients == report.clients;
+        return r.votes && r.executed >= report.executed && r.pending_changes == report.pending_changes &&
+               r.clients == report.clients;
       });
       if (witnesses >= cluster_.quorums().weak && (best == nullptr || report.executed > best->executed)) best = &report;
     }

@@ -8,18 +8,18 @@
 namespace breakwater {
 
 // Why a command about the group did not get done, as one line.
-struct NotDone : std::runtime_error {
-  enum class Because : std::uint8_t { refused, waits_for_operators, no_quorum };
-  NotDone(Because cause, const std::string& line) : std::runtime_error(line), because(cause) {}
-  Because because;
+struct GroupCommandError : std::runtime_error {
+  enum class Reason : std::uint8_t { refused, waits_for_operators, no_quorum };
+  GroupCommandError(Reason cause, const std::string& line) : std::runtime_error(line), reason(cause) {}
+  Reason reason;
 };
-inline NotDone refused(const std::string& line) { return {NotDone::Because::refused, line}; }
-inline constexpr const char* kAnotherCameFirst =
+inline GroupCommandError refused(const std::string& line) { return {GroupCommandError::Reason::refused, line}; }
+inline constexpr const char* kSupersededMessage =
     "another operator's change came first, and this one was not made; see 'breakwater group show'";
 
 using GroupReports = std::map<ReplicaId, GroupReport>;
 
-// Functions throw NotDone or UserError. `progress` must outlive it.
+// Functions throw GroupCommandError or UserError. `progress` must outlive it.
 class OperatorSession {
  public:
   using Clock = ClientProxy::Clock;
@@ -38,7 +38,7 @@ class OperatorSession {
     GroupResult result;
     SequenceNumber slot;
   };
-  Ordered order(const GroupCommand& command);
+  Ordered request(const GroupCommand& command);
   // Returns once the proposal is in effect.
   void approve(const Proposal& proposal);
   // The same, but returns false if the configuration ends before that.
@@ -46,11 +46,11 @@ class OperatorSession {
 
   // Asks the members of the latest configuration. Returns when all that may be running have answered, or shortly after
   // a quorum has, or after `patience`.
-  GroupReports ask(const GroupQuestion& question, std::chrono::milliseconds patience);
+  GroupReports ask(const GroupQuery& question, std::chrono::milliseconds timeout);
   // Returns the clients and the affairs that a weak quorum reports, and keeps the clients. Nothing if none agree.
-  std::optional<GroupReport> believed(std::chrono::milliseconds patience, GroupReports* all = nullptr);
+  std::optional<GroupReport> agreed_report(std::chrono::milliseconds timeout, GroupReports* all = nullptr);
   // Like ask(), but it does not wait. The answers come to `on_report` during wait().
-  void send(ReplicaId to, const GroupQuestion& question);
+  void send(ReplicaId to, const GroupQuery& question);
   std::function<void(ReplicaId, const GroupReport&)> on_report;
   void wait(std::chrono::milliseconds time);
 

@@ -8,12 +8,12 @@ namespace breakwater {
 Bytes ResumeFile::read() const {
   constexpr std::size_t kLongest = 65536;
   const Bytes bytes = read_proof_file(file_, kLongest).value_or(Bytes());
-  if (Reader(bytes).fixed<Digest>() != wishes_) return {};
+  if (Reader(bytes).fixed<Digest>() != options_digest_) return {};
   return {bytes.begin() + Digest::kSize, bytes.end()};
 }
 
 void ResumeFile::write(ByteView content) const {
-  Bytes bytes(wishes_.bytes.begin(), wishes_.bytes.end());
+  Bytes bytes(options_digest_.bytes.begin(), options_digest_.bytes.end());
   bytes.insert(bytes.end(), content.begin(), content.end());
   const std::filesystem::path next = file_.string() + ".new";
   std::filesystem::remove(next);

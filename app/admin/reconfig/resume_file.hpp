@@ -11,7 +11,8 @@ namespace breakwater {
 class ResumeFile {
  public:
   // `wishes` is the digest of what the command was asked to do.
-  ResumeFile(std::filesystem::path file, const Digest& wishes) : file_(std::move(file)), wishes_(wishes) {}
+  ResumeFile(std::filesystem::path file, const Digest& options_digest)
+      : file_(std::move(file)), options_digest_(options_digest) {}
   const std::filesystem::path& file() const { return file_; }
 
   // Empty if there is no note, or if it is about other wishes.
@@ -24,7 +25,7 @@ class ResumeFile {
 
  private:
   std::filesystem::path file_;
-  Digest wishes_;
+  Digest options_digest_;
 };
 
 }  // namespace breakwater

@@ -12,7 +12,7 @@ namespace {
 constexpr std::uint64_t kStepsInATimeout = 3;
 
 // What the best quorum needs. So a liar can block a change only if the group depends on it anyway.
-std::uint64_t need_of_quorum(std::vector<std::uint64_t> values, std::size_t quorum) {
+std::uint64_t quorum_value(std::vector<std::uint64_t> values, std::size_t quorum) {
   std::ranges::sort(values);
   return values.empty() ? 0 : values[std::min(quorum, values.size()) - 1];
 }
@@ -32,11 +32,11 @@ void expect_timeouts_to_fit(const Configuration& present, const Configuration& n
       apart_ms.push_back(std::chrono::abs(status.clocks_ahead.at(peer) - status.clocks_ahead.at(id)).count());
     }
     // TCP sees only the way to the next proxy. An echo goes all the way.
-    const std::uint64_t trip_us = std::max(need_of_quorum(trips_us, quorum), counter(report, "quorum_round_trip_us"));
+    const std::uint64_t trip_us = std::max(quorum_value(trips_us, quorum), counter(report, "quorum_round_trip_us"));
     steps_ms.push_back(counter(report, "store_sync_lately_us") / 1000 + trip_us / 1000);
-    skews_ms.push_back(need_of_quorum(apart_ms, quorum));
+    skews_ms.push_back(quorum_value(apart_ms, quorum));
   }
-  const std::uint64_t step_ms = need_of_quorum(steps_ms, quorum), skew_ms = need_of_quorum(skews_ms, quorum);
+  const std::uint64_t step_ms = quorum_value(steps_ms, quorum), skew_ms = quorum_value(skews_ms, quorum);
   for (const Setting& setting : all_settings()) {
     const bool is_skew = setting.name == "max_clock_skew_ms";
     if (!is_skew && setting.name != "election_timeout_ms" && setting.name != "view_change_timeout_cap_ms") continue;

@@ -5,8 +5,9 @@
 
 namespace breakwater {
 
-// A group whose limits are too short decides nothing, so it could not take the change back. Throws NotDone if `next`
-// brings such a limit. It judges only limits that are new or lower, so a slow group can always be changed otherwise.
+// A group whose limits are too short decides nothing, so it could not take the change back. Throws GroupCommandError if
+// `next` brings such a limit. It judges only limits that are new or lower, so a slow group can always be changed
+// otherwise.
 void expect_timeouts_to_fit(const Configuration& present, const Configuration& next, const GroupStatus& status);
 
 }  // namespace breakwater

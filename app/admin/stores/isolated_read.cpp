@@ -18,7 +18,7 @@ namespace breakwater {
 
 namespace {
 
-constexpr std::array kOfReading{SIGBUS, SIGSEGV, SIGABRT, SIGFPE, SIGILL};
+constexpr std::array kCrashSignals{SIGBUS, SIGSEGV, SIGABRT, SIGFPE, SIGILL};
 
 void become_reader(pid_t parent) {
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -29,7 +29,7 @@ void become_reader(pid_t parent) {
 
 }  // namespace
 
-void go_on_apart() {
+void continue_in_child_process() {
   const pid_t self = ::getpid();
   const pid_t child = ::fork();
   if (child < 0) throw UserError("cannot start another process; raise this user's process limit (ulimit -u)");
@@ -37,12 +37,12 @@ void go_on_apart() {
   int ended = 0;
   while (::waitpid(child, &ended, 0) < 0) BW_ASSERT(errno == EINTR);
   if (WIFEXITED(ended)) ::_exit(WEXITSTATUS(ended));
-  const int deadly = WTERMSIG(ended);
-  if (std::ranges::find(kOfReading, deadly) == kOfReading.end()) {  // it was killed: die of the same signal
-    ::signal(deadly, SIG_DFL);
-    ::raise(deadly);
+  const int fatal_signal = WTERMSIG(ended);
+  if (std::ranges::find(kCrashSignals, fatal_signal) == kCrashSignals.end()) {  // it was killed: die of the same signal
+    ::signal(fatal_signal, SIG_DFL);
+    ::raise(fatal_signal);
   }
-  throw UserError("a store changed while it was read, or its disk fails (signal " + std::to_string(deadly) +
+  throw UserError("a store changed while it was read, or its disk fails (signal " + std::to_string(fatal_signal) +
                   "); copy the cluster, and run this again with --dir COPY");
 }
 

@@ -5,6 +5,6 @@ namespace breakwater {
 
 // A reader of such a store may crash. This function therefore forks, and returns only in the child. The parent exits as
 // the child does, but throws UserError if the child crashed. Call it first, or earlier output would be printed twice.
-void go_on_apart();
+void continue_in_child_process();
 
 }  // namespace breakwater

@@ -6,7 +6,7 @@
 namespace breakwater {
 
 ReplicaId known_replica(const ClusterDir& cluster, std::uint32_t id) {
-  const std::set<ReplicaId> ids = cluster.homes();
+  const std::set<ReplicaId> ids = cluster.data_dir_ids();
   if (ids.contains(ReplicaId(id))) return ReplicaId(id);
   std::string list;
   for (const ReplicaId known : ids) list += (list.empty() ? "" : ", ") + std::to_string(known.value);
@@ -27,7 +27,7 @@ ReplicaId stopped_replica(const ClusterDir& cluster, std::uint32_t id) {
 }
 
 FileCheck check_offline(const ClusterDir& cluster, ReplicaId id) {
-  const auto verdict = check_apart(cluster.replica_dir(id) / "store", [] { return false; });
+  const auto verdict = check_in_child(cluster.replica_dir(id) / "store", [] { return false; });
   if (!verdict) throw UserError(verdict.error().message);
   if (!verdict->exists || (verdict->check.content.empty && verdict->check.sound())) {
     throw UserError("replica " + std::to_string(id.value) + " has no store in " + cluster.replica_dir(id).string() +

@@ -8,7 +8,7 @@
 
 namespace breakwater {
 
-// Throws UserError for a replica that is not one of ClusterDir::homes().
+// Throws UserError for a replica that is not one of ClusterDir::data_dir_ids().
 ReplicaId known_replica(const ClusterDir& cluster, std::uint32_t id);
 // Throws UserError if the replica runs.
 void expect_stopped(const ClusterDir& cluster, ReplicaId id);

@@ -38,7 +38,7 @@ int write_synced(const std::filesystem::path& file, ByteView bytes,
                  const std::optional<std::filesystem::path>& cluster) {
   const int fd = ::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, cluster ? 0600 : 0644);
   if (fd < 0) return errno;
-  int error = cluster ? give_to_owner_of(*cluster, file) : 0;
+  int error = cluster ? chown_like(*cluster, file) : 0;
   if (error == 0) error = write_all(fd, bytes) && ::fsync(fd) == 0 ? 0 : errno;
   return ::close(fd) == 0 || error != 0 ? error : errno;
 }

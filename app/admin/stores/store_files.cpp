@@ -16,7 +16,7 @@ std::unique_ptr<StoreFile> StoreFile::open(const ClusterDir& cluster, ReplicaId 
   const bool had_lock_file = std::filesystem::exists(std::filesystem::symlink_status(directory / "lock.mdb"));
   auto disk = LmdbDisk::open(directory, OpenMode::read_only);
   // LMDB creates a missing lock file, which then belongs to the user of this process.
-  if (!had_lock_file) static_cast<void>(give_to_owner_of(directory, directory / "lock.mdb"));
+  if (!had_lock_file) static_cast<void>(chown_like(directory, directory / "lock.mdb"));
   if (!disk) throw UnreadableStore(disk.error().message);
   StoreIdentity identity = store_identity(cluster.config, id);
   auto store = Store::open(**disk, identity);
@@ -35,18 +35,18 @@ std::unique_ptr<StoreFile> StoreFile::open(const ClusterDir& cluster, ReplicaId 
   return file;
 }
 
-audit::Group audit_group(Chain chain, const Clients& clients, const Program& program) {
+audit::AuditedGroup audit_group(Chain chain, const Clients& clients, const Program& program) {
   const Configuration& latest = chain.latest().configuration;
   if (latest.rules > program.latest_rules) {
     throw UserError("configuration " + std::to_string(latest.number) + " runs rules " + std::to_string(latest.rules) +
                     ", so this program would misjudge its slots; install the newer program");
   }
-  audit::Group group(std::move(chain), clients);
+  audit::AuditedGroup group(std::move(chain), clients);
   group.replay_with(program.make_service);
   return group;
 }
 
-audit::Group audit_group(const ClusterConfig& config, const Store& store, const Program& program) {
+audit::AuditedGroup audit_group(const ClusterConfig& config, const Store& store, const Program& program) {
   Chain chain = config.chain();
   audit::follow_reconfigurations_in(store, chain);
   return audit_group(std::move(chain), config.clients, program);

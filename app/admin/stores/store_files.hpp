@@ -38,9 +38,10 @@ class StoreFile {
 };
 
 // Returns a group whose slots `program` replays. Throws UserError if it lacks the rules of the latest configuration.
-audit::Group audit_group(Chain chain, const Clients& clients, const Program& program);
+audit::AuditedGroup audit_group(Chain chain, const Clients& clients, const Program& program);
 
 // Says how to read and judge `store`. The store may know later configurations than `config`.
-audit::Group audit_group(const ClusterConfig& config, const Store& store, const Program& program = this_program());
+audit::AuditedGroup audit_group(const ClusterConfig& config, const Store& store,
+                                const Program& program = this_program());
 
 }  // namespace breakwater

@@ -24,8 +24,8 @@ Json ids_json(const std::set<ReplicaId>& replicas) {
 
 const Configuration& latest_of(const audit::Report& report) { return report.chain->latest().configuration; }
 
-const Chain& judged_chain(const audit::Report& report) {
-  return report.given_up_chain ? *report.given_up_chain : *report.chain;
+const Chain& audited_chain(const audit::Report& report) {
+  return report.abandoned_chain ? *report.abandoned_chain : *report.chain;
 }
 
 std::uint32_t configuration_of(const pbft::Evidence& evidence, const audit::Report& report) {
@@ -51,7 +51,7 @@ Json conflicts_json(const audit::Report& report) {
       replicas.push_back(ids_json(holders));
     }
     conflicts.push_back({{"sequence", conflict.sequence.value},
-                         {"configuration", judged_chain(report).of_slot(conflict.sequence).configuration.number},
+                         {"configuration", audited_chain(report).of_slot(conflict.sequence).configuration.number},
                          {"digests", std::move(digests)},
                          {"replicas", std::move(replicas)},
                          {"guilty", ids_json(conflict.guilty)}});
@@ -89,7 +89,7 @@ Json accountability_json(const audit::Report& report) {
 
 void print_accountability(const audit::Report& report) {
   if (report.accountability == audit::Accountability::no_conflict) return;
-  const ChainEntry& chain_entry = judged_chain(report).of_slot(report.conflicts.front().sequence);
+  const ChainEntry& chain_entry = audited_chain(report).of_slot(report.conflicts.front().sequence);
   if (chain_entry.configuration.kind().signs) {
     const Quorums quorums = chain_entry.configuration.quorums();
     std::set<ReplicaId> guilty;
@@ -104,26 +104,26 @@ void print_accountability(const audit::Report& report) {
   }
 }
 
-const char* name_of(audit::Unseen::Why why) {
+const char* name_of(audit::CoverageGap::Why why) {
   switch (why) {
-    case audit::Unseen::Why::missing: return "is not here";
-    case audit::Unseen::Why::damaged: return "is damaged";
-    case audit::Unseen::Why::ends_early: break;
+    case audit::CoverageGap::Why::missing: return "is not here";
+    case audit::CoverageGap::Why::damaged: return "is damaged";
+    case audit::CoverageGap::Why::ends_early: break;
   }
   return "ends early";
 }
 
 Json report_json(const audit::Report& report, const std::vector<EvidenceFile>& files) {
   const Configuration& latest = latest_of(report);
-  Json unseen = Json::array(), overrun = Json::array();
-  for (const audit::Unseen& u : report.unseen) {
-    unseen.push_back({{"replica", u.replica.value},
-                      {"configuration", u.configuration},
-                      {"to", u.to.value},
-                      {"store", name_of(u.why)}});
+  Json coverage_gaps = Json::array(), fault_bound_exceeded = Json::array();
+  for (const audit::CoverageGap& u : report.coverage_gaps) {
+    coverage_gaps.push_back({{"replica", u.replica.value},
+                             {"configuration", u.configuration},
+                             {"to", u.to.value},
+                             {"store", name_of(u.why)}});
   }
-  for (const audit::Overrun& o : report.overrun)
-    overrun.push_back({{"configuration", o.configuration}, {"to", o.to.value}});
+  for (const audit::FaultBoundExceeded& o : report.fault_bound_exceeded)
+    fault_bound_exceeded.push_back({{"configuration", o.configuration}, {"to", o.to.value}});
   Json evidence = Json::array(), damage = Json::array(), replaced = Json::array(), checkpoints = Json::array();
   for (const EvidenceFile& file : files) {
     evidence.push_back({{"accused", file.evidence.accused().value},
@@ -138,15 +138,15 @@ Json report_json(const audit::Report& report, const std::vector<EvidenceFile>& f
   for (const SequenceNumber n : report.checkpoints_in_conflict) checkpoints.push_back(n.value);
   for (const audit::Damage& d : report.damage) damage.push_back({{"replica", d.replica.value}, {"what", d.what}});
   return {{"verdict", name_of(report.verdict)},
-          {"doubts", report.doubts},
+          {"doubts", report.uncertainties},
           {"configuration", latest.number},
           {"engine", latest.engine},
           {"survives", survives(latest.kind(), latest.quorums())},
           {"slots", report.slots},
           {"from", report.from.value},
           {"to", report.to.value},
-          {"unknown_decisions", std::move(unseen)},
-          {"too_many_liars", std::move(overrun)},
+          {"unknown_decisions", std::move(coverage_gaps)},
+          {"too_many_liars", std::move(fault_bound_exceeded)},
           {"conflicts", conflicts_json(report)},
           {"checkpoints_in_conflict", std::move(checkpoints)},
           {"double_sold", sales_json(report.double_sold)},
@@ -167,13 +167,13 @@ Json report_json(const audit::Report& report, const std::vector<EvidenceFile>& f
           {"common_checkpoint", report.common_checkpoint ? Json(report.common_checkpoint->value) : Json(nullptr)},
           {"damage", std::move(damage)},
           {"missing_stores", ids_json(report.missing)},
-          {"given_up_stores", report.given_up},
-          {"given_up_at", report.given_up_at ? Json(report.given_up_at->value) : Json(nullptr)},
+          {"given_up_stores", report.abandoned},
+          {"given_up_at", report.abandoned_at ? Json(report.abandoned_at->value) : Json(nullptr)},
           {"former_damage", report.former_damage}};
 }
 
 // Prints the grounds for the verdict.
-void print_grounds(const audit::Report& report) {
+void print_checks(const audit::Report& report) {
   const audit::Signatures::Counts& counts = report.signatures;
   if (!report.conflicts.empty() || !report.checkpoints_in_conflict.empty() || report.states_differ_at) {
     std::cout << "  the histories differ, so there may be double sales that these stores do not show\n";
@@ -182,16 +182,16 @@ void print_grounds(const audit::Report& report) {
   } else if (report.double_sold.empty()) {
     const bool is_a_part = report.from.value > 1 || report.to.value < report.slots;
     std::cout << "  no suite was sold twice"
-              << (!report.doubts.empty() || report.to < report.from ? " in these stores\n"
-                  : is_a_part                                       ? " in these slots\n"
-                                                                    : "\n");
+              << (!report.uncertainties.empty() || report.to < report.from ? " in these stores\n"
+                  : is_a_part                                              ? " in these slots\n"
+                                                                           : "\n");
   }
   const auto signs = [](const ChainEntry& chain_entry) { return chain_entry.configuration.kind().signs; };
-  if (std::ranges::any_of(judged_chain(report).entries(), signs)) {
+  if (std::ranges::any_of(audited_chain(report).entries(), signs)) {
     std::cout << "  " << counts.certificates_checked << " commit certificates checked, " << counts.certificates_invalid
               << " invalid; " << counts.requests_checked << " client signatures checked, " << counts.requests_forged
               << " forged\n";
-    for (const ChainEntry& chain_entry : judged_chain(report).entries()) {
+    for (const ChainEntry& chain_entry : audited_chain(report).entries()) {
       if (!signs(chain_entry))
         std::cout << "  no slot of configuration " << chain_entry.configuration.number
                   << " is signed, so the audit can only compare those\n";
@@ -207,11 +207,11 @@ void print_grounds(const audit::Report& report) {
     std::cout << "  a former store is damaged, and may have held slots that contradict the others: " << printable(line)
               << "\n";
   }
-  if (report.given_up_at) {
-    std::cout << "  this verdict is about the history that was given up at checkpoint " << report.given_up_at->value
+  if (report.abandoned_at) {
+    std::cout << "  this verdict is about the history that was given up at checkpoint " << report.abandoned_at->value
               << "; to judge the present one, move the stores store.given-up-at-* out of the cluster\n";
-  } else if (report.given_up > 0 && !report.violated()) {
-    std::cout << "  " << report.given_up
+  } else if (report.abandoned > 0 && !report.violated()) {
+    std::cout << "  " << report.abandoned
               << " stores are from before the group was restored from a checkpoint: this verdict "
               << "does not cover their slots\n";
   }
@@ -234,14 +234,14 @@ void print_rest(std::size_t all, const char* what) {
 }
 
 // Says why the verdict begins after a reconfiguration.
-void print_left_out(const audit::Report& report) {
-  for (const audit::Unseen& u : report.unseen) {
+void print_not_covered(const audit::Report& report) {
+  for (const audit::CoverageGap& u : report.coverage_gaps) {
     std::cout << "  not covered: slots 1 to " << u.to.value << ", because the store that replica " << u.replica.value
               << " used in configuration " << u.configuration << " " << name_of(u.why) << "; if "
-              << (u.why == audit::Unseen::Why::missing ? "it still" : "a whole copy")
+              << (u.why == audit::CoverageGap::Why::missing ? "it still" : "a whole copy")
               << " exists, bring it here as replica-" << u.replica.value << "/store.former\n";
   }
-  for (const audit::Overrun& o : report.overrun) {
+  for (const audit::FaultBoundExceeded& o : report.fault_bound_exceeded) {
     std::cout << "  not covered: slots 1 to " << o.to.value
               << " and the change after them, because more keys of configuration " << o.configuration
               << " are convicted than it could tolerate; either those replicas lied, or their old keys leaked\n";
@@ -272,9 +272,9 @@ void print_verdict(const audit::Report& report) {
     std::cout << "; " << survives(latest.kind(), latest.quorums());
   }
   std::cout << "\n";
-  for (const std::string& doubt : report.doubts) std::cout << "  " << printable(doubt) << "\n";
-  if (!report.violated()) print_left_out(report);
-  for (const audit::ShortStore& store : report.short_stores) {
+  for (const std::string& doubt : report.uncertainties) std::cout << "  " << printable(doubt) << "\n";
+  if (!report.violated()) print_not_covered(report);
+  for (const audit::LaggingStore& store : report.lagging_stores) {
     std::cout << "  the store of replica " << store.replica.value << " ends at slot " << store.end.value;
     if (store.is_old_copy()) {
       std::cout << ", but it voted on slot " << store.voted.value
@@ -283,10 +283,10 @@ void print_verdict(const audit::Report& report) {
       std::cout << ": any later decisions of that replica are not known\n";
     }
   }
-  for (const Reconfiguration& reconfiguration : judged_chain(report).reconfigurations()) {
+  for (const Reconfiguration& reconfiguration : audited_chain(report).reconfigurations()) {
     std::cout << "  configuration " << reconfiguration.next.number << " (" << reconfiguration.next.engine
               << ") decides from slot " << reconfiguration.slot.value + 1
-              << (reconfiguration.is_break ? ", after a restore\n" : "\n");
+              << (reconfiguration.is_restore ? ", after a restore\n" : "\n");
   }
 }
 
@@ -311,11 +311,11 @@ void print_report(const audit::Report& report, const std::vector<EvidenceFile>& 
        std::span(report.double_sold).first(std::min(kListed, report.double_sold.size()))) {
     std::cout << "  voyage " << sale.suite.voyage << ", suite " << sale.suite.suite << " was sold to";
     for (const booking::BookingNumber b : sale.bookings) std::cout << " " << b;
-    if (!judged_chain(report).reconfigurations().empty()) std::cout << ", last in slot " << sale.sequence.value;
+    if (!audited_chain(report).reconfigurations().empty()) std::cout << ", last in slot " << sale.sequence.value;
     std::cout << "\n";
   }
   print_rest(report.double_sold.size(), "suites");
-  print_grounds(report);
+  print_checks(report);
   for (const audit::Damage& d : report.damage)
     std::cout << "  replica " << d.replica.value << ": " << printable(d.what) << "\n";
   for (const ReplicaId id : report.missing) std::cout << "  replica " << id.value << " has no store here\n";
@@ -349,7 +349,7 @@ int audit_cluster(const GlobalOptions& options) {
 void add_audit_command(Subcommand app, const GlobalOptions& options) {
   Subcommand command = app.add_subcommand("audit", "read and check every store of the cluster");
   command.runs([&options] {
-    go_on_apart();
+    continue_in_child_process();
     return audit_cluster(options);
   });
 }

@@ -10,11 +10,11 @@
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/bench_attack_output.hpp"
 #include "app/cli/output/bench_output.hpp"
-#include "breakwater/version.hpp"
 #include "bench/live/attacks/attacker.hpp"
 #include "bench/live/run_plan.hpp"
 #include "bench/report/report.hpp"
 #include "bench/workload.hpp"
+#include "breakwater/version.hpp"
 
 namespace breakwater::cli {
 
@@ -49,8 +49,7 @@ std::vector<bench::BenchCase> chosen_cases(const BenchArguments& a) {
   bench::Choice choice = a.choice;
   choice.loss_ppm = parse_loss(a.loss);
   if (!a.engine.empty()) choice.protocol = a.engine == "raft" ? bench::Protocol::raft : bench::Protocol::pbft;
-  if (choice.full && choice.is_by_hand())
-    throw UserError("--full runs every case; leave it out to choose some by hand");
+  if (choice.full && choice.is_custom()) throw UserError("--full runs every case; leave it out to choose some by hand");
   std::vector<bench::BenchCase> cases = choose(choice);
   // An open loop does not limit the outstanding commands, so merge cases that differ only in that number.
   std::set<std::string> names;
@@ -151,14 +150,14 @@ int exit_code_of(const std::vector<bench::CaseResult>& cases, const std::optiona
   if (!std::ranges::all_of(cases, is_measured)) return kUnknown;
   if (!attacks) return kDone;
   const auto has_failed = [](const bench::AttackResult& attack) { return attack.failure.has_value(); };
-  const auto holds = [](const bench::AttackResult& attack) { return broken_promises(attack).empty(); };
+  const auto holds = [](const bench::AttackResult& attack) { return violated_guarantees(attack).empty(); };
   if (std::ranges::any_of(attacks->results, has_failed)) return kUnknown;
   return std::ranges::all_of(attacks->results, holds) ? kDone : kRefused;
 }
 
 int bench_command(const GlobalOptions& options, const BenchArguments& a) {
   if (!a.attacker.empty()) {
-    play_attacker(open_cluster(options.cluster()), a.attacker);
+    run_attacker(open_cluster(options.cluster()), a.attacker);
     return kDone;
   }
   const BenchPlan plan = planned(a);
@@ -169,8 +168,8 @@ int bench_command(const GlobalOptions& options, const BenchArguments& a) {
   show_progress("");
   const bool is_empty = results.empty() && (!attacks || attacks->results.empty());
   if (!a.report.empty() && !is_empty) {
-    const std::string made =
-        "breakwater " + std::string(version()) + " bench, " + today() + (ended.empty() ? "" : "; ended early: " + ended);
+    const std::string made = "breakwater " + std::string(version()) + " bench, " + today() +
+                             (ended.empty() ? "" : "; ended early: " + ended);
     write_report(report, a.report, bench::report_page(calibration, results, attacks, made));
   }
   if (options.json) {

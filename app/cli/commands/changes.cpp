@@ -47,44 +47,44 @@ class ChangeReader {
         a_(arguments),
         at_(after),
         model_(open_model(cluster, a_.to)),
-        follower_(cluster, {model_ ? "database-" + model_->name() : "changes", a_.as, a_.follow}) {
+        learner_(cluster, {model_ ? "database-" + model_->name() : "changes", a_.as, a_.follow}) {
     if (model_) at_ = {model_->slot(), (model_->line() + 1) * feed::RestoreHistory::kIndexes - 1};
   }
 
   // Until now a signal ends the process at once, because opening a locked database may take for ever.
   int run() {
     catch_interrupts();
-    follower_.start([] {});
+    learner_.start([] {});
     const std::jthread guard(end_soon_after_interrupt, a_.follow ? kDone : kUnknown);
     if (!catch_up() && !was_interrupted())
       return fail(kUnknown, "too few replicas answer, or those that do lack the next slot; see 'breakwater status'");
     if (was_interrupted()) return a_.follow ? kDone : kUnknown;
-    const std::uint64_t end = follower_.progress().span.last;
+    const std::uint64_t end = learner_.progress().span.last;
     if (a_.checkpoint) take_checkpoint();
     while (!was_interrupted() && std::cout.good()) {
-      const feed::EmbeddedLearner::Progress now = follower_.progress();
-      if (now.restores.is_news(at_))
+      const feed::EmbeddedLearner::Progress now = learner_.progress();
+      if (now.restores.is_from_later_restore(at_))
         return fail(kUnknown,
                     "that place comes from a restore that this cluster lacks; copy the group's cluster.toml here");
       // A bare slot would not show that a later restore has undone it.
       if (at_.index == feed::EventId::kEnd && at_.slot <= now.span.last) at_ = now.restores.end_of(at_.slot);
-      const std::optional<feed::EventId> place = now.restores.place_of(at_);
-      if (!place) {
+      const std::optional<feed::EventId> position = now.restores.place_of(at_);
+      if (!position) {
         return fail(kRefused,
                     "the group was restored from a backup, and some events that you have are void; begin again with "
                     "--checkpoint" +
-                        and_empty());
+                        empty_database_hint());
       }
-      const bool has_more = *place < feed::EventId{now.span.last};
-      if (has_more && !take_page(*place, now.restores)) {
-        return fail(kRefused, "history is gone up to slot " + std::to_string(now.span.gone_to) +
-                                  "; begin from the present state with --checkpoint" + and_empty());
+      const bool has_more = *position < feed::EventId{now.span.last};
+      if (has_more && !take_page(*position, now.restores)) {
+        return fail(kRefused, "history is gone up to slot " + std::to_string(now.span.pruned_to) +
+                                  "; begin from the present state with --checkpoint" + empty_database_hint());
       }
       if (!a_.follow && at_.slot >= end) break;
       if (has_more) continue;
       if (!a_.follow)
         return fail(kUnknown, "this is not all: the group was restored, or this follower began afresh; run it again");
-      beat(now.restores.end_of(now.span.last), now.is_connected);
+      emit_heartbeat(now.restores.end_of(now.span.last), now.is_connected);
       std::this_thread::sleep_for(kPause);
     }
     if (model_ && options_.json) print_json({{"slot", at_.slot}, {"events", events_}});
@@ -101,7 +101,7 @@ class ChangeReader {
     std::cerr << "breakwater: " << line << "\n";
     return code;
   }
-  std::string and_empty() const { return model_ ? " and an empty database" : ""; }
+  std::string empty_database_hint() const { return model_ ? " and an empty database" : ""; }
 
   // A full pipe or a locked database can hold the main thread for ever. To end at any moment loses nothing.
   static void end_soon_after_interrupt(const std::stop_token& stop, int code) {
@@ -116,14 +116,14 @@ class ChangeReader {
     std::optional<ProgressLine> line;
     std::uint64_t reached = 0;
     for (Clock::time_point moved = Clock::now(); !was_interrupted(); std::this_thread::sleep_for(kPause)) {
-      const feed::EmbeddedLearner::Progress now = follower_.progress();
+      const feed::EmbeddedLearner::Progress now = learner_.progress();
       if (now.has_caught_up) return true;
       if (std::exchange(reached, now.span.last) != now.span.last) moved = Clock::now();
       if (!a_.follow && Clock::now() - moved > options_.timeout_or(30)) break;
-      if (now.is_alone && !now.restores.place_of(at_)) return true;  // no member is needed to say that
+      if (now.is_isolated && !now.restores.place_of(at_)) return true;  // no member is needed to say that
       // A heartbeat would look like the end of an empty checkpoint.
-      if (a_.follow && now.is_alone && !a_.checkpoint)
-        beat(at_.index == feed::EventId::kEnd ? now.restores.end_of(at_.slot) : at_, false);
+      if (a_.follow && now.is_isolated && !a_.checkpoint)
+        emit_heartbeat(at_.index == feed::EventId::kEnd ? now.restores.end_of(at_.slot) : at_, false);
       if (!line && now.group_slot > reached) line.emplace("slots", now.group_slot);
       if (line) line->show(reached, "");
     }
@@ -132,7 +132,7 @@ class ChangeReader {
 
   void take_checkpoint() {
     if (model_ && model_->slot() > 0) return;
-    const feed::EmbeddedLearner::Checkpoint state = follower_.checkpoint();
+    const feed::EmbeddedLearner::Checkpoint state = learner_.checkpoint();
     std::vector<std::string_view> lines;
     for (std::string_view rest = state.lines; !rest.empty(); rest.remove_prefix(lines.back().size() + 1))
       lines.push_back(rest.substr(0, rest.find('\n')));
@@ -145,7 +145,7 @@ class ChangeReader {
 
   bool take_page(feed::EventId after, const feed::RestoreHistory& restores) {
     const std::optional<feed::Journal::Page> page = journal_.read(after, restores.latest(), kPageBytes, true);
-    if (!page && follower_.progress().restores != restores) return true;  // a restore came between, so look again
+    if (!page && learner_.progress().restores != restores) return true;  // a restore came between, so look again
     if (!page) throw UserError("this follower's journal has lost events; run it again");
     if (page->is_gone) return false;
     std::vector<std::string_view> lines;
@@ -166,9 +166,9 @@ class ChangeReader {
     std::cout.flush();
   }
 
-  void beat(feed::EventId end, bool is_connected) {
+  void emit_heartbeat(feed::EventId end, bool is_connected) {
     if (model_ || !options_.json || Clock::now() < next_heartbeat_) return;
-    next_heartbeat_ = Clock::now() + feed::kBetweenHeartbeats;
+    next_heartbeat_ = Clock::now() + feed::kHeartbeatInterval;
     std::cout << feed::heartbeat_json(end, is_connected, (end.index + 1) % feed::RestoreHistory::kIndexes != 0)
               << std::endl;
   }
@@ -179,8 +179,8 @@ class ChangeReader {
   std::uint64_t events_ = 0;
   Clock::time_point next_heartbeat_;
   std::optional<feed::ReadModel> model_;
-  feed::EmbeddedLearner follower_;
-  feed::Journal journal_{follower_.journal_file()};
+  feed::EmbeddedLearner learner_;
+  feed::Journal journal_{learner_.journal_file()};
 };
 
 }  // namespace
@@ -197,10 +197,10 @@ void add_changes_command(Subcommand app, const GlobalOptions& options) {
       .excludes(after);
   command.add_option("--as", a->as, "the reader or operator whose key it uses (default: one whose key is here)");
   command.runs([&options, a] {
-    const auto place = feed::EventId::parse(a->after);
-    if (!place) throw UserError("--after " + a->after + ": give a slot such as 12, or an event's id such as 12/0");
+    const auto position = feed::EventId::parse(a->after);
+    if (!position) throw UserError("--after " + a->after + ": give a slot such as 12, or an event's id such as 12/0");
     if (a->checkpoint && a->after != "0") throw UserError("give --after or --checkpoint, but not both");
-    return ChangeReader(options, open_cluster(options.cluster()), *a, *place).run();
+    return ChangeReader(options, open_cluster(options.cluster()), *a, *position).run();
   });
 }
 

@@ -44,15 +44,15 @@ void add_client_command(Subcommand app, const GlobalOptions& options) {
         print_client(options, *open_cluster(options.cluster()).config.client_named(a->name));
         return int{kDone};
       }
-      return as_operator(options, a->as, [&](OperatorSession& console) { print_client(options, work(console, *a)); });
+      return as_operator(options, a->as, [&](OperatorSession& session) { print_client(options, work(session, *a)); });
     });
     return command;
   };
   const std::string with_request = "a file from 'client request'; without it, the keys are made here";
   client.add_subcommand("list", "all clients, with their roles").runs([&options] { return show_group(options, true); });
 
-  Subcommand command = change("add", "admit a new client", [](OperatorSession& console, const ClientArguments& given) {
-    return add_client(console, given.name, *role_named(given.role), given.request);
+  Subcommand command = change("add", "admit a new client", [](OperatorSession& session, const ClientArguments& given) {
+    return add_client(session, given.name, *role_named(given.role), given.request);
   });
   command.add_option("--role", a->role, "what it may do")
       .required()
@@ -60,13 +60,13 @@ void add_client_command(Subcommand app, const GlobalOptions& options) {
   command.add_option("--request", a->request, with_request);
 
   command = change("rotate", "give a client new keys; its old ones stop counting",
-                   [](OperatorSession& console, const ClientArguments& given) {
-                     return rotate_client(console, given.name, given.request);
+                   [](OperatorSession& session, const ClientArguments& given) {
+                     return rotate_client(session, given.name, given.request);
                    });
   command.add_option("--request", a->request, with_request);
 
   change("revoke", "shut a client out for good",
-         [](OperatorSession& console, const ClientArguments& given) { return revoke_client(console, given.name); });
+         [](OperatorSession& session, const ClientArguments& given) { return revoke_client(session, given.name); });
 
   command = client.add_subcommand("request",
                                   "on a client's machine: make keys, and a file that asks an operator to admit them");

@@ -19,7 +19,7 @@ namespace breakwater::cli {
 namespace {
 
 struct ContrastArguments {
-  std::string keep, only, lie;
+  std::string keep, only, strategy;
   bool over_budget = false;
 };
 
@@ -30,9 +30,9 @@ struct Row : ContrastRow {
 };
 
 // The directory for the clusters. It is removed at the end unless the user wants to keep it.
-class Place {
+class WorkDirectory {
  public:
-  explicit Place(const std::string& keep) {
+  explicit WorkDirectory(const std::string& keep) {
     if (!keep.empty()) {
       path_ = std::filesystem::absolute(keep);
       std::error_code failure;
@@ -119,7 +119,7 @@ void print_paragraph(const std::string& heading, const std::string& text) {
   std::cout << line << "\n";
 }
 
-void print_rows(const std::vector<Row>& rows, const Place& place) {
+void print_rows(const std::vector<Row>& rows, const WorkDirectory& work_dir) {
   std::cout << "fault           engine n safe  live  sold twice  back after  beyond f     accused, on what proof\n";
   for (const Row& row : rows) {
     if (row.raft) print_line(std::string(row.fault.name), *row.raft);
@@ -132,15 +132,15 @@ void print_rows(const std::vector<Row>& rows, const Place& place) {
     text += "PBFT: " + row.pbft.detail;
     print_paragraph(heading, text);
   }
-  if (place.is_kept()) {
-    std::cout << "\nThe clusters are in " << place.path().string()
+  if (work_dir.is_kept()) {
+    std::cout << "\nThe clusters are in " << work_dir.path().string()
               << "; audit one: " << command_for(rows.front().pbft.cluster, "audit") << "\n";
   }
 }
 
-Row play(const FaultModel& fault, const Place& place) {
+Row play(const FaultModel& fault, const WorkDirectory& work_dir) {
   if (::isatty(STDERR_FILENO) != 0) std::cerr << "\r\033[K" << fault.name << " ..." << std::flush;
-  return {fault.play(place.path(), std::string(fault.name)), fault};
+  return {fault.play(work_dir.path(), std::string(fault.name)), fault};
 }
 
 std::vector<FaultModel> chosen_faults(const ContrastArguments& a) {
@@ -161,16 +161,17 @@ std::vector<FaultModel> chosen_faults(const ContrastArguments& a) {
 
 int contrast(const GlobalOptions& options, const ContrastArguments& a) {
   catch_interrupts();
-  for (const adversary::Group group : {adversary::Group::pbft, adversary::Group::raft}) {
-    const auto strategy = adversary::parse_strategy(a.lie, group);
-    if (!a.lie.empty() && !strategy) throw UserError("--lie: " + strategy.error());
+  for (const adversary::ProtocolKind group : {adversary::ProtocolKind::pbft, adversary::ProtocolKind::raft}) {
+    const auto strategy = adversary::parse_strategy(a.strategy, group);
+    if (!a.strategy.empty() && !strategy) throw UserError("--lie: " + strategy.error());
   }
-  const std::vector<FaultModel> faults = a.lie.empty() ? chosen_faults(a) : std::vector<FaultModel>();
-  const Place place(a.keep);
+  const std::vector<FaultModel> faults = a.strategy.empty() ? chosen_faults(a) : std::vector<FaultModel>();
+  const WorkDirectory work_dir(a.keep);
   std::vector<Row> rows;
   try {
-    for (const FaultModel& fault : faults) rows.push_back(play(fault, place));
-    if (!a.lie.empty()) rows.push_back({tell_both(place.path(), a.lie), {"byzantine", a.lie, nullptr}});
+    for (const FaultModel& fault : faults) rows.push_back(play(fault, work_dir));
+    if (!a.strategy.empty())
+      rows.push_back({contrast_strategy(work_dir.path(), a.strategy), {"byzantine", a.strategy, nullptr}});
   } catch (const ExperimentFailed& failure) {
     if (was_interrupted()) {
       std::cerr << "breakwater: contrast: interrupted; nothing is left running\n";
@@ -183,12 +184,12 @@ int contrast(const GlobalOptions& options, const ContrastArguments& a) {
     Json json = Json::array();
     for (const Row& row : rows) {
       json.push_back({{"fault", row.fault.name},
-                      {"raft", contrast_json(row.raft, place.is_kept())},
-                      {"pbft", contrast_json(row.pbft, place.is_kept())}});
+                      {"raft", contrast_json(row.raft, work_dir.is_kept())},
+                      {"pbft", contrast_json(row.pbft, work_dir.is_kept())}});
     }
     print_json({{"rows", std::move(json)}});
   } else {
-    print_rows(rows, place);
+    print_rows(rows, work_dir);
   }
   const bool as_expected = std::ranges::all_of(rows, [](const Row& row) { return row.as_expected(); });
   return as_expected ? kDone : kRefused;
@@ -203,7 +204,7 @@ void add_contrast_command(Subcommand app, const GlobalOptions& options) {
   command.add_option("--keep", a->keep, "keep the clusters in this new directory for an audit");
   const Option only = command.add_option(
       "--only", a->only, "run one row: crash-stop, crash-recovery, partition, byzantine, raft-to-pbft, over-budget");
-  command.add_option("--lie", a->lie, "run one row, in which replica 0 plays this strategy").excludes(only);
+  command.add_option("--lie", a->strategy, "run one row, in which replica 0 plays this strategy").excludes(only);
   command.add_flag("--over-budget", a->over_budget, "also let f+1 replicas lie together, more than PBFT survives");
   command.runs([&options, a] { return contrast(options, *a); });
 }

@@ -91,23 +91,23 @@ void write_report(const std::filesystem::path& file, const HealthCheck& health_c
   const ClusterDir& cluster = health_check.cluster;
   utsname machine{};
   ::uname(&machine);
-  Json homes = Json::object();
-  for (const ReplicaId id : cluster.homes()) {
-    const std::filesystem::path home = cluster.replica_dir(id);
+  Json data_dir_ids = Json::object();
+  for (const ReplicaId id : cluster.data_dir_ids()) {
+    const std::filesystem::path data_dir = cluster.replica_dir(id);
     std::error_code no_space, no_store;
-    const std::filesystem::space_info space = std::filesystem::space(home, no_space);
-    const std::uintmax_t bytes = std::filesystem::file_size(home / "store" / "data.mdb", no_store);
+    const std::filesystem::space_info space = std::filesystem::space(data_dir, no_space);
+    const std::uintmax_t bytes = std::filesystem::file_size(data_dir / "store" / "data.mdb", no_store);
     if (no_space) continue;
-    homes[std::to_string(id.value)] = {{"free_bytes", space.available},
-                                       {"store_bytes", no_store ? Json(nullptr) : Json(bytes)},
-                                       {"log", end_of_log(home / "log")}};
+    data_dir_ids[std::to_string(id.value)] = {{"free_bytes", space.available},
+                                              {"store_bytes", no_store ? Json(nullptr) : Json(bytes)},
+                                              {"log", end_of_log(data_dir / "log")}};
   }
   const Json report = {{"version", version()},
                        {"time_s", std::time(nullptr)},
                        {"machine", std::string(machine.sysname) + " " + machine.release + " " + machine.machine},
                        {"diagnosis", diagnosis_json(health_check, diagnosis)},
                        {"status", status_json(cluster, health_check.group)},
-                       {"replicas_here", std::move(homes)},
+                       {"replicas_here", std::move(data_dir_ids)},
                        {"cluster_toml", to_toml(cluster.config)}};
   if (const auto written = write_new_file(
           file, to_bytes(report.dump(1, ' ', false, Json::error_handler_t::replace) + "\n"), cluster.dir);
@@ -121,9 +121,9 @@ int doctor(const GlobalOptions& options, const std::string& report) {
   }
   // A group may need one view change to answer.
   const ProtocolSettings protocol = open_cluster(options.cluster()).config.protocol;
-  const double patience_s = std::clamp(
+  const double timeout_s = std::clamp(
       3e-3 * static_cast<double>(std::max(protocol.view_change_timeout_ms, protocol.election_timeout_ms)), 6.0, 60.0);
-  const HealthCheck health_check = check_up(options.cluster(), options.timeout_or(patience_s));
+  const HealthCheck health_check = run_health_check(options.cluster(), options.timeout_or(timeout_s));
   const Diagnosis diagnosis = diagnose(health_check);
   if (options.json) print_json(diagnosis_json(health_check, diagnosis));
   else print_diagnosis(health_check, diagnosis);

@@ -16,8 +16,8 @@ struct EvidenceArguments {
   std::string file, roster;
 };
 
-std::expected<audit::Opened<pbft::Evidence>, std::string> read_evidence(const std::string& file, Chain& trusted) {
-  const std::expected<Bytes, std::string> bytes = read_proof_file(file, audit::kMaxEvidenceBytes + kMaxCarriedBytes);
+std::expected<audit::DecodedProof<pbft::Evidence>, std::string> read_evidence(const std::string& file, Chain& trusted) {
+  const std::expected<Bytes, std::string> bytes = read_proof_file(file, audit::kMaxEvidenceBytes + kMaxEnvelopeBytes);
   if (!bytes) return std::unexpected(bytes.error());
   return audit::open_evidence(*bytes, trusted);
 }
@@ -34,7 +34,7 @@ int verify(const GlobalOptions& options, const EvidenceArguments& arguments) {
   }
   Chain chain = config->chain();
 
-  std::expected<pbft::Conviction, std::string> judged;
+  std::expected<pbft::Conviction, std::string> conviction;
   Json json = {{"convicts", false}, {"accused", nullptr}, {"kind", nullptr}, {"why", nullptr}};
   Json statements = Json::array();
   Json public_key = nullptr;
@@ -42,28 +42,28 @@ int verify(const GlobalOptions& options, const EvidenceArguments& arguments) {
   const pbft::Evidence* const evidence = opened ? &opened->proof : nullptr;
   const bool has_ended = opened && chain.end_of(opened->chain_entry) != nullptr;
   if (opened) {
-    judged = audit::judge(*opened, chain, config->clients);
+    conviction = audit::verify(*opened, chain, config->clients);
     const Roster roster = opened->chain_entry.roster(config->roster());
     statements.push_back(statement_json(evidence->first));
     if (evidence->second) statements.push_back(statement_json(*evidence->second));
     if (const PublicKey* key = roster.key_of(evidence->first.statement.signer)) public_key = to_hex(key->view());
   } else {
-    judged = std::unexpected(opened.error());
+    conviction = std::unexpected(opened.error());
   }
-  if (judged) {
+  if (conviction) {
     json["convicts"] = true;
-    json["accused"] = judged->accused.value;
-    json["kind"] = judged->kind;
+    json["accused"] = conviction->accused.value;
+    json["kind"] = conviction->kind;
   }
-  json["why"] = judged ? judged->why : judged.error();
+  json["why"] = conviction ? conviction->why : conviction.error();
   json["configuration"] = opened ? Json(opened->chain_entry.configuration.number) : Json(nullptr);
   json["configuration_has_ended"] = opened ? Json(has_ended) : Json(nullptr);
   json["statements"] = std::move(statements);
   json["public_key"] = std::move(public_key);
   if (options.json) {
     print_json(json);
-  } else if (judged) {
-    std::cout << "convicts replica " << judged->accused.value << ": " << judged->why << "\n";
+  } else if (conviction) {
+    std::cout << "convicts replica " << conviction->accused.value << ": " << conviction->why << "\n";
     if (!chain.reconfigurations().empty()) {
       std::cout << "  in configuration " << opened->chain_entry.configuration.number
                 << (has_ended ? ", which has ended: whoever got its old keys since could have made this\n" : "\n");
@@ -73,9 +73,9 @@ int verify(const GlobalOptions& options, const EvidenceArguments& arguments) {
           << "  this verdict rests on the other keys and the settings in the roster too: they must be the group's\n";
     }
   } else {
-    std::cout << "convicts nobody: " << judged.error() << "\n";
+    std::cout << "convicts nobody: " << conviction.error() << "\n";
   }
-  return judged ? kDone : kRefused;
+  return conviction ? kDone : kRefused;
 }
 
 }  // namespace

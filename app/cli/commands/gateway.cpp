@@ -24,18 +24,18 @@ struct GatewayArguments {
   std::string listen = "127.0.0.1:8080";
   std::vector<std::string> names;
   std::string play, page;
-  std::string as, reader, office, token_file;
+  std::string as, reader, operator_client, token_file;
 };
 
 int serve_site(const GlobalOptions& options, gateway::HttpServer& server, const gateway::Site& site,
                gateway::BookingApi* booking_api = nullptr, const std::string& token_file = "") {
   const std::string url = "http://" + server.address();
-  const bool prints_token = site.stage != nullptr && !site.page_has_token;
+  const bool prints_token = site.fault_injector != nullptr && !site.page_has_token;
   const std::string dashboard = url + "/" + (prints_token ? "#token=" + site.token : "");
   if (options.json) {
     print_json({{"url", url},
                 {"board", dashboard},
-                {"token", site.stage != nullptr ? Json(site.token) : Json(nullptr)},
+                {"token", site.fault_injector != nullptr ? Json(site.token) : Json(nullptr)},
                 {"token_file", token_file.empty() ? Json(nullptr) : Json(token_file)}});
   } else {
     std::cout << "the dashboard is at " << dashboard << "\n";
@@ -74,7 +74,7 @@ int serve_group(const GlobalOptions& options, const GatewayArguments& a) {
   std::optional<gateway::BookingApi> booking_api;
   if (options.program.books()) {
     const auto token = token_file.empty() ? std::nullopt : std::optional(gateway::token_from(token_file));
-    booking_api.emplace(server, gateway::BookingApi::Options{cluster, a.as, a.reader, a.office, token,
+    booking_api.emplace(server, gateway::BookingApi::Options{cluster, a.as, a.reader, a.operator_client, token,
                                                              options.timeout_or(10), options.timeout_or(2)});
   }
   gateway::HealthProbe metrics([&] { return gateway::measure_metrics(cluster, options.timeout_or(2)); });
@@ -82,13 +82,13 @@ int serve_group(const GlobalOptions& options, const GatewayArguments& a) {
     return booking_api ? booking_api->readiness() : gateway::measure_readiness(cluster, options.timeout_or(2));
   });
   gateway::EventBuffer event_buffer;
-  const gateway::StatusPoller watcher(cluster, event_buffer);
-  std::optional<gateway::FaultInjector> stage;
-  if (cluster.config.fault_injection) stage.emplace(cluster, event_buffer);
+  const gateway::StatusPoller poller(cluster, event_buffer);
+  std::optional<gateway::FaultInjector> fault_injector;
+  if (cluster.config.fault_injection) fault_injector.emplace(cluster, event_buffer);
   return serve_site(options, server,
                     {event_buffer,
                      {{"/metrics", &metrics}, {"/readyz", &readiness}},
-                     stage ? &*stage : nullptr,
+                     fault_injector ? &*fault_injector : nullptr,
                      {a.names.begin(), a.names.end()},
                      to_hex(random_bytes(16)),
                      is_private,
@@ -103,18 +103,18 @@ std::optional<std::vector<std::string>> owner_of_store(const std::string& given)
   for (const char* inner : {"data.mdb", "store"}) {
     if (path.filename() == inner) path = path.parent_path();
   }
-  constexpr std::string_view kHome = "replica-";
+  constexpr std::string_view kDataDirPrefix = "replica-";
   const std::string name = path.filename().string();
-  if (!name.starts_with(kHome) || !std::filesystem::is_directory(path, none)) return std::nullopt;
-  return {{"--replica", name.substr(kHome.size()), "--dir", path.parent_path().string()}};
+  if (!name.starts_with(kDataDirPrefix) || !std::filesystem::is_directory(path, none)) return std::nullopt;
+  return {{"--replica", name.substr(kDataDirPrefix.size()), "--dir", path.parent_path().string()}};
 }
 
 // Another process reads the store, because a damaged one can crash its reader.
 std::unique_ptr<gateway::EventBuffer> read_recording(const std::string& given) {
   auto words = owner_of_store(given);
   if (!words) return std::make_unique<gateway::EventBuffer>(given);
-  const TemporaryDirectory place(make_temporary_directory("play"));
-  const std::filesystem::path trace = place.path() / "log";
+  const TemporaryDirectory scratch(make_temporary_directory("play"));
+  const std::filesystem::path trace = scratch.path() / "log";
   words->insert(words->begin(), {"log", "--trace", trace.string()});
   gateway::Job job(std::move(*words));
   std::optional<gateway::Job::End> end;
@@ -160,7 +160,8 @@ void add_gateway_command(Subcommand app, const GlobalOptions& options) {
                      "the desk that books; the same for all gateways of a site (default: the first one here)");
   command.add_option("--reader", a->reader,
                      "the client that follows the log (default: a reader here, or else an operator)");
-  command.add_option("--operator", a->office, "an operator: callers may then open and close voyages and suites");
+  command.add_option("--operator", a->operator_client,
+                     "an operator: callers may then open and close voyages and suites");
   command.add_option("--token-file", a->token_file, "writers need the token in this file; it is made if it is missing")
       .not_empty("name a file");
   command.add_option("--play", a->play, "show a recording instead: a file of --trace, or the directory of a replica")

@@ -18,13 +18,13 @@ namespace breakwater::cli {
 namespace {
 
 struct GroupArguments {
-  ChangeOptions wishes;
+  ChangeOptions change_options;
   std::string as, file, proposal, host;
   std::uint32_t id = 0;
   bool dry_run = false, is_lost = false;
 };
 
-void print_changed(const GlobalOptions& options, const Changed& changed) {
+void print_changed(const GlobalOptions& options, const ChangeResult& changed) {
   const Configuration& c = changed.chain_entry.configuration;
   if (options.json) {
     Json json = {{"outcome", "begun"},
@@ -46,85 +46,88 @@ void print_changed(const GlobalOptions& options, const Changed& changed) {
 
 int change(const GlobalOptions& options, const GroupArguments& a) {
   ChangeOptions nothing;
-  nothing.absent = a.wishes.absent;
-  if (a.wishes == nothing)
+  nothing.absent = a.change_options.absent;
+  if (a.change_options == nothing)
     throw UserError("say what is to change, such as --add HOST; see 'breakwater group change --help'");
-  return as_operator(options, a.as, [&](OperatorSession& console) {
-    const auto shown = [&](const PlannedChange& plan) {
-      const Configuration& present = console.chain().named(plan.ends)->configuration;
+  return as_operator(options, a.as, [&](OperatorSession& session) {
+    const auto on_plan = [&](const PlannedChange& plan) {
+      const Configuration& present = session.chain().named(plan.ends)->configuration;
       std::set<ReplicaId> asking;
-      for (const std::string& file : a.wishes.requests) asking.insert(read_member_request(file, console.cluster()).id);
-      for (const std::uint32_t id : a.wishes.replace) asking.emplace(id);
+      for (const std::string& file : a.change_options.requests)
+        asking.insert(read_member_request(file, session.cluster()).id);
+      for (const std::uint32_t id : a.change_options.replace) asking.emplace(id);
       if (!options.json) print_plan(plan, present, asking);
       else if (a.dry_run) print_json({{"outcome", "dry_run"}, {"change", plan_json(plan, present, asking)}});
       return !a.dry_run;
     };
-    if (const auto changed = change_group(console, a.wishes, shown)) print_changed(options, *changed);
+    if (const auto changed = change_group(session, a.change_options, on_plan)) print_changed(options, *changed);
   });
 }
 
-Affairs affairs_of(OperatorSession& console) {
-  if (const std::optional<GroupReport> believed = console.believed(console.timeout())) return believed->affairs;
-  throw NotDone(NotDone::Because::no_quorum, "too few replicas answered; see 'breakwater status'. Nothing was changed");
+PendingChanges pending_changes_of(OperatorSession& session) {
+  if (const std::optional<GroupReport> agreed_report = session.agreed_report(session.timeout()))
+    return agreed_report->pending_changes;
+  throw GroupCommandError(GroupCommandError::Reason::no_quorum,
+                          "too few replicas answered; see 'breakwater status'. Nothing was changed");
 }
 
-void drop(const GlobalOptions& options, OperatorSession& console, const std::optional<PlannedChange>& plan) {
+void drop(const GlobalOptions& options, OperatorSession& session, const std::optional<PlannedChange>& plan) {
   if (!plan)
     throw refused("no change is under way; configuration " +
-                  std::to_string(console.chain().latest().configuration.number) + " is in effect");
-  console.approve(DropPlan{plan->digest()});
-  if (console.chain().latest().name != plan->ends) {
-    console.save();
-    throw refused("it is too late: configuration " + std::to_string(console.cluster().config.number) +
+                  std::to_string(session.chain().latest().configuration.number) + " is in effect");
+  session.approve(DropPlan{plan->digest()});
+  if (session.chain().latest().name != plan->ends) {
+    session.save();
+    throw refused("it is too late: configuration " + std::to_string(session.cluster().config.number) +
                   " has begun meanwhile; see 'breakwater group show'");
   }
-  stop_newcomers(console.cluster(), *plan);
-  forget_change(console.cluster());
+  stop_newcomers(session.cluster(), *plan);
+  forget_change(session.cluster());
   if (options.json) print_json({{"outcome", "cancelled"}});
-  else std::cout << "the change is dropped; configuration " << console.cluster().config.number << " goes on\n";
+  else std::cout << "the change is dropped; configuration " << session.cluster().config.number << " goes on\n";
 }
 
 // Notes a plan, because the group forgets it once it is made, and the same command must then say so.
-Proposal proposal_named(const std::string& name, const Affairs& affairs, OperatorSession& console) {
+Proposal proposal_named(const std::string& name, const PendingChanges& pending_changes, OperatorSession& session) {
   std::optional<Proposal> open;
-  if (affairs.plan && short_name(*affairs.plan) == name) open = *affairs.plan;
-  for (const auto& [by, proposal] : affairs.approvals) {
+  if (pending_changes.plan && short_name(*pending_changes.plan) == name) open = *pending_changes.plan;
+  for (const auto& [by, proposal] : pending_changes.approvals) {
     if (short_name(proposal) == name) open = proposal;
   }
-  const ResumeFile note(console.cluster().dir / "approval.last", hash("proposal's name", as_bytes(name)));
+  const ResumeFile resume_file(session.cluster().dir / "approval.last", hash("proposal's name", as_bytes(name)));
   if (const auto* plan = open ? std::get_if<PlannedChange>(&*open) : nullptr) {
     Writer out;
     encode(out, *plan);
-    note.write(out.bytes());
+    resume_file.write(out.bytes());
   }
   if (open) return *open;
-  const Bytes noted = note.read();
-  Reader in(noted);
+  const Bytes saved = resume_file.read();
+  Reader in(saved);
   PlannedChange plan = decode_plan(in);
-  const std::span<const Reconfiguration> later = console.chain().after(plan.ends);
+  const std::span<const Reconfiguration> later = session.chain().after(plan.ends);
   if (in.finished() && !later.empty() && later.front().next == plan.next) return plan;
   throw refused("no proposal " + name + " is open: it has taken effect, or was dropped; see 'breakwater group show'");
 }
 
 int approve(const GlobalOptions& options, const GroupArguments& a) {
-  return as_operator(options, a.as, [&](OperatorSession& console) {
-    const Affairs affairs = affairs_of(console);
-    const Proposal proposal = proposal_named(a.proposal, affairs, console);
+  return as_operator(options, a.as, [&](OperatorSession& session) {
+    const PendingChanges pending_changes = pending_changes_of(session);
+    const Proposal proposal = proposal_named(a.proposal, pending_changes, session);
     if (const auto* dropping = std::get_if<DropPlan>(&proposal)) {
-      if (affairs.plan && affairs.plan->digest() != dropping->plan) throw refused(kAnotherCameFirst);
-      return drop(options, console, affairs.plan);
+      if (pending_changes.plan && pending_changes.plan->digest() != dropping->plan) throw refused(kSupersededMessage);
+      return drop(options, session, pending_changes.plan);
     }
     const auto* const plan = std::get_if<PlannedChange>(&proposal);
     if (plan == nullptr && !options.json) std::cout << "approving: " << describe_with_keys(proposal) << std::endl;
-    if (plan == nullptr) return print_client(options, approve_for_client(console, proposal));
-    if (!options.json && plan->ends == console.chain().latest().name) print_checked_plan(console, *plan);
-    print_changed(options, carry_out(console, *plan));
-    forget_change(console.cluster());
+    if (plan == nullptr) return print_client(options, approve_for_client(session, proposal));
+    if (!options.json && plan->ends == session.chain().latest().name) print_checked_plan(session, *plan);
+    print_changed(options, execute_plan(session, *plan));
+    forget_change(session.cluster());
   });
 }
 
 int request(const GlobalOptions& options, const GroupArguments& a) {
-  return unless_not_done(options, [&] {
+  return run_group_command(options, [&] {
     const ClusterLock lock(options.cluster());
     if (const auto possible = can_write_new_file(a.file); !possible) throw UserError(possible.error());
     const ClusterDir cluster = open_cluster(options.cluster());
@@ -164,10 +167,10 @@ void print_restore(const GlobalOptions& options, const RestorePlan& plan, bool i
 }
 
 int restore(const GlobalOptions& options, const GroupArguments& a) {
-  return unless_not_done(options, [&] {
+  return run_group_command(options, [&] {
     const std::string as = operator_name(open_cluster(options.cluster()), a.as);
-    const auto shown = [&](const RestorePlan& plan) { print_restore(options, plan, a.dry_run); };
-    const auto restored = restore_group(options.cluster(), a.file, a.wishes, as, a.dry_run, shown, std::cerr);
+    const auto on_plan = [&](const RestorePlan& plan) { print_restore(options, plan, a.dry_run); };
+    const auto restored = restore_group(options.cluster(), a.file, a.change_options, as, a.dry_run, on_plan, std::cerr);
     if (!restored) return;
     const Reconfiguration& reconfiguration = *restored;
     if (options.json)
@@ -181,7 +184,7 @@ int restore(const GlobalOptions& options, const GroupArguments& a) {
   });
 }
 
-void add_common_wishes(Subcommand command, ChangeOptions& w) {
+void add_common_change_options(Subcommand command, ChangeOptions& w) {
   command.add_option("--add", w.add, "HOST[:PORT] of one more replica").one_value_each_time();
   command.add_option("--remove", w.remove, "the id of a replica that leaves").one_value_each_time();
   command.add_option("--move", w.move, "ID=HOST[:PORT]").one_value_each_time();
@@ -202,7 +205,9 @@ void add_group_commands(Subcommand app, const GlobalOptions& options) {
     return command;
   };
   const auto add_absent = [&](Subcommand command) {
-    command.add_option("--absent", a->wishes.absent, "go on without this replica; on another host, it loses its keys")
+    command
+        .add_option("--absent", a->change_options.absent,
+                    "go on without this replica; on another host, it loses its keys")
         .one_value_each_time();
   };
   group.add_subcommand("show", "the chain of configurations, and what is under way").runs([&options] {
@@ -211,19 +216,21 @@ void add_group_commands(Subcommand app, const GlobalOptions& options) {
 
   Subcommand command =
       for_operator(group, "change", "begin the next configuration; all options together are one change");
-  add_common_wishes(command, a->wishes);
-  command.add_option("--replace", a->wishes.replace, "the id of a replica whose disk is lost").one_value_each_time();
-  command.add_option("--rotate", a->wishes.rotate, "the id of a replica that gets new keys, and keeps its store")
+  add_common_change_options(command, a->change_options);
+  command.add_option("--replace", a->change_options.replace, "the id of a replica whose disk is lost")
       .one_value_each_time();
-  command.add_option("--engine", a->wishes.engine, "pbft or raft");
-  command.add_option("--rules", a->wishes.rules, "switch to the latest rules that enough programs know")
+  command
+      .add_option("--rotate", a->change_options.rotate, "the id of a replica that gets new keys, and keeps its store")
+      .one_value_each_time();
+  command.add_option("--engine", a->change_options.engine, "pbft or raft");
+  command.add_option("--rules", a->change_options.rules, "switch to the latest rules that enough programs know")
       .one_of({"latest"});
   add_absent(command);
   command.add_flag("--dry-run", a->dry_run, "only say what the next configuration would be");
   command.runs([&options, a] { return change(options, *a); });
 
   command = for_operator(group, "lead", "make this replica the primary or leader");
-  command.add_option("ID", a->wishes.lead, "the replica").required();
+  command.add_option("ID", a->change_options.lead, "the replica").required();
   add_absent(command);
   command.runs([&options, a] { return change(options, *a); });
 
@@ -233,7 +240,7 @@ void add_group_commands(Subcommand app, const GlobalOptions& options) {
 
   for_operator(group, "cancel", "drop a change that is approved, but not made").runs([&options, a] {
     return as_operator(options, a->as,
-                       [&](OperatorSession& console) { drop(options, console, affairs_of(console).plan); });
+                       [&](OperatorSession& session) { drop(options, session, pending_changes_of(session).plan); });
   });
 
   command = group.add_subcommand("request",
@@ -248,7 +255,7 @@ void add_group_commands(Subcommand app, const GlobalOptions& options) {
   command = for_operator(group, "restore",
                          "after a disaster: give up the present configuration, and begin from a checkpoint");
   command.add_option("FILE", a->file, "from 'store export'").required();
-  add_common_wishes(command, a->wishes);
+  add_common_change_options(command, a->change_options);
   command.add_flag("--dry-run", a->dry_run, "only say what you would sign");
   command.runs([&options, a] { return restore(options, *a); });
 
@@ -257,7 +264,7 @@ void add_group_commands(Subcommand app, const GlobalOptions& options) {
   command.add_option("--id", a->id, "the replica whose store is lost").required();
   add_absent(command);
   command.runs([&options, a] {
-    a->wishes.replace = {a->id};
+    a->change_options.replace = {a->id};
     return change(options, *a);
   });
 }

@@ -16,7 +16,7 @@ namespace {
 struct GroupView {
   Chain chain;
   const Clients& clients;
-  Affairs affairs;
+  PendingChanges pending_changes;
   GroupReports reports;
 
   std::string_view role_of(const Member& member) const {
@@ -27,7 +27,7 @@ struct GroupView {
   // Each proposal once, with the operators that approved it.
   std::map<std::string, std::pair<Proposal, std::vector<std::string>>> proposals() const {
     std::map<std::string, std::pair<Proposal, std::vector<std::string>>> all;
-    for (const auto& [by, proposal] : affairs.approvals) {
+    for (const auto& [by, proposal] : pending_changes.approvals) {
       all.try_emplace(short_name(proposal), proposal, std::vector<std::string>())
           .first->second.second.push_back(clients.at(by).name);
     }
@@ -35,10 +35,11 @@ struct GroupView {
   }
 };
 
-Json pending_json(OperatorSession& console, const GroupView& view) {
-  if (!view.affairs.plan && view.affairs.approvals.empty()) return nullptr;
-  Json json = {{"change", view.affairs.plan ? checked_plan_json(console, *view.affairs.plan) : Json(nullptr)},
-               {"proposals", Json::array()}};
+Json pending_json(OperatorSession& session, const GroupView& view) {
+  if (!view.pending_changes.plan && view.pending_changes.approvals.empty()) return nullptr;
+  Json json = {
+      {"change", view.pending_changes.plan ? checked_plan_json(session, *view.pending_changes.plan) : Json(nullptr)},
+      {"proposals", Json::array()}};
   for (const auto& [name, open] : view.proposals()) {
     const auto* const plan = std::get_if<PlannedChange>(&open.first);
     const std::optional<PublicKeys> keys = client_keys_in(open.first);
@@ -46,12 +47,12 @@ Json pending_json(OperatorSession& console, const GroupView& view) {
                                  {"what", describe(open.first)},
                                  {"fingerprint", keys ? Json(fingerprint(*keys)) : Json(nullptr)},
                                  {"approved_by", open.second},
-                                 {"change", plan != nullptr ? checked_plan_json(console, *plan) : Json(nullptr)}});
+                                 {"change", plan != nullptr ? checked_plan_json(session, *plan) : Json(nullptr)}});
   }
   return json;
 }
 
-Json group_json(OperatorSession& console, const GroupView& view) {
+Json group_json(OperatorSession& session, const GroupView& view) {
   Json configurations = Json::array();
   for (const ChainEntry& chain_entry : view.chain.entries()) {
     const Reconfiguration* const end = view.chain.end_of(chain_entry);
@@ -59,7 +60,7 @@ Json group_json(OperatorSession& console, const GroupView& view) {
     json["name"] = to_hex(chain_entry.name.view());
     json["from"] = chain_entry.base.value + 1;
     json["to"] = end != nullptr ? Json(end->slot.value) : Json(nullptr);
-    json["ended_by_restore"] = end != nullptr && end->is_break;
+    json["ended_by_restore"] = end != nullptr && end->is_restore;
     json["members"] = Json::array();
     for (const auto& [id, member] : chain_entry.configuration.replicas)
       json["members"].push_back(member_json(member, view.role_of(member)));
@@ -67,10 +68,10 @@ Json group_json(OperatorSession& console, const GroupView& view) {
   }
   return {{"configurations", std::move(configurations)},
           {"clients", clients_json(view.clients)},
-          {"pending", pending_json(console, view)}};
+          {"pending", pending_json(session, view)}};
 }
 
-void print_group(OperatorSession& console, const GroupView& view) {
+void print_group(OperatorSession& session, const GroupView& view) {
   for (const ChainEntry& chain_entry : view.chain.entries()) {
     const Reconfiguration* const end = view.chain.end_of(chain_entry);
     const std::string slots = std::to_string(chain_entry.base.value + 1) +
@@ -78,7 +79,7 @@ void print_group(OperatorSession& console, const GroupView& view) {
     std::cout << "configuration " << std::left << std::setw(3) << chain_entry.configuration.number
               << to_hex(chain_entry.name.view().first(4)) << "  slots " << std::setw(16) << slots << " "
               << summary(chain_entry.configuration) << "\n";
-    if (end != nullptr && end->is_break)
+    if (end != nullptr && end->is_restore)
       std::cout << "  operators restored the group from checkpoint " << end->slot.value << "\n";
   }
   const Configuration& present = view.chain.latest().configuration;
@@ -92,16 +93,16 @@ void print_group(OperatorSession& console, const GroupView& view) {
   const auto revoked = std::ranges::count_if(view.clients, [](const auto& client) { return client.second.is_revoked; });
   std::cout << std::ssize(view.clients) - revoked << " clients, " << revoked << " revoked; operators_needed is "
             << present.protocol.operators_needed << "\n";
-  if (view.affairs.plan) {
-    std::cout << "\nA change is approved, but not made. 'breakwater group approve " << short_name(*view.affairs.plan)
-              << "' goes on; 'breakwater group cancel' drops it.\n";
-    print_checked_plan(console, *view.affairs.plan);
+  if (view.pending_changes.plan) {
+    std::cout << "\nA change is approved, but not made. 'breakwater group approve "
+              << short_name(*view.pending_changes.plan) << "' goes on; 'breakwater group cancel' drops it.\n";
+    print_checked_plan(session, *view.pending_changes.plan);
   }
   for (const auto& [name, open] : view.proposals()) {
     std::cout << "\nProposal " << name << ": " << describe_with_keys(open.first) << "; approved by";
     for (const std::string& by : open.second) std::cout << " " << by;
     std::cout << "\n";
-    if (const auto* plan = std::get_if<PlannedChange>(&open.first)) print_checked_plan(console, *plan);
+    if (const auto* plan = std::get_if<PlannedChange>(&open.first)) print_checked_plan(session, *plan);
   }
 }
 
@@ -111,30 +112,30 @@ int show_group(const GlobalOptions& options, bool only_clients) {
   const ClusterDir cluster = open_cluster(options.cluster());
   // Members tell their next keys only to an operator.
   const std::optional<std::string> an_operator =
-      client_here(cluster.dir, cluster.config.clients, ClientRole::operator_role);
-  OperatorSession console(cluster, an_operator ? *an_operator : asking_client(cluster), options.timeout_or(3),
+      local_client_name(cluster.dir, cluster.config.clients, ClientRole::operator_role);
+  OperatorSession session(cluster, an_operator ? *an_operator : asking_client(cluster), options.timeout_or(3),
                           std::cerr);
   GroupReports reports;
-  const std::optional<GroupReport> believed = console.believed(console.timeout(), &reports);
-  console.save();
-  if (!believed) {
+  const std::optional<GroupReport> agreed_report = session.agreed_report(session.timeout(), &reports);
+  session.save();
+  if (!agreed_report) {
     std::cerr << "breakwater: too few replicas answered, so this is only what cluster.toml knows\n";
-    if (const auto why = reports.empty() ? why_unheard(console) : std::nullopt)
+    if (const auto why = reports.empty() ? explain_no_answer(session) : std::nullopt)
       std::cerr << "breakwater: " << *why << "\n";
   }
-  const GroupView view{console.chain(), console.cluster().config.clients, believed ? believed->affairs : Affairs(),
-                       reports};
+  const GroupView view{session.chain(), session.cluster().config.clients,
+                       agreed_report ? agreed_report->pending_changes : PendingChanges(), reports};
   if (options.json) {
-    print_json(only_clients ? Json{{"clients", clients_json(view.clients)}} : group_json(console, view));
+    print_json(only_clients ? Json{{"clients", clients_json(view.clients)}} : group_json(session, view));
   } else if (only_clients) {
     for (const auto& [id, client] : view.clients) {
       std::cout << std::right << std::setw(5) << id.value << "  " << std::left << std::setw(20) << client.name << " "
                 << name_of(client.role) << (client.is_revoked ? ", revoked" : "") << "\n";
     }
   } else {
-    print_group(console, view);
+    print_group(session, view);
   }
-  return believed || is_stopped(cluster) ? kDone : kUnknown;
+  return agreed_report || is_stopped(cluster) ? kDone : kUnknown;
 }
 
 }  // namespace breakwater::cli

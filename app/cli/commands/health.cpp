@@ -14,7 +14,7 @@ namespace {
 
 // A directory without a process counts only for a member. Others have left the group, or wait to be started.
 std::set<ReplicaId> replicas_here(const ClusterDir& cluster) {
-  std::set<ReplicaId> ids = cluster.homes();
+  std::set<ReplicaId> ids = cluster.data_dir_ids();
   std::erase_if(ids, [&](ReplicaId id) {
     return !running_replica(cluster.dir, id.value) &&
            (cluster.config.member(id) == nullptr || !std::filesystem::exists(cluster.replica_dir(id)));
@@ -34,10 +34,11 @@ int check_health(const GlobalOptions& options, std::optional<std::uint32_t> only
     const Health silent{false,
                         pid ? "its process runs, but does not answer: it is starting, or it hangs" : "it does not run"};
     const Health health = pid ? ask_health(*pid, options.timeout_or(3)).value_or(silent) : silent;
-    are_well = are_well && health.is_well;
-    replicas.push_back({{"id", id.value}, {"well", health.is_well}, {"says", health.line}});
+    are_well = are_well && health.is_healthy;
+    replicas.push_back({{"id", id.value}, {"well", health.is_healthy}, {"says", health.line}});
     if (!options.json)
-      std::cout << "replica " << id.value << (health.is_well ? " is well: " : " is NOT WELL: ") << health.line << "\n";
+      std::cout << "replica " << id.value << (health.is_healthy ? " is well: " : " is NOT WELL: ") << health.line
+                << "\n";
   }
   if (options.json) print_json({{"well", are_well}, {"replicas", std::move(replicas)}});
   return are_well ? kDone : kRefused;

@@ -18,12 +18,12 @@ void print_steps_for_hosts(const ClusterDir& cluster) {
   const std::string install = "    install -o breakwater -g breakwater ";
   std::cout << "\nInstall the package on every host. Then, as root:\n";
   for (const auto& [id, member] : cluster.config.replicas) {
-    const std::string home = "replica-" + std::to_string(id.value);
+    const std::string data_dir = "replica-" + std::to_string(id.value);
     std::cout << "\n  on " << member.host << ": open TCP port " << member.replica_port << " to the other replicas, and "
-              << member.client_port << " to clients.\n  Copy cluster.toml and " << home << "/ there, and run:\n"
+              << member.client_port << " to clients.\n  Copy cluster.toml and " << data_dir << "/ there, and run:\n"
               << install << "-m 0640 cluster.toml /var/lib/breakwater/\n"
-              << install << "-m 0700 -d /var/lib/breakwater/" << home << "\n"
-              << install << "-m 0600 " << home << "/key /var/lib/breakwater/" << home << "/\n"
+              << install << "-m 0700 -d /var/lib/breakwater/" << data_dir << "\n"
+              << install << "-m 0600 " << data_dir << "/key /var/lib/breakwater/" << data_dir << "/\n"
               << "    systemctl enable --now breakwater-replica@" << id.value << "\n";
   }
   std::cout << "\nStart all replicas at about the same time: one that joins late counts as failed.\n"

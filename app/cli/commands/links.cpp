@@ -61,29 +61,29 @@ std::string link_in_words(const LinkFault& fault) {
 int links(const GlobalOptions& options, const LinksArguments& a) {
   const LinkFault fault{a.delay_ms, a.jitter_ms, parse_loss(a.loss)};
   const ClusterDir cluster = open_cluster(options.cluster());
-  std::set<ReplicaId> deaf;
+  std::set<ReplicaId> unconfirmed;
   std::string which = "all links";
   if (a.between.empty()) {
-    deaf = set_links(cluster, fault, options.timeout_or(5));
+    unconfirmed = set_links(cluster, fault, options.timeout_or(5));
   } else {
     const auto [one, other] = parse_between(a.between, cluster);
     which = "the links between " + side_in_words(one) + " and " + side_in_words(other);
-    deaf = set_links(cluster, one, other, fault, options.timeout_or(5));
+    unconfirmed = set_links(cluster, one, other, fault, options.timeout_or(5));
   }
   if (options.json) {
     Json silent = Json::array();
-    for (const ReplicaId id : deaf) silent.push_back(id.value);
+    for (const ReplicaId id : unconfirmed) silent.push_back(id.value);
     print_json({{"between", a.between.empty() ? Json(nullptr) : Json(a.between)},
                 {"delay_ms", fault.delay_ms},
                 {"jitter_ms", fault.jitter_ms},
                 {"loss", static_cast<double>(fault.loss_ppm) / LinkFault::kAllLost},
                 {"not_told", std::move(silent)}});
-  } else if (deaf.empty()) {
+  } else if (unconfirmed.empty()) {
     std::cout << which << " are " << link_in_words(fault) << "\n";
   } else {
-    std::cout << "replica " << listed(deaf) << " did not confirm the change in time\n";
+    std::cout << "replica " << listed(unconfirmed) << " did not confirm the change in time\n";
   }
-  return deaf.empty() ? kDone : kUnknown;
+  return unconfirmed.empty() ? kDone : kUnknown;
 }
 
 }  // namespace
@@ -103,8 +103,8 @@ void add_links_command(Subcommand app, const GlobalOptions& options) {
   Subcommand command = app.add_subcommand(
       "links", "slow down or cut the links of running replicas; without options, heal them (fault injection)");
   const auto a = std::make_shared<LinksArguments>();
-  command.add_option("--delay-ms", a->delay_ms, "in each direction").range(0, LinkFault::kLongestMs);
-  command.add_option("--jitter-ms", a->jitter_ms, "up to this much more, at random").range(0, LinkFault::kLongestMs);
+  command.add_option("--delay-ms", a->delay_ms, "in each direction").range(0, LinkFault::kMaxDelayMs);
+  command.add_option("--jitter-ms", a->jitter_ms, "up to this much more, at random").range(0, LinkFault::kMaxDelayMs);
   command.add_option("--loss", a->loss, "the share of messages that is lost, such as 0.01 or 1%; 1 cuts the links");
   command
       .add_option(

@@ -71,7 +71,7 @@ Json results_json(const Answers& answers, const Program& program) {
 Json slot_json(const audit::HistorySlot& history, const ClusterConfig& config, const Program& program) {
   const bool is_signed = history.period.signatures.has_value();
   const audit::DecidedSlot& slot = history.slot;
-  const bool is_proven = is_signed && history.standing != audit::Standing::unproven;
+  const bool is_proven = is_signed && history.validity != audit::SlotValidity::unproven;
   Json commands = commands_json(slot, program);
   for (Json& command : commands) {
     const auto client = config.clients.find(ClientId(command["client"].get<std::uint32_t>()));
@@ -88,7 +88,7 @@ Json slot_json(const audit::HistorySlot& history, const ClusterConfig& config, c
           {"commands", std::move(commands)},
           {"results", results_json(history.answers, program)},
           {"signers", std::move(signers)},
-          {"forged", history.standing == audit::Standing::forged},
+          {"forged", history.validity == audit::SlotValidity::forged},
           {"proven", is_signed ? Json(is_proven) : Json(nullptr)}};
 }
 
@@ -156,7 +156,7 @@ int log(const GlobalOptions& options, const LogArguments& arguments) {
     throw UserError("replica " + std::to_string(id.value) + " has no store in " + cluster.replica_dir(id).string() +
                     "; start it first, or run this on its host");
   }
-  audit::Group group = audit_group(cluster.config, file->store(), options.program);
+  audit::AuditedGroup group = audit_group(cluster.config, file->store(), options.program);
   if (!cluster.config.bench.warning().empty()) group.ignore_signatures();  // made without signatures
   bool first = true;
   if (!arguments.trace.empty()) {
@@ -176,8 +176,8 @@ int log(const GlobalOptions& options, const LogArguments& arguments) {
   bool has_past = false;
   audit::walk_history(file->store(), group, signatures, findings, [&](const audit::HistorySlot& history) {
     const SequenceNumber n = history.slot.sequence;
-    has_past |= history.is_past;
-    if (history.is_past) return true;
+    has_past |= history.is_superseded;
+    if (history.is_superseded) return true;
     if (!begins) begins = n;
     if ((arguments.to && n.value > *arguments.to) || (last && n != last->next())) return false;
     last = n;
@@ -219,7 +219,7 @@ void add_log_command(Subcommand app, const GlobalOptions& options) {
   command.add_option("--to", a->to, "last slot");
   command.add_option("--trace", a->trace, "write the slots as events to this file, for 'gateway --play'");
   command.runs([&options, a] {
-    go_on_apart();
+    continue_in_child_process();
     return log(options, *a);
   });
 }

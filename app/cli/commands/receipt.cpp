@@ -18,10 +18,10 @@ struct ReceiptArguments {
   std::string file, roster;
 };
 
-using OpenedReceipt = audit::Opened<Receipt>;
+using OpenedReceipt = audit::DecodedProof<Receipt>;
 
 std::expected<OpenedReceipt, std::string> read_receipt(const std::string& file, Chain& trusted) {
-  const std::expected<Bytes, std::string> bytes = read_proof_file(file, kMaxReceiptBytes + kMaxCarriedBytes);
+  const std::expected<Bytes, std::string> bytes = read_proof_file(file, kMaxReceiptBytes + kMaxEnvelopeBytes);
   if (!bytes) return std::unexpected(bytes.error());
   return audit::open_receipt(*bytes, trusted);
 }
@@ -117,8 +117,8 @@ int verify(const GlobalOptions& options, const ReceiptArguments& arguments) {
   std::string why_not = receipt ? "" : receipt.error();
   std::optional<std::vector<Line>> lines;
   if (receipt) {
-    const auto judged = audit::judge(*receipt, chain);
-    if (!judged) why_not = judged.error();
+    const auto verified = audit::verify(*receipt, chain);
+    if (!verified) why_not = verified.error();
     else if (lines = lines_of(receipt->proof, options.program); !lines)
       why_not = "its outcome is in a form that this program does not know";
     if (const std::string warning = config->bench.warning(); !warning.empty()) {

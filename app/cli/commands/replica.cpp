@@ -22,15 +22,15 @@ struct ReplicaArguments {
 // A learner that is no member speaks as a reader. On a machine with an operator's key, that reader is added first.
 SecretKeys reader_keys(const GlobalOptions& options, std::string name) {
   if (name.empty())
-    name =
-        client_here(options.cluster(), open_cluster(options.cluster()).config.clients, ClientRole::reader).value_or("");
+    name = local_client_name(options.cluster(), open_cluster(options.cluster()).config.clients, ClientRole::reader)
+               .value_or("");
   if (name.empty()) {
     name = "learner-" + to_hex(random_bytes(3));
     const ClusterDir cluster = open_cluster(options.cluster());
     try {
-      OperatorSession console(cluster, operator_name(cluster, ""), options.timeout_or(30), std::cerr);
-      add_client(console, name, ClientRole::reader, "");
-    } catch (const std::runtime_error& failure) {  // NotDone or UserError
+      OperatorSession session(cluster, operator_name(cluster, ""), options.timeout_or(30), std::cerr);
+      add_client(session, name, ClientRole::reader, "");
+    } catch (const std::runtime_error& failure) {  // GroupCommandError or UserError
       throw UserError(
           "a learner needs the key of a reader, from 'breakwater client add NAME --role reader', and none could be "
           "added: " +

@@ -6,7 +6,7 @@
 #include "app/cli/booking_request.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/output.hpp"
-#include "app/cli/receipt_keeper.hpp"
+#include "app/cli/receipt_writer.hpp"
 #include "core/printable.hpp"
 #include "replica/reconfig/commands.hpp"
 
@@ -23,13 +23,13 @@ int send_text(const GlobalOptions& options, const SendArguments& a) {
     throw UserError("a command is text of 1 to " + std::to_string(kMaxCommandBytes) + " bytes");
   const ClusterDir cluster = open_cluster(options.cluster());
   catch_interrupts();
-  std::optional<ReceiptKeeper> receipt;
+  std::optional<ReceiptWriter> receipt;
   if (!a.receipt.empty()) receipt.emplace(cluster, a.receipt);
   ClusterClient client(cluster, a.as, nullptr, ClusterClient::kOne);
   if (receipt) receipt->ask(client);
-  const Awaited awaited = send_and_wait(cluster, client, to_bytes(a.text), options.timeout_or(30));
-  const std::optional<Outcome>& outcome = awaited.outcome;
-  const bool is_sent = awaited.is_sent();
+  const SendResult send_result = send_and_wait(cluster, client, to_bytes(a.text), options.timeout_or(30));
+  const std::optional<Outcome>& outcome = send_result.outcome;
+  const bool is_sent = send_result.is_sent();
   if (!outcome || outcome->status != ReplyStatus::executed || outcome->results.size() != 1) {
     if (options.json)
       print_json({{"outcome", "unknown"}, {"sequence", nullptr}, {"result", nullptr}, {"sent", is_sent}});
@@ -42,7 +42,7 @@ int send_text(const GlobalOptions& options, const SendArguments& a) {
     print_json({{"outcome", "executed"}, {"sequence", outcome->sequence.value}, {"result", result}, {"sent", true}});
   else std::cout << printable(result) << "\n";
   if (!receipt) return kDone;
-  receipt->keep(*outcome, client.chain());
+  receipt->save(*outcome, client.chain());
   return receipt->report(options, kDone);
 }
 

@@ -57,7 +57,7 @@ std::string replicas_of(const SimArguments& a) {
 }
 
 // "ID=STRATEGY", as `start --byzantine` takes it. The caller guarantees that the engine and the size are known.
-void add_liar(sim::PlanOptions& options, const std::string& item) {
+void add_byzantine(sim::PlanOptions& options, const std::string& item) {
   const std::size_t equals = item.find('=');
   const std::string id = item.substr(0, equals);
   const std::uint32_t smallest = options.engine == sim::Engines::raft ? 3 : 4;
@@ -67,8 +67,8 @@ void add_liar(sim::PlanOptions& options, const std::string& item) {
                     std::to_string(replicas - 1));
   }
   const bool raft = options.engine == sim::Engines::raft;
-  const auto strategy =
-      adversary::parse_strategy(item.substr(equals + 1), raft ? adversary::Group::raft : adversary::Group::pbft);
+  const auto strategy = adversary::parse_strategy(item.substr(equals + 1),
+                                                  raft ? adversary::ProtocolKind::raft : adversary::ProtocolKind::pbft);
   if (!strategy) throw UserError("--byzantine: " + strategy.error());
   options.byzantine[static_cast<std::uint32_t>(id[0] - '0')] = strategy->text;
 }
@@ -100,16 +100,16 @@ sim::PlanOptions plan_options(const SimArguments& a, const Program& program) {
         "--profile reconfig has four PBFT replicas and its own liar; leave out --engine, --replicas and "
         "--byzantine");
   }
-  for (const std::string& item : a.byzantine) add_liar(options, item);
+  for (const std::string& item : a.byzantine) add_byzantine(options, item);
   return options;
 }
 
 std::string rerun_command(const SimArguments& a, std::uint64_t seed) {
   const std::string engine = a.engine == "pbft" ? "" : " --engine " + a.engine;
-  std::string liars;
-  for (const std::string& item : a.byzantine) liars += " --byzantine " + item;
+  std::string byzantine_flags;
+  for (const std::string& item : a.byzantine) byzantine_flags += " --byzantine " + item;
   return "breakwater sim" + engine + " --replicas " + replicas_of(a) + " --commands " + std::to_string(a.commands) +
-         " --profile " + a.profile + liars + " --seed " + std::to_string(seed);
+         " --profile " + a.profile + byzantine_flags + " --seed " + std::to_string(seed);
 }
 
 void show_violation(const SimArguments& a, const sim::FailedSeed& failure) {

@@ -22,7 +22,7 @@ struct StartArguments {
 };
 
 // Parses items such as "0=equivocate:from=20", which makes replica 0 lie. Runs before anything is started.
-std::map<ReplicaId, std::string> liars(const ClusterDir& cluster, const std::vector<std::string>& given) {
+std::map<ReplicaId, std::string> parse_byzantine(const ClusterDir& cluster, const std::vector<std::string>& given) {
   std::map<ReplicaId, std::string> out;
   for (const std::string& item : given) {
     const std::size_t equals = item.find('=');
@@ -48,8 +48,8 @@ std::map<ReplicaId, std::string> liars(const ClusterDir& cluster, const std::vec
 }
 
 // Throws UserError if the options contradict the existing cluster, which `start` never changes.
-void expect_as_made(const ClusterDir& cluster, const InitArguments& wanted) {
-  const std::string options = contradicted(wanted, cluster.config);
+void expect_matching_options(const ClusterDir& cluster, const InitArguments& wanted) {
+  const std::string options = conflicting_options(wanted, cluster.config);
   if (options.empty()) return;
   throw UserError(cluster.dir.string() + " is a " + cluster.config.engine + " group of " +
                   std::to_string(cluster.config.replicas.size()) + " already, made with another " + options +
@@ -68,8 +68,8 @@ int start(const GlobalOptions& options, const StartArguments& arguments) {
     }
   }
   const ClusterDir cluster = open_cluster(options.cluster());
-  expect_as_made(cluster, arguments.init);
-  const std::map<ReplicaId, std::string> byzantine = liars(cluster, arguments.byzantine);
+  expect_matching_options(cluster, arguments.init);
+  const std::map<ReplicaId, std::string> byzantine = parse_byzantine(cluster, arguments.byzantine);
   catch_interrupts();
   FileLock lock(cluster.dir / "start.lock");  // two commands would each start some replicas, and miss the rest
   const auto deadline = ClientProxy::Clock::now() + options.timeout_or(30);
@@ -79,12 +79,13 @@ int start(const GlobalOptions& options, const StartArguments& arguments) {
     std::this_thread::sleep_for(std::chrono::milliseconds(20));
   }
   StartedReplicas started(cluster, byzantine);
-  std::vector<std::string> falls;
-  const bool ready = wait_for_quorum(cluster, started, options.timeout_or(30 + seconds_to_read_stores(cluster)), falls);
-  if (ready) wait_for_the_rest(cluster, started, falls);
+  std::vector<std::string> exit_messages;
+  const bool ready =
+      wait_for_quorum(cluster, started, options.timeout_or(30 + seconds_to_read_stores(cluster)), exit_messages);
+  if (ready) wait_for_remaining_replicas(cluster, started, exit_messages);
   lock.release();
-  for (const ReplicaId id : started.fallen()) falls.push_back(started.describe_fall(id));
-  for (const std::string& fall : falls) std::cerr << "breakwater: " << fall << "\n";
+  for (const ReplicaId id : started.reap_exited()) exit_messages.push_back(started.describe_exit(id));
+  for (const std::string& message : exit_messages) std::cerr << "breakwater: " << message << "\n";
   if (!ready) {
     if (!arguments.detach || was_interrupted()) started.stop();
     if (was_interrupted()) {
@@ -99,13 +100,13 @@ int start(const GlobalOptions& options, const StartArguments& arguments) {
   } else {
     std::cout << "ready" << std::endl;
   }
-  if (arguments.detach) return falls.empty() ? kDone : kUserError;
+  if (arguments.detach) return exit_messages.empty() ? kDone : kUserError;
   // If the reader of "ready" is gone, nobody else would stop the replicas.
-  for (std::uint64_t look = 0; !was_interrupted() && std::cout; ++look) {
-    for (const ReplicaId id : started.fallen()) std::cerr << "breakwater: " << started.describe_fall(id) << "\n";
+  for (std::uint64_t round = 0; !was_interrupted() && std::cout; ++round) {
+    for (const ReplicaId id : started.reap_exited()) std::cerr << "breakwater: " << started.describe_exit(id) << "\n";
     if (started.count() == 0) started.adopt_restarted();
     if (started.count() == 0) return started.has_failure() ? kUserError : kDone;
-    if (look % 10 == 0) started.adopt_restarted();  // this reads all of /proc
+    if (round % 10 == 0) started.adopt_restarted();  // this reads all of /proc
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
   }
   started.adopt_restarted();

@@ -20,7 +20,7 @@ struct StatusArguments {
   bool watch = false, wait = false;
 };
 
-struct Look {
+struct StatusSnapshot {
   ClusterDir cluster;
   GroupStatus group;
 
@@ -28,37 +28,38 @@ struct Look {
 };
 
 // It reads cluster.toml each time, because the keys may have changed.
-Look look_at_group(const GlobalOptions& options, std::chrono::milliseconds timeout) {
-  Look look{open_cluster(options.cluster()), {}};
-  look.group = ask_group(look.cluster, timeout, true);
-  if (look.group.later) look.cluster.config.move_to(*look.group.later);
-  return look;
+StatusSnapshot poll_group(const GlobalOptions& options, std::chrono::milliseconds timeout) {
+  StatusSnapshot snapshot{open_cluster(options.cluster()), {}};
+  snapshot.group = ask_group(snapshot.cluster, timeout, true);
+  if (snapshot.group.later) snapshot.cluster.config.move_to(*snapshot.group.later);
+  return snapshot;
 }
 
-void print_look(const GlobalOptions& options, const Look& look) {
-  if (options.json) print_json(status_json(look.cluster, look.group));
-  else print_status(std::cout, look.cluster, look.group);
+void print_snapshot(const GlobalOptions& options, const StatusSnapshot& snapshot) {
+  if (options.json) print_json(status_json(snapshot.cluster, snapshot.group));
+  else print_status(std::cout, snapshot.cluster, snapshot.group);
 }
 
 // Under load the replicas are never at one slot. So each must reach what the group had decided at an earlier look.
-int wait_until_level(const GlobalOptions& options) {
-  constexpr std::chrono::milliseconds kLongestLook{3000}, kPause{100};
+int wait_until_in_sync(const GlobalOptions& options) {
+  constexpr std::chrono::milliseconds kPollTimeout{3000}, kPause{100};
   const auto deadline = ClientProxy::Clock::now() + options.timeout_or(60);
   std::optional<SequenceNumber> mark;
   for (;; std::this_thread::sleep_for(kPause)) {
-    const Look look = look_at_group(options, std::min(kLongestLook, options.timeout_or(60)));
-    const Quorums quorums = look.cluster.quorums();
-    const bool all_vote = look.group.quorum_healthy && look.group.voting().size() == quorums.n;
-    const bool is_level = all_vote && mark && std::ranges::all_of(look.group.reports, [&](const auto& report) {
-                            return report.second.executed >= *mark;
-                          });
-    if (is_level || ClientProxy::Clock::now() >= deadline) {
-      print_look(options, look);
-      if (!is_level)
-        std::cerr << "breakwater: the group is not level yet; see " << command_for(look.cluster.dir, "doctor") << "\n";
-      return is_level ? kDone : kUnknown;
+    const StatusSnapshot snapshot = poll_group(options, std::min(kPollTimeout, options.timeout_or(60)));
+    const Quorums quorums = snapshot.cluster.quorums();
+    const bool all_vote = snapshot.group.quorum_healthy && snapshot.group.voting().size() == quorums.n;
+    const bool is_in_sync = all_vote && mark && std::ranges::all_of(snapshot.group.reports, [&](const auto& report) {
+                              return report.second.executed >= *mark;
+                            });
+    if (is_in_sync || ClientProxy::Clock::now() >= deadline) {
+      print_snapshot(options, snapshot);
+      if (!is_in_sync)
+        std::cerr << "breakwater: the group is not level yet; see " << command_for(snapshot.cluster.dir, "doctor")
+                  << "\n";
+      return is_in_sync ? kDone : kUnknown;
     }
-    mark = all_vote ? std::optional(look.group.reached(quorums, &StatusReport::chosen)) : std::nullopt;
+    mark = all_vote ? std::optional(snapshot.group.reached(quorums, &StatusReport::chosen)) : std::nullopt;
   }
 }
 
@@ -71,8 +72,8 @@ std::string time_of_day() {
 }
 
 // Draws over the last picture without clearing it first, so that nothing flickers. It shows what fits the window.
-void draw_over(const std::string& picture, const winsize& window) {
-  std::istringstream lines(picture);
+void redraw(const std::string& frame, const winsize& window) {
+  std::istringstream lines(frame);
   std::string out = "\033[H";
   std::size_t rows = 0;
   for (std::string line; std::getline(lines, line);) {
@@ -87,20 +88,20 @@ void draw_over(const std::string& picture, const winsize& window) {
 int watch_group(const GlobalOptions& options) {
   StatusHistory history;
   for (;; std::this_thread::sleep_for(std::chrono::seconds(1))) {
-    const Look look = look_at_group(options, options.timeout_or(1));
+    const StatusSnapshot snapshot = poll_group(options, options.timeout_or(1));
     if (options.json) {
-      print_look(options, look);
+      print_snapshot(options, snapshot);
     } else {
-      history.add(look.cluster, look.group, ClientProxy::Clock::now(), time_of_day());
-      std::ostringstream picture;
-      picture << time_of_day() << "  " << look.cluster.dir.string() << "\n";
-      print_status(picture, look.cluster, look.group);
-      history.print(picture);
+      history.add(snapshot.cluster, snapshot.group, ClientProxy::Clock::now(), time_of_day());
+      std::ostringstream frame;
+      frame << time_of_day() << "  " << snapshot.cluster.dir.string() << "\n";
+      print_status(frame, snapshot.cluster, snapshot.group);
+      history.print(frame);
       winsize window{};
-      if (::ioctl(STDOUT_FILENO, TIOCGWINSZ, &window) == 0) draw_over(picture.str(), window);
-      else std::cout << picture.str() << "\n";
+      if (::ioctl(STDOUT_FILENO, TIOCGWINSZ, &window) == 0) redraw(frame.str(), window);
+      else std::cout << frame.str() << "\n";
     }
-    if (!std::cout.flush()) return look.exit_code();  // the reader of the output is gone
+    if (!std::cout.flush()) return snapshot.exit_code();  // the reader of the output is gone
   }
 }
 
@@ -114,10 +115,10 @@ void add_status_command(Subcommand app, const GlobalOptions& options) {
   command.runs([&options, a]() -> int {
     if (a->watch && a->wait) throw UserError("--watch never ends, so it cannot --wait; give one of them");
     if (a->watch) return watch_group(options);
-    if (a->wait) return wait_until_level(options);
-    const Look look = look_at_group(options, options.timeout_or(3));
-    print_look(options, look);
-    return look.exit_code();
+    if (a->wait) return wait_until_in_sync(options);
+    const StatusSnapshot snapshot = poll_group(options, options.timeout_or(3));
+    print_snapshot(options, snapshot);
+    return snapshot.exit_code();
   });
 }
 

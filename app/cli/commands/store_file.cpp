@@ -33,7 +33,7 @@ std::string described(const CheckpointFile& file) {
                      " leaves, root " + to_hex(file.root.view()).substr(0, 16);
   if (const Reconfiguration* const reconfiguration = file.reconfiguration()) {
     text += ", with which configuration " + std::to_string(reconfiguration->next.number) + " began";
-    if (reconfiguration->is_break) return text + " after a restore";
+    if (reconfiguration->is_restore) return text + " after a restore";
   } else if (!file.certificate) {
     return text + "; unsigned: its configuration's replicas sign nothing, so nothing proves it";
   }
@@ -54,14 +54,14 @@ Json file_json(const CheckpointFile& file) {
           {"signers", signers_of(file)}};
 }
 
-void tell(const GlobalOptions& options, const CheckpointFile& file, const std::string& done) {
+void print_checkpoint(const GlobalOptions& options, const CheckpointFile& file, const std::string& done) {
   if (options.json) print_json(file_json(file));
   else std::cout << done << ": " << described(file) << "\n";
 }
 
 int run_export(const GlobalOptions& options, const FileArguments& a) {
   const ClusterDir cluster = open_cluster(options.cluster());
-  tell(options, export_checkpoint(cluster, a.replica, a.file, options.timeout_or(10), std::cerr), a.file);
+  print_checkpoint(options, export_checkpoint(cluster, a.replica, a.file, options.timeout_or(10), std::cerr), a.file);
   return kDone;
 }
 
@@ -69,7 +69,7 @@ int run_import(const GlobalOptions& options, const FileArguments& a) {
   const ClusterDir cluster = open_cluster(options.cluster());
   const CheckpointFile file = import_checkpoint(cluster.dir, a.replica, a.file, std::cerr);
   std::cerr << "breakwater: cluster.toml has the fingerprint " << fingerprint(cluster.config) << "\n";
-  tell(options, file, (cluster.replica_dir(ReplicaId(a.replica)) / "store").string());
+  print_checkpoint(options, file, (cluster.replica_dir(ReplicaId(a.replica)) / "store").string());
   return kDone;
 }
 
@@ -80,7 +80,7 @@ int verify_checkpoint(const GlobalOptions& options, const FileArguments& a) {
   const ClusterDir cluster{options.cluster(), *config};
   const CheckpointFile file = read_verified_checkpoint(a.file, cluster);
   warn_of_later_operators(file, cluster, std::cerr);
-  tell(options, file, a.file);
+  print_checkpoint(options, file, a.file);
   return kDone;
 }
 

@@ -48,9 +48,9 @@ const char* name_of(bench::Attacker attacker) {
   switch (attacker) {
     case bench::Attacker::primary: return "primary";
     case bench::Attacker::backup:
-    case bench::Attacker::stand_in: return "backup";
+    case bench::Attacker::impersonator: return "backup";
     case bench::Attacker::desks: return "client";
-    case bench::Attacker::strangers: break;
+    case bench::Attacker::unauthenticated: break;
   }
   return "stranger";
 }
@@ -71,7 +71,7 @@ Json attack_json(const AttackReport& report, const AttackResult& r) {
   if (r.failure) return json;
   const bench::Impact& impact = r.impact;
   const auto recovery = impact.recovery();
-  const std::vector<std::string> broken = broken_promises(r);
+  const std::vector<std::string> broken = violated_guarantees(r);
   json.update({{"holds", broken.empty()},
                {"broken_promises", broken},
                {"before_throughput_per_s", r.before_per_s > 0 ? rounded(r.before_per_s) : Json(nullptr)},
@@ -116,7 +116,7 @@ std::string mib(std::uint64_t bytes) { return std::to_string(bytes >> 20); }
 // Prints the details that do not fit into a column below the row.
 void print_remarks(const AttackResult& r) {
   const auto remark = [] { return std::string(4, ' '); };
-  for (const std::string& promise : broken_promises(r)) std::cout << remark() << "fails: " << promise << "\n";
+  for (const std::string& promise : violated_guarantees(r)) std::cout << remark() << "fails: " << promise << "\n";
   if (r.flood) {
     std::cout << remark() << "the attacker sent " << std::llround(r.flood->requests_per_s) << " requests, "
               << figure(r.flood->bytes_per_s / 1e6) << " MB a second\n";
@@ -142,7 +142,7 @@ void print_attack(const AttackResult& r) {
   }
   const bench::Impact& impact = r.impact;
   const auto ratio = ratio_to(r.fault_free.throughput_per_s, impact), to_before = ratio_to(r.before_per_s, impact);
-  std::cout << std::setw(6) << (broken_promises(r).empty() ? "holds" : "FAILS") << std::setw(7)
+  std::cout << std::setw(6) << (violated_guarantees(r).empty() ? "holds" : "FAILS") << std::setw(7)
             << (r.before_per_s > 0 ? std::to_string(std::llround(r.before_per_s)) : "-") << std::setw(9)
             << std::llround(impact.throughput_per_s) << std::setw(11)
             << (impact.settled_per_s ? std::to_string(std::llround(*impact.settled_per_s)) : "-") << std::setw(8)

@@ -38,7 +38,7 @@ Json machine_json(const Calibration& c) {
 
 Json windows_json(const CaseResult& result) {
   Json windows = Json::array();
-  for (const bench::JudgedWindow& w : result.windows) {
+  for (const bench::CheckedWindow& w : result.windows) {
     windows.push_back({{"throughput_per_s", rounded(w.window.throughput_per_s())},
                        {"p50_us", w.window.latency_us.percentile(0.5)},
                        {"requests_per_slot", rounded(w.window.requests_per_slot())},
@@ -145,11 +145,11 @@ void print_case(const CaseResult& r) {
 
 // Reports how much processor time other processes took. That loss affects every figure.
 void print_disturbance(const std::vector<CaseResult>& results) {
-  constexpr double kWorthALine = 0.05;
-  double limit = 0;
-  for (const CaseResult& result : results) limit = std::max(limit, result.others_share + result.stolen_share);
-  if (limit < kWorthALine) return;
-  std::cout << "\nOther processes, or other machines, took up to " << bench::percent(limit)
+  constexpr double kReportThreshold = 0.05;
+  double max_share = 0;
+  for (const CaseResult& result : results) max_share = std::max(max_share, result.others_share + result.stolen_share);
+  if (max_share < kReportThreshold) return;
+  std::cout << "\nOther processes, or other machines, took up to " << bench::percent(max_share)
             << " of this machine, so it can do better (--json shows the share per case).\n";
 }
 

@@ -25,17 +25,17 @@ std::string status_of(const Member& member, const PlannedChange& plan, const Con
   return has_own_keys && !is_absent ? "is replaced" : "stays";
 }
 
-bool is_operator(const OperatorSession& console) {
-  return console.cluster().config.client_named(console.name())->second.role == ClientRole::operator_role;
+bool is_operator(const OperatorSession& session) {
+  return session.cluster().config.client_named(session.name())->second.role == ClientRole::operator_role;
 }
 
 // Returns the plan's members that do not confirm their keys. For a client that is no operator, those are the newcomers.
-std::set<ReplicaId> unconfirmed_in(OperatorSession& console, const PlannedChange& plan) {
-  const GroupReports reports = console.ask({.with_next_keys = true}, console.timeout());
+std::set<ReplicaId> unconfirmed_in(OperatorSession& session, const PlannedChange& plan) {
+  const GroupReports reports = session.ask({.with_next_keys = true}, session.timeout());
   std::set<ReplicaId> unconfirmed;
   for (const auto& [id, member] : plan.next.replicas) {
-    const bool confirms = is_operator(console) ? reports.contains(id) && reports.at(id).next_keys == member.keys()
-                                               : console.cluster().config.member(id) != nullptr;
+    const bool confirms = is_operator(session) ? reports.contains(id) && reports.at(id).next_keys == member.keys()
+                                               : session.cluster().config.member(id) != nullptr;
     if (!confirms) unconfirmed.insert(id);
   }
   return unconfirmed;
@@ -43,45 +43,45 @@ std::set<ReplicaId> unconfirmed_in(OperatorSession& console, const PlannedChange
 
 }  // namespace
 
-int unless_not_done(const GlobalOptions& options, const std::function<void()>& work) {
+int run_group_command(const GlobalOptions& options, const std::function<void()>& work) {
   try {
     work();
     return kDone;
-  } catch (const NotDone& end) {
-    using enum NotDone::Because;
-    const char* const outcome = end.because == refused     ? "refused"
-                                : end.because == no_quorum ? "unknown"
-                                                           : "approvals_missing";
+  } catch (const GroupCommandError& end) {
+    using enum GroupCommandError::Reason;
+    const char* const outcome = end.reason == refused     ? "refused"
+                                : end.reason == no_quorum ? "unknown"
+                                                          : "approvals_missing";
     if (options.json) print_json({{"outcome", outcome}, {"reason", printable(end.what())}});
     std::cout.flush();
     std::cerr << "breakwater: " << printable(end.what()) << "\n";
-    return end.because == no_quorum ? kUnknown : kRefused;
+    return end.reason == no_quorum ? kUnknown : kRefused;
   }
 }
 
 std::string operator_name(const ClusterDir& cluster, const std::string& as) {
   if (!as.empty()) return as;
-  if (const auto name = client_here(cluster.dir, cluster.config.clients, ClientRole::operator_role)) return *name;
+  if (const auto name = local_client_name(cluster.dir, cluster.config.clients, ClientRole::operator_role)) return *name;
   throw UserError("no operator's key under " + (cluster.dir / "clients").string() +
                   "; run this on an operator's machine. A host asks for new keys with 'breakwater group request'");
 }
 
 int as_operator(const GlobalOptions& options, const std::string& as,
                 const std::function<void(OperatorSession&)>& work) {
-  return unless_not_done(options, [&] {
+  return run_group_command(options, [&] {
     const ClusterLock lock(options.cluster());
     const ClusterDir cluster = open_cluster(options.cluster());
     const std::string name = operator_name(cluster, as);
-    OperatorSession console(cluster, name, options.timeout_or(60), std::cerr);
+    OperatorSession session(cluster, name, options.timeout_or(60), std::cerr);
     if (cluster.config.client_named(name)->second.role != ClientRole::operator_role) {
       throw refused(name + " is no operator; name one with --as");
     }
     try {
-      work(console);
-    } catch (const NotDone& end) {
-      const auto why = end.because == NotDone::Because::no_quorum ? why_unheard(console) : std::nullopt;
+      work(session);
+    } catch (const GroupCommandError& end) {
+      const auto why = end.reason == GroupCommandError::Reason::no_quorum ? explain_no_answer(session) : std::nullopt;
       if (!why) throw;
-      throw NotDone(end.because, std::string(end.what()) + ". Note that " + *why);
+      throw GroupCommandError(end.reason, std::string(end.what()) + ". Note that " + *why);
     }
   });
 }
@@ -172,17 +172,17 @@ void print_plan(const PlannedChange& plan, const Configuration& present, const s
   std::cout << std::flush;
 }
 
-void print_checked_plan(OperatorSession& console, const PlannedChange& plan) {
-  const std::set<ReplicaId> unconfirmed = unconfirmed_in(console, plan);
-  print_plan(plan, console.cluster().config, unconfirmed);
-  if (!is_operator(console))
+void print_checked_plan(OperatorSession& session, const PlannedChange& plan) {
+  const std::set<ReplicaId> unconfirmed = unconfirmed_in(session, plan);
+  print_plan(plan, session.cluster().config, unconfirmed);
+  if (!is_operator(session))
     std::cout << "  only an operator can see whether the members that stay get their own keys\n";
 }
 
-Json checked_plan_json(OperatorSession& console, const PlannedChange& plan) {
-  const std::set<ReplicaId> unconfirmed = unconfirmed_in(console, plan);
-  Json json = plan_json(plan, console.cluster().config, unconfirmed);
-  json["keys_checked"] = is_operator(console);
+Json checked_plan_json(OperatorSession& session, const PlannedChange& plan) {
+  const std::set<ReplicaId> unconfirmed = unconfirmed_in(session, plan);
+  Json json = plan_json(plan, session.cluster().config, unconfirmed);
+  json["keys_checked"] = is_operator(session);
   return json;
 }
 

@@ -7,12 +7,12 @@
 
 namespace breakwater::cli {
 
-// Runs `work`. If that throws NotDone, it prints the reason and returns the matching exit code.
-int unless_not_done(const GlobalOptions& options, const std::function<void()>& work);
+// Runs `work`. If that throws GroupCommandError, it prints the reason and returns the matching exit code.
+int run_group_command(const GlobalOptions& options, const std::function<void()>& work);
 
 // Returns `as`, or else the name of an operator whose key is on this machine.
 std::string operator_name(const ClusterDir& cluster, const std::string& as);
-// Like unless_not_done(), with the cluster locked and a console of that operator.
+// Like run_group_command(), with the cluster locked and a console of that operator.
 int as_operator(const GlobalOptions& options, const std::string& as, const std::function<void(OperatorSession&)>& work);
 
 Json member_json(const Member& member, std::string_view role);
@@ -29,8 +29,8 @@ std::string address_text(const Member& member);
 void print_plan(const PlannedChange& plan, const Configuration& present, const std::set<ReplicaId>& with_own_keys = {});
 // These two are for a plan that somebody else made. Only the members can tell whether it names their keys, and they
 // tell only operators.
-void print_checked_plan(OperatorSession& console, const PlannedChange& plan);
-Json checked_plan_json(OperatorSession& console, const PlannedChange& plan);
+void print_checked_plan(OperatorSession& session, const PlannedChange& plan);
+Json checked_plan_json(OperatorSession& session, const PlannedChange& plan);
 void print_client(const GlobalOptions& options, const Clients::value_type& client);
 
 }  // namespace breakwater::cli

@@ -18,17 +18,17 @@ class LogTracer {
             owner, events::Tracer::Slots::all, [this] { return ms_; },
             [this](const events::Event& event) { out_.add(event); }) {}
 
-  void keep(ByteView bytes) {
+  void add_evidence(ByteView bytes) {
     if (const auto evidence = pbft::decode_evidence(bytes))
       evidence_.emplace(evidence->sequence(), Bytes(bytes.begin(), bytes.end()));
   }
 
-  void tell(const audit::HistorySlot& history) {
+  void emit_slot(const audit::HistorySlot& history) {
     const audit::DecidedSlot& slot = history.slot;
     if (slot.batch != nullptr) ms_ = std::max(ms_, slot.batch->time.value / 1000);
     if (chain_entry_ == nullptr) out_.note(ms_, "the stored log of replica " + std::to_string(owner_.value));
     enter(*history.period.chain_entry);
-    tell_evidence(slot.sequence);
+    emit_evidence(slot.sequence);
     const std::string digest = to_hex(slot.digest.view().first(6));
     for (std::size_t i = 0; slot.commits && i < slot.commits->entries.size(); ++i) {
       out_.add({"voted",
@@ -52,7 +52,7 @@ class LogTracer {
   void enter(const ChainEntry& chain_entry) {
     if (std::exchange(chain_entry_, &chain_entry) != &chain_entry) out_.add(events::group_event(chain_entry, ms_));
   }
-  void tell_evidence(SequenceNumber up_to) {
+  void emit_evidence(SequenceNumber up_to) {
     while (!evidence_.empty() && evidence_.begin()->first <= up_to)
       tracer_.convicted(evidence_.extract(evidence_.begin()).mapped());
   }
@@ -70,12 +70,13 @@ class LogTracer {
 
 }  // namespace
 
-void write_log_trace(const std::filesystem::path& file, ReplicaId owner, const Store& store, const audit::Group& group,
-                     std::pair<std::uint64_t, std::uint64_t> range, std::vector<std::string> damage) {
+void write_log_trace(const std::filesystem::path& file, ReplicaId owner, const Store& store,
+                     const audit::AuditedGroup& group, std::pair<std::uint64_t, std::uint64_t> range,
+                     std::vector<std::string> damage) {
   TraceWriter out(file);
-  LogTracer client(out, owner);
+  LogTracer tracer(out, owner);
   const auto read = store.scan(Table::evidence, {}, [&](ByteView, ByteView evidence) {
-    client.keep(evidence);
+    tracer.add_evidence(evidence);
     return true;
   });
   if (!read) damage.push_back(read.error().message);
@@ -83,15 +84,15 @@ void write_log_trace(const std::filesystem::path& file, ReplicaId owner, const S
   audit::Findings findings;
   audit::walk_history(store, group, signatures, findings, [&](const audit::HistorySlot& history) {
     const std::uint64_t n = history.slot.sequence.value;
-    if (history.is_past || n < range.first || n > range.second) return history.is_past || n <= range.second;
-    if (history.standing == audit::Standing::unproven) client.note("no quorum signed slot " + std::to_string(n));
-    else client.tell(history);
+    if (history.is_superseded || n < range.first || n > range.second) return history.is_superseded || n <= range.second;
+    if (history.validity == audit::SlotValidity::unproven) tracer.note("no quorum signed slot " + std::to_string(n));
+    else tracer.emit_slot(history);
     return true;
   });
-  if (!client.has_begun()) client.enter(*group.latest().chain_entry);
-  client.tell_evidence(SequenceNumber(range.second));
+  if (!tracer.has_begun()) tracer.enter(*group.latest().chain_entry);
+  tracer.emit_evidence(SequenceNumber(range.second));
   std::ranges::copy(findings.lines(), std::back_inserter(damage));
-  if (!damage.empty()) client.note("this log may be incomplete: " + damage.front());
+  if (!damage.empty()) tracer.note("this log may be incomplete: " + damage.front());
   out.close();
   if (!damage.empty()) throw UserError(damage.front() + "; the trace may be incomplete");
 }

@@ -45,13 +45,13 @@ Json group_command_json(const GroupCommand& command) {
   return std::visit(
       booking::Overloaded{
           [](const Approve& approve) { return Json{{"kind", "approve"}, {"proposal", describe(approve.proposal)}}; },
-          [](const RollCall&) { return Json{{"kind", "roll-call"}}; },
-          [](const Reconfigure& order) {
+          [](const ReadinessCheck&) { return Json{{"kind", "roll-call"}}; },
+          [](const Reconfigure& request) {
             Json ready = Json::array();
-            for (const auto& [id, signature] : order.ready) ready.push_back(id);
+            for (const auto& [id, signature] : request.ready) ready.push_back(id);
             return Json{{"kind", "reconfigure"},
-                        {"plan", short_name(order.plan)},
-                        {"roll_call", order.roll_call.value},
+                        {"plan", short_name(request.plan)},
+                        {"roll_call", request.readiness_check.value},
                         {"ready", std::move(ready)}};
           },
       },

@@ -16,13 +16,13 @@ std::string contents_of(const Message& message) {
 }
 
 // It only looks, so the world runs as it does without a trace. It must outlive the run.
-class Spectator {
+class SimTracer {
  public:
-  explicit Spectator(TraceWriter& out) : out_(out) {}
+  explicit SimTracer(TraceWriter& out) : out_(out) {}
 
   void watch(sim::Cluster& world) {
     world_ = &world;
-    tell_configurations();
+    emit_configurations();
     world.on_start = [this](std::uint32_t place, Replica& replica) { on_start(place, replica); };
     world.on_send = [this](std::uint64_t, std::uint32_t from, std::uint32_t to, const Message& m) {
       on_send(from, to, m);
@@ -38,7 +38,7 @@ class Spectator {
   }
 
  private:
-  struct Place {
+  struct TracedNode {
     std::optional<events::Tracer> tracer;
     std::optional<events::Event> status;  // the last one told
     std::uint32_t configuration = 0;
@@ -76,13 +76,14 @@ class Spectator {
   }
   events::Numbers& recipients() { return std::get<events::Numbers>(sent_->fields.at("to")); }
 
-  void tell_configurations() {
+  void emit_configurations() {
     const auto& entries = world_->history().entries();
-    while (chain_entries_told_ < entries.size()) add(events::group_event(entries[chain_entries_told_++], now(), false));
+    while (configurations_emitted_ < entries.size())
+      add(events::group_event(entries[configurations_emitted_++], now(), false));
   }
 
   void on_tick() {
-    tell_configurations();
+    emit_configurations();
     for (auto& [number, place] : places_) {
       if (!place.tracer || world_->id_at(number).value != number) continue;  // the first twin stands for both
       const events::Event status =
@@ -92,14 +93,14 @@ class Spectator {
     }
   }
 
-  events::Event observe(std::uint32_t number, Place& place) {
+  events::Event observe(std::uint32_t number, TracedNode& place) {
     const EngineStatus s = world_->status(number);
     const std::uint32_t configuration = world_->reconfigurator(number).chain_entry().configuration.number;
     if (std::exchange(place.configuration, configuration) != configuration)
       place.tracer->begin_configuration(s.executed);
     place.tracer->observe(s);
-    const auto& liars = world_->options().byzantine;
-    const std::string other_lie = world_->is_byzantine(number) ? "a lie of the simulator" : "";
+    const auto& strategies = world_->options().byzantine;
+    const std::string other_strategy = world_->is_byzantine(number) ? "a lie of the simulator" : "";
     return {"status",
             now(),
             ReplicaId(number),
@@ -109,15 +110,15 @@ class Spectator {
              {"executed", s.executed.value},
              {"commands", world_->replica(number).counters().commands},
              {"waits_for", s.waiting_for},
-             {"strategy", liars.contains(number) ? liars.at(number) : other_lie},
+             {"strategy", strategies.contains(number) ? strategies.at(number) : other_strategy},
              {"suspects", events::numbers_of(s.suspects)}}};
   }
 
   TraceWriter& out_;
   sim::Cluster* world_ = nullptr;
-  std::map<std::uint32_t, Place> places_;
+  std::map<std::uint32_t, TracedNode> places_;
   std::optional<events::Event> sent_;  // more copies may follow
-  std::size_t chain_entries_told_ = 0;
+  std::size_t configurations_emitted_ = 0;
 };
 
 }  // namespace
@@ -127,21 +128,21 @@ void write_sim_trace(const std::filesystem::path& file, std::uint64_t seed, cons
   TraceWriter out(file);  // before the run, which may be long
   out.note(kStartMs, "simulation, seed " + std::to_string(seed));
   for (const std::string& line : sim::describe(plan)) out.note(kStartMs, "plan: " + line);
-  Spectator spectator(out);
-  const sim::Outcome outcome = sim::run(plan, [&](sim::Cluster& world) { spectator.watch(world); });
+  SimTracer sim_tracer(out);
+  const sim::Outcome outcome = sim::run(plan, [&](sim::Cluster& world) { sim_tracer.watch(world); });
   std::string detail = plan.is_beyond_budget ? "more replicas lie here than the group survives." : "";
   if (outcome.violation) detail = outcome.violation->property + ": " + outcome.violation->detail;
   // Beyond the fault budget, a slot may be decided twice although no check fails.
   const bool is_violated = outcome.violation || outcome.faults.contains("slot-decided-twice");
-  spectator.add({"audited",
-                 kStartMs + outcome.simulated_ms,
-                 std::nullopt,
-                 {{"verdict", is_violated             ? "violated"
-                              : plan.is_beyond_budget ? "indeterminate"
-                                                      : "safe"},
-                  {"from", std::uint64_t{1}},
-                  {"to", outcome.slots},
-                  {"detail", detail.substr(0, TraceWriter::kMaxTextBytes)}}});
+  sim_tracer.add({"audited",
+                  kStartMs + outcome.simulated_ms,
+                  std::nullopt,
+                  {{"verdict", is_violated             ? "violated"
+                               : plan.is_beyond_budget ? "indeterminate"
+                                                       : "safe"},
+                   {"from", std::uint64_t{1}},
+                   {"to", outcome.slots},
+                   {"detail", detail.substr(0, TraceWriter::kMaxTextBytes)}}});
   out.close();
 }
 

@@ -11,15 +11,15 @@ constexpr std::size_t kRatesKept = 60, kChangesKept = 8;
 
 // A weak quorum has executed this many, so a liar cannot raise the figure.
 std::uint64_t StatusHistory::commands_since(const GroupStatus& group, const Quorums& quorums) const {
-  std::vector<std::uint64_t> told;
+  std::vector<std::uint64_t> counts;
   for (const auto& [id, report] : group.reports) {
     const auto before = last_->reports.find(id);
     if (before == last_->reports.end()) continue;
     const std::uint64_t now = counter(report, "commands");
-    told.push_back(now - std::min(now, counter(before->second, "commands")));
+    counts.push_back(now - std::min(now, counter(before->second, "commands")));
   }
-  std::ranges::sort(told, std::greater{});
-  return told.size() < quorums.weak ? 0 : told[quorums.weak - 1];
+  std::ranges::sort(counts, std::greater{});
+  return counts.size() < quorums.weak ? 0 : counts[quorums.weak - 1];
 }
 
 void StatusHistory::add(const ClusterDir& cluster, GroupStatus group, Clock::time_point now,
@@ -44,7 +44,8 @@ void StatusHistory::add(const ClusterDir& cluster, GroupStatus group, Clock::tim
           (!answered || was->second.role != is->second.role || was->second.view != is->second.view)) {
         note(name + " leads view " + std::to_string(is->second.view.value));
       }
-      if (group.liars(quorums).contains(id) && !last_->liars(quorums).contains(id)) note(name + " was proved to lie");
+      if (group.proven_faulty(quorums).contains(id) && !last_->proven_faulty(quorums).contains(id))
+        note(name + " was proved to lie");
     }
     if (group.quorum_healthy != last_->quorum_healthy)
       note(group.quorum_healthy ? "a quorum works again" : "no quorum works");

@@ -67,7 +67,7 @@ std::string spaced(const auto& ids) {
 }
 
 // Describes a replica that did not answer.
-std::string what_is_known(const ClusterDir& cluster, const Member& replica) {
+std::string silent_replica_text(const ClusterDir& cluster, const Member& replica) {
   if (replica.is_vacant() && !is_known_to_be_local(replica.host))
     return "has no keys of this configuration; on its host: breakwater " + lost_store_request(replica.id);
   if (replica.is_vacant())
@@ -93,36 +93,36 @@ void print_replica(std::ostream& out, const ClusterDir& cluster, const StatusRep
       << to_hex(r.state_digest.view()).substr(0, 8) << "  " << (r.version.empty() ? "older" : r.version) << "\n";
   const auto note = [&](const std::string& text) { out << "      " << text << "\n"; };
   if (!group.voting().contains(r.replica)) note("does not vote");
-  if (const auto astray = group.astray.find(r.replica); astray != group.astray.end()) {
-    const auto s = std::chrono::duration_cast<std::chrono::seconds>(astray->second).count();
+  if (const auto skewed_clocks = group.skewed_clocks.find(r.replica); skewed_clocks != group.skewed_clocks.end()) {
+    const auto s = std::chrono::duration_cast<std::chrono::seconds>(skewed_clocks->second).count();
     note("its clock is " + std::to_string(std::abs(s)) + " s " + (s > 0 ? "ahead of" : "behind") +
          " most others', so it cannot lead: let NTP set it");
   }
   if (group.unheard.contains(r.replica)) note("the others have heard nothing from it for some seconds");
-  else if (group.deaf.contains(r.replica)) {
+  else if (group.not_receiving.contains(r.replica)) {
     note("it hears too few others: check its firewall, and restart the others if its address has changed");
-  } else if (const auto others = group.out_of_touch.find(r.replica); others != group.out_of_touch.end()) {
+  } else if (const auto others = group.disconnected_peers.find(r.replica); others != group.disconnected_peers.end()) {
     note("it and replica " + spaced(others->second) + " have heard nothing from each other for some seconds");
   }
   if (!r.byzantine.empty()) note("BYZANTINE: " + r.byzantine);
   if (!r.cut_off.empty()) note("CUT OFF from " + spaced(r.cut_off));
   if (!r.slowed.empty()) note("SLOWED to " + spaced(r.slowed));
-  const std::set<ReplicaId> liars = group.liars(cluster.quorums());
+  const std::set<ReplicaId> proven_faulty = group.proven_faulty(cluster.quorums());
   std::set<ReplicaId> convicted, claimed;  // one replica's word may be a lie
-  for (const ReplicaId suspect : r.suspects) (liars.contains(suspect) ? convicted : claimed).insert(suspect);
+  for (const ReplicaId suspect : r.suspects) (proven_faulty.contains(suspect) ? convicted : claimed).insert(suspect);
   if (!convicted.empty()) note("convicted: " + spaced(convicted));
   if (!claimed.empty()) note("claims that replica " + spaced(claimed) + " lied; 'breakwater audit' checks that");
   if (!r.waiting_for.empty()) note("waits for " + r.waiting_for);
   const std::uint64_t ahead_ms = counter(r, "agreed_time_ahead_ms");
-  constexpr std::uint64_t kWorthTelling = 60'000;
-  if (ahead_ms > kWorthTelling) {
+  constexpr std::uint64_t kReportThresholdMs = 60'000;
+  if (ahead_ms > kReportThresholdMs) {
     note("agreed time is " + std::to_string(ahead_ms / 1000) +
          " s ahead of its clock: until then no hold and no lease ends by itself");
   }
 }
 
 // Says in one line how many more faults the group survives.
-std::string outlook(const GroupStatus& group, const Quorums& q) {
+std::string quorum_summary(const GroupStatus& group, const Quorums& q) {
   const std::string votes = std::to_string(group.voting().size()) + " of " + std::to_string(q.n) + " vote";
   const std::optional<std::uint32_t> spare = group.spare(q);
   if (!spare && group.voting().size() >= q.quorum) return votes + ", but no quorum in one view: nothing is decided";
@@ -131,8 +131,8 @@ std::string outlook(const GroupStatus& group, const Quorums& q) {
            ": nothing is decided, unless the silent ones are only out of reach or slow (try --timeout)";
   }
   if (!spare) return votes + ", and a quorum needs " + std::to_string(q.quorum) + ": nothing is decided";
-  const std::set<ReplicaId> liars = group.liars(q);
-  std::string besides = liars.empty() ? "" : ", replica " + spaced(liars) + " proved to lie";
+  const std::set<ReplicaId> proven_faulty = group.proven_faulty(q);
+  std::string besides = proven_faulty.empty() ? "" : ", replica " + spaced(proven_faulty) + " proved to lie";
   if (const std::set<ReplicaId> late = group.behind(q); !late.empty())
     besides += ", replica " + spaced(late) + " far behind";
   if (*spare == 0) return votes + besides + ": NO SPARE, the group stops if one more replica stops";
@@ -146,8 +146,8 @@ void print_status(std::ostream& out, const ClusterDir& cluster, const GroupStatu
   out << "cluster " << to_hex(cluster.config.cluster.view()).substr(0, 16) << "  configuration "
       << cluster.config.number << "  engine " << cluster.config.engine << "  n " << q.n << "  "
       << survives(cluster.config.kind(), q) << "\n"
-      << "quorum " << q.quorum << " " << (group.quorum_healthy ? "healthy" : "NOT HEALTHY") << "  " << outlook(group, q)
-      << "\n";
+      << "quorum " << q.quorum << " " << (group.quorum_healthy ? "healthy" : "NOT HEALTHY") << "  "
+      << quorum_summary(group, q) << "\n";
   if (const std::string warning = cluster.config.bench.warning(); !warning.empty()) {
     out << "*** " << warning << " ***\n";
   }
@@ -156,7 +156,7 @@ void print_status(std::ostream& out, const ClusterDir& cluster, const GroupStatu
     out << std::setw(4) << id.value << "  ";
     const auto it = group.reports.find(id);
     if (it != group.reports.end()) print_replica(out, cluster, it->second, group);
-    else out << what_is_known(cluster, replica) << "\n";
+    else out << silent_replica_text(cluster, replica) << "\n";
   }
   for (const auto& [id, report] : group.reports) {
     const auto other = std::ranges::find_if(group.reports, [&](const auto& r) {
@@ -180,7 +180,7 @@ Json status_json(const ClusterDir& cluster, const GroupStatus& group) {
   Json replicas = Json::array();
   for (const auto& [id, replica] : cluster.config.replicas) replicas.push_back(replica_json(cluster, replica, group));
   Json convicted = Json::array();
-  for (const ReplicaId id : group.liars(q)) convicted.push_back(id.value);
+  for (const ReplicaId id : group.proven_faulty(q)) convicted.push_back(id.value);
   return {{"engine", cluster.config.engine},
           {"configuration", cluster.config.number},
           {"n", q.n},

@@ -119,8 +119,8 @@ Option Option::required(bool is_required) const { return Option(option_->require
 Option Option::one_of(const std::vector<std::string>& values) const {
   return Option(option_->check(CLI::IsMember(values)));
 }
-Option Option::not_empty(const std::string& complaint) const {
-  return Option(option_->check([complaint](const std::string& given) { return given.empty() ? complaint : ""; }));
+Option Option::not_empty(const std::string& message) const {
+  return Option(option_->check([message](const std::string& given) { return given.empty() ? message : ""; }));
 }
 Option Option::excludes(Option other) const { return Option(option_->excludes(other.option_)); }
 Option Option::comma_separated() const { return Option(option_->delimiter(',')); }
@@ -129,9 +129,9 @@ Option Option::show_default() const { return Option(option_->capture_default_str
 Option Option::show_default(const std::string& text) const { return Option(option_->default_str(text)); }
 Option Option::hidden() const { return Option(option_->group("")); }
 
-Option Option::range(double minimum, double limit) const {
-  if (option_->get_type_name().starts_with("FLOAT")) return Option(option_->check(CLI::Range(minimum, limit)));
-  return Option(option_->check(CLI::Range(static_cast<std::uint64_t>(minimum), static_cast<std::uint64_t>(limit))));
+Option Option::range(double minimum, double maximum) const {
+  if (option_->get_type_name().starts_with("FLOAT")) return Option(option_->check(CLI::Range(minimum, maximum)));
+  return Option(option_->check(CLI::Range(static_cast<std::uint64_t>(minimum), static_cast<std::uint64_t>(maximum))));
 }
 
 Subcommand Subcommand::add_subcommand(const std::string& name, const std::string& help) const {

@@ -20,9 +20,9 @@ class Option {
   explicit Option(CLI::Option* option) : option_(option) {}
 
   Option required(bool is_required = true) const;
-  Option range(double minimum, double limit) const;
+  Option range(double minimum, double maximum) const;
   Option one_of(const std::vector<std::string>& values) const;
-  Option not_empty(const std::string& complaint) const;
+  Option not_empty(const std::string& message) const;
   Option excludes(Option other) const;
   Option comma_separated() const;
   Option one_value_each_time() const;

@@ -15,7 +15,7 @@ std::string roff(const std::string& text) {
   return out;
 }
 
-std::string in_capitals(std::string text) {
+std::string to_upper(std::string text) {
   std::ranges::transform(text, text.begin(), [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
   return text;
 }
@@ -24,7 +24,7 @@ std::string usage_of(const OptionNode& option) {
   std::string value;
   for (const std::string& word : option.values) value += (value.empty() ? "" : "|") + word;
   const bool has_dashes = option.name.starts_with('-');
-  if (value.empty()) value = has_dashes ? "VALUE" : in_capitals(option.name);
+  if (value.empty()) value = has_dashes ? "VALUE" : to_upper(option.name);
   value = "\\fI" + roff(value) + "\\fR";
   if (!has_dashes) return value;
   return "\\fB" + roff(option.name) + "\\fR" + (option.takes_value ? " " + value : "");
@@ -64,7 +64,7 @@ std::string manual_page(const CommandNode& root, const CommandNode* command) {
   const CommandNode& subject = command == nullptr ? root : *command;
   const std::string title = root.name + (command == nullptr ? "" : "-" + command->name);
   const std::string path = root.name + (command == nullptr ? "" : " " + command->name);
-  std::string out = ".TH " + in_capitals(title) + " 1 \"\" \"breakwater " + version() + "\"\n.ad l\n.nh\n.SH NAME\n" +
+  std::string out = ".TH " + to_upper(title) + " 1 \"\" \"breakwater " + version() + "\"\n.ad l\n.nh\n.SH NAME\n" +
                     roff(title) + " \\- " + roff(subject.help) + "\n.SH SYNOPSIS\n" + synopsis(path, subject);
   if (!subject.options.empty()) out += ".SH OPTIONS\n" + options_in_roff(subject);
   if (command != nullptr) {

@@ -25,11 +25,11 @@ std::size_t distance(const std::string& a, const std::string& b) {
 
 std::optional<std::string> nearest(const std::string& word, const std::vector<std::string>& known) {
   std::optional<std::string> best;
-  std::size_t minimum = (word.size() + 2) / 3 + 1;
+  std::size_t best_distance = (word.size() + 2) / 3 + 1;
   for (const std::string& candidate : known) {
     const std::size_t changes = candidate.starts_with(word + "-") ? 1 : distance(word, candidate);  // --delay(-ms)
-    if (changes >= minimum) continue;
-    minimum = changes;
+    if (changes >= best_distance) continue;
+    best_distance = changes;
     best = candidate;
   }
   return best;

@@ -16,10 +16,10 @@ namespace breakwater::gateway {
 namespace {
 
 // All gateways of a site must be the same client, because a booking belongs to the client that made it.
-std::string desk_of(const ClusterDir& cluster) {
+std::string default_writer(const ClusterDir& cluster) {
   for (const auto& [id, client] : cluster.config.clients) {
-    const bool sells = client.role == ClientRole::desk || client.role == ClientRole::coordinator;
-    if (sells && client_here(cluster.dir, {{id, client}})) return client.name;
+    const bool sells = client.role == ClientRole::writer || client.role == ClientRole::coordinator;
+    if (sells && local_client_name(cluster.dir, {{id, client}})) return client.name;
   }
   throw UserError("no desk has its key here; see 'breakwater client add NAME --role desk'");
 }
@@ -38,25 +38,25 @@ HttpResponse receipt_response(const ClusterDir& known) {
 
 }  // namespace
 
-BookingApi::BookingApi(HttpServer& server, const Options& options) : probe_patience_(options.probe_patience) {
+BookingApi::BookingApi(HttpServer& server, const Options& options) : probe_timeout_(options.probe_timeout) {
   try {
     read_replica_.emplace(server,
                           std::make_unique<feed::EmbeddedLearner>(
                               options.cluster, feed::EmbeddedLearner::Options{"gateway", options.reader, true}),
-                          options.patience);
+                          options.timeout);
     routes_ = read_routes(*read_replica_);
     std::ranges::move(feed_routes(*read_replica_), std::back_inserter(routes_));
-  } catch (const std::runtime_error& trouble) {  // UserError, or a file
+  } catch (const std::runtime_error& error) {  // UserError, or a file
     if (!options.reader.empty()) throw;
     read_replica_.reset();
     routes_.clear();
-    close_routes({"GET", "PUT", "POST", "DELETE"}, std::string("/v1 is closed: ") + trouble.what());
+    close_routes({"GET", "PUT", "POST", "DELETE"}, std::string("/v1 is closed: ") + error.what());
   }
   try {
     if (read_replica_) open_clients(server, options);
-  } catch (const UserError& trouble) {
-    if (!options.desk.empty() || !options.office.empty()) throw;
-    close_routes({"PUT", "POST", "DELETE"}, std::string("/v1 takes no bookings: ") + trouble.what());
+  } catch (const UserError& error) {
+    if (!options.writer.empty() || !options.operator_client.empty()) throw;
+    close_routes({"PUT", "POST", "DELETE"}, std::string("/v1 takes no bookings: ") + error.what());
   }
   routes_.push_back({"GET", "/openapi.json", [](const Call& call) {
                        call.respond({200, "application/json", std::string(dashboard_files().at("openapi.json"))});
@@ -75,33 +75,35 @@ BookingApi::BookingApi(HttpServer& server, const Options& options) : probe_patie
 
 void BookingApi::open_clients(HttpServer& server, const Options& options) {
   const ClusterDir& cluster = options.cluster;
-  const std::string desk = options.desk.empty() ? desk_of(cluster) : options.desk;
-  const auto tell = [](const std::string& trouble) { std::cerr << "breakwater: " + printable(trouble) + "\n"; };
-  desk_.emplace(cluster, ClientOptions{cluster.dir, desk, options.patience, true, false, tell});
-  if (cluster.config.client_named(desk)->second.role == ClientRole::reader)
-    throw UserError("--as " + desk + ": a reader cannot book; name a desk");
-  notary_.emplace(cluster, ClientOptions{cluster.dir, desk, options.patience, false, true, tell});
-  if (!options.office.empty()) {
-    office_.emplace(cluster, ClientOptions{cluster.dir, options.office, options.patience, false, false, tell});
-    if (cluster.config.client_named(options.office)->second.role != ClientRole::operator_role)
-      throw UserError("--operator " + options.office + ": that client is no operator; see 'breakwater client list'");
+  const std::string writer = options.writer.empty() ? default_writer(cluster) : options.writer;
+  const auto log_error = [](const std::string& error) { std::cerr << "breakwater: " + printable(error) + "\n"; };
+  writer_.emplace(cluster, ClientOptions{cluster.dir, writer, options.timeout, true, false, log_error});
+  if (cluster.config.client_named(writer)->second.role == ClientRole::reader)
+    throw UserError("--as " + writer + ": a reader cannot book; name a desk");
+  receipt_client_.emplace(cluster, ClientOptions{cluster.dir, writer, options.timeout, false, true, log_error});
+  if (!options.operator_client.empty()) {
+    operator_client_.emplace(
+        cluster, ClientOptions{cluster.dir, options.operator_client, options.timeout, false, false, log_error});
+    if (cluster.config.client_named(options.operator_client)->second.role != ClientRole::operator_role)
+      throw UserError("--operator " + options.operator_client +
+                      ": that client is no operator; see 'breakwater client list'");
   }
-  std::ranges::move(
-      write_routes({server, *read_replica_, *desk_, *notary_, office_ ? &*office_ : nullptr, options.token}),
-      std::back_inserter(routes_));
+  std::ranges::move(write_routes({server, *read_replica_, *writer_, *receipt_client_,
+                                  operator_client_ ? &*operator_client_ : nullptr, options.token}),
+                    std::back_inserter(routes_));
 }
 
 HttpResponse BookingApi::readiness() {
-  if (!desk_) return unavailable("no_key", "this gateway takes no bookings; its log says why");
-  const auto until = std::chrono::steady_clock::now() + probe_patience_;
-  const Client::Answer answer = desk_->ask(booking::CheckFence{"breakwater-trial", 0}, probe_patience_);
+  if (!writer_) return unavailable("no_key", "this gateway takes no bookings; its log says why");
+  const auto until = std::chrono::steady_clock::now() + probe_timeout_;
+  const Client::Answer answer = writer_->ask(booking::CheckFence{"breakwater-trial", 0}, probe_timeout_);
   if (answer.status != Client::Status::executed)
     return unavailable(answer.why, "a command of the gateway's desk was not answered; run 'breakwater doctor'");
   for (;; std::this_thread::sleep_for(std::chrono::milliseconds(5))) {
-    const feed::EmbeddedLearner::Progress now = read_replica_->follower().progress();
+    const feed::EmbeddedLearner::Progress now = read_replica_->learner().progress();
     if (now.has_caught_up && now.span.last >= answer.slot.value)
       return HttpResponse{200, "text/plain", "ready\n", {}, answer.slot.value};
-    if (std::chrono::steady_clock::now() > until) return ReadReplica::too_old();
+    if (std::chrono::steady_clock::now() > until) return ReadReplica::stale_response();
   }
 }
 

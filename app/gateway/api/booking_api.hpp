@@ -12,10 +12,10 @@ class BookingApi {
  public:
   struct Options {
     ClusterDir cluster;
-    std::string desk, reader;  // clients; empty: one whose key is here
-    std::string office;        // an operator; empty: it may not open or close
+    std::string writer, reader;   // clients; empty: one whose key is here
+    std::string operator_client;  // an operator; empty: it may not open or close
     std::optional<std::string> token;
-    std::chrono::milliseconds patience, probe_patience;
+    std::chrono::milliseconds timeout, probe_timeout;
   };
   // Create it before any other thread. Throws UserError for a client that was named and cannot be used.
   BookingApi(HttpServer& server, const Options& options);
@@ -31,9 +31,9 @@ class BookingApi {
   void open_clients(HttpServer& server, const Options& options);
   void close_routes(const std::vector<std::string>& methods, const std::string& why);
 
-  std::chrono::milliseconds probe_patience_;
+  std::chrono::milliseconds probe_timeout_;
   std::optional<ReadReplica> read_replica_;
-  std::optional<Client> desk_, notary_, office_;
+  std::optional<Client> writer_, receipt_client_, operator_client_;
   std::vector<Route> routes_;
 };
 

@@ -13,7 +13,7 @@ constexpr std::size_t kFeedPageBytes = std::size_t{16} * 1024;
 
 struct Feed {
   ReadReplica& read_replica;
-  feed::Journal journal{read_replica.follower().journal_file()};
+  feed::Journal journal{read_replica.learner().journal_file()};
   // All callers share one checkpoint, because it may be large. It is made again only when it is old.
   struct Checkpoint {
     std::shared_ptr<SharedBodies::Text> text;  // its last line is a heartbeat
@@ -22,17 +22,17 @@ struct Feed {
     std::chrono::steady_clock::time_point until;
   };
   std::optional<Checkpoint> checkpoint = {};
-  SharedBodies texts = {};  // also earlier checkpoints, while callers read them
-  std::string told = {};    // the last trouble
+  SharedBodies texts = {};      // also earlier checkpoints, while callers read them
+  std::string last_error = {};  // the last trouble
 };
 
 // The follower has told of events after that place. Returns nothing if the journal cannot be read, or lacks them.
-std::optional<feed::Journal::Page> page_after(Feed& feed, feed::EventId place) {
+std::optional<feed::Journal::Page> page_after(Feed& feed, feed::EventId position) {
   try {
-    return feed.journal.read(place, feed.read_replica.progress().span.line, kFeedPageBytes);
-  } catch (const std::runtime_error& trouble) {
-    if (std::exchange(feed.told, trouble.what()) != trouble.what())
-      std::cerr << "breakwater: " + printable(trouble.what()) + "\n";
+    return feed.journal.read(position, feed.read_replica.progress().span.line, kFeedPageBytes);
+  } catch (const std::runtime_error& error) {
+    if (std::exchange(feed.last_error, error.what()) != error.what())
+      std::cerr << "breakwater: " + printable(error.what()) + "\n";
     return std::nullopt;
   }
 }
@@ -50,33 +50,33 @@ class EventStream {
   // When it is cut off, the caller asks again with its last id, and learns why.
   std::optional<std::string> operator()() {
     if (is_over_) return std::nullopt;
-    if (progress().span.line != line_) throw CutOff();
-    return has_told_all() ? heartbeat() : next_page();
+    if (progress().span.line != line_) throw StreamAborted();
+    return has_sent_all() ? heartbeat() : next_page();
   }
 
  private:
   const feed::EmbeddedLearner::Progress& progress() const { return feed_->read_replica.progress(); }
-  bool has_told_all() const { return at_ >= feed::EventId{std::min(end_, progress().last_event_slot)}; }
+  bool has_sent_all() const { return at_ >= feed::EventId{std::min(end_, progress().last_event_slot)}; }
   std::string framed(const std::string& json) const { return is_sse_ ? "data: " + json + "\n\n" : json + "\n"; }
 
   std::string next_page() {
     const std::optional<feed::Journal::Page> page = page_after(*feed_, at_);
-    if (!page || page->is_gone) throw CutOff();
+    if (!page || page->is_gone) throw StreamAborted();
     at_ = page->end;
     std::string text;
     for (const feed::Journal::Line& line : page->lines) {
       if (line.id.slot <= end_) text += (is_sse_ ? "id: " + line.id.text() + "\n" : "") + framed(line.json);
     }
-    return text.empty() && has_told_all() ? heartbeat() : text;
+    return text.empty() && has_sent_all() ? heartbeat() : text;
   }
 
   std::string heartbeat() {
-    if (progress().span.has_lost(at_) || (!follows_ && progress().span.last < end_)) throw CutOff();
+    if (progress().span.has_lost(at_) || (!follows_ && progress().span.last < end_)) throw StreamAborted();
     const std::uint64_t slot = std::min(end_, progress().span.last);
     at_ = std::max(at_, feed::EventId{slot});
     const auto now = std::chrono::steady_clock::now();
     if (now < next_heartbeat_) return "";
-    next_heartbeat_ = now + feed::kBetweenHeartbeats;
+    next_heartbeat_ = now + feed::kHeartbeatInterval;
     is_over_ = !follows_;
     return framed(feed::heartbeat_json(progress().restores.end_of(slot), progress().is_connected));
   }
@@ -89,18 +89,19 @@ class EventStream {
 };
 
 const Feed::Checkpoint& recent_checkpoint(Feed& feed) {
-  constexpr std::chrono::seconds kLasts{60};
+  constexpr std::chrono::seconds kCacheLifetime{60};
   const auto now = std::chrono::steady_clock::now();
   const feed::Journal::Span& span = feed.read_replica.progress().span;
   std::optional<Feed::Checkpoint>& kept = feed.checkpoint;
   const bool is_connected = feed.read_replica.progress().is_connected;
-  if (kept && kept->line == span.line && kept->is_connected == is_connected && kept->slot >= span.gone_to &&
+  if (kept && kept->line == span.line && kept->is_connected == is_connected && kept->slot >= span.pruned_to &&
       (kept->slot == span.last || now < kept->until))
     return *kept;
   kept.reset();
-  feed::EmbeddedLearner::Checkpoint made = feed.read_replica.follower().checkpoint();
+  feed::EmbeddedLearner::Checkpoint made = feed.read_replica.learner().checkpoint();
   made.lines += feed::heartbeat_json(made.end, is_connected) + "\n";
-  return *(kept = {feed.texts.add(std::move(made.lines)), made.end.slot, span.line, is_connected, now + kLasts});
+  return *(
+      kept = {feed.texts.add(std::move(made.lines)), made.end.slot, span.line, is_connected, now + kCacheLifetime});
 }
 
 HttpResponse gone(Feed& feed, const std::string& reason, const std::string& why) {
@@ -119,23 +120,24 @@ void get_changes(const std::shared_ptr<Feed>& feed, const Call& call) {
         problem(400, "malformed", "ask with ?after=SLOT or ?after=SLOT/INDEX, and perhaps &follow=false"));
   const bool is_sse = call.request.accept.contains("text/event-stream");
   feed->read_replica.await(0, [=, respond = call.respond](bool is_ready) {
-    if (!is_ready) return respond(ReadReplica::too_old());
+    if (!is_ready) return respond(ReadReplica::stale_response());
     const feed::Journal::Span& span = feed->read_replica.progress().span;
-    if (feed->read_replica.progress().restores.is_news(*after))
+    if (feed->read_replica.progress().restores.is_from_later_restore(*after))
       return respond(unavailable("behind", "that id comes from a restore that this gateway has not heard of"));
-    const std::optional<feed::EventId> place = feed->read_replica.progress().restores.place_of(*after);
-    if (!place) return respond(gone(*feed, "restored", "the group was restored from a backup, and that event is void"));
-    if (span.has_lost(*place))
-      return respond(
-          gone(*feed, "history_gone", "the events up to slot " + std::to_string(span.gone_to) + " are no longer kept"));
-    if (*place < feed::EventId{feed->read_replica.progress().last_event_slot} && !page_after(*feed, *place))
+    const std::optional<feed::EventId> position = feed->read_replica.progress().restores.place_of(*after);
+    if (!position)
+      return respond(gone(*feed, "restored", "the group was restored from a backup, and that event is void"));
+    if (span.has_lost(*position))
+      return respond(gone(*feed, "history_gone",
+                          "the events up to slot " + std::to_string(span.pruned_to) + " are no longer kept"));
+    if (*position < feed::EventId{feed->read_replica.progress().last_event_slot} && !page_after(*feed, *position))
       return respond(unavailable("journal", "this gateway cannot read its events; its log says why"));
     respond({200,
              is_sse ? "text/event-stream" : "application/jsonl",
              "",
              {{"X-Accel-Buffering", "no"}},
              {},
-             EventStream(feed, *place, is_sse, follow == "true")});
+             EventStream(feed, *position, is_sse, follow == "true")});
   });
 }
 
@@ -150,7 +152,7 @@ std::vector<Route> feed_routes(ReadReplica& read_replica) {
   const auto feed = std::make_shared<Feed>(Feed{read_replica});
   const auto get_checkpoint = [feed](const Call& call) {
     feed->read_replica.await(0, [feed, respond = call.respond](bool is_ready) {
-      respond(is_ready ? checkpoint_of(*feed) : ReadReplica::too_old());
+      respond(is_ready ? checkpoint_of(*feed) : ReadReplica::stale_response());
     });
   };
   return {{"GET", "/v1/changes", [feed](const Call& call) { get_changes(feed, call); }},

@@ -4,26 +4,26 @@
 
 namespace breakwater::gateway {
 
-ReadReplica::ReadReplica(HttpServer& server, std::unique_ptr<feed::EmbeddedLearner> follower,
-                         std::chrono::milliseconds patience)
-    : server_(server), patience_(patience), follower_(std::move(follower)) {
-  follower_->start([this] {
-    if (!has_news_.exchange(true)) server_.post([this] { take_news(); });
+ReadReplica::ReadReplica(HttpServer& server, std::unique_ptr<feed::EmbeddedLearner> learner,
+                         std::chrono::milliseconds timeout)
+    : server_(server), timeout_(timeout), learner_(std::move(learner)) {
+  learner_->start([this] {
+    if (!has_update_.exchange(true)) server_.post([this] { on_progress(); });
   });
 }
 
 bool ReadReplica::has(std::uint64_t slot) const {
-  return progress_.span.last >= slot && (progress_.has_caught_up || (progress_.is_alone && progress_.span.last > 0)) &&
-         has_read_cluster_file();
+  return progress_.span.last >= slot &&
+         (progress_.has_caught_up || (progress_.is_isolated && progress_.span.last > 0)) && has_read_cluster_file();
 }
 
 // The file may tell of a restore. The follower may be busy, or this whole process may have been paused.
 bool ReadReplica::has_read_cluster_file() const {
-  constexpr std::chrono::milliseconds kBetweenLooks{10};  // no restored group starts and answers in that time
+  constexpr std::chrono::milliseconds kPollInterval{10};  // no restored group starts and answers in that time
   const Clock::time_point now = Clock::now();
-  if (now >= next_look_ || cluster_file_stamp_ != progress_.cluster_file_stamp) {
-    cluster_file_stamp_ = follower_->cluster_file_stamp();
-    next_look_ = now + kBetweenLooks;
+  if (now >= next_poll_ || cluster_file_stamp_ != progress_.cluster_file_stamp) {
+    cluster_file_stamp_ = learner_->cluster_file_stamp();
+    next_poll_ = now + kPollInterval;
   }
   return cluster_file_stamp_ == progress_.cluster_file_stamp;
 }
@@ -31,7 +31,7 @@ bool ReadReplica::has_read_cluster_file() const {
 // Callers that ask for slots in the far future must not take the places of the others.
 void ReadReplica::await(std::uint64_t slot, std::function<void(bool)> then) {
   if (has(slot)) return then(true);
-  waiters_.emplace(slot, Waiter{Clock::now() + patience_, std::move(then)});
+  waiters_.emplace(slot, Waiter{Clock::now() + timeout_, std::move(then)});
   if (waiters_.size() > kMaxWaiting) waiters_.extract(std::prev(waiters_.end())).mapped().then(false);
 }
 
@@ -48,15 +48,15 @@ void ReadReplica::tick() {
   }
 }
 
-void ReadReplica::take_news() {
-  has_news_ = false;
-  const feed::EmbeddedLearner::Progress before = std::exchange(progress_, follower_->progress());
+void ReadReplica::on_progress() {
+  has_update_ = false;
+  const feed::EmbeddedLearner::Progress before = std::exchange(progress_, learner_->progress());
   server_.set_slot(progress_.span.last);
   serve_waiters();
   if (progress_.last_event_slot != before.last_event_slot) server_.wake_streams();
 }
 
-HttpResponse ReadReplica::too_old() {
+HttpResponse ReadReplica::stale_response() {
   return unavailable("behind", "the gateway's state is not that new yet; try again");
 }
 

@@ -14,9 +14,9 @@ class ReadReplica {
  public:
   static constexpr std::size_t kMaxWaiting = 4 * HttpServer::kMaxConnections;  // some have lost their connection
 
-  ReadReplica(HttpServer& server, std::unique_ptr<feed::EmbeddedLearner> follower, std::chrono::milliseconds patience);
+  ReadReplica(HttpServer& server, std::unique_ptr<feed::EmbeddedLearner> learner, std::chrono::milliseconds timeout);
 
-  const feed::EmbeddedLearner& follower() const { return *follower_; }
+  const feed::EmbeddedLearner& learner() const { return *learner_; }
   const feed::EmbeddedLearner::Progress& progress() const { return progress_; }
   // A follower that has just started is far behind. Its old state counts only if no member answers.
   bool has(std::uint64_t slot) const;
@@ -25,7 +25,7 @@ class ReadReplica {
   // Call it several times a second.
   void tick();
 
-  static HttpResponse too_old();
+  static HttpResponse stale_response();
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -33,18 +33,18 @@ class ReadReplica {
     Clock::time_point until;
     std::function<void(bool)> then;
   };
-  void take_news();
+  void on_progress();
   void serve_waiters();
   bool has_read_cluster_file() const;
 
   HttpServer& server_;
-  const std::chrono::milliseconds patience_;
+  const std::chrono::milliseconds timeout_;
   feed::EmbeddedLearner::Progress progress_;
   mutable FileStamp cluster_file_stamp_;
-  mutable Clock::time_point next_look_;           // at that file
+  mutable Clock::time_point next_poll_;           // at that file
   std::multimap<std::uint64_t, Waiter> waiters_;  // by slot
-  std::atomic<bool> has_news_ = false;
-  std::unique_ptr<feed::EmbeddedLearner> follower_;  // last, so that its thread ends first
+  std::atomic<bool> has_update_ = false;
+  std::unique_ptr<feed::EmbeddedLearner> learner_;  // last, so that its thread ends first
 };
 
 }  // namespace breakwater::gateway

@@ -30,22 +30,23 @@ std::pair<unsigned, const char*> meaning_of(booking::Reason reason) {
 
 }  // namespace
 
-std::optional<Booked> Booked::of(const booking::Result& result, const booking::BookingMachine& machine) {
+std::optional<BookingDetails> BookingDetails::of(const booking::Result& result,
+                                                 const booking::BookingMachine& machine) {
   if (const auto* waits = std::get_if<booking::WaitView>(&result.view))
-    return Booked{waits->booking, waits->voyage, waits->suite_class, "", "waiting", 0, waits->place};
+    return BookingDetails{waits->booking, waits->voyage, waits->suite_class, "", "waiting", 0, waits->place};
   const auto* const view = std::get_if<booking::BookingView>(&result.view);
   if (view == nullptr) return std::nullopt;
   const booking::Voyage* const voyage = machine.inventory().find_voyage(view->voyage);
   const auto suite = voyage == nullptr ? std::nullopt : voyage->find_suite(view->suite);
-  return Booked{view->booking,
-                view->voyage,
-                suite ? voyage->suite_class(voyage->suite(*suite).suite_class).name : "",
-                view->suite,
-                name_of(view->state.value_or(booking::SuiteState::free)),
-                view->hold_expires_us.value_or(0)};
+  return BookingDetails{view->booking,
+                        view->voyage,
+                        suite ? voyage->suite_class(voyage->suite(*suite).suite_class).name : "",
+                        view->suite,
+                        name_of(view->state.value_or(booking::SuiteState::free)),
+                        view->hold_expires_us.value_or(0)};
 }
 
-std::string Booked::json() const {
+std::string BookingDetails::json() const {
   feed::JsonObject out;
   out.number("booking", number).text("voyage", voyage).text_or_null("class", suite_class).text_or_null("suite", suite);
   out.text("state", state);
@@ -96,7 +97,7 @@ HttpResponse refusal_response(const booking::Result& result, std::uint64_t slot)
   return response;
 }
 
-HttpResponse absence_response(const booking::Result& result, std::uint64_t slot) {
+HttpResponse not_found_response(const booking::Result& result, std::uint64_t slot) {
   HttpResponse response = problem(404, std::string(name_of(result.reason)), meaning_of(result.reason).second);
   response.slot = slot;
   return response;

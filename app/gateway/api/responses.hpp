@@ -7,7 +7,7 @@
 namespace breakwater::gateway {
 
 // A booking, as `show` or `cancel` has told it.
-struct Booked {
+struct BookingDetails {
   booking::BookingNumber number;
   std::string voyage, suite_class, suite;  // no suite while it waits
   std::string_view state;
@@ -15,7 +15,7 @@ struct Booked {
   std::uint32_t place = 0;  // on the waitlist
 
   // Returns nothing for a refusal. The class is empty if `machine` does not have that suite.
-  static std::optional<Booked> of(const booking::Result& result, const booking::BookingMachine& machine);
+  static std::optional<BookingDetails> of(const booking::Result& result, const booking::BookingMachine& machine);
   std::string json() const;
 };
 
@@ -26,7 +26,7 @@ std::string voyage_json(const booking::Voyage& voyage, const booking::VoyageView
 HttpResponse json_response(unsigned status, std::string json, std::uint64_t slot);
 HttpResponse refusal_response(const booking::Result& result, std::uint64_t slot);
 // The same for a question: whatever is not there gets 404.
-HttpResponse absence_response(const booking::Result& result, std::uint64_t slot);
+HttpResponse not_found_response(const booking::Result& result, std::uint64_t slot);
 
 // Answers 400 unless `text` is one.
 std::optional<booking::BookingNumber> booking_number(std::string_view text, const HttpServer::Respond& respond);

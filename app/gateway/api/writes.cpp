@@ -19,13 +19,13 @@ HttpResponse without_outcome(const Client::Answer& answer) {
 }
 
 // What a caller wants a new booking to be.
-struct Wanted {
+struct RequestedBooking {
   booking::BookingNumber number;
   booking::Target target;
   bool is_hold = false, may_wait = false;
 
   // It may have been confirmed since, or have got its suite from the waitlist.
-  bool is(const std::optional<Booked>& booked) const {
+  bool is(const std::optional<BookingDetails>& booked) const {
     if (!booked || booked->voyage != target.voyage) return false;
     if (target.suite ? booked->suite != *target.suite : booked->suite_class != *target.suite_class) return false;
     if (booked->state == "waiting") return may_wait;
@@ -33,25 +33,26 @@ struct Wanted {
   }
 };
 
-class Clerk {
+class WriteHandler {
  public:
-  explicit Clerk(WriteParts parts) : parts_(std::move(parts)) {}
+  explicit WriteHandler(WriteContext context) : context_(std::move(context)) {}
 
   void put_booking(const Call& call) const {
     const auto number = booking_number(call.words[0], call.respond);
     if (!number) return;
     const Body body(call.request.body, {"voyage", "class", "suite", "hold_s", "wait"});
     const std::optional<std::uint64_t> ttl = body.number("hold_s");
-    const Wanted wanted{*number,
-                        {body.name("voyage"), body.optional_name("suite"), body.optional_name("class")},
-                        ttl.has_value(),
-                        body.flag("wait")};
-    if (!wanted.target.is_valid()) throw BadRequest("name either a suite or a class");
-    if (wanted.may_wait && (ttl || wanted.target.suite)) throw BadRequest("wait goes with a class, and without hold_s");
-    booking::Command command = booking::Reserve{wanted.target, *number};
-    if (ttl) command = booking::Hold{wanted.target, *number, *ttl};
-    if (wanted.may_wait) command = booking::Wait{wanted.target.voyage, *wanted.target.suite_class, *number};
-    create(command, {wanted}, call.respond);
+    const RequestedBooking requested{*number,
+                                     {body.name("voyage"), body.optional_name("suite"), body.optional_name("class")},
+                                     ttl.has_value(),
+                                     body.flag("wait")};
+    if (!requested.target.is_valid()) throw BadRequest("name either a suite or a class");
+    if (requested.may_wait && (ttl || requested.target.suite))
+      throw BadRequest("wait goes with a class, and without hold_s");
+    booking::Command command = booking::Reserve{requested.target, *number};
+    if (ttl) command = booking::Hold{requested.target, *number, *ttl};
+    if (requested.may_wait) command = booking::Wait{requested.target.voyage, *requested.target.suite_class, *number};
+    create(command, {requested}, call.respond);
   }
 
   void post_party(const Call& call) const {
@@ -60,12 +61,12 @@ class Clerk {
                                body.names("suites"), body.number("hold_s")};
     if (!party.is_valid())
       throw BadRequest("give 1 to 16 different bookings, and either a class or as many different suites");
-    std::vector<Wanted> wanted;
+    std::vector<RequestedBooking> requested;
     for (const booking::BookingNumber number : party.bookings) {
-      const auto suite = party.suite_class ? std::nullopt : std::optional(party.suites[wanted.size()]);
-      wanted.push_back({number, {party.voyage, suite, party.suite_class}, party.ttl_seconds.has_value()});
+      const auto suite = party.suite_class ? std::nullopt : std::optional(party.suites[requested.size()]);
+      requested.push_back({number, {party.voyage, suite, party.suite_class}, party.ttl_seconds.has_value()});
     }
-    create(party, wanted, call.respond);
+    create(party, requested, call.respond);
   }
 
   void confirm(const Call& call) const {
@@ -90,20 +91,21 @@ class Clerk {
   void get_receipt(const Call& call) const {
     const auto number = booking_number(call.words[0], call.respond);
     if (!number) return;
-    parts_.notary.send({booking::encode(show(*number))}, [name = std::to_string(*number),
-                                                          respond = call.respond](const Client::Answer& answer) {
-      const std::optional<booking::Result> result = answer.result();
-      if (!result) return respond(without_outcome(answer));
-      if (!result->accepted) return respond(absence_response(*result, answer.slot.value));
-      if (answer.receipt.empty())
-        return respond(problem(404, "no_signatures",
-                               "a Raft group signs nothing; in a PBFT group, too few replicas signed in time"));
-      respond({200,
-               "application/octet-stream",
-               std::string(as_text(answer.receipt)),
-               {{"Content-Disposition", "attachment; filename=\"booking-" + name + ".bwr\""}},
-               answer.slot.value});
-    });
+    context_.receipt_client.send(
+        {booking::encode(show(*number))},
+        [name = std::to_string(*number), respond = call.respond](const Client::Answer& answer) {
+          const std::optional<booking::Result> result = answer.result();
+          if (!result) return respond(without_outcome(answer));
+          if (!result->accepted) return respond(not_found_response(*result, answer.slot.value));
+          if (answer.receipt.empty())
+            return respond(problem(404, "no_signatures",
+                                   "a Raft group signs nothing; in a PBFT group, too few replicas signed in time"));
+          respond({200,
+                   "application/octet-stream",
+                   std::string(as_text(answer.receipt)),
+                   {{"Content-Disposition", "attachment; filename=\"booking-" + name + ".bwr\""}},
+                   answer.slot.value});
+        });
   }
 
   void put_class(const Call& call) const {
@@ -114,11 +116,12 @@ class Clerk {
     if (count > booking::kMaxSuitesPerClass || open.names.size() > booking::kMaxNamesPerOpen ||
         (count == 0) == open.names.empty())
       throw BadRequest("give either suites, from 1 to 10000, or 1 to 48 names");
-    order(*parts_.office, {open}, call.respond,
-          [this, open, respond = call.respond](const Results& results, std::uint64_t slot) {
-            if (results[0].reason != booking::Reason::voyage_exists) return respond(of_office(results[0], 201, slot));
-            administer(booking::Extend{open.voyage, open.suite_class, open.suites, open.names}, respond);
-          });
+    submit(*context_.operator_client, {open}, call.respond,
+           [this, open, respond = call.respond](const Results& results, std::uint64_t slot) {
+             if (results[0].reason != booking::Reason::voyage_exists)
+               return respond(admin_response(results[0], 201, slot));
+             administer(booking::Extend{open.voyage, open.suite_class, open.suites, open.names}, respond);
+           });
   }
   template <class Command>
   void set_suite(const Call& call) const {
@@ -128,11 +131,11 @@ class Clerk {
     administer(booking::CloseVoyage{checked_name(call.words[0], "a voyage")}, call.respond);
   }
 
-  bool admits(const Call& call, bool needs_office) const {
-    if (parts_.token &&
-        !has_token(call, *parts_.token, "send the token from the gateway's token file, as Authorization: Bearer TOKEN"))
+  bool admits(const Call& call, bool needs_operator) const {
+    if (context_.token && !has_token(call, *context_.token,
+                                     "send the token from the gateway's token file, as Authorization: Bearer TOKEN"))
       return false;
-    if (!needs_office || parts_.office != nullptr) return true;
+    if (!needs_operator || context_.operator_client != nullptr) return true;
     call.respond(
         problem(403, "not_permitted", "only a gateway that was started with --operator NAME may open and close"));
     return false;
@@ -140,19 +143,19 @@ class Clerk {
 
  private:
   using Results = std::vector<booking::Result>;
-  using Then = std::function<void(const Results&, std::uint64_t slot)>;
-  using Bookings = std::vector<std::optional<Booked>>;
+  using OnResults = std::function<void(const Results&, std::uint64_t slot)>;
+  using Bookings = std::vector<std::optional<BookingDetails>>;
 
   static booking::Command show(booking::BookingNumber number) { return booking::Show{{}, {}, number}; }
 
   // Calls `then` on the server's thread, if the outcome is known. Otherwise it answers.
-  void order(Client& client, const std::vector<booking::Command>& commands, const HttpServer::Respond& respond,
-             Then then) const {
+  void submit(Client& client, const std::vector<booking::Command>& commands, const HttpServer::Respond& respond,
+              OnResults then) const {
     std::vector<Bytes> encoded;
     encoded.reserve(commands.size());
     for (const booking::Command& command : commands) encoded.push_back(booking::encode(command));
     client.send(std::move(encoded),
-                [&server = parts_.server, respond, later = std::move(then)](const Client::Answer& answer) {
+                [&server = context_.server, respond, later = std::move(then)](const Client::Answer& answer) {
                   Results results;
                   while (auto result = answer.result(results.size())) results.push_back(std::move(*result));
                   if (results.empty() || results.size() != answer.results.size())
@@ -164,10 +167,10 @@ class Clerk {
   // A result names no class. The mirror knows it, unless the suite is newer than the mirror's state.
   void with_classes(const Results& results, std::uint64_t slot,
                     const std::function<void(const Bookings&, bool has_classes)>& then) const {
-    const auto describe = [&read_replica = parts_.read_replica, results] {
+    const auto describe = [&read_replica = context_.read_replica, results] {
       Bookings all;
-      read_replica.follower().ledger().look([&](const booking::BookingMachine& machine, std::uint64_t) {
-        for (const booking::Result& result : results) all.push_back(Booked::of(result, machine));
+      read_replica.learner().booking_state().look([&](const booking::BookingMachine& machine, std::uint64_t) {
+        for (const booking::Result& result : results) all.push_back(BookingDetails::of(result, machine));
       });
       return all;
     };
@@ -175,28 +178,28 @@ class Clerk {
       return std::ranges::none_of(all, [](const auto& booked) { return booked && booked->suite_class.empty(); });
     };
     if (const Bookings all = describe(); has_classes(all)) return then(all, true);
-    parts_.read_replica.await(slot, [=](bool) {
+    context_.read_replica.await(slot, [=](bool) {
       const Bookings all = describe();
       then(all, has_classes(all));
     });
   }
 
-  void create(const booking::Command& command, const std::vector<Wanted>& wanted,
+  void create(const booking::Command& command, const std::vector<RequestedBooking>& requested,
               const HttpServer::Respond& respond) const {
     std::vector<booking::Command> commands{command};
-    for (const Wanted& one : wanted) commands.push_back(show(one.number));
+    for (const RequestedBooking& one : requested) commands.push_back(show(one.number));
     const bool is_party = std::holds_alternative<booking::Party>(command);
-    order(parts_.desk, commands, respond, [=, this](const Results& results, std::uint64_t slot) {
+    submit(context_.writer, commands, respond, [=, this](const Results& results, std::uint64_t slot) {
       const booking::Result& first = results[0];
       if (!first.accepted && first.reason != booking::Reason::booking_exists)
         return respond(refusal_response(first, slot));
       with_classes({results.begin() + 1, results.end()}, slot, [=](const Bookings& all, bool has_classes) {
-        if (!first.accepted && !has_classes && wanted[0].target.suite_class)
+        if (!first.accepted && !has_classes && requested[0].target.suite_class)
           return respond(without_outcome({Client::Status::unknown}));
-        if (!first.accepted && !std::ranges::equal(wanted, all, &Wanted::is))
+        if (!first.accepted && !std::ranges::equal(requested, all, &RequestedBooking::is))
           return respond(refusal_response(first, slot));
         std::string list = "[";
-        for (const std::optional<Booked>& booked : all) feed::add_item(list, booked.value().json());
+        for (const std::optional<BookingDetails>& booked : all) feed::add_item(list, booked.value().json());
         std::string json = is_party ? feed::JsonObject().raw("bookings", list + "]").close() : list.substr(1);
         respond(json_response(first.accepted ? 201 : 200, std::move(json), slot));
       });
@@ -204,11 +207,11 @@ class Clerk {
   }
 
   void alter(const booking::Command& command, booking::BookingNumber number, const HttpServer::Respond& respond) const {
-    order(parts_.desk, {command, show(number)}, respond, [=, this](const Results& results, std::uint64_t slot) {
+    submit(context_.writer, {command, show(number)}, respond, [=, this](const Results& results, std::uint64_t slot) {
       if (!results[0].accepted) return respond(refusal_response(results[0], slot));
       const bool is_gone = !results[1].accepted;
       with_classes({results[is_gone ? 0 : 1]}, slot, [=](const Bookings& all, bool) {
-        Booked booked = all[0].value();
+        BookingDetails booked = all[0].value();
         if (is_gone) booked = {booked.number, booked.voyage, booked.suite_class, booked.suite, "cancelled"};
         respond(json_response(200, booked.json(), slot));
       });
@@ -216,11 +219,11 @@ class Clerk {
   }
 
   void administer(const booking::Command& command, const HttpServer::Respond& respond) const {
-    order(*parts_.office, {command}, respond,
-          [respond](const Results& results, std::uint64_t slot) { respond(of_office(results[0], 200, slot)); });
+    submit(*context_.operator_client, {command}, respond,
+           [respond](const Results& results, std::uint64_t slot) { respond(admin_response(results[0], 200, slot)); });
   }
 
-  static HttpResponse of_office(const booking::Result& result, unsigned status, std::uint64_t slot) {
+  static HttpResponse admin_response(const booking::Result& result, unsigned status, std::uint64_t slot) {
     if (const auto* one = std::get_if<booking::VoyageView>(&result.view))
       return json_response(status, suite_json(one->suites.at(0)), slot);
     feed::JsonObject json;
@@ -232,32 +235,32 @@ class Clerk {
     return json_response(status, json.close(), slot);
   }
 
-  WriteParts parts_;
+  WriteContext context_;
 };
 
 }  // namespace
 
-std::vector<Route> write_routes(const WriteParts& parts) {
-  const auto clerk = std::make_shared<const Clerk>(parts);
-  const auto with = [&](void (Clerk::*handle)(const Call&) const, bool needs_office = false) {
+std::vector<Route> write_routes(const WriteContext& context) {
+  const auto handler = std::make_shared<const WriteHandler>(context);
+  const auto with = [&](void (WriteHandler::*handle)(const Call&) const, bool needs_operator = false) {
     return [=](const Call& call) {
       try {
-        if (clerk->admits(call, needs_office)) ((*clerk).*handle)(call);
+        if (handler->admits(call, needs_operator)) ((*handler).*handle)(call);
       } catch (const BadRequest& mistake) {
         call.respond(problem(400, "malformed", mistake.what()));
       }
     };
   };
-  return {{"PUT", "/v1/bookings/*", with(&Clerk::put_booking)},
-          {"DELETE", "/v1/bookings/*", with(&Clerk::cancel)},
-          {"POST", "/v1/bookings/*/confirm", with(&Clerk::confirm)},
-          {"POST", "/v1/bookings/*/change", with(&Clerk::change)},
-          {"GET", "/v1/bookings/*/receipt", [clerk](const Call& call) { clerk->get_receipt(call); }},
-          {"POST", "/v1/parties", with(&Clerk::post_party)},
-          {"PUT", "/v1/voyages/*/classes/*", with(&Clerk::put_class, true)},
-          {"POST", "/v1/voyages/*/suites/*/close", with(&Clerk::set_suite<booking::CloseSuite>, true)},
-          {"POST", "/v1/voyages/*/suites/*/reopen", with(&Clerk::set_suite<booking::ReopenSuite>, true)},
-          {"POST", "/v1/voyages/*/close", with(&Clerk::close_voyage, true)}};
+  return {{"PUT", "/v1/bookings/*", with(&WriteHandler::put_booking)},
+          {"DELETE", "/v1/bookings/*", with(&WriteHandler::cancel)},
+          {"POST", "/v1/bookings/*/confirm", with(&WriteHandler::confirm)},
+          {"POST", "/v1/bookings/*/change", with(&WriteHandler::change)},
+          {"GET", "/v1/bookings/*/receipt", [handler](const Call& call) { handler->get_receipt(call); }},
+          {"POST", "/v1/parties", with(&WriteHandler::post_party)},
+          {"PUT", "/v1/voyages/*/classes/*", with(&WriteHandler::put_class, true)},
+          {"POST", "/v1/voyages/*/suites/*/close", with(&WriteHandler::set_suite<booking::CloseSuite>, true)},
+          {"POST", "/v1/voyages/*/suites/*/reopen", with(&WriteHandler::set_suite<booking::ReopenSuite>, true)},
+          {"POST", "/v1/voyages/*/close", with(&WriteHandler::close_voyage, true)}};
 }
 
 }  // namespace breakwater::gateway

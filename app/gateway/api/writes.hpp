@@ -9,16 +9,16 @@ namespace breakwater::gateway {
 
 // The gateway remembers no request. Each write comes with a `show` in the same slot, and the answer follows from those
 // two results alone. So any gateway of the same client answers a repeated request alike.
-struct WriteParts {
+struct WriteContext {
   HttpServer& server;
   ReadReplica& read_replica;
-  Client& desk;
-  Client& notary;                    // the same client, with receipts
-  Client* office;                    // an operator; null unless this gateway may open and close
+  Client& writer;
+  Client& receipt_client;            // the same client, with receipts
+  Client* operator_client;           // an operator; null unless this gateway may open and close
   std::optional<std::string> token;  // that callers need
 };
 
 // The parts must outlive the use of the routes.
-std::vector<Route> write_routes(const WriteParts& parts);
+std::vector<Route> write_routes(const WriteContext& context);
 
 }  // namespace breakwater::gateway

@@ -8,8 +8,8 @@ namespace breakwater::gateway {
 
 namespace {
 
-constexpr int kRestWhileQuiet = 3, kMaxRepeats = 3;
-constexpr std::chrono::seconds kMinRest{1};
+constexpr int kQuietPauseFactor = 3, kMaxRepeats = 3;
+constexpr std::chrono::seconds kMinPause{1};
 
 bool has_all_stores(const ClusterDir& cluster) {
   return std::ranges::all_of(cluster.config.replicas, [&](const auto& r) { return cluster.has_store(r.first); });
@@ -21,23 +21,23 @@ events::Event contrast_event(const std::string& strategy, const std::string& sta
 
 }  // namespace
 
-void AuditRunner::look(const ClusterDir& cluster, SequenceNumber executed, const std::set<std::string>& strategies) {
+void AuditRunner::poll(const ClusterDir& cluster, SequenceNumber executed, const std::set<std::string>& strategies) {
   const Clock::time_point now = Clock::now();
-  if (executed > std::exchange(seen_, executed).plus(kBusySlotsPerLook)) busy_at_ = now;
-  const bool is_quiet = now - busy_at_ >= kMinRest;
+  if (executed > std::exchange(seen_, executed).plus(kBusySlotsPerPoll)) busy_at_ = now;
+  const bool is_quiet = now - busy_at_ >= kMinPause;
   if (audit_ && needs_quiet_ && !is_quiet) {
     audit_.reset();
     audited_.reset();
   }
   // The length of the first audit is unknown, so it waits for a quiet moment.
   const bool is_due = is_quiet
-                          ? now - audit_ended_ >= std::max<Clock::duration>(kRestWhileQuiet * audit_took_, kMinRest)
-                          : audit_took_ > Clock::duration() && now - audit_ended_ >= kRestWhileBusy * audit_took_;
+                          ? now - audit_ended_ >= std::max<Clock::duration>(kQuietPauseFactor * audit_took_, kMinPause)
+                          : audit_took_ > Clock::duration() && now - audit_ended_ >= kBusyPauseFactor * audit_took_;
   if (!audit_ && audited_ != executed && is_due && has_all_stores(cluster)) {
     const std::string dir = open_again(cluster).dir.string();  // it must not audit another group
     audited_ = executed;
     needs_quiet_ = is_quiet;
-    audit_.emplace(std::vector<std::string>{"audit", "--json", "--dir", dir}).give_way();
+    audit_.emplace(std::vector<std::string>{"audit", "--json", "--dir", dir}).lower_priority();
   }
   for (const std::string& announced : strategies) {
     const auto strategy = adversary::parse_strategy(announced);
@@ -54,15 +54,15 @@ void AuditRunner::collect() {
     audit_.reset();
     audit_ended_ = Clock::now();
     audit_took_ = end->took;
-    tell_audit(*end);
+    emit_audit(*end);
   }
   if (const auto end = contrast_ ? contrast_->end() : std::nullopt) {
     contrast_.reset();
-    tell_contrast(*end);
+    emit_contrast(*end);
   }
 }
 
-void AuditRunner::tell_audit(const Job::End& end) {
+void AuditRunner::emit_audit(const Job::End& end) {
   const auto report = nlohmann::json::parse(end.last_line, nullptr, false);
   events::Event event{"audited", wall_ms(), std::nullopt, {{"verdict", "indeterminate"}}};
   if (!report.contains("verdict")) {
@@ -80,10 +80,10 @@ void AuditRunner::tell_audit(const Job::End& end) {
   event_buffer_.add(event);
 }
 
-void AuditRunner::tell_contrast(const Job::End& end) {
+void AuditRunner::emit_contrast(const Job::End& end) {
   const auto report = nlohmann::json::parse(end.last_line, nullptr, false);
   if (!report.contains("rows")) {
-    const auto in_raft = adversary::parse_strategy(strategy_, adversary::Group::raft);
+    const auto in_raft = adversary::parse_strategy(strategy_, adversary::ProtocolKind::raft);
     return event_buffer_.add(contrast_event(
         strategy_, "failed", in_raft ? "a group did not work well enough to sell anything" : "Raft has no such lie"));
   }

@@ -13,20 +13,20 @@ namespace breakwater::gateway {
 class AuditRunner {
  public:
   // An audit reads the whole log. While the group is busy, audits take at most one part in this many of the time.
-  static constexpr int kRestWhileBusy = 200;
-  static constexpr std::uint64_t kBusySlotsPerLook = 20;
+  static constexpr int kBusyPauseFactor = 200;
+  static constexpr std::uint64_t kBusySlotsPerPoll = 20;
 
   explicit AuditRunner(EventBuffer& event_buffer) : event_buffer_(event_buffer) {}
 
   // Call it after each look at the group. `strategies` are those that the replicas have announced. Throws UserError.
-  void look(const ClusterDir& cluster, SequenceNumber executed, const std::set<std::string>& strategies);
+  void poll(const ClusterDir& cluster, SequenceNumber executed, const std::set<std::string>& strategies);
   // Tells the results of the commands that have ended.
   void collect();
 
  private:
   using Clock = std::chrono::steady_clock;
-  void tell_audit(const Job::End& end);
-  void tell_contrast(const Job::End& end);
+  void emit_audit(const Job::End& end);
+  void emit_contrast(const Job::End& end);
 
   EventBuffer& event_buffer_;
   std::optional<Job> audit_, contrast_;

@@ -8,7 +8,7 @@ namespace breakwater::gateway {
 namespace {
 
 constexpr std::size_t kMaxDesks = 4, kMaxWaiting = 32;
-constexpr std::chrono::seconds kAnswerPatience{120};  // the viewer may break the group meanwhile, and fix it
+constexpr std::chrono::seconds kReplyTimeout{120};  // the viewer may break the group meanwhile, and fix it
 constexpr std::uint64_t kBookingsPerVoyage = 10'000;
 
 bool is_accepted(const Outcome& outcome) {
@@ -25,13 +25,13 @@ DemoLoad::DemoLoad(const ClusterDir& cluster, std::uint32_t suites, std::chrono:
       first_booking_((100 + random_u64() % 900) * kBookingsPerVoyage),
       voyage_("P" + std::to_string(1000 + random_u64() % 9000)) {
   const std::shared_ptr<ClientIo> io = make_client_io();
-  const auto operator_name = client_here(cluster.dir, cluster.config.clients, ClientRole::operator_role);
+  const auto operator_name = local_client_name(cluster.dir, cluster.config.clients, ClientRole::operator_role);
   all_.push_back(&clients_.emplace_back(cluster, operator_name.value_or("operator"), io));
   for (const auto& [id, client] : cluster.config.clients) {
-    if (all_.size() <= kMaxDesks && client_here(cluster.dir, {{id, client}}, ClientRole::desk))
+    if (all_.size() <= kMaxDesks && local_client_name(cluster.dir, {{id, client}}, ClientRole::writer))
       all_.push_back(&clients_.emplace_back(cluster, client.name, io));
   }
-  all_.front()->submit({booking::encode(booking::Open{voyage_, "S", suites, {}})}, kAnswerPatience,
+  all_.front()->submit({booking::encode(booking::Open{voyage_, "S", suites, {}})}, kReplyTimeout,
                        [this](const Outcome& outcome) {
                          --waiting_;
                          is_open_ = is_accepted(outcome);
@@ -41,10 +41,10 @@ DemoLoad::DemoLoad(const ClusterDir& cluster, std::uint32_t suites, std::chrono:
 void DemoLoad::race() {
   ++raced_;
   for (std::uint32_t place = 2 * raced_; place < 2 * raced_ + 2; ++place) {
-    const booking::Reserve wish{{voyage_, "S-" + std::to_string(raced_), std::nullopt}, first_booking_ + place};
-    ClusterClient& desk = all_.size() == 1 ? *all_.front() : *all_[1 + place % (all_.size() - 1)];
+    const booking::Reserve request{{voyage_, "S-" + std::to_string(raced_), std::nullopt}, first_booking_ + place};
+    ClusterClient& writer = all_.size() == 1 ? *all_.front() : *all_[1 + place % (all_.size() - 1)];
     ++waiting_;
-    desk.submit({booking::encode(wish)}, kAnswerPatience, [this](const Outcome& outcome) {
+    writer.submit({booking::encode(request)}, kReplyTimeout, [this](const Outcome& outcome) {
       --waiting_;
       sold_ += is_accepted(outcome) ? 1 : 0;
       unknown_ += outcome.status ? 0 : 1;
@@ -53,7 +53,7 @@ void DemoLoad::race() {
   next_race_ = ClientProxy::Clock::now() + pause_;
 }
 
-std::optional<std::string> DemoLoad::go_on() {
+std::optional<std::string> DemoLoad::step() {
   const auto has_more = [&] { return is_open_ && unknown_ == 0 && raced_ < suites_; };
   while (has_more() && waiting_ < kMaxWaiting && ClientProxy::Clock::now() >= next_race_) race();
   pump(all_, std::chrono::milliseconds(20));

@@ -10,11 +10,11 @@ namespace breakwater::gateway {
 // One thread.
 class DemoLoad {
  public:
-  // `pause` is between two races. Throws UserError, as does go_on().
+  // `pause` is between two races. Throws UserError, as does step().
   DemoLoad(const ClusterDir& cluster, std::uint32_t suites, std::chrono::milliseconds pause);
 
   // Works for some milliseconds. Returns one sentence when it has ended.
-  std::optional<std::string> go_on();
+  std::optional<std::string> step();
   const std::string& voyage() const { return voyage_; }
 
  private:

@@ -9,7 +9,8 @@ namespace breakwater::gateway {
 namespace {
 constexpr std::chrono::seconds kWatchedFor{10};
 constexpr std::size_t kMaxRecordedBytes = std::size_t{128} << 20;  // a browser holds all of it
-constexpr const char* kMakeOne = "; 'sim --seed N --trace FILE' and 'log --replica N --trace FILE' write such a file";
+constexpr const char* kRecordingHint =
+    "; 'sim --seed N --trace FILE' and 'log --replica N --trace FILE' write such a file";
 }  // namespace
 
 std::uint64_t wall_ms() {
@@ -18,36 +19,36 @@ std::uint64_t wall_ms() {
 }
 
 EventBuffer::EventBuffer()
-    : room_{.usual = 4000, .notable = 256, .bytes = std::size_t{2} << 20}, last_(wall_ms() * 1000) {}
+    : capacity_{.usual = 4000, .notable = 256, .bytes = std::size_t{2} << 20}, last_(wall_ms() * 1000) {}
 
-EventBuffer::EventBuffer(const std::filesystem::path& recording) : room_{SIZE_MAX, SIZE_MAX, SIZE_MAX}, last_(0) {
+EventBuffer::EventBuffer(const std::filesystem::path& recording) : capacity_{SIZE_MAX, SIZE_MAX, SIZE_MAX}, last_(0) {
   const std::string name = "--play " + recording.string();
   std::error_code failure;
   const std::uintmax_t size = std::filesystem::file_size(recording, failure);
   std::ifstream in;
   if (!failure) in.open(recording);
-  if (!in.is_open()) throw UserError(name + ": this is no file that can be read" + kMakeOne);
+  if (!in.is_open()) throw UserError(name + ": this is no file that can be read" + kRecordingHint);
   if (size > kMaxRecordedBytes)
     throw UserError(name + ": it has more than 128 MiB; record less, with 'log --from' or 'sim --commands'");
   bool has_group = false;
   for (std::string line; std::getline(in, line);) {
     const auto read = events::read_event(line);
     if (!read)
-      throw UserError(name + ": line " + std::to_string(last_ + 1) + " is no event: " + read.error() + kMakeOne);
+      throw UserError(name + ": line " + std::to_string(last_ + 1) + " is no event: " + read.error() + kRecordingHint);
     has_group |= read->event.type == "group";
     add(read->event);
   }
-  if (!has_group) throw UserError(name + ": it describes no group" + kMakeOne);
+  if (!has_group) throw UserError(name + ": it describes no group" + kRecordingHint);
 }
 
 void EventBuffer::add(const events::Event& event) {
   const std::lock_guard lock(mutex_);
-  rings_.try_emplace(event.replica, room_).first->second.add(event, ++last_);
+  rings_.try_emplace(event.replica, capacity_).first->second.add(event, ++last_);
 }
 
 std::string EventBuffer::lines(std::uint64_t n, std::size_t limit, std::size_t bytes) const {
   std::vector<const events::RingBuffer::Line*> found;
-  for (const auto& [client, ring] : rings_) ring.collect(n, limit, found);
+  for (const auto& [source, ring] : rings_) ring.collect(n, limit, found);
   return events::joined(std::move(found), limit, bytes);
 }
 

@@ -36,7 +36,7 @@ class EventBuffer {
   std::string lines(std::uint64_t n, std::size_t limit, std::size_t bytes) const;
 
   mutable std::mutex mutex_;
-  const events::RingBuffer::Room room_;
+  const events::RingBuffer::Capacity capacity_;
   std::map<std::optional<ReplicaId>, events::RingBuffer> rings_;
   std::uint64_t last_;  // a live one begins with the time, so that a link into an earlier run finds no wrong moment
   std::optional<std::chrono::steady_clock::time_point> asked_at_;

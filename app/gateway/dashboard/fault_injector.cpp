@@ -17,38 +17,38 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr std::size_t kMaxWishes = 8;
+constexpr std::size_t kMaxRequests = 8;
 constexpr LinkFault kSlow{.delay_ms = 100, .jitter_ms = 20};
-const std::set<std::string> kAboutReplica = {"lie", "restart", "kill", "cut", "slow", "remove", "replace"};
-const std::set<std::string> kAboutGroup = {"heal", "book", "rush", "add", "engine"};
+const std::set<std::string> kReplicaActions = {"lie", "restart", "kill", "cut", "slow", "remove", "replace"};
+const std::set<std::string> kGroupActions = {"heal", "book", "rush", "add", "engine"};
 
-class Player {
+class ActionRunner {
  public:
-  Player(ClusterDir known, EventBuffer& event_buffer) : known_(std::move(known)), event_buffer_(event_buffer) {}
+  ActionRunner(ClusterDir known, EventBuffer& event_buffer) : known_(std::move(known)), event_buffer_(event_buffer) {}
 
-  void play(const Wish& wish) {
+  void run(const FaultRequest& request) {
     const ClusterDir cluster = open_again(known_);
-    const std::string& action = wish.action;
+    const std::string& action = request.action;
     if (!cluster.config.fault_injection) throw UserError("this cluster no longer allows fault injection");
-    if (kAboutReplica.contains(action) && !cluster.config.replicas.contains(wish.replica))
+    if (kReplicaActions.contains(action) && !cluster.config.replicas.contains(request.replica))
       throw UserError("the group has replicas " + ids_of(cluster.config));
-    if (action == "lie" || action == "restart" || action == "kill") at_process(cluster, wish);
-    else if (action == "cut" || action == "slow" || action == "heal") at_links(cluster, wish);
-    else if (action == "book" || action == "rush") sell(cluster, action == "rush");
-    else change(cluster, wish);
+    if (action == "lie" || action == "restart" || action == "kill") inject_process_fault(cluster, request);
+    else if (action == "cut" || action == "slow" || action == "heal") inject_link_fault(cluster, request);
+    else if (action == "book" || action == "rush") start_load(cluster, action == "rush");
+    else change(cluster, request);
   }
 
   // Takes some milliseconds.
-  void go_on() {
+  void step() {
     std::erase_if(children_, has_ended);
     if (const auto end = change_ ? change_->end() : std::nullopt) {
       change_.reset();
       event_buffer_.note(end->code == 0 ? "The change of the group is done." : end->last_line);
     }
-    if (!sale_) return std::this_thread::sleep_for(20ms);
-    std::unique_ptr<DemoLoad> sale = std::move(sale_);  // an error ends it
-    if (const auto result = sale->go_on()) event_buffer_.note(*result);
-    else sale_ = std::move(sale);
+    if (!load_) return std::this_thread::sleep_for(20ms);
+    std::unique_ptr<DemoLoad> load = std::move(load_);  // an error ends it
+    if (const auto result = load->step()) event_buffer_.note(*result);
+    else load_ = std::move(load);
   }
 
   // The gateway stops. A change should not stay half made.
@@ -64,54 +64,55 @@ class Player {
 
  private:
   // A replica gets its strategy when it starts.
-  void at_process(const ClusterDir& cluster, const Wish& wish) {
-    const std::string name = "Replica " + std::to_string(wish.replica.value);
-    const std::string strategy = wish.action == "lie" ? wish.strategy : "";
-    if (const auto parsed = parse_strategy(cluster.config, strategy); wish.action == "lie" && !parsed)
+  void inject_process_fault(const ClusterDir& cluster, const FaultRequest& request) {
+    const std::string name = "Replica " + std::to_string(request.replica.value);
+    const std::string strategy = request.action == "lie" ? request.strategy : "";
+    if (const auto parsed = parse_strategy(cluster.config, strategy); request.action == "lie" && !parsed)
       throw UserError(parsed.error());
-    if (!cluster.has_store(wish.replica)) throw UserError(name + " has no store on this machine");
-    const std::optional<pid_t> pid = running_replica(cluster.dir, wish.replica.value);
-    if (wish.action == "kill") {
+    if (!cluster.has_store(request.replica)) throw UserError(name + " has no store on this machine");
+    const std::optional<pid_t> pid = running_replica(cluster.dir, request.replica.value);
+    if (request.action == "kill") {
       if (!pid || ::kill(*pid, SIGKILL) != 0) throw UserError(name + " does not run, or is another user's");
       return event_buffer_.note(name + " was killed (kill -9).");
     }
     if (pid) stop_processes({*pid}, 5s);
-    children_.push_back(spawn_replica(cluster, wish.replica, strategy));
+    children_.push_back(spawn_replica(cluster, request.replica, strategy));
     event_buffer_.note(name + " was started again, and told to " +
                        (strategy.empty() ? "be honest." : "lie (--byzantine " + strategy + ")."));
-    if (!strategy.empty() && !sale_) sell(cluster, false);  // in an idle group, there is nothing to lie about
+    if (!strategy.empty() && !load_) start_load(cluster, false);  // in an idle group, there is nothing to lie about
   }
 
-  void at_links(const ClusterDir& cluster, const Wish& wish) {
+  void inject_link_fault(const ClusterDir& cluster, const FaultRequest& request) {
     const std::vector<ReplicaId> ids = cluster.quorums().ids();
-    const bool is_cut = wish.action == "cut";
-    const std::set<ReplicaId> deaf =
-        wish.action == "heal" ? set_links(cluster, {}, 2s)
-                              : set_links(cluster, {wish.replica}, {ids.begin(), ids.end()}, is_cut ? kCut : kSlow, 2s);
-    const std::string links = "The links of replica " + std::to_string(wish.replica.value);
-    event_buffer_.note((wish.action == "heal"
+    const bool is_cut = request.action == "cut";
+    const std::set<ReplicaId> unconfirmed =
+        request.action == "heal"
+            ? set_links(cluster, {}, 2s)
+            : set_links(cluster, {request.replica}, {ids.begin(), ids.end()}, is_cut ? kCut : kSlow, 2s);
+    const std::string links = "The links of replica " + std::to_string(request.replica.value);
+    event_buffer_.note((request.action == "heal"
                             ? "All links are normal again."
                             : links + (is_cut ? " are cut." : " now take 100 ms in each direction.")) +
-                       (deaf.empty() ? "" : " Replica " + listed(deaf) + " did not confirm that."));
+                       (unconfirmed.empty() ? "" : " Replica " + listed(unconfirmed) + " did not confirm that."));
   }
 
-  void sell(const ClusterDir& cluster, bool is_rush) {
-    if (sale_)
-      event_buffer_.note("The sale of voyage " + sale_->voyage() + " ends here; its last outcomes are unknown.");
-    sale_.reset();
-    sale_ = std::make_unique<DemoLoad>(cluster, is_rush ? 4000 : 48, is_rush ? 0ms : 1000ms);
-    event_buffer_.note("Two desks race for each suite of voyage " + sale_->voyage() + ".");
+  void start_load(const ClusterDir& cluster, bool is_rush) {
+    if (load_)
+      event_buffer_.note("The sale of voyage " + load_->voyage() + " ends here; its last outcomes are unknown.");
+    load_.reset();
+    load_ = std::make_unique<DemoLoad>(cluster, is_rush ? 4000 : 48, is_rush ? 0ms : 1000ms);
+    event_buffer_.note("Two desks race for each suite of voyage " + load_->voyage() + ".");
   }
 
-  void change(const ClusterDir& cluster, const Wish& wish) {
+  void change(const ClusterDir& cluster, const FaultRequest& request) {
     if (change_) throw UserError("a change of the group is under way; wait for it");
     std::vector<std::string> words = {"group", "change"};
-    const bool to_pbft = wish.action == "engine" && !cluster.config.kind().signs;
-    if (wish.action == "engine") words.insert(words.end(), {"--engine", to_pbft ? "pbft" : "raft"});
-    if (wish.action == "add" || (to_pbft && cluster.quorums().n < engine_kind("pbft")->min_replicas))
+    const bool to_pbft = request.action == "engine" && !cluster.config.kind().signs;
+    if (request.action == "engine") words.insert(words.end(), {"--engine", to_pbft ? "pbft" : "raft"});
+    if (request.action == "add" || (to_pbft && cluster.quorums().n < engine_kind("pbft")->min_replicas))
       words.insert(words.end(), {"--add", cluster.config.replicas.begin()->second.host});
-    if (kAboutReplica.contains(wish.action))
-      words.insert(words.end(), {"--" + wish.action, std::to_string(wish.replica.value)});
+    if (kReplicaActions.contains(request.action))
+      words.insert(words.end(), {"--" + request.action, std::to_string(request.replica.value)});
     std::string line = "Running: breakwater";
     for (const std::string& word : words) line += " " + word;
     words.insert(words.end(), {"--dir", cluster.dir.string()});
@@ -123,60 +124,60 @@ class Player {
   EventBuffer& event_buffer_;
   std::vector<pid_t> children_;  // replicas; they outlive the gateway
   std::optional<Job> change_;
-  std::unique_ptr<DemoLoad> sale_;
+  std::unique_ptr<DemoLoad> load_;
 };
 
 }  // namespace
 
-std::expected<Wish, std::string> read_wish(const std::string& body) {
+std::expected<FaultRequest, std::string> parse_fault_request(const std::string& body) {
   constexpr std::size_t kMaxBytes = 512;
   const auto json = nlohmann::json::parse(body.size() <= kMaxBytes ? body : "", nullptr, false);
   const auto text = [&](const char* name) {
     return json.contains(name) && json[name].is_string() ? json[name].get<std::string>() : "";
   };
-  Wish wish{text("action"), {}, text("strategy")};
-  if (kAboutGroup.contains(wish.action)) return wish;
-  if (!kAboutReplica.contains(wish.action))
+  FaultRequest request{text("action"), {}, text("strategy")};
+  if (kGroupActions.contains(request.action)) return request;
+  if (!kReplicaActions.contains(request.action))
     return std::unexpected("send a JSON object with an action of docs/dashboard.md");
   if (!json.contains("replica") || !json["replica"].is_number_unsigned() || json["replica"] >= Quorums::kIdLimit)
     return std::unexpected("this action needs the number of a replica");
-  wish.replica = ReplicaId(json["replica"].get<std::uint32_t>());
-  return wish;
+  request.replica = ReplicaId(json["replica"].get<std::uint32_t>());
+  return request;
 }
 
 std::string strategies_json() {
-  return nlohmann::json({{"pbft", adversary::strategy_names(adversary::Group::pbft)},
-                         {"raft", adversary::strategy_names(adversary::Group::raft)}})
+  return nlohmann::json({{"pbft", adversary::strategy_names(adversary::ProtocolKind::pbft)},
+                         {"raft", adversary::strategy_names(adversary::ProtocolKind::raft)}})
       .dump();
 }
 
 FaultInjector::FaultInjector(ClusterDir cluster, EventBuffer& event_buffer)
     : thread_([this, known = std::move(cluster), &event_buffer](const std::stop_token& stop) {
-        Player player(known, event_buffer);
+        ActionRunner runner(known, event_buffer);
         while (!stop.stop_requested()) {
           try {
-            if (const std::optional<Wish> wish = next()) player.play(*wish);
-            player.go_on();
+            if (const std::optional<FaultRequest> request = next()) runner.run(*request);
+            runner.step();
           } catch (const std::runtime_error& error) {  // UserError, or a file
             event_buffer.note(std::string("That did not work: ") + error.what());
           }
         }
-        player.finish();
+        runner.finish();
       }) {}
 
-bool FaultInjector::ask(Wish wish) {
+bool FaultInjector::ask(FaultRequest request) {
   const std::lock_guard lock(mutex_);
-  if (wishes_.size() >= kMaxWishes) return false;
-  wishes_.push_back(std::move(wish));
+  if (requests_.size() >= kMaxRequests) return false;
+  requests_.push_back(std::move(request));
   return true;
 }
 
-std::optional<Wish> FaultInjector::next() {
+std::optional<FaultRequest> FaultInjector::next() {
   const std::lock_guard lock(mutex_);
-  if (wishes_.empty()) return std::nullopt;
-  Wish wish = std::move(wishes_.front());
-  wishes_.pop_front();
-  return wish;
+  if (requests_.empty()) return std::nullopt;
+  FaultRequest request = std::move(requests_.front());
+  requests_.pop_front();
+  return request;
 }
 
 }  // namespace breakwater::gateway

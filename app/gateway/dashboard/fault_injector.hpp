@@ -11,13 +11,13 @@
 namespace breakwater::gateway {
 
 // docs/dashboard.md lists the actions.
-struct Wish {
+struct FaultRequest {
   std::string action;
   ReplicaId replica;
   std::string strategy;
 };
 // Reads a hostile body. The error is a line that JSON need not escape.
-std::expected<Wish, std::string> read_wish(const std::string& body);
+std::expected<FaultRequest, std::string> parse_fault_request(const std::string& body);
 
 // A JSON object with the strategies of each engine.
 std::string strategies_json();
@@ -28,13 +28,13 @@ class FaultInjector {
   FaultInjector(ClusterDir cluster, EventBuffer& event_buffer);
 
   // Returns false if too many wishes wait. Any thread.
-  bool ask(Wish wish);
+  bool ask(FaultRequest request);
 
  private:
-  std::optional<Wish> next();
+  std::optional<FaultRequest> next();
 
   std::mutex mutex_;
-  std::deque<Wish> wishes_;
+  std::deque<FaultRequest> requests_;
   std::jthread thread_;
 };
 

@@ -20,7 +20,7 @@ class Job {
   Job(const Job&) = delete;
   Job& operator=(const Job&) = delete;
 
-  void give_way() const;  // to the replicas, if they need the processors
+  void lower_priority() const;  // to the replicas, if they need the processors
   struct End {
     int code;
     std::string last_line;  // of its output; with --json, the answer
@@ -30,7 +30,7 @@ class Job {
   std::optional<End> end();
 
  private:
-  TemporaryDirectory place_;
+  TemporaryDirectory scratch_;
   std::chrono::steady_clock::time_point begun_ = std::chrono::steady_clock::now();
   std::optional<pid_t> pid_;
 };

@@ -8,7 +8,7 @@ namespace breakwater::gateway {
 
 namespace {
 
-std::string as_address(std::string_view module) {
+std::string as_data_url(std::string_view module) {
   std::string address = "data:text/javascript;charset=utf-8,";
   for (const char c : module) {
     if (std::isalnum(static_cast<unsigned char>(c)) != 0 || std::string_view("(){}[].,;:=+-*/_!|").contains(c))
@@ -28,7 +28,7 @@ std::string for_script(std::string_view json) {
   return safe;
 }
 
-std::string filled(std::string_view rest, const std::map<std::string_view, std::string>& parts) {
+std::string fill_template(std::string_view rest, const std::map<std::string_view, std::string>& parts) {
   std::string page;
   for (std::size_t open = 0; (open = rest.find("{{")) != std::string_view::npos;) {
     const std::size_t close = rest.find("}}", open);
@@ -47,7 +47,7 @@ std::string dashboard_page(const std::string& settings, const std::string& event
   for (const auto& [name, text] : files) {
     if (!name.ends_with(".js") || name.starts_with("dygraph")) continue;
     modules += std::string(modules.empty() ? "" : ",") + "\"dashboard/" + std::string(name) + "\":\"" +
-               as_address(text) + "\"";
+               as_data_url(text) + "\"";
   }
   const std::map<std::string_view, std::string> parts = {
       {"nonce", to_hex(random_bytes(16))},
@@ -56,7 +56,7 @@ std::string dashboard_page(const std::string& settings, const std::string& event
       {"modules", "{\"imports\":{" + modules + "}}"},
       {"settings", for_script(settings)},
       {"events", for_script(events)}};
-  return filled(files.at("index.html"), parts);
+  return fill_template(files.at("index.html"), parts);
 }
 
 std::string receipt_page(const Chain& trusted) {
@@ -72,8 +72,8 @@ std::string receipt_page(const Chain& trusted) {
   }
   const std::string trust =
       feed::JsonObject().number("settings", all_settings().size()).raw("eras", entries + "]").close();
-  return filled(dashboard_files().at("receipt.html"),
-                {{"nonce", to_hex(random_bytes(16))}, {"trust", for_script(trust)}});
+  return fill_template(dashboard_files().at("receipt.html"),
+                       {{"nonce", to_hex(random_bytes(16))}, {"trust", for_script(trust)}});
 }
 
 }  // namespace breakwater::gateway

@@ -23,7 +23,7 @@ void ReportReader::take(const StatusReport& report, std::uint64_t now_ms, std::v
   std::string line;
   for (std::size_t count = 0; count < kMaxEventsInReport && std::getline(lines, line); ++count) {
     auto read = events::read_event(line);
-    if (!read || read->event.replica != replica_ || !events::is_told_by_replica(read->event)) {
+    if (!read || read->event.replica != replica_ || !events::is_emitted_by_replica(read->event)) {
       ++missed_;
       continue;
     }

@@ -13,7 +13,7 @@ class ReportReader {
 
   explicit ReportReader(ReplicaId replica) : replica_(replica) {}
 
-  EventQuestion question(bool with_suites) const { return {last_, with_suites}; }
+  EventQuery question(bool with_suites) const { return {last_, with_suites}; }
   // Appends the replica's new events, in our own time, and then its status. Takes only what it may say about itself.
   void take(const StatusReport& report, std::uint64_t now_ms, std::vector<events::Event>& out);
 

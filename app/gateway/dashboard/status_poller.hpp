@@ -11,8 +11,8 @@ namespace breakwater::gateway {
 // It has a thread of its own. `event buffer` must outlive it.
 class StatusPoller {
  public:
-  static constexpr std::chrono::milliseconds kBetweenLooks{500};
-  static constexpr std::chrono::seconds kSilence{2};  // after this, a replica counts as down
+  static constexpr std::chrono::milliseconds kPollInterval{500};
+  static constexpr std::chrono::seconds kDownTimeout{2};  // after this, a replica counts as down
 
   StatusPoller(ClusterDir cluster, EventBuffer& event_buffer);
 

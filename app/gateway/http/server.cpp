@@ -81,26 +81,26 @@ struct HttpServer::Inner {
   std::list<Connection*> open;     // the oldest first
   std::list<Connection*> waiting;  // for their client, the longest first
   std::list<Connection*> streams;  // the next to be asked first
-  std::size_t streams_to_ask = 0;
+  std::size_t streams_to_poll = 0;
   Handler handler;
   asio::io_context io{1};
   Tcp::acceptor acceptor{io};
   asio::steady_timer pause{io};
 
   void accept();
-  void ask_some_streams();
+  void poll_streams();
 };
 
 // It lives as long as a read, a write or a response is under way.
 class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
  public:
   Connection(Inner& server, Tcp::socket socket) : server_(server), socket_(std::move(socket)) {
-    age_ = server_.open.insert(server_.open.end(), this);
+    open_entry_ = server_.open.insert(server_.open.end(), this);
     Failure ignored;  // the first read fails as well
     static_cast<void>(socket_.non_blocking(true, ignored));
     static_cast<void>(socket_.set_option(Tcp::no_delay(true), ignored));
   }
-  ~Connection() { let_go(); }
+  ~Connection() { release(); }
 
   // A header is parsed only when it is whole, and has at most kMaxHeaderBytes.
   void read() {
@@ -111,7 +111,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
   }
   // Without a reset, the kernel would keep what the caller has not read.
   void close() {
-    let_go();
+    release();
     Failure ignored;
     if (kernel_holds_output()) static_cast<void>(socket_.set_option(Tcp::socket::linger(true, 0), ignored));
     lingering_.cancel();
@@ -125,7 +125,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
     std::optional<std::string> text;
     try {
       text = more_();
-    } catch (const CutOff&) {
+    } catch (const StreamAborted&) {
       is_chunked_ = false;  // so the last chunk is missing
     }
     if (text && text->empty()) return;
@@ -148,17 +148,17 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
     lingering_.expires_after(std::chrono::milliseconds(100));
     lingering_.async_wait([self = shared_from_this()](const Failure&) { self->linger(); });
   }
-  void let_go() {
+  void release() {
     stop_waiting();
     hold({});
     more_ = nullptr;
-    if (age_) server_.open.erase(*std::exchange(age_, std::nullopt));
-    if (turn_) server_.streams.erase(*std::exchange(turn_, std::nullopt));
+    if (open_entry_) server_.open.erase(*std::exchange(open_entry_, std::nullopt));
+    if (stream_entry_) server_.streams.erase(*std::exchange(stream_entry_, std::nullopt));
   }
   void wait_for_client() {
     stop_waiting();
-    until_ = std::chrono::steady_clock::now() + kPatience;
-    place_ = server_.waiting.insert(server_.waiting.end(), this);
+    until_ = std::chrono::steady_clock::now() + kTimeout;
+    waiting_entry_ = server_.waiting.insert(server_.waiting.end(), this);
   }
   void hold(std::string response) {
     out_.swap(response);
@@ -171,7 +171,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
     }
   }
   void stop_waiting() {
-    if (place_) server_.waiting.erase(*std::exchange(place_, std::nullopt));
+    if (waiting_entry_) server_.waiting.erase(*std::exchange(waiting_entry_, std::nullopt));
   }
 
   // After a request that is not clear, nobody knows where the next one begins. So the connection ends.
@@ -209,8 +209,8 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
                         .body = {}};
     const std::size_t body_bytes = parser.content_length().value_or(0);
     if (body_bytes > in_.size() && is_chunked_ && in[http::field::expect] == "100-continue") {
-      constexpr std::string_view kGoOn = "HTTP/1.1 100 Continue\r\n\r\n";
-      if (socket_.write_some(asio::buffer(kGoOn), failure) != kGoOn.size()) return close();
+      constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
+      if (socket_.write_some(asio::buffer(kContinue), failure) != kContinue.size()) return close();
     }
     if (body_bytes > 0) read_body(std::move(request), body_bytes);
     else if (socket_.is_open()) on_request(request);
@@ -287,8 +287,8 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
     more_ = response.more;
     keeps_alive_ = false;
     in_ = std::string();
-    server_.open.erase(*std::exchange(age_, std::nullopt));
-    turn_ = server_.streams.insert(server_.streams.end(), this);
+    server_.open.erase(*std::exchange(open_entry_, std::nullopt));
+    stream_entry_ = server_.streams.insert(server_.streams.end(), this);
     Failure ignored;
     static_cast<void>(socket_.set_option(Tcp::socket::send_buffer_size(kKernelBufferOfStream), ignored));
     socket_.async_wait(Tcp::socket::wait_error, [self = shared_from_this()](const Failure&) {
@@ -335,7 +335,8 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
   bool is_head_ = false, keeps_alive_ = false;
   bool is_chunked_ = true;  // the caller speaks HTTP/1.1
   std::function<std::optional<std::string>()> more_;
-  std::optional<std::list<Connection*>::iterator> age_, place_, turn_;  // in `open`, `waiting` and `streams`
+  std::optional<std::list<Connection*>::iterator> open_entry_, waiting_entry_,
+      stream_entry_;  // in `open`, `waiting` and `streams`
   std::chrono::steady_clock::time_point until_;
 };
 
@@ -351,19 +352,18 @@ void HttpServer::Inner::accept() {
 }
 
 // Other callers get their turn in between.
-void HttpServer::Inner::ask_some_streams() {
+void HttpServer::Inner::poll_streams() {
   constexpr int kAtOnce = 16;
-  for (int i = 0; i < kAtOnce && streams_to_ask > 0; ++i, --streams_to_ask) {
+  for (int i = 0; i < kAtOnce && streams_to_poll > 0; ++i, --streams_to_poll) {
     if (streams.empty()) continue;
     streams.splice(streams.end(), streams, streams.begin());
     streams.back()->pull();
   }
-  if (streams_to_ask > 0) asio::post(io, [this] { ask_some_streams(); });
+  if (streams_to_poll > 0) asio::post(io, [this] { poll_streams(); });
 }
 
 void HttpServer::wake_streams() {
-  if (std::exchange(inner_->streams_to_ask, inner_->streams.size() + 1) == 0)
-    post([this] { inner_->ask_some_streams(); });
+  if (std::exchange(inner_->streams_to_poll, inner_->streams.size() + 1) == 0) post([this] { inner_->poll_streams(); });
 }
 
 void HttpServer::post(std::function<void()> work) { asio::post(inner_->io, std::move(work)); }
@@ -382,9 +382,9 @@ HttpServer::HttpServer(const std::string& listen, std::size_t own_files)
   const asio::ip::address address = asio::ip::make_address(host == "localhost" ? "127.0.0.1" : host, failure);
   if (failure || error != std::errc() || end != digits.data() + digits.size())
     throw UserError("--listen " + listen + ": give an address and a port, such as 127.0.0.1:8080");
-  const Tcp::endpoint place(address, port);
+  const Tcp::endpoint endpoint(address, port);
   try {
-    inner_->acceptor = Tcp::acceptor(inner_->io, place);  // it may reuse the address
+    inner_->acceptor = Tcp::acceptor(inner_->io, endpoint);  // it may reuse the address
     // Connections inherit these.
     inner_->acceptor.set_option(Tcp::socket::send_buffer_size(kKernelBufferBytes));
     inner_->acceptor.set_option(Tcp::socket::receive_buffer_size(kKernelBufferBytes));
@@ -397,9 +397,9 @@ HttpServer::HttpServer(const std::string& listen, std::size_t own_files)
 HttpServer::~HttpServer() = default;
 
 std::string HttpServer::address() const {
-  const Tcp::endpoint place = inner_->acceptor.local_endpoint();
-  const std::string host = place.address().to_string();
-  return (place.address().is_v6() ? "[" + host + "]" : host) + ":" + std::to_string(place.port());
+  const Tcp::endpoint endpoint = inner_->acceptor.local_endpoint();
+  const std::string host = endpoint.address().to_string();
+  return (endpoint.address().is_v6() ? "[" + host + "]" : host) + ":" + std::to_string(endpoint.port());
 }
 
 bool HttpServer::is_on_loopback() const { return inner_->acceptor.local_endpoint().address().is_loopback(); }

@@ -24,10 +24,10 @@ struct HttpResponse {
   std::optional<std::uint64_t> slot = {};  // that it is true for; by default, the server's
   // Makes it a stream. The server calls it on its own thread, whenever the caller has taken all earlier text. It
   // returns the next text, which is empty if there is none yet, or nothing at the end.
-  // It throws CutOff if it cannot reach its end, and the caller then sees a broken answer.
+  // It throws StreamAborted if it cannot reach its end, and the caller then sees a broken answer.
   std::function<std::optional<std::string>()> more = {};
 };
-struct CutOff : std::exception {};
+struct StreamAborted : std::exception {};
 
 // An error in the form of RFC 9457. `members` is more JSON for its object, beginning with a comma.
 HttpResponse problem(unsigned status, const std::string& reason, const std::string& detail,
@@ -45,7 +45,7 @@ class HttpServer {
   static constexpr int kKernelBufferBytes = 32 * 1024;  // of each connection and direction; Linux doubles it
   static constexpr std::size_t kMaxUnsentBytes = std::size_t{32} << 20;  // of all responses
   static constexpr std::uint32_t kMaxHeaderBytes = 8 * 1024, kMaxBodyBytes = 16 * 1024;
-  static constexpr std::chrono::seconds kPatience{10};  // for a whole request, and for taking a response
+  static constexpr std::chrono::seconds kTimeout{10};  // for a whole request, and for taking a response
 
   // Call it once, from any thread, while the server exists.
   using Respond = std::function<void(HttpResponse)>;

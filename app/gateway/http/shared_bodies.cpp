@@ -8,7 +8,7 @@ namespace breakwater::gateway {
 namespace {
 bool is_long(const SharedBodies::Text& text) { return text.bytes.size() > 2 * SharedBodies::kPageBytes; }
 
-auto worth(const std::weak_ptr<SharedBodies::Text>& held) {
+auto retention_priority(const std::weak_ptr<SharedBodies::Text>& held) {
   const std::shared_ptr<SharedBodies::Text> text = held.lock();
   return std::pair(text->reading.use_count() > 1, text->last_page);
 }
@@ -21,9 +21,9 @@ std::shared_ptr<SharedBodies::Text> SharedBodies::add(std::string bytes, std::si
   std::size_t all = text->bytes.size();
   for (const auto& held : texts_) all += held.lock()->bytes.size();
   while (all > max_bytes && texts_.size() > 1) {
-    const auto minimum = std::ranges::min_element(texts_, {}, worth);
-    all -= std::exchange(minimum->lock()->bytes, std::string()).size();
-    texts_.erase(minimum);
+    const auto victim = std::ranges::min_element(texts_, {}, retention_priority);
+    all -= std::exchange(victim->lock()->bytes, std::string()).size();
+    texts_.erase(victim);
   }
   texts_.push_back(text);
   return text;

@@ -15,12 +15,12 @@ struct Row {
   std::string_view engine;
   std::unique_ptr<EngineAdapter> (*make)(const ClusterConfig& cluster, const ChainEntry& chain_entry, ReplicaId self,
                                          const Seed& seed, const Roster& roster);
-  adversary::Group group;
+  adversary::ProtocolKind group;
 };
 
 constexpr Row kRows[] = {
-    {"pbft", make_pbft_adapter, adversary::Group::pbft},
-    {"raft", make_raft_adapter, adversary::Group::raft},
+    {"pbft", make_pbft_adapter, adversary::ProtocolKind::pbft},
+    {"raft", make_raft_adapter, adversary::ProtocolKind::raft},
 };
 static_assert(std::size(kRows) == std::size(kEngineKinds));
 

@@ -7,13 +7,13 @@ namespace breakwater {
 
 pbft::Config pbft_config(const Digest& group, const ChainEntry& chain_entry, ReplicaId self) {
   const ProtocolSettings& p = chain_entry.configuration.protocol;
-  pbft::Config config = audit::judging_config(group, chain_entry);
+  pbft::Config config = audit::verification_config(group, chain_entry);
   config.self = self;
   config.lowest_request = RequestNumber(p.lowest_request);
   config.archive_retention = p.archive_retention;
   config.pipeline = p.pipeline;
   config.max_clock_skew_us = std::uint64_t{p.max_clock_skew_ms} * 1000;
-  config.recollection_ticks = p.ticks(1200);  // idle peers send their status every second
+  config.rollback_detection_ticks = p.ticks(1200);  // idle peers send their status every second
   config.tick_us = std::uint64_t{1000} * p.tick_ms;
   config.view_change_timeout_ticks = p.ticks(p.view_change_timeout_ms);
   config.view_change_timeout_cap_ticks = p.ticks(p.view_change_timeout_cap_ms);
@@ -53,13 +53,13 @@ StoreIdentity store_identity(const ClusterConfig& cluster, ReplicaId self) {
                  {"max_holds_per_client", std::to_string(p.service.max_holds_per_client)}};
   if (cluster.service != kBookingService) rules["service"] = cluster.service;  // so that peers compare it too
   if (p.operators_needed > 1) rules["operators_needed"] = std::to_string(p.operators_needed);
-  for (const auto& [id, client] : founders_among(cluster.clients)) {
+  for (const auto& [id, client] : initial_clients_of(cluster.clients)) {
     rules["client " + std::to_string(id.value)] = std::string(name_of(client.role)) + " " + to_hex(client.key.view());
   }
   return {cluster.cluster, self, std::move(rules), cluster.service};
 }
 
-std::uint32_t mark_of(const Rules& rules) {
+std::uint32_t rules_fingerprint(const Rules& rules) {
   Writer out;
   for (const auto& [name, rule] : rules) out.text(name).text(rule);
   return Reader(hash("rules", out.take()).view()).u32();

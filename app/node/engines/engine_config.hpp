@@ -15,6 +15,6 @@ raft::Config raft_config(const ChainEntry& chain_entry, ReplicaId self);
 // The identity includes the rules that the group began with. The chain names all later ones.
 StoreIdentity store_identity(const ClusterConfig& cluster, ReplicaId self);
 // Returns a fingerprint of the rules. Replicas compare it to detect that their rules differ.
-std::uint32_t mark_of(const Rules& rules);
+std::uint32_t rules_fingerprint(const Rules& rules);
 
 }  // namespace breakwater

@@ -14,7 +14,9 @@ namespace breakwater {
 
 namespace {
 
-bool waives(const BenchSettings& bench) { return bench.insecure_unsigned_votes || bench.insecure_unsigned_requests; }
+bool skips_signatures(const BenchSettings& bench) {
+  return bench.insecure_unsigned_votes || bench.insecure_unsigned_requests;
+}
 
 class PbftAdapter final : public EngineAdapter {
  public:
@@ -29,7 +31,7 @@ class PbftAdapter final : public EngineAdapter {
         waiving_checker_(ed25519_checker_,
                          {cluster.bench.insecure_unsigned_votes, cluster.bench.insecure_unsigned_requests}),
         authenticator_(
-            waives(cluster.bench) ? static_cast<const SignatureChecker&>(waiving_checker_) : ed25519_checker_,
+            skips_signatures(cluster.bench) ? static_cast<const SignatureChecker&>(waiving_checker_) : ed25519_checker_,
             cluster.cluster, [this](const Message& m) { return pbft::is_sound(m, config_); }),
         factory_(config_, signer_) {}
 
@@ -57,7 +59,7 @@ class PbftAdapter final : public EngineAdapter {
   std::optional<std::uint64_t> probe_grace_ms() const override { return 5000; }
 
   std::unique_ptr<Engine> corrupt(std::unique_ptr<Engine> correct, const adversary::Strategy& strategy) override {
-    if (auto* engine = dynamic_cast<pbft::PbftEngine*>(correct.get())) engine->cling_to_lead();
+    if (auto* engine = dynamic_cast<pbft::PbftEngine*>(correct.get())) engine->skip_resignation();
     return adversary::decorate(std::move(correct), strategy, config_, signer_);
   }
   SignatureCounts signatures() const override {
@@ -76,7 +78,7 @@ class PbftAdapter final : public EngineAdapter {
   const pbft::BodyLimits longest_bodies_ = pbft::body_limits(config_.quorums.quorum, config_.log_window);
   Ed25519Signer ed25519_signer_;
   Ed25519Checker ed25519_checker_;
-  RememberingSigner remembering_signer_;
+  CachingSigner remembering_signer_;
   PlaceholderSigner placeholder_;
   Signer& signer_;
   WaivingChecker waiving_checker_;

@@ -57,11 +57,11 @@ void EventLog::executed(SequenceNumber slot, const std::vector<Application::Answ
 void EventLog::summarise(const ReplicaCounters& counters) {
   std::string line;
   for (std::size_t reason = 0; reason < kRejectReasonCount; ++reason) {
-    const std::uint64_t fresh = counters.rejected[reason] - told_[reason];
+    const std::uint64_t fresh = counters.rejected[reason] - logged_[reason];
     if (fresh == 0) continue;
     line += (line.empty() ? "" : ", ") + std::string(kRejectReasonNames[reason]) + " " + std::to_string(fresh);
   }
-  told_ = counters.rejected;
+  logged_ = counters.rejected;
   if (!line.empty()) log_.info("rejected in the last {} s: {}", kSummaryInterval.count(), line);
 }
 

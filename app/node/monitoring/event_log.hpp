@@ -34,7 +34,7 @@ class EventLog {
   std::optional<EngineStatus> last_;
   std::set<ReplicaId> unheard_;
   std::optional<Clock::time_point> next_summary_;
-  decltype(ReplicaCounters::rejected) told_{};
+  decltype(ReplicaCounters::rejected) logged_{};
 };
 
 }  // namespace breakwater

@@ -9,7 +9,7 @@ namespace breakwater {
 
 namespace {
 
-constexpr int kAskersAtOnce = 32;
+constexpr int kMaxPendingQueries = 32;
 constexpr std::size_t kMaxHealthBytes = 1024;
 
 UnixAddress health_address(pid_t pid) { return UnixAddress("@breakwater-health-" + std::to_string(pid)); }
@@ -18,25 +18,25 @@ UnixAddress health_address(pid_t pid) { return UnixAddress("@breakwater-health-"
 
 Health health_of(const EngineStatus& status, const std::set<ReplicaId>& unheard, const Quorums& quorums) {
   const std::string& role = status.role;
-  const bool has_a_part =
+  const bool has_active_role =
       role == "primary" || role == "backup" || role == "leader" || role == "follower" || role == "learner";
-  const bool is_alone = unheard.size() > quorums.n - quorums.quorum;
+  const bool is_isolated = unheard.size() > quorums.n - quorums.quorum;
   const bool is_without_source =
       (role == "learner" || role == "follower") && !status.waiting_for.empty() && status.executed >= status.chosen;
   Health health{
-      has_a_part && !is_alone && !is_without_source && !status.fetches_state,
+      has_active_role && !is_isolated && !is_without_source && !status.fetches_state,
       role + ", view " + std::to_string(status.view.value) + ", executed " + std::to_string(status.executed.value)};
   std::string silent;
   for (const ReplicaId id : unheard) silent += " " + std::to_string(id.value);
   if (!silent.empty()) health.line += "; hears nothing from replica" + silent;
-  if (!health.is_well && !status.waiting_for.empty()) health.line += "; waits for " + printable(status.waiting_for);
+  if (!health.is_healthy && !status.waiting_for.empty()) health.line += "; waits for " + printable(status.waiting_for);
   return health;
 }
 
 HealthListener::HealthListener() : listener_(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)) {
   const UnixAddress address = health_address(::getpid());
   if (listener_ < 0 ||
-      (::bind(listener_, address.get(), address.size()) == 0 && ::listen(listener_, kAskersAtOnce) == 0))
+      (::bind(listener_, address.get(), address.size()) == 0 && ::listen(listener_, kMaxPendingQueries) == 0))
     return;
   ::close(listener_);
   listener_ = -1;
@@ -47,10 +47,10 @@ HealthListener::~HealthListener() {
 }
 
 void HealthListener::answer(const Health& health) const {
-  for (int i = 0; is_open() && i < kAskersAtOnce; ++i) {
+  for (int i = 0; is_open() && i < kMaxPendingQueries; ++i) {
     const int asker = ::accept4(listener_, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (asker < 0) return;
-    const std::string packet = (health.is_well ? '+' : '-') + health.line.substr(0, kMaxHealthBytes - 1);
+    const std::string packet = (health.is_healthy ? '+' : '-') + health.line.substr(0, kMaxHealthBytes - 1);
     ::send(asker, packet.data(), packet.size(), MSG_NOSIGNAL);
     ::close(asker);
   }
@@ -60,8 +60,9 @@ void HealthListener::answer(const Health& health) const {
 std::optional<Health> ask_health(pid_t pid, std::chrono::milliseconds timeout) {
   const int fd = ::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
   if (fd < 0) return std::nullopt;
-  const timeval patience{timeout.count() / 1000, timeout.count() % 1000 * 1000};
-  for (const int option : {SO_SNDTIMEO, SO_RCVTIMEO}) ::setsockopt(fd, SOL_SOCKET, option, &patience, sizeof patience);
+  const timeval socket_timeout{timeout.count() / 1000, timeout.count() % 1000 * 1000};
+  for (const int option : {SO_SNDTIMEO, SO_RCVTIMEO})
+    ::setsockopt(fd, SOL_SOCKET, option, &socket_timeout, sizeof socket_timeout);
   const UnixAddress address = health_address(pid);
   ucred peer{};
   socklen_t size = sizeof peer;

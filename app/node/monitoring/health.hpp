@@ -11,7 +11,7 @@
 namespace breakwater {
 
 struct Health {
-  bool is_well = false;  // it does its part; that says nothing about the group
+  bool is_healthy = false;  // it does its part; that says nothing about the group
   std::string line;
 };
 

@@ -30,7 +30,7 @@ void Histogram::report(std::string_view name, NamedCounts& out) const {
 void Metrics::begin_configuration(std::vector<ReplicaId> peers, SequenceNumber executed) {
   std::erase_if(peers_, [&](const auto& peer) { return std::ranges::count(peers, peer.first) == 0; });
   for (const ReplicaId id : peers) peers_[id].voted = executed;
-  executed_ = judged_ = due_ = executed;
+  executed_ = counted_ = due_ = executed;
   proposals_.clear();
   view_.reset();
 }
@@ -59,15 +59,16 @@ void Metrics::executed(SequenceNumber slot) {
 }
 
 void Metrics::observe(const EngineStatus& status) {
-  if (view_ && status.view > *view_) ++view_changes_[status.why_view.empty() ? "others left it" : status.why_view];
+  if (view_ && status.view > *view_)
+    ++view_changes_[status.view_change_reason.empty() ? "others left it" : status.view_change_reason];
   view_ = status.view;
   // A replica that catches up has not seen the votes on those slots.
-  if (!status.answers || status.silent || status.fetches_state) judged_ = due_ = status.chosen;
+  if (!status.answers || status.silent || status.fetches_state) counted_ = due_ = status.chosen;
   const Clock::time_point now = clocks_.steady();
   if (now < next_count_) return;
-  next_count_ = now + kPatience;
-  for (auto& [id, peer] : peers_) peer.missed += due_.value - std::clamp(peer.voted, judged_, due_).value;
-  judged_ = std::exchange(due_, std::max(due_, executed_));
+  next_count_ = now + kVoteTimeout;
+  for (auto& [id, peer] : peers_) peer.missed += due_.value - std::clamp(peer.voted, counted_, due_).value;
+  counted_ = std::exchange(due_, std::max(due_, executed_));
 }
 
 void Metrics::report(NamedCounts& out) const {

@@ -36,7 +36,7 @@ class Histogram {
 class Metrics {
  public:
   // A vote that has not come this long after its slot was executed is missed.
-  static constexpr std::chrono::seconds kPatience{1};
+  static constexpr std::chrono::seconds kVoteTimeout{1};
   static constexpr std::size_t kMaxProposals = 1024;
 
   explicit Metrics(Clocks clocks) : clocks_(clocks) {}
@@ -65,7 +65,7 @@ class Metrics {
   std::deque<std::pair<SequenceNumber, Clock::time_point>> proposals_;  // of slots that have not executed, in order
   std::map<ReplicaId, Peer> peers_;
   SequenceNumber executed_;
-  SequenceNumber judged_, due_;  // the votes on the slots in (judged_, due_] are counted at next_count_
+  SequenceNumber counted_, due_;  // the votes on the slots in (counted_, due_] are counted at next_count_
   Clock::time_point next_count_;
   std::optional<ViewNumber> view_;
   std::map<std::string_view, std::uint64_t> view_changes_;  // by cause

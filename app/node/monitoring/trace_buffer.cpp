@@ -17,7 +17,7 @@ std::uint64_t TraceBuffer::now_ms() const {
 }
 
 // The suites are not in the ring, and have the number 0.
-std::string TraceBuffer::read(const EventQuestion& question, SequenceNumber executed) const {
+std::string TraceBuffer::read(const EventQuery& question, SequenceNumber executed) const {
   std::vector<const events::RingBuffer::Line*> lines;
   ring_.collect(question.after, SIZE_MAX, lines);
   std::string text = events::joined(std::move(lines));

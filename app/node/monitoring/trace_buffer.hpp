@@ -19,7 +19,7 @@ class TraceBuffer {
   // The number of the first event. It comes from the clock, so the numbers go on after a restart.
   std::uint64_t first() const { return first_; }
   // Returns lines of events. `executed` is the slot that the machine has reached.
-  std::string read(const EventQuestion& question, SequenceNumber executed) const;
+  std::string read(const EventQuery& question, SequenceNumber executed) const;
 
  private:
   std::uint64_t now_ms() const;

@@ -49,8 +49,8 @@ std::optional<Number> decimal(const std::string& text) {
 fs::path cluster_of(const fs::path& process, const std::vector<std::string>& words) {
   const std::string variable = option(words_in(process / "environ"), kDirVariable).value_or("");
   std::error_code unreadable;  // the process belongs to another user, or has exited
-  const fs::path home = fs::read_symlink(process / "cwd", unreadable);
-  return fs::weakly_canonical(home / resolve_cluster_dir(option(words, "--dir").value_or(""), variable),
+  const fs::path working_dir = fs::read_symlink(process / "cwd", unreadable);
+  return fs::weakly_canonical(working_dir / resolve_cluster_dir(option(words, "--dir").value_or(""), variable),
                               unreadable);
 }
 

@@ -19,6 +19,6 @@ void allow_many_connections() {
   ::setrlimit(RLIMIT_NOFILE, &descriptors);
 }
 
-void prefer_response() { choose_class(SCHED_OTHER); }
+void prefer_latency() { choose_class(SCHED_OTHER); }
 
 }  // namespace breakwater

@@ -14,6 +14,6 @@ void allow_many_connections();
 
 // Returns to the usual scheduling class, in which a wake-up does not wait for others to use up their time. Applies to
 // this thread and to the threads that it starts from now on.
-void prefer_response();
+void prefer_latency();
 
 }  // namespace breakwater

@@ -25,32 +25,31 @@ void Bootstrap::heard(const Message& message) {
 std::expected<bool, StoreError> Bootstrap::tick() {
   if (probe_.tick()) ask();
   if (probe_.verdict() == HistoryProbe::Verdict::may_join) {
-    const auto joined = is_noted(note_joined(parts_.store));
+    const auto joined = is_recorded(mark_joined(parts_.store));
     if (!joined || !*joined) return joined;
     probe_.joined();
     ask();  // the others wait to hear that this replica has joined
   }
   if (probe_.verdict() != HistoryProbe::Verdict::may_begin) return false;
-  return is_noted(note_begun(parts_.store));
+  return is_recorded(mark_begun(parts_.store));
 }
 
-std::expected<bool, StoreError> Bootstrap::is_noted(std::expected<void, StoreError> done) {
-  shortage_.reset();
+std::expected<bool, StoreError> Bootstrap::is_recorded(std::expected<void, StoreError> done) {
+  disk_full_.reset();
   if (done) return true;
-  if (!done.error().no_room) return std::unexpected(std::move(done.error()));
-  shortage_ = std::move(done.error());
+  if (!done.error().no_space) return std::unexpected(std::move(done.error()));
+  disk_full_ = std::move(done.error());
   return false;
 }
 
 std::optional<std::string> Bootstrap::why_refused() const {
   if (probe_.verdict() != HistoryProbe::Verdict::has_history) return std::nullopt;
   return parts_.store.where() + " is empty but the group has history (" + std::to_string(probe_.peers_with_history()) +
-         " of its replicas report it): a replica that lost its store must not vote again; " +
-         parts_.fix_of_a_lost_store;
+         " of its replicas report it): a replica that lost its store must not vote again; " + parts_.lost_store_advice;
 }
 
 std::string Bootstrap::waiting_for() const {
-  if (shortage_) return "room on the disk: " + shortage_->message;
+  if (disk_full_) return "room on the disk: " + disk_full_->message;
   const std::string peers = std::to_string(parts_.quorums.n - 1);
   if (!probe_.has_joined()) {
     return "the other replicas to say whether the group has a history (" + std::to_string(probe_.peers_heard()) +

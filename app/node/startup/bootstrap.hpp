@@ -18,7 +18,7 @@ class Bootstrap {
     Store& store;
     const EngineAdapter& adapter;
     MessageSender& message_sender;
-    std::string fix_of_a_lost_store = {};  // tells the operator how to fix a lost store
+    std::string lost_store_advice = {};  // tells the operator how to fix a lost store
   };
   Bootstrap(Parts parts, bool has_joined);
 
@@ -35,11 +35,11 @@ class Bootstrap {
  private:
   void ask() { parts_.message_sender.send(std::nullopt, parts_.adapter.question(probe_.has_joined())); }
   // Returns false if the disk is full.
-  std::expected<bool, StoreError> is_noted(std::expected<void, StoreError> done);
+  std::expected<bool, StoreError> is_recorded(std::expected<void, StoreError> done);
 
   Parts parts_;
   HistoryProbe probe_;
-  std::optional<StoreError> shortage_;  // set while the disk is full
+  std::optional<StoreError> disk_full_;  // set while the disk is full
 };
 
 }  // namespace breakwater

@@ -8,25 +8,25 @@
 namespace breakwater {
 
 namespace {
-std::filesystem::path refusal_in(const std::filesystem::path& store_directory) { return store_directory / "refused"; }
+std::filesystem::path marker_path(const std::filesystem::path& store_directory) { return store_directory / "refused"; }
 }  // namespace
 
-void refuse_for_good(const std::filesystem::path& store_directory) {
-  std::ofstream(refusal_in(store_directory)).flush();
+void mark_old_copy(const std::filesystem::path& store_directory) {
+  std::ofstream(marker_path(store_directory)).flush();
   sync_directory(store_directory);
 }
 
 std::expected<void, std::string> refuse_old_copy(const std::filesystem::path& store_directory, const Store& store) {
   std::error_code error;
-  if (!std::filesystem::exists(refusal_in(store_directory), error)) return {};
+  if (!std::filesystem::exists(marker_path(store_directory), error)) return {};
   return std::unexpected(
       store.where() + " is an old copy, as other replicas have shown: a replica that forgot what " +
       "it promised must not vote again; run: " + rejoin_command(store_directory, store.identity().replica));
 }
 
-void forget_store(const std::filesystem::path& store_directory) {
+void clear_old_copy_mark(const std::filesystem::path& store_directory) {
   std::error_code error;
-  std::filesystem::remove(refusal_in(store_directory), error);
+  std::filesystem::remove(marker_path(store_directory), error);
   sync_directory(store_directory);
 }
 

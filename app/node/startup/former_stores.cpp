@@ -50,18 +50,18 @@ FormerStores former_stores(const fs::path& replica_directory) {
   return stores;
 }
 
-fs::path place_for_former_store(const fs::path& replica_directory) { return unused(replica_directory / kFormer); }
+fs::path path_for_former_store(const fs::path& replica_directory) { return unused(replica_directory / kFormer); }
 
-fs::path place_for_given_up_store(const fs::path& replica_directory, SequenceNumber checkpoint) {
+fs::path path_for_given_up_store(const fs::path& replica_directory, SequenceNumber checkpoint) {
   return unused(replica_directory / (std::string(kGivenUp) + std::to_string(checkpoint.value)));
 }
 
 void give_up_former_stores(const fs::path& replica_directory, SequenceNumber checkpoint) {
   std::error_code unread;
   for (const FormerDirectory& former : all_former_stores(replica_directory, unread)) {
-    if (former.given_up_at > SequenceNumber(0)) continue;
+    if (former.abandoned_at > SequenceNumber(0)) continue;
     std::error_code error;  // if the rename fails, audits keep comparing this store with the others
-    fs::rename(former.path, place_for_given_up_store(replica_directory, checkpoint), error);
+    fs::rename(former.path, path_for_given_up_store(replica_directory, checkpoint), error);
   }
 }
 

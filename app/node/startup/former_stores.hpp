@@ -12,7 +12,7 @@ namespace breakwater {
 struct FormerDirectory {
   std::filesystem::path path;
   // Identifies the store's history by the checkpoint from which the group was later restored. 0 is the current history.
-  SequenceNumber given_up_at;
+  SequenceNumber abandoned_at;
 };
 struct FormerStores {
   std::vector<FormerDirectory> found;  // the latest kLimit by name
@@ -25,11 +25,11 @@ FormerStores former_stores(const std::filesystem::path& replica_directory);
 std::filesystem::path unused(const std::filesystem::path& path);
 
 // Returns an unused path for putting aside the replica's store.
-std::filesystem::path place_for_former_store(const std::filesystem::path& replica_directory);
+std::filesystem::path path_for_former_store(const std::filesystem::path& replica_directory);
 
 // The same for a store whose history ends because the group is restored from this checkpoint.
-std::filesystem::path place_for_given_up_store(const std::filesystem::path& replica_directory,
-                                               SequenceNumber checkpoint);
+std::filesystem::path path_for_given_up_store(const std::filesystem::path& replica_directory,
+                                              SequenceNumber checkpoint);
 
 // Call this when the group is restored from this checkpoint. The group then decides the next slots again, differently,
 // which would look like a lie next to the old stores. So an audit compares the old stores only with each other.

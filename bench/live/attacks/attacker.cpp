@@ -19,7 +19,7 @@ namespace {
 // The protocol between the two processes: the attacker sends kReady once. The parent sends kGo, and later ends the
 // attacker's input. The attacker then sends its figures.
 constexpr char kReady = 'r', kGo = 'g';
-constexpr auto kExitPatience = std::chrono::seconds(5);  // how long the attacker may take to exit
+constexpr auto kExitTimeout = std::chrono::seconds(5);  // how long the attacker may take to exit
 
 bool has_input(int fd, std::chrono::milliseconds wait) {
   pollfd item{fd, POLLIN, 0};
@@ -27,12 +27,12 @@ bool has_input(int fd, std::chrono::milliseconds wait) {
 }
 
 // Reads one byte. Returns nothing once the other side has ended or hung up.
-std::optional<char> next_word(int fd) {
+std::optional<char> read_byte(int fd) {
   char word = 0;
   return ::read(fd, &word, 1) == 1 ? std::optional(word) : std::nullopt;
 }
 
-void say(int fd, std::string_view text) {
+void write_text(int fd, std::string_view text) {
   // The send fails if the other process has ended. That is detected elsewhere.
   [[maybe_unused]] const ssize_t sent = ::send(fd, text.data(), text.size(), MSG_NOSIGNAL);
 }
@@ -52,7 +52,7 @@ AttackerProcess::AttackerProcess(const ClusterDir& cluster, const bench::Attack&
 
 AttackerProcess::~AttackerProcess() {
   ::close(channel_);
-  if (pid_ > 0) stop_processes({pid_}, kExitPatience);
+  if (pid_ > 0) stop_processes({pid_}, kExitTimeout);
 }
 
 void AttackerProcess::failed() const {
@@ -63,17 +63,17 @@ void AttackerProcess::failed() const {
 
 bool AttackerProcess::is_ready() {
   if (!has_input(channel_, std::chrono::milliseconds(0))) return false;
-  if (next_word(channel_) != kReady) failed();
+  if (read_byte(channel_) != kReady) failed();
   return true;
 }
 
-void AttackerProcess::attack() { say(channel_, std::string_view(&kGo, 1)); }
+void AttackerProcess::attack() { write_text(channel_, std::string_view(&kGo, 1)); }
 
 bench::FloodFigures AttackerProcess::stop() {
   ::shutdown(channel_, SHUT_WR);
   std::string text;
-  while (has_input(channel_, kExitPatience)) {
-    const std::optional<char> next = next_word(channel_);
+  while (has_input(channel_, kExitTimeout)) {
+    const std::optional<char> next = read_byte(channel_);
     if (!next) break;
     text += *next;
   }
@@ -93,14 +93,14 @@ std::unique_ptr<LiveAttack> make_attack(const ClusterDir& cluster, const bench::
   for (std::size_t i = desks - attack.desks + 1; i <= desks; ++i) names.push_back("desk-" + std::to_string(i));
   if (attack.name == "flood-bad") return make_flood(cluster, names, false);
   if (attack.name == "flood-good") return make_flood(cluster, names, true);
-  if (attack.name == "questions") return make_questions(cluster, names);
+  if (attack.name == "questions") return make_status_flood(cluster, names);
   if (attack.name == "impatient") return make_full_windows(cluster, names, {.pause = std::chrono::milliseconds(0)});
   if (attack.name == "greedy-desks") return make_full_windows(cluster, names, {});
   if (attack.name == "great-requests") {
     // 60 MB a second. Sending more would take processor time away from the group.
     const FullWindow window{.body = encode_commands(std::vector<Bytes>(60, Bytes(4090))),
                             .repetition = std::chrono::seconds(10),
-                            .tells_all = true,
+                            .broadcasts = true,
                             .gap = std::chrono::milliseconds(16)};
     return make_full_windows(cluster, names, window);
   }
@@ -117,20 +117,20 @@ std::unique_ptr<LiveAttack> make_attack(const ClusterDir& cluster, const bench::
 
 }  // namespace
 
-void play_attacker(const ClusterDir& cluster, const std::string& name) {
+void run_attacker(const ClusterDir& cluster, const std::string& name) {
   const bench::Attack* attack = bench::find_attack(name);
   if (attack == nullptr || cluster.config.clients.size() <= attack->desks) {
     throw UserError("--attacker " + name + ": no such attack, or too few desks; use 'bench --attack' instead");
   }
-  const std::unique_ptr<LiveAttack> playing = make_attack(cluster, *attack);
-  say(STDIN_FILENO, std::string_view(&kReady, 1));
-  while (!has_input(STDIN_FILENO, std::chrono::milliseconds(0))) playing->lurk();
-  if (next_word(STDIN_FILENO) != kGo) return;
+  const std::unique_ptr<LiveAttack> live_attack = make_attack(cluster, *attack);
+  write_text(STDIN_FILENO, std::string_view(&kReady, 1));
+  while (!has_input(STDIN_FILENO, std::chrono::milliseconds(0))) live_attack->wait_for_start();
+  if (read_byte(STDIN_FILENO) != kGo) return;
   const auto begun = ClientProxy::Clock::now();
-  while (!has_input(STDIN_FILENO, std::chrono::milliseconds(0))) playing->turn();
+  while (!has_input(STDIN_FILENO, std::chrono::milliseconds(0))) live_attack->attack_step();
   const double seconds = std::chrono::duration<double>(ClientProxy::Clock::now() - begun).count();
-  say(STDIN_FILENO,
-      std::to_string(playing->requests()) + " " + std::to_string(playing->bytes()) + " " + std::to_string(seconds));
+  write_text(STDIN_FILENO, std::to_string(live_attack->requests()) + " " + std::to_string(live_attack->bytes()) + " " +
+                               std::to_string(seconds));
   ::shutdown(STDIN_FILENO, SHUT_WR);  // disconnecting from the group may take longer
 }
 

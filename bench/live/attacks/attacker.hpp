@@ -34,6 +34,6 @@ class AttackerProcess {
 };
 
 // Runs in the child process: attacks the cluster until stdin ends. Throws UserError.
-void play_attacker(const ClusterDir& cluster, const std::string& attack);
+void run_attacker(const ClusterDir& cluster, const std::string& attack);
 
 }  // namespace breakwater

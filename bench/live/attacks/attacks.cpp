@@ -8,14 +8,14 @@
 namespace breakwater {
 
 namespace {
-constexpr booking::BookingNumber kNobodys = 1ULL << 62U;  // no workload uses this booking number
+constexpr booking::BookingNumber kUnusedBooking = 1ULL << 62U;  // no workload uses this booking number
 }
 
 LiveAttack::LiveAttack(const ClusterDir& cluster) {
   for (const auto& [id, replica] : cluster.config.replicas) replicas_.push_back(id);
 }
 
-void LiveAttack::lurk() { std::this_thread::sleep_for(std::chrono::milliseconds(5)); }
+void LiveAttack::wait_for_start() { std::this_thread::sleep_for(std::chrono::milliseconds(5)); }
 
 void LiveAttack::send(ClusterClient& desk, ReplicaId to, ByteView frame) {
   bytes_ += frame.size();
@@ -30,7 +30,7 @@ void LiveAttack::flush(ClusterClient& desk) {
   ClientTransport::wait_any({&desk.transport()}, std::chrono::milliseconds(0));
 }
 
-std::uint64_t Cadence::await() {
+std::uint64_t FixedRate::await() {
   constexpr auto kStep = std::chrono::milliseconds(1);
   std::this_thread::sleep_for(kStep);
   const Clock::time_point now = Clock::now();
@@ -60,9 +60,9 @@ Request signed_request(const ClientIdentity& identity, Signer& signer, RequestNu
   return request;
 }
 
-Bytes refused_commands() { return encode_commands({booking::encode(booking::Cancel{kNobodys, {}})}); }
+Bytes refused_commands() { return encode_commands({booking::encode(booking::Cancel{kUnusedBooking, {}})}); }
 
-ClusterDir deaf(ClusterDir cluster) {
+ClusterDir with_tiny_buffers(ClusterDir cluster) {
   cluster.config.limits.high_water_mark = 4;  // messages, in both directions
   return cluster;
 }

@@ -16,9 +16,9 @@ class LiveAttack {
   explicit LiveAttack(const ClusterDir& cluster);
   virtual ~LiveAttack() = default;
   // Called repeatedly until the attack starts. Takes a few milliseconds.
-  virtual void lurk();
+  virtual void wait_for_start();
   // Attacks for a few milliseconds. Called repeatedly.
-  virtual void turn() = 0;
+  virtual void attack_step() = 0;
 
   std::uint64_t requests() const { return requests_; }
   std::uint64_t bytes() const { return bytes_; }
@@ -40,9 +40,9 @@ class LiveAttack {
 };
 
 // Keeps a fixed rate per second, in steps of a millisecond. One thread.
-class Cadence {
+class FixedRate {
  public:
-  explicit Cadence(double per_s) : per_s_(per_s) {}
+  explicit FixedRate(double per_s) : per_s_(per_s) {}
   // Waits for the next step, and returns the amount that has become due since the last step. After a pause it catches
   // up by at most a tenth of a second.
   std::uint64_t await();
@@ -63,20 +63,20 @@ ClientIdentity identity_of(const ClusterDir& cluster, const std::string& name);
 // The body of a request that is ordered and executed like any other, and refused: it changes nothing.
 Bytes refused_commands();
 // Returns a cluster whose clients buffer almost no input. Unread messages stay with the sender.
-ClusterDir deaf(ClusterDir cluster);
+ClusterDir with_tiny_buffers(ClusterDir cluster);
 
 // The factories below take the names of the attacking desks. They may use the operator to prepare the state. They throw
 // UserError.
 using DeskNames = std::vector<std::string>;
 std::unique_ptr<LiveAttack> make_flood(const ClusterDir&, const DeskNames&, bool well_signed);
-std::unique_ptr<LiveAttack> make_questions(const ClusterDir&, const DeskNames&);
+std::unique_ptr<LiveAttack> make_status_flood(const ClusterDir&, const DeskNames&);
 // Desks that always have a fixed number of requests in flight, all with the same body.
 struct FullWindow {
   Bytes body = refused_commands();
   std::size_t requests = kSessionWindow;       // in flight per desk
-  std::chrono::milliseconds pause{100};        // before repeating a request that found no room; unused if tells_all
+  std::chrono::milliseconds pause{100};        // before repeating a request that found no room; unused if broadcasts
   std::chrono::milliseconds repetition{1000};  // between repetitions of all unanswered requests
-  bool tells_all = false;                      // send to all replicas, not only to the primary
+  bool broadcasts = false;                     // send to all replicas, not only to the primary
   std::chrono::milliseconds gap{0};            // between two requests
 };
 std::unique_ptr<LiveAttack> make_full_windows(const ClusterDir&, const DeskNames&, const FullWindow&);

@@ -21,8 +21,8 @@ class ConnectionFlood final : public LiveAttack {
     cluster_.config.limits.reconnect_ms = kReconnectMs;
   }
 
-  void turn() override {
-    for (std::uint64_t due = pace_.await(); due > 0 && open_.size() < kLimit; --due) {
+  void attack_step() override {
+    for (std::uint64_t due = rate_.await(); due > 0 && open_.size() < kLimit; --due) {
       if (open_.size() % kPerThread == 0) io_ = make_client_io();
       open_.push_back(std::make_unique<ClusterClient>(cluster_, name_, io_));
       count_request();
@@ -51,7 +51,7 @@ class ConnectionFlood final : public LiveAttack {
   std::shared_ptr<ClientIo> io_;
   std::vector<std::unique_ptr<ClusterClient>> open_;
   std::uint64_t turns_ = 0;
-  Cadence pace_{kPerS};
+  FixedRate rate_{kPerS};
 };
 
 // Connects to both ports of every replica. Each connection starts like a client's, and then sends noise as its key
@@ -73,8 +73,8 @@ class Handshakes final : public LiveAttack {
     for (const int fd : open_) ::close(fd);
   }
 
-  void turn() override {
-    for (std::uint64_t due = pace_.await(); due > 0; --due) shake_hands(places_[next_++ % places_.size()]);
+  void attack_step() override {
+    for (std::uint64_t due = rate_.await(); due > 0; --due) begin_handshake(places_[next_++ % places_.size()]);
     for (; open_.size() > kMaxOpen; open_.pop_front()) ::close(open_.front());
   }
 
@@ -99,7 +99,7 @@ class Handshakes final : public LiveAttack {
     return bytes;
   }
 
-  void shake_hands(const sockaddr_in& place) {
+  void begin_handshake(const sockaddr_in& place) {
     const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd < 0) return;
     open_.push_back(fd);
@@ -112,7 +112,7 @@ class Handshakes final : public LiveAttack {
   std::vector<sockaddr_in> places_;
   std::size_t next_ = 0;
   std::deque<int> open_;
-  Cadence pace_{kPerS};
+  FixedRate rate_{kPerS};
 };
 
 }  // namespace

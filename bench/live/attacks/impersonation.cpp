@@ -12,9 +12,9 @@ namespace breakwater {
 namespace {
 
 // The base of both attackers. It holds the connections of the last replica.
-class StandIn : public LiveAttack {
+class Impersonator : public LiveAttack {
  public:
-  explicit StandIn(const ClusterDir& cluster)
+  explicit Impersonator(const ClusterDir& cluster)
       : LiveAttack(cluster), self_(cluster.config.replicas.rbegin()->second), keys_(keys_of(cluster)) {
     ReplicaTransportConfig config;
     config.self = self_.id;
@@ -26,8 +26,8 @@ class StandIn : public LiveAttack {
       config.peers[id] = {endpoint(peer.host, peer.replica_port), peer.curve_key};
       peers_.push_back(id);
     }
-    config.limits = deaf(cluster).config.limits;
-    config.rules = mark_of(store_identity(cluster.config, self_.id).rules);
+    config.limits = with_tiny_buffers(cluster).config.limits;
+    config.rules = rules_fingerprint(store_identity(cluster.config, self_.id).rules);
     auto opened = ReplicaTransport::open(std::move(config));
     if (!opened) throw UserError(opened.error().message);
     transport_ = std::move(*opened);
@@ -35,7 +35,7 @@ class StandIn : public LiveAttack {
   }
 
  protected:
-  void tell_all(const Bytes& frame) {
+  void broadcast(const Bytes& frame) {
     for (const ReplicaId peer : peers_) {
       count_request(frame.size());
       transport_->send(peer, frame);
@@ -43,8 +43,8 @@ class StandIn : public LiveAttack {
     transport_->flush();
   }
   // Messages are received, and new peers are admitted, only during this call.
-  void listen(std::chrono::milliseconds patience, std::size_t frames, const ReplicaTransport::ReplicaHandler& handler) {
-    transport_->poll(patience, frames, handler, [](const FromClient&, ByteView) {});
+  void listen(std::chrono::milliseconds timeout, std::size_t frames, const ReplicaTransport::ReplicaHandler& handler) {
+    transport_->poll(timeout, frames, handler, [](const FromClient&, ByteView) {});
   }
   const Member& self() const { return self_; }
   const SecretKeys& keys() const { return keys_; }
@@ -59,8 +59,8 @@ class StandIn : public LiveAttack {
     return *keys;
   }
   void let_peers_in() {
-    constexpr auto kPatience = std::chrono::seconds(5);
-    const auto deadline = ClientProxy::Clock::now() + kPatience;
+    constexpr auto kTimeout = std::chrono::seconds(5);
+    const auto deadline = ClientProxy::Clock::now() + kTimeout;
     std::set<ReplicaId> heard;
     while (heard.size() < peers_.size() && ClientProxy::Clock::now() < deadline) {
       listen(std::chrono::milliseconds(10), 1, [&](FromReplica from, ByteView) { heard.insert(from.replica); });
@@ -76,17 +76,17 @@ class StandIn : public LiveAttack {
 
 // Sends a status in each tick that makes every peer read and send dozens of archived slots. The slots are large,
 // because a desk filled them earlier. The attacker never reads them, so they stay in the peers' memory.
-class FarBehind final : public StandIn {
+class FarBehind final : public Impersonator {
  public:
   FarBehind(const ClusterDir& cluster, const std::string& desk)
-      : StandIn(cluster), pace_(1000.0 / cluster.config.protocol.tick_ms) {
+      : Impersonator(cluster), rate_(1000.0 / cluster.config.protocol.tick_ms) {
     pbft::Status status(self().id);  // of view 0
     status.decided = SequenceNumber(fill_slots(cluster, desk).value - 1);
     status_ = encode_frame(status);
   }
 
-  void turn() override {
-    for (std::uint64_t due = pace_.await(); due > 0; --due) tell_all(status_);
+  void attack_step() override {
+    for (std::uint64_t due = rate_.await(); due > 0; --due) broadcast(status_);
   }
 
  private:
@@ -97,7 +97,7 @@ class FarBehind final : public StandIn {
   // Each request has the maximum size and changes nothing. Returns the slot of the first request.
   static SequenceNumber fill_slots(const ClusterDir& cluster, const std::string& name) {
     ClusterClient desk(cluster, name);
-    desk.client().greet();
+    desk.client().announce();
     bench::Workload workload(kCommandBytes, 1);
     const std::vector<Bytes> commands(kCommands, workload.next().command);
     SequenceNumber first(UINT64_MAX);
@@ -113,22 +113,22 @@ class FarBehind final : public StandIn {
   }
 
   Bytes status_;
-  Cadence pace_;
+  FixedRate rate_;
 };
 
 // Asks for one view after another. Each view-change holds a valid prepared certificate for every slot that the attacker
 // heard of. The attacker's own signature in them differs each time, so a cache of verified signatures does not help.
-class StuffedViewChanges final : public StandIn {
+class StuffedViewChanges final : public Impersonator {
  public:
   explicit StuffedViewChanges(const ClusterDir& cluster)
-      : StandIn(cluster), cluster_(cluster.config.cluster), log_window_(cluster.config.protocol.log_window) {}
+      : Impersonator(cluster), cluster_(cluster.config.cluster), log_window_(cluster.config.protocol.log_window) {}
 
-  void lurk() override {
-    listen(std::chrono::milliseconds(10), 128, [this](FromReplica, ByteView frame) { hear(frame); });
+  void wait_for_start() override {
+    listen(std::chrono::milliseconds(10), 128, [this](FromReplica, ByteView frame) { collect(frame); });
   }
 
-  void turn() override {
-    for (std::uint64_t due = pace_.await(); due > 0; --due) tell_all(encode_frame(*next_view_change()));
+  void attack_step() override {
+    for (std::uint64_t due = rate_.await(); due > 0; --due) broadcast(encode_frame(*next_view_change()));
   }
 
  private:
@@ -140,13 +140,14 @@ class StuffedViewChanges final : public StandIn {
   };
 
   // Collects only the first slots, because a view-change from the start of the log needs no checkpoint.
-  void hear(ByteView frame) {
+  void collect(ByteView frame) {
     const auto message = decode_pbft_frame(frame);
     if (!message) return;
-    const auto* said = dynamic_cast<const pbft::StatementMessage*>(message->get());
-    if (said == nullptr || said->view() != ViewNumber(0) || said->sequence().value > log_window_) return;
-    if (said->kind() == pbft::MessageKind::pre_prepare) slots_[said->sequence()].proposal = said->header;
-    if (said->kind() == pbft::MessageKind::prepare) slots_[said->sequence()].prepares[said->sender()] = said->header;
+    const auto* received = dynamic_cast<const pbft::StatementMessage*>(message->get());
+    if (received == nullptr || received->view() != ViewNumber(0) || received->sequence().value > log_window_) return;
+    if (received->kind() == pbft::MessageKind::pre_prepare) slots_[received->sequence()].proposal = received->header;
+    if (received->kind() == pbft::MessageKind::prepare)
+      slots_[received->sequence()].prepares[received->sender()] = received->header;
   }
 
   // Builds a certificate from the attacker's own prepare and as many other prepares as needed.
@@ -183,14 +184,16 @@ class StuffedViewChanges final : public StandIn {
   }
 
   Signatory signatory() const { return {SignerRole::replica, self().id.value}; }
-  Signature sign(const Statement& statement) { return minted_signature(keys().seed, statement.encode(), ++signed_); }
+  Signature sign(const Statement& statement) {
+    return randomized_signature(keys().seed, statement.encode(), ++signed_);
+  }
 
   const Digest cluster_;
   const std::uint64_t log_window_;
   std::map<SequenceNumber, Slot> slots_;
   ViewNumber view_;
   std::uint64_t signed_ = 0;
-  Cadence pace_{kPerS};
+  FixedRate rate_{kPerS};
 };
 
 }  // namespace

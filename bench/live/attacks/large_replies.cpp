@@ -12,7 +12,7 @@ const std::string kListedVoyage = "Leviathan";
 // Opens a voyage with so many suites that its listing is slow and has 260 KB.
 void open_large_voyage(const ClusterDir& cluster) {
   ClusterClient client(cluster, "operator");
-  client.client().greet();
+  client.client().announce();
   const booking::Open open{kListedVoyage, "C", booking::kMaxSuitesPerClass, {}};
   bool is_open = false;
   client.submit({booking::encode(open)}, std::chrono::seconds(10),
@@ -21,12 +21,12 @@ void open_large_voyage(const ClusterDir& cluster) {
   if (!is_open) throw UserError("the group did not open a voyage for the attacker");
 }
 
-Bytes lists_of_it(std::size_t how_many) {
+Bytes show_commands(std::size_t how_many) {
   const booking::Show show{kListedVoyage, std::nullopt, std::nullopt};
   return encode_commands(std::vector<Bytes>(how_many, booking::encode(show)));
 }
 // Fills a request with listings. A client may run two of them per slot (kMaxExtraWork); the others are refused.
-Bytes many_lists() { return lists_of_it(kMaxCommandsPerRequest); }
+Bytes max_show_commands() { return show_commands(kMaxCommandsPerRequest); }
 
 // Sends 64 requests full of listings at once, and then kPerS per second. Reads no answer.
 class HeavyRequests final : public LiveAttack {
@@ -35,12 +35,12 @@ class HeavyRequests final : public LiveAttack {
       : LiveAttack(cluster),
         identity_(identity_of(cluster, desk)),
         signer_(signer_of(cluster, desk)),
-        desk_(deaf(cluster), desk) {
+        desk_(with_tiny_buffers(cluster), desk) {
     open_large_voyage(cluster);
   }
 
-  void turn() override {
-    for (std::uint64_t due = std::exchange(at_once_, 0) + pace_.await(); due > 0; --due) {
+  void attack_step() override {
+    for (std::uint64_t due = std::exchange(at_once_, 0) + rate_.await(); due > 0; --due) {
       next_ = next_.next();
       count_request();
       send_to_all(desk_, encode_frame(signed_request(identity_, signer_, next_, body_)));
@@ -54,24 +54,27 @@ class HeavyRequests final : public LiveAttack {
   const ClientIdentity identity_;
   Ed25519Signer signer_;
   ClusterClient desk_;
-  const Bytes body_ = many_lists();
+  const Bytes body_ = max_show_commands();
   RequestNumber next_{1};  // the number of the opening request
   std::uint64_t at_once_ = 64;
-  Cadence pace_{kPerS};
+  FixedRate rate_{kPerS};
 };
 
 // Repeats one request again and again. The request executes once, and its cached answer has 520 KB.
 class RepeatedRequest final : public LiveAttack {
  public:
   RepeatedRequest(const ClusterDir& cluster, const std::string& desk, bool reads)
-      : LiveAttack(cluster), desk_(reads ? cluster : deaf(cluster), desk), reads_(reads), pace_(reads ? 1000 : 100) {
+      : LiveAttack(cluster),
+        desk_(reads ? cluster : with_tiny_buffers(cluster), desk),
+        reads_(reads),
+        rate_(reads ? 1000 : 100) {
     open_large_voyage(cluster);
     Ed25519Signer signer = signer_of(cluster, desk);
-    request_ = encode_frame(signed_request(identity_of(cluster, desk), signer, RequestNumber(2), many_lists()));
+    request_ = encode_frame(signed_request(identity_of(cluster, desk), signer, RequestNumber(2), max_show_commands()));
   }
 
-  void turn() override {
-    for (std::uint64_t due = pace_.await(); due > 0; --due) {
+  void attack_step() override {
+    for (std::uint64_t due = rate_.await(); due > 0; --due) {
       count_request();
       send_to_all(desk_, request_);
     }
@@ -83,14 +86,14 @@ class RepeatedRequest final : public LiveAttack {
   ClusterClient desk_;
   const bool reads_;  // whether the desk reads its answers
   Bytes request_;
-  Cadence pace_;
+  FixedRate rate_;
 };
 
 }  // namespace
 
 std::unique_ptr<LiveAttack> make_listings(const ClusterDir& cluster, const DeskNames& desks) {
   open_large_voyage(cluster);
-  return make_full_windows(cluster, desks, {.body = lists_of_it(1), .requests = 8, .tells_all = true});
+  return make_full_windows(cluster, desks, {.body = show_commands(1), .requests = 8, .broadcasts = true});
 }
 
 std::unique_ptr<LiveAttack> make_heavy_requests(const ClusterDir& cluster, const DeskNames& desks) {

@@ -8,12 +8,13 @@ namespace breakwater {
 namespace {
 
 // Sends so many unsigned questions that a replica always has another to read (docs/threat-model.md).
-class Questions final : public LiveAttack {
+class StatusFlood final : public LiveAttack {
  public:
-  Questions(const ClusterDir& cluster, const std::string& desk) : LiveAttack(cluster), desk_(deaf(cluster), desk) {}
+  StatusFlood(const ClusterDir& cluster, const std::string& desk)
+      : LiveAttack(cluster), desk_(with_tiny_buffers(cluster), desk) {}
 
-  void turn() override {
-    for (std::uint64_t due = pace_.await(); due > 0; --due) {
+  void attack_step() override {
+    for (std::uint64_t due = rate_.await(); due > 0; --due) {
       count_request();
       send_to_all(desk_, question_);
     }
@@ -25,7 +26,7 @@ class Questions final : public LiveAttack {
 
   ClusterClient desk_;
   const Bytes question_ = encode_frame(StatusQuery{false});
-  Cadence pace_{kBytesPerS / static_cast<double>(question_.size())};
+  FixedRate rate_{kBytesPerS / static_cast<double>(question_.size())};
 };
 
 // Each desk has as many requests in flight as its window holds.
@@ -39,7 +40,7 @@ class FullWindows final : public LiveAttack {
     }
   }
 
-  void turn() override {
+  void attack_step() override {
     for (const auto& desk : desks_) {
       while (desk->asked.size() < window_.requests) ask_anew(*desk);
     }
@@ -88,7 +89,7 @@ class FullWindows final : public LiveAttack {
     const auto asked = desk.asked.find(number);
     if (asked == desk.asked.end()) return;
     count_request();
-    if (window_.tells_all) send_to_all(desk.client, asked->second);
+    if (window_.broadcasts) send_to_all(desk.client, asked->second);
     else send(desk.client, replicas().front(), asked->second);
   }
 
@@ -105,7 +106,7 @@ class FullWindows final : public LiveAttack {
     const auto* reply = answer ? std::get_if<Reply>(&*answer) : nullptr;
     if (reply == nullptr) return;
     if (reply->status == ReplyStatus::overloaded) {
-      if (window_.tells_all) return;  // another replica may have room
+      if (window_.broadcasts) return;  // another replica may have room
       waiting_.push_back({ClientProxy::Clock::now() + window_.pause, &desk, reply->number});
     } else {
       desk.asked.erase(reply->number);
@@ -123,8 +124,8 @@ class FullWindows final : public LiveAttack {
 
 }  // namespace
 
-std::unique_ptr<LiveAttack> make_questions(const ClusterDir& cluster, const DeskNames& desks) {
-  return std::make_unique<Questions>(cluster, desks.front());
+std::unique_ptr<LiveAttack> make_status_flood(const ClusterDir& cluster, const DeskNames& desks) {
+  return std::make_unique<StatusFlood>(cluster, desks.front());
 }
 
 std::unique_ptr<LiveAttack> make_full_windows(const ClusterDir& cluster, const DeskNames& desks,

@@ -33,15 +33,15 @@ class Flood final : public LiveAttack {
     heard_ = Clock::now();
   }
 
-  void turn() override {
-    if (has_room()) send_round();
+  void attack_step() override {
+    if (may_send()) send_round();
     receive();
   }
 
  private:
   using Clock = ClientProxy::Clock;
 
-  bool has_room() const {
+  bool may_send() const {
     return std::ranges::all_of(owed_, [](const auto& replica) { return replica.second < kMaxOwed; });
   }
 
@@ -61,7 +61,7 @@ class Flood final : public LiveAttack {
   }
 
   void receive() {
-    const auto wait = has_room() ? std::chrono::milliseconds(0) : kFloodWait;
+    const auto wait = may_send() ? std::chrono::milliseconds(0) : kFloodWait;
     ClientTransport::wait_any({&desk_.transport()}, wait);
     desk_.transport().poll(std::chrono::milliseconds(0), [&](ReplicaId from, ByteView frame) {
       const auto answer = decode_answer_frame(frame);

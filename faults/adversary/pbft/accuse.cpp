@@ -19,9 +19,9 @@ class Accuser final : public PbftAdversary {
 
  protected:
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
-    if (const auto told = own<pbft::Status>(outbound); told != nullptr && lies_now()) {
-      auto status = std::make_shared<pbft::Status>(*told);
-      status->doubts = true;
+    if (const auto honest = own<pbft::Status>(outbound); honest != nullptr && is_active()) {
+      auto status = std::make_shared<pbft::Status>(*honest);
+      status->suspects_primary = true;
       outbound.message = std::move(status);
     }
     if (own<pbft::StatementMessage>(outbound) == nullptr) return out.push_back(std::move(outbound));
@@ -32,7 +32,7 @@ class Accuser final : public PbftAdversary {
 
  private:
   bool accuses(ReplicaId other) const {
-    return lies_now() && other != config_.self && other == config_.primary_of(status().view);
+    return is_active() && other != config_.self && other == config_.primary_of(status().view);
   }
 };
 

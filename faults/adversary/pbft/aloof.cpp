@@ -12,7 +12,7 @@ class Aloof final : public PbftAdversary {
 
   void submit(Verified<RequestPtr> request, bool relayed) override {
     const bool leads = config_.primary_of(status().view) == config_.self;
-    if (relayed || !leads || !lies_now()) PbftAdversary::submit(std::move(request), relayed);
+    if (relayed || !leads || !is_active()) PbftAdversary::submit(std::move(request), relayed);
   }
 
  protected:

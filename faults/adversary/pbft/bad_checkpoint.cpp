@@ -14,18 +14,18 @@ class BadCheckpointer final : public PbftAdversary {
   // Each recipient in turn gets the true root, the false root, or both. The two together prove the lie.
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
     const auto vote = own<pbft::Checkpoint>(outbound);
-    if (vote == nullptr || !lies_at(vote->sequence())) return out.push_back(std::move(outbound));
+    if (vote == nullptr || !is_active_at(vote->sequence())) return out.push_back(std::move(outbound));
     const Digest root = hash("a state of its own", vote->digest().view());
-    const auto lie = std::make_shared<pbft::Checkpoint>(sign(StatementKind::checkpoint, *vote, root));
+    const auto falsified = std::make_shared<pbft::Checkpoint>(sign(StatementKind::checkpoint, *vote, root));
     for (const ReplicaId to : recipients(outbound)) {
-      const std::uint64_t turn = told_++ % 3;
-      if (turn != 0) out.push_back({to, lie, outbound.after});
+      const std::uint64_t turn = sent_++ % 3;
+      if (turn != 0) out.push_back({to, falsified, outbound.after});
       if (turn != 1) out.push_back({to, vote, outbound.after});
     }
   }
 
  private:
-  std::uint64_t told_ = 0;
+  std::uint64_t sent_ = 0;
 };
 
 }  // namespace

@@ -11,8 +11,8 @@ namespace breakwater::adversary {
 namespace {
 
 // The lies are used in turn, one per view.
-enum class NewViewLie { omits_batch, too_few_view_changes, edits_batch, two_new_views };
-constexpr std::uint64_t kNewViewLies = 4;
+enum class NewViewDefect { omits_batch, too_few_view_changes, edits_batch, two_new_views };
+constexpr std::uint64_t kNewViewDefects = 4;
 
 class BadNewViewer final : public PbftAdversary {
  public:
@@ -26,45 +26,45 @@ class BadNewViewer final : public PbftAdversary {
  protected:
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
     const auto honest = own<pbft::NewView>(outbound);
-    if (honest == nullptr || !lies_now()) return out.push_back(std::move(outbound));
-    if (honest->view() != lied_about_) {
-      lied_about_ = honest->view();
+    if (honest == nullptr || !is_active()) return out.push_back(std::move(outbound));
+    if (honest->view() != falsified_view_) {
+      falsified_view_ = honest->view();
       first_ = honest;
-      second_ = lie_about(*honest);
+      second_ = falsify(*honest);
     }
-    for (const ReplicaId to : recipients(outbound)) out.push_back({to, told(to), outbound.after});
+    for (const ReplicaId to : recipients(outbound)) out.push_back({to, message_for(to), outbound.after});
   }
 
   // Only a primary can lie about a new view, so this replica asks for the next view in which it is the primary.
-  void volunteer(std::vector<Outbound>& out) override {
+  void add_unsolicited(std::vector<Outbound>& out) override {
     if (!std::exchange(asks_, false) || status().role == "view-changing") return;
     ViewNumber mine = status().view.next();
     while (config_.primary_of(mine) != config_.self) mine = mine.next();
-    out.push_back({std::nullopt, pen_.view_change(mine, SequenceNumber(0), {}), std::nullopt});
+    out.push_back({std::nullopt, byzantine_signer_.view_change(mine, SequenceNumber(0), {}), std::nullopt});
   }
 
  private:
   // If there are two new-views, each goes to half of the backups. A backup that asks again gets the other new-view.
-  MessagePtr told(ReplicaId to) {
+  MessagePtr message_for(ReplicaId to) {
     if (first_ == nullptr) return second_;
-    return (to.value + told_[to]++) % 2 == 0 ? first_ : second_;
+    return (to.value + sent_[to]++) % 2 == 0 ? first_ : second_;
   }
 
-  std::shared_ptr<const pbft::NewView> lie_about(const pbft::NewView& honest) {
+  std::shared_ptr<const pbft::NewView> falsify(const pbft::NewView& honest) {
     pbft::NewView::Body body = honest.body;
-    const NewViewLie lie = static_cast<NewViewLie>(lies_++ % kNewViewLies);
-    if (lie == NewViewLie::two_new_views) return other_new_view(honest);
+    const NewViewDefect defect = static_cast<NewViewDefect>(falsified_++ % kNewViewDefects);
+    if (defect == NewViewDefect::two_new_views) return other_new_view(honest);
     first_ = nullptr;
     const auto batch = std::ranges::find_if(body.pre_prepares,
                                             [](const SignedStatement& s) { return s.statement.digest != kNullDigest; });
-    if (lie == NewViewLie::too_few_view_changes || batch == body.pre_prepares.end()) {
+    if (defect == NewViewDefect::too_few_view_changes || batch == body.pre_prepares.end()) {
       body.view_changes.pop_back();
     } else {
       Digest digest = kNullDigest;
-      if (lie == NewViewLie::edits_batch) digest = hash("made up", batch->statement.digest.view());
-      *batch = pen_.sign(StatementKind::pre_prepare, honest.view(), batch->statement.sequence, digest);
+      if (defect == NewViewDefect::edits_batch) digest = hash("made up", batch->statement.digest.view());
+      *batch = byzantine_signer_.sign(StatementKind::pre_prepare, honest.view(), batch->statement.sequence, digest);
     }
-    return pen_.new_view(honest.view(), honest.sequence(), std::move(body));
+    return byzantine_signer_.new_view(honest.view(), honest.sequence(), std::move(body));
   }
 
   // Builds a new-view that is as valid as the honest one, but from different view-changes. For that, this replica signs
@@ -74,20 +74,20 @@ class BadNewViewer final : public PbftAdversary {
     body.view_changes = honest.body.view_changes;
     const auto own = std::ranges::find(body.view_changes, config_.self, &pbft::ViewChange::sender);
     body.view_changes.erase(own == body.view_changes.end() ? own - 1 : own);
-    body.view_changes.push_back(pen_.view_change(honest.view(), SequenceNumber(0), {}));
+    body.view_changes.push_back(byzantine_signer_.view_change(honest.view(), SequenceNumber(0), {}));
     std::ranges::sort(body.view_changes, {}, &pbft::ViewChange::sender);
     const pbft::NewViewPlan plan = pbft::plan_new_view(body.view_changes);
     for (const Statement& s : pbft::pre_prepares_of(plan, honest.view(), config_)) {
-      body.pre_prepares.push_back(pen_.sign(s.kind, s.view, s.sequence, s.digest));
+      body.pre_prepares.push_back(byzantine_signer_.sign(s.kind, s.view, s.sequence, s.digest));
     }
-    return pen_.new_view(honest.view(), plan.min_s, std::move(body));
+    return byzantine_signer_.new_view(honest.view(), plan.min_s, std::move(body));
   }
 
-  std::optional<ViewNumber> lied_about_;
+  std::optional<ViewNumber> falsified_view_;
   std::shared_ptr<const pbft::NewView> first_, second_;  // first_ is null if all backups get second_
-  std::map<ReplicaId, std::uint32_t> told_;
+  std::map<ReplicaId, std::uint32_t> sent_;
   std::uint64_t ticks_ = 0;
-  std::uint64_t lies_ = 0;
+  std::uint64_t falsified_ = 0;
   bool asks_ = false;
 };
 

@@ -24,7 +24,7 @@ class BadVoter final : public PbftAdversary {
  protected:
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override { out.push_back(std::move(outbound)); }
 
-  void volunteer(std::vector<Outbound>& out) override {
+  void add_unsolicited(std::vector<Outbound>& out) override {
     for (; due_bytes_ >= kVoteBytes; due_bytes_ -= kVoteBytes) out.push_back({std::nullopt, next_vote(), std::nullopt});
   }
 
@@ -35,35 +35,36 @@ class BadVoter final : public PbftAdversary {
   // The vote's view, slot and form are correct. Its signature is a real signature of a different statement, because
   // random bytes would be cheap to reject.
   MessagePtr next_vote() {
-    const std::uint64_t count = told_++;
+    const std::uint64_t count = sent_++;
     const Digest made_up = hash("made up", Writer().u64(count).take());
     const SequenceNumber n = status().chosen.plus(1 + count % kSlots);
     const ReplicaId primary = config_.primary_of(status().view);
     switch (count % 3) {
-      case 0: return std::make_shared<pbft::Commit>(unsound(StatementKind::commit, config_.self, n, made_up));
+      case 0: return std::make_shared<pbft::Commit>(badly_signed(StatementKind::commit, config_.self, n, made_up));
       case 1:
         if (primary == config_.self) break;  // a primary sends no prepares
-        return std::make_shared<pbft::Prepare>(unsound(StatementKind::prepare, config_.self, n, made_up),
-                                               config_.signatory(primary), borrowed_);
+        return std::make_shared<pbft::Prepare>(badly_signed(StatementKind::prepare, config_.self, n, made_up),
+                                               config_.signatory(primary), unrelated_signature_);
       default: break;
     }
     // A false proof that another replica voted twice.
     const Quorums& quorums = config_.quorums;
     const ReplicaId other = quorums.ids()[(quorums.place_of(config_.self) + 1) % quorums.n];
-    return std::make_shared<pbft::Proof>(config_.self, unsound(StatementKind::commit, other, n, made_up),
-                                         unsound(StatementKind::commit, other, n, hash("made up", made_up.view())),
+    return std::make_shared<pbft::Proof>(config_.self, badly_signed(StatementKind::commit, other, n, made_up),
+                                         badly_signed(StatementKind::commit, other, n, hash("made up", made_up.view())),
                                          Bytes{});
   }
 
-  SignedStatement unsound(StatementKind kind, ReplicaId signer, SequenceNumber n, const Digest& digest) const {
-    return {{kind, config_.cluster, config_.signatory(signer), status().view, n, digest}, borrowed_};
+  SignedStatement badly_signed(StatementKind kind, ReplicaId signer, SequenceNumber n, const Digest& digest) const {
+    return {{kind, config_.cluster, config_.signatory(signer), status().view, n, digest}, unrelated_signature_};
   }
 
   const std::uint64_t kb_per_s_;
-  const Signature borrowed_ = pen_.sign(StatementKind::commit, ViewNumber(0), SequenceNumber(0), kNullDigest).signature;
+  const Signature unrelated_signature_ =
+      byzantine_signer_.sign(StatementKind::commit, ViewNumber(0), SequenceNumber(0), kNullDigest).signature;
   AgreedTime last_tick_;
   std::uint64_t due_bytes_ = 0;
-  std::uint64_t told_ = 0;
+  std::uint64_t sent_ = 0;
 };
 
 }  // namespace

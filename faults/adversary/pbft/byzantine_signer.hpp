@@ -30,7 +30,7 @@ class ByzantineSigner {
     return std::make_shared<pbft::NewView>(header, std::move(body), std::move(encoded));
   }
   // A placeholder for a signature that the liar cannot make. It is invalid under every key.
-  static Signature scribble() {
+  static Signature invalid_signature() {
     Signature signature;
     signature.bytes.fill(0x5a);
     return signature;

@@ -19,11 +19,11 @@ class Censor final : public PbftAdversary {
   }
 
   void submit(Verified<RequestPtr> request, bool relayed) override {
-    if (!unheard(**request)) PbftAdversary::submit(std::move(request), relayed);
+    if (!is_ignored(**request)) PbftAdversary::submit(std::move(request), relayed);
   }
   void step(Verified<MessagePtr> message) override {
-    const RequestPtr request = (*message)->passed_on();
-    if (request == nullptr || !unheard(*request)) PbftAdversary::step(std::move(message));
+    const RequestPtr request = (*message)->relayed_client_request();
+    if (request == nullptr || !is_ignored(*request)) PbftAdversary::step(std::move(message));
   }
 
  protected:
@@ -32,7 +32,7 @@ class Censor final : public PbftAdversary {
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
     if (const auto proposal = own_proposal(outbound)) {
       std::vector<RequestPtr> requests = proposal->batch->requests;
-      std::erase_if(requests, [&](const RequestPtr& request) { return is_unwelcome(*request); });
+      std::erase_if(requests, [&](const RequestPtr& request) { return is_censored(*request); });
       if (requests.empty()) return;
       if (requests.size() < proposal->batch->requests.size()) {
         const BatchPtr batch = make_batch(proposal->batch->time, std::move(requests));
@@ -44,11 +44,11 @@ class Censor final : public PbftAdversary {
   }
 
  private:
-  bool is_unwelcome(const Request& request) const {
+  bool is_censored(const Request& request) const {
     return request.client == victim_ || (left_out_numbers_ != 0 && request.number.value % left_out_numbers_ == 0);
   }
-  bool unheard(const Request& request) const {
-    return is_unwelcome(request) && lies_now() && config_.primary_of(status().view) == config_.self;
+  bool is_ignored(const Request& request) const {
+    return is_censored(request) && is_active() && config_.primary_of(status().view) == config_.self;
   }
 
   std::optional<ClientId> victim_;

@@ -25,7 +25,7 @@ class Corrupter final : public PbftAdversary {
 
  protected:
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
-    const bool corrupt = lies_now() && sent_++ % 3 == 2;
+    const bool corrupt = is_active() && sent_++ % 3 == 2;
     if (corrupt) outbound.message = damaged_message(outbound.message);
     out.push_back(std::move(outbound));
   }

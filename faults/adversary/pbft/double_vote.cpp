@@ -13,7 +13,7 @@ class DoubleVoter final : public PbftAdversary {
  protected:
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
     const auto vote = own<pbft::StatementMessage>(outbound);
-    const MessagePtr second = vote != nullptr && lies_at(vote->sequence()) ? contradicting(*vote) : nullptr;
+    const MessagePtr second = vote != nullptr && is_active_at(vote->sequence()) ? contradicting(*vote) : nullptr;
     if (second == nullptr) return out.push_back(std::move(outbound));
     // Normally all replicas get both votes. In every second slot, each commit goes to only half of them.
     if (vote->kind() != pbft::MessageKind::commit || vote->sequence().value % 2 == 1) {

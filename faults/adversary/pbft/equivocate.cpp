@@ -18,13 +18,13 @@ class Equivocator final : public PbftAdversary {
     const auto proposal = own_proposal(outbound);
     if (proposal == nullptr) return out.push_back(std::move(outbound));
     const BatchPtr other = variant(proposal->batch, proposal->sequence());
-    const auto lie =
+    const auto conflicting =
         std::make_shared<pbft::PrePrepare>(sign(StatementKind::pre_prepare, *proposal, other->digest), other);
     for (const ReplicaId backup : recipients(outbound)) {
-      const auto& told = is_lied_to(backup) ? lie : proposal;
-      out.push_back({backup, told, outbound.after});
+      const auto& sent = gets_conflicting_message(backup) ? conflicting : proposal;
+      out.push_back({backup, sent, outbound.after});
       out.push_back(
-          {backup, std::make_shared<pbft::Commit>(sign(StatementKind::commit, *told, told->digest())), outbound.after});
+          {backup, std::make_shared<pbft::Commit>(sign(StatementKind::commit, *sent, sent->digest())), outbound.after});
     }
   }
 

@@ -20,11 +20,11 @@ class FarBehind final : public PbftAdversary {
  protected:
   // Drops the true status messages. A peer reads one status per tick, so they would displace the false ones.
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
-    if (lies_now() && own<pbft::Status>(outbound) != nullptr) return;
+    if (is_active() && own<pbft::Status>(outbound) != nullptr) return;
     out.push_back(std::move(outbound));
   }
 
-  void volunteer(std::vector<Outbound>& out) override {
+  void add_unsolicited(std::vector<Outbound>& out) override {
     if (!std::exchange(is_due_, false)) return;
     auto status = std::make_shared<pbft::Status>(config_.self);
     status->view = this->status().view;

@@ -18,12 +18,12 @@ class Favour final : public PbftAdversary {
         pause_ticks_(kPauseMs / strategy.tick_ms) {}
 
   void submit(Verified<RequestPtr> request, bool relayed) override {
-    const RequestPtr heard = *request;
-    if (!is_held(*heard)) return PbftAdversary::submit(std::move(request), relayed);
-    hold(heard->client, std::move(request));
+    const RequestPtr input = *request;
+    if (!is_held(*input)) return PbftAdversary::submit(std::move(request), relayed);
+    hold(input->client, std::move(request));
   }
   void step(Verified<MessagePtr> message) override {
-    const RequestPtr request = (*message)->passed_on();
+    const RequestPtr request = (*message)->relayed_client_request();
     if (request == nullptr || !is_held(*request)) return PbftAdversary::step(std::move(message));
     hold(request->client, std::move(message));
   }
@@ -43,19 +43,19 @@ class Favour final : public PbftAdversary {
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override { out.push_back(std::move(outbound)); }
 
  private:
-  using Heard = std::variant<Verified<RequestPtr>, Verified<MessagePtr>>;
-  struct OfClient {
-    std::deque<Heard> waiting;
+  using Input = std::variant<Verified<RequestPtr>, Verified<MessagePtr>>;
+  struct ClientQueue {
+    std::deque<Input> waiting;
     std::uint64_t next_turn = 0;
   };
   static constexpr std::uint64_t kPauseMs = 1000;
   static constexpr std::size_t kMaxHeld = 1024;  // per client; a dropped request can be repeated later
 
-  bool leads() const { return lies_now() && config_.primary_of(status().view) == config_.self; }
+  bool leads() const { return is_active() && config_.primary_of(status().view) == config_.self; }
   bool is_held(const Request& request) const { return leads() && request.client != accomplice_; }
-  void hold(ClientId client, Heard heard) {
-    std::deque<Heard>& waiting = held_[client].waiting;
-    if (waiting.size() < kMaxHeld) waiting.push_back(std::move(heard));
+  void hold(ClientId client, Input input) {
+    std::deque<Input>& waiting = held_[client].waiting;
+    if (waiting.size() < kMaxHeld) waiting.push_back(std::move(input));
   }
   void pass_on(Verified<RequestPtr> request) { PbftAdversary::submit(std::move(request), false); }
   void pass_on(Verified<MessagePtr> message) { PbftAdversary::step(std::move(message)); }
@@ -63,7 +63,7 @@ class Favour final : public PbftAdversary {
   const ClientId accomplice_;
   const std::uint64_t pause_ticks_;
   std::uint64_t ticks_ = 0;
-  std::map<ClientId, OfClient> held_;
+  std::map<ClientId, ClientQueue> held_;
 };
 
 }  // namespace

@@ -7,7 +7,7 @@
 
 namespace breakwater::adversary {
 
-void Mutator::see(const Message& message) {
+void Mutator::observe(const Message& message) {
   if (const auto* m = dynamic_cast<const pbft::StatementMessage*>(&message)) {
     views_.add(m->view().value);
     sequences_.add(m->sequence().value);
@@ -16,11 +16,11 @@ void Mutator::see(const Message& message) {
   }
   if (const auto* proposal = dynamic_cast<const pbft::PrePrepare*>(&message)) {
     proposals_.add(proposal->header);
-    see_batch(proposal->batch);
+    observe_batch(proposal->batch);
   } else if (const auto* vote = dynamic_cast<const pbft::Prepare*>(&message)) {
     proposals_.add(vote->answered());
   } else if (const auto* body = dynamic_cast<const pbft::BatchBody*>(&message)) {
-    see_batch(body->batch);
+    observe_batch(body->batch);
   } else if (const auto* asked = dynamic_cast<const pbft::ViewChange*>(&message)) {
     view_changes_.add(std::make_shared<pbft::ViewChange>(*asked));
     for (const pbft::PreparedCertificate& certificate : asked->body.prepared) prepared_.add(certificate);
@@ -45,7 +45,7 @@ Statement Mutator::moved(Statement statement, Scope scope) {
 // Another replica's statement keeps its original signature.
 SignedStatement Mutator::signed_again(const SignedStatement& original, const Statement& changed) {
   if (changed.signer != config_.signatory(config_.self)) return {changed, original.signature};
-  return pen_.sign(changed.kind, changed.view, changed.sequence, changed.digest);
+  return byzantine_signer_.sign(changed.kind, changed.view, changed.sequence, changed.digest);
 }
 
 void Mutator::move_certificate(Certificate& certificate, Scope scope) {

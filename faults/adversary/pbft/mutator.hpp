@@ -12,9 +12,9 @@ namespace breakwater::adversary {
 class Mutator final : public MessageMutator {
  public:
   Mutator(const pbft::Config& config, Signer& signer, std::uint64_t seed)
-      : MessageMutator(config.self, seed), config_(config), pen_(config, signer) {}
+      : MessageMutator(config.self, seed), config_(config), byzantine_signer_(config, signer) {}
 
-  void see(const Message& message) override;
+  void observe(const Message& message) override;
   MessagePtr mutated(const MessagePtr& message, Scope scope) override;
 
  private:
@@ -32,7 +32,7 @@ class Mutator final : public MessageMutator {
   MessagePtr mutated_proof(const pbft::Proof& m, Scope scope);
 
   const pbft::Config& config_;
-  const ByzantineSigner pen_;
+  const ByzantineSigner byzantine_signer_;
   Seen<std::uint64_t> views_, sequences_;
   Seen<Digest> digests_;
   Seen<SignedStatement> statements_, proposals_;

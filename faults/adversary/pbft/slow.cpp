@@ -33,7 +33,7 @@ class Slow final : public PbftAdversary {
   }
 
   // Proposals that were held back in an earlier view are dropped, because no backup would read them.
-  void volunteer(std::vector<Outbound>& out) override {
+  void add_unsolicited(std::vector<Outbound>& out) override {
     for (; !held_.empty() && held_.front().due_tick <= ticks_; held_.pop_front()) {
       if (held_.front().place.first == status().view) out.push_back(std::move(held_.front().outbound));
     }

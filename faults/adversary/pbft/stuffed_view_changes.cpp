@@ -21,7 +21,7 @@ class ViewChangeStuffer final : public PbftAdversary {
   }
 
  protected:
-  void see(const MessagePtr& message) override { collect(message); }
+  void observe(const MessagePtr& message) override { collect(message); }
 
   // Drops the liar's later commits. Together with a view-change that omits their slots, they would convict it.
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
@@ -31,7 +31,7 @@ class ViewChangeStuffer final : public PbftAdversary {
     out.push_back(std::move(outbound));
   }
 
-  void volunteer(std::vector<Outbound>& out) override {
+  void add_unsolicited(std::vector<Outbound>& out) override {
     if (ticks_ < next_tick_) return;
     next_tick_ = ticks_ + pause_ticks_;
     asked_ = std::max(asked_, status().view).next();
@@ -39,7 +39,8 @@ class ViewChangeStuffer final : public PbftAdversary {
     for (const auto& [n, slot] : slots_) {
       if (slot.is_prepared(config_)) body.prepared.push_back(slot.certificate);
     }
-    out.push_back({std::nullopt, pen_.view_change(asked_, SequenceNumber(0), std::move(body)), std::nullopt});
+    out.push_back(
+        {std::nullopt, byzantine_signer_.view_change(asked_, SequenceNumber(0), std::move(body)), std::nullopt});
   }
 
  private:
@@ -54,11 +55,11 @@ class ViewChangeStuffer final : public PbftAdversary {
   SequenceNumber last_slot() const { return SequenceNumber(config_.log_window); }
 
   void collect(const MessagePtr& message) {
-    const auto* said = dynamic_cast<const pbft::StatementMessage*>(message.get());
-    if (said == nullptr || said->sequence().value == 0 || said->sequence() > last_slot()) return;
-    if (said->view() != ViewNumber(0)) return;
-    if (said->kind() == pbft::MessageKind::pre_prepare) take_proposal(said->header);
-    if (said->kind() == pbft::MessageKind::prepare) take_prepare(*said);
+    const auto* received = dynamic_cast<const pbft::StatementMessage*>(message.get());
+    if (received == nullptr || received->sequence().value == 0 || received->sequence() > last_slot()) return;
+    if (received->view() != ViewNumber(0)) return;
+    if (received->kind() == pbft::MessageKind::pre_prepare) take_proposal(received->header);
+    if (received->kind() == pbft::MessageKind::prepare) take_prepare(*received);
   }
 
   void take_proposal(const SignedStatement& proposal) {

@@ -19,15 +19,15 @@ class ViewFlooder final : public PbftAdversary {
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override { out.push_back(std::move(outbound)); }
 
   // Each view-change is well formed: it begins at the start of the log and has nothing prepared.
-  void volunteer(std::vector<Outbound>& out) override {
+  void add_unsolicited(std::vector<Outbound>& out) override {
     while (const auto distance = flood_.next()) {
       const ViewNumber asked = status().view.plus(*distance);
-      out.push_back({std::nullopt, pen_.view_change(asked, SequenceNumber(0), {}), std::nullopt});
+      out.push_back({std::nullopt, byzantine_signer_.view_change(asked, SequenceNumber(0), {}), std::nullopt});
     }
   }
 
  private:
-  Flood flood_;
+  FloodSchedule flood_;
 };
 
 }  // namespace

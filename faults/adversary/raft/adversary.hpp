@@ -22,13 +22,13 @@ class RaftAdversary : public ByzantineEngine {
     return entry.batch != nullptr && entry.term == m.term;
   }
   // Returns a copy of the append, with `lie` applied to each entry that this replica lies about.
-  MessagePtr with_lies(const raft::AppendEntries& m,
-                       const std::function<raft::Entry(SequenceNumber, const raft::Entry&)>& lie) const {
+  MessagePtr with_altered_entries(const raft::AppendEntries& m,
+                                  const std::function<raft::Entry(SequenceNumber, const raft::Entry&)>& alter) const {
     std::vector<raft::Entry> entries;
     SequenceNumber n = m.previous_index;
     for (const raft::Entry& entry : m.entries) {
       n = n.next();
-      entries.push_back(is_own(m, entry) && lies_at(n) ? lie(n, entry) : entry);
+      entries.push_back(is_own(m, entry) && is_active_at(n) ? alter(n, entry) : entry);
     }
     return std::make_shared<raft::AppendEntries>(self_, m.term, m.previous_index, m.previous_term, m.leader_commit,
                                                  m.round, m.clock, std::move(entries));

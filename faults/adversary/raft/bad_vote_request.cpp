@@ -14,7 +14,7 @@ class BadCandidate final : public RaftAdversary {
 
   void step(Verified<MessagePtr> message) override {
     const bool is_append = dynamic_cast<const raft::AppendEntries*>(message->get()) != nullptr;
-    if (!is_append || !lies_now()) return RaftAdversary::step(std::move(message));
+    if (!is_append || !is_active()) return RaftAdversary::step(std::move(message));
     if (late_.size() < kLateMessages) late_.push_back({ticks_ + kLateTicks, std::move(message)});
   }
   void tick(AgreedTime wall_clock) override {
@@ -28,7 +28,7 @@ class BadCandidate final : public RaftAdversary {
  protected:
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
     const auto question = own<raft::RequestVote>(outbound);
-    if (question != nullptr && lies_now()) {
+    if (question != nullptr && is_active()) {
       outbound.message = std::make_shared<raft::RequestVote>(self_, question->term, question->pre_vote,
                                                              question->last_index.plus(kClaimed), question->term);
     }

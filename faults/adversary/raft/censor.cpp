@@ -12,16 +12,16 @@ class RaftCensor final : public RaftAdversary {
       : RaftAdversary(std::move(correct), strategy, config), victim_(chosen_client(strategy)) {}
 
   void submit(Verified<RequestPtr> request, bool relayed) override {
-    if (!is_unheard(**request)) RaftAdversary::submit(std::move(request), relayed);
+    if (!is_ignored(**request)) RaftAdversary::submit(std::move(request), relayed);
   }
   // A censored read is accepted but never answered.
-  bool read(const Verified<RequestPtr>& request) override { return is_unheard(**request) || correct_->read(request); }
+  bool read(const Verified<RequestPtr>& request) override { return is_ignored(**request) || correct_->read(request); }
 
  protected:
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override { out.push_back(std::move(outbound)); }
 
  private:
-  bool is_unheard(const Request& request) const { return request.client == victim_ && lies_now() && leads(); }
+  bool is_ignored(const Request& request) const { return request.client == victim_ && is_active() && leads(); }
 
   const ClientId victim_;
 };

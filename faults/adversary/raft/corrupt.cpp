@@ -20,7 +20,7 @@ class RaftCorrupter final : public RaftAdversary {
 
  protected:
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
-    if (lies_now() && sent_++ % 3 == 2) outbound.message = damaged(outbound.message);
+    if (is_active() && sent_++ % 3 == 2) outbound.message = damaged(outbound.message);
     out.push_back(std::move(outbound));
   }
 

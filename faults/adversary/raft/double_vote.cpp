@@ -12,7 +12,7 @@ class RaftDoubleVoter final : public RaftAdversary {
   using RaftAdversary::RaftAdversary;
 
  protected:
-  void see(const MessagePtr& message) override {
+  void observe(const MessagePtr& message) override {
     if (const auto question = std::dynamic_pointer_cast<const raft::RequestVote>(message)) {
       asked_[question->sender()] = question->term;
     }
@@ -20,7 +20,7 @@ class RaftDoubleVoter final : public RaftAdversary {
 
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
     const auto vote = own<raft::RequestVoteResult>(outbound);
-    if (vote != nullptr && !vote->granted && lies_now() && outbound.to) {
+    if (vote != nullptr && !vote->granted && is_active() && outbound.to) {
       outbound.message =
           std::make_shared<raft::RequestVoteResult>(self_, asked_[*outbound.to], vote->pre_vote, true, vote->clock);
     }

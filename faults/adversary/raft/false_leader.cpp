@@ -21,7 +21,7 @@ class FalseLeader final : public RaftAdversary {
 
  protected:
   // Remembers the leader's latest append. The false entries start at the same place.
-  void see(const MessagePtr& message) override {
+  void observe(const MessagePtr& message) override {
     const auto append = std::dynamic_pointer_cast<const raft::AppendEntries>(message);
     if (append != nullptr && !append->entries.empty()) latest_ = append;
   }
@@ -29,7 +29,7 @@ class FalseLeader final : public RaftAdversary {
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override { out.push_back(std::move(outbound)); }
 
   // Once per election timeout, sends empty entries to replace the true leader's latest entries.
-  void volunteer(std::vector<Outbound>& out) override {
+  void add_unsolicited(std::vector<Outbound>& out) override {
     if (latest_ == nullptr || !std::exchange(is_due_, false)) return;
     const auto claim = static_cast<Claim>(claims_++ % 2);
     const ViewNumber term = claim == Claim::next ? status().view.next() : status().view;

@@ -14,7 +14,7 @@ class RaftForger final : public RaftAdversary {
   // All followers get the same forgery.
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
     if (const auto append = own<raft::AppendEntries>(outbound)) {
-      outbound.message = with_lies(*append, [this](SequenceNumber n, const raft::Entry& entry) {
+      outbound.message = with_altered_entries(*append, [this](SequenceNumber n, const raft::Entry& entry) {
         return raft::Entry{entry.term, forged_batch(*entry.batch, n, config_.max_batch_requests)};
       });
     }

@@ -6,13 +6,13 @@ namespace breakwater::adversary {
 
 using namespace raft;
 
-void RaftMutator::see(const Message& message) {
+void RaftMutator::observe(const Message& message) {
   const auto* m = dynamic_cast<const RaftMessage*>(&message);
   if (m == nullptr) return;
   terms_.add(m->term.value);
   if (const auto* append = dynamic_cast<const AppendEntries*>(m)) {
     indexes_.add(append->previous_index.value);
-    for (const Entry& entry : append->entries) see_batch(entry.batch);
+    for (const Entry& entry : append->entries) observe_batch(entry.batch);
   } else if (const auto* result = dynamic_cast<const AppendEntriesResult*>(m)) {
     indexes_.add(result->index.value);
   }
@@ -47,7 +47,7 @@ MessagePtr RaftMutator::mutated_append_result(AppendEntriesResult m, Scope scope
   return std::make_shared<AppendEntriesResult>(m);
 }
 
-MessagePtr RaftMutator::mutated_question(RequestVote m, Scope scope) {
+MessagePtr RaftMutator::mutated_vote_request(RequestVote m, Scope scope) {
   switch (random_.below(4)) {
     case 0: move(m.term, scope); break;
     case 1: m.pre_vote = !m.pre_vote; break;
@@ -94,7 +94,7 @@ MessagePtr RaftMutator::mutated(const MessagePtr& message, Scope scope) {
   const auto* m = dynamic_cast<const RaftMessage*>(message.get());
   if (m == nullptr) return message;
   switch (m->kind()) {
-    case MessageKind::request_vote: return mutated_question(static_cast<const RequestVote&>(*m), scope);
+    case MessageKind::request_vote: return mutated_vote_request(static_cast<const RequestVote&>(*m), scope);
     case MessageKind::request_vote_result: return mutated_vote(static_cast<const RequestVoteResult&>(*m), scope);
     case MessageKind::append_entries: return mutated_append(static_cast<const AppendEntries&>(*m), scope);
     case MessageKind::append_entries_result:

@@ -11,7 +11,7 @@ class RaftMutator final : public MessageMutator {
  public:
   using MessageMutator::MessageMutator;
 
-  void see(const Message& message) override;
+  void observe(const Message& message) override;
   MessagePtr mutated(const MessagePtr& message, Scope scope) override;
 
  private:
@@ -19,7 +19,7 @@ class RaftMutator final : public MessageMutator {
   void move(SequenceNumber& index, Scope scope) { index.value = moved(index.value, indexes_, scope); }
   MessagePtr mutated_append(raft::AppendEntries m, Scope scope);
   MessagePtr mutated_append_result(raft::AppendEntriesResult m, Scope scope);
-  MessagePtr mutated_question(raft::RequestVote m, Scope scope);
+  MessagePtr mutated_vote_request(raft::RequestVote m, Scope scope);
   MessagePtr mutated_vote(raft::RequestVoteResult m, Scope scope);
   MessagePtr mutated_snapshot(raft::InstallSnapshot m, Scope scope);
   MessagePtr mutated_snapshot_result(raft::InstallSnapshotResult m, Scope scope);

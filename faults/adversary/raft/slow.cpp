@@ -26,10 +26,10 @@ class RaftSlow final : public RaftAdversary {
     if (append == nullptr) return out.push_back(std::move(outbound));
     for (const ReplicaId to : recipients(outbound)) {
       const bool waits = is_waiting(to, *append);
-      const bool is_new = !append->entries.empty() && lies_at(append->previous_index.next());
+      const bool is_new = !append->entries.empty() && is_active_at(append->previous_index.next());
       if (is_new && !waits) held_.push_back({ticks_ + delay_ticks_, to, append});
       if (is_new || is_waiting_for_any(to)) {
-        out.push_back({to, bare(*append), outbound.after});
+        out.push_back({to, as_heartbeat(*append), outbound.after});
       } else {
         out.push_back({to, append, outbound.after});
       }
@@ -37,7 +37,7 @@ class RaftSlow final : public RaftAdversary {
   }
 
   // Messages that were held back in an earlier term are dropped, because no follower would accept them.
-  void volunteer(std::vector<Outbound>& out) override {
+  void add_unsolicited(std::vector<Outbound>& out) override {
     for (; !held_.empty() && held_.front().due_tick <= ticks_; held_.pop_front()) {
       const Waiting& due = held_.front();
       if (due.append->term == status().view) out.push_back({due.to, due.append, std::nullopt});
@@ -61,7 +61,7 @@ class RaftSlow final : public RaftAdversary {
   bool is_waiting_for_any(ReplicaId to) const {
     return std::ranges::any_of(held_, [&](const Waiting& w) { return w.to == to; });
   }
-  MessagePtr bare(const raft::AppendEntries& m) const {
+  MessagePtr as_heartbeat(const raft::AppendEntries& m) const {
     return std::make_shared<raft::AppendEntries>(self_, m.term, SequenceNumber(0), ViewNumber(0), SequenceNumber(0),
                                                  m.round, m.clock, std::vector<raft::Entry>{});
   }

@@ -20,7 +20,7 @@ class TermFlooder final : public RaftAdversary {
 
   // Alternates between two messages. The first is a vote request: a replica that hears a leader refuses it and keeps
   // its term. The second is an answer to an append, which makes any leader step down.
-  void volunteer(std::vector<Outbound>& out) override {
+  void add_unsolicited(std::vector<Outbound>& out) override {
     while (const auto distance = flood_.next()) {
       const ViewNumber term = status().view.plus(*distance);
       out.push_back({std::nullopt, claim(term), std::nullopt});
@@ -35,7 +35,7 @@ class TermFlooder final : public RaftAdversary {
                                                        SequenceNumber(0), std::uint64_t{0}, AgreedTime(0));
   }
 
-  Flood flood_;
+  FloodSchedule flood_;
   bool asks_ = false;
 };
 

@@ -29,16 +29,16 @@ void Cluster::use_key(std::uint32_t client, KeyVersion version) {
 
 void Cluster::ask_for_chain(std::uint32_t client) {
   const ClientId id(client);
-  Client& asker = client_of(id);
-  const Node& node = nodes_[(client + asker.questions++) % nodes_.size()];
+  Client& proxy = client_of(id);
+  const Node& node = nodes_[(client + proxy.questions++) % nodes_.size()];
   if (node.replica == nullptr || now_ms_ < node.paused_until_ms) return;
-  const ChainAnswer answer = falsify(node, node.reconfigurator->answer(ChainQuestion{asker.chain.latest().name}));
+  const ChainResponse answer = falsify(node, node.reconfigurator->answer(ChainRequest{proxy.chain.latest().name}));
   if (!answer.reconfigurations.empty())
-    at(now_ms_ + options_.max_delay_ms, [this, id, answer] { tell_client(id, answer); });
+    at(now_ms_ + options_.max_delay_ms, [this, id, answer] { deliver_chain_to_client(id, answer); });
 }
 
 // Replies of an earlier configuration no longer count.
-void Cluster::tell_client(ClientId id, const ChainAnswer& answer) {
+void Cluster::deliver_chain_to_client(ClientId id, const ChainResponse& answer) {
   Chain& chain = client_of(id).chain;
   const std::size_t before = chain.reconfigurations().size();
   (void)chain.follow(answer.reconfigurations);  // the reconfigurations before a false one stay
@@ -82,7 +82,7 @@ std::size_t Cluster::submit(std::uint32_t client, booking::Command command, cons
   const Configuration& group = client_of(call->client).chain.latest().configuration;
   for (const auto& [id, member] : group.replicas) {
     const bool is_lost = (calls_.size() + id.value) % 5 == 0;
-    if (group.kind().signs && id != primary && !is_lost) send_notice(*call->request, id);
+    if (group.kind().signs && id != primary && !is_lost) send_request_auth(*call->request, id);
   }
   send_request(call->request, primary);
   calls_.push_back(std::move(call));
@@ -91,25 +91,25 @@ std::size_t Cluster::submit(std::uint32_t client, booking::Command command, cons
 
 ReplicaId Cluster::believed_primary(ClientId client) {
   const ChainEntry& chain_entry = client_of(client).chain.latest();
-  const Hearsay& heard = hearsay_[chain_entry.name];
-  if (chain_entry.configuration.kind().needs_a_leader) return heard.leader.value_or(chain_entry.configuration.first);
+  const LeaderHint& hint = leader_hints_[chain_entry.name];
+  if (chain_entry.configuration.kind().needs_a_leader) return hint.leader.value_or(chain_entry.configuration.first);
   const Quorums& quorums = protocol_of(chain_entry).quorums();
   std::vector<ViewNumber> claims(quorums.n, ViewNumber(0));
-  for (const auto& [replica, view] : heard.views) claims[quorums.place_of(replica)] = view;
+  for (const auto& [replica, view] : hint.views) claims[quorums.place_of(replica)] = view;
   std::ranges::sort(claims, std::greater{});
   return quorums.in_turn(claims[quorums.weak - 1].value);
 }
 
-void Cluster::send_notice(const Request& request, ReplicaId to) {
+void Cluster::send_request_auth(const Request& request, ReplicaId to) {
   at(now_ms_ + options_.min_delay_ms,
-     [this, to, client = request.client, key = key_of(request.client.value), notice = notice_of(request)] {
+     [this, to, client = request.client, key = key_of(request.client.value), request_auth = request_auth_of(request)] {
        Node& node = nodes_[to.value];
-       if (node.replica != nullptr && connects(client, node)) node.replica->notice(client, key, notice);
+       if (node.replica != nullptr && connects(client, node)) node.replica->request_auth(client, key, request_auth);
      });
 }
 
 void Cluster::send_request(RequestPtr request, ReplicaId to, ClientId from, const OnCost& on_cost) {
-  const auto judge = [this, request, from, place = to.value] {
+  const auto process = [this, request, from, place = to.value] {
     Node& node = nodes_[place];
     if (node.replica == nullptr || !connects(from, node)) return;
     charge(costs::kMessage + costs::kByte * request->body.size());
@@ -125,8 +125,8 @@ void Cluster::send_request(RequestPtr request, ReplicaId to, ClientId from, cons
     node.replica->request(std::move(*verified));
     took_input(node);
   };
-  const auto input = [this, judge, on_cost] {
-    const std::uint64_t cost = cost_of(judge);
+  const auto input = [this, process, on_cost] {
+    const std::uint64_t cost = cost_of(process);
     if (on_cost) on_cost(cost);
   };
   at(now_ms_ + random_.between(options_.min_delay_ms, options_.max_delay_ms),
@@ -153,16 +153,16 @@ void Cluster::send_to_all(const Call& call) {
 
 void Cluster::on_reply(const Node& from, const Reply& reply) {
   if (!connects(reply.client, from)) return;
-  Hearsay& heard = hearsay_[from.channel.latest];
-  heard.views[reply.replica] = reply.view;
+  LeaderHint& hint = leader_hints_[from.channel.latest];
+  hint.views[reply.replica] = reply.view;
   const auto it = open_calls_.find({reply.client, reply.number});
   if (it == open_calls_.end()) return;
   Call& call = *it->second;
   Client& client = client_of(call.client);
   const ChainEntry& chain_entry = client.chain.latest();
   if (reply.status == ReplyStatus::redirected && reply.leader &&
-      *reply.leader != heard.leader.value_or(chain_entry.configuration.first)) {
-    heard.leader = reply.leader;
+      *reply.leader != hint.leader.value_or(chain_entry.configuration.first)) {
+    hint.leader = reply.leader;
     return send_request(call.request, *reply.leader);
   }
   if (reply.status != ReplyStatus::executed && reply.status != ReplyStatus::number_reused &&
@@ -189,7 +189,7 @@ void Cluster::on_reply(const Node& from, const Reply& reply) {
   call.result = booking::decode_result(reply.results[0]);
   call.group_result = decode_group_result(reply.results[0]);
   call.sequence = reply.sequence;
-  heard.leader = reply.replica;
+  hint.leader = reply.replica;
   ++answered_;
   if (observer_ != nullptr) observer_->answered(*call.request, reply.sequence, reply.results[0], call.asked_after);
   open_calls_.erase(it);

@@ -12,12 +12,13 @@
 namespace breakwater::sim {
 
 namespace {
-constexpr std::uint32_t kLyingClients = 2;
+constexpr std::uint32_t kByzantineClients = 2;
 constexpr std::size_t kHeldInputs = 4096;  // how many inputs the sockets of a paused process buffer
 constexpr std::size_t kOldMessages = 256;
 
 Roster roster_of(const ClusterOptions& options, const Digest& cluster) {
-  return make_roster(cluster, options.replicas, options.may_change ? kSecondOperator : Cluster::kDesks + kLyingClients);
+  return make_roster(cluster, options.replicas,
+                     options.may_change ? kSecondOperator : Cluster::kDesks + kByzantineClients);
 }
 }  // namespace
 
@@ -34,7 +35,7 @@ class Cluster::NodeSender final : public MessageSender {
     }
     if (node.dying) return;
     if (world_.observer_ != nullptr && !world_.is_byzantine(node.id.value)) {
-      world_.observer_->has_said(node.id, to, *message);
+      world_.observer_->sent_message(node.id, to, *message);
     }
     if (world_.trace) {
       world_.note("  " + std::to_string(place_) + " -> " + (to ? std::to_string(to->value) : "all") + " " +
@@ -45,7 +46,7 @@ class Cluster::NodeSender final : public MessageSender {
       const ReplicaId receiver = world_.nodes_[other].id;
       if (receiver == node.id || (to ? *to != receiver : !node.protocol->quorums().has(receiver))) continue;
       world_.charge(costs::kMessage);
-      if (const MessagePtr said = world_.falsify(node, message)) world_.transmit(place_, other, said);
+      if (const MessagePtr outgoing = world_.falsify(node, message)) world_.transmit(place_, other, outgoing);
     }
   }
   void reply(const Reply& reply) override {
@@ -77,14 +78,14 @@ class Cluster::NodeDisk final : public Disk {
     Node& node = world_.nodes_[id_];
     ++node.commits;
     world_.charge(costs::kTransaction + costs::kRecord * records.size());
-    if (node.commits_left && (*node.commits_left)-- == 0) strike(node, records);
+    if (node.commits_left && (*node.commits_left)-- == 0) inject_commit_fault(node, records);
     if (node.dying) return std::unexpected(StoreError{"the process died"});
     auto done = node.disk->commit(records);
-    if (done) tell(node, records);
+    if (done) report_writes(node, records);
     if (done && world_.on_commit) world_.on_commit(id_, records);
     return done;
   }
-  bool may_have_room() override { return world_.nodes_[id_].disk->may_have_room(); }
+  bool may_have_space() override { return world_.nodes_[id_].disk->may_have_space(); }
   std::expected<std::optional<Bytes>, StoreError> get(Table table, ByteView key) const override {
     auto value = inner().get(table, key);
     world_.charge(costs::kRecord + (value && *value ? costs::kStoredByte * (*value)->size() : 0));
@@ -102,19 +103,19 @@ class Cluster::NodeDisk final : public Disk {
     return inner().last_key(table);
   }
   std::uint64_t bytes_in(Table table) const override { return inner().bytes_in(table); }
-  bool is_short() const override { return inner().is_short(); }
+  bool is_low_on_space() const override { return inner().is_low_on_space(); }
   std::expected<std::unique_ptr<FrozenTable>, StoreError> freeze(Table table) override { return inner().freeze(table); }
   std::string where() const override { return "replica " + std::to_string(id_); }
 
  private:
-  void strike(Node& node, std::span<const Record> records) {
+  void inject_commit_fault(Node& node, std::span<const Record> records) {
     world_.took_effect(node.commit_fault);
     if (node.commit_fault == FaultKind::disk_full) return node.disk->set_full(true);
     node.dying = true;
     if (node.commit_fault != FaultKind::sync_error) return;
-    if (node.disk->commit(records)) tell(node, records);  // a full disk stored nothing
+    if (node.disk->commit(records)) report_writes(node, records);  // a full disk stored nothing
   }
-  void tell(const Node& node, std::span<const Record> records) const {
+  void report_writes(const Node& node, std::span<const Record> records) const {
     if (world_.observer_ == nullptr || world_.is_byzantine(node.id.value)) return;
     for (const Record& record : records) {
       Record unsealed{record.table, record.key, std::nullopt};
@@ -137,7 +138,7 @@ Cluster::Cluster(ClusterOptions options)
       cluster_id_(hash("simulated cluster", as_bytes(std::to_string(options_.seed)))),
       crypto_(cluster_id_, options_.real_crypto),
       roster_(roster_of(options_, cluster_id_)),
-      history_(found_group()),
+      history_(make_genesis_chain()),
       protocol_(&protocol_of(history_.latest())),
       network_({options_.min_delay_ms, options_.max_delay_ms, options_.tail_percent, options_.tail_ms,
                 options_.drop_percent, options_.duplicate_percent},
@@ -151,8 +152,8 @@ Cluster::Cluster(ClusterOptions options)
     ++place;
   }
   for (Node& node : nodes_) revive(node);
-  if (options_.costly_liar) {
-    costly_liar_ = std::make_unique<SearchAdversary>(*this, ReplicaId(*options_.costly_liar), options_.seed);
+  if (options_.search_adversary) {
+    search_adversary_ = std::make_unique<SearchAdversary>(*this, ReplicaId(*options_.search_adversary), options_.seed);
   }
   at(kTickMs, [this] { tick_all(); });
 }
@@ -163,10 +164,10 @@ void Cluster::make_node(Node& node, std::uint32_t place, ReplicaId id) {
   node.id = id;
   node.place = place;
   node.disk = std::make_unique<MemoryDisk>();
-  node.gate = std::make_unique<NodeDisk>(*this, place);
+  node.faulty_disk = std::make_unique<NodeDisk>(*this, place);
   if (options_.has_processor) {
     node.processor = std::make_unique<Processor>();
-    node.priced_checker = std::make_unique<MeteredChecker>(crypto_);
+    node.metered_checker = std::make_unique<MeteredChecker>(crypto_);
   }
   node.host = make_host(node);
   node.protocol = protocol_;
@@ -183,8 +184,9 @@ void Cluster::make_node(Node& node, std::uint32_t place, ReplicaId id) {
   node.signer = std::make_unique<FakeSigner>(crypto_, Signatory{SignerRole::replica, id.value});
   if (const auto strategy = options_.byzantine.find(id.value); strategy != options_.byzantine.end()) {
     const bool raft = options_.engine == Engines::raft;
-    node.strategy =
-        adversary::parse_strategy(strategy->second, raft ? adversary::Group::raft : adversary::Group::pbft).value();
+    node.strategy = adversary::parse_strategy(strategy->second,
+                                              raft ? adversary::ProtocolKind::raft : adversary::ProtocolKind::pbft)
+                        .value();
   }
 }
 
@@ -208,7 +210,7 @@ bool Cluster::start(Node& node) {
   if (node.strategy) node.adversary_sender = adversary::decorate_sender(*node.message_sender, *node.strategy);
   MessageSender& message_sender = node.adversary_sender ? *node.adversary_sender : *node.message_sender;
   Reconfigurator::Parts parts{node.id, *node.store, *node.machine, message_sender, *node.keys, *node.host};
-  parts.far_behind = options_.far_behind;
+  parts.max_lag = options_.max_lag;
   if (observer_ != nullptr && !is_byzantine(node.id.value)) {
     parts.on_replay = [this, &node](const Committed& slot, const std::vector<Application::Answer>& answers) {
       observer_->replayed(node.id, slot, answers);
@@ -223,7 +225,7 @@ bool Cluster::start(Node& node) {
   }
   node.reconfigurator = std::move(*reconfigurator);
   node.replica = &node.reconfigurator->replica();
-  watch(node);
+  start_observing(node);
   return true;
 }
 
@@ -237,7 +239,7 @@ void Cluster::revive(Node& node) {
 std::expected<Store, StoreError> Cluster::open_checked(Node& node) {
   const auto check = check_content(*node.disk);
   if (!check) return std::unexpected(check.error());
-  std::expected<Store, StoreError> store = Store::open(*node.gate, {cluster_id_, node.id});
+  std::expected<Store, StoreError> store = Store::open(*node.faulty_disk, {cluster_id_, node.id});
   if (!store || check->sound()) return store;
   const auto checkpoint = checkpoint_of(*store);
   if (!checkpoint) return std::unexpected(checkpoint.error());
@@ -253,19 +255,20 @@ void Cluster::observe(Observer& observer) {
   for (Node& node : nodes_) {
     if (node.replica != nullptr && !is_byzantine(node.id.value)) {
       const Reconfigurator& at = *node.reconfigurator;
-      observer.stationed(node.id, {at.chain(), at.chain_entry(), at.duty(), {}}, node.keys->signing_keys());
+      observer.entered_configuration(node.id, {at.chain(), at.chain_entry(), at.member_role(), {}},
+                                     node.keys->signing_keys());
     }
-    watch(node);
+    start_observing(node);
   }
 }
 
-void Cluster::watch(Node& node) {
+void Cluster::start_observing(Node& node) {
   if (observer_ == nullptr || node.replica == nullptr) return;
-  tell_observer(node);
+  attach_observer(node);
   if (on_start) on_start(node.place, *node.replica);
 }
 
-void Cluster::tell_observer(Node& node) {
+void Cluster::attach_observer(Node& node) {
   node.replica->on_read = [this, &node](const Request& request, const Application::Done& done) {
     observer_->has_read(node.id, node.replica->executed(), request, done.results);
   };
@@ -278,18 +281,18 @@ void Cluster::tell_observer(Node& node) {
   node.replica->on_evidence = [this, &node](const EvidenceFound& found) {
     const auto evidence = pbft::decode_evidence(found.bytes);
     BW_ASSERT(evidence);
-    if (const auto conviction = pbft::judge(*evidence, crypto_, node.protocol->pbft_config(node.id)))
+    if (const auto conviction = pbft::verify(*evidence, crypto_, node.protocol->pbft_config(node.id)))
       observer_->convicted(node.id, *conviction);
   };
 }
 
-void Cluster::settle(Node& node) {
+void Cluster::run_effects(Node& node) {
   node.has_input = false;
   if (node.replica == nullptr) return;
   if (options_.measures_distance) {
     constexpr std::uint64_t kSlotGapUs = 4000;
     const std::uint64_t round_trip = 1000 * (options_.min_delay_ms + options_.max_delay_ms);
-    node.replica->keep_pace({1000 * now_ms_, std::min(round_trip, RoundTripEstimator::kLongest), kSlotGapUs});
+    node.replica->set_timing({1000 * now_ms_, std::min(round_trip, RoundTripEstimator::kLongest), kSlotGapUs});
   }
   const auto done = node.reconfigurator->run();
   BW_ASSERT(done || node.dying || options_.may_change);
@@ -301,7 +304,7 @@ void Cluster::settle(Node& node) {
 void Cluster::transmit(std::uint32_t from, std::uint32_t to, const MessagePtr& message) {
   if (on_send) on_send(now_ms_, from, to, *message);
   add_to_hash(*message, from, to);
-  if (costly_liar_ && is_byzantine(nodes_[to].id.value)) costly_liar_->hear(message);
+  if (search_adversary_ && is_byzantine(nodes_[to].id.value)) search_adversary_->observe_message(message);
   const Sent sent{from, to, message, nodes_[from].channel};
   if (sent_++ % 8 == 0) {
     // Half of the old messages are kept forever, so that they grow old.
@@ -355,10 +358,10 @@ void Cluster::arrive(std::uint32_t place, const Principal& principal, std::size_
                      MessagePtr message) {
   Node& node = nodes_[place];
   if (node.replica == nullptr) return;
-  if (now_ms_ >= node.paused_until_ms) return take_in(node, principal, bytes, std::move(input));
+  if (now_ms_ >= node.paused_until_ms) return enqueue_input(node, principal, bytes, std::move(input));
   if (node.held.size() >= kHeldInputs) return;
   node.held.push_back(
-      {[this, &node, principal, bytes, input] { take_in(node, principal, bytes, input); }, std::move(message)});
+      {[this, &node, principal, bytes, input] { enqueue_input(node, principal, bytes, input); }, std::move(message)});
 }
 
 void Cluster::deliver(const Sent& sent) {
@@ -382,13 +385,13 @@ void Cluster::note_fault(Node& node, const Principal& principal, RejectReason re
 
 void Cluster::took_input(Node& node) {
   node.has_input = true;
-  if (!options_.whole_rounds) settle(node);
+  if (!options_.whole_rounds) run_effects(node);
 }
 
 void Cluster::end_round() {
   for (Node& node : nodes_) {
     if (!node.has_input) continue;
-    const std::uint64_t cost = cost_of([&] { settle(node); });
+    const std::uint64_t cost = cost_of([&] { run_effects(node); });
     if (node.processor) node.processor->spend(now_ns(), cost);
   }
 }
@@ -403,8 +406,8 @@ void Cluster::tick_all() {
       serve(node);
     }
   }
-  if (costly_liar_) costly_liar_->act();
-  for (const auto& at_work : operators_) at_work->act();
+  if (search_adversary_) search_adversary_->act();
+  for (const auto& active_operator : operators_) active_operator->act();
   drive_clients();
   if (on_tick) on_tick();
   at(now_ms_ + kTickMs, [this] { tick_all(); });
@@ -487,7 +490,7 @@ std::vector<pbft::Conviction> Cluster::convictions(std::uint32_t id) const {
     BW_ASSERT(evidence);
     const auto of_chain_entry = protocols_.find(evidence->first.statement.cluster);
     const Protocol& protocol = of_chain_entry == protocols_.end() ? *protocol_ : *of_chain_entry->second;
-    const auto conviction = pbft::judge(*evidence, crypto_, protocol.pbft_config(nodes_[id].id));
+    const auto conviction = pbft::verify(*evidence, crypto_, protocol.pbft_config(nodes_[id].id));
     if (conviction) out.push_back(*conviction);
     return true;
   });

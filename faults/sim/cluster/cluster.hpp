@@ -76,7 +76,7 @@ class Cluster {
   void send_request(RequestPtr request, ReplicaId to, ClientId from, const OnCost& on_cost = nullptr);
   void send_request(RequestPtr request, ReplicaId to) { send_request(request, to, request->client); }
   // Sends a notice of any request, over its client's channel.
-  void send_notice(const Request& request, ReplicaId to);
+  void send_request_auth(const Request& request, ReplicaId to);
   RequestPtr make_signed_request(std::uint32_t client, std::uint64_t number, const booking::Command& command) {
     return make_signed_request(client, number, booking::encode(command));
   }
@@ -103,7 +103,7 @@ class Cluster {
   const Chain& chain_of(std::uint32_t client) { return client_of(ClientId(client)).chain; }
   void ask_for_chain(std::uint32_t client);  // asks the next host in turn, as a guest
   // Returns nothing unless the host runs, and has the client's latest configuration.
-  std::optional<GroupReport> ask(std::uint32_t client, std::uint32_t host, const GroupQuestion& question);
+  std::optional<GroupReport> ask(std::uint32_t client, std::uint32_t host, const GroupQuery& question);
   // Whether the host is unused, was switched off, or lost its store.
   bool is_free(std::uint32_t host) const { return nodes_[host].is_off || nodes_[host].lost; }
   // Starts a free host with an empty store, new keys, and the client's chain.
@@ -147,7 +147,7 @@ class Cluster {
   void skew_clock(std::uint32_t replica, std::int64_t us);
   void wipe(std::uint32_t replica) { apply({now_ms_, FaultKind::wipe_disk, replica, 0, 0}); }
   // Tests only: restarts a replica that lost its store with its old key, as if nothing had happened.
-  void restart_forgetful(std::uint32_t replica);
+  void restart_with_amnesia(std::uint32_t replica);
   // Applies one fault of a plan now. A fault without effect, such as crashing a replica that is down, is not counted.
   void apply(const FaultEvent& fault);
   // Restarts every replica that can start. Ends partitions and message loss, fixes clocks, and cancels pending crashes.
@@ -198,10 +198,10 @@ class Cluster {
   // --- oracles: checks the invariants of the correct replicas, up or down. The result is empty if they all hold.
   std::string violation() const;
   bool is_byzantine(std::uint32_t id) const {
-    return options_.byzantine.contains(id) || options_.twins.contains(id) || options_.costly_liar == id;
+    return options_.byzantine.contains(id) || options_.twins.contains(id) || options_.search_adversary == id;
   }
   // Null in most worlds.
-  const SearchAdversary* costly_liar() const { return costly_liar_.get(); }
+  const SearchAdversary* search_adversary() const { return search_adversary_.get(); }
   std::uint32_t replicas() const { return options_.replicas; }  // the founders
   const ClusterOptions& options() const { return options_; }
 
@@ -234,7 +234,7 @@ class Cluster {
     std::uint32_t questions = 0;
   };
   // What clients have heard about the leader of one configuration.
-  struct Hearsay {
+  struct LeaderHint {
     std::map<ReplicaId, ViewNumber> views;
     std::optional<ReplicaId> leader;  // used if the engine redirects clients
   };
@@ -242,7 +242,7 @@ class Cluster {
     ReplicaId id;
     std::uint32_t place = 0;
     std::unique_ptr<MemoryDisk> disk;
-    std::unique_ptr<NodeDisk> gate;
+    std::unique_ptr<NodeDisk> faulty_disk;
     std::unique_ptr<FakeSigner> signer;
     std::unique_ptr<StateMachine> machine;
     std::unique_ptr<NodeSender> message_sender;
@@ -252,12 +252,12 @@ class Cluster {
     std::unique_ptr<MemoryKeyRing> keys;
     std::optional<Chain> known;  // as in its cluster.toml
     std::uint32_t latest_rules = kOldestRules;
-    Roster roster;                                   // with the clients' keys that this process has learned
-    const Protocol* protocol = nullptr;              // of its configuration
-    std::unique_ptr<MeteredChecker> priced_checker;  // used if checks cost processor time
+    Roster roster;                                    // with the clients' keys that this process has learned
+    const Protocol* protocol = nullptr;               // of its configuration
+    std::unique_ptr<MeteredChecker> metered_checker;  // used if checks cost processor time
     std::unique_ptr<MemberChecker> checker;
     std::unique_ptr<GateAuthenticator> authenticator;
-    std::unique_ptr<Host> host;
+    std::unique_ptr<ReplicaHost> host;
     std::unique_ptr<Reconfigurator> reconfigurator;
     Replica* replica = nullptr;  // of the reconfigurator; null while it is down
     Channel channel;
@@ -271,7 +271,7 @@ class Cluster {
     bool dying = false;
     bool has_input = false;                // not settled yet
     std::unique_ptr<Processor> processor;  // null: nothing takes time
-    bool is_to_serve = false;              // input will be served when the processor is free
+    bool is_serve_scheduled = false;       // input will be served when the processor is free
     bool tick_is_due = false;              // the processor was busy
     std::int64_t clock_skew_us = 0;
     std::optional<std::uint64_t> frozen_at_us;
@@ -288,31 +288,31 @@ class Cluster {
   void make_node(Node& node, std::uint32_t place, ReplicaId id);
   bool start(Node& node);   // false: its store is damaged
   void revive(Node& node);  // starts it if it is down, unless it is lost or switched off
-  void watch(Node& node);
-  void tell_observer(Node& node);
+  void start_observing(Node& node);
+  void attach_observer(Node& node);
   // cluster_chain.cpp
-  Chain found_group();
+  Chain make_genesis_chain();
   const Protocol& protocol_of(const ChainEntry& chain_entry);
-  std::unique_ptr<Host> make_host(Node& node);
-  Equipment equip(Node& node, const Station& station);
-  void say_farewell(const Node& node, const Chain& chain, const Digest& ended);
+  std::unique_ptr<ReplicaHost> make_host(Node& node);
+  EngineParts make_parts(Node& node, const Assignment& assignment);
+  void announce_reconfiguration(const Node& node, const Chain& chain, const Digest& ended);
   bool connects(const Sent& sent) const;
   bool deliver_to_reconfigurator(const Sent& sent);
-  void ask_around(Node& node);
+  void poll_for_chain(Node& node);
   bool reaches_quorum(const Node& node) const;
   void stop(Node& node, const std::string& why);
   bool is_within_budget(const Configuration& configuration, std::set<ReplicaId> faulty) const;
   bool may_lose(const Node& node) const;
   // cluster_chain_lies.cpp
-  MessagePtr falsify(const Node& liar, const MessagePtr& message);
-  MessagePtr falsify(const Node& liar, Followed answer);
-  ChainAnswer falsify(const Node& liar, ChainAnswer answer);
+  MessagePtr falsify(const Node& byzantine, const MessagePtr& message);
+  MessagePtr falsify(const Node& byzantine, CatchUpResponse answer);
+  ChainResponse falsify(const Node& byzantine, ChainResponse answer);
   Reconfiguration forge_reconfiguration(const ChainEntry& chain_entry, const std::vector<SecretKeys>& keys) const;
   void leak_keys();
   // cluster_clients.cpp
   Client& client_of(ClientId id);
   bool connects(ClientId client, const Node& node);
-  void tell_client(ClientId id, const ChainAnswer& answer);
+  void deliver_chain_to_client(ClientId id, const ChainResponse& answer);
   std::size_t submit(std::uint32_t client, booking::Command command, const Bytes& encoded);
   void ask_again(Call& call, RequestNumber number);
   void send_to_all(const Call& call);
@@ -320,10 +320,10 @@ class Cluster {
   void took_input(Node& node);
   void note_fault(Node& node, const Principal& principal, RejectReason reason);
   void end_round();
-  void settle(Node& node);  // runs the replica's effects; removes the replica if it died meanwhile
+  void run_effects(Node& node);  // runs the replica's effects; removes the replica if it died meanwhile
   void arrive(std::uint32_t place, const Principal& principal, std::size_t bytes, std::function<void()> input,
               MessagePtr message = nullptr);
-  void take_in(Node& node, const Principal& principal, std::size_t bytes, std::function<void()> input);
+  void enqueue_input(Node& node, const Principal& principal, std::size_t bytes, std::function<void()> input);
   void serve(Node& node);
   void tick(Node& node);
   std::uint64_t now_ns() const { return now_ms_ * 1'000'000; }
@@ -347,7 +347,7 @@ class Cluster {
   void split(std::uint64_t sides);
   void swizzle(std::uint32_t place, std::uint64_t within_ms);
   void replay_old(std::uint64_t how_many);
-  void lie_as_client(std::uint64_t how);
+  void act_as_byzantine_client(std::uint64_t how);
   void impersonate(std::uint64_t how);
   void took_effect(FaultKind kind) { ++counts_[std::string(kFaultNames[static_cast<std::size_t>(kind)])]; }
   ReplicaId believed_primary(ClientId client);
@@ -380,16 +380,16 @@ class Cluster {
   std::uint64_t sent_ = 0;
   std::map<std::pair<std::uint32_t, VoteKey>, std::set<ReplicaId>> votes_;  // the voters, by receiver and vote
   std::size_t answered_ = 0;
-  std::uint64_t lies_ = 0;
-  std::string mishap_;  // reports a replica that started on a damaged store, or a member that cannot go on
+  std::uint64_t byzantine_requests_ = 0;
+  std::string recorded_violation_;  // reports a replica that started on a damaged store, or a member that cannot go on
   std::vector<std::unique_ptr<Call>> calls_;
   std::map<std::pair<ClientId, RequestNumber>, Call*> open_calls_;
   std::map<ClientId, std::uint64_t> next_number_;
   std::map<ClientId, Client> clients_;
-  std::map<Digest, Hearsay> hearsay_;  // by the name of the configuration
-  std::vector<PlannedChange> plans_;   // all that operators have made
+  std::map<Digest, LeaderHint> leader_hints_;  // by the name of the configuration
+  std::vector<PlannedChange> plans_;           // all that operators have made
   std::vector<std::unique_ptr<Operator>> operators_;
-  std::unique_ptr<SearchAdversary> costly_liar_;
+  std::unique_ptr<SearchAdversary> search_adversary_;
 };
 
 }  // namespace breakwater::sim

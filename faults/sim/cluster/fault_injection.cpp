@@ -45,7 +45,7 @@ void Cluster::apply(const FaultEvent& fault) {
       node.commits_left = fault.value;
       node.commit_fault = fault.kind;
       return;
-    case FaultKind::disk_room:
+    case FaultKind::disk_freed:
       if (!node.disk->is_full()) return;
       node.disk->set_full(false);
       return took_effect(fault.kind);
@@ -82,7 +82,7 @@ void Cluster::apply(const FaultEvent& fault) {
       node.clock_skew_us = static_cast<std::int64_t>(fault.value);
       return took_effect(fault.kind);
     case FaultKind::freeze_clock: node.frozen_at_us = wall_clock_us(node); return took_effect(fault.kind);
-    case FaultKind::lying_client: return lie_as_client(fault.value);
+    case FaultKind::byzantine_client: return act_as_byzantine_client(fault.value);
     case FaultKind::impersonate: return impersonate(fault.value);
     case FaultKind::change_group:
       change(draw_change(*this, operator_of(fault), fault.value));
@@ -94,7 +94,7 @@ void Cluster::apply(const FaultEvent& fault) {
   }
 }
 
-void Cluster::restart_forgetful(std::uint32_t replica) {
+void Cluster::restart_with_amnesia(std::uint32_t replica) {
   Node& node = nodes_[replica];
   BW_ASSERT(node.replica == nullptr);
   node.disk->wipe();
@@ -155,7 +155,7 @@ void Cluster::flip_bit(Node& node, std::uint64_t which) {
   ++counts_[node.lost ? "damage-refused" : "damage-repaired"];
   const auto check = check_content(*node.disk);
   if (!node.lost && (!check || !check->sound()))
-    mishap_ = "replica " + std::to_string(node.place) + " runs on a damaged store";
+    recorded_violation_ = "replica " + std::to_string(node.place) + " runs on a damaged store";
 }
 
 void Cluster::split(std::uint64_t sides) {
@@ -188,9 +188,9 @@ void Cluster::replay_old(std::uint64_t how_many) {
 }
 
 // The two lying desks share no key with a correct client. Whatever they try, they can harm only themselves.
-void Cluster::lie_as_client(std::uint64_t how) {
-  const auto client = static_cast<std::uint32_t>(kDesks + 1 + lies_ % 2);
-  const std::uint64_t number = 1 + lies_++ / 2;
+void Cluster::act_as_byzantine_client(std::uint64_t how) {
+  const auto client = static_cast<std::uint32_t>(kDesks + 1 + byzantine_requests_ % 2);
+  const std::uint64_t number = 1 + byzantine_requests_++ / 2;
   const booking::Target target{"V", std::nullopt, "A"};
   const auto reserve = [&](std::uint64_t n, booking::BookingNumber b) {
     return make_signed_request(client, n, booking::Reserve{target, b});
@@ -222,8 +222,9 @@ void Cluster::lie_as_client(std::uint64_t how) {
       case 8: {  // a bad signature, which a lying primary takes; notices of it for all, for some, or of another request
         Request bad = *reserve(number, 960'000 + number);
         bad.signature.bytes[0] ^= 1;
-        const bool is_told = how % 9 == 6 || (how / 9 >> id % 10 & 1) != 0;
-        if (is_told || how % 9 == 8) send_notice(is_told ? bad : *reserve(number, 970'000), ReplicaId(id));
+        const bool gets_request_auth = how % 9 == 6 || (how / 9 >> id % 10 & 1) != 0;
+        if (gets_request_auth || how % 9 == 8)
+          send_request_auth(gets_request_auth ? bad : *reserve(number, 970'000), ReplicaId(id));
         send_request(std::make_shared<const Request>(std::move(bad)), ReplicaId(id));
         break;
       }
@@ -231,40 +232,41 @@ void Cluster::lie_as_client(std::uint64_t how) {
         for (std::uint64_t k = 0; k < 20; ++k) send_request(reserve(number + k, 940'000 + k), ReplicaId(id));
     }
   }
-  took_effect(FaultKind::lying_client);
+  took_effect(FaultKind::byzantine_client);
 }
 
 // Any replica may forward what another replica signed. Here a liar forwards forgeries: proposals, view-changes, and
 // prepares that are labelled as commits.
 void Cluster::impersonate(std::uint64_t how) {
   if (options_.byzantine.empty() || options_.engine != Engines::pbft) return;
-  const ReplicaId liar(options_.byzantine.begin()->first);
-  const auto tell_all = [&](const MessagePtr& message) {
+  const ReplicaId byzantine_id(options_.byzantine.begin()->first);
+  const auto inject_to_all = [&](const MessagePtr& message) {
     for (std::uint32_t id = 0; id < options_.hosts(); ++id) {
-      if (ReplicaId(id) != liar) inject(liar, ReplicaId(id), message);
+      if (ReplicaId(id) != byzantine_id) inject(byzantine_id, ReplicaId(id), message);
     }
     took_effect(FaultKind::impersonate);
   };
   for (const Node& node : nodes_) {
     if (node.replica == nullptr || is_byzantine(node.id.value)) continue;
     const EngineStatus status = node.replica->status();
-    if (node.reconfigurator->duty() != Duty::votes) continue;
+    if (node.reconfigurator->member_role() != MemberRole::votes) continue;
     const pbft::Config& config = node.protocol->pbft_config(node.id);
     const Signatory primary = config.signatory(config.primary_of(status.view));
     if (how % 3 == 0) {
       // Forge two proposals for one slot. A replica that believed both would accuse an innocent replica.
       for (std::uint64_t k = 0; k < 2; ++k) {
-        const auto request = make_signed_request(kDesks + 1, 500'000 + lies_++, booking::Cancel{950'000 + k});
+        const auto request =
+            make_signed_request(kDesks + 1, 500'000 + byzantine_requests_++, booking::Cancel{950'000 + k});
         const BatchPtr batch = make_batch(AgreedTime(wall_clock_us(node)), {request});
         const Statement s{StatementKind::pre_prepare, config.cluster, primary, status.view,
                           status.chosen.next(),       batch->digest};
-        tell_all(std::make_shared<pbft::PrePrepare>(SignedStatement{s, {}}, batch));
+        inject_to_all(std::make_shared<pbft::PrePrepare>(SignedStatement{s, {}}, batch));
       }
     } else if (how % 3 == 1) {
       const Bytes body = pbft::encode_body(pbft::ViewChange::Body{});
       const Statement s{StatementKind::view_change, config.cluster,    config.signatory(node.id),
                         status.view.next(),         SequenceNumber(0), pbft::view_change_body_digest(body)};
-      tell_all(std::make_shared<pbft::ViewChange>(SignedStatement{s, {}}, pbft::ViewChange::Body{}, body));
+      inject_to_all(std::make_shared<pbft::ViewChange>(SignedStatement{s, {}}, pbft::ViewChange::Body{}, body));
     }
   }
   if (how % 3 != 2) return;
@@ -273,7 +275,7 @@ void Cluster::impersonate(std::uint64_t how) {
     if (prepare == nullptr) continue;
     SignedStatement claimed = prepare->header;
     claimed.statement.kind = StatementKind::commit;
-    tell_all(std::make_shared<pbft::Commit>(claimed));
+    inject_to_all(std::make_shared<pbft::Commit>(claimed));
   }
 }
 

@@ -3,7 +3,7 @@
 #include <set>
 
 #include "faults/sim/cluster/cluster.hpp"
-#include "replica/past_history.hpp"
+#include "replica/superseded_history.hpp"
 
 namespace breakwater::sim {
 
@@ -12,7 +12,8 @@ std::string Cluster::check_archive(const Node& node, std::map<SequenceNumber, Di
   std::string problem;
   std::optional<SequenceNumber> previous;
   std::set<SequenceNumber> taken_over_here;
-  if (const auto store = Store::open_any(*node.disk)) taken_over_here = taken_over(*store).value_or(taken_over_here);
+  if (const auto store = Store::open_any(*node.disk))
+    taken_over_here = installed_checkpoints(*store).value_or(taken_over_here);
   (void)node.disk->scan(Table::archive, {}, [&](ByteView key, ByteView sealed) {
     const std::string who = "replica " + std::to_string(node.place) + ", archive key " + to_hex(key) + ": ";
     const auto value = unseal_value(Table::archive, key, sealed);
@@ -39,7 +40,7 @@ std::string Cluster::check_archive(const Node& node, std::map<SequenceNumber, Di
 }
 
 std::string Cluster::violation() const {
-  if (!mishap_.empty()) return mishap_;
+  if (!recorded_violation_.empty()) return recorded_violation_;
   std::map<SequenceNumber, Digest> decided;
   std::map<Bytes, Bytes> roots;
   for (std::uint32_t id = 0; id < nodes_.size(); ++id) {

@@ -11,12 +11,12 @@ class Observer {
  public:
   virtual ~Observer() = default;
   // The replica starts or moves. It can sign with `keys`. At a start, this comes before replayed() and started().
-  virtual void stationed(ReplicaId, const Station&, const std::vector<PublicKey>& /*keys*/) {}
+  virtual void entered_configuration(ReplicaId, const Assignment&, const std::vector<PublicKey>& /*keys*/) {}
   virtual void client_follows(ClientId, const Chain&) {}  // the chain of a client has grown
   virtual void started(ReplicaId id, SequenceNumber executed) = 0;
   virtual void installed(ReplicaId id, SequenceNumber sequence) = 0;  // a snapshot of the state after this slot
   // The replica sent a message to `to`, or to all replicas.
-  virtual void has_said(ReplicaId, std::optional<ReplicaId> /*to*/, const Message&) {}
+  virtual void sent_message(ReplicaId, std::optional<ReplicaId> /*to*/, const Message&) {}
   virtual void has_signed(ReplicaId, const Statement&) {}  // with an answer to a client
   virtual void wrote(ReplicaId, const Record&) {}          // in a durable transaction; the value is unsealed
   // The replica applied an archived slot again at startup. The observer may not have seen this slot before.

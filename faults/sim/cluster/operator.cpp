@@ -9,13 +9,13 @@ namespace breakwater::sim {
 namespace {
 
 constexpr std::uint64_t kPollTicks = 5;
-constexpr std::uint64_t kAnswerMs = 1500;   // until it stops waiting for keys or readiness
-constexpr std::uint32_t kRollCalls = 3;     // until it names those that are not ready as absent
-constexpr std::uint64_t kBusyTicks = 12;    // for so long, a client whose key changes sends a request at each tick
-constexpr std::uint32_t kLastRotated = 12;  // the desks after it may be revoked instead
+constexpr std::uint64_t kAnswerMs = 1500;      // until it stops waiting for keys or readiness
+constexpr std::uint32_t kReadinessChecks = 3;  // until it names those that are not ready as absent
+constexpr std::uint64_t kBusyTicks = 12;       // for so long, a client whose key changes sends a request at each tick
+constexpr std::uint32_t kLastRotated = 12;     // the desks after it may be revoked instead
 
 // The caller guarantees a name from client_name().
-std::uint32_t client_called(const std::string& name) {
+std::uint32_t client_id_of(const std::string& name) {
   return static_cast<std::uint32_t>(std::stoul(name.substr(name.find('-') + 1)));
 }
 
@@ -27,7 +27,7 @@ booking::Command some_booking(const Cluster& world) {
 
 Operator::Operator(Cluster& world, std::uint32_t client, Proposal proposal)
     : world_(world), change_{.by = client, .attempts = 1}, step_(Step::approval), proposal_(std::move(proposal)) {
-  if (const auto* rotate = std::get_if<RotateClient>(&*proposal_)) world_.give_next_key(client_called(rotate->name));
+  if (const auto* rotate = std::get_if<RotateClient>(&*proposal_)) world_.give_next_key(client_id_of(rotate->name));
 }
 
 void Operator::go_to(Step step) {
@@ -37,10 +37,10 @@ void Operator::go_to(Step step) {
 }
 
 void Operator::fail(std::string why) {
-  trouble_ = std::move(why);
+  last_error_ = std::move(why);
   keys_.clear();
   needs_other_operator_ = false;
-  roll_calls_ = 0;
+  readiness_checks_ = 0;
   go_to(--change_.attempts > 0 ? Step::keys : Step::over);
 }
 
@@ -56,14 +56,14 @@ void Operator::act() {
   switch (step_) {
     case Step::keys: return polls ? collect_keys() : void();
     case Step::approval: return approve();
-    case Step::roll_call:
-      if (!result_of(RollCall{}, change_.by)) return;
-      roll_call_ = world_.call(*call_).sequence;
+    case Step::readiness_check:
+      if (!result_of(ReadinessCheck{}, change_.by)) return;
+      readiness_check_ = world_.call(*call_).sequence;
       ready_.clear();
       return go_to(Step::readiness);
     case Step::readiness: return polls ? collect_readiness() : void();
-    case Step::order:
-      if (const auto result = result_of(order(), change_.by)) {
+    case Step::reconfigure:
+      if (const auto result = result_of(reconfigure(), change_.by)) {
         if (result->reason == GroupReason::none) return go_to(Step::reconfiguration);
         fail("the order is refused: " + std::string(name_of(result->reason)));
       }
@@ -79,7 +79,7 @@ std::optional<GroupResult> Operator::result_of(const GroupCommand& command, std:
 }
 
 // A newcomer has the keys of its request. A member makes keys for each challenge.
-GroupQuestion Operator::question_for_keys(const ChainEntry& chain_entry, ReplicaId id) const {
+GroupQuery Operator::question_for_keys(const ChainEntry& chain_entry, ReplicaId id) const {
   const bool is_member =
       chain_entry.configuration.member(id) != nullptr && world_.key_ring(id.value).current() &&
       world_.key_ring(id.value).current()->public_keys() == chain_entry.configuration.member(id)->keys();
@@ -111,7 +111,7 @@ void Operator::collect_keys() {
   }
   if (!has_all && world_.now_ms() - since_ms_ < kAnswerMs) return;
   const PlannedChange planned = make_plan(chain_entry);
-  if (const auto fault = fault_in(planned.next)) return fail(*fault);
+  if (const auto fault = validation_error(planned.next)) return fail(*fault);
   if (!world_.reserve_budget(planned)) {
     unready_.clear();
     return fail("too many members would be faulty or absent");
@@ -151,8 +151,8 @@ void Operator::approve() {
     return go_to(Step::approval);
   if (result->reason != GroupReason::none)
     return fail("the approval is refused: " + std::string(name_of(result->reason)));
-  if (changes_group()) return go_to(Step::roll_call);
-  tell_client();
+  if (changes_group()) return go_to(Step::readiness_check);
+  use_changed_client();
   has_succeeded_ = true;
   go_to(Step::over);
 }
@@ -160,16 +160,16 @@ void Operator::approve() {
 void Operator::keep_client_busy() {
   if (ticks_ > kBusyTicks) return;
   if (const auto* rotate = std::get_if<RotateClient>(&*proposal_))
-    world_.submit(client_called(rotate->name), some_booking(world_));
+    world_.submit(client_id_of(rotate->name), some_booking(world_));
   if (const auto* revoke = std::get_if<RevokeClient>(&*proposal_))
-    world_.submit(client_called(revoke->name), some_booking(world_));
+    world_.submit(client_id_of(revoke->name), some_booking(world_));
 }
 
 // The client uses its new key at once, though some replicas may not know it yet.
-void Operator::tell_client() {
+void Operator::use_changed_client() {
   if (const auto* rotate = std::get_if<RotateClient>(&*proposal_)) {
-    world_.use_key(client_called(rotate->name), rotate->replaces.next());
-    world_.submit(client_called(rotate->name), some_booking(world_));
+    world_.use_key(client_id_of(rotate->name), rotate->replaces.next());
+    world_.submit(client_id_of(rotate->name), some_booking(world_));
   }
   const auto* const add = std::get_if<AddClient>(&*proposal_);
   for (std::uint32_t host = 0; add != nullptr && host < world_.options().hosts(); ++host) {
@@ -188,13 +188,13 @@ void Operator::collect_readiness() {
   for (const auto& [id, member] : plan().next.replicas) {
     if (plan().absent.contains(id) || ready_.contains(id)) continue;
     const auto report = world_.ask(change_.by, id.value, {.with_next_keys = true});
-    if (report && report->ready && report->ready->plan == digest && report->ready->roll_call == roll_call_)
+    if (report && report->ready && report->ready->plan == digest && report->ready->readiness_check == readiness_check_)
       ready_[id] = *report->ready;
   }
-  const Signatures agreeing = order().ready;
-  if (agreeing.size() + plan().absent.size() == plan().next.replicas.size()) return go_to(Step::order);
+  const Signatures agreeing = reconfigure().ready;
+  if (agreeing.size() + plan().absent.size() == plan().next.replicas.size()) return go_to(Step::reconfigure);
   if (world_.now_ms() - since_ms_ < kAnswerMs) return;
-  if (++roll_calls_ < kRollCalls) return go_to(Step::roll_call);
+  if (++readiness_checks_ < kReadinessChecks) return go_to(Step::readiness_check);
   for (const auto& [id, member] : plan().next.replicas) {
     if (!agreeing.contains(id.value)) unready_.insert(id);
   }
@@ -202,10 +202,10 @@ void Operator::collect_readiness() {
 }
 
 // Takes the root that most members have.
-Reconfigure Operator::order() const {
+Reconfigure Operator::reconfigure() const {
   std::map<Digest, Signatures> by_root;
   for (const auto& [id, ready] : ready_) by_root[ready.root][id.value] = ready.signature;
-  Reconfigure command{plan().digest(), roll_call_, {}, {}};
+  Reconfigure command{plan().digest(), readiness_check_, {}, {}};
   for (const auto& [root, signatures] : by_root) {
     if (signatures.size() <= command.ready.size()) continue;
     command.root = root;
@@ -233,11 +233,11 @@ Change draw_change(Cluster& world, std::uint32_t client, std::uint64_t seed) {
   // Raft promises nothing if a member lies.
   if (world.options().byzantine.empty() && random.percent(35)) change.engine = now.engine == "raft" ? "pbft" : "raft";
   const std::size_t minimum = engine_kind(change.engine.value_or(now.engine))->min_replicas;
-  constexpr std::pair<std::size_t, std::size_t> kComeAndGo[] = {{0, 0}, {1, 0}, {0, 1}, {1, 1},
-                                                                {3, 0}, {0, 3}, {2, 2}, {4, 4}};
-  const auto [come, go] = kComeAndGo[random.below(std::size(kComeAndGo))];
-  take(outside, std::max(come, minimum - std::min(minimum, inside.size())), change.add);
-  take(inside, std::min(go, inside.size() + change.add.size() - minimum), change.remove);
+  constexpr std::pair<std::size_t, std::size_t> kAddedAndRemoved[] = {{0, 0}, {1, 0}, {0, 1}, {1, 1},
+                                                                      {3, 0}, {0, 3}, {2, 2}, {4, 4}};
+  const auto [to_add, to_remove] = kAddedAndRemoved[random.below(std::size(kAddedAndRemoved))];
+  take(outside, std::max(to_add, minimum - std::min(minimum, inside.size())), change.add);
+  take(inside, std::min(to_remove, inside.size() + change.add.size() - minimum), change.remove);
   if (random.percent(15)) take(random.percent(50) ? inside : outside, 1, change.absent);
   change.replaces_lost = random.percent(80);
   if (random.percent(50)) change.first = static_cast<std::uint32_t>(random.below(world.options().hosts()));
@@ -254,10 +254,10 @@ Proposal draw_proposal(Cluster& world, std::uint64_t seed) {
   Random random(seed);
   const Bytes name = Writer().u64(seed).take();
   const PublicKeys keys{{hash("simulated client key", name).bytes}, {hash("simulated client channel", name).bytes}};
-  const auto desk = static_cast<std::uint32_t>(random.between(1, Cluster::kDesks));
-  if (random.percent(25)) return AddClient{"added-" + std::to_string(seed), ClientRole::desk, keys};
-  if (desk > kLastRotated) return RevokeClient{client_name(ClientId(desk))};
-  return RotateClient{client_name(ClientId(desk)), world.key_of(desk), keys};
+  const auto writer = static_cast<std::uint32_t>(random.between(1, Cluster::kDesks));
+  if (random.percent(25)) return AddClient{"added-" + std::to_string(seed), ClientRole::writer, keys};
+  if (writer > kLastRotated) return RevokeClient{client_name(ClientId(writer))};
+  return RotateClient{client_name(ClientId(writer)), world.key_of(writer), keys};
 }
 
 }  // namespace breakwater::sim

@@ -9,7 +9,7 @@ class Cluster;
 
 // What an operator wants. All else stays as it is, but every member gets new keys.
 struct Change {
-  enum class Step : std::uint8_t { keys, approval, roll_call, readiness, order, reconfiguration, over };
+  enum class Step : std::uint8_t { keys, approval, readiness_check, readiness, reconfigure, reconfiguration, over };
 
   std::uint32_t by = 0;  // the operator's client
   std::set<std::uint32_t> add = {}, remove = {};
@@ -32,23 +32,23 @@ class Operator {
   void act();  // at each tick
   bool is_done() const { return step_ == Step::over; }
   bool has_succeeded() const { return has_succeeded_; }
-  const std::string& trouble() const { return trouble_; }  // why its last attempt failed
+  const std::string& last_error() const { return last_error_; }  // why its last attempt failed
   // The latest plan. The caller guarantees that there is one.
   const PlannedChange& plan() const { return std::get<PlannedChange>(*proposal_); }
   // The order that the readiness so far makes, even if that is not complete.
-  Reconfigure order() const;
+  Reconfigure reconfigure() const;
 
  private:
   using Step = Change::Step;
   void go_to(Step step);
   void fail(std::string why);
   bool changes_group() const { return !proposal_ || std::holds_alternative<PlannedChange>(*proposal_); }
-  GroupQuestion question_for_keys(const ChainEntry& chain_entry, ReplicaId id) const;
+  GroupQuery question_for_keys(const ChainEntry& chain_entry, ReplicaId id) const;
   void collect_keys();
   PlannedChange make_plan(const ChainEntry& chain_entry) const;
   void approve();
   void keep_client_busy();
-  void tell_client();
+  void use_changed_client();
   void collect_readiness();
   // Submits the command once. Returns its result when that has come.
   std::optional<GroupResult> result_of(const GroupCommand& command, std::uint32_t client);
@@ -63,10 +63,10 @@ class Operator {
   std::optional<Proposal> proposal_;
   std::optional<std::size_t> call_;
   bool needs_other_operator_ = false, has_succeeded_ = false;
-  std::uint32_t roll_calls_ = 0;
-  SequenceNumber roll_call_;
+  std::uint32_t readiness_checks_ = 0;
+  SequenceNumber readiness_check_;
   std::map<ReplicaId, Readiness> ready_;
-  std::string trouble_;
+  std::string last_error_;
 };
 
 // These make up what an operator wants, from a seed.

@@ -46,18 +46,18 @@ struct ClusterOptions {
   OwnService own_service;
   // This replica, which is otherwise correct, and one client search for the costliest attack
   // (faults/sim/cluster/search_adversary.hpp).
-  std::optional<std::uint32_t> costly_liar;
+  std::optional<std::uint32_t> search_adversary;
   // The scheduler sees all votes, and adds this delay to each vote that would complete a quorum. 0: no delay.
   std::uint64_t quorum_delay_ms = 0;
   std::uint64_t view_change_timeout_ticks = 200, view_change_timeout_cap_ticks = 3000;
-  std::uint64_t recollection_ticks = 0;                           // see pbft::Config
+  std::uint64_t rollback_detection_ticks = 0;                     // see pbft::Config
   std::uint64_t election_timeout_ticks = 50, snapshot_lag = 256;  // of Raft
   // If false, the group keeps its first configuration, and nobody asks what follows it. Not with twins.
   bool may_change = false;
   std::uint32_t spare_hosts = 0;  // for newcomers; their ids follow those of the founders
   std::uint32_t operators_needed = 1;
-  std::uint64_t far_behind = 2048;  // see Learner::Parts
-  bool lies_about_chain = false;    // the liars also lie about reconfigurations, and to learners
+  std::uint64_t max_lag = 2048;  // see Learner::Parts
+  bool falsifies_chain = false;  // the liars also lie about reconfigurations, and to learners
   // Tests only: a quorum that is too small for safety, to show that an adversary can do harm.
   std::optional<std::uint32_t> weakened_quorum;
 

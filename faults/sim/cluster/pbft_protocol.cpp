@@ -27,7 +27,7 @@ pbft::Config make_config(const ClusterOptions& options, const Digest& group, con
   config.max_batch_requests = options.max_batch_requests;
   config.view_change_timeout_ticks = options.view_change_timeout_ticks;
   config.view_change_timeout_cap_ticks = options.view_change_timeout_cap_ticks;
-  config.recollection_ticks = options.recollection_ticks;
+  config.rollback_detection_ticks = options.rollback_detection_ticks;
   return config;
 }
 
@@ -82,7 +82,7 @@ class PbftProtocol final : public Protocol {
     const auto slot = pbft::decode_archived(record);
     if (!slot) return std::unexpected("does not decode");
     bool sound = pbft::is_commit_certificate(slot->commits, configs_[0]);
-    for (const auto& entry : slot->commits.entries) sound = sound && crypto_.holds(slot->commits.signed_by(entry));
+    for (const auto& entry : slot->commits.entries) sound = sound && crypto_.verifies(slot->commits.signed_by(entry));
     sound = sound && slot->commits.statement.digest == (slot->batch == nullptr ? kNullDigest : slot->batch->digest);
     if (!sound) return std::unexpected("unsound certificate");
     return std::pair(slot->commits.statement.sequence, slot->commits.statement.digest);

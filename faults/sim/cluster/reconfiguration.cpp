@@ -9,16 +9,16 @@ namespace breakwater::sim {
 
 namespace {
 
-constexpr std::uint64_t kGuestPauseMs = 100;  // between two questions about the chain
+constexpr std::uint64_t kChainPollMs = 100;  // between two questions about the chain
 
-bool is_of_guests(const Message& m) {
-  return chain_body<ChainQuestion>(m) != nullptr || chain_body<ChainAnswer>(m) != nullptr;
+bool is_open_to_anonymous(const Message& m) {
+  return chain_body<ChainRequest>(m) != nullptr || chain_body<ChainResponse>(m) != nullptr;
 }
 bool is_learners_question(const Message& m) {
-  return chain_body<Follow>(m) != nullptr || dynamic_cast<const StateRequest*>(&m) != nullptr;
+  return chain_body<CatchUpRequest>(m) != nullptr || dynamic_cast<const StateRequest*>(&m) != nullptr;
 }
 bool is_answer_to_learner(const Message& m) {
-  return chain_body<Followed>(m) != nullptr || dynamic_cast<const StateAnswer*>(&m) != nullptr;
+  return chain_body<CatchUpResponse>(m) != nullptr || dynamic_cast<const StateAnswer*>(&m) != nullptr;
 }
 
 bool names_channel(const Configuration& configuration, ReplicaId id, const CurvePublicKey& key) {
@@ -28,10 +28,12 @@ bool names_channel(const Configuration& configuration, ReplicaId id, const Curve
 
 }  // namespace
 
-class Cluster::NodeHost final : public Host {
+class Cluster::NodeHost final : public ReplicaHost {
  public:
   NodeHost(Cluster& world, Node& node) : world_(world), node_(node) {}
-  std::expected<Equipment, std::string> equip(const Station& station) override { return world_.equip(node_, station); }
+  std::expected<EngineParts, std::string> make_parts(const Assignment& assignment) override {
+    return world_.make_parts(node_, assignment);
+  }
   std::uint32_t latest_rules() const override { return node_.latest_rules; }
 
  private:
@@ -39,9 +41,9 @@ class Cluster::NodeHost final : public Host {
   Node& node_;
 };
 
-std::unique_ptr<Host> Cluster::make_host(Node& node) { return std::make_unique<NodeHost>(*this, node); }
+std::unique_ptr<ReplicaHost> Cluster::make_host(Node& node) { return std::make_unique<NodeHost>(*this, node); }
 
-Chain Cluster::found_group() {
+Chain Cluster::make_genesis_chain() {
   Configuration first = first_configuration(options_);
   for (auto& [id, member] : first.replicas)
     member = member_at(id, keys_of_host(cluster_id_, id.value, 0).public_keys());
@@ -57,55 +59,56 @@ const Protocol& Cluster::protocol_of(const ChainEntry& chain_entry) {
   return *protocol;
 }
 
-Equipment Cluster::equip(Node& node, const Station& station) {
-  const ChainEntry& latest = station.chain.latest();
-  for (const ChainEntry& chain_entry : station.chain.entries()) protocol_of(chain_entry);
+EngineParts Cluster::make_parts(Node& node, const Assignment& assignment) {
+  const ChainEntry& latest = assignment.chain.latest();
+  for (const ChainEntry& chain_entry : assignment.chain.entries()) protocol_of(chain_entry);
   if (!is_byzantine(node.id.value)) {
-    (void)history_.follow(station.chain.reconfigurations());  // the oracles report a fork
-    if (observer_ != nullptr) observer_->stationed(node.id, station, node.keys->signing_keys());
+    (void)history_.follow(assignment.chain.reconfigurations());  // the oracles report a fork
+    if (observer_ != nullptr) observer_->entered_configuration(node.id, assignment, node.keys->signing_keys());
   }
   if (node.replica != nullptr) {
     note("  " + std::to_string(node.place) + " moves: configuration " +
-         std::to_string(station.chain_entry.configuration.number) + " of " +
+         std::to_string(assignment.chain_entry.configuration.number) + " of " +
          std::to_string(latest.configuration.number));
-    if (node.channel.latest != latest.name) say_farewell(node, station.chain, node.channel.latest);
+    if (node.channel.latest != latest.name) announce_reconfiguration(node, assignment.chain, node.channel.latest);
   }
-  const CurvePublicKey key = curve_public_key(station.keys.curve);
-  node.channel = {latest.name, key, names_channel(latest.configuration, node.id, key), station.duty == Duty::leaves};
+  const CurvePublicKey key = curve_public_key(assignment.keys.curve);
+  node.channel = {latest.name, key, names_channel(latest.configuration, node.id, key),
+                  assignment.member_role == MemberRole::leaves};
 
-  const Protocol& protocol = protocol_of(station.chain_entry);
+  const Protocol& protocol = protocol_of(assignment.chain_entry);
   node.protocol = &protocol;
-  node.roster = station.chain_entry.roster(node.roster);
+  node.roster = assignment.chain_entry.roster(node.roster);
   node.factory = protocol.factory(node.id, *node.signer);
   const SignatureChecker& crypto =
-      node.priced_checker ? static_cast<const SignatureChecker&>(*node.priced_checker) : crypto_;
+      node.metered_checker ? static_cast<const SignatureChecker&>(*node.metered_checker) : crypto_;
   node.checker = std::make_unique<MemberChecker>(crypto, node.roster);
   node.authenticator = protocol_of(latest).authenticator(node.id, *node.checker);
-  Equipment equipment{node.roster, *node.factory, nullptr, nullptr};
+  EngineParts engine_parts{node.roster, *node.factory, nullptr, nullptr};
   if (protocol.signs_replies()) {
-    equipment.signer = node.signer.get();
-    equipment.proves = [&protocol](ByteView record) { return protocol.read_decided(record).has_value(); };
+    engine_parts.signer = node.signer.get();
+    engine_parts.proves = [&protocol](ByteView record) { return protocol.read_decided(record).has_value(); };
   }
   if (node.strategy) {
-    equipment.decorate = [&node](std::unique_ptr<Engine> correct) {
+    engine_parts.decorate = [&node](std::unique_ptr<Engine> correct) {
       return node.protocol->decorate(std::move(correct), *node.strategy, node.id, *node.signer);
     };
   }
-  return equipment;
+  return engine_parts;
 }
 
 // The last words on the connections of a configuration. They may be lost like any others.
-void Cluster::say_farewell(const Node& node, const Chain& chain, const Digest& ended) {
+void Cluster::announce_reconfiguration(const Node& node, const Chain& chain, const Digest& ended) {
   if (node.dying) return;
-  const ChainAnswer farewell = answer_from(chain, ended);
+  const ChainResponse announcement = answer_from(chain, ended);
   for (const Node& other : nodes_) {
     if (&other == &node || other.channel.latest != ended) continue;
-    transmit(node.place, other.place, std::make_shared<ChainMessage>(node.id, falsify(node, farewell)));
+    transmit(node.place, other.place, std::make_shared<ChainMessage>(node.id, falsify(node, announcement)));
   }
   for (const auto& [id, client] : clients_) {
     if (!connects(id, node) || random_.percent(network_.options().drop_percent)) continue;
     at(now_ms_ + random_.between(options_.min_delay_ms, options_.max_delay_ms),
-       [this, to = id, answer = falsify(node, farewell)] { tell_client(to, answer); });
+       [this, to = id, answer = falsify(node, announcement)] { deliver_chain_to_client(to, answer); });
   }
 }
 
@@ -115,7 +118,7 @@ bool Cluster::connects(const Sent& sent) const {
   const Channel &from = sent.channel, &to = receiver.channel;
   const Message& message = *sent.message;
   if (from.latest == to.latest && from.is_member && to.is_member) return true;
-  if (is_of_guests(message)) return true;
+  if (is_open_to_anonymous(message)) return true;
   if (from.latest != to.latest) return false;
   if (is_answer_to_learner(message)) return (from.is_member || from.leaves) && !to.leaves;
   if (!is_learners_question(message) || !(to.is_member || to.leaves)) return false;
@@ -131,10 +134,10 @@ bool Cluster::deliver_to_reconfigurator(const Sent& sent) {
   const ReplicaId from = nodes_[sent.from].id;
   if (const auto* vote = std::get_if<EndVote>(&message->body)) {
     node.reconfigurator->take(from, *vote);
-  } else if (const auto* question = std::get_if<ChainQuestion>(&message->body)) {
+  } else if (const auto* question = std::get_if<ChainRequest>(&message->body)) {
     transmit(sent.to, sent.from,
              std::make_shared<ChainMessage>(node.id, falsify(node, node.reconfigurator->answer(*question))));
-  } else if (const auto* answer = std::get_if<ChainAnswer>(&message->body)) {
+  } else if (const auto* answer = std::get_if<ChainResponse>(&message->body)) {
     const bool is_members = sent.channel.is_member && sent.channel.latest == node.channel.latest;
     node.reconfigurator->take(*answer, is_members ? std::optional(from) : std::nullopt);
   } else {
@@ -152,10 +155,10 @@ bool Cluster::reaches_quorum(const Node& node) const {
 
 // Reaching a quorum is not enough at a reconfiguration. A liar may give its end vote to one member only, whose farewell
 // is lost.
-void Cluster::ask_around(Node& node) {
-  if (now_ms_ % kGuestPauseMs != 0) return;
+void Cluster::poll_for_chain(Node& node) {
+  if (now_ms_ % kChainPollMs != 0) return;
   if (!node.channel.leaves && !node.replica->group().end() && reaches_quorum(node)) return;
-  const auto question = std::make_shared<ChainMessage>(node.id, ChainQuestion{node.channel.latest});
+  const auto question = std::make_shared<ChainMessage>(node.id, ChainRequest{node.channel.latest});
   const std::uint32_t host = node.questions++ % options_.hosts();
   if (host != node.place) transmit(node.place, host, question);
 }
@@ -164,7 +167,8 @@ void Cluster::ask_around(Node& node) {
 void Cluster::stop(Node& node, const std::string& why) {
   note("  " + std::to_string(node.place) + " stops: " + why);
   const Member* const member = history_.latest().configuration.member(node.id);
-  if (member != nullptr && !is_faulty(*member)) mishap_ = "member " + std::to_string(node.place) + " stops: " + why;
+  if (member != nullptr && !is_faulty(*member))
+    recorded_violation_ = "member " + std::to_string(node.place) + " stops: " + why;
   ++counts_["switched-off"];
   crash(node.place);
   node.is_off = true;
@@ -184,7 +188,7 @@ const Operator& Cluster::propose(std::uint32_t client, Proposal proposal) {
 
 bool Cluster::are_operators_done() const { return std::ranges::all_of(operators_, &Operator::is_done); }
 
-std::optional<GroupReport> Cluster::ask(std::uint32_t client, std::uint32_t host, const GroupQuestion& question) {
+std::optional<GroupReport> Cluster::ask(std::uint32_t client, std::uint32_t host, const GroupQuery& question) {
   Node& node = nodes_[host];
   if (node.replica == nullptr || now_ms_ < node.paused_until_ms ||
       node.channel.latest != chain_of(client).latest().name)
@@ -201,7 +205,7 @@ void Cluster::add_newcomer(std::uint32_t client, std::uint32_t host) {
   Node& node = nodes_[host];
   node.disk->wipe();
   node.disk->set_full(false);
-  node.keys->begin_again();
+  node.keys->replace_host();
   node.known = chain_of(client);
   node.lost = node.is_off = false;
   ++counts_["newcomer"];
@@ -218,8 +222,9 @@ bool Cluster::is_faulty(const Member& member) const {
 bool Cluster::has_begun() const {
   return std::ranges::all_of(history_.latest().configuration.replicas, [&](const auto& entry) {
     const Node& node = nodes_[entry.first.value];
-    return is_faulty(entry.second) || (node.replica != nullptr && node.reconfigurator->duty() == Duty::votes &&
-                                       node.channel.latest == history_.latest().name);
+    return is_faulty(entry.second) ||
+           (node.replica != nullptr && node.reconfigurator->member_role() == MemberRole::votes &&
+            node.channel.latest == history_.latest().name);
   });
 }
 

@@ -31,32 +31,33 @@ Bytes invented_slot(const ChainEntry& chain_entry, SequenceNumber n, const FakeC
 }  // namespace
 
 // Returns what the node sends in place of `message` to one receiver, or null for nothing.
-MessagePtr Cluster::falsify(const Node& liar, const MessagePtr& message) {
-  if (!options_.lies_about_chain || !is_byzantine(liar.id.value)) return message;
-  if (const auto* answer = chain_body<Followed>(*message)) return falsify(liar, *answer);
+MessagePtr Cluster::falsify(const Node& byzantine, const MessagePtr& message) {
+  if (!options_.falsifies_chain || !is_byzantine(byzantine.id.value)) return message;
+  if (const auto* answer = chain_body<CatchUpResponse>(*message)) return falsify(byzantine, *answer);
   const auto* const vote = chain_body<EndVote>(*message);
   if (vote == nullptr) return message;
   // Its choice lasts for the whole reconfiguration, or a later copy of the vote would undo it.
-  Random choice(options_.seed + vote->slot.value * 131 + liar.place);
+  Random choice(options_.seed + vote->slot.value * 131 + byzantine.place);
   const std::uint64_t how = choice.below(4);
   if (how == 0) return nullptr;
   if (how == 1) return random_.percent(10) ? message : nullptr;
   if (how == 2 && random_.percent(50)) return message;
   ++counts_["false-end-vote"];
-  EndVote lie{vote->slot.plus(random_.below(2)), hash("another configuration", vote->next.view()), vote->signature};
+  EndVote falsified{vote->slot.plus(random_.below(2)), hash("another configuration", vote->next.view()),
+                    vote->signature};
   if (random_.percent(20)) {
-    const Statement statement = end_statement(liar.channel.latest, liar.id, lie.slot, lie.next);
-    lie.signature = SigningKey::from_seed(liar.keys->current()->seed).sign(statement.encode());
+    const Statement statement = end_statement(byzantine.channel.latest, byzantine.id, falsified.slot, falsified.next);
+    falsified.signature = SigningKey::from_seed(byzantine.keys->current()->seed).sign(statement.encode());
   }
-  return std::make_shared<ChainMessage>(liar.id, lie);
+  return std::make_shared<ChainMessage>(byzantine.id, falsified);
 }
 
-MessagePtr Cluster::falsify(const Node& liar, Followed answer) {
-  const Chain& chain = liar.reconfigurator->chain();
+MessagePtr Cluster::falsify(const Node& byzantine, CatchUpResponse answer) {
+  const Chain& chain = byzantine.reconfigurator->chain();
   const ChainEntry& chain_entry = chain.of_slot(answer.after.next());
   const Reconfiguration* const reconfiguration = chain.end_of(chain_entry);
   const std::optional<SequenceNumber> end =
-      reconfiguration != nullptr ? reconfiguration->slot : liar.replica->group().end();
+      reconfiguration != nullptr ? reconfiguration->slot : byzantine.replica->group().end();
   if (answer.slots && end && answer.after <= *end && answer.after.plus(answer.slots->size()) >= *end) {
     // The pipeline may have certified slots after the last one. The liar gets one for free.
     answer.slots->resize(end->value - answer.after.value);
@@ -69,12 +70,12 @@ MessagePtr Cluster::falsify(const Node& liar, Followed answer) {
     answer.leads = true;
     ++counts_["lie-to-learner"];
   }
-  return std::make_shared<ChainMessage>(liar.id, std::move(answer));
+  return std::make_shared<ChainMessage>(byzantine.id, std::move(answer));
 }
 
-ChainAnswer Cluster::falsify(const Node& liar, ChainAnswer answer) {
-  if (!options_.lies_about_chain || !is_byzantine(liar.id.value)) return answer;
-  if ((options_.seed + liar.place) % 3 == 0) return {};  // this liar never helps anybody across a reconfiguration
+ChainResponse Cluster::falsify(const Node& byzantine, ChainResponse answer) {
+  if (!options_.falsifies_chain || !is_byzantine(byzantine.id.value)) return answer;
+  if ((options_.seed + byzantine.place) % 3 == 0) return {};  // this liar never helps anybody across a reconfiguration
   if (random_.percent(40)) return answer;
   ++counts_["false-chain"];
   answer.votes_in = history_.latest().configuration.number;
@@ -83,11 +84,11 @@ ChainAnswer Cluster::falsify(const Node& liar, ChainAnswer answer) {
   const ChainEntry* const chain_entry = history_.named(reconfiguration.previous);
   switch (random_.below(4)) {
     case 0: ++reconfiguration.next.protocol.pipeline; break;  // under the genuine certificate
-    case 1: reconfiguration.is_break = true; break;
+    case 1: reconfiguration.is_restore = true; break;
     case 2: answer.reconfigurations.clear(); break;
     default:
       if (chain_entry != nullptr)
-        answer.reconfigurations = {forge_reconfiguration(*chain_entry, all_keys_of(*liar.keys))};
+        answer.reconfigurations = {forge_reconfiguration(*chain_entry, all_keys_of(*byzantine.keys))};
   }
   return answer;
 }
@@ -112,20 +113,20 @@ Reconfiguration Cluster::forge_reconfiguration(const ChainEntry& chain_entry,
 // The thief has all that liars ever had, and breaks into every host that runs and knows that a configuration has ended.
 void Cluster::leak_keys() {
   for (const Reconfiguration& genuine : history_.reconfigurations()) {
-    std::vector<SecretKeys> loot;
+    std::vector<SecretKeys> stolen_keys;
     for (const Node& node : nodes_) {
       if (is_byzantine(node.id.value)) {
-        std::ranges::copy(all_keys_of(*node.keys), std::back_inserter(loot));
+        std::ranges::copy(all_keys_of(*node.keys), std::back_inserter(stolen_keys));
       } else if (node.replica != nullptr && node.reconfigurator->chain().named(genuine.name()) != nullptr) {
-        std::ranges::copy(node.keys->spares(), std::back_inserter(loot));
-        if (node.keys->current()) loot.push_back(*node.keys->current());
+        std::ranges::copy(node.keys->spares(), std::back_inserter(stolen_keys));
+        if (node.keys->current()) stolen_keys.push_back(*node.keys->current());
       }
     }
-    const ChainAnswer forged{{forge_reconfiguration(*history_.named(genuine.previous), loot)}};
+    const ChainResponse forged{{forge_reconfiguration(*history_.named(genuine.previous), stolen_keys)}};
     for (const Node& node : nodes_) {
       schedule({node.place, node.place, std::make_shared<ChainMessage>(node.id, forged), {}}, now_ms_ + 1);
     }
-    for (const auto& [id, client] : clients_) tell_client(id, forged);
+    for (const auto& [id, client] : clients_) deliver_chain_to_client(id, forged);
     took_effect(FaultKind::leak_keys);
   }
 }

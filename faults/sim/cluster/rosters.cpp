@@ -6,7 +6,7 @@ namespace breakwater::sim {
 
 ClientRole role_of(ClientId client) {
   if (client.value == 0 || client.value == kSecondOperator) return ClientRole::operator_role;
-  return client.value <= kCoordinators ? ClientRole::coordinator : ClientRole::desk;
+  return client.value <= kCoordinators ? ClientRole::coordinator : ClientRole::writer;
 }
 
 std::string client_name(ClientId client) { return "client-" + std::to_string(client.value); }

@@ -3,7 +3,7 @@
 
 namespace breakwater::sim {
 
-void Cluster::take_in(Node& node, const Principal& principal, std::size_t bytes, std::function<void()> input) {
+void Cluster::enqueue_input(Node& node, const Principal& principal, std::size_t bytes, std::function<void()> input) {
   if (!node.processor) return input();
   const auto refused = node.processor->accept(principal, bytes, std::move(input), now_ns());
   if (refused) node.replica->count_rejected(*refused);
@@ -16,10 +16,10 @@ void Cluster::serve(Node& node) {
   if (node.replica != nullptr && node.tick_is_due && !processor.is_busy(now_ns())) tick(node);
   processor.run(now_ns(),
                 [&](const Processor::Entry& entry) { return node.replica == nullptr ? 0 : cost_of(entry.item); });
-  if (node.is_to_serve || (!processor.has_input() && !node.tick_is_due)) return;
-  node.is_to_serve = true;
+  if (node.is_serve_scheduled || (!processor.has_input() && !node.tick_is_due)) return;
+  node.is_serve_scheduled = true;
   at(std::max(now_ms_ + 1, processor.busy_until_ns() / 1'000'000), [this, &node] {
-    node.is_to_serve = false;
+    node.is_serve_scheduled = false;
     serve(node);
   });
 }
@@ -29,10 +29,10 @@ void Cluster::tick(Node& node) {
   const AgreedTime wall_clock(wall_clock_us(node));
   if (observer_ != nullptr && !is_byzantine(node.id.value)) observer_->reads_clock(wall_clock);
   const std::uint64_t cost = cost_of([&] {
-    node.replica->check_late(*node.authenticator);
+    node.replica->verify_deferred(*node.authenticator);
     node.reconfigurator->tick(wall_clock);
-    if (options_.may_change) ask_around(node);
-    settle(node);
+    if (options_.may_change) poll_for_chain(node);
+    run_effects(node);
   });
   if (node.processor) node.processor->spend(now_ns(), cost);
   if (observer_ != nullptr && node.replica != nullptr && !is_byzantine(node.id.value)) {

@@ -31,7 +31,10 @@ booking::Command command_of(std::size_t kind, std::index_sequence<I...>) {
 }  // namespace
 
 SearchAdversary::SearchAdversary(Cluster& world, ReplicaId self, std::uint64_t seed)
-    : world_(world), self_(self), random_(seed ^ 0xc057), pen_(world.config(self.value), world.signer(self.value)) {
+    : world_(world),
+      self_(self),
+      random_(seed ^ 0xc057),
+      byzantine_signer_(world.config(self.value), world.signer(self.value)) {
   for (const std::size_t size : kSizes) {
     for (std::size_t kind = 1; kind <= pbft::kMessageKinds; ++kind) {
       for (const bool signed_well : {true, false}) arms_.push_back({false, kind, size, signed_well});
@@ -40,10 +43,10 @@ SearchAdversary::SearchAdversary(Cluster& world, ReplicaId self, std::uint64_t s
   }
 }
 
-void SearchAdversary::hear(const MessagePtr& message) {
+void SearchAdversary::observe_message(const MessagePtr& message) {
   const auto* m = dynamic_cast<const pbft::PbftMessage*>(message.get());
   if (m == nullptr) return;
-  heard_[m->kind()] = message;
+  last_seen_[m->kind()] = message;
   if (const auto* s = dynamic_cast<const pbft::StatementMessage*>(m);
       s != nullptr && s->kind() == MessageKind::commit) {
     view_ = std::max(view_, s->view());
@@ -75,7 +78,7 @@ void SearchAdversary::gather(const pbft::Prepare& vote) {
 
 std::size_t SearchAdversary::choose() {
   if (random_.percent(kTriesPercent)) return random_.below(arms_.size());
-  return static_cast<std::size_t>(std::ranges::max_element(arms_, {}, &Arm::worth) - arms_.begin());
+  return static_cast<std::size_t>(std::ranges::max_element(arms_, {}, &Arm::cost_per_byte) - arms_.begin());
 }
 
 void SearchAdversary::act() {
@@ -83,15 +86,15 @@ void SearchAdversary::act() {
   for (std::size_t i = 0; i < kMaxPerTick && bytes < kBytesPerTick; ++i) {
     Arm& arm = arms_[choose()];
     const std::uint64_t before = arm.bytes;
-    if (arm.is_command) ask(arm);
-    else say(arm);
+    if (arm.is_command) send_command(arm);
+    else send_message(arm);
     bytes += arm.bytes - before;
   }
 }
 
-void SearchAdversary::say(Arm& arm) {
+void SearchAdversary::send_message(Arm& arm) {
   const MessagePtr message = make(arm);
-  ++arm.said;
+  ++arm.sent;
   arm.bytes += message == nullptr ? 1000 : message_bytes(*message);  // a message that it cannot build yet scores low
   if (message == nullptr) return;
   for (std::uint32_t id = 0; id < world_.replicas(); ++id) {
@@ -101,9 +104,9 @@ void SearchAdversary::say(Arm& arm) {
   }
 }
 
-void SearchAdversary::ask(Arm& arm) {
+void SearchAdversary::send_command(Arm& arm) {
   const RequestPtr request = make_request_of(arm.size, arm.kind);
-  ++arm.said;
+  ++arm.sent;
   arm.bytes += request->body.size() + 100;
   for (std::uint32_t id = 0; id < world_.replicas(); ++id) {
     world_.send_request(request, ReplicaId(id), ClientId(kClient), [&arm](std::uint64_t ns) { arm.cost_ns += ns; });
@@ -112,8 +115,8 @@ void SearchAdversary::ask(Arm& arm) {
 
 SignedStatement SearchAdversary::sign(const Arm& arm, StatementKind kind, ViewNumber view, SequenceNumber n,
                                       const Digest& digest) {
-  SignedStatement out = pen_.sign(kind, view, n, digest);
-  if (!arm.signed_well) out.signature = adversary::ByzantineSigner::scribble();
+  SignedStatement out = byzantine_signer_.sign(kind, view, n, digest);
+  if (!arm.signed_well) out.signature = adversary::ByzantineSigner::invalid_signature();
   return out;
 }
 
@@ -166,7 +169,7 @@ MessagePtr SearchAdversary::make(const Arm& arm) {
       const SignedStatement vote = sign(arm, StatementKind::prepare, view_, n, digest);
       const pbft::Config& config = world_.config(self_.value);
       return std::make_shared<pbft::Prepare>(vote, config.signatory(config.primary_of(view_)),
-                                             adversary::ByzantineSigner::scribble());
+                                             adversary::ByzantineSigner::invalid_signature());
     }
     case MessageKind::commit: return std::make_shared<pbft::Commit>(sign(arm, StatementKind::commit, view_, n, digest));
     case MessageKind::checkpoint:
@@ -194,8 +197,8 @@ MessagePtr SearchAdversary::make(const Arm& arm) {
       return std::make_shared<pbft::Proof>(self_, sign(arm, StatementKind::commit, view_, n, digest),
                                            sign(arm, StatementKind::commit, view_, n, {}), Bytes{});
     default: {  // for these kinds, it can only repeat the messages of others
-      const auto heard = heard_.find(kind);
-      return heard == heard_.end() ? nullptr : heard->second;
+      const auto last_seen = last_seen_.find(kind);
+      return last_seen == last_seen_.end() ? nullptr : last_seen->second;
     }
   }
 }
@@ -207,7 +210,7 @@ std::vector<SearchAdversary::Finding> SearchAdversary::findings() const {
     std::string what = arm.is_command
                            ? "command " + std::to_string(arm.kind)
                            : "message " + std::to_string(arm.kind) + (arm.signed_well ? "" : ", badly signed");
-    out.push_back({what + ", size " + std::to_string(arm.size), arm.worth(), arm.said});
+    out.push_back({what + ", size " + std::to_string(arm.size), arm.cost_per_byte(), arm.sent});
   }
   std::ranges::sort(out, std::greater{}, &Finding::ns_per_byte);
   return out;

@@ -23,7 +23,7 @@ class SearchAdversary {
   SearchAdversary(Cluster& world, ReplicaId self, std::uint64_t seed);
 
   // Called with each message that the liar's replica sends or receives.
-  void hear(const MessagePtr& message);
+  void observe_message(const MessagePtr& message);
   // Called once per tick.
   void act();
 
@@ -32,7 +32,7 @@ class SearchAdversary {
   struct Finding {
     std::string what;
     double ns_per_byte;
-    std::uint64_t said;
+    std::uint64_t sent;
   };
   std::vector<Finding> findings() const;
 
@@ -43,13 +43,15 @@ class SearchAdversary {
     std::size_t kind;  // a pbft::MessageKind, or an index into booking::Command
     std::size_t size;  // the number of votes, certificates, requests or commands
     bool signed_well;
-    std::uint64_t said = 0, cost_ns = 0, bytes = 0;
+    std::uint64_t sent = 0, cost_ns = 0, bytes = 0;
 
-    double worth() const { return bytes == 0 ? 1e9 : static_cast<double>(cost_ns) / static_cast<double>(bytes); }
+    double cost_per_byte() const {
+      return bytes == 0 ? 1e9 : static_cast<double>(cost_ns) / static_cast<double>(bytes);
+    }
   };
   std::size_t choose();
-  void say(Arm& arm);
-  void ask(Arm& arm);
+  void send_message(Arm& arm);
+  void send_command(Arm& arm);
   MessagePtr make(const Arm& arm);
   MessagePtr make_view_change(const Arm& arm);
   MessagePtr make_status(const Arm& arm);
@@ -61,13 +63,13 @@ class SearchAdversary {
   Cluster& world_;
   ReplicaId self_;
   Random random_;
-  adversary::ByzantineSigner pen_;
+  adversary::ByzantineSigner byzantine_signer_;
   std::vector<Arm> arms_;
   ViewNumber view_;
   SequenceNumber highest_{1};
   std::uint64_t next_view_ = 1, next_number_ = 1;
   std::map<SequenceNumber, pbft::PreparedCertificate> certificates_;  // for the latest slots; may be incomplete
-  std::map<pbft::MessageKind, MessagePtr> heard_;                     // the last of each kind
+  std::map<pbft::MessageKind, MessagePtr> last_seen_;                 // the last of each kind
   std::vector<RequestPtr> requests_;
 };
 

@@ -29,14 +29,14 @@ class FakeCrypto final : public SignatureChecker {
     std::copy(low.bytes.begin(), low.bytes.end(), out.bytes.begin());
     return out;
   }
-  bool holds(const SignedStatement& s) const override {
+  bool verifies(const SignedStatement& s) const override {
     ++checks_;
     if (s.statement.cluster != cluster_ && !later_names_.contains(s.statement.cluster)) return false;
     if (real_) {
       const auto bytes = s.statement.encode();
       const Digest key = hash("held", bytes, s.signature.view());
       if (held_.contains(key)) return true;
-      if (!ed25519_holds(keys_of(s.statement.signer).second, bytes, s.signature)) return false;
+      if (!verify_ed25519(keys_of(s.statement.signer).second, bytes, s.signature)) return false;
       held_.insert(key);
       return true;
     }

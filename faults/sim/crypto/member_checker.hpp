@@ -11,10 +11,10 @@ class MemberChecker final : public SignatureChecker {
  public:
   MemberChecker(const SignatureChecker& crypto, const Roster& roster) : crypto_(crypto), roster_(roster) {}
 
-  bool holds(const SignedStatement& s) const override {
+  bool verifies(const SignedStatement& s) const override {
     const bool is_clients = s.statement.signer.role == SignerRole::client;
     const Digest& name = is_clients ? roster_.group() : roster_.cluster();
-    return crypto_.holds(s) && s.statement.cluster == name && knows(s.statement.signer);
+    return crypto_.verifies(s) && s.statement.cluster == name && knows(s.statement.signer);
   }
   bool knows(const Signatory& signer) const override {
     return signer.version == KeyVersion(0) || roster_.key_of(signer) != nullptr;

@@ -39,7 +39,7 @@ class MemoryKeyRing final : public KeyRing {
   std::string where() const override { return "the keys of replica " + std::to_string(host_); }
 
   // Another machine takes the host's place. It has one spare, and none of the earlier keys.
-  void begin_again() {
+  void replace_host() {
     made_.clear();
     current_.reset();
     spares_ = {make()};

@@ -10,14 +10,14 @@ class MeteredChecker final : public SignatureChecker {
  public:
   explicit MeteredChecker(const FakeCrypto& crypto) : crypto_(crypto) {}
 
-  bool holds(const SignedStatement& s) const override {
+  bool verifies(const SignedStatement& s) const override {
     const Digest key = hash("held", s.statement.encode(), s.signature.view());
     if (held_.contains(key)) {
       crypto_.charge(costs::kKnown);
       return true;
     }
     crypto_.charge(costs::kVerify);
-    if (!crypto_.holds(s)) return false;
+    if (!crypto_.verifies(s)) return false;
     held_.insert(key);
     return true;
   }

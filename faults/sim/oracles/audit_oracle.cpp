@@ -6,7 +6,7 @@
 #include "crypto/batch.hpp"
 #include "pbft/messages.hpp"
 #include "replica/audit/decided_slot.hpp"
-#include "replica/past_history.hpp"
+#include "replica/superseded_history.hpp"
 #include "store/content_check.hpp"
 
 namespace breakwater::sim {
@@ -17,11 +17,11 @@ std::optional<Violation> AuditOracle::run() {
   for (std::uint32_t id = 0; id < world_.replicas(); ++id) disks.emplace(id, world_.disk(id));
   // Liars that broke agreement would destroy their stores. The victims' stores must be enough to prove the violation.
   if (plan_.is_beyond_budget) std::erase_if(disks, [&](const auto& d) { return world_.is_byzantine(d.first); });
-  std::string problem = objection(examine(disks), std::nullopt);
+  std::string problem = find_error(run_audit(disks), std::nullopt);
   if (!problem.empty()) return Violation{"proofs", problem};
   const std::uint32_t id = std::next(disks.begin(), static_cast<std::ptrdiff_t>(random_.below(disks.size())))->first;
   const std::string what = alter(disks.at(id), id, disks);
-  problem = objection(examine(disks), id);
+  problem = find_error(run_audit(disks), id);
   if (!problem.empty())
     return Violation{"proofs", "the store of replica " + std::to_string(id) + " " + what + ": " + problem};
   return std::nullopt;
@@ -31,7 +31,7 @@ std::optional<Violation> AuditOracle::run() {
 std::optional<Violation> AuditOracle::run_across_reconfigurations() const {
   const Chain& chain = world_.history();
   std::deque<Store> stores;
-  std::map<ReplicaId, audit::Exhibit> exhibits;
+  std::map<ReplicaId, audit::AuditedStore> exhibits;
   std::vector<audit::FormerStore> former;
   for (std::uint32_t host = 0; host < plan_.options.hosts(); ++host) {
     const ReplicaId id(host);
@@ -42,30 +42,30 @@ std::optional<Violation> AuditOracle::run_across_reconfigurations() const {
     if (member != nullptr && !member->is_vacant()) exhibits[id] = {&stores.back()};
     else former.push_back({id, &stores.back()});
   }
-  const audit::Group group(chain, world_.roster().clients(), &world_.crypto());
-  audit::Report report = audit::examine(group, exhibits, [](auto, auto) {}, former);
+  const audit::AuditedGroup group(chain, world_.roster().clients(), &world_.crypto());
+  audit::Report report = audit::run_audit(group, exhibits, [](auto, auto) {}, former);
   report.accused.merge(report.accused_before);
-  std::string problem = objection(report, std::nullopt);
+  std::string problem = find_error(report, std::nullopt);
   if (problem.empty() && report.signatures.requests_forged != 0 && !plan_.is_beyond_budget)
     problem = "the audit finds a decided request without a valid signature";
   if (problem.empty() && !report.former_damage.empty())
     problem = "the audit reports damage: " + report.former_damage.front();
   // A liar may stay behind for ever. Its store then has no slot in common with those that began from a checkpoint.
-  const bool liar_is_behind = std::ranges::any_of(report.short_stores, [&](const audit::ShortStore& store) {
+  const bool byzantine_is_behind = std::ranges::any_of(report.lagging_stores, [&](const audit::LaggingStore& store) {
     return world_.is_byzantine(store.replica.value) && store.end < report.from;
   });
-  if (liar_is_behind)
-    std::erase_if(report.doubts, [](const std::string& doubt) { return doubt.contains("no slot in common"); });
-  if (problem.empty() && report.missing.empty() && !report.doubts.empty())
-    problem = "the audit doubts a sound group: " + report.doubts.front();
+  if (byzantine_is_behind)
+    std::erase_if(report.uncertainties, [](const std::string& doubt) { return doubt.contains("no slot in common"); });
+  if (problem.empty() && report.missing.empty() && !report.uncertainties.empty())
+    problem = "the audit doubts a sound group: " + report.uncertainties.front();
   return problem.empty() ? std::nullopt : std::optional(Violation{"proofs", problem});
 }
 
-audit::Report AuditOracle::examine(Disks& disks) const {
+audit::Report AuditOracle::run_audit(Disks& disks) const {
   const Roster& roster = world_.roster();
   const Digest& cluster = roster.cluster();
   std::map<std::uint32_t, Store> stores;
-  std::map<ReplicaId, audit::Exhibit> exhibits;
+  std::map<ReplicaId, audit::AuditedStore> exhibits;
   for (auto& [id, disk] : disks) {
     const auto check = check_content(disk);
     if (!check || check->empty) continue;
@@ -78,13 +78,13 @@ audit::Report AuditOracle::examine(Disks& disks) const {
   const bool raft = plan_.options.engine == Engines::raft;
   GroupRules rules = world_.group_rules();
   rules.service = plan_.options.service;
-  audit::Group group({roster, raft ? audit::decode_raft_slot : audit::decode_pbft_slot, rules},
-                     raft ? std::nullopt : std::optional(audit::SignedGroup{world_.crypto(), world_.config(0)}));
+  audit::AuditedGroup group({roster, raft ? audit::decode_raft_slot : audit::decode_pbft_slot, rules},
+                            raft ? std::nullopt : std::optional(audit::SignedGroup{world_.crypto(), world_.config(0)}));
   group.replay_with(plan_.options.own_service.make);
-  return audit::examine(group, exhibits, [](auto, auto) {});
+  return audit::run_audit(group, exhibits, [](auto, auto) {});
 }
 
-std::string AuditOracle::objection(const audit::Report& report, std::optional<std::uint32_t> altered) const {
+std::string AuditOracle::find_error(const audit::Report& report, std::optional<std::uint32_t> altered) const {
   for (const ReplicaId id : report.accused) {
     if (!world_.is_byzantine(id.value)) return "the audit accuses replica " + std::to_string(id.value);
   }
@@ -118,7 +118,7 @@ std::string AuditOracle::alter(MemoryDisk& disk, std::uint32_t id, const Disks& 
     return "is gone";
   }
   if (how == 1 && plan_.options.engine == Engines::pbft) {
-    disk = invention(disk, id);
+    disk = forged_store(disk, id);
     return "is a liar's invention";
   }
   if (how <= 2) {
@@ -134,7 +134,7 @@ std::string AuditOracle::alter(MemoryDisk& disk, std::uint32_t id, const Disks& 
     // does not work after a state transfer (the neighbours are missing), or if a fault has destroyed the head.
     auto store = Store::open_any(disk);
     const Record erased{Table::archive, slot, std::nullopt};
-    if (store && taken_over(*store)->empty()) BW_ASSERT(store->commit({&erased, 1}));
+    if (store && installed_checkpoints(*store)->empty()) BW_ASSERT(store->commit({&erased, 1}));
     else disk.lose(Table::archive, slot);
     return "lacks slot " + name;
   }
@@ -151,7 +151,7 @@ std::string AuditOracle::alter(MemoryDisk& disk, std::uint32_t id, const Disks& 
 // Builds a store that is intact but false. It begins with an invented sale, under signatures that do not hold. The
 // genuine slots follow, so a replay that accepts the invention sells differently and misses every certified state. It
 // also holds a desk's signature as "proof" against the replica that has the desk's number.
-MemoryDisk AuditOracle::invention(MemoryDisk& genuine, std::uint32_t id) const {
+MemoryDisk AuditOracle::forged_store(MemoryDisk& genuine, std::uint32_t id) const {
   const Roster& roster = world_.roster();
   const pbft::Config& config = world_.config(0);
   const std::vector<Bytes> sale = {booking::encode(booking::Open{"invented", "royal", 1, {}}),

@@ -28,10 +28,10 @@ class AuditOracle {
   using Disks = std::map<std::uint32_t, MemoryDisk>;
 
   std::optional<Violation> run_across_reconfigurations() const;
-  audit::Report examine(Disks& disks) const;
-  std::string objection(const audit::Report& report, std::optional<std::uint32_t> altered) const;
+  audit::Report run_audit(Disks& disks) const;
+  std::string find_error(const audit::Report& report, std::optional<std::uint32_t> altered) const;
   std::string alter(MemoryDisk& disk, std::uint32_t id, const Disks& disks);
-  MemoryDisk invention(MemoryDisk& genuine, std::uint32_t id) const;
+  MemoryDisk forged_store(MemoryDisk& genuine, std::uint32_t id) const;
   bool may_lack_its_store(std::uint32_t id) const { return world_.is_byzantine(id) || world_.is_lost(id); }
 
   Cluster& world_;

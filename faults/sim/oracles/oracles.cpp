@@ -146,14 +146,14 @@ void Oracles::has_read(ReplicaId, SequenceNumber sequence, const Request& reques
 // Checks linearizability, with the log as the witness. Each answer must match the log's order. A request that was sent
 // after another request was answered must come later in the log.
 void Oracles::answered(const Request& request, SequenceNumber sequence, ByteView result, std::size_t asked_after) {
-  note_answer(judge_answer(request, sequence, result, asked_after));
+  note_answer(check_answer(request, sequence, result, asked_after));
 }
 
 void Oracles::note_answer(const Place& place) {
   latest_answered_.push_back(latest_answered_.empty() ? place : std::max(place, latest_answered_.back()));
 }
 
-Oracles::Place Oracles::judge_answer(const Request& request, SequenceNumber sequence, ByteView result,
+Oracles::Place Oracles::check_answer(const Request& request, SequenceNumber sequence, ByteView result,
                                      std::size_t asked_after) {
   const std::string what =
       "client " + std::to_string(request.client.value) + "'s request " + std::to_string(request.number.value);

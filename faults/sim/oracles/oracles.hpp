@@ -10,7 +10,7 @@
 #include "faults/sim/cluster/observer.hpp"
 #include "replica/audit/models/fencing.hpp"
 #include "replica/audit/models/occupancy.hpp"
-#include "replica/audit/models/rights.hpp"
+#include "replica/audit/models/permissions.hpp"
 
 namespace breakwater::sim {
 
@@ -29,7 +29,7 @@ inline std::string text_of(ReplicaId id) { return "replica " + std::to_string(id
 class Oracles : public Observer {
  public:
   // Call this before the first slot if the replicas do not use the default service rules.
-  void expect(const ServiceRules& service) { rights_ = audit::Rights(service); }
+  void expect(const ServiceRules& service) { rights_ = audit::PermissionModel(service); }
   // Call this if the oracle sees only some slots. It then does not judge requests and their results.
   void sees_only_part() { sees_all_ = false; }
   const std::optional<Violation>& violation() const { return violation_; }
@@ -66,7 +66,7 @@ class Oracles : public Observer {
   };
   // Returns the place of a true answer in the agreed order. The caller guarantees is_executed(sequence), unless no
   // replica ever executes the slot.
-  Place judge_answer(const Request& request, SequenceNumber sequence, ByteView result, std::size_t asked_after);
+  Place check_answer(const Request& request, SequenceNumber sequence, ByteView result, std::size_t asked_after);
   // Records that the request at `place` was answered.
   void note_answer(const Place& place);
 
@@ -93,9 +93,9 @@ class Oracles : public Observer {
   std::set<std::pair<ClientKey, Digest>> submitted_;
   std::map<ClientKey, Executed> once_;
   std::map<ClientKey, std::set<std::pair<SequenceNumber, Bytes>>> reads_;  // answered without a slot
-  audit::Occupancy occupancy_;
-  audit::Fencing fencing_;
-  audit::Rights rights_;
+  audit::OccupancyModel occupancy_;
+  audit::FencingModel fencing_;
+  audit::PermissionModel rights_;
   AgreedTime now_;
   std::vector<Place> latest_answered_;  // by number of answers: the latest place among those answers
 };

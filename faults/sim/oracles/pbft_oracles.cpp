@@ -15,7 +15,7 @@ PbftOracles::PbftOracles(std::uint32_t replicas, Digest cluster, const Signature
   for (std::uint32_t id = 0; id < replicas; ++id) members_.emplace(id);
 }
 
-void PbftOracles::has_said(ReplicaId id, std::optional<ReplicaId>, const Message& message) {
+void PbftOracles::sent_message(ReplicaId id, std::optional<ReplicaId>, const Message& message) {
   const auto* statement = dynamic_cast<const pbft::StatementMessage*>(&message);
   if (statement == nullptr || statement->sender() != id) return;
   has_signed(id, statement->header.statement);
@@ -42,15 +42,15 @@ void PbftOracles::has_signed(ReplicaId id, const Statement& s) {
   if (s.kind == StatementKind::view_change) asked_for = std::max(asked_for, s.view);
   const auto once = [&](StatementKind kind, const Digest& digest) {
     const auto [held, is_new] =
-        said_.try_emplace({s.signer, kind, s.view, per_slot ? s.sequence : SequenceNumber(0)}, digest);
+        signed_digests_.try_emplace({s.signer, kind, s.view, per_slot ? s.sequence : SequenceNumber(0)}, digest);
     return is_new || held->second == digest;
   };
   if (!once(s.kind, s.digest)) violated("no-contradiction", what + ", and a different one earlier");
   if (s.kind == StatementKind::prepare || s.kind == StatementKind::commit) {
-    const auto other =
-        said_.find({s.signer, s.kind == StatementKind::prepare ? StatementKind::commit : StatementKind::prepare, s.view,
-                    s.sequence});
-    if (other != said_.end() && other->second != s.digest) {
+    const auto other = signed_digests_.find(
+        {s.signer, s.kind == StatementKind::prepare ? StatementKind::commit : StatementKind::prepare, s.view,
+         s.sequence});
+    if (other != signed_digests_.end() && other->second != s.digest) {
       violated("no-contradiction", what + ", and a vote of the other phase for another digest");
     }
   }
@@ -75,7 +75,7 @@ void PbftOracles::check_certificate(ReplicaId id, const Certificate& commits) {
   std::set<ReplicaId> signers;
   for (const Certificate::Entry& entry : commits.entries) {
     const SignedStatement vote = commits.signed_by(entry);
-    if (members_.contains(entry.signer) && checker_.holds(vote)) signers.insert(entry.signer);
+    if (members_.contains(entry.signer) && checker_.verifies(vote)) signers.insert(entry.signer);
   }
   const bool sound =
       statement.kind == StatementKind::commit && statement.cluster == cluster_ && signers.size() >= quorum_;

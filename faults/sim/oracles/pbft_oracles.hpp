@@ -17,7 +17,7 @@ class PbftOracles final : public Oracles {
 
   void reads_clock(AgreedTime wall_clock) override { latest_clock_ = std::max(latest_clock_, wall_clock); }
   void executed(ReplicaId id, const Committed& slot, const std::vector<Application::Answer>& answers) override;
-  void has_said(ReplicaId id, std::optional<ReplicaId> to, const Message& message) override;
+  void sent_message(ReplicaId id, std::optional<ReplicaId> to, const Message& message) override;
   void has_signed(ReplicaId id, const Statement& statement) override;
   void wrote(ReplicaId id, const Record& record) override;
   void convicted(ReplicaId id, const pbft::Conviction& conviction) override;
@@ -34,7 +34,7 @@ class PbftOracles final : public Oracles {
 
   // Maps (signer, kind, view, sequence) to the only digest that a correct replica may sign for it.
   // The view or sequence is zero if the promise of that kind of statement does not depend on it.
-  std::map<std::tuple<Signatory, StatementKind, ViewNumber, SequenceNumber>, Digest> said_;
+  std::map<std::tuple<Signatory, StatementKind, ViewNumber, SequenceNumber>, Digest> signed_digests_;
   std::map<Signatory, ViewNumber> asked_for_;  // each signer's highest requested view; it must not vote below that
   std::map<SequenceNumber, Digest> checkpoints_;
   AgreedTime latest_clock_;  // that any correct replica has read

@@ -12,7 +12,7 @@ std::string text_of(ViewNumber term) { return "term " + std::to_string(term.valu
 
 }  // namespace
 
-void RaftOracles::has_said(ReplicaId id, std::optional<ReplicaId> to, const Message& message) {
+void RaftOracles::sent_message(ReplicaId id, std::optional<ReplicaId> to, const Message& message) {
   const auto* m = dynamic_cast<const raft::RaftMessage*>(&message);
   if (m == nullptr || m->sender() != id) return;
   // Pre-votes name a term that nobody is in.
@@ -31,16 +31,16 @@ void RaftOracles::executed(ReplicaId id, const Committed& slot, const std::vecto
   committed_by_.try_emplace(slot.sequence, terms_[id]);
   committed_terms_.try_emplace(slot.sequence, slot.view);
   Oracles::executed(id, slot, answers);
-  for (const auto& [sequence, told] : told_) {
+  for (const auto& [sequence, early] : early_answers_) {
     if (sequence > slot.sequence) break;
-    (void)judge_answer(told.request, sequence, told.result, told.asked_after);
+    (void)check_answer(early.request, sequence, early.result, early.asked_after);
   }
-  told_.erase(told_.begin(), told_.upper_bound(slot.sequence));
+  early_answers_.erase(early_answers_.begin(), early_answers_.upper_bound(slot.sequence));
 }
 
 void RaftOracles::answered(const Request& request, SequenceNumber sequence, ByteView result, std::size_t asked_after) {
   if (is_executed(sequence)) return Oracles::answered(request, sequence, result, asked_after);
-  told_.emplace(sequence, Told{request, Bytes(result.begin(), result.end()), asked_after});
+  early_answers_.emplace(sequence, EarlyAnswer{request, Bytes(result.begin(), result.end()), asked_after});
   note_answer({});
 }
 

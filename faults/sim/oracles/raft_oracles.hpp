@@ -9,7 +9,7 @@ namespace breakwater::sim {
 // safety is checked for every engine, as `agreement`. One thread.
 class RaftOracles final : public Oracles {
  public:
-  void has_said(ReplicaId id, std::optional<ReplicaId> to, const Message& message) override;
+  void sent_message(ReplicaId id, std::optional<ReplicaId> to, const Message& message) override;
   void wrote(ReplicaId id, const Record& record) override;
   void executed(ReplicaId id, const Committed& slot, const std::vector<Application::Answer>& answers) override;
   void ticked(ReplicaId id, const Replica& replica) override;
@@ -21,7 +21,7 @@ class RaftOracles final : public Oracles {
     ViewNumber term;
     Digest digest;
   };
-  struct Told {
+  struct EarlyAnswer {
     Request request;
     Bytes result;
     std::size_t asked_after;
@@ -41,7 +41,7 @@ class RaftOracles final : public Oracles {
   // By (index, term): the entry's digest, and the term of the previous entry if it was seen.
   std::map<std::pair<SequenceNumber, ViewNumber>, Digest> entries_;
   std::map<std::pair<SequenceNumber, ViewNumber>, ViewNumber> before_;
-  std::multimap<SequenceNumber, Told> told_;  // answers of slots that no correct replica has executed
+  std::multimap<SequenceNumber, EarlyAnswer> early_answers_;  // answers of slots that no correct replica has executed
 };
 
 }  // namespace breakwater::sim

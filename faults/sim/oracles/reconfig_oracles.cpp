@@ -15,12 +15,12 @@ ReconfigOracles::ReconfigOracles(const Cluster& world) : world_(world) {
   }
 }
 
-ReconfigOracles::Account& ReconfigOracles::account_of(const ChainEntry& chain_entry) {
-  Account& account = accounts_[chain_entry.name];
-  if (account.engine != nullptr) return account;
-  account.operators_needed = chain_entry.configuration.protocol.operators_needed;
+ReconfigOracles::ConfigurationState& ReconfigOracles::state_of(const ChainEntry& chain_entry) {
+  ConfigurationState& state = states_[chain_entry.name];
+  if (state.engine != nullptr) return state;
+  state.operators_needed = chain_entry.configuration.protocol.operators_needed;
   if (chain_entry.configuration.engine == "raft") {
-    account.engine = std::make_unique<RaftOracles>();
+    state.engine = std::make_unique<RaftOracles>();
   } else {
     std::set<ReplicaId> ids;
     for (const auto& [id, member] : chain_entry.configuration.replicas) ids.insert(id);
@@ -28,17 +28,17 @@ ReconfigOracles::Account& ReconfigOracles::account_of(const ChainEntry& chain_en
         std::make_unique<PbftOracles>(static_cast<std::uint32_t>(ids.size()), chain_entry.name, world_.crypto(),
                                       [this](ReplicaId id) { return world_.is_byzantine(id.value); });
     oracles->expect_members(std::move(ids));
-    account.engine = std::move(oracles);
+    state.engine = std::move(oracles);
   }
-  account.engine->sees_only_part();
-  return account;
+  state.engine->sees_only_part();
+  return state;
 }
 
 template <class Event>
-void ReconfigOracles::tell_engine(ReplicaId id, const Event& event) {
+void ReconfigOracles::notify_engine_oracles(ReplicaId id, const Event& event) {
   const Position& position = positions_.at(id);
   if (!position.votes) return;
-  Oracles& engine = *accounts_.at(position.chain_entry).engine;
+  Oracles& engine = *states_.at(position.chain_entry).engine;
   engine.reads_clock(latest_clock_);
   event(engine);
   if (engine.violation()) violated(engine.violation()->property, engine.violation()->detail);
@@ -47,30 +47,31 @@ void ReconfigOracles::tell_engine(ReplicaId id, const Event& event) {
 // A configuration has one successor: the one that was ordered, at the slot of the order.
 void ReconfigOracles::check_chain(const std::string& who, const Chain& chain) {
   for (const Reconfiguration& reconfiguration : chain.reconfigurations()) {
-    Account& account = account_of(*chain.named(reconfiguration.previous));
-    if (!account.successor) account.successor = reconfiguration.name();
-    if (account.successor == reconfiguration.name() && account.end == reconfiguration.slot &&
-        account.next == reconfiguration.next)
+    ConfigurationState& state = state_of(*chain.named(reconfiguration.previous));
+    if (!state.successor) state.successor = reconfiguration.name();
+    if (state.successor == reconfiguration.name() && state.end == reconfiguration.slot &&
+        state.next == reconfiguration.next)
       continue;
     violated("one-successor", who + " believes in a configuration " + std::to_string(reconfiguration.next.number) +
                                   " that was not ordered");
   }
 }
 
-void ReconfigOracles::stationed(ReplicaId id, const Station& station, const std::vector<PublicKey>& keys) {
-  check_chain(text_of(id), station.chain);
-  for (const ChainEntry& chain_entry : station.chain.entries()) {
+void ReconfigOracles::entered_configuration(ReplicaId id, const Assignment& assignment,
+                                            const std::vector<PublicKey>& keys) {
+  check_chain(text_of(id), assignment.chain);
+  for (const ChainEntry& chain_entry : assignment.chain.entries()) {
     const Member* const self = chain_entry.configuration.member(id);
-    if (&chain_entry == &station.chain.latest() || self == nullptr || std::ranges::count(keys, self->key) == 0)
+    if (&chain_entry == &assignment.chain.latest() || self == nullptr || std::ranges::count(keys, self->key) == 0)
       continue;
     violated("keys-erased",
              text_of(id) + " can still sign for configuration " + std::to_string(chain_entry.configuration.number));
   }
-  account_of(station.chain_entry);
-  const Position position{station.chain_entry.name, station.duty == Duty::votes};
+  state_of(assignment.chain_entry);
+  const Position position{assignment.chain_entry.name, assignment.member_role == MemberRole::votes};
   if (std::exchange(positions_[id], position) == position) return;
   forget_view(id);
-  tell_engine(id, [&](Oracles& engine) { engine.started(id, executed_by(id)); });
+  notify_engine_oracles(id, [&](Oracles& engine) { engine.started(id, executed_by(id)); });
 }
 
 void ReconfigOracles::client_follows(ClientId id, const Chain& chain) {
@@ -79,21 +80,21 @@ void ReconfigOracles::client_follows(ClientId id, const Chain& chain) {
 
 void ReconfigOracles::started(ReplicaId id, SequenceNumber executed) {
   Oracles::started(id, executed);
-  tell_engine(id, [&](Oracles& engine) { engine.started(id, executed); });
+  notify_engine_oracles(id, [&](Oracles& engine) { engine.started(id, executed); });
 }
 
 void ReconfigOracles::installed(ReplicaId id, SequenceNumber sequence) {
   Oracles::installed(id, sequence);
-  tell_engine(id, [&](Oracles& engine) { engine.installed(id, sequence); });
+  notify_engine_oracles(id, [&](Oracles& engine) { engine.installed(id, sequence); });
 }
 
-void ReconfigOracles::has_said(ReplicaId id, std::optional<ReplicaId> to, const Message& message) {
-  tell_engine(id, [&](Oracles& engine) { engine.has_said(id, to, message); });
+void ReconfigOracles::sent_message(ReplicaId id, std::optional<ReplicaId> to, const Message& message) {
+  notify_engine_oracles(id, [&](Oracles& engine) { engine.sent_message(id, to, message); });
 }
 
 void ReconfigOracles::has_signed(ReplicaId id, const Statement& statement) {
   check_not_void(id, statement.sequence, "answered from");
-  tell_engine(id, [&](Oracles& engine) { engine.has_signed(id, statement); });
+  notify_engine_oracles(id, [&](Oracles& engine) { engine.has_signed(id, statement); });
 }
 
 // A learner may write the slot of a checkpoint of a later configuration. Cluster::violation() reads its archive.
@@ -101,34 +102,34 @@ void ReconfigOracles::wrote(ReplicaId id, const Record& record) {
   if (!positions_.contains(id)) return;  // a newcomer claims its store
   if (record.table == Table::archive && record.value && positions_.at(id).votes)
     check_not_void(id, sequence_of_key(record.key).value(), "archived");
-  tell_engine(id, [&](Oracles& engine) { engine.wrote(id, record); });
+  notify_engine_oracles(id, [&](Oracles& engine) { engine.wrote(id, record); });
 }
 
 void ReconfigOracles::replayed(ReplicaId id, const Committed& slot, const std::vector<Application::Answer>& answers) {
   note_slot(id, slot, answers);
   Oracles::replayed(id, slot, answers);
-  tell_engine(id, [&](Oracles& engine) { engine.replayed(id, slot, answers); });
+  notify_engine_oracles(id, [&](Oracles& engine) { engine.replayed(id, slot, answers); });
 }
 
 void ReconfigOracles::executed(ReplicaId id, const Committed& slot, const std::vector<Application::Answer>& answers) {
   note_slot(id, slot, answers);
   Oracles::executed(id, slot, answers);
-  tell_engine(id, [&](Oracles& engine) { engine.executed(id, slot, answers); });
+  notify_engine_oracles(id, [&](Oracles& engine) { engine.executed(id, slot, answers); });
 }
 
 void ReconfigOracles::convicted(ReplicaId id, const pbft::Conviction& conviction) {
-  tell_engine(id, [&](Oracles& engine) { engine.convicted(id, conviction); });
+  notify_engine_oracles(id, [&](Oracles& engine) { engine.convicted(id, conviction); });
 }
 
 void ReconfigOracles::reads_clock(AgreedTime wall_clock) { latest_clock_ = std::max(latest_clock_, wall_clock); }
 
 void ReconfigOracles::ticked(ReplicaId id, const Replica& replica) {
   if (!positions_.at(id).votes) Oracles::ticked(id, replica);
-  tell_engine(id, [&](Oracles& engine) { engine.ticked(id, replica); });
+  notify_engine_oracles(id, [&](Oracles& engine) { engine.ticked(id, replica); });
 }
 
 void ReconfigOracles::check_not_void(ReplicaId id, SequenceNumber n, std::string_view did) {
-  const std::optional<SequenceNumber>& end = accounts_.at(positions_.at(id).chain_entry).end;
+  const std::optional<SequenceNumber>& end = states_.at(positions_.at(id).chain_entry).end;
   if (!end || n <= *end) return;
   violated("nothing-void", text_of(id) + " " + std::string(did) + " " + text_of(n) +
                                " of a configuration that ended with " + text_of(*end));
@@ -150,18 +151,18 @@ void ReconfigOracles::note_slot(ReplicaId id, const Committed& slot, const std::
       const auto command = decode_group_command(commands[i]);
       const auto result = decode_group_result(a.results[i]);
       if (command && result)
-        note_command(accounts_.at(positions_.at(id).chain_entry), client, slot.sequence, *command, result->reason);
+        note_command(states_.at(positions_.at(id).chain_entry), client, slot.sequence, *command, result->reason);
     }
   }
 }
 
-void ReconfigOracles::note_command(Account& account, ClientId by, SequenceNumber n, const GroupCommand& command,
-                                   GroupReason reason) {
+void ReconfigOracles::note_command(ConfigurationState& state, ClientId by, SequenceNumber n,
+                                   const GroupCommand& command, GroupReason reason) {
   if (const auto* order = std::get_if<Reconfigure>(&command); order != nullptr && reason == GroupReason::none) {
     const auto plan = plans_.find(order->plan);
-    if (account.end || plan == plans_.end()) return violated("one-successor", "a wrong order counted in " + text_of(n));
-    account.end = n;
-    account.next = plan->second.next;
+    if (state.end || plan == plans_.end()) return violated("one-successor", "a wrong order counted in " + text_of(n));
+    state.end = n;
+    state.next = plan->second.next;
   }
   const auto* const approval = std::get_if<Approve>(&command);
   if (approval == nullptr || std::holds_alternative<DropPlan>(approval->proposal)) return;
@@ -169,7 +170,7 @@ void ReconfigOracles::note_command(Account& account, ClientId by, SequenceNumber
   const Digest digest = digest_of(proposal);
   approvers_[digest].insert(by);
   if (reason != GroupReason::none || !carried_out_.insert(digest).second) return;
-  if (approvers_[digest].size() < account.operators_needed) {
+  if (approvers_[digest].size() < state.operators_needed) {
     violated("authority", "too few operators approved '" + describe(proposal) + "' in " + text_of(n));
   }
   if (const auto* plan = std::get_if<PlannedChange>(&proposal)) plans_.emplace(plan->digest(), *plan);

@@ -14,11 +14,11 @@ class ReconfigOracles final : public Oracles {
  public:
   explicit ReconfigOracles(const Cluster& world);
 
-  void stationed(ReplicaId id, const Station& station, const std::vector<PublicKey>& keys) override;
+  void entered_configuration(ReplicaId id, const Assignment& assignment, const std::vector<PublicKey>& keys) override;
   void client_follows(ClientId id, const Chain& chain) override;
   void started(ReplicaId id, SequenceNumber executed) override;
   void installed(ReplicaId id, SequenceNumber sequence) override;
-  void has_said(ReplicaId id, std::optional<ReplicaId> to, const Message& message) override;
+  void sent_message(ReplicaId id, std::optional<ReplicaId> to, const Message& message) override;
   void has_signed(ReplicaId id, const Statement& statement) override;
   void wrote(ReplicaId id, const Record& record) override;
   void replayed(ReplicaId id, const Committed& slot, const std::vector<Application::Answer>& answers) override;
@@ -28,7 +28,7 @@ class ReconfigOracles final : public Oracles {
   void ticked(ReplicaId id, const Replica& replica) override;
 
  private:
-  struct Account {  // of one configuration
+  struct ConfigurationState {  // of one configuration
     std::uint32_t operators_needed = 1;
     std::unique_ptr<Oracles> engine;
     std::optional<SequenceNumber> end;
@@ -41,17 +41,18 @@ class ReconfigOracles final : public Oracles {
     bool operator==(const Position&) const = default;
   };
 
-  Account& account_of(const ChainEntry& chain_entry);
+  ConfigurationState& state_of(const ChainEntry& chain_entry);
   // Tells the oracles of the configuration in which the replica votes, if it does.
   template <class Event>
-  void tell_engine(ReplicaId id, const Event& event);
+  void notify_engine_oracles(ReplicaId id, const Event& event);
   void check_chain(const std::string& who, const Chain& chain);
   void check_not_void(ReplicaId id, SequenceNumber n, std::string_view did);
   void note_slot(ReplicaId id, const Committed& slot, const std::vector<Application::Answer>& answers);
-  void note_command(Account& account, ClientId by, SequenceNumber n, const GroupCommand& command, GroupReason reason);
+  void note_command(ConfigurationState& state, ClientId by, SequenceNumber n, const GroupCommand& command,
+                    GroupReason reason);
 
   const Cluster& world_;
-  std::map<Digest, Account> accounts_;
+  std::map<Digest, ConfigurationState> states_;
   std::map<ReplicaId, Position> positions_;
   AgreedTime latest_clock_;
   SequenceNumber noted_;  // the group commands up to here are in the accounts

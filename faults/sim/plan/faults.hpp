@@ -10,30 +10,30 @@
 namespace breakwater::sim {
 
 enum class FaultKind : std::uint8_t {
-  crash,            // `place` dies now
-  restart,          // every replica that is down restarts, if it can
-  crash_at_send,    // it dies before its `value`-th send from now, after that send's transaction
-  crash_at_commit,  // it dies with its `value`-th transaction from now, which is lost
-  commit_error,     // its `value`-th transaction from now fails with an I/O error, and is lost
-  sync_error,       // the same, but what was written is there after the restart
-  disk_full,        // its disk is full from its `value`-th transaction from now, until disk_room
-  flip_bit,         // while it is down, a bit of a stored value changes, or the record vanishes: it must notice
-  wipe_disk,        // it loses its store, and must stay down
-  kill_all,         // all die at once, and start again
-  pause,            // it stands still for `value` ms; what arrives meanwhile waits
-  isolate,          // nothing reaches it, nothing leaves it
-  split,            // the network splits in two; `value` has a bit per place that gives its side
-  one_way,          // nothing from `place` reaches `other`
-  clog,             // what goes from `place` to `other` waits `value` ms
-  swizzle,          // every link of `place` is clogged, and each reopens at its own time within `value` ms
-  heal,             // every link works again
-  replay_old,       // the network replays `value` old messages, the oldest first
-  skew_clock,       // its wall clock is off by `value` us (two's complement) from now
-  freeze_clock,     // its wall clock stands still
-  lying_client,     // a client signs two bodies under one number, skips ahead, signs wrongly, or sends false notices
-  impersonate,      // a liar sends messages in the names of others, without their signatures
+  crash,             // `place` dies now
+  restart,           // every replica that is down restarts, if it can
+  crash_at_send,     // it dies before its `value`-th send from now, after that send's transaction
+  crash_at_commit,   // it dies with its `value`-th transaction from now, which is lost
+  commit_error,      // its `value`-th transaction from now fails with an I/O error, and is lost
+  sync_error,        // the same, but what was written is there after the restart
+  disk_full,         // its disk is full from its `value`-th transaction from now, until disk_freed
+  flip_bit,          // while it is down, a bit of a stored value changes, or the record vanishes: it must notice
+  wipe_disk,         // it loses its store, and must stay down
+  kill_all,          // all die at once, and start again
+  pause,             // it stands still for `value` ms; what arrives meanwhile waits
+  isolate,           // nothing reaches it, nothing leaves it
+  split,             // the network splits in two; `value` has a bit per place that gives its side
+  one_way,           // nothing from `place` reaches `other`
+  clog,              // what goes from `place` to `other` waits `value` ms
+  swizzle,           // every link of `place` is clogged, and each reopens at its own time within `value` ms
+  heal,              // every link works again
+  replay_old,        // the network replays `value` old messages, the oldest first
+  skew_clock,        // its wall clock is off by `value` us (two's complement) from now
+  freeze_clock,      // its wall clock stands still
+  byzantine_client,  // a client signs two bodies under one number, skips ahead, signs wrongly, or sends false notices
+  impersonate,       // a liar sends messages in the names of others, without their signatures
   // This kind is not drawn at random. It follows disk_full.
-  disk_room,  // there is room on its disk again
+  disk_freed,  // there is room on its disk again
   // Only in worlds that may change. `other` chooses one of two operators, and `value` seeds what it wants.
   change_group,   // an operator begins to change the configuration
   change_client,  // an operator adds, rotates or revokes a client that has requests in flight

@@ -17,8 +17,8 @@ namespace {
 constexpr std::uint64_t kFaultPhaseMs = 16'000;
 constexpr std::uint64_t kCostlyPhaseMs = 5'000;  // such worlds are slow: they are full of messages
 constexpr std::uint64_t kTimeoutTicks = 50, kTimeoutCapTicks = 800;
-constexpr std::uint64_t kRecollectionTicks = 30;  // in the same proportion as on real nodes
-constexpr std::uint64_t kColludersEvery = 16;     // one mixed seed in this many has colluders
+constexpr std::uint64_t kRollbackDetectionTicks = 30;  // in the same proportion as on real nodes
+constexpr std::uint64_t kColludersEvery = 16;          // one mixed seed in this many has colluders
 constexpr std::uint64_t kChangesEvery = 8;
 constexpr std::uint64_t kTwinPartitions = 8;  // ways to divide three other replicas between the two copies
 constexpr std::uint64_t kTwinViews = 4;
@@ -52,7 +52,7 @@ class Planner {
     const bool raft = given_.engine == Engines::raft;
     budget_ = (raft ? Quorums::crash(plan_.options.replicas) : Quorums::byzantine(plan_.options.replicas)).f;
     plan_.faults_end_ms = kFaultPhaseMs;
-    if (!raft && seed % 4 != 3) plan_.options.recollection_ticks = kRecollectionTicks;
+    if (!raft && seed % 4 != 3) plan_.options.rollback_detection_ticks = kRollbackDetectionTicks;
     if (raft) {
       plan_.options.log_window = random_.percent(50) ? 8 : 32;
       plan_.options.snapshot_lag = random_.percent(50) ? 8 : 256;
@@ -77,8 +77,8 @@ class Planner {
       plan_reconfiguration(plan_);
     } else if (!calm) {
       network();
-      liars();
-      disturb();
+      faulty_replicas();
+      add_faults();
     }
     if (!given_.byzantine.empty()) plan_.options.byzantine = given_.byzantine;
     commands();
@@ -107,7 +107,7 @@ class Planner {
     if (random_.percent(15)) o.quorum_delay_ms = random_.between(100, 900);
   }
 
-  void liars() {
+  void faulty_replicas() {
     if (!given_.byzantine.empty()) {
       budget_ -= std::min(budget_, static_cast<std::uint32_t>(given_.byzantine.size()));
       return;
@@ -139,7 +139,7 @@ class Planner {
   }
 
   // Swarm testing: each seed has its own choice of kinds, so that some worlds are calm and some brutal.
-  void disturb() {
+  void add_faults() {
     std::vector<FaultKind> kinds;
     for (std::size_t k = 0; k < kDrawnFaultKinds; ++k) {
       if (chosen(35)) kinds.push_back(static_cast<FaultKind>(k));
@@ -157,7 +157,7 @@ class Planner {
       case FaultKind::crash_at_commit:
       case FaultKind::commit_error:
       case FaultKind::sync_error: fault.value = random_.below(10); return with(fault, FaultKind::restart, 500, 5000);
-      case FaultKind::disk_full: fault.value = random_.below(10); return with(fault, FaultKind::disk_room, 500, 5000);
+      case FaultKind::disk_full: fault.value = random_.below(10); return with(fault, FaultKind::disk_freed, 500, 5000);
       case FaultKind::flip_bit:
       case FaultKind::wipe_disk:
         // A replica without its store counts among the f, as a liar does.
@@ -180,7 +180,7 @@ class Planner {
       case FaultKind::skew_clock:
         fault.value = static_cast<std::uint64_t>(static_cast<std::int64_t>(random_.below(7200)) - 3600) * 1'000'000;
         break;
-      case FaultKind::lying_client: fault.value = random_.below(9 * 1024); break;
+      case FaultKind::byzantine_client: fault.value = random_.below(9 * 1024); break;
       case FaultKind::impersonate: fault.value = random_.below(3); break;
       default: break;
     }
@@ -200,29 +200,29 @@ class Planner {
     ClusterOptions& o = plan_.options;
     plan_.is_beyond_budget = true;
     o.max_delay_ms = random_.between(1, 40);
-    std::set<std::uint32_t> liars{static_cast<std::uint32_t>(random_.below(2))};  // one of them leads early
-    while (liars.size() < budget_ + 1) liars.insert(any());
-    for (const std::uint32_t id : liars) {
+    std::set<std::uint32_t> faulty_replicas{static_cast<std::uint32_t>(random_.below(2))};  // one of them leads early
+    while (faulty_replicas.size() < budget_ + 1) faulty_replicas.insert(any());
+    for (const std::uint32_t id : faulty_replicas) {
       std::string with;
-      for (const std::uint32_t other : liars) {
+      for (const std::uint32_t other : faulty_replicas) {
         if (other != id) with += (with.empty() ? "" : "+") + std::to_string(other);
       }
       o.byzantine[id] = "collude:from=" + std::to_string(random_.between(2, 10)) + ",with=" + with;
     }
     std::vector<std::uint32_t> victims;
     for (std::uint32_t id = 0; id < o.replicas; ++id) {
-      if (!liars.contains(id)) victims.push_back(id);
+      if (!faulty_replicas.contains(id)) victims.push_back(id);
     }
-    const std::uint64_t meetings = random_.between(1, 3);
-    for (std::uint64_t i = 0; i < meetings; ++i) {
-      const std::uint64_t begins = 500 + i * kFaultPhaseMs / meetings;
+    const std::uint64_t partitions = random_.between(1, 3);
+    for (std::uint64_t i = 0; i < partitions; ++i) {
+      const std::uint64_t begins = 500 + i * kFaultPhaseMs / partitions;
       for (std::size_t a = 0; a < victims.size() / 2; ++a) {
         for (std::size_t b = victims.size() / 2; b < victims.size(); ++b) {
           plan_.faults.push_back({begins, FaultKind::one_way, victims[a], victims[b], 0});
           plan_.faults.push_back({begins, FaultKind::one_way, victims[b], victims[a], 0});
         }
       }
-      plan_.faults.push_back({begins + random_.between(1000, kFaultPhaseMs / meetings), FaultKind::heal, 0, 0, 0});
+      plan_.faults.push_back({begins + random_.between(1000, kFaultPhaseMs / partitions), FaultKind::heal, 0, 0, 0});
     }
     if (random_.percent(50))
       with({random_.below(kFaultPhaseMs), FaultKind::crash, any(), 0, 0}, FaultKind::restart, 100, 4000);
@@ -232,13 +232,13 @@ class Planner {
   void costly() {
     plan_.options.has_processor = true;
     plan_.options.whole_rounds = true;  // as in the production loop: one transaction for all waiting input
-    plan_.options.costly_liar = any();
+    plan_.options.search_adversary = any();
     plan_.faults_end_ms = kCostlyPhaseMs;
   }
 
   void twins() {
     ClusterOptions& o = plan_.options;
-    o.recollection_ticks = 0;  // otherwise each copy would notice what the other copy sent
+    o.rollback_detection_ticks = 0;  // otherwise each copy would notice what the other copy sent
     std::uint64_t index = o.seed - 1;
     const bool exhaustive = o.replicas == 4 && index < 4 * 4096;
     const std::uint64_t phases = exhaustive ? kTwinViews : random_.between(4, 10);

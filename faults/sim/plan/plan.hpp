@@ -18,11 +18,11 @@ struct PlannedCommand {
 
 // What happens at the first reconfiguration of a group of four with one liar. A set has a bit for each correct founder.
 struct ReconfigurationSchedule {
-  std::uint32_t liar = 0;
-  std::uint32_t gets_commits = 0;   // of the last slot; the others do not get the decided slot either
-  std::uint32_t hears_liar = 0;     // its end vote
-  std::uint32_t is_heard = 0;       // whose end vote and farewell reach the other correct members
-  std::optional<FaultEvent> crash;  // applied when the last slot is proposed
+  std::uint32_t byzantine_id = 0;
+  std::uint32_t gets_commits = 0;         // of the last slot; the others do not get the decided slot either
+  std::uint32_t gets_byzantine_vote = 0;  // its end vote
+  std::uint32_t vote_delivered_from = 0;  // whose end vote and farewell reach the other correct members
+  std::optional<FaultEvent> crash;        // applied when the last slot is proposed
 };
 
 struct Plan {

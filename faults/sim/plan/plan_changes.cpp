@@ -23,7 +23,7 @@ void aim_at_change(Plan& plan, Random& random, std::uint64_t change_ms) {
   plan.faults.push_back({at_ms, kind, place, 0, kind == FaultKind::split ? random.next() : random.below(8)});
   const bool cuts = kind == FaultKind::isolate || kind == FaultKind::split;
   const FaultKind end = cuts                           ? FaultKind::heal
-                        : kind == FaultKind::disk_full ? FaultKind::disk_room
+                        : kind == FaultKind::disk_full ? FaultKind::disk_freed
                                                        : FaultKind::restart;
   plan.faults.push_back({at_ms + random.between(200, 4000), end, place, 0, 0});
 }
@@ -33,9 +33,9 @@ void aim_at_change(Plan& plan, Random& random, std::uint64_t change_ms) {
 void plan_changes(Plan& plan, std::uint64_t phase_ms) {
   ClusterOptions& o = plan.options;
   Random random(o.seed * 104729 + 3);
-  o.may_change = o.lies_about_chain = true;
+  o.may_change = o.falsifies_chain = true;
   o.spare_hosts = kSpareHosts;
-  if (random.percent(40)) o.far_behind = 8;
+  if (random.percent(40)) o.max_lag = 8;
   // Then a newcomer cannot get the first slots. An audit would miss them too, so these seeds are not audited ones.
   if (o.seed % 4 == 2) o.archive_retention = kShortRetention;
   const auto spare = [&] { return o.replicas + static_cast<std::uint32_t>(random.below(kSpareHosts)); };
@@ -46,7 +46,7 @@ void plan_changes(Plan& plan, std::uint64_t phase_ms) {
     o.byzantine[spare()] = strategy;
   }
   for (FaultEvent& fault : plan.faults) {
-    if (fault.kind != FaultKind::disk_full && fault.kind != FaultKind::disk_room && random.percent(20))
+    if (fault.kind != FaultKind::disk_full && fault.kind != FaultKind::disk_freed && random.percent(20))
       fault.place = spare();
   }
   const auto add = [&](std::uint64_t at_ms, FaultKind kind) {
@@ -72,24 +72,24 @@ void plan_reconfiguration(Plan& plan) {
     return static_cast<std::uint32_t>(std::exchange(index, index / base) % base);
   };
   ReconfigurationSchedule& schedule = plan.reconfiguration.emplace();
-  schedule.liar = digit(2) == 0 ? 0 : 3;  // the primary, or a backup
-  const std::uint32_t first_correct = schedule.liar == 0 ? 1 : 0;
+  schedule.byzantine_id = digit(2) == 0 ? 0 : 3;  // the primary, or a backup
+  const std::uint32_t first_correct = schedule.byzantine_id == 0 ? 1 : 0;
   schedule.gets_commits = digit(8) << first_correct;
-  schedule.hears_liar = digit(8) << first_correct;
-  schedule.is_heard = digit(8) << first_correct;
+  schedule.gets_byzantine_vote = digit(8) << first_correct;
+  schedule.vote_delivered_from = digit(8) << first_correct;
   if (const std::uint32_t crash = digit(1 + 3 * kCrashSteps); crash > 0) {
     schedule.crash = FaultEvent{0, FaultKind::crash_at_commit, first_correct + (crash - 1) % 3, 0, (crash - 1) / 3};
   }
   o.may_change = true;
   o.spare_hosts = 1;
   o.real_crypto = false;
-  o.byzantine[schedule.liar] = "silent:from=1000000000";  // it lies only by what the schedule holds back
+  o.byzantine[schedule.byzantine_id] = "silent:from=1000000000";  // it lies only by what the schedule holds back
   plan.faults.push_back({kReconfigurationPhaseMs / 2, FaultKind::restart, 0, 0, 0});
   plan.faults.push_back({kReconfigurationPhaseMs / 2, FaultKind::leak_keys, 0, 0, 0});
   plan.faults_end_ms = kReconfigurationPhaseMs;
 }
 
-void stage_reconfiguration(Cluster& world, const ReconfigurationSchedule& schedule) {
+void apply_reconfiguration_schedule(Cluster& world, const ReconfigurationSchedule& schedule) {
   world.change({.add = {kNewcomer}, .remove = {kLeaver}});
   world.filter([&world, schedule, last = std::optional<SequenceNumber>()](ReplicaId from, ReplicaId to,
                                                                           const Message& m) mutable {
@@ -99,9 +99,10 @@ void stage_reconfiguration(Cluster& world, const ReconfigurationSchedule& schedu
       last = proposal->sequence();
       if (schedule.crash) world.apply(*schedule.crash);
     }
-    if (!last || to.value == schedule.liar || to.value == kNewcomer) return true;
-    if (chain_body<EndVote>(m) != nullptr || chain_body<ChainAnswer>(m) != nullptr) {
-      return from.value == schedule.liar ? has(schedule.hears_liar, to) : has(schedule.is_heard, from);
+    if (!last || to.value == schedule.byzantine_id || to.value == kNewcomer) return true;
+    if (chain_body<EndVote>(m) != nullptr || chain_body<ChainResponse>(m) != nullptr) {
+      return from.value == schedule.byzantine_id ? has(schedule.gets_byzantine_vote, to)
+                                                 : has(schedule.vote_delivered_from, from);
     }
     const auto* const commit = dynamic_cast<const pbft::Commit*>(&m);
     const auto* const decided = dynamic_cast<const pbft::DecidedSlot*>(&m);
@@ -118,7 +119,7 @@ std::string describe(const ReconfigurationSchedule& schedule) {
     return ids.empty() ? " nobody" : ids;
   };
   return "at the reconfiguration: commits reach" + list(schedule.gets_commits) + "; the liar's end vote reaches" +
-         list(schedule.hears_liar) + "; heard are" + list(schedule.is_heard) +
+         list(schedule.gets_byzantine_vote) + "; heard are" + list(schedule.vote_delivered_from) +
          (schedule.crash ? "; then " + describe(*schedule.crash) : "");
 }
 

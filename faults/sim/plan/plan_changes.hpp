@@ -12,7 +12,7 @@ void plan_changes(Plan& plan, std::uint64_t phase_ms);
 // Makes the plan one of Profile::reconfig. The caller guarantees four PBFT replicas.
 void plan_reconfiguration(Plan& plan);
 // Begins the change, and makes the network follow the schedule until the faults end.
-void stage_reconfiguration(Cluster& world, const ReconfigurationSchedule& schedule);
+void apply_reconfiguration_schedule(Cluster& world, const ReconfigurationSchedule& schedule);
 std::string describe(const ReconfigurationSchedule& schedule);
 
 }  // namespace breakwater::sim

@@ -11,19 +11,19 @@ const booking::JobView* job_in(const booking::Result& result) { return std::get_
 
 }  // namespace
 
-std::optional<std::string> Fencing::note(const booking::Command& command, const booking::Result& result) {
+std::optional<std::string> FencingModel::note(const booking::Command& command, const booking::Result& result) {
   if (!result.accepted) return std::nullopt;
   const booking::Guard guard = guard_of(command);
   if (guard.fence) {
-    if (const Objection wrong = under_token(guard.fence->job, guard.fence->token)) return wrong;
+    if (const Violation wrong = under_token(guard.fence->job, guard.fence->token)) return wrong;
   }
   if (guard.epoch) {
-    if (const Objection wrong = at_epoch(*guard.epoch)) return wrong;
+    if (const Violation wrong = at_epoch(*guard.epoch)) return wrong;
   }
   return std::visit([&](const auto& c) { return of(c, result); }, command);
 }
 
-Fencing::Objection Fencing::of(const booking::Acquire& acquire, const booking::Result& result) {
+FencingModel::Violation FencingModel::of(const booking::Acquire& acquire, const booking::Result& result) {
   const booking::JobView* granted = job_in(result);
   Job& job = jobs_[acquire.job];
   const booking::Token before = job.highest;
@@ -37,23 +37,23 @@ Fencing::Objection Fencing::of(const booking::Acquire& acquire, const booking::R
   return std::nullopt;
 }
 
-Fencing::Objection Fencing::of(const booking::Renew& renew, const booking::Result& result) {
-  const Objection wrong = under_token(renew.job, renew.token);
+FencingModel::Violation FencingModel::of(const booking::Renew& renew, const booking::Result& result) {
+  const Violation wrong = under_token(renew.job, renew.token);
   note_lease(result);
   return wrong;
 }
 
-Fencing::Objection Fencing::of(const booking::Release& release, const booking::Result& result) {
-  const Objection wrong = under_token(release.job, release.token);
+FencingModel::Violation FencingModel::of(const booking::Release& release, const booking::Result& result) {
+  const Violation wrong = under_token(release.job, release.token);
   note_lease(result);
   return wrong;
 }
 
-Fencing::Objection Fencing::of(const booking::CheckFence& check, const booking::Result&) {
+FencingModel::Violation FencingModel::of(const booking::CheckFence& check, const booking::Result&) {
   return under_token(check.job, check.token);
 }
 
-Fencing::Objection Fencing::of(const booking::AssignShard& assign, const booking::Result& result) {
+FencingModel::Violation FencingModel::of(const booking::AssignShard& assign, const booking::Result& result) {
   const auto* assigned = std::get_if<booking::ShardView>(&result.view);
   booking::Epoch& epoch = shards_[assign.shard];
   if (assign.expect_epoch != epoch || assigned == nullptr || assigned->epoch != epoch + 1) {
@@ -64,15 +64,15 @@ Fencing::Objection Fencing::of(const booking::AssignShard& assign, const booking
   return std::nullopt;
 }
 
-Fencing::Objection Fencing::of(const booking::BumpEpoch& bump, const booking::Result& result) {
-  if (const Objection wrong = at_epoch(bump.expect)) return wrong;
+FencingModel::Violation FencingModel::of(const booking::BumpEpoch& bump, const booking::Result& result) {
+  if (const Violation wrong = at_epoch(bump.expect)) return wrong;
   const auto* reached = std::get_if<booking::EpochView>(&result.view);
   ++epoch_;
   if (reached == nullptr || reached->epoch != epoch_) return "epoch " + std::to_string(epoch_) + " was skipped";
   return std::nullopt;
 }
 
-Fencing::Objection Fencing::under_token(const std::string& name, booking::Token token) const {
+FencingModel::Violation FencingModel::under_token(const std::string& name, booking::Token token) const {
   const auto known = jobs_.find(name);
   const Job job = known == jobs_.end() ? Job{} : known->second;
   const std::string what = "job " + name + ": accepted under token " + std::to_string(token);
@@ -81,17 +81,17 @@ Fencing::Objection Fencing::under_token(const std::string& name, booking::Token 
   return std::nullopt;
 }
 
-Fencing::Objection Fencing::at_epoch(booking::Epoch claimed) const {
+FencingModel::Violation FencingModel::at_epoch(booking::Epoch claimed) const {
   if (claimed == epoch_) return std::nullopt;
   return "accepted at epoch " + std::to_string(claimed) + " in epoch " + std::to_string(epoch_);
 }
 
-void Fencing::note_lease(const booking::Result& result) {
-  const booking::JobView* told = job_in(result);
-  if (told == nullptr) return;
-  Job& job = jobs_[told->job];
-  job.highest = std::max(job.highest, told->token);
-  job.over_us = told->lease ? told->lease->expires_us : 0;
+void FencingModel::note_lease(const booking::Result& result) {
+  const booking::JobView* reported = job_in(result);
+  if (reported == nullptr) return;
+  Job& job = jobs_[reported->job];
+  job.highest = std::max(job.highest, reported->token);
+  job.over_us = reported->lease ? reported->lease->expires_us : 0;
 }
 
 }  // namespace breakwater::audit

@@ -18,7 +18,7 @@ namespace breakwater::audit {
 // - a command is accepted with the wrong epoch for the cluster (--epoch, `bump-epoch`) or for the shard;
 // - an epoch does not grow by exactly one.
 // A refusal is never a violation. One thread.
-class Fencing {
+class FencingModel {
  public:
   // Sets the agreed time of the next slot.
   void at_time(AgreedTime now) { now_ = now; }
@@ -30,7 +30,7 @@ class Fencing {
     booking::Token highest = 0;
     std::uint64_t over_us = 0;  // when its last lease ends, or ended
   };
-  using Objection = std::optional<std::string>;
+  using Violation = std::optional<std::string>;
 
   // Commands that change no lease, shard or epoch. A new command must be added here, or get a function of its own.
   template <
@@ -38,17 +38,17 @@ class Fencing {
                      booking::ShowShard, booking::ShowJob, booking::ShowEpoch, booking::ChangeSuite, booking::Party,
                      booking::Wait, booking::Extend, booking::CloseSuite, booking::ReopenSuite, booking::CloseVoyage>
           Command>
-  Objection of(const Command&, const booking::Result&) {
+  Violation of(const Command&, const booking::Result&) {
     return std::nullopt;
   }
-  Objection of(const booking::Acquire& acquire, const booking::Result& result);
-  Objection of(const booking::Renew& renew, const booking::Result& result);
-  Objection of(const booking::Release& release, const booking::Result& result);
-  Objection of(const booking::CheckFence& check, const booking::Result& result);
-  Objection of(const booking::AssignShard& assign, const booking::Result& result);
-  Objection of(const booking::BumpEpoch& bump, const booking::Result& result);
-  Objection under_token(const std::string& job, booking::Token token) const;
-  Objection at_epoch(booking::Epoch claimed) const;
+  Violation of(const booking::Acquire& acquire, const booking::Result& result);
+  Violation of(const booking::Renew& renew, const booking::Result& result);
+  Violation of(const booking::Release& release, const booking::Result& result);
+  Violation of(const booking::CheckFence& check, const booking::Result& result);
+  Violation of(const booking::AssignShard& assign, const booking::Result& result);
+  Violation of(const booking::BumpEpoch& bump, const booking::Result& result);
+  Violation under_token(const std::string& job, booking::Token token) const;
+  Violation at_epoch(booking::Epoch claimed) const;
   void note_lease(const booking::Result& result);
 
   AgreedTime now_;

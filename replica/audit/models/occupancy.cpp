@@ -9,7 +9,7 @@ namespace breakwater::audit {
 static_assert(std::variant_size_v<booking::Command> == 22, "a new command: tell note() what it does to a suite");
 
 // Holds end in the order of their time, and then of their number. That order says which waiter gets which suite.
-void Occupancy::at_time(AgreedTime now) {
+void OccupancyModel::at_time(AgreedTime now) {
   std::set<std::pair<std::uint64_t, booking::BookingNumber>> over;
   for (const auto& [booking, expires_us] : hold_expires_us_) {
     if (expires_us <= now.value) over.emplace(expires_us, booking);
@@ -17,7 +17,7 @@ void Occupancy::at_time(AgreedTime now) {
   for (const auto& [expires_us, booking] : over) free(booking);
 }
 
-void Occupancy::free(booking::BookingNumber booking) {
+void OccupancyModel::free(booking::BookingNumber booking) {
   hold_expires_us_.erase(booking);
   if (const auto waits = waits_for_.extract(booking)) std::erase(waitlists_[waits.mapped()], booking);
   const auto suite = suite_of_.extract(booking);
@@ -29,7 +29,7 @@ void Occupancy::free(booking::BookingNumber booking) {
   offer(suite.mapped());
 }
 
-std::optional<DoubleSale> Occupancy::take(const booking::BookingView& view) {
+std::optional<DoubleSale> OccupancyModel::take(const booking::BookingView& view) {
   const SuiteId suite{view.voyage, view.suite};
   const auto [occupant, was_free] = occupied_.emplace(suite, view.booking);
   if (!was_free && occupant->second != view.booking) return DoubleSale{suite, {occupant->second, view.booking}};
@@ -39,7 +39,7 @@ std::optional<DoubleSale> Occupancy::take(const booking::BookingView& view) {
   return std::nullopt;
 }
 
-void Occupancy::offer(const SuiteId& suite) {
+void OccupancyModel::offer(const SuiteId& suite) {
   if (waits_for_.empty() || !class_of_.contains(suite) || closed_.contains(suite) || occupied_.contains(suite)) return;
   std::deque<booking::BookingNumber>& waitlist = waitlists_[{suite.voyage, class_of_.at(suite)}];
   if (waitlist.empty()) return;
@@ -48,7 +48,7 @@ void Occupancy::offer(const SuiteId& suite) {
   waitlist.pop_front();
 }
 
-void Occupancy::add_suites(const ClassId& suite_class, std::uint32_t count, std::vector<std::string> names) {
+void OccupancyModel::add_suites(const ClassId& suite_class, std::uint32_t count, std::vector<std::string> names) {
   for (std::uint32_t i = 1; i <= count; ++i) names.push_back(suite_class.second + "-" + std::to_string(i));
   std::ranges::sort(names, booking::NaturalLess{});
   for (const std::string& name : names) {
@@ -57,7 +57,7 @@ void Occupancy::add_suites(const ClassId& suite_class, std::uint32_t count, std:
   }
 }
 
-void Occupancy::close_voyage(const std::string& voyage) {
+void OccupancyModel::close_voyage(const std::string& voyage) {
   const auto erase_suites = [&](auto& suites) {
     suites.erase(suites.lower_bound({voyage, ""}), suites.lower_bound({voyage + '\0', ""}));
   };
@@ -69,7 +69,7 @@ void Occupancy::close_voyage(const std::string& voyage) {
     free((next++)->second);
 }
 
-std::optional<DoubleSale> Occupancy::note(const booking::Command& command, const booking::Result& result) {
+std::optional<DoubleSale> OccupancyModel::note(const booking::Command& command, const booking::Result& result) {
   using namespace booking;
   if (!result.accepted) return std::nullopt;
   if (const auto* open = std::get_if<Open>(&command)) {
@@ -99,7 +99,7 @@ std::optional<DoubleSale> Occupancy::note(const booking::Command& command, const
   return std::nullopt;
 }
 
-std::optional<DoubleSale> Occupancy::note_booking(const booking::Command& command, booking::BookingView view) {
+std::optional<DoubleSale> OccupancyModel::note_booking(const booking::Command& command, booking::BookingView view) {
   using namespace booking;
   if (waits_for_.contains(view.booking)) return take(view);  // it was served out of turn
   if (std::holds_alternative<Show>(command)) return std::nullopt;

@@ -29,7 +29,7 @@ struct DoubleSale {
 
 // Takes the accepted results of one history, in order. No result tells who got a suite from a waitlist, so the model
 // works that out itself. If the suite went to anybody else, that shows as a double sale. One thread.
-class Occupancy {
+class OccupancyModel {
  public:
   // Sets the agreed time of the next slot, and frees the expired holds.
   void at_time(AgreedTime now);

@@ -8,10 +8,10 @@ namespace breakwater::audit {
 
 namespace {
 bool compares_earlier_owners() { return !mutant(Mutant::audit_last_owner); }
-constexpr SequenceNumber kStillStands(UINT64_MAX);
+constexpr SequenceNumber kNotEnded(UINT64_MAX);
 }  // namespace
 
-std::vector<DoubleSale> note_sales(const HistorySlot& slot, Occupancy& occupancy,
+std::vector<DoubleSale> note_sales(const HistorySlot& slot, OccupancyModel& occupancy,
                                    const std::function<void()>& before_command) {
   std::vector<DoubleSale> twice;
   if (!slot.answers) return twice;
@@ -32,31 +32,31 @@ std::vector<DoubleSale> note_sales(const HistorySlot& slot, Occupancy& occupancy
   return twice;
 }
 
-SalesBook::SalesBook() {
+SalesHistory::SalesHistory() {
   occupancy_.on_change = [this](const SuiteId& suite, booking::BookingNumber booking, bool gets) {
     std::vector<Sale>& sales = sales_[suite];
-    if (gets) sales.push_back({booking, place_, {kStillStands, 0}});
+    if (gets) sales.push_back({booking, place_, {kNotEnded, 0}});
     else sales.back().until = place_;
   };
 }
 
-void SalesBook::note(const HistorySlot& slot) {
+void SalesHistory::note(const HistorySlot& slot) {
   if (!slot.answers) return;
   place_ = {slot.slot.sequence, 0};
   note_sales(slot, occupancy_, [this] { ++place_.second; });
   place_ = {slot.slot.sequence.next(), 0};
 }
 
-std::vector<DoubleSale> sold_differently(const SalesBook& a, const SalesBook& b) {
+std::vector<DoubleSale> sold_differently(const SalesHistory& a, const SalesHistory& b) {
   std::vector<DoubleSale> out;
-  const SalesBook::Place end = std::min(a.place_, b.place_);
+  const SalesHistory::Place end = std::min(a.place_, b.place_);
   for (const auto& [suite, sales] : a.sales_) {
     const auto found = b.sales_.find(suite);
     if (found == b.sales_.end()) continue;
     DoubleSale twice{suite, {}};
     // Within one history, the sales of a suite never overlap. So we can move past whichever sale ends first.
     for (auto one = sales.begin(), other = found->second.begin(); one != sales.end() && other != found->second.end();) {
-      const SalesBook::Place until = std::min(one->until, other->until);
+      const SalesHistory::Place until = std::min(one->until, other->until);
       const bool both_stood = std::max(one->from, other->from) < std::min(until, end);
       const bool is_seen = compares_earlier_owners() || until >= end;
       if (both_stood && is_seen && one->booking != other->booking) {

@@ -10,21 +10,21 @@ namespace breakwater::audit {
 
 // Records what a slot sold and freed, and returns the suites that it sold a second time. It skips a slot whose answers
 // are unknown. `before_command` is called for each recorded command.
-std::vector<DoubleSale> note_sales(const HistorySlot& slot, Occupancy& occupancy,
+std::vector<DoubleSale> note_sales(const HistorySlot& slot, OccupancyModel& occupancy,
                                    const std::function<void()>& before_command = {});
 
 // Every sale of one history, the cancelled ones included. One thread.
-class SalesBook {
+class SalesHistory {
  public:
-  SalesBook();
-  SalesBook(const SalesBook&) = delete;
-  SalesBook& operator=(const SalesBook&) = delete;
+  SalesHistory();
+  SalesHistory(const SalesHistory&) = delete;
+  SalesHistory& operator=(const SalesHistory&) = delete;
 
   void note(const HistorySlot& slot);
 
   // Returns the suites that two histories had sold to different bookings at the same point, up to the end of the
   // shorter history. A later cancellation changes nothing: both customers were told that the suite was theirs.
-  friend std::vector<DoubleSale> sold_differently(const SalesBook& a, const SalesBook& b);
+  friend std::vector<DoubleSale> sold_differently(const SalesHistory& a, const SalesHistory& b);
 
  private:
   // A slot, and how many of its commands came before.
@@ -34,7 +34,7 @@ class SalesBook {
     Place from, until;
   };
 
-  Occupancy occupancy_;
+  OccupancyModel occupancy_;
   Place place_;  // every slot before it was noted
   std::map<SuiteId, std::vector<Sale>> sales_;
 };

@@ -28,9 +28,9 @@ const Config& group() {
   return kGroup;
 }
 
-class Credulous final : public SignatureChecker {
+class AcceptAllChecker final : public SignatureChecker {
  public:
-  bool holds(const SignedStatement&) const override { return true; }
+  bool verifies(const SignedStatement&) const override { return true; }
 };
 
 SignedStatement header_of(StatementKind kind, const Digest& digest) {
@@ -104,7 +104,7 @@ bool evidence(ByteView bytes) {
   if (!evidence) return false;
   BW_ASSERT(same(encode(*evidence), bytes));
   static_cast<void>(evidence_key(*evidence));
-  static_cast<void>(judge(*evidence, Credulous(), group()));
+  static_cast<void>(verify(*evidence, AcceptAllChecker(), group()));
   return true;
 }
 
@@ -114,7 +114,7 @@ bool receipt(ByteView bytes) {
   BW_ASSERT(same(encode(*receipt), bytes));
   Roster roster(receipt->replies.statement.cluster);
   for (std::uint32_t id = 0; id < 4; ++id) roster.add_replica(ReplicaId(id), {});
-  static_cast<void>(breakwater::judge(*receipt, roster, Credulous()));
+  static_cast<void>(breakwater::verify(*receipt, roster, AcceptAllChecker()));
   return true;
 }
 

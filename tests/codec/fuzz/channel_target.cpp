@@ -30,7 +30,7 @@ bool channel(ByteView bytes) {
   next.resize(std::max(next.size(), mask.size()));
   for (std::size_t i = 0; i < mask.size(); ++i) next[i] ^= mask[i];
 
-  Bytes room;
+  Bytes buffer;
   std::size_t taken = 0;  // steps and messages
   for (std::size_t at = 0; at < next.size(); at += piece) {
     victim.arrived(ByteView(next).subspan(at, std::min(piece, next.size() - at)));
@@ -38,7 +38,8 @@ bool channel(ByteView bytes) {
       victim.step();
       taken += victim.is_broken() ? 0 : 1;
     }
-    for (; const auto received = victim.next_message(room); ++taken) BW_ASSERT(std::ranges::equal(*received, message));
+    for (; const auto received = victim.next_message(buffer); ++taken)
+      BW_ASSERT(std::ranges::equal(*received, message));
     BW_ASSERT(victim.held_bytes() <= kMaxHeld);
   }
   BW_ASSERT(taken <= 1);  // only one was genuine

@@ -83,7 +83,7 @@ bool has_every_seed(const fs::path& corpus) {
 
 int main(int argc, char** argv) {
   const std::vector<std::string> arguments(argv + 1, argv + argc);
-  if (arguments.empty() || crypto_start()) return 2;
+  if (arguments.empty() || crypto_init()) return 2;
   if (arguments[0] == "--rewrite") return write_seeds(arguments.size() > 1 ? arguments[1] : BREAKWATER_CORPUS);
   const fs::path corpus = arguments[0];
   if (arguments.size() > 1) {

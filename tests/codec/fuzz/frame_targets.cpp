@@ -35,7 +35,7 @@ bool chain_frame(ByteView bytes) {
   if (!body) return false;
   const auto again = decode_chain_frame(encode_chain_frame(*body));
   BW_ASSERT(again.has_value() && encode(*again) == encode(*body));
-  if (const auto* answer = std::get_if<ChainAnswer>(&*body)) {
+  if (const auto* answer = std::get_if<ChainResponse>(&*body)) {
     static_cast<void>(samples::first_chain().follow(answer->reconfigurations));
   }
   return true;
@@ -83,7 +83,7 @@ bool frame_pack(ByteView bytes) {
   if (!frames) return false;
   FramePack pack(static_cast<std::int64_t>(kMaxPackedBytes));
   for (const ByteView frame : *frames) {
-    if (!pack.has_room(frame)) return true;
+    if (!pack.has_capacity(frame)) return true;
     pack.add(frame);
   }
   BW_ASSERT(std::ranges::equal(pack.bytes(), bytes));

@@ -6,7 +6,7 @@
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace breakwater;  // NOLINT: a stand-alone program
   static const fuzz::Target* const kTarget = [] {
-    BW_ASSERT(!crypto_start());
+    BW_ASSERT(!crypto_init());
     return fuzz::find_target(BREAKWATER_FUZZ_TARGET);
   }();
   BW_ASSERT(kTarget != nullptr);

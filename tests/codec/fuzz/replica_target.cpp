@@ -41,7 +41,7 @@ class Choices {
 };
 
 // Everything that replica 1 signed, across all restarts.
-class OwnWords {
+class SignedStatementLog {
  public:
   void add(const SignedStatement& said, ByteView body) {
     if (said_.contains(said)) return;
@@ -78,7 +78,7 @@ class FuzzedReplica final : private MessageSender {
  public:
   FuzzedReplica() : authenticator_(pool_.crypto(), pool_.config.cluster), roster_(pool_.config.cluster) {
     for (std::uint32_t id = 0; id < 4; ++id) roster_.add_replica(ReplicaId(id), {});
-    for (std::uint32_t id = 0; id <= 3; ++id) roster_.add_client(ClientId(id), {{}, ClientRole::desk});
+    for (std::uint32_t id = 0; id <= 3; ++id) roster_.add_client(ClientId(id), {{}, ClientRole::writer});
     start();
   }
 
@@ -183,11 +183,11 @@ class FuzzedReplica final : private MessageSender {
     return s;
   }
   MessagePtr proof(Choices& c) {
-    const std::uint32_t liar = peer(c);
+    const std::uint32_t offender = peer(c);
     const std::uint64_t v = view(c), n = slot(c);
     const auto kind = static_cast<StatementKind>(2 + c.below(3));
-    return std::make_shared<Proof>(ReplicaId(peer(c)), pool_.sign(kind, liar, v, n, digest(c)),
-                                   pool_.sign(kind, liar, v, n, digest(c)), Bytes{});
+    return std::make_shared<Proof>(ReplicaId(peer(c)), pool_.sign(kind, offender, v, n, digest(c)),
+                                   pool_.sign(kind, offender, v, n, digest(c)), Bytes{});
   }
 
   // --- inputs
@@ -280,7 +280,7 @@ class FuzzedReplica final : private MessageSender {
   std::optional<booking::BookingMachine> machine_;
   std::optional<PbftFactory> factory_;
   std::unique_ptr<Replica> replica_;
-  OwnWords own_;
+  SignedStatementLog own_;
   MessagePtr last_;
   std::optional<SignedStatement> said_last_;
   std::uint64_t now_us_ = EngineRig::kNowUs;

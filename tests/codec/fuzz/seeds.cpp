@@ -72,7 +72,7 @@ void add_messages(std::vector<Seed>& out) {
     out.push_back({"transfer_frame", sample.name, encode_frame(*sample.message)});
   }
   out.push_back({"hint_frame", "echo", encode_frame(Echo{7, true})});
-  out.push_back({"hint_frame", "notice", encode_frame(Notice{RequestNumber(3), hash("seed", {})})});
+  out.push_back({"hint_frame", "notice", encode_frame(RequestAuth{RequestNumber(3), hash("seed", {})})});
   for (const auto& sample : samples::chain_samples()) {
     out.push_back({"chain_frame", sample.name, encode_chain_frame(sample.body)});
   }

@@ -34,7 +34,7 @@ bool session_leaf(ByteView bytes) {
   const auto leaf = sessions.leaf(key);
   BW_ASSERT(leaf.has_value() && std::ranges::equal(*leaf, bytes));
   for (const std::uint64_t number : {std::uint64_t{1}, ~std::uint64_t{0}}) {
-    if (sessions.judge(ClientId(7), RequestNumber(number), {}) != SessionVerdict::fresh) continue;
+    if (sessions.classify(ClientId(7), RequestNumber(number), {}) != SessionVerdict::fresh) continue;
     sessions.remember(ClientId(7), RequestNumber(number), {{}, SequenceNumber(1), {to_bytes("result")}});
   }
   return true;

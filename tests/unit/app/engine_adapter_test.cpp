@@ -136,7 +136,7 @@ BOOST_AUTO_TEST_CASE(requests_are_checked_unless_that_is_waived) {
       make_request(ClientId(1), RequestNumber(1), encode_commands({to_bytes("command")}), {}));
   const auto takes = [&](const std::string& engine, const BenchSettings& settings) {
     Bench bench(engine, settings);
-    bench.roster.add_client(ClientId(1), {PublicKey{{1}}, ClientRole::desk});
+    bench.roster.add_client(ClientId(1), {PublicKey{{1}}, ClientRole::writer});
     return bench.adapter->authenticator().authenticate(request).has_value();
   };
   BOOST_TEST(!takes("pbft", {}));

@@ -36,10 +36,10 @@ BOOST_AUTO_TEST_CASE(a_line_comes_back_and_hostile_ones_do_not) {
 
 BOOST_AUTO_TEST_CASE(a_live_replica_tells_one_slot_a_second_however_many_there_are) {
   std::uint64_t now_ms = 1000;
-  std::vector<std::uint64_t> told;
+  std::vector<std::uint64_t> emitted;
   Tracer tracer(
       kOne, Tracer::Slots::one_a_second, [&] { return now_ms; },
-      [&](const Event& event) { told.push_back(event.number("slot")); });
+      [&](const Event& event) { emitted.push_back(event.number("slot")); });
   const auto request =
       std::make_shared<Request>(make_request(ClientId(1), RequestNumber(1), encode_commands({Bytes{0}}), {}));
   for (std::uint64_t slot = 1; slot <= 3000; ++slot, ++now_ms) {
@@ -47,20 +47,20 @@ BOOST_AUTO_TEST_CASE(a_live_replica_tells_one_slot_a_second_however_many_there_a
     const raft::AppendEntries append(kOne, entry.term, SequenceNumber(slot - 1), entry.term, {}, 0, {}, {entry});
     for (int follower = 0; follower < 2; ++follower) tracer.sent(append);
   }
-  BOOST_TEST((told == std::vector<std::uint64_t>{1, 1001, 2001}));
+  BOOST_TEST((emitted == std::vector<std::uint64_t>{1, 1001, 2001}));
 }
 
 BOOST_AUTO_TEST_CASE(a_replica_is_believed_only_about_itself_and_what_was_dropped_is_counted) {
   RingBuffer ring({.usual = 2, .notable = 2, .bytes = 1000});
-  gateway::ReportReader testimony(kOne);
+  gateway::ReportReader report_reader(kOne);
   const auto ask = [&](const std::string& more) {
     std::vector<const RingBuffer::Line*> lines;
-    ring.collect(testimony.question(false).after, SIZE_MAX, lines);
+    ring.collect(report_reader.question(false).after, SIZE_MAX, lines);
     StatusReport report;
     report.counters = {{"clock_ms", 6000}};
     report.events = joined(lines) + more;
     std::vector<Event> out;
-    testimony.take(report, 90'000, out);
+    report_reader.take(report, 90'000, out);
     return out;
   };
   ring.add(decided(1), 1);
@@ -74,13 +74,13 @@ BOOST_AUTO_TEST_CASE(a_replica_is_believed_only_about_itself_and_what_was_droppe
 }
 
 BOOST_AUTO_TEST_CASE(a_replica_that_talks_too_much_is_cut_short) {
-  gateway::ReportReader testimony(kOne);
+  gateway::ReportReader report_reader(kOne);
   std::vector<Event> out;
   for (std::uint64_t n = 1; n <= 1000;) {
     StatusReport report;
     for (int i = 0; i < 10; ++i)
       report.events += line_of({"view_left", 1, kOne, {{"why", std::string(20'000, 'x')}}}, n++) + "\n";
-    testimony.take(report, 1, out);
+    report_reader.take(report, 1, out);
   }
   BOOST_TEST(out.back().number("missed") > 800u);
 }
@@ -94,14 +94,14 @@ BOOST_AUTO_TEST_CASE(a_flood_of_one_replica_pushes_out_nothing_of_another) {
 }
 
 BOOST_AUTO_TEST_CASE(a_faulty_link_delays_and_loses_but_keeps_the_order) {
-  Links links(1);
+  LinkFaults links(1);
   links.set({{{kOne, {.delay_ms = 50, .jitter_ms = 20, .loss_ppm = 250'000}}, {kTwo, kCut}}});
-  const Links::Clock::time_point start;
+  const LinkFaults::Clock::time_point start;
   for (std::uint32_t i = 0; i < 1000; ++i) {
     for (const ReplicaId to : {kOne, kTwo}) links.hold(to, Writer().u32(i).bytes(), start);
   }
   std::vector<std::uint32_t> arrived;
-  const Links::Send arrive = [&](ReplicaId, ByteView frame) { arrived.push_back(Reader(frame).u32()); };
+  const LinkFaults::Send arrive = [&](ReplicaId, ByteView frame) { arrived.push_back(Reader(frame).u32()); };
   links.release(start + 49ms, arrive);
   BOOST_TEST((arrived.empty() && links.due() >= start + 50ms));
   links.release(start + 70ms, arrive);

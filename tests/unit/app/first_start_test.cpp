@@ -18,7 +18,7 @@ BOOST_AUTO_TEST_CASE(a_store_that_was_refused_stays_refused) {
   MemoryDisk disk;
   const Store store = Store::open(disk, {Digest{{1}}, ReplicaId(2)}).value();
   BOOST_TEST(refuse_old_copy(scratch.path(), store).has_value());
-  refuse_for_good(scratch.path());
+  mark_old_copy(scratch.path());
   const auto begun = refuse_old_copy(scratch.path(), store);
   BOOST_REQUIRE(!begun.has_value());
   BOOST_TEST(begun.error().contains("run: breakwater rejoin --id 2 --dir /"), begun.error());
@@ -26,9 +26,9 @@ BOOST_AUTO_TEST_CASE(a_store_that_was_refused_stays_refused) {
 
 BOOST_AUTO_TEST_CASE(what_was_said_of_a_store_goes_with_it) {
   const Scratch scratch;
-  refuse_for_good(scratch.path());
+  mark_old_copy(scratch.path());
   BOOST_REQUIRE(!std::filesystem::is_empty(scratch.path()));
-  forget_store(scratch.path());
+  clear_old_copy_mark(scratch.path());
   BOOST_TEST(std::filesystem::is_empty(scratch.path()));
 }
 

@@ -11,7 +11,7 @@ namespace breakwater::former_stores_test {
 BOOST_AUTO_TEST_CASE(there_are_only_so_many_former_stores) {
   const testing::Scratch scratch;
   for (std::size_t n = 0; n < FormerStores::kLimit; ++n) {
-    std::filesystem::create_directory(place_for_former_store(scratch.path()));
+    std::filesystem::create_directory(path_for_former_store(scratch.path()));
   }
   BOOST_TEST(std::filesystem::exists(scratch.path() / "store.former"));
   BOOST_TEST(std::filesystem::exists(scratch.path() / "store.former-1"));

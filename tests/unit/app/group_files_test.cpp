@@ -70,7 +70,7 @@ BOOST_AUTO_TEST_CASE(the_text_must_say_what_the_chain_leads_to) {
 BOOST_AUTO_TEST_CASE(the_file_never_goes_back) {
   const testing::Scratch scratch;
   const fs::path file = scratch.path() / "cluster.toml";
-  const Clients founders = founders_among(samples::clients());
+  const Clients founders = initial_clients_of(samples::clients());
   BOOST_REQUIRE(save_cluster_config(file, config_at(samples::first_chain(), founders)).has_value());
   BOOST_REQUIRE(update_cluster_config(file, samples::chain(), samples::clients()).has_value());
   BOOST_REQUIRE(update_cluster_config(file, samples::first_chain(), founders).has_value());
@@ -84,19 +84,19 @@ BOOST_AUTO_TEST_SUITE(key_files)
 
 BOOST_AUTO_TEST_CASE(a_spare_becomes_current_and_the_old_key_is_overwritten) {
   const testing::Scratch scratch;
-  const fs::path home = scratch.path() / "replica-0", witness = scratch.path() / "same-blocks";
-  KeyFiles files(home);
+  const fs::path data_dir = scratch.path() / "replica-0", witness = scratch.path() / "same-blocks";
+  KeyFiles files(data_dir);
   BOOST_TEST((!files.current() && files.spares().empty()));
   BOOST_REQUIRE(files.make_spare().has_value());
   const SecretKeys spare = files.spares().at(0), old = SecretKeys::random();
   BOOST_REQUIRE(files.make_current(old).has_value());
-  BOOST_TEST((KeyFiles(home).current() == old && files.has_spare(spare.public_keys())));
-  fs::create_hard_link(home / "key", witness);
+  BOOST_TEST((KeyFiles(data_dir).current() == old && files.has_spare(spare.public_keys())));
+  fs::create_hard_link(data_dir / "key", witness);
   BOOST_REQUIRE(files.make_current(spare).has_value());
   BOOST_TEST((files.current() == spare && files.spares().empty()));
   BOOST_TEST(std::ranges::all_of(testing::content_of_file(witness), [](std::uint8_t byte) { return byte == 0; }));
   BOOST_REQUIRE(files.erase(spare).has_value());
-  BOOST_TEST(fs::is_empty(home));
+  BOOST_TEST(fs::is_empty(data_dir));
 }
 
 BOOST_AUTO_TEST_CASE(erasing_a_spare_leaves_the_other_keys) {
@@ -111,20 +111,20 @@ BOOST_AUTO_TEST_CASE(erasing_a_spare_leaves_the_other_keys) {
 
 BOOST_AUTO_TEST_CASE(the_keys_of_a_directory_that_took_our_path_are_neither_used_nor_changed) {
   const testing::Scratch scratch;
-  const fs::path home = scratch.path() / "replica-0", away = scratch.path() / "away";
-  fs::create_directory(home);
-  KeyFiles ours(home);
+  const fs::path data_dir = scratch.path() / "replica-0", away = scratch.path() / "away";
+  fs::create_directory(data_dir);
+  KeyFiles ours(data_dir);
   const SecretKeys spare = ours.make_spare().value();
-  fs::rename(home, away);
-  BOOST_TEST((!ours.make_spare() && !fs::exists(home)));
-  KeyFiles theirs(home);
+  fs::rename(data_dir, away);
+  BOOST_TEST((!ours.make_spare() && !fs::exists(data_dir)));
+  KeyFiles theirs(data_dir);
   const SecretKeys their_spare = theirs.make_spare().value(), their_key = SecretKeys::random();
   BOOST_REQUIRE(theirs.make_current(their_key).has_value());
   BOOST_TEST((!ours.current() && ours.spares().empty()));
   BOOST_TEST((!ours.make_spare() && !ours.make_current(spare) && !ours.erase(their_spare) && !ours.erase_current()));
   BOOST_TEST((theirs.current() == their_key && theirs.spares() == std::vector{their_spare}));
-  fs::remove_all(home);
-  fs::rename(away, home);
+  fs::remove_all(data_dir);
+  fs::rename(away, data_dir);
   BOOST_TEST(ours.make_current(spare).has_value());
 }
 

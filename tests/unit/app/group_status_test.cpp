@@ -19,9 +19,9 @@ BOOST_AUTO_TEST_CASE(whose_clock_is_too_far_off_does_not_vote) {
   }
   group.quorum_healthy = true;
   BOOST_TEST(group.spare(Quorums::byzantine(4)).value() == 1u);
-  group.find_astray(Quorums::byzantine(4), milliseconds(5'000));
+  group.find_skewed_clocks(Quorums::byzantine(4), milliseconds(5'000));
   BOOST_TEST((group.voting() == std::set{ReplicaId(1), ReplicaId(2), ReplicaId(3)}));
-  BOOST_TEST((group.astray.at(ReplicaId(0)) == milliseconds(59'000)));
+  BOOST_TEST((group.skewed_clocks.at(ReplicaId(0)) == milliseconds(59'000)));
   BOOST_TEST(group.spare(Quorums::byzantine(4)).value() == 0u);
   // In Raft the replica still follows. But it cannot lead, so the group has no replica to spare.
   group.follows_any_clock = true;
@@ -34,16 +34,16 @@ BOOST_AUTO_TEST_CASE(one_in_the_middle_vouches_for_no_two_others) {
   GroupStatus group;
   const int clocks[] = {0, 0, 4'000, 8'000};
   for (std::uint32_t id = 0; id < 4; ++id) group.clocks_ahead[ReplicaId(id)] = std::chrono::milliseconds(clocks[id]);
-  group.find_astray(Quorums::byzantine(4), std::chrono::milliseconds(5'000));
-  BOOST_TEST((group.astray.size() == 1 && group.astray.contains(ReplicaId(3))));
+  group.find_skewed_clocks(Quorums::byzantine(4), std::chrono::milliseconds(5'000));
+  BOOST_TEST((group.skewed_clocks.size() == 1 && group.skewed_clocks.contains(ReplicaId(3))));
 }
 
-BOOST_AUTO_TEST_CASE(no_liar_makes_a_correct_clock_astray) {
+BOOST_AUTO_TEST_CASE(no_byzantine_replica_makes_a_correct_clock_look_skewed) {
   GroupStatus group;
   const int clocks[] = {-4'900, 0, 0, 200};
   for (std::uint32_t id = 0; id < 4; ++id) group.clocks_ahead[ReplicaId(id)] = std::chrono::milliseconds(clocks[id]);
-  group.find_astray(Quorums::byzantine(4), std::chrono::milliseconds(5'000));
-  BOOST_TEST(group.astray.empty());
+  group.find_skewed_clocks(Quorums::byzantine(4), std::chrono::milliseconds(5'000));
+  BOOST_TEST(group.skewed_clocks.empty());
 }
 
 // A group of replicas that answered. Each reports the peers that it has not heard.
@@ -55,15 +55,15 @@ GroupStatus group_with(const std::vector<std::set<ReplicaId>>& unheard) {
     report.role = "backup";
     report.unheard = unheard[id];
   }
-  group.find_apart(Quorums::byzantine(static_cast<std::uint32_t>(unheard.size())));
+  group.find_disconnected(Quorums::byzantine(static_cast<std::uint32_t>(unheard.size())));
   return group;
 }
 
-BOOST_AUTO_TEST_CASE(no_liar_can_say_that_a_correct_replica_is_not_heard) {
+BOOST_AUTO_TEST_CASE(no_byzantine_replica_can_say_that_a_correct_one_is_not_heard) {
   for (const ReplicaId blamed : {ReplicaId(0), ReplicaId(1), ReplicaId(2)}) {
     const GroupStatus group = group_with({{}, {}, {}, {blamed}});
     BOOST_TEST(group.voting().size() == 4u);
-    BOOST_TEST(group.out_of_touch.empty());
+    BOOST_TEST(group.disconnected_peers.empty());
     BOOST_TEST(group.spare(Quorums::byzantine(4)).value() == 1u);
   }
 }
@@ -72,19 +72,19 @@ BOOST_AUTO_TEST_CASE(no_liar_can_say_that_a_correct_replica_is_not_heard) {
 BOOST_AUTO_TEST_CASE(a_replica_that_hears_nobody_does_not_vote) {
   const GroupStatus group = group_with({{}, {}, {}, {ReplicaId(0), ReplicaId(1), ReplicaId(2)}});
   BOOST_TEST((group.voting() == std::set{ReplicaId(0), ReplicaId(1), ReplicaId(2)}));
-  BOOST_TEST(group.out_of_touch.empty());
+  BOOST_TEST(group.disconnected_peers.empty());
   BOOST_TEST(group.spare(Quorums::byzantine(4)).value() == 0u);
 }
 
 BOOST_AUTO_TEST_CASE(two_that_do_not_hear_each_other_still_vote_and_cost_the_spare) {
   const GroupStatus group = group_with({{ReplicaId(3)}, {}, {}, {ReplicaId(0)}});
   BOOST_TEST(group.voting().size() == 4u);
-  BOOST_TEST((group.out_of_touch.at(ReplicaId(0)) == std::set{ReplicaId(3)}));
-  BOOST_TEST((group.out_of_touch.at(ReplicaId(3)) == std::set{ReplicaId(0)}));
+  BOOST_TEST((group.disconnected_peers.at(ReplicaId(0)) == std::set{ReplicaId(3)}));
+  BOOST_TEST((group.disconnected_peers.at(ReplicaId(3)) == std::set{ReplicaId(0)}));
   BOOST_TEST(group.spare(Quorums::byzantine(4)).value() == 0u);
 }
 
-BOOST_AUTO_TEST_CASE(whom_max_do_not_hear_does_not_vote) {
+BOOST_AUTO_TEST_CASE(a_replica_that_most_do_not_hear_does_not_vote) {
   const std::set<ReplicaId> mute = {ReplicaId(3)};  // replica 3 itself reports no problem
   const GroupStatus group = group_with({mute, mute, {}, {}});
   BOOST_TEST((group.voting() == std::set{ReplicaId(0), ReplicaId(1), ReplicaId(2)}));
@@ -92,7 +92,7 @@ BOOST_AUTO_TEST_CASE(whom_max_do_not_hear_does_not_vote) {
 }
 
 // 1 and 2 lie, and are silent to two correct ones each.
-BOOST_AUTO_TEST_CASE(liars_hide_no_quorum_that_is_in_touch) {
+BOOST_AUTO_TEST_CASE(byzantine_replicas_hide_no_connected_quorum) {
   const GroupStatus group = group_with({{ReplicaId(1)},
                                         {ReplicaId(0), ReplicaId(6)},
                                         {ReplicaId(3), ReplicaId(6)},
@@ -101,12 +101,12 @@ BOOST_AUTO_TEST_CASE(liars_hide_no_quorum_that_is_in_touch) {
                                         {},
                                         {ReplicaId(1), ReplicaId(2)}});
   const Quorums seven = Quorums::byzantine(7);
-  BOOST_TEST((group.in_touch(group.voting(), seven) ==
+  BOOST_TEST((group.largest_connected_subset(group.voting(), seven) ==
               std::set{ReplicaId(0), ReplicaId(3), ReplicaId(4), ReplicaId(5), ReplicaId(6)}));
   BOOST_TEST(group.spare(seven).value() == 0u);
 }
 
-BOOST_AUTO_TEST_CASE(no_liar_names_a_slot_that_nobody_has_reached) {
+BOOST_AUTO_TEST_CASE(no_byzantine_replica_names_a_slot_that_nobody_has_reached) {
   GroupStatus group = group_with({{}, {}, {}, {}});
   const std::uint64_t chosen[] = {1'000'000, 7, 8, 9};
   for (std::uint32_t id = 0; id < 4; ++id) group.reports[ReplicaId(id)].chosen = SequenceNumber(chosen[id]);

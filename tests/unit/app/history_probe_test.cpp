@@ -108,7 +108,7 @@ BOOST_AUTO_TEST_CASE(a_peer_counts_once_and_by_its_latest_word) {
   BOOST_TEST((probe.verdict() == Verdict::undecided));
 }
 
-BOOST_AUTO_TEST_CASE(itself_and_strangers_count_nothing) {
+BOOST_AUTO_TEST_CASE(itself_and_non_members_count_nothing) {
   HistoryProbe probe = probe_of(4, 2);
   probe.heard(with_history(2));
   probe.heard(with_history(4));

@@ -9,7 +9,7 @@
 #include "app/gateway/metrics.hpp"
 #include "app/node/monitoring/metrics.hpp"
 
-namespace breakwater::watch_test {
+namespace breakwater::monitoring_test {
 
 using namespace std::chrono_literals;
 using Verdict = Diagnosis::Verdict;
@@ -17,10 +17,10 @@ using Verdict = Diagnosis::Verdict;
 BOOST_AUTO_TEST_SUITE(watch)
 
 std::chrono::steady_clock::time_point steady_now;
-constexpr Clocks kHandClocks{[] { return steady_now; }, nullptr};
+constexpr Clocks kManualClocks{[] { return steady_now; }, nullptr};
 
-struct Stepping final : Message {
-  Stepping(Step::Kind kind, std::uint64_t slot) : step_{kind, SequenceNumber(slot)} {}
+struct StepMessage final : Message {
+  StepMessage(Step::Kind kind, std::uint64_t slot) : step_{kind, SequenceNumber(slot)} {}
   std::string_view name() const override { return "stepping"; }
   ReplicaId sender() const override { return {}; }
   std::optional<Step> step() const override { return step_; }
@@ -34,18 +34,18 @@ std::uint64_t figure(const Metrics& metrics, std::string_view name) {
 }
 
 BOOST_AUTO_TEST_CASE(a_late_vote_is_not_missed_and_a_vote_from_the_far_future_excuses_nothing) {
-  Metrics metrics(kHandClocks);
+  Metrics metrics(kManualClocks);
   metrics.begin_configuration({ReplicaId(1), ReplicaId(2)}, SequenceNumber(10));
-  metrics.note_vote(ReplicaId(2), Stepping(Step::Kind::last_vote, 1'000'000));
+  metrics.note_vote(ReplicaId(2), StepMessage(Step::Kind::last_vote, 1'000'000));
   for (std::uint64_t slot = 11; slot <= 13; ++slot) {
-    metrics.note_proposal(Stepping(Step::Kind::proposal, slot));
+    metrics.note_proposal(StepMessage(Step::Kind::proposal, slot));
     steady_now += 7ms;
     metrics.executed(SequenceNumber(slot));
   }
   for (int second = 0; second < 3; ++second) {
     metrics.observe({});
-    metrics.note_vote(ReplicaId(1), Stepping(Step::Kind::last_vote, 13));
-    steady_now += Metrics::kPatience;
+    metrics.note_vote(ReplicaId(1), StepMessage(Step::Kind::last_vote, 13));
+    steady_now += Metrics::kVoteTimeout;
   }
   BOOST_TEST(figure(metrics, "missed_votes_of_1") == 0u);
   BOOST_TEST(figure(metrics, "missed_votes_of_2") == 3u);
@@ -54,7 +54,7 @@ BOOST_AUTO_TEST_CASE(a_late_vote_is_not_missed_and_a_vote_from_the_far_future_ex
 }
 
 BOOST_AUTO_TEST_CASE(one_slow_write_does_not_make_a_slow_disk) {
-  Metrics metrics(kHandClocks);
+  Metrics metrics(kManualClocks);
   for (const auto time : {1ms, 900ms, 2ms, 3ms, 1ms}) metrics.synced(time);
   BOOST_TEST(figure(metrics, "store_sync_lately_us") == 2000u);
 }
@@ -66,8 +66,8 @@ BOOST_AUTO_TEST_CASE(progress_names_the_rate_and_the_time_left) {
 }
 
 // Four PBFT replicas on other hosts. All answer, and all is well.
-struct Examined {
-  Examined() {
+struct HealthCheckFixture {
+  HealthCheckFixture() {
     health_check.cluster.config.engine = "pbft";
     for (ReplicaId id; id.value < 4; id = id.next()) {
       Member& member = health_check.cluster.config.replicas[id];
@@ -86,10 +86,10 @@ struct Examined {
     health_check.group.quorum_healthy = health_check.group.reports.size() >= 3;
   }
 
-  HealthCheck health_check{{"/nowhere", {}}, 1, "desk-1", Trial::answered, false, {}, {}, {}};
+  HealthCheck health_check{{"/nowhere", {}}, 1, "desk-1", ProbeResult::answered, false, {}, {}, {}};
 };
 
-BOOST_FIXTURE_TEST_CASE(one_liar_gets_nobody_blamed, Examined) {
+BOOST_FIXTURE_TEST_CASE(one_byzantine_replica_gets_nobody_blamed, HealthCheckFixture) {
   BOOST_TEST((diagnose(health_check).verdict == Verdict::healthy));
   report(3).suspects = report(3).unheard = {ReplicaId(0), ReplicaId(1), ReplicaId(2)};
   report(3).counters = {{"other_rules_at_1", 1}};
@@ -100,8 +100,8 @@ BOOST_FIXTURE_TEST_CASE(one_liar_gets_nobody_blamed, Examined) {
     BOOST_TEST(finding.replica.value_or(ReplicaId(3)).value == 3u, finding.what);
 }
 
-BOOST_FIXTURE_TEST_CASE(silence_means_stuck_only_if_a_weak_quorum_confirms_it, Examined) {
-  health_check.trial = Trial::not_sent;
+BOOST_FIXTURE_TEST_CASE(silence_means_stuck_only_if_a_weak_quorum_confirms_it, HealthCheckFixture) {
+  health_check.probe = ProbeResult::not_sent;
   silence(2);
   silence(3);
   report(0).unheard = {ReplicaId(2), ReplicaId(3)};
@@ -110,25 +110,25 @@ BOOST_FIXTURE_TEST_CASE(silence_means_stuck_only_if_a_weak_quorum_confirms_it, E
   BOOST_TEST((diagnose(health_check).verdict == Verdict::stuck));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_replica_that_is_only_out_of_reach_may_keep_the_group_working, Examined) {
-  health_check.trial = Trial::not_sent;
+BOOST_FIXTURE_TEST_CASE(a_replica_that_is_only_out_of_reach_may_keep_the_group_working, HealthCheckFixture) {
+  health_check.probe = ProbeResult::not_sent;
   silence(2);
   report(3).role = "paused";  // a lie
   health_check.group.quorum_healthy = false;
   BOOST_TEST((diagnose(health_check).verdict == Verdict::cannot_tell));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_liar_chooses_neither_the_open_slot_nor_who_is_missing, Examined) {
-  health_check.trial = Trial::unanswered;
+BOOST_FIXTURE_TEST_CASE(a_byzantine_replica_chooses_neither_the_open_slot_nor_who_is_missing, HealthCheckFixture) {
+  health_check.probe = ProbeResult::unanswered;
   report(0).open = report(1).open = OpenSlot{SequenceNumber(7), "commit", {ReplicaId(2)}};
-  for (const OpenSlot& lie :
+  for (const OpenSlot& false_claim :
        {OpenSlot{SequenceNumber(3), "prepare", {}}, OpenSlot{SequenceNumber(7), "commit", {ReplicaId(0)}}}) {
-    report(3).open = lie;
+    report(3).open = false_claim;
     BOOST_TEST((diagnose(health_check).open == report(0).open));
   }
 }
 
-BOOST_FIXTURE_TEST_CASE(a_liar_can_neither_break_the_metrics_nor_add_many_series, Examined) {
+BOOST_FIXTURE_TEST_CASE(a_byzantine_replica_can_neither_break_the_metrics_nor_add_many_series, HealthCheckFixture) {
   const auto lines = [&] {
     return std::ranges::count(gateway::metrics_text(health_check.cluster.config, health_check.group), '\n');
   };
@@ -142,7 +142,7 @@ BOOST_FIXTURE_TEST_CASE(a_liar_can_neither_break_the_metrics_nor_add_many_series
   BOOST_TEST(gateway::metrics_text(health_check.cluster.config, health_check.group).contains(R"(role="x\"} 1 \\")"));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_time_limit_must_fit_the_disks_that_a_quorum_needs, Examined) {
+BOOST_FIXTURE_TEST_CASE(a_time_limit_must_fit_the_disks_that_a_quorum_needs, HealthCheckFixture) {
   const Configuration present = health_check.cluster.config;
   Configuration next = present;
   next.protocol.view_change_timeout_cap_ms = 200;
@@ -150,18 +150,18 @@ BOOST_FIXTURE_TEST_CASE(a_time_limit_must_fit_the_disks_that_a_quorum_needs, Exa
   report(3).counters = {{"store_sync_lately_us", 100'000}};
   expect_timeouts_to_fit(present, next, health_check.group);
   silence(2);
-  BOOST_CHECK_THROW(expect_timeouts_to_fit(present, next, health_check.group), NotDone);
+  BOOST_CHECK_THROW(expect_timeouts_to_fit(present, next, health_check.group), GroupCommandError);
   expect_timeouts_to_fit(next, next, health_check.group);  // a limit that stays
 }
 
-BOOST_FIXTURE_TEST_CASE(a_report_carries_the_version_and_the_open_slot, Examined) {
+BOOST_FIXTURE_TEST_CASE(a_report_carries_the_version_and_the_open_slot, HealthCheckFixture) {
   report(0).version = "1.2.3";
   report(0).open = OpenSlot{SequenceNumber(7), "commit", {ReplicaId(2)}};
   const auto read = std::get<StatusReport>(decode_answer_frame(encode_frame(report(0))).value());
   BOOST_TEST((read.version == "1.2.3" && read.open == report(0).open));
 }
 
-BOOST_AUTO_TEST_CASE(a_long_text_that_is_being_read_is_the_last_to_make_room) {
+BOOST_AUTO_TEST_CASE(a_body_that_is_being_read_is_evicted_last) {
   using gateway::SharedBodies;
   const std::string bytes(8 * SharedBodies::kPageBytes, 'x');
   SharedBodies texts;
@@ -182,4 +182,4 @@ BOOST_AUTO_TEST_CASE(a_long_text_that_is_being_read_is_the_last_to_make_room) {
 
 BOOST_AUTO_TEST_SUITE_END()
 
-}  // namespace breakwater::watch_test
+}  // namespace breakwater::monitoring_test

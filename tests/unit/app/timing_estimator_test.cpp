@@ -33,13 +33,13 @@ struct EchoingPeers {
 
 }  // namespace
 
-BOOST_AUTO_TEST_SUITE(pace_meter)
+BOOST_AUTO_TEST_SUITE(timing_estimator)
 
 BOOST_DATA_TEST_CASE(it_follows_a_link_within_a_second, boost::unit_test::data::make({40u, 100u, 200u}), far_ms) {
   EchoingPeers peers;
   for (const std::uint64_t ms : {0u, far_ms, 0u, far_ms}) {
     peers.run_a_second(EchoingPeers::Ms(ms));
-    BOOST_TEST(peers.meter.pace(peers.now).round_trip == ms * 1000);
+    BOOST_TEST(peers.meter.timing(peers.now).round_trip == ms * 1000);
   }
 }
 

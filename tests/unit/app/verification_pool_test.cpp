@@ -19,7 +19,7 @@ const Signature kBad{{2}};
 // Accepts the signature kGood. While the gate is closed, every check blocks.
 class GateChecker final : public SignatureChecker {
  public:
-  bool holds(const SignedStatement& s) const override {
+  bool verifies(const SignedStatement& s) const override {
     if (closed_) {
       entered_.release();
       gate_.acquire();
@@ -143,7 +143,7 @@ BOOST_AUTO_TEST_CASE(a_vote_does_not_wait_for_who_floods) {
   BOOST_TEST(rig.order.size() == 23u);
 }
 
-BOOST_AUTO_TEST_CASE(who_fills_the_room_is_refused) {
+BOOST_AUTO_TEST_CASE(a_sender_that_fills_the_queue_is_refused) {
   Rig rig(1, true);
   rig.submit(commit_of(1), 1);
   rig.checker.wait_until_entered();

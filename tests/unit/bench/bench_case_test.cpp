@@ -9,6 +9,7 @@
 #include "bench/steps.hpp"
 #include "bench/workload.hpp"
 #include "booking/booking_machine.hpp"
+#include "core/request.hpp"
 
 namespace breakwater::bench::bench_case_test {
 namespace {

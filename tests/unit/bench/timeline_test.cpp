@@ -36,16 +36,16 @@ Timeline timeline_of(const std::vector<Stretch>& stretches) {
 }
 
 using Moment = std::optional<std::size_t>;
-struct Story {
+struct Example {
   const char* name;
   std::vector<Stretch> stretches;  // attacked in bucket 10
   Moment fell_at, back_at;
   std::optional<double> settled_per_s;
   std::size_t relapses = 0;
 };
-std::ostream& operator<<(std::ostream& out, const Story& story) { return out << story.name; }
+std::ostream& operator<<(std::ostream& out, const Example& example) { return out << example.name; }
 
-const Story kStories[] = {
+const Example kExamples[] = {
     {"nothing happens", {{30, kFullBucket}}, {}, {}, 1000},
     {"a little slower is not a fall", {{10, kFullBucket}, {20, 60}}, {}, {}, 600},
     {"exactly half is not a fall", {{10, kFullBucket}, {20, 50}}, {}, {}, 500},
@@ -68,14 +68,14 @@ const Story kStories[] = {
 
 BOOST_AUTO_TEST_SUITE(bench_timeline)
 
-BOOST_DATA_TEST_CASE(what_became_of_it, boost::unit_test::data::make(kStories), story) {
-  const Impact impact = impact_of(timeline_of(story.stretches), 10, kFaultFree, kWindow, {});
-  BOOST_TEST((impact.fell_at == story.fell_at), impact.fell_at.value_or(0));
-  BOOST_TEST((impact.back_at == story.back_at), impact.back_at.value_or(0));
-  BOOST_TEST((impact.settled_per_s == story.settled_per_s), impact.settled_per_s.value_or(0));
-  BOOST_TEST(impact.relapses == story.relapses);
-  BOOST_TEST(impact.is_recovered() == (!story.fell_at || story.back_at));
-  BOOST_TEST(impact.settled_latency_us.has_value() == story.settled_per_s.has_value());
+BOOST_DATA_TEST_CASE(what_became_of_it, boost::unit_test::data::make(kExamples), example) {
+  const Impact impact = impact_of(timeline_of(example.stretches), 10, kFaultFree, kWindow, {});
+  BOOST_TEST((impact.fell_at == example.fell_at), impact.fell_at.value_or(0));
+  BOOST_TEST((impact.back_at == example.back_at), impact.back_at.value_or(0));
+  BOOST_TEST((impact.settled_per_s == example.settled_per_s), impact.settled_per_s.value_or(0));
+  BOOST_TEST(impact.relapses == example.relapses);
+  BOOST_TEST(impact.is_recovered() == (!example.fell_at || example.back_at));
+  BOOST_TEST(impact.settled_latency_us.has_value() == example.settled_per_s.has_value());
 }
 
 BOOST_AUTO_TEST_CASE(time_to_recover_counts_from_the_fall) {

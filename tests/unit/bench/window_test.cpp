@@ -100,14 +100,14 @@ Calibration calibration() {
   return c;
 }
 
-CaseResult summary_of(std::vector<JudgedWindow> windows) {
+CaseResult summary_of(std::vector<CheckedWindow> windows) {
   Measurement measured;
   measured.windows = std::move(windows);
   return summarize(std::move(measured), calibration());
 }
 
 BOOST_AUTO_TEST_CASE(medians_are_those_of_the_valid_windows) {
-  std::vector<JudgedWindow> windows;
+  std::vector<CheckedWindow> windows;
   for (const std::uint64_t commands : {900, 1000, 1100, 5000, 6000}) {
     Window w = sound();
     w.commands = commands;
@@ -123,7 +123,7 @@ BOOST_AUTO_TEST_CASE(medians_are_those_of_the_valid_windows) {
 }
 
 BOOST_AUTO_TEST_CASE(a_case_whose_windows_mostly_fail_says_why) {
-  std::vector<JudgedWindow> windows(5, {sound(), std::nullopt});
+  std::vector<CheckedWindow> windows(5, {sound(), std::nullopt});
   windows[0].invalid = "once";
   windows[1].invalid = windows[2].invalid = "twice";
   const CaseResult result = summary_of(windows);

@@ -25,7 +25,7 @@ Show show_voyage(const std::string& voyage) { return {voyage, std::nullopt, std:
 Show show_booking(BookingNumber number) { return {std::nullopt, std::nullopt, number}; }
 
 // "accepted C-2", "accepted", or the reason.
-std::string told(const Result& result) {
+std::string describe(const Result& result) {
   if (!result.accepted) return std::string(name_of(result.reason));
   const auto* view = std::get_if<BookingView>(&result.view);
   return view == nullptr ? "accepted" : "accepted " + view->suite;
@@ -37,22 +37,24 @@ struct Group {
   std::uint64_t now_us = 1000 * kSecond;
   ServiceRules rules;
 
-  Result ask(const Command& command, ClientRole role = ClientRole::desk) {
+  Result ask(const Command& command, ClientRole role = ClientRole::writer) {
     const CommandContext context{ClientId(1), role, AgreedTime(now_us), kMaxExtraWork, rules};
     return decode_result(machine.apply(encode(command), context).result).value();
   }
-  std::string tell(const Command& command, ClientRole role = ClientRole::desk) { return told(ask(command, role)); }
-  std::string open(const Open& command) { return tell(command, ClientRole::operator_role); }
+  std::string execute(const Command& command, ClientRole role = ClientRole::writer) {
+    return describe(ask(command, role));
+  }
+  std::string open(const Open& command) { return execute(command, ClientRole::operator_role); }
 };
 
 // V has C-1 .. C-3; booking 1 has C-1 reserved, 2 has C-2 confirmed, 3 has C-3 held for ten seconds.
 Group full_voyage() {
   Group group;
   BOOST_REQUIRE(group.open(opening("C", 3)) == "accepted");
-  BOOST_REQUIRE(group.tell(Reserve{any_of("C"), 1}) == "accepted C-1");
-  BOOST_REQUIRE(group.tell(Reserve{any_of("C"), 2}) == "accepted C-2");
-  BOOST_REQUIRE(group.tell(Confirm{2}) == "accepted C-2");
-  BOOST_REQUIRE(group.tell(Hold{any_of("C"), 3, 10}) == "accepted C-3");
+  BOOST_REQUIRE(group.execute(Reserve{any_of("C"), 1}) == "accepted C-1");
+  BOOST_REQUIRE(group.execute(Reserve{any_of("C"), 2}) == "accepted C-2");
+  BOOST_REQUIRE(group.execute(Confirm{2}) == "accepted C-2");
+  BOOST_REQUIRE(group.execute(Hold{any_of("C"), 3, 10}) == "accepted C-3");
   return group;
 }
 
@@ -66,7 +68,7 @@ struct Refusal {
 };
 std::ostream& operator<<(std::ostream& out, const Refusal& refusal) { return out << refusal.what; }
 
-constexpr ClientRole kDesk = ClientRole::desk;
+constexpr ClientRole kDesk = ClientRole::writer;
 constexpr ClientRole kOperator = ClientRole::operator_role;
 
 // These run on full_voyage() plus a second class D, whose only suite X is free.
@@ -105,7 +107,7 @@ BOOST_DATA_TEST_CASE(the_first_reason_that_applies_is_given, kRefusals, refusal)
   Group group = full_voyage();
   BOOST_REQUIRE(group.open({"V", "D", 0, {"X"}}) == "accepted");
   const auto before = group.ask(show_voyage("V"));
-  BOOST_TEST(group.tell(refusal.command, refusal.role) == refusal.answer);
+  BOOST_TEST(group.execute(refusal.command, refusal.role) == refusal.answer);
   BOOST_TEST((group.ask(show_voyage("V")) == before));  // a refusal changes nothing
 }
 
@@ -113,22 +115,22 @@ BOOST_AUTO_TEST_CASE(a_class_takes_its_lowest_free_suite_counted_as_numbers) {
   Group group;
   group.open(opening("C", 11));
   for (BookingNumber n = 1; n <= 11; ++n) {
-    BOOST_TEST(group.tell(Reserve{any_of("C"), n}) == "accepted C-" + std::to_string(n));
+    BOOST_TEST(group.execute(Reserve{any_of("C"), n}) == "accepted C-" + std::to_string(n));
   }
-  BOOST_TEST(group.tell(Reserve{any_of("C"), 12}) == "sold_out");
-  group.tell(Cancel{10});
-  group.tell(Cancel{2});
-  BOOST_TEST(group.tell(Hold{any_of("C"), 12, 5}) == "accepted C-2");
-  BOOST_TEST(group.tell(Reserve{any_of("C"), 13}) == "accepted C-10");
+  BOOST_TEST(group.execute(Reserve{any_of("C"), 12}) == "sold_out");
+  group.execute(Cancel{10});
+  group.execute(Cancel{2});
+  BOOST_TEST(group.execute(Hold{any_of("C"), 12, 5}) == "accepted C-2");
+  BOOST_TEST(group.execute(Reserve{any_of("C"), 13}) == "accepted C-10");
 }
 
 BOOST_AUTO_TEST_CASE(names_given_by_hand_count_as_numbers_too) {
   Group group;
   BOOST_TEST(group.open({"V", "Inside", 0, {"S100", "S9", "S11", "Bow"}}) == "accepted");
-  BOOST_TEST(group.tell(Reserve{any_of("Inside"), 1}) == "accepted Bow");
-  BOOST_TEST(group.tell(Reserve{any_of("Inside"), 2}) == "accepted S9");
-  BOOST_TEST(group.tell(Reserve{any_of("Inside"), 3}) == "accepted S11");
-  BOOST_TEST(group.tell(Reserve{any_of("Inside"), 4}) == "accepted S100");
+  BOOST_TEST(group.execute(Reserve{any_of("Inside"), 1}) == "accepted Bow");
+  BOOST_TEST(group.execute(Reserve{any_of("Inside"), 2}) == "accepted S9");
+  BOOST_TEST(group.execute(Reserve{any_of("Inside"), 3}) == "accepted S11");
+  BOOST_TEST(group.execute(Reserve{any_of("Inside"), 4}) == "accepted S100");
 }
 
 BOOST_AUTO_TEST_CASE(a_class_never_takes_a_suite_of_another_class_or_voyage) {
@@ -136,9 +138,9 @@ BOOST_AUTO_TEST_CASE(a_class_never_takes_a_suite_of_another_class_or_voyage) {
   group.open(opening("C", 1));
   group.open(opening("D", 1));
   group.open(opening("C", 1, "W"));
-  BOOST_TEST(group.tell(Reserve{any_of("D"), 1}) == "accepted D-1");
-  BOOST_TEST(group.tell(Reserve{any_of("C"), 2}) == "accepted C-1");
-  BOOST_TEST(group.tell(Reserve{any_of("C"), 3}) == "sold_out");
+  BOOST_TEST(group.execute(Reserve{any_of("D"), 1}) == "accepted D-1");
+  BOOST_TEST(group.execute(Reserve{any_of("C"), 2}) == "accepted C-1");
+  BOOST_TEST(group.execute(Reserve{any_of("C"), 3}) == "sold_out");
   const Result other = group.ask(Reserve{suite("C-1", "W"), 3});
   BOOST_TEST((other.view == decltype(other.view)(BookingView{3, "W", "C-1", {}, {}})));
 }
@@ -152,27 +154,27 @@ BOOST_AUTO_TEST_CASE(a_name_of_another_voyage_is_free_to_use) {
 BOOST_AUTO_TEST_CASE(confirm_accepts_reserved_held_and_confirmed) {
   Group group = full_voyage();
   for (int again = 0; again < 2; ++again) {
-    BOOST_TEST(group.tell(Confirm{1}) == "accepted C-1");
-    BOOST_TEST(group.tell(Confirm{2}) == "accepted C-2");
-    BOOST_TEST(group.tell(Confirm{3}) == "accepted C-3");
+    BOOST_TEST(group.execute(Confirm{1}) == "accepted C-1");
+    BOOST_TEST(group.execute(Confirm{2}) == "accepted C-2");
+    BOOST_TEST(group.execute(Confirm{3}) == "accepted C-3");
   }
   for (const auto& occupied : group.machine.occupied()) BOOST_TEST((occupied.state == SuiteState::confirmed));
   group.now_us += 100 * kSecond;
-  BOOST_TEST(group.tell(Confirm{3}) == "accepted C-3");  // no longer a hold
+  BOOST_TEST(group.execute(Confirm{3}) == "accepted C-3");  // no longer a hold
   BOOST_TEST(group.machine.occupied().size() == 3u);
 }
 
 BOOST_DATA_TEST_CASE(cancel_frees_the_suite_and_the_number, boost::unit_test::data::xrange(1u, 4u), number) {
   Group group = full_voyage();
   const std::string its_suite = "accepted C-" + std::to_string(number);
-  BOOST_TEST(group.tell(Cancel{number}) == its_suite);
-  BOOST_TEST(group.tell(Cancel{number}) == "unknown_booking");
-  BOOST_TEST(group.tell(Confirm{number}) == "unknown_booking");
-  BOOST_TEST(group.tell(Reserve{any_of("C"), number}) == its_suite);
+  BOOST_TEST(group.execute(Cancel{number}) == its_suite);
+  BOOST_TEST(group.execute(Cancel{number}) == "unknown_booking");
+  BOOST_TEST(group.execute(Confirm{number}) == "unknown_booking");
+  BOOST_TEST(group.execute(Reserve{any_of("C"), number}) == its_suite);
   // The expiry of the cancelled hold must not remove the new reservation.
   group.now_us += 100 * kSecond;
-  BOOST_TEST(group.tell(Reserve{any_of("C"), 9}) == (number == 3 ? "sold_out" : "accepted C-3"));
-  BOOST_TEST(group.tell(show_booking(number)) == its_suite);
+  BOOST_TEST(group.execute(Reserve{any_of("C"), 9}) == (number == 3 ? "sold_out" : "accepted C-3"));
+  BOOST_TEST(group.execute(show_booking(number)) == its_suite);
 }
 
 struct Moment {
@@ -192,40 +194,40 @@ BOOST_DATA_TEST_CASE(a_hold_ends_exactly_at_its_expiry, kMoments, moment) {
   for (const Command& command : {Command(Confirm{3}), Command(Cancel{3}), Command(show_booking(3))}) {
     Group group = full_voyage();
     group.now_us += moment.after_us;
-    BOOST_TEST(group.tell(command) == moment.answer);
+    BOOST_TEST(group.execute(command) == moment.answer);
   }
   Group group = full_voyage();
   group.now_us += moment.after_us;
   const bool over = moment.answer == std::string("hold_expired");
-  BOOST_TEST(group.tell(Reserve{suite("C-3"), 9}) == (over ? "accepted C-3" : "suite_taken"));
-  BOOST_TEST(group.tell(Reserve{any_of("C"), 3}) == (over ? "sold_out" : "booking_exists"));
-  BOOST_TEST(group.tell(Confirm{1}) == "accepted C-1");  // a reservation does not expire
+  BOOST_TEST(group.execute(Reserve{suite("C-3"), 9}) == (over ? "accepted C-3" : "suite_taken"));
+  BOOST_TEST(group.execute(Reserve{any_of("C"), 3}) == (over ? "sold_out" : "booking_exists"));
+  BOOST_TEST(group.execute(Confirm{1}) == "accepted C-1");  // a reservation does not expire
 }
 
 BOOST_AUTO_TEST_CASE(the_number_of_an_expired_hold_may_reserve_or_hold_again) {
   Group group = full_voyage();
   group.now_us += 10 * kSecond;
-  BOOST_TEST(group.tell(Reserve{suite("C-1"), 3}) == "suite_taken");
-  BOOST_TEST(group.tell(Confirm{3}) == "hold_expired");  // a refused attempt leaves it expired
-  BOOST_TEST(group.tell(Hold{any_of("C"), 3, 5}) == "accepted C-3");
-  BOOST_TEST(group.tell(Hold{any_of("C"), 3, 5}) == "booking_exists");
+  BOOST_TEST(group.execute(Reserve{suite("C-1"), 3}) == "suite_taken");
+  BOOST_TEST(group.execute(Confirm{3}) == "hold_expired");  // a refused attempt leaves it expired
+  BOOST_TEST(group.execute(Hold{any_of("C"), 3, 5}) == "accepted C-3");
+  BOOST_TEST(group.execute(Hold{any_of("C"), 3, 5}) == "booking_exists");
   group.now_us += 5 * kSecond;
-  BOOST_TEST(group.tell(Confirm{3}) == "hold_expired");
-  BOOST_TEST(group.tell(Reserve{any_of("C"), 3}) == "accepted C-3");
+  BOOST_TEST(group.execute(Confirm{3}) == "hold_expired");
+  BOOST_TEST(group.execute(Reserve{any_of("C"), 3}) == "accepted C-3");
   group.now_us += 100 * kSecond;
-  BOOST_TEST(group.tell(Confirm{3}) == "accepted C-3");
+  BOOST_TEST(group.execute(Confirm{3}) == "accepted C-3");
 }
 
 BOOST_AUTO_TEST_CASE(the_longest_hold_is_a_leap_year) {
   Group group;
   group.open(opening("C", 1));
-  BOOST_TEST(group.tell(Hold{any_of("C"), 1, kMaxTtlSeconds}) == "malformed");  // the default limit is a week
+  BOOST_TEST(group.execute(Hold{any_of("C"), 1, kMaxTtlSeconds}) == "malformed");  // the default limit is a week
   group.rules.max_hold_seconds = kMaxTtlSeconds;
-  BOOST_TEST(group.tell(Hold{any_of("C"), 1, kMaxTtlSeconds}) == "accepted C-1");
+  BOOST_TEST(group.execute(Hold{any_of("C"), 1, kMaxTtlSeconds}) == "accepted C-1");
   group.now_us += kMaxTtlSeconds * kSecond - 1;
-  BOOST_TEST(group.tell(Hold{any_of("C"), 2, 1}) == "sold_out");
+  BOOST_TEST(group.execute(Hold{any_of("C"), 2, 1}) == "sold_out");
   group.now_us += 1;
-  BOOST_TEST(group.tell(Hold{any_of("C"), 2, 1}) == "accepted C-1");
+  BOOST_TEST(group.execute(Hold{any_of("C"), 2, 1}) == "accepted C-1");
 }
 
 // Otherwise a client could fill the memory of every replica with holds that it never confirms.
@@ -236,14 +238,14 @@ BOOST_AUTO_TEST_CASE(expired_holds_are_remembered_up_to_a_bound) {
     BOOST_REQUIRE(group.ask(Hold{any_of("C"), n, 1}).accepted);
     group.now_us += kSecond;
   }
-  BOOST_TEST(group.tell(Confirm{1}) == "hold_expired");
-  group.tell(Hold{any_of("C"), kExpiredHoldsKept + 1, 1});
-  BOOST_TEST(group.tell(Confirm{1}) == "hold_expired");
+  BOOST_TEST(group.execute(Confirm{1}) == "hold_expired");
+  group.execute(Hold{any_of("C"), kExpiredHoldsKept + 1, 1});
+  BOOST_TEST(group.execute(Confirm{1}) == "hold_expired");
   group.machine.take_changed();
   group.now_us += kSecond;
-  BOOST_TEST(group.tell(Confirm{1}) == "unknown_booking");
-  BOOST_TEST(group.tell(Confirm{2}) == "hold_expired");
-  BOOST_TEST(group.tell(Confirm{kExpiredHoldsKept + 1}) == "hold_expired");
+  BOOST_TEST(group.execute(Confirm{1}) == "unknown_booking");
+  BOOST_TEST(group.execute(Confirm{2}) == "hold_expired");
+  BOOST_TEST(group.execute(Confirm{kExpiredHoldsKept + 1}) == "hold_expired");
   const Bytes first = Writer().u8('b').u8('b').ordered_u64(1).take();
   BOOST_TEST(!group.machine.leaf(first).has_value());
   BOOST_TEST((std::ranges::count(group.machine.take_changed(), first) == 1));
@@ -257,10 +259,10 @@ BOOST_AUTO_TEST_CASE(the_bound_on_expired_holds_spares_a_number_in_use) {
   for (BookingNumber n = 1; n <= kExpiredHoldsKept + 1; ++n) {
     BOOST_REQUIRE(group.ask(Hold{any_of("C"), n, 1}).accepted);
     group.now_us += kSecond;
-    if (n == 1) BOOST_TEST(group.tell(Reserve{any_of("D"), 1}) == "accepted D-1");
+    if (n == 1) BOOST_TEST(group.execute(Reserve{any_of("D"), 1}) == "accepted D-1");
   }
-  BOOST_TEST(group.tell(Confirm{1}) == "accepted D-1");
-  BOOST_TEST(group.tell(Confirm{2}) == "hold_expired");
+  BOOST_TEST(group.execute(Confirm{1}) == "accepted D-1");
+  BOOST_TEST(group.execute(Confirm{2}) == "hold_expired");
 }
 
 BOOST_AUTO_TEST_CASE(open_tells_what_it_opened) {
@@ -274,7 +276,7 @@ BOOST_AUTO_TEST_CASE(open_tells_what_it_opened) {
 BOOST_AUTO_TEST_CASE(a_class_and_a_voyage_have_limits) {
   Group group;
   BOOST_TEST(group.open(opening("A", kMaxSuitesPerClass + 1)) == "malformed");
-  BOOST_TEST(group.tell(show_voyage("V")) == "unknown_voyage");  // refused as a whole
+  BOOST_TEST(group.execute(show_voyage("V")) == "unknown_voyage");  // refused as a whole
   BOOST_TEST(group.open(opening("A", kMaxSuitesPerClass)) == "accepted");
   BOOST_TEST(group.open(opening("B", kMaxSuitesPerVoyage - kMaxSuitesPerClass)) == "accepted");
   BOOST_TEST(group.open(opening("C", 1)) == "malformed");
@@ -292,10 +294,10 @@ BOOST_AUTO_TEST_CASE(show_of_a_voyage_lists_by_class_then_number) {
   group.open({"V", "D", 0, {"S10", "S9"}});
   group.open({"V", "C", 0, {"Z", "S8"}});
   group.open(opening("E", 1, "W"));
-  group.tell(Reserve{suite("S9"), 1});
-  group.tell(Hold{suite("Z"), 2, 10});
-  group.tell(Reserve{suite("S8"), 3});
-  group.tell(Confirm{3});
+  group.execute(Reserve{suite("S9"), 1});
+  group.execute(Hold{suite("Z"), 2, 10});
+  group.execute(Reserve{suite("S8"), 3});
+  group.execute(Confirm{3});
   const VoyageView expected{"V",
                             {{"S8", "C", SuiteState::confirmed, 3},
                              {"Z", "C", SuiteState::held, 2},
@@ -316,7 +318,7 @@ BOOST_AUTO_TEST_CASE(show_of_a_booking_tells_state_and_expiry) {
 
 BOOST_AUTO_TEST_CASE(occupied_lists_what_is_not_free) {
   Group group = full_voyage();
-  group.tell(Cancel{1});
+  group.execute(Cancel{1});
   const auto occupied = group.machine.occupied();
   BOOST_REQUIRE(occupied.size() == 2u);
   BOOST_TEST((occupied[0].suite == "C-2" && occupied[0].booking == 2 && occupied[0].state == SuiteState::confirmed));
@@ -453,17 +455,17 @@ BOOST_AUTO_TEST_CASE(a_restored_machine_forgets_expired_holds_like_the_original)
     BOOST_REQUIRE(original.ask(Hold{any_of("C"), n, 1}).accepted);
     original.now_us += kSecond;
   }
-  original.tell(show_voyage("V"));  // the last hold expires
+  original.execute(show_voyage("V"));  // the last hold expires
   Leaves leaves;
   refresh(leaves, original.machine);
   std::mt19937 random(1);
   restore(restored.machine, leaves, random);
   restored.now_us = original.now_us;
   for (Group* group : {&original, &restored}) {
-    BOOST_TEST(group->tell(Hold{any_of("C"), kExpiredHoldsKept + 1, 1}) == "accepted C-1");
+    BOOST_TEST(group->execute(Hold{any_of("C"), kExpiredHoldsKept + 1, 1}) == "accepted C-1");
     group->now_us += kSecond;
-    BOOST_TEST(group->tell(Confirm{1}) == "unknown_booking");
-    BOOST_TEST(group->tell(Confirm{2}) == "hold_expired");
+    BOOST_TEST(group->execute(Confirm{1}) == "unknown_booking");
+    BOOST_TEST(group->execute(Confirm{2}) == "hold_expired");
   }
 }
 
@@ -578,7 +580,7 @@ BOOST_AUTO_TEST_CASE(golden_leaves) {
              "01"
              "8060333c00000000"
              "01000000");
-  group.tell(Confirm{3});
+  group.execute(Confirm{3});
   BOOST_TEST(to_hex(group.machine.leaf(key).value()) ==
              "0100000056"
              "03000000432d33"

@@ -16,7 +16,7 @@ constexpr std::uint64_t kSecond = 1'000'000;  // agreed time counts microseconds
 constexpr std::uint64_t kStart = 1000 * kSecond;
 
 // What a client is told, in a word or a few.
-std::string told(const Result& result) {
+std::string describe(const Result& result) {
   if (!result.accepted) return std::string(name_of(result.reason));
   if (const auto* v = std::get_if<ShardView>(&result.view)) {
     return v->shard + " " + v->owner.value_or("nobody") + " " + std::to_string(v->epoch);
@@ -37,8 +37,9 @@ struct Group {
   std::uint64_t now_us = kStart;
 
   void at(std::uint64_t second) { now_us = kStart + second * kSecond; }
-  std::string tell(const Command& command, ClientRole role = ClientRole::coordinator) {
-    return told(decode_result(machine.apply(encode(command), {ClientId(1), role, AgreedTime(now_us)}).result).value());
+  std::string execute(const Command& command, ClientRole role = ClientRole::coordinator) {
+    return describe(
+        decode_result(machine.apply(encode(command), {ClientId(1), role, AgreedTime(now_us)}).result).value());
   }
 };
 
@@ -53,12 +54,12 @@ Guard in_epoch(Epoch epoch) { return {std::nullopt, epoch}; }
 // epoch is 1.
 Group deposed() {
   Group group;
-  BOOST_REQUIRE(group.tell(Open{"V", "C", 9, {}}, ClientRole::operator_role) == "accepted");
-  BOOST_REQUIRE(group.tell(reserve(1)) == "C-1");
-  BOOST_REQUIRE(group.tell(Acquire{"J", "A", 1}) == "J 1 A until 1");
-  BOOST_REQUIRE(group.tell(Release{"J", 1}) == "J 1 free");
-  BOOST_REQUIRE(group.tell(Acquire{"J", "B", 10}) == "J 2 B until 10");
-  BOOST_REQUIRE(group.tell(BumpEpoch{0}) == "epoch 1");
+  BOOST_REQUIRE(group.execute(Open{"V", "C", 9, {}}, ClientRole::operator_role) == "accepted");
+  BOOST_REQUIRE(group.execute(reserve(1)) == "C-1");
+  BOOST_REQUIRE(group.execute(Acquire{"J", "A", 1}) == "J 1 A until 1");
+  BOOST_REQUIRE(group.execute(Release{"J", 1}) == "J 1 free");
+  BOOST_REQUIRE(group.execute(Acquire{"J", "B", 10}) == "J 2 B until 10");
+  BOOST_REQUIRE(group.execute(BumpEpoch{0}) == "epoch 1");
   return group;
 }
 
@@ -66,80 +67,80 @@ BOOST_AUTO_TEST_SUITE(control_plane)
 
 BOOST_AUTO_TEST_CASE(a_shard_has_one_owner_by_its_own_epoch) {
   Group group;
-  BOOST_TEST(group.tell(ShowShard{"H"}) == "H nobody 0");
-  BOOST_TEST(group.tell(AssignShard{"H", "A", 1}) == "stale_epoch");
-  BOOST_TEST(group.tell(AssignShard{"H", "A", 0}) == "H A 1");
-  BOOST_TEST(group.tell(AssignShard{"H", "B", 0}) == "stale_epoch");
-  BOOST_TEST(group.tell(AssignShard{"H", "B", 2}) == "stale_epoch");
-  BOOST_TEST(group.tell(ShowShard{"H"}) == "H A 1");
-  BOOST_TEST(group.tell(AssignShard{"H", "B", 1}) == "H B 2");
-  BOOST_TEST(group.tell(AssignShard{"H", "B", 2}) == "H B 3");  // the same owner still gets a new epoch
-  BOOST_TEST(group.tell(AssignShard{"I", "A", 0}) == "I A 1");
-  BOOST_TEST(group.tell(ShowEpoch{}) == "epoch 0");  // the cluster's epoch is separate
+  BOOST_TEST(group.execute(ShowShard{"H"}) == "H nobody 0");
+  BOOST_TEST(group.execute(AssignShard{"H", "A", 1}) == "stale_epoch");
+  BOOST_TEST(group.execute(AssignShard{"H", "A", 0}) == "H A 1");
+  BOOST_TEST(group.execute(AssignShard{"H", "B", 0}) == "stale_epoch");
+  BOOST_TEST(group.execute(AssignShard{"H", "B", 2}) == "stale_epoch");
+  BOOST_TEST(group.execute(ShowShard{"H"}) == "H A 1");
+  BOOST_TEST(group.execute(AssignShard{"H", "B", 1}) == "H B 2");
+  BOOST_TEST(group.execute(AssignShard{"H", "B", 2}) == "H B 3");  // the same owner still gets a new epoch
+  BOOST_TEST(group.execute(AssignShard{"I", "A", 0}) == "I A 1");
+  BOOST_TEST(group.execute(ShowEpoch{}) == "epoch 0");  // the cluster's epoch is separate
 }
 
 BOOST_AUTO_TEST_CASE(the_epoch_is_bumped_by_who_knows_it) {
   Group group;
-  BOOST_TEST(group.tell(ShowEpoch{}) == "epoch 0");
-  BOOST_TEST(group.tell(BumpEpoch{1}) == "stale_epoch");
-  BOOST_TEST(group.tell(BumpEpoch{0}) == "epoch 1");
-  BOOST_TEST(group.tell(BumpEpoch{0}) == "stale_epoch");
-  BOOST_TEST(group.tell(BumpEpoch{1}, ClientRole::operator_role) == "epoch 2");
-  BOOST_TEST(group.tell(ShowEpoch{}) == "epoch 2");
+  BOOST_TEST(group.execute(ShowEpoch{}) == "epoch 0");
+  BOOST_TEST(group.execute(BumpEpoch{1}) == "stale_epoch");
+  BOOST_TEST(group.execute(BumpEpoch{0}) == "epoch 1");
+  BOOST_TEST(group.execute(BumpEpoch{0}) == "stale_epoch");
+  BOOST_TEST(group.execute(BumpEpoch{1}, ClientRole::operator_role) == "epoch 2");
+  BOOST_TEST(group.execute(ShowEpoch{}) == "epoch 2");
 }
 
 BOOST_AUTO_TEST_CASE(a_token_only_grows) {
   Group group;
-  BOOST_TEST(group.tell(ShowJob{"J"}) == "J 0 free");
-  BOOST_TEST(group.tell(Acquire{"J", "A", 5}) == "J 1 A until 5");
-  BOOST_TEST(group.tell(Acquire{"K", "A", 5}) == "K 1 A until 5");  // each job has its own tokens
-  BOOST_TEST(group.tell(Release{"J", 1}) == "J 1 free");
-  BOOST_TEST(group.tell(ShowJob{"J"}) == "J 1 free");
-  BOOST_TEST(group.tell(Acquire{"J", "A", 5}) == "J 2 A until 5");  // released, and by the same candidate
+  BOOST_TEST(group.execute(ShowJob{"J"}) == "J 0 free");
+  BOOST_TEST(group.execute(Acquire{"J", "A", 5}) == "J 1 A until 5");
+  BOOST_TEST(group.execute(Acquire{"K", "A", 5}) == "K 1 A until 5");  // each job has its own tokens
+  BOOST_TEST(group.execute(Release{"J", 1}) == "J 1 free");
+  BOOST_TEST(group.execute(ShowJob{"J"}) == "J 1 free");
+  BOOST_TEST(group.execute(Acquire{"J", "A", 5}) == "J 2 A until 5");  // released, and by the same candidate
   group.at(5);
-  BOOST_TEST(group.tell(ShowJob{"J"}) == "J 2 free");
-  BOOST_TEST(group.tell(Acquire{"J", "B", 5}) == "J 3 B until 10");  // expired
-  BOOST_TEST(group.tell(Renew{"J", 3, std::nullopt}) == "J 3 B until 10");
+  BOOST_TEST(group.execute(ShowJob{"J"}) == "J 2 free");
+  BOOST_TEST(group.execute(Acquire{"J", "B", 5}) == "J 3 B until 10");  // expired
+  BOOST_TEST(group.execute(Renew{"J", 3, std::nullopt}) == "J 3 B until 10");
   group.at(1'000'000);
-  BOOST_TEST(group.tell(Acquire{"J", "C", 5}) == "J 4 C until 1000005");
+  BOOST_TEST(group.execute(Acquire{"J", "C", 5}) == "J 4 C until 1000005");
 }
 
 // Even its own candidate is refused. Otherwise two processes with one name would share a token, and both pass the
 // fence.
 BOOST_AUTO_TEST_CASE(a_running_lease_is_held_against_everybody) {
   Group group;
-  group.tell(Acquire{"J", "A", 5});
+  group.execute(Acquire{"J", "A", 5});
   for (const std::string candidate : {"A", "B"}) {
-    BOOST_TEST(group.tell(Acquire{"J", candidate, 5}) == "lease_held");
-    BOOST_TEST(group.tell(Acquire{"J", candidate, 0}) == "malformed");
+    BOOST_TEST(group.execute(Acquire{"J", candidate, 5}) == "lease_held");
+    BOOST_TEST(group.execute(Acquire{"J", candidate, 0}) == "malformed");
   }
   group.now_us = kStart + 5 * kSecond - 1;
-  BOOST_TEST(group.tell(Acquire{"J", "B", 5}) == "lease_held");
-  BOOST_TEST(group.tell(ShowJob{"J"}) == "J 1 A until 5");
+  BOOST_TEST(group.execute(Acquire{"J", "B", 5}) == "lease_held");
+  BOOST_TEST(group.execute(ShowJob{"J"}) == "J 1 A until 5");
   group.now_us += 1;
-  BOOST_TEST(group.tell(Acquire{"J", "B", 5}) == "J 2 B until 10");
+  BOOST_TEST(group.execute(Acquire{"J", "B", 5}) == "J 2 B until 10");
 }
 
 BOOST_AUTO_TEST_CASE(renew_counts_from_now_and_repeats_the_last_ttl) {
   Group group;
-  group.tell(Acquire{"J", "A", 10});
+  group.execute(Acquire{"J", "A", 10});
   group.at(4);
-  BOOST_TEST(group.tell(Renew{"J", 1, std::nullopt}) == "J 1 A until 14");
-  BOOST_TEST(group.tell(Renew{"J", 1, 3}) == "J 1 A until 7");  // a renewal may shorten the lease
+  BOOST_TEST(group.execute(Renew{"J", 1, std::nullopt}) == "J 1 A until 14");
+  BOOST_TEST(group.execute(Renew{"J", 1, 3}) == "J 1 A until 7");  // a renewal may shorten the lease
   group.at(6);
-  BOOST_TEST(group.tell(Renew{"J", 1, std::nullopt}) == "J 1 A until 9");
-  BOOST_TEST(group.tell(Renew{"J", 1, kMaxTtlSeconds}) == "J 1 A until " + std::to_string(6 + kMaxTtlSeconds));
+  BOOST_TEST(group.execute(Renew{"J", 1, std::nullopt}) == "J 1 A until 9");
+  BOOST_TEST(group.execute(Renew{"J", 1, kMaxTtlSeconds}) == "J 1 A until " + std::to_string(6 + kMaxTtlSeconds));
 }
 
 const std::uint64_t kBadTtls[] = {0, kMaxTtlSeconds + 1, ~std::uint64_t{0}};
 
 BOOST_DATA_TEST_CASE(a_lease_has_a_length, boost::unit_test::data::make(kBadTtls), ttl) {
   Group group = deposed();
-  BOOST_TEST(group.tell(Acquire{"K", "A", ttl}) == "malformed");
-  BOOST_TEST(group.tell(Renew{"J", 2, ttl}) == "malformed");
-  BOOST_TEST(group.tell(Renew{"J", 1, ttl}) == "malformed");  // "malformed" is reported before a stale token
-  BOOST_TEST(group.tell(ShowJob{"J"}) == "J 2 B until 10");
-  BOOST_TEST(group.tell(ShowJob{"K"}) == "K 0 free");
+  BOOST_TEST(group.execute(Acquire{"K", "A", ttl}) == "malformed");
+  BOOST_TEST(group.execute(Renew{"J", 2, ttl}) == "malformed");
+  BOOST_TEST(group.execute(Renew{"J", 1, ttl}) == "malformed");  // "malformed" is reported before a stale token
+  BOOST_TEST(group.execute(ShowJob{"J"}) == "J 2 B until 10");
+  BOOST_TEST(group.execute(ShowJob{"K"}) == "K 0 free");
 }
 
 // Every command under one of these tokens is refused and changes nothing.
@@ -174,9 +175,9 @@ BOOST_DATA_TEST_CASE(under_a_stale_token_nothing_is_accepted, kStale, stale) {
                               Confirm{1, guard},
                               Cancel{1, guard},
                               reserve(2, both)};  // stale_epoch too, which comes after it
-  const std::string job = group.tell(ShowJob{"J"});
-  for (const Command& command : commands) BOOST_TEST(group.tell(command) == "stale_token", kind_of(command));
-  BOOST_TEST(group.tell(ShowJob{"J"}) == job);
+  const std::string job = group.execute(ShowJob{"J"});
+  for (const Command& command : commands) BOOST_TEST(group.execute(command) == "stale_token", kind_of(command));
+  BOOST_TEST(group.execute(ShowJob{"J"}) == job);
   BOOST_TEST(group.machine.occupied().size() == 1u);
   BOOST_TEST((group.machine.occupied()[0].state == SuiteState::reserved));
 }
@@ -184,23 +185,23 @@ BOOST_DATA_TEST_CASE(under_a_stale_token_nothing_is_accepted, kStale, stale) {
 BOOST_AUTO_TEST_CASE(under_a_good_token_everything_is_accepted) {
   Group group = deposed();
   group.now_us = kStart + 10 * kSecond - 1;
-  BOOST_TEST(group.tell(CheckFence{"J", 2}) == "J 2 B until 10");
-  BOOST_TEST(group.tell(reserve(2, fence(2))) == "C-2");
-  BOOST_TEST(group.tell(hold(3, {Fence{"J", 2}, 1})) == "C-3");
-  BOOST_TEST(group.tell(Confirm{2, fence(2)}) == "C-2");
-  BOOST_TEST(group.tell(Cancel{3, in_epoch(1)}) == "C-3");
-  BOOST_TEST(group.tell(Renew{"J", 2, 60}) == "J 2 B until 69");
-  BOOST_TEST(group.tell(Release{"J", 2}) == "J 2 free");
+  BOOST_TEST(group.execute(CheckFence{"J", 2}) == "J 2 B until 10");
+  BOOST_TEST(group.execute(reserve(2, fence(2))) == "C-2");
+  BOOST_TEST(group.execute(hold(3, {Fence{"J", 2}, 1})) == "C-3");
+  BOOST_TEST(group.execute(Confirm{2, fence(2)}) == "C-2");
+  BOOST_TEST(group.execute(Cancel{3, in_epoch(1)}) == "C-3");
+  BOOST_TEST(group.execute(Renew{"J", 2, 60}) == "J 2 B until 69");
+  BOOST_TEST(group.execute(Release{"J", 2}) == "J 2 free");
 }
 
 BOOST_DATA_TEST_CASE(at_another_epoch_nothing_is_accepted, boost::unit_test::data::make({0, 2}), epoch) {
   Group group = deposed();
   const auto other = static_cast<Epoch>(epoch);
   for (const Guard& guard : {in_epoch(other), Guard{Fence{"J", 2}, other}}) {
-    BOOST_TEST(group.tell(reserve(2, guard)) == "stale_epoch");
-    BOOST_TEST(group.tell(hold(2, guard)) == "stale_epoch");
-    BOOST_TEST(group.tell(Confirm{1, guard}) == "stale_epoch");
-    BOOST_TEST(group.tell(Cancel{1, guard}) == "stale_epoch");
+    BOOST_TEST(group.execute(reserve(2, guard)) == "stale_epoch");
+    BOOST_TEST(group.execute(hold(2, guard)) == "stale_epoch");
+    BOOST_TEST(group.execute(Confirm{1, guard}) == "stale_epoch");
+    BOOST_TEST(group.execute(Cancel{1, guard}) == "stale_epoch");
   }
   BOOST_TEST(group.machine.occupied().size() == 1u);
 }
@@ -208,48 +209,48 @@ BOOST_DATA_TEST_CASE(at_another_epoch_nothing_is_accepted, boost::unit_test::dat
 // The contract orders the reasons: a stale guard is reported last.
 BOOST_AUTO_TEST_CASE(every_other_reason_comes_before_a_stale_guard) {
   Group group = deposed();
-  group.tell(Hold{{"V", "C-5", std::nullopt}, 5, 1});
+  group.execute(Hold{{"V", "C-5", std::nullopt}, 5, 1});
   group.at(2);
-  group.tell(Open{"V", "D", 1, {}}, ClientRole::operator_role);
-  group.tell(reserve(6, {}, "D"));
+  group.execute(Open{"V", "D", 1, {}}, ClientRole::operator_role);
+  group.execute(reserve(6, {}, "D"));
   const Guard stale{Fence{"J", 1}, 0};
-  BOOST_TEST(group.tell(Hold{{"V", "C-2", std::nullopt}, 2, 0, stale}) == "malformed");
-  BOOST_TEST(group.tell(Reserve{{"W", "C-2", std::nullopt}, 2, stale}) == "unknown_voyage");
-  BOOST_TEST(group.tell(Reserve{{"V", "X", std::nullopt}, 2, stale}) == "unknown_suite");
-  BOOST_TEST(group.tell(Confirm{2, stale}) == "unknown_booking");
-  BOOST_TEST(group.tell(Cancel{2, stale}) == "unknown_booking");
-  BOOST_TEST(group.tell(reserve(1, stale)) == "booking_exists");
-  BOOST_TEST(group.tell(Confirm{5, stale}) == "hold_expired");
-  BOOST_TEST(group.tell(Cancel{5, stale}) == "hold_expired");
-  BOOST_TEST(group.tell(Reserve{{"V", "C-1", std::nullopt}, 2, stale}) == "suite_taken");
-  BOOST_TEST(group.tell(reserve(2, stale, "D")) == "sold_out");
-  BOOST_TEST(group.tell(reserve(2, stale)) == "stale_token");
+  BOOST_TEST(group.execute(Hold{{"V", "C-2", std::nullopt}, 2, 0, stale}) == "malformed");
+  BOOST_TEST(group.execute(Reserve{{"W", "C-2", std::nullopt}, 2, stale}) == "unknown_voyage");
+  BOOST_TEST(group.execute(Reserve{{"V", "X", std::nullopt}, 2, stale}) == "unknown_suite");
+  BOOST_TEST(group.execute(Confirm{2, stale}) == "unknown_booking");
+  BOOST_TEST(group.execute(Cancel{2, stale}) == "unknown_booking");
+  BOOST_TEST(group.execute(reserve(1, stale)) == "booking_exists");
+  BOOST_TEST(group.execute(Confirm{5, stale}) == "hold_expired");
+  BOOST_TEST(group.execute(Cancel{5, stale}) == "hold_expired");
+  BOOST_TEST(group.execute(Reserve{{"V", "C-1", std::nullopt}, 2, stale}) == "suite_taken");
+  BOOST_TEST(group.execute(reserve(2, stale, "D")) == "sold_out");
+  BOOST_TEST(group.execute(reserve(2, stale)) == "stale_token");
 }
 
 // A refused attempt must not remove the number from the expired holds.
 BOOST_AUTO_TEST_CASE(a_stale_reserve_of_an_expired_number_changes_nothing) {
   Group group = deposed();
-  group.tell(hold(5, {}));
+  group.execute(hold(5, {}));
   group.at(20);
-  BOOST_TEST(group.tell(reserve(5, fence(1))) == "stale_token");
-  BOOST_TEST(group.tell(Confirm{5}) == "hold_expired");
-  BOOST_TEST(group.tell(reserve(5)) == "C-2");
+  BOOST_TEST(group.execute(reserve(5, fence(1))) == "stale_token");
+  BOOST_TEST(group.execute(Confirm{5}) == "hold_expired");
+  BOOST_TEST(group.execute(reserve(5)) == "C-2");
 }
 
 // Jobs and shards are never forgotten. Without a bound, a desk could fill the memory of every replica.
 BOOST_AUTO_TEST_CASE(jobs_and_shards_are_bounded) {
   Group group;
   for (std::size_t i = 0; i < kMaxJobs; ++i) {
-    BOOST_REQUIRE(group.tell(Acquire{"J" + std::to_string(i), "A", 1}).ends_with("until 1"));
+    BOOST_REQUIRE(group.execute(Acquire{"J" + std::to_string(i), "A", 1}).ends_with("until 1"));
   }
   for (std::size_t i = 0; i < kMaxShards; ++i) {
-    BOOST_REQUIRE(group.tell(AssignShard{"H" + std::to_string(i), "A", 0}).ends_with("A 1"));
+    BOOST_REQUIRE(group.execute(AssignShard{"H" + std::to_string(i), "A", 0}).ends_with("A 1"));
   }
   group.at(1);
-  BOOST_TEST(group.tell(Acquire{"another", "A", 1}) == "malformed");
-  BOOST_TEST(group.tell(AssignShard{"another", "A", 0}) == "malformed");
-  BOOST_TEST(group.tell(Acquire{"J7", "B", 1}) == "J7 2 B until 2");
-  BOOST_TEST(group.tell(AssignShard{"H7", "B", 1}) == "H7 B 2");
+  BOOST_TEST(group.execute(Acquire{"another", "A", 1}) == "malformed");
+  BOOST_TEST(group.execute(AssignShard{"another", "A", 0}) == "malformed");
+  BOOST_TEST(group.execute(Acquire{"J7", "B", 1}) == "J7 2 B until 2");
+  BOOST_TEST(group.execute(AssignShard{"H7", "B", 1}) == "H7 B 2");
 }
 
 // --- against an independent model
@@ -259,8 +260,8 @@ BOOST_DATA_TEST_CASE(the_model_of_fencing_objects_to_nothing, boost::unit_test::
   std::mt19937 random(seed);
   const auto pick = [&](std::uint32_t below) { return static_cast<std::uint32_t>(random() % below); };
   Group group;
-  audit::Fencing model;
-  group.tell(Open{"V", "C", 9, {}}, ClientRole::operator_role);
+  audit::FencingModel model;
+  group.execute(Open{"V", "C", 9, {}}, ClientRole::operator_role);
   std::size_t accepted_fenced = 0, granted = 0;
   for (int i = 0; i < 500; ++i) {
     group.now_us += pick(2) * kSecond;
@@ -307,9 +308,9 @@ BOOST_AUTO_TEST_CASE(golden_leaves) {
   Group group;
   for (const Bytes& key : {kJob, kShard, kEpoch}) BOOST_TEST(!group.machine.leaf(key).has_value());
   group.now_us = 0x0100;
-  group.tell(Acquire{"J", "A", 1});
-  group.tell(AssignShard{"H", "O", 0});
-  group.tell(BumpEpoch{0});
+  group.execute(Acquire{"J", "A", 1});
+  group.execute(AssignShard{"H", "O", 0});
+  group.execute(BumpEpoch{0});
   BOOST_TEST((group.machine.take_changed() == std::vector<Bytes>{kEpoch, kJob, kShard}));
   BOOST_TEST(to_hex(group.machine.leaf(kEpoch).value()) == "0100000000000000");
   BOOST_TEST(to_hex(group.machine.leaf(kShard).value()) ==
@@ -320,7 +321,7 @@ BOOST_AUTO_TEST_CASE(golden_leaves) {
              "0100000041"          // candidate
              "0100000000000000"    // ttl
              "40430f0000000000");  // expiry: a second after 0x100
-  group.tell(Release{"J", 1});
+  group.execute(Release{"J", 1});
   BOOST_TEST((group.machine.take_changed() == std::vector<Bytes>{kJob}));
   BOOST_TEST(to_hex(group.machine.leaf(kJob).value()).ends_with("0000000000000000"));
   BOOST_TEST(to_hex(group.machine.leaf(kJob).value()).starts_with("0100000000000000"));  // the token stays
@@ -333,7 +334,7 @@ BOOST_AUTO_TEST_CASE(what_is_refused_or_shown_changes_no_leaf) {
        {Command(Acquire{"J", "A", 1}), Command(Renew{"J", 1, 60}), Command(Release{"J", 1}),
         Command(CheckFence{"J", 2}), Command(AssignShard{"H", "A", 7}), Command(BumpEpoch{0}), Command(ShowJob{"K"}),
         Command(ShowShard{"H"}), Command(ShowEpoch{}), Command(reserve(2, fence(1)))}) {
-    group.tell(command);
+    group.execute(command);
     BOOST_TEST(group.machine.take_changed().empty(), kind_of(command));
   }
 }
@@ -386,9 +387,9 @@ BOOST_AUTO_TEST_CASE(each_leaf_is_loaded_once_and_gives_back_its_bytes) {
     BOOST_TEST(!group.machine.load_leaf(key, value));
   }
   BOOST_TEST(group.machine.take_changed().empty());
-  BOOST_TEST(group.tell(ShowEpoch{}) == "epoch 4");
-  BOOST_TEST(group.tell(ShowShard{"H"}) == "H O 3");
-  BOOST_TEST(group.tell(Acquire{"J", "B", 1}) == "J 8 B until 1");
+  BOOST_TEST(group.execute(ShowEpoch{}) == "epoch 4");
+  BOOST_TEST(group.execute(ShowShard{"H"}) == "H O 3");
+  BOOST_TEST(group.execute(Acquire{"J", "B", 1}) == "J 8 B until 1");
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -37,8 +37,8 @@ BOOST_DATA_TEST_CASE(free_places_are_a_set_with_a_lowest, boost::unit_test::data
 // Leaves come in any order: a booking's suite may be known before its class.
 BOOST_AUTO_TEST_CASE(a_suite_of_no_class_is_not_to_be_found) {
   Voyage voyage("V");
-  const SuiteIndex early = voyage.remember_suite("C-2");
-  BOOST_TEST(voyage.remember_suite("C-2") == early);
+  const SuiteIndex early = voyage.find_or_add_suite("C-2");
+  BOOST_TEST(voyage.find_or_add_suite("C-2") == early);
   BOOST_TEST(!voyage.find_suite("C-2"));
   voyage.occupy(early, 7);
   BOOST_TEST(voyage.add_class("C", {"C-1", "C-2", "C-3"}));

@@ -16,23 +16,23 @@ struct Client {
 };
 constexpr Client kOperator{0, ClientRole::operator_role};
 constexpr Client kCoordinator{1, ClientRole::coordinator};
-constexpr Client kOwner{2, ClientRole::desk};
-constexpr Client kOther{3, ClientRole::desk};
+constexpr Client kOwner{2, ClientRole::writer};
+constexpr Client kOther{3, ClientRole::writer};
 
 // V has C-1 to C-9. The owner has booking 1 reserved, 2 confirmed, 3 held for ten seconds.
 struct Group {
   Group() {
-    tell(kOperator, Open{"V", "C", 9, {}});
-    tell(kOwner, Reserve{any(), 1});
-    tell(kOwner, Reserve{any(), 2});
-    tell(kOwner, Confirm{2});
-    BOOST_REQUIRE(tell(kOwner, Hold{any(), 3, 10}) == "accepted");
+    execute(kOperator, Open{"V", "C", 9, {}});
+    execute(kOwner, Reserve{any(), 1});
+    execute(kOwner, Reserve{any(), 2});
+    execute(kOwner, Confirm{2});
+    BOOST_REQUIRE(execute(kOwner, Hold{any(), 3, 10}) == "accepted");
   }
   static Target any() { return {"V", std::nullopt, "C"}; }
   CommandContext context_of(const Client& client) const {
     return {ClientId(client.id), client.role, AgreedTime(now_us), kMaxExtraWork, rules};
   }
-  std::string tell(const Client& client, const Command& command) {
+  std::string execute(const Client& client, const Command& command) {
     const Result result = decode_result(machine.apply(encode(command), context_of(client)).result).value();
     return result.accepted ? "accepted" : std::string(name_of(result.reason));
   }
@@ -46,44 +46,44 @@ BOOST_AUTO_TEST_SUITE(booking_rights)
 
 BOOST_DATA_TEST_CASE(nobody_else_changes_a_booking, boost::unit_test::data::xrange(1u, 4u), number) {
   for (const Command& command : {Command(Confirm{number}), Command(Cancel{number})}) {
-    for (const Client& stranger : {kOther, kCoordinator}) {
+    for (const Client& non_owner : {kOther, kCoordinator}) {
       Group group;
       const auto before = group.machine.occupied().size();
-      BOOST_TEST(group.tell(stranger, command) == "not_permitted");
+      BOOST_TEST(group.execute(non_owner, command) == "not_permitted");
       BOOST_TEST(group.machine.occupied().size() == before);
     }
-    for (const Client& permitted : {kOwner, kOperator}) BOOST_TEST(Group().tell(permitted, command) == "accepted");
+    for (const Client& permitted : {kOwner, kOperator}) BOOST_TEST(Group().execute(permitted, command) == "accepted");
   }
 }
 
 // This reason comes before all others, including a stale guard and an expired hold.
 BOOST_AUTO_TEST_CASE(not_permitted_comes_first) {
   Group group;
-  BOOST_TEST(group.tell(kOther, Cancel{1, {std::nullopt, 7}}) == "not_permitted");
-  BOOST_TEST(group.tell(kOwner, Cancel{1, {std::nullopt, 7}}) == "stale_epoch");
+  BOOST_TEST(group.execute(kOther, Cancel{1, {std::nullopt, 7}}) == "not_permitted");
+  BOOST_TEST(group.execute(kOwner, Cancel{1, {std::nullopt, 7}}) == "stale_epoch");
   group.now_us += 10 * kSecond;
-  BOOST_TEST(group.tell(kOther, Confirm{3}) == "not_permitted");
-  BOOST_TEST(group.tell(kOwner, Confirm{3}) == "hold_expired");
-  BOOST_TEST(group.tell(kOther, Confirm{9}) == "unknown_booking");
+  BOOST_TEST(group.execute(kOther, Confirm{3}) == "not_permitted");
+  BOOST_TEST(group.execute(kOwner, Confirm{3}) == "hold_expired");
+  BOOST_TEST(group.execute(kOther, Confirm{9}) == "unknown_booking");
 }
 
 // Booking numbers are cluster-wide. The client that uses a free number owns the new booking.
 BOOST_AUTO_TEST_CASE(a_number_that_is_free_again_is_anybodys) {
   Group group;
-  BOOST_TEST(group.tell(kOther, Reserve{Group::any(), 1}) == "booking_exists");
-  group.tell(kOwner, Cancel{1});
+  BOOST_TEST(group.execute(kOther, Reserve{Group::any(), 1}) == "booking_exists");
+  group.execute(kOwner, Cancel{1});
   group.now_us += 10 * kSecond;  // the hold of booking 3 expires
   for (const BookingNumber number : {1u, 3u}) {
-    BOOST_TEST(group.tell(kOther, Reserve{Group::any(), number}) == "accepted");
-    BOOST_TEST(group.tell(kOwner, Cancel{number}) == "not_permitted");
+    BOOST_TEST(group.execute(kOther, Reserve{Group::any(), number}) == "accepted");
+    BOOST_TEST(group.execute(kOwner, Cancel{number}) == "not_permitted");
   }
 }
 
 BOOST_AUTO_TEST_CASE(an_operator_leaves_the_booking_to_its_owner) {
   Group group;
-  BOOST_TEST(group.tell(kOperator, Confirm{1}) == "accepted");
-  BOOST_TEST(group.tell(kOther, Cancel{1}) == "not_permitted");
-  BOOST_TEST(group.tell(kOwner, Cancel{1}) == "accepted");
+  BOOST_TEST(group.execute(kOperator, Confirm{1}) == "accepted");
+  BOOST_TEST(group.execute(kOther, Cancel{1}) == "not_permitted");
+  BOOST_TEST(group.execute(kOwner, Cancel{1}) == "accepted");
 }
 
 BOOST_AUTO_TEST_CASE(an_owner_survives_a_checkpoint) {
@@ -93,74 +93,74 @@ BOOST_AUTO_TEST_CASE(an_owner_survives_a_checkpoint) {
     BOOST_REQUIRE(restored.machine.load_leaf(key, group.machine.leaf(key).value()));
   }
   restored.rules.max_holds_per_client = 1;
-  BOOST_TEST(restored.tell(kOwner, Hold{Group::any(), 4, 10}) == "too_many_holds");
-  BOOST_TEST(restored.tell(kOther, Cancel{3}) == "not_permitted");
-  BOOST_TEST(restored.tell(kOwner, Cancel{3}) == "accepted");
-  BOOST_TEST(restored.tell(kOwner, Hold{Group::any(), 4, 10}) == "accepted");
+  BOOST_TEST(restored.execute(kOwner, Hold{Group::any(), 4, 10}) == "too_many_holds");
+  BOOST_TEST(restored.execute(kOther, Cancel{3}) == "not_permitted");
+  BOOST_TEST(restored.execute(kOwner, Cancel{3}) == "accepted");
+  BOOST_TEST(restored.execute(kOwner, Hold{Group::any(), 4, 10}) == "accepted");
 }
 
 BOOST_AUTO_TEST_CASE(a_client_cannot_crowd_one_bucket_of_the_state) {
   Group group, restored;
-  group.tell(kOperator, Open{"W", "C", 100, {}});
+  group.execute(kOperator, Open{"W", "C", 100, {}});
   BookingNumber number = 100;
   const auto next_in_bucket = [&] {
     while (BookingMachine::bucket_of(++number) != 0) {
     }
     return Reserve{{"W", std::nullopt, "C"}, number};
   };
-  for (std::uint64_t i = 0; i < BucketQuota::kMinRoom; ++i)
-    BOOST_TEST(group.tell(kOther, next_in_bucket()) == "accepted");
+  for (std::uint64_t i = 0; i < BucketQuota::kMinQuota; ++i)
+    BOOST_TEST(group.execute(kOther, next_in_bucket()) == "accepted");
   const Cancel last{number};
   restored.machine.clear();
   for (const Bytes& key : group.machine.take_changed())
     restored.machine.load_leaf(key, group.machine.leaf(key).value());
   for (Group* each : {&group, &restored}) {
-    BOOST_TEST(each->tell(kOther, next_in_bucket()) == "crowded_number");
-    BOOST_TEST(each->tell(kOwner, next_in_bucket()) == "accepted");
-    BOOST_TEST(each->tell(kOperator, last) == "accepted");
-    BOOST_TEST(each->tell(kOther, next_in_bucket()) == "accepted");
+    BOOST_TEST(each->execute(kOther, next_in_bucket()) == "crowded_number");
+    BOOST_TEST(each->execute(kOwner, next_in_bucket()) == "accepted");
+    BOOST_TEST(each->execute(kOperator, last) == "accepted");
+    BOOST_TEST(each->execute(kOther, next_in_bucket()) == "accepted");
   }
 }
 
 BOOST_AUTO_TEST_CASE(a_client_has_so_many_holds_at_a_time) {
   Group group;
   group.rules.max_holds_per_client = 2;
-  BOOST_TEST(group.tell(kOwner, Hold{Group::any(), 4, 10}) == "accepted");
-  BOOST_TEST(group.tell(kOwner, Hold{Group::any(), 5, 10}) == "too_many_holds");
-  BOOST_TEST(group.tell(kOwner, Reserve{Group::any(), 5}) == "accepted");  // a reservation is not a hold
-  BOOST_TEST(group.tell(kOther, Hold{Group::any(), 6, 10}) == "accepted");
+  BOOST_TEST(group.execute(kOwner, Hold{Group::any(), 4, 10}) == "accepted");
+  BOOST_TEST(group.execute(kOwner, Hold{Group::any(), 5, 10}) == "too_many_holds");
+  BOOST_TEST(group.execute(kOwner, Reserve{Group::any(), 5}) == "accepted");  // a reservation is not a hold
+  BOOST_TEST(group.execute(kOther, Hold{Group::any(), 6, 10}) == "accepted");
   // A hold no longer counts once it is confirmed, cancelled or expired.
-  BOOST_TEST(group.tell(kOwner, Confirm{4}) == "accepted");
-  BOOST_TEST(group.tell(kOwner, Hold{Group::any(), 7, 10}) == "accepted");
-  BOOST_TEST(group.tell(kOwner, Hold{Group::any(), 8, 10}) == "too_many_holds");
-  BOOST_TEST(group.tell(kOwner, Cancel{7}) == "accepted");
-  BOOST_TEST(group.tell(kOwner, Hold{Group::any(), 8, 20}) == "accepted");
+  BOOST_TEST(group.execute(kOwner, Confirm{4}) == "accepted");
+  BOOST_TEST(group.execute(kOwner, Hold{Group::any(), 7, 10}) == "accepted");
+  BOOST_TEST(group.execute(kOwner, Hold{Group::any(), 8, 10}) == "too_many_holds");
+  BOOST_TEST(group.execute(kOwner, Cancel{7}) == "accepted");
+  BOOST_TEST(group.execute(kOwner, Hold{Group::any(), 8, 20}) == "accepted");
   group.now_us += 10 * kSecond;
-  BOOST_TEST(group.tell(kOwner, Hold{Group::any(), 9, 10}) == "accepted");
-  BOOST_TEST(group.tell(kOwner, Hold{Group::any(), 10, 10}) == "too_many_holds");
+  BOOST_TEST(group.execute(kOwner, Hold{Group::any(), 9, 10}) == "accepted");
+  BOOST_TEST(group.execute(kOwner, Hold{Group::any(), 10, 10}) == "too_many_holds");
 }
 
 BOOST_AUTO_TEST_CASE(a_hold_lasts_no_longer_than_the_group_allows) {
   Group group;
   group.rules.max_hold_seconds = 60;
-  BOOST_TEST(group.tell(kOwner, Hold{Group::any(), 4, 61}) == "malformed");
-  BOOST_TEST(group.tell(kOwner, Hold{Group::any(), 4, 60}) == "accepted");
+  BOOST_TEST(group.execute(kOwner, Hold{Group::any(), 4, 61}) == "malformed");
+  BOOST_TEST(group.execute(kOwner, Hold{Group::any(), 4, 60}) == "accepted");
 }
 
 BOOST_AUTO_TEST_CASE(a_desk_bars_nobody_from_writing) {
   Group group;
-  BOOST_REQUIRE(group.tell(kCoordinator, Acquire{"J", "A", 60}) == "accepted");
+  BOOST_REQUIRE(group.execute(kCoordinator, Acquire{"J", "A", 60}) == "accepted");
   const Command barring[] = {Acquire{"K", "B", 60}, Renew{"J", 1, 60}, Release{"J", 1}, AssignShard{"H", "B", 0},
                              BumpEpoch{0}};
-  for (const Command& command : barring) BOOST_TEST(group.tell(kOther, command) == "not_permitted");
+  for (const Command& command : barring) BOOST_TEST(group.execute(kOther, command) == "not_permitted");
   // A desk may write under another client's lease, and may query.
-  BOOST_TEST(group.tell(kOther, Reserve{Group::any(), 9, {Fence{"J", 1}, 0}}) == "accepted");
+  BOOST_TEST(group.execute(kOther, Reserve{Group::any(), 9, {Fence{"J", 1}, 0}}) == "accepted");
   for (const Command& asking : {Command(CheckFence{"J", 1}), Command(ShowJob{"J"}), Command(ShowEpoch{})}) {
-    BOOST_TEST(group.tell(kOther, asking) == "accepted");
+    BOOST_TEST(group.execute(kOther, asking) == "accepted");
   }
-  for (const Command& command : barring) BOOST_TEST(group.tell(kCoordinator, command) == "accepted");
-  BOOST_TEST(group.tell(kOperator, BumpEpoch{1}) == "accepted");
-  BOOST_TEST(group.tell(kCoordinator, Open{"W", "C", 1, {}}) == "not_permitted");
+  for (const Command& command : barring) BOOST_TEST(group.execute(kCoordinator, command) == "accepted");
+  BOOST_TEST(group.execute(kOperator, BumpEpoch{1}) == "accepted");
+  BOOST_TEST(group.execute(kCoordinator, Open{"W", "C", 1, {}}) == "not_permitted");
 }
 
 BOOST_AUTO_TEST_SUITE_END()

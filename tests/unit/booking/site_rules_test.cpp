@@ -4,14 +4,14 @@
 #include "booking/booking_machine.hpp"
 #include "faults/sim/plan/plan_commands.hpp"
 #include "replica/audit/models/occupancy.hpp"
-#include "replica/audit/models/rights.hpp"
+#include "replica/audit/models/permissions.hpp"
 
 namespace breakwater::booking::site_rules_test {
 namespace {
 
 struct Site {
-  Result tell(const Command& command, std::uint32_t client = 1) {
-    const ClientRole role = client == 0 ? ClientRole::operator_role : ClientRole::desk;
+  Result execute(const Command& command, std::uint32_t client = 1) {
+    const ClientRole role = client == 0 ? ClientRole::operator_role : ClientRole::writer;
     const CommandContext context{ClientId(client), role, now, kMaxExtraWork, {}, rules};
     const Result result = decode_result(machine.apply(encode(command), context).result).value();
     occupancy.at_time(now);
@@ -21,7 +21,7 @@ struct Site {
     return result;
   }
   std::string suite_of(BookingNumber number) {
-    const Result shown = tell(Show{{}, {}, number});
+    const Result shown = execute(Show{{}, {}, number});
     return std::holds_alternative<BookingView>(shown.view) ? std::get<BookingView>(shown.view).suite : "";
   }
   // Goes on from its own leaves, as after a restart.
@@ -38,8 +38,8 @@ struct Site {
   }
 
   BookingMachine machine;
-  audit::Occupancy occupancy;
-  audit::Rights rights;
+  audit::OccupancyModel occupancy;
+  audit::PermissionModel rights;
   std::map<Bytes, Bytes> leaves;
   AgreedTime now{1};
   std::uint32_t rules = kOldestRules;
@@ -48,62 +48,62 @@ struct Site {
 BOOST_AUTO_TEST_SUITE(site_rules)
 
 BOOST_FIXTURE_TEST_CASE(a_command_is_malformed_before_its_first_version, Site) {
-  tell(Open{"V", "C", 1, {}}, 0);
+  execute(Open{"V", "C", 1, {}}, 0);
   rules = Wait::kKind.since_rules - 1;
-  BOOST_TEST((tell(Wait{"V", "C", 1}) == refused(Reason::malformed)));
+  BOOST_TEST((execute(Wait{"V", "C", 1}) == refused(Reason::malformed)));
   ++rules;
-  BOOST_TEST((tell(Wait{"V", "C", 1}) != refused(Reason::malformed)));
+  BOOST_TEST((execute(Wait{"V", "C", 1}) != refused(Reason::malformed)));
 }
 
 BOOST_FIXTURE_TEST_CASE(a_refused_change_or_party_changes_nothing, Site) {
-  tell(Open{"V", "C", 3, {}}, 0);
-  tell(Party{"V", {1, 2}, "C", {}, {}});
+  execute(Open{"V", "C", 3, {}}, 0);
+  execute(Party{"V", {1, 2}, "C", {}, {}});
   machine.take_changed();
-  BOOST_TEST((tell(ChangeSuite{1, {}, "C-2", {}}).reason == Reason::suite_taken));
-  BOOST_TEST((tell(ChangeSuite{1, {}, "C-3", {}}, 2).reason == Reason::not_permitted));
-  BOOST_TEST((tell(Party{"V", {3, 4}, "C", {}, {}}).reason == Reason::sold_out));
-  BOOST_TEST((tell(Party{"V", {3, 4}, {}, {"C-3", "C-1"}, {}}).reason == Reason::suite_taken));
-  BOOST_TEST((tell(Party{"V", {3, 2}, "C", {}, {}}).reason == Reason::booking_exists));
+  BOOST_TEST((execute(ChangeSuite{1, {}, "C-2", {}}).reason == Reason::suite_taken));
+  BOOST_TEST((execute(ChangeSuite{1, {}, "C-3", {}}, 2).reason == Reason::not_permitted));
+  BOOST_TEST((execute(Party{"V", {3, 4}, "C", {}, {}}).reason == Reason::sold_out));
+  BOOST_TEST((execute(Party{"V", {3, 4}, {}, {"C-3", "C-1"}, {}}).reason == Reason::suite_taken));
+  BOOST_TEST((execute(Party{"V", {3, 2}, "C", {}, {}}).reason == Reason::booking_exists));
   BOOST_TEST(machine.take_changed().empty());
 }
 
 BOOST_FIXTURE_TEST_CASE(every_way_to_free_a_suite_serves_the_waitlist_in_order, Site) {
-  tell(Open{"V", "C", 4, {}}, 0);
-  tell(Open{"V", "D", 1, {}}, 0);
-  tell(CloseSuite{"V", "C-4"}, 0);
-  tell(Party{"V", {1, 2}, "C", {}, {}});
-  tell(Hold{{"V", {}, "C"}, 3, 1});
-  for (const BookingNumber number : {90u, 80u, 70u, 60u, 50u, 40u}) tell(Wait{"V", "C", number}, 2);
+  execute(Open{"V", "C", 4, {}}, 0);
+  execute(Open{"V", "D", 1, {}}, 0);
+  execute(CloseSuite{"V", "C-4"}, 0);
+  execute(Party{"V", {1, 2}, "C", {}, {}});
+  execute(Hold{{"V", {}, "C"}, 3, 1});
+  for (const BookingNumber number : {90u, 80u, 70u, 60u, 50u, 40u}) execute(Wait{"V", "C", number}, 2);
   reload(true);
-  tell(Cancel{1});
-  BOOST_TEST((tell(Reserve{{"V", "C-1", {}}, 1}).reason == Reason::suite_taken));
-  tell(ChangeSuite{2, {}, {}, "D"});
+  execute(Cancel{1});
+  BOOST_TEST((execute(Reserve{{"V", "C-1", {}}, 1}).reason == Reason::suite_taken));
+  execute(ChangeSuite{2, {}, {}, "D"});
   BOOST_TEST(!machine.is_overdue(now));
   now = AgreedTime(2'000'000);
   BOOST_TEST(machine.is_overdue(now));
-  tell(ReopenSuite{"V", "C-4"}, 0);
-  tell(Extend{"V", "C", 5, {}}, 0);
+  execute(ReopenSuite{"V", "C-4"}, 0);
+  execute(Extend{"V", "C", 5, {}}, 0);
   for (BookingNumber i = 1; i <= 5; ++i) BOOST_TEST(suite_of(100 - 10 * i) == "C-" + std::to_string(i));
-  BOOST_TEST(std::get<WaitView>(tell(Show{{}, {}, 40}).view).place == 1u);
+  BOOST_TEST(std::get<WaitView>(execute(Show{{}, {}, 40}).view).place == 1u);
 }
 
 BOOST_FIXTURE_TEST_CASE(a_closed_voyage_leaves_only_its_name, Site) {
-  tell(Open{"V", "C", 2, {}}, 0);
-  tell(Hold{{"V", {}, "C"}, 1, 1});
+  execute(Open{"V", "C", 2, {}}, 0);
+  execute(Hold{{"V", {}, "C"}, 1, 1});
   now = AgreedTime(2'000'000);
-  tell(Party{"V", {2, 3}, "C", {}, 60});
-  tell(CloseSuite{"V", "C-1"}, 0);
-  tell(Wait{"V", "C", 4});
+  execute(Party{"V", {2, 3}, "C", {}, 60});
+  execute(CloseSuite{"V", "C-1"}, 0);
+  execute(Wait{"V", "C", 4});
   reload(false);
-  BOOST_TEST((tell(CloseVoyage{"V"}).reason == Reason::not_permitted));
-  BOOST_TEST(std::get<ClosedView>(tell(CloseVoyage{"V"}, 0).view).bookings == 2u);
+  BOOST_TEST((execute(CloseVoyage{"V"}).reason == Reason::not_permitted));
+  BOOST_TEST(std::get<ClosedView>(execute(CloseVoyage{"V"}, 0).view).bookings == 2u);
   reload(false);
   BOOST_TEST(leaves.size() == 1u);
-  BOOST_TEST((tell(Open{"V", "C", 2, {}}, 0).reason == Reason::voyage_closed));
+  BOOST_TEST((execute(Open{"V", "C", 2, {}}, 0).reason == Reason::voyage_closed));
 }
 
 BOOST_AUTO_TEST_CASE(the_model_objects_when_a_waiter_is_served_out_of_turn) {
-  audit::Occupancy model;
+  audit::OccupancyModel model;
   model.note(Open{"V", "C", 1, {}}, accepted(OpenView{"V", "C", 1}));
   const Result first = accepted(BookingView{1, "V", "C-1", {}, {}});
   model.note(Reserve{{"V", {}, "C"}, 1}, first);
@@ -121,7 +121,7 @@ BOOST_AUTO_TEST_CASE(the_machine_and_the_model_agree_after_every_random_command)
     Site site;
     for (const sim::PlannedCommand& planned : plan.commands) {
       site.now = AgreedTime(1000 * planned.at_ms);
-      site.tell(planned.command, planned.client);
+      site.execute(planned.command, planned.client);
       if (planned.at_ms % 8 == 0) site.reload(planned.at_ms % 16 == 0);
       std::map<audit::SuiteId, BookingNumber> occupied;
       for (const auto& one : site.machine.occupied()) occupied[{one.voyage, one.suite}] = one.booking;

@@ -20,7 +20,7 @@ struct Copy {
     static const Roster made = [] {
       Roster roster;
       roster.add_client(kOperator, {PublicKey{}, ClientRole::operator_role});
-      roster.add_client(kDesk, {PublicKey{}, ClientRole::desk});
+      roster.add_client(kDesk, {PublicKey{}, ClientRole::writer});
       return roster;
     }();
     return made;

@@ -27,7 +27,7 @@ Outbound note(std::string_view name, std::optional<PersistToken> after = std::nu
 class ScriptedEngine final : public testing::IdleEngine {
  public:
   std::deque<Ready> script;
-  std::string told;
+  std::string recorded;
 
   Ready finish_round() override {
     if (script.empty()) return {};
@@ -35,20 +35,20 @@ class ScriptedEngine final : public testing::IdleEngine {
     script.pop_front();
     return next;
   }
-  void persisted(PersistToken token) override { told += "persisted " + std::to_string(token.value) + "; "; }
+  void persisted(PersistToken token) override { recorded += "persisted " + std::to_string(token.value) + "; "; }
   void executed(const Committed& slot, const Execution&) override {
-    told += "executed " + std::to_string(slot.sequence.value) + "; ";
+    recorded += "executed " + std::to_string(slot.sequence.value) + "; ";
   }
-  void installed(bool done) override { told += done ? "installed; " : "not installed; "; }
+  void installed(bool done) override { recorded += done ? "installed; " : "not installed; "; }
 };
 
 // What reached the world, in order.
-class RecordingWorld final : public World {
+class RecordingHandler final : public EffectHandler {
  public:
   std::string done;
-  std::optional<Unsaved> obstacle, install_obstacle;
+  std::optional<PersistError> obstacle, install_obstacle;
 
-  std::expected<void, Unsaved> persist(std::span<const Record> records) override {
+  std::expected<void, PersistError> persist(std::span<const Record> records) override {
     if (obstacle) return std::unexpected(*obstacle);
     done += "persist " + std::to_string(records.size()) + "; ";
     return {};
@@ -62,7 +62,7 @@ class RecordingWorld final : public World {
   void answer(const RequestPtr&) override { done += "answer; "; }
   SnapshotPtr load_snapshot() override { return nullptr; }
   void fetch(const Fetch&) override { done += "fetch; "; }
-  std::expected<bool, Unsaved> install(const Install&) override {
+  std::expected<bool, PersistError> install(const Install&) override {
     if (install_obstacle) return std::unexpected(*install_obstacle);
     done += "install; ";
     return true;
@@ -88,13 +88,13 @@ Ready everything(std::uint64_t token = 7) {
 
 struct Fixture {
   ScriptedEngine engine;
-  RecordingWorld world;
+  RecordingHandler handler;
   EffectLoop loop;
   std::string run() {
-    world.done.clear();
-    engine.told.clear();
-    const auto done = loop.run(engine, world);
-    return done ? "done" : done.error() == Unsaved::no_room ? "no room" : "failed";
+    handler.done.clear();
+    engine.recorded.clear();
+    const auto done = loop.run(engine, handler);
+    return done ? "done" : done.error() == PersistError::no_space ? "no room" : "failed";
   }
 };
 
@@ -103,48 +103,49 @@ BOOST_FIXTURE_TEST_SUITE(loop, Fixture)
 BOOST_AUTO_TEST_CASE(what_promises_leaves_when_its_transaction_is_durable) {
   engine.script = {everything()};
   BOOST_TEST(run() == "done");
-  BOOST_TEST(world.done == "rejected; send question; persist 1; send vote; execute 1; install; fetch; serve; answer; ");
-  BOOST_TEST(engine.told == "persisted 7; executed 1; installed; ");
+  BOOST_TEST(handler.done ==
+             "rejected; send question; persist 1; send vote; execute 1; install; fetch; serve; answer; ");
+  BOOST_TEST(engine.recorded == "persisted 7; executed 1; installed; ");
 }
 
 BOOST_AUTO_TEST_CASE(without_room_everything_that_depends_on_the_transaction_waits_for_it) {
   engine.script = {everything(7), everything(8)};
-  world.obstacle = Unsaved::no_room;
+  handler.obstacle = PersistError::no_space;
   BOOST_TEST(run() == "no room");
-  BOOST_TEST(world.done == "rejected; send question; ");
-  BOOST_TEST(engine.told == "");
+  BOOST_TEST(handler.done == "rejected; send question; ");
+  BOOST_TEST(engine.recorded == "");
   for (int i = 0; i < 3; ++i) {
     BOOST_TEST(run() == "no room");
-    BOOST_TEST(world.done == "");  // nothing is sent twice
+    BOOST_TEST(handler.done == "");  // nothing is sent twice
   }
   BOOST_TEST(engine.script.size() == 1u);  // nothing new is started
-  world.obstacle.reset();
+  handler.obstacle.reset();
   BOOST_TEST(run() == "done");
-  BOOST_TEST(world.done ==
+  BOOST_TEST(handler.done ==
              "persist 1; send vote; execute 1; install; fetch; serve; answer; "
              "rejected; send question; persist 1; send vote; execute 1; install; fetch; serve; answer; ");
-  BOOST_TEST(engine.told == "persisted 7; executed 1; installed; persisted 8; executed 1; installed; ");
+  BOOST_TEST(engine.recorded == "persisted 7; executed 1; installed; persisted 8; executed 1; installed; ");
 }
 
 BOOST_AUTO_TEST_CASE(without_room_for_a_snapshot_the_slots_before_it_are_not_executed_again) {
   engine.script = {everything()};
-  world.install_obstacle = Unsaved::no_room;
+  handler.install_obstacle = PersistError::no_space;
   BOOST_TEST(run() == "no room");
-  BOOST_TEST(world.done == "rejected; send question; persist 1; send vote; execute 1; ");
+  BOOST_TEST(handler.done == "rejected; send question; persist 1; send vote; execute 1; ");
   BOOST_TEST(run() == "no room");
-  BOOST_TEST(world.done == "");
-  world.install_obstacle.reset();
+  BOOST_TEST(handler.done == "");
+  handler.install_obstacle.reset();
   BOOST_TEST(run() == "done");
-  BOOST_TEST(world.done == "install; fetch; serve; answer; ");
-  BOOST_TEST(engine.told == "installed; ");
+  BOOST_TEST(handler.done == "install; fetch; serve; answer; ");
+  BOOST_TEST(engine.recorded == "installed; ");
 }
 
 BOOST_AUTO_TEST_CASE(after_a_failure_nothing_that_depended_on_it_has_happened) {
   engine.script = {everything()};
-  world.obstacle = Unsaved::failed;
+  handler.obstacle = PersistError::failed;
   BOOST_TEST(run() == "failed");
-  BOOST_TEST(world.done == "rejected; send question; ");
-  BOOST_TEST(engine.told == "");
+  BOOST_TEST(handler.done == "rejected; send question; ");
+  BOOST_TEST(engine.recorded == "");
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -20,9 +20,9 @@ CachedResult result(std::uint64_t sequence) {
   return {kBody, SequenceNumber(sequence), {to_bytes("first"), to_bytes("")}};
 }
 
-std::string judged(const SessionTable& table, std::uint64_t number, const Digest& body = kBody,
-                   ClientId client = kClient) {
-  switch (table.judge(client, RequestNumber(number), body)) {
+std::string classified(const SessionTable& table, std::uint64_t number, const Digest& body = kBody,
+                       ClientId client = kClient) {
+  switch (table.classify(client, RequestNumber(number), body)) {
     case SessionVerdict::fresh: return "fresh";
     case SessionVerdict::duplicate: return "duplicate";
     case SessionVerdict::number_reused: return "number_reused";
@@ -47,11 +47,11 @@ BOOST_AUTO_TEST_SUITE(sessions)
 
 BOOST_AUTO_TEST_CASE(a_number_executes_once_with_one_body) {
   SessionTable table;
-  BOOST_TEST(judged(table, 1) == "fresh");
+  BOOST_TEST(classified(table, 1) == "fresh");
   table.remember(kClient, RequestNumber(1), result(10));
-  BOOST_TEST(judged(table, 1) == "duplicate");
-  BOOST_TEST(judged(table, 1, kOtherBody) == "number_reused");
-  BOOST_TEST(judged(table, 1, kBody, ClientId(8)) == "fresh");
+  BOOST_TEST(classified(table, 1) == "duplicate");
+  BOOST_TEST(classified(table, 1, kOtherBody) == "number_reused");
+  BOOST_TEST(classified(table, 1, kBody, ClientId(8)) == "fresh");
   const std::optional<CachedResult> cached = table.find(kClient, RequestNumber(1));
   BOOST_REQUIRE(cached.has_value());
   BOOST_TEST((cached->sequence == SequenceNumber(10)));
@@ -61,48 +61,48 @@ BOOST_AUTO_TEST_CASE(a_number_executes_once_with_one_body) {
 }
 
 BOOST_AUTO_TEST_CASE(number_zero_is_never_fresh) {
-  BOOST_TEST(judged(SessionTable{}, 0) == "expired");
-  BOOST_TEST(judged(table_with({5}), 0) == "expired");
+  BOOST_TEST(classified(SessionTable{}, 0) == "expired");
+  BOOST_TEST(classified(table_with({5}), 0) == "expired");
 }
 
 BOOST_AUTO_TEST_CASE(numbers_may_arrive_in_any_order_within_the_window) {
   SessionTable table = table_with({9, 3});
-  BOOST_TEST(judged(table, 3) == "duplicate");
-  BOOST_TEST(judged(table, 4) == "fresh");
-  BOOST_TEST(judged(table, 10) == "fresh");
+  BOOST_TEST(classified(table, 3) == "duplicate");
+  BOOST_TEST(classified(table, 4) == "fresh");
+  BOOST_TEST(classified(table, 10) == "fresh");
 }
 
 BOOST_AUTO_TEST_CASE(the_edge_of_the_window) {
   // Until the highest number exceeds the window, only number zero is spent.
-  BOOST_TEST(judged(table_with({kSessionWindow}), 1) == "fresh");
-  BOOST_TEST(judged(table_with({1, kSessionWindow}), 1) == "duplicate");
+  BOOST_TEST(classified(table_with({kSessionWindow}), 1) == "fresh");
+  BOOST_TEST(classified(table_with({1, kSessionWindow}), 1) == "duplicate");
 
   const SessionTable table = table_with({1, 2, kSessionWindow + 1});
-  BOOST_TEST(judged(table, 1) == "expired");
-  BOOST_TEST(judged(table, 1, kOtherBody) == "expired");
+  BOOST_TEST(classified(table, 1) == "expired");
+  BOOST_TEST(classified(table, 1, kOtherBody) == "expired");
   BOOST_TEST(!table.find(kClient, RequestNumber(1)));
-  BOOST_TEST(judged(table, 2) == "duplicate");
-  BOOST_TEST(judged(table, 3) == "fresh");
+  BOOST_TEST(classified(table, 2) == "duplicate");
+  BOOST_TEST(classified(table, 3) == "fresh");
 }
 
 BOOST_AUTO_TEST_CASE(a_leap_to_the_last_number_harms_its_client_alone) {
   SessionTable table = table_with({1});
   table.remember(kClient, RequestNumber(kLast), result(2));
-  BOOST_TEST(judged(table, kLast) == "duplicate");
-  BOOST_TEST(judged(table, 1) == "expired");
-  BOOST_TEST(judged(table, kLast - kSessionWindow) == "expired");
-  BOOST_TEST(judged(table, kLast - kSessionWindow + 1) == "fresh");
-  BOOST_TEST(judged(table, kLast - 1) == "fresh");
-  BOOST_TEST(judged(table, 1, kBody, ClientId(8)) == "fresh");
+  BOOST_TEST(classified(table, kLast) == "duplicate");
+  BOOST_TEST(classified(table, 1) == "expired");
+  BOOST_TEST(classified(table, kLast - kSessionWindow) == "expired");
+  BOOST_TEST(classified(table, kLast - kSessionWindow + 1) == "fresh");
+  BOOST_TEST(classified(table, kLast - 1) == "fresh");
+  BOOST_TEST(classified(table, 1, kBody, ClientId(8)) == "fresh");
   table.remember(kClient, RequestNumber(kLast - 1), result(3));
-  BOOST_TEST(judged(table, kLast) == "duplicate");
+  BOOST_TEST(classified(table, kLast) == "duplicate");
 }
 
 BOOST_AUTO_TEST_CASE(what_is_cached_is_bounded_by_the_window) {
   SessionTable table;
   for (std::uint64_t n = 1; n <= 3 * kSessionWindow; ++n) table.remember(kClient, RequestNumber(n), result(n));
   std::uint64_t cached = 0;
-  for (std::uint64_t n = 0; n <= 3 * kSessionWindow; ++n) cached += judged(table, n) == "duplicate" ? 1 : 0;
+  for (std::uint64_t n = 0; n <= 3 * kSessionWindow; ++n) cached += classified(table, n) == "duplicate" ? 1 : 0;
   BOOST_TEST(cached == kSessionWindow);
   const Bytes leaf = table.leaf(key_of(kClient)).value();
   Reader in(leaf);
@@ -121,14 +121,14 @@ BOOST_AUTO_TEST_CASE(what_is_cached_is_bounded_in_bytes) {
   }
   for (const SessionTable* each : {&table, &restored}) {
     // A request whose result was dropped does not execute again. A number that was never used still may.
-    for (std::uint64_t n = 1; n <= 9; ++n) BOOST_TEST(judged(*each, 2 * n) == (n > 5 ? "duplicate" : "expired"), n);
-    BOOST_TEST(judged(*each, 10, kOtherBody) == "number_reused");
-    BOOST_TEST(judged(*each, 1) == "fresh");
-    BOOST_TEST(judged(*each, 9) == "fresh");
+    for (std::uint64_t n = 1; n <= 9; ++n) BOOST_TEST(classified(*each, 2 * n) == (n > 5 ? "duplicate" : "expired"), n);
+    BOOST_TEST(classified(*each, 10, kOtherBody) == "number_reused");
+    BOOST_TEST(classified(*each, 1) == "fresh");
+    BOOST_TEST(classified(*each, 9) == "fresh");
   }
   table.remember(kClient, RequestNumber(30), {kBody, SequenceNumber(1), {Bytes(2 * kMaxCachedBytesPerClient, 7)}});
-  BOOST_TEST(judged(table, 30) == "duplicate");  // the newest stays, whatever its size
-  BOOST_TEST(judged(table, 18) == "expired");
+  BOOST_TEST(classified(table, 30) == "duplicate");  // the newest stays, whatever its size
+  BOOST_TEST(classified(table, 18) == "expired");
 }
 
 BOOST_AUTO_TEST_CASE(changed_keys_are_reported_once_in_byte_order) {
@@ -173,8 +173,8 @@ BOOST_AUTO_TEST_CASE(a_leaf_restores_the_session) {
     BOOST_TEST(restored.take_changed().empty());
     for (const std::uint64_t n :
          {std::uint64_t{1}, std::uint64_t{2}, std::uint64_t{44}, std::uint64_t{300}, kLast - 5}) {
-      BOOST_TEST(judged(restored, n) == judged(original, n));
-      BOOST_TEST(judged(restored, n, kOtherBody) == judged(original, n, kOtherBody));
+      BOOST_TEST(classified(restored, n) == classified(original, n));
+      BOOST_TEST(classified(restored, n, kOtherBody) == classified(original, n, kOtherBody));
     }
     BOOST_TEST(!restored.load_leaf(key_of(kClient), leaf));  // a second load would overwrite
   }
@@ -203,7 +203,7 @@ BOOST_AUTO_TEST_CASE(truncated_or_lengthened_leaves_are_refused) {
   for (std::size_t size = 0; size < leaf.size(); ++size) {
     SessionTable table;
     BOOST_TEST(!table.load_leaf(key_of(kClient), ByteView(leaf).first(size)));
-    BOOST_TEST(judged(table, 1) == "fresh");
+    BOOST_TEST(classified(table, 1) == "fresh");
   }
   leaf.push_back(0);
   SessionTable table;
@@ -334,7 +334,7 @@ BOOST_AUTO_TEST_CASE(long_results_of_all_clients_are_bounded) {
 
   // The results that a replica keeps only locally are bounded, too.
   SessionTable here;
-  for (std::uint32_t c = 1; c <= 50; ++c) here.remember_here(ClientId(c), RequestNumber(1), long_result(1000000));
+  for (std::uint32_t c = 1; c <= 50; ++c) here.remember_locally(ClientId(c), RequestNumber(1), long_result(1000000));
   std::size_t kept = 0;
   for (std::uint32_t c = 1; c <= 50; ++c) kept += here.find(ClientId(c), RequestNumber(1))->results.size();
   BOOST_TEST((kept > 0 && kept <= kMaxLongBytes / 1000000));
@@ -344,14 +344,14 @@ BOOST_AUTO_TEST_CASE(long_results_of_all_clients_are_bounded) {
 BOOST_AUTO_TEST_CASE(listings_are_no_part_of_the_state) {
   SessionTable table = table_with({1});
   for (std::uint64_t n = 2; n <= 6; ++n) {
-    table.remember_here(kClient, RequestNumber(n), long_result(kMaxCachedBytesPerClient / 4 - 100));
+    table.remember_locally(kClient, RequestNumber(n), long_result(kMaxCachedBytesPerClient / 4 - 100));
   }
   BOOST_TEST((table.take_changed() == std::vector<Bytes>{key_of(kClient)}));
-  BOOST_TEST((judged(table, 2) == "expired" && judged(table, 3) == "duplicate"));
+  BOOST_TEST((classified(table, 2) == "expired" && classified(table, 3) == "duplicate"));
 
   SessionTable restored;
   BOOST_REQUIRE(restored.load_leaf(key_of(kClient), table.leaf(key_of(kClient)).value()));
-  BOOST_TEST((judged(restored, 1) == "duplicate" && judged(restored, 6) == "expired"));
+  BOOST_TEST((classified(restored, 1) == "duplicate" && classified(restored, 6) == "expired"));
   for (SessionTable* each : {&table, &restored}) each->remember(kClient, RequestNumber(7), long_result(1000));
   BOOST_TEST((table.leaf(key_of(kClient)) == restored.leaf(key_of(kClient))));
 }

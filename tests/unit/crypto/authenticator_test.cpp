@@ -22,16 +22,16 @@ class ChannelOnly final : public Message {
 
 class FakeSigned final : public SignedMessage {
  public:
-  FakeSigned(ReplicaId from, std::vector<Carried> carried, bool digests_match)
+  FakeSigned(ReplicaId from, std::vector<CarriedSignature> carried, bool digests_match)
       : from_(from), carried_(std::move(carried)), digests_match_(digests_match) {}
   std::string_view name() const override { return "fake"; }
   ReplicaId sender() const override { return from_; }
-  void list_carried(std::vector<Carried>& out, const Digest&) const override { out = carried_; }
+  void list_carried(std::vector<CarriedSignature>& out, const Digest&) const override { out = carried_; }
   bool digests_match() const override { return digests_match_; }
 
  private:
   ReplicaId from_;
-  std::vector<Carried> carried_;
+  std::vector<CarriedSignature> carried_;
   bool digests_match_;
 };
 
@@ -50,7 +50,7 @@ struct Group {
   Group() {
     for (std::uint32_t i = 0; i < 4; ++i) {
       roster.add_replica(ReplicaId(i), key_of({SignerRole::replica, i}).public_key());
-      roster.add_client(ClientId(i), {key_of({SignerRole::client, i}).public_key(), ClientRole::desk});
+      roster.add_client(ClientId(i), {key_of({SignerRole::client, i}).public_key(), ClientRole::writer});
     }
     checker.emplace(roster);
     authenticator.emplace(*checker, kCluster);
@@ -70,27 +70,28 @@ SignedStatement broken(SignedStatement signed_statement) {
 // "good", "spoiled", or the reason of the drop; nothing else may be set.
 std::string outcome_of(const Group& group, MessagePtr message, std::uint32_t channel) {
   const Authenticated result = group.authenticator->authenticate(message, ReplicaId(channel));
-  BOOST_TEST(result.good.has_value() + result.signed_lie.has_value() + result.dropped.has_value() == 1);
+  BOOST_TEST(result.good.has_value() + result.provable_fault.has_value() + result.dropped.has_value() == 1);
   if (result.good) {
     BOOST_TEST((**result.good == message));
     return "good";
   }
-  if (result.signed_lie) {
-    BOOST_TEST(((*result.signed_lie)->message == message));
+  if (result.provable_fault) {
+    BOOST_TEST(((*result.provable_fault)->message == message));
     return "spoiled";
   }
   const bool is_own =
       *result.dropped == RejectReason::bad_signature || *result.dropped == RejectReason::digest_mismatch;
-  BOOST_TEST(result.unsigned_lie.has_value() == (is_own && message->sender() == ReplicaId(channel)));
+  BOOST_TEST(result.unprovable_fault.has_value() == (is_own && message->sender() == ReplicaId(channel)));
   return std::string(name_of(*result.dropped));
 }
 
-std::string outcome(const Group& group, std::uint32_t sender, std::uint32_t channel, std::vector<Carried> carried,
-                    bool digests_match = true) {
+std::string outcome(const Group& group, std::uint32_t sender, std::uint32_t channel,
+                    std::vector<CarriedSignature> carried, bool digests_match = true) {
   return outcome_of(group, std::make_shared<FakeSigned>(ReplicaId(sender), std::move(carried), digests_match), channel);
 }
 
-constexpr Carriage kOuter = Carriage::outer, kCovered = Carriage::covered, kBeside = Carriage::beside;
+constexpr SignatureScope kOuter = SignatureScope::outer, kCovered = SignatureScope::covered,
+                         kBeside = SignatureScope::beside;
 
 BOOST_AUTO_TEST_SUITE(crypto_authenticator)
 
@@ -113,7 +114,7 @@ BOOST_FIXTURE_TEST_CASE(the_outer_signature_is_the_senders_own, Group) {
   BOOST_TEST(outcome(*this, 1, 1, {{kOuter, replica(2)}}) == "sender_mismatch");
   // Client 1 has a good key and the same number as replica 1.
   const SignedStatement clients = signed_by({SignerRole::client, 1});
-  BOOST_TEST(checker->holds(clients));
+  BOOST_TEST(checker->verifies(clients));
   BOOST_TEST(outcome(*this, 1, 1, {{kOuter, clients}}) == "sender_mismatch");
   BOOST_TEST(outcome(*this, 1, 1, {{kOuter, signed_by({SignerRole::replica, 1, KeyVersion(2)})}}) == "bad_signature");
 }

@@ -41,7 +41,7 @@ std::optional<Certificate> decoded(ByteView bytes) {
 
 struct Case {
   std::vector<std::uint32_t> signers;
-  bool holds;  // whether it counts as three distinct signers of four
+  bool verifies;  // whether it counts as three distinct signers of four
 };
 std::ostream& operator<<(std::ostream& out, const Case& c) {
   for (const std::uint32_t id : c.signers) out << id << ' ';
@@ -56,7 +56,7 @@ const Case kCases[] = {
 BOOST_AUTO_TEST_SUITE(crypto_certificate)
 
 BOOST_DATA_TEST_CASE(signers_are_distinct_ascending_and_known, kCases, c) {
-  BOOST_TEST(certificate_of(c.signers).has_distinct_signers(3, Quorums::byzantine(4)) == c.holds);
+  BOOST_TEST(certificate_of(c.signers).has_distinct_signers(3, Quorums::byzantine(4)) == c.verifies);
 }
 
 BOOST_AUTO_TEST_CASE(only_members_count_whatever_their_ids) {
@@ -129,15 +129,16 @@ BOOST_AUTO_TEST_CASE(each_entry_is_the_statement_with_its_signer_put_in) {
     roster.add_replica(ReplicaId(id), SigningKey::from_seed(seed).public_key());
   }
   const Ed25519Checker checker(roster);
-  std::vector<Carried> carried;
-  list_carried(carried, certificate, Carriage::covered);
+  std::vector<CarriedSignature> carried;
+  list_carried(carried, certificate, SignatureScope::covered);
   BOOST_REQUIRE(carried.size() == 3u);
-  for (const Carried& item : carried) {
-    BOOST_TEST((item.carriage == Carriage::covered));
-    BOOST_TEST(checker.holds(item.signed_statement));
+  for (const CarriedSignature& item : carried) {
+    BOOST_TEST((item.carriage == SignatureScope::covered));
+    BOOST_TEST(checker.verifies(item.signed_statement));
   }
   certificate.statement.kind = StatementKind::prepare;  // votes of one kind do not count as another kind
-  for (const Certificate::Entry& entry : certificate.entries) BOOST_TEST(!checker.holds(certificate.signed_by(entry)));
+  for (const Certificate::Entry& entry : certificate.entries)
+    BOOST_TEST(!checker.verifies(certificate.signed_by(entry)));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -27,7 +27,7 @@ struct Cluster {
 
   Cluster() {
     roster.add_replica(ReplicaId(2), SigningKey::from_seed(seed_of(1)).public_key());
-    roster.add_client(ClientId(2), {SigningKey::from_seed(seed_of(2)).public_key(), ClientRole::desk});
+    roster.add_client(ClientId(2), {SigningKey::from_seed(seed_of(2)).public_key(), ClientRole::writer});
   }
   Statement statement(const Signatory& signer) const {
     return {StatementKind::prepare, id, signer, ViewNumber(3), SequenceNumber(4), Digest{{5}}};
@@ -45,15 +45,15 @@ BOOST_AUTO_TEST_CASE(a_signer_can_mint_many_signatures_that_hold) {
   const Seed seed = seed_of(7);
   const PublicKey key = SigningKey::from_seed(seed).public_key();
   const Bytes message = to_bytes("one message");
-  const Signature one = minted_signature(seed, message, 1), another = minted_signature(seed, message, 2);
+  const Signature one = randomized_signature(seed, message, 1), another = randomized_signature(seed, message, 2);
   BOOST_TEST((one != another));
-  BOOST_TEST(ed25519_holds(key, message, one));
-  BOOST_TEST(ed25519_holds(key, message, another));
-  BOOST_TEST(!ed25519_holds(key, to_bytes("another one"), one));
+  BOOST_TEST(verify_ed25519(key, message, one));
+  BOOST_TEST(verify_ed25519(key, message, another));
+  BOOST_TEST(!verify_ed25519(key, to_bytes("another one"), one));
 }
 
 BOOST_AUTO_TEST_CASE(the_known_answer_tests_pass_here) {
-  const std::optional<std::string> failure = crypto_start();
+  const std::optional<std::string> failure = crypto_init();
   BOOST_TEST(!failure.has_value(), failure.value_or(""));
 }
 
@@ -67,12 +67,12 @@ BOOST_AUTO_TEST_CASE(signatures_are_deterministic_and_survive_a_move) {
   SigningKey assigned = SigningKey::from_seed(seed_of(8));
   assigned = std::move(moved);
   BOOST_TEST((assigned.public_key() == public_key));
-  BOOST_TEST(ed25519_holds(public_key, as_bytes("message"), signature));
-  BOOST_TEST(!ed25519_holds(public_key, as_bytes("massage"), signature));
+  BOOST_TEST(verify_ed25519(public_key, as_bytes("message"), signature));
+  BOOST_TEST(!verify_ed25519(public_key, as_bytes("massage"), signature));
 }
 
 BOOST_AUTO_TEST_CASE(random_seeds_differ) {
-  BOOST_REQUIRE(!crypto_start().has_value());
+  BOOST_REQUIRE(!crypto_init().has_value());
   BOOST_TEST((SigningKey::random_seed() != SigningKey::random_seed()));
 }
 
@@ -83,20 +83,20 @@ BOOST_AUTO_TEST_CASE(any_flipped_bit_of_a_signature_is_refused) {
   for (std::size_t bit = 0; bit < 512; ++bit) {
     SignedStatement bad = good;
     bad.signature.bytes[bit / 8] ^= static_cast<std::uint8_t>(1 << (bit % 8));
-    BOOST_TEST(!checker.holds(bad));
+    BOOST_TEST(!checker.verifies(bad));
   }
-  BOOST_TEST(checker.holds(good));
+  BOOST_TEST(checker.verifies(good));
 }
 
 BOOST_AUTO_TEST_CASE(a_signature_holds_for_one_statement_only) {
   Cluster cluster;
   const Ed25519Checker checker(cluster.roster);
   const SignedStatement good = cluster.signed_by_replica();
-  BOOST_TEST(checker.holds(good));
+  BOOST_TEST(checker.verifies(good));
   const auto refused_with = [&](auto change) {
     SignedStatement other = good;
     change(other.statement);
-    return !checker.holds(other);
+    return !checker.verifies(other);
   };
   BOOST_TEST(refused_with([](Statement& s) { s.kind = StatementKind::commit; }));
   BOOST_TEST(refused_with([](Statement& s) { s.cluster.bytes[0] ^= 1; }));
@@ -113,7 +113,9 @@ BOOST_AUTO_TEST_CASE(another_cluster_and_unknown_signers_cost_no_verification) {
   Cluster cluster;
   const Ed25519Checker checker(cluster.roster);
   const SigningKey key = SigningKey::from_seed(seed_of(1));
-  const auto refused = [&](Statement statement) { return !checker.holds({statement, key.sign(statement.encode())}); };
+  const auto refused = [&](Statement statement) {
+    return !checker.verifies({statement, key.sign(statement.encode())});
+  };
 
   Statement elsewhere = cluster.statement(kReplicaTwo);
   elsewhere.cluster.bytes[0] ^= 1;
@@ -131,20 +133,20 @@ BOOST_AUTO_TEST_CASE(another_cluster_and_unknown_signers_cost_no_verification) {
 BOOST_AUTO_TEST_CASE(what_was_signed_here_is_not_verified) {
   Cluster cluster;
   Ed25519Checker checker(cluster.roster);
-  RememberingSigner signer(cluster.client, checker);
+  CachingSigner signer(cluster.client, checker);
   const Statement own = cluster.statement(kClientTwo);
   const SignedStatement good{own, signer.sign(own)};
-  BOOST_TEST(checker.holds(good));
+  BOOST_TEST(checker.verifies(good));
   BOOST_TEST(checker.verifications() == 0u);
   BOOST_TEST((signer.sign(own) == cluster.client.sign(own)));
   BOOST_TEST((signer.identity() == cluster.client.identity()));
 
   SignedStatement bad = good;
   bad.signature.bytes[0] ^= 1;
-  BOOST_TEST(!checker.holds(bad));
+  BOOST_TEST(!checker.verifies(bad));
   bad = good;
   bad.statement.sequence = bad.statement.sequence.next();
-  BOOST_TEST(!checker.holds(bad));
+  BOOST_TEST(!checker.verifies(bad));
   BOOST_TEST(checker.verifications() == 2u);
 }
 
@@ -152,17 +154,17 @@ BOOST_AUTO_TEST_CASE(identical_bytes_are_verified_once_and_failures_each_time) {
   Cluster cluster;
   const Ed25519Checker checker(cluster.roster);
   const SignedStatement good = cluster.signed_by_replica();
-  for (int i = 0; i < 3; ++i) BOOST_TEST(checker.holds(good));
+  for (int i = 0; i < 3; ++i) BOOST_TEST(checker.verifies(good));
   BOOST_TEST(checker.verifications() == 1u);
 
   SignedStatement bad = good;
   bad.signature.bytes[0] ^= 1;
-  BOOST_TEST(!checker.holds(bad));
-  BOOST_TEST(!checker.holds(bad));
+  BOOST_TEST(!checker.verifies(bad));
+  BOOST_TEST(!checker.verifies(bad));
   BOOST_TEST(checker.verifications() == 3u);
 
   const Statement clients = cluster.statement(kClientTwo);
-  BOOST_TEST(checker.holds({clients, cluster.client.sign(clients)}));
+  BOOST_TEST(checker.verifies({clients, cluster.client.sign(clients)}));
   BOOST_TEST(checker.verifications() == 4u);
   BOOST_TEST(cluster.client.signatures() == 1u);
 }
@@ -180,7 +182,7 @@ BOOST_AUTO_TEST_CASE(many_threads_may_check) {
   std::vector<std::jthread> threads;
   for (int t = 0; t < 4; ++t) {
     threads.emplace_back([&] {
-      for (const SignedStatement& s : statements) held += checker.holds(s) ? 1 : 0;
+      for (const SignedStatement& s : statements) held += checker.verifies(s) ? 1 : 0;
     });
   }
   threads.clear();
@@ -190,19 +192,19 @@ BOOST_AUTO_TEST_CASE(many_threads_may_check) {
 }
 
 BOOST_AUTO_TEST_CASE(the_memo_keeps_one_digest_a_place) {
-  DigestCache memo(3);
+  DigestCache cache(3);
   const auto key = [](int n) { return Digest{{static_cast<std::uint8_t>(n)}}; };
-  BOOST_TEST(!memo.contains(Digest{}));  // an empty place holds nothing
-  for (const int n : {1, 2, 3, 3}) memo.insert(key(n));
-  for (const int n : {1, 2, 3}) BOOST_TEST(memo.contains(key(n)));
-  memo.insert(key(4));  // replaces key 1
-  BOOST_TEST(!memo.contains(key(1)));
-  for (const int n : {2, 3, 4}) BOOST_TEST(memo.contains(key(n)));
+  BOOST_TEST(!cache.contains(Digest{}));  // an empty place holds nothing
+  for (const int n : {1, 2, 3, 3}) cache.insert(key(n));
+  for (const int n : {1, 2, 3}) BOOST_TEST(cache.contains(key(n)));
+  cache.insert(key(4));  // replaces key 1
+  BOOST_TEST(!cache.contains(key(1)));
+  for (const int n : {2, 3, 4}) BOOST_TEST(cache.contains(key(n)));
 }
 
 BOOST_AUTO_TEST_CASE(the_roster_keeps_replicas_and_clients_apart) {
   Roster roster(Digest{{9}});
-  const PublicKey first{{1}}, second{{2}}, desk{{3}};
+  const PublicKey first{{1}}, second{{2}}, writer{{3}};
   roster.add_replica(ReplicaId(5), second);
   roster.add_replica(ReplicaId(0), first);
   BOOST_TEST(roster.replicas() == 2u);
@@ -212,12 +214,12 @@ BOOST_AUTO_TEST_CASE(the_roster_keeps_replicas_and_clients_apart) {
   BOOST_TEST(roster.key_of({SignerRole::replica, 1}) == nullptr);
   BOOST_TEST(roster.key_of({SignerRole::client, 0}) == nullptr);
   BOOST_TEST(roster.client(ClientId(0)) == nullptr);
-  roster.add_client(ClientId(0), {desk, ClientRole::operator_role});
-  BOOST_TEST((*roster.key_of({SignerRole::client, 0}) == desk));
+  roster.add_client(ClientId(0), {writer, ClientRole::operator_role});
+  BOOST_TEST((*roster.key_of({SignerRole::client, 0}) == writer));
   BOOST_TEST((roster.client(ClientId(0))->role == ClientRole::operator_role));
 
   Roster copy = roster;
-  copy.add_replica(ReplicaId(1), desk);
+  copy.add_replica(ReplicaId(1), writer);
   BOOST_TEST(roster.replicas() == 2u);
 }
 

@@ -43,10 +43,10 @@ struct Group {
     statement.signer = {SignerRole::replica, id};
     return {ReplicaId(id), key_of(id).sign(statement.encode())};
   }
-  bool proves() const { return judge(receipt, roster, Ed25519Checker(roster)).has_value(); }
+  bool proves() const { return verify(receipt, roster, Ed25519Checker(roster)).has_value(); }
   bool proves(const Bytes& bytes) const {
     const auto decoded = decode_receipt(bytes);
-    return decoded && encode(*decoded) == bytes && judge(*decoded, roster, Ed25519Checker(roster)).has_value();
+    return decoded && encode(*decoded) == bytes && verify(*decoded, roster, Ed25519Checker(roster)).has_value();
   }
 
   Roster roster{Digest{{9}}};

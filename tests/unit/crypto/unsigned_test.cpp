@@ -28,7 +28,7 @@ const StatementKind kKinds[] = {StatementKind::request,  StatementKind::pre_prep
 
 // Knows every signer, and refuses every signature.
 struct Refusing final : SignatureChecker {
-  bool holds(const SignedStatement&) const override { return false; }
+  bool verifies(const SignedStatement&) const override { return false; }
   bool knows(const Signatory& signer) const override { return signer.id < 4; }
 };
 
@@ -41,10 +41,10 @@ BOOST_AUTO_TEST_SUITE(crypto_unsigned)
 BOOST_DATA_TEST_CASE(what_is_waived_passes_and_nothing_else, boost::unit_test::data::make(kKinds), kind) {
   const Refusing checker;
   const bool is_request = kind == StatementKind::request;
-  BOOST_TEST(!WaivingChecker(checker, {}).holds(of(kind)));
-  BOOST_TEST(WaivingChecker(checker, {true, true}).holds(of(kind)));
-  BOOST_TEST(WaivingChecker(checker, {true, false}).holds(of(kind)) == !is_request);
-  BOOST_TEST(WaivingChecker(checker, {false, true}).holds(of(kind)) == is_request);
+  BOOST_TEST(!WaivingChecker(checker, {}).verifies(of(kind)));
+  BOOST_TEST(WaivingChecker(checker, {true, true}).verifies(of(kind)));
+  BOOST_TEST(WaivingChecker(checker, {true, false}).verifies(of(kind)) == !is_request);
+  BOOST_TEST(WaivingChecker(checker, {false, true}).verifies(of(kind)) == is_request);
 }
 
 BOOST_AUTO_TEST_CASE(strangers_stay_strangers) {
@@ -62,14 +62,14 @@ BOOST_DATA_TEST_CASE(a_placeholder_proves_nothing, boost::unit_test::data::make(
   BOOST_TEST(!statement.signature.is_zero());
   BOOST_TEST((signer.identity() == kReplica));
   const PublicKey key = SigningKey::from_seed(Seed{{3}}).public_key();
-  BOOST_TEST(!ed25519_holds(key, statement.statement.encode(), statement.signature));
+  BOOST_TEST(!verify_ed25519(key, statement.statement.encode(), statement.signature));
 }
 
 // Raft with signed requests authenticates members by their channel, and clients by their signature.
 BOOST_AUTO_TEST_CASE(requests_alone_may_be_checked) {
   Roster roster(kCluster);
   const SigningKey key = SigningKey::from_seed(Seed{{5}});
-  roster.add_client(ClientId(7), {key.public_key(), ClientRole::desk});
+  roster.add_client(ClientId(7), {key.public_key(), ClientRole::writer});
   const Ed25519Checker checker(roster);
   const SignedRequestAuthenticator authenticator(checker, kCluster);
   Request request = make_request(ClientId(7), RequestNumber(1), encode_commands({to_bytes("command")}), {});

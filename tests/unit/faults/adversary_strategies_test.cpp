@@ -17,22 +17,22 @@ namespace {
 
 // A group of four with one liar. Desk-1 sends reservations; replica 2 and those like it are honest witnesses.
 struct Group {
-  explicit Group(std::uint32_t the_liar, const std::string& strategy, std::uint64_t seed = 1)
-      : liar(the_liar), cluster(options(the_liar, strategy, seed)) {
+  explicit Group(std::uint32_t faulty_id, const std::string& strategy, std::uint64_t seed = 1)
+      : byzantine_id(faulty_id), cluster(options(faulty_id, strategy, seed)) {
     cluster.submit(0, booking::Open{"V", "A", 200, {}});
     spy();
   }
-  static ClusterOptions options(std::uint32_t liar, const std::string& strategy, std::uint64_t seed) {
+  static ClusterOptions options(std::uint32_t byzantine_id, const std::string& strategy, std::uint64_t seed) {
     ClusterOptions options;
     options.seed = seed;
-    options.byzantine[liar] = strategy;
+    options.byzantine[byzantine_id] = strategy;
     return options;
   }
 
   // The network carries every message except those that `lost` selects. The test sees what the liar sends.
   void spy(std::function<bool(ReplicaId from, const Message&)> lost = nullptr) {
     cluster.filter([this, lost](ReplicaId from, ReplicaId, const Message& message) {
-      if (from.value == liar && said) said(message);
+      if (from.value == byzantine_id && on_send) on_send(message);
       return !lost || !lost(from, message);
     });
   }
@@ -55,7 +55,7 @@ struct Group {
   template <class Visit>
   void for_each_correct(Visit visit) const {
     for (std::uint32_t id = 0; id < 4; ++id) {
-      if (id != liar) visit(id);
+      if (id != byzantine_id) visit(id);
     }
   }
   std::uint64_t rejected(RejectReason reason) const {
@@ -77,23 +77,23 @@ struct Group {
     return kinds;
   }
 
-  const std::uint32_t liar;
+  const std::uint32_t byzantine_id;
   Cluster cluster;
-  std::function<void(const Message&)> said;  // per recipient
+  std::function<void(const Message&)> on_send;  // per recipient
 
  private:
   booking::BookingNumber booking_ = 0;
 };
 
 // Lets slots be prepared but not decided, until the group has left a view whose primary is the liar.
-void make_liar_lead(Group& group) {
+void make_byzantine_lead(Group& group) {
   group.spy([](ReplicaId, const Message& message) { return message.name() == "commit"; });
   group.reserve();
   const std::uint64_t start = group.view();
   std::uint64_t led = 0;
   BOOST_TEST_REQUIRE(group.cluster.run_until(
       [&] {
-        if (group.view() > start && group.view() % 4 == group.liar) led = group.view();
+        if (group.view() > start && group.view() % 4 == group.byzantine_id) led = group.view();
         return led != 0 && group.view() > led;
       },
       400'000));
@@ -113,7 +113,7 @@ BOOST_AUTO_TEST_SUITE(strategies_bite)
 BOOST_AUTO_TEST_CASE(slow_holds_its_proposals_back_and_sends_them_in_order) {
   Group group(0, "slow:delay_ms=400");
   std::vector<std::uint64_t> proposed;
-  group.said = [&](const Message& message) {
+  group.on_send = [&](const Message& message) {
     const auto* proposal = dynamic_cast<const pbft::PrePrepare*>(&message);
     if (proposal != nullptr) proposed.push_back(proposal->sequence().value);
   };
@@ -135,7 +135,7 @@ BOOST_AUTO_TEST_CASE(slow_beyond_the_timeout_is_replaced) {
 
 BOOST_AUTO_TEST_CASE(censor_serves_all_but_one_until_it_is_replaced) {
   Group group(0, "censor:client=desk-3");
-  group.said = [](const Message& message) {
+  group.on_send = [](const Message& message) {
     const auto* proposal = dynamic_cast<const pbft::PrePrepare*>(&message);
     if (proposal == nullptr || proposal->batch == nullptr || proposal->sender() != ReplicaId(0)) return;
     for (const RequestPtr& request : proposal->batch->requests) BOOST_TEST(request->client.value != 3u);
@@ -174,10 +174,10 @@ BOOST_AUTO_TEST_CASE(aloof_orders_what_backups_pass_on) {
   group.serve(1);
   std::set<Digest> passed_on;
   group.spy([&](ReplicaId, const Message& message) {
-    if (const RequestPtr request = message.passed_on()) passed_on.insert(request->digest);
+    if (const RequestPtr request = message.relayed_client_request()) passed_on.insert(request->digest);
     return false;
   });
-  group.said = [&](const Message& message) {
+  group.on_send = [&](const Message& message) {
     const auto* proposal = dynamic_cast<const pbft::PrePrepare*>(&message);
     if (proposal == nullptr || proposal->batch == nullptr) return;
     for (const RequestPtr& request : proposal->batch->requests) BOOST_TEST(passed_on.contains(request->digest));
@@ -205,7 +205,7 @@ BOOST_AUTO_TEST_CASE(bad_view_change_is_refused_and_convicted) {
     // The liar asks for a view change alone. The others do not follow soon.
     group.cluster.run_for(10'000);
     BOOST_TEST(group.view() == 0u);
-    for (int i = 0; i < 3; ++i) make_liar_lead(group);
+    for (int i = 0; i < 3; ++i) make_byzantine_lead(group);
     BOOST_TEST(group.rejected(RejectReason::bad_nested_signature) > 0u);  // forged certificates
     BOOST_TEST(group.rejected(RejectReason::bad_view_change) > 0u);       // a low watermark that nothing proves
     convictions.merge(group.convictions());
@@ -218,24 +218,24 @@ BOOST_AUTO_TEST_CASE(bad_new_view_is_refused_each_time_and_convicted) {
   Group group(1, "bad-new-view");
   group.serve(3);
   std::set<Digest> told;
-  group.said = [&](const Message& message) {
+  group.on_send = [&](const Message& message) {
     const auto* new_view = dynamic_cast<const pbft::NewView*>(&message);
     if (new_view != nullptr && new_view->sender() == ReplicaId(1)) told.insert(new_view->digest());
   };
   for (std::size_t round = 1; round <= 3; ++round) {
-    make_liar_lead(group);
+    make_byzantine_lead(group);
     BOOST_TEST(told.size() == round);
   }
   BOOST_TEST(group.rejected(RejectReason::bad_new_view) > 0u);
   BOOST_TEST(group.convictions().contains("bad_new_view"));
-  make_liar_lead(group);  // the fourth time it sends two versions, each valid by itself
+  make_byzantine_lead(group);  // the fourth time it sends two versions, each valid by itself
   BOOST_TEST(told.size() == 5u);
 }
 
 BOOST_AUTO_TEST_CASE(view_flood_moves_nobody) {
   Group group(3, "view-flood");
   std::uint64_t highest = 0, asked = 0;
-  group.said = [&](const Message& message) {
+  group.on_send = [&](const Message& message) {
     const auto* view_change = dynamic_cast<const pbft::ViewChange*>(&message);
     if (view_change == nullptr) return;
     highest = std::max(highest, view_change->view().value);
@@ -247,14 +247,14 @@ BOOST_AUTO_TEST_CASE(view_flood_moves_nobody) {
   BOOST_TEST(highest == 1'000'000u);
   BOOST_TEST(group.rejected(RejectReason::superseded) > 0u);
   BOOST_TEST(group.view() == 0u);
-  make_liar_lead(group);  // and when views do change, they change one by one
+  make_byzantine_lead(group);  // and when views do change, they change one by one
   BOOST_TEST(group.view() < 10u);
 }
 
 BOOST_AUTO_TEST_CASE(bad_votes_are_refused_and_stop_nobody) {
   Group group(3, "bad-votes");
   std::set<std::string> kinds;
-  group.said = [&](const Message& message) { kinds.insert(std::string(message.name())); };
+  group.on_send = [&](const Message& message) { kinds.insert(std::string(message.name())); };
   group.serve(20);
   BOOST_TEST((kinds.contains("commit") && kinds.contains("prepare") && kinds.contains("proof")));
   BOOST_TEST(group.rejected(RejectReason::bad_signature) > 100u);
@@ -266,7 +266,7 @@ BOOST_AUTO_TEST_CASE(stuffed_view_changes_are_valid_and_move_nobody) {
   Group group(3, "stuffed-view-changes:pause_ms=100");
   std::uint64_t highest = 0;
   std::size_t limit = 0;
-  group.said = [&](const Message& message) {
+  group.on_send = [&](const Message& message) {
     const auto* view_change = dynamic_cast<const pbft::ViewChange*>(&message);
     if (view_change == nullptr) return;
     highest = std::max(highest, view_change->view().value);
@@ -311,9 +311,9 @@ BOOST_AUTO_TEST_CASE(false_requests_are_answered_with_nothing) {
 BOOST_DATA_TEST_CASE(random_lies_of_every_kind_are_borne, boost::unit_test::data::make({1, 2, 3, 4, 5, 6}), seed) {
   Group group(0, "random:seed=" + std::to_string(seed), static_cast<std::uint64_t>(seed));
   std::set<std::string> kinds;
-  group.said = [&](const Message& message) { kinds.insert(std::string(message.name())); };
+  group.on_send = [&](const Message& message) { kinds.insert(std::string(message.name())); };
   group.serve(60);
-  make_liar_lead(group);
+  make_byzantine_lead(group);
   BOOST_TEST(kinds.size() >= 7u);
   const std::uint64_t refused =
       group.rejected(RejectReason::stale_view) + group.rejected(RejectReason::future_view) +
@@ -329,7 +329,7 @@ BOOST_DATA_TEST_CASE(a_liar_lies_the_same_way_again, boost::unit_test::data::mak
     std::string told;
     group.cluster.trace = [&](const std::string& line) { told += line + "\n"; };
     group.serve(10);
-    make_liar_lead(group);
+    make_byzantine_lead(group);
     return told;
   };
   BOOST_TEST((story() == story()));
@@ -337,11 +337,11 @@ BOOST_DATA_TEST_CASE(a_liar_lies_the_same_way_again, boost::unit_test::data::mak
 
 BOOST_DATA_TEST_CASE(every_liar_is_borne_wherever_it_sits,
                      boost::unit_test::data::make(all_strategies()) * boost::unit_test::data::make({0, 3}), name,
-                     liar) {
-  Group group(static_cast<std::uint32_t>(liar), name);
+                     byzantine_id) {
+  Group group(static_cast<std::uint32_t>(byzantine_id), name);
   group.serve(20);
   // A replica whose status does not arrive gets no turn. `false-requests` pushes out its status with its own flood.
-  if (name != "silent" && name != "false-requests") make_liar_lead(group);
+  if (name != "silent" && name != "false-requests") make_byzantine_lead(group);
   group.serve(20);
 }
 

@@ -41,8 +41,8 @@ class FakeEngine final : public testing::IdleEngine {
 constexpr PersistToken kToken{7};
 
 // A lying replica 0 of four.
-struct Liar {
-  explicit Liar(const std::string& strategy) : crypto(hash("adversary test", {})) {
+struct ByzantineRig {
+  explicit ByzantineRig(const std::string& strategy) : crypto(hash("adversary test", {})) {
     config.self = ReplicaId(0);
     config.cluster = hash("adversary test", {});
     signer = std::make_unique<sim::FakeSigner>(crypto, config.signatory(config.self));
@@ -216,22 +216,23 @@ BOOST_AUTO_TEST_CASE(an_unknown_name_is_answered_with_the_known_ones) {
 }
 
 BOOST_DATA_TEST_CASE(nothing_changes_before_from, boost::unit_test::data::make(kEngineStrategies), name) {
-  Liar liar(name + ":from=20");
+  ByzantineRig byzantine(name + ":from=20");
   for (std::uint64_t n = 1; n < 20; ++n) {
-    liar.correct.chosen = SequenceNumber(n - 1);
-    for (const MessagePtr& message : std::vector<MessagePtr>{liar.proposal(n, 3), liar.prepare(n), liar.commit(n)}) {
-      BOOST_TEST(is_just(liar.send(message), message), "slot " << n << ", " << message->name());
+    byzantine.correct.chosen = SequenceNumber(n - 1);
+    for (const MessagePtr& message :
+         std::vector<MessagePtr>{byzantine.proposal(n, 3), byzantine.prepare(n), byzantine.commit(n)}) {
+      BOOST_TEST(is_just(byzantine.send(message), message), "slot " << n << ", " << message->name());
     }
   }
 }
 
 BOOST_DATA_TEST_CASE(what_is_persisted_stays_as_it_was, boost::unit_test::data::make(kEngineStrategies), name) {
-  Liar liar(name);
-  liar.correct.ready.token = kToken;
-  liar.correct.ready.persist.push_back({Table::journal, to_bytes("key"), to_bytes("value")});
-  liar.correct.ready.execute.push_back({SequenceNumber(1), ViewNumber(0), nullptr, false});
-  liar.correct.ready.send.push_back({std::nullopt, liar.proposal(1, 3), kToken});
-  const Ready ready = liar.engine->finish_round();
+  ByzantineRig byzantine(name);
+  byzantine.correct.ready.token = kToken;
+  byzantine.correct.ready.persist.push_back({Table::journal, to_bytes("key"), to_bytes("value")});
+  byzantine.correct.ready.execute.push_back({SequenceNumber(1), ViewNumber(0), nullptr, false});
+  byzantine.correct.ready.send.push_back({std::nullopt, byzantine.proposal(1, 3), kToken});
+  const Ready ready = byzantine.engine->finish_round();
   BOOST_TEST(ready.token.value == kToken.value);
   BOOST_TEST_REQUIRE(ready.persist.size() == 1u);
   BOOST_TEST((ready.persist[0].value == to_bytes("value")));
@@ -244,19 +245,19 @@ BOOST_DATA_TEST_CASE(equivocate_proposes_two_well_signed_batches,
                          boost::unit_test::data::make(std::vector<std::string>{"order", "membership", "time", "time",
                                                                                "time", "order", "membership"}),
                      slot, requests, expected) {
-  Liar liar("equivocate");
-  const auto honest = liar.proposal(slot, requests);
-  const std::vector<Outbound> sent = liar.send(honest);
+  ByzantineRig byzantine("equivocate");
+  const auto honest = byzantine.proposal(slot, requests);
+  const std::vector<Outbound> sent = byzantine.send(honest);
   const auto proposals = addressed<pbft::PrePrepare>(sent);
   BOOST_TEST_REQUIRE(proposals.size() == 3u);
   BOOST_TEST(proposals[0].second == honest);
   BOOST_TEST(proposals[1].second == proposals[2].second);
   const auto& lie = proposals[1].second;
-  BOOST_TEST(liar.authenticate(lie).good.has_value());
+  BOOST_TEST(byzantine.authenticate(lie).good.has_value());
 
   const auto found = pbft::contradiction(honest->header, lie->header, {});
   BOOST_TEST_REQUIRE(found.has_value());
-  BOOST_TEST(pbft::judge(*found, liar.crypto, liar.config).has_value());
+  BOOST_TEST(pbft::verify(*found, byzantine.crypto, byzantine.config).has_value());
   const std::string differs = lie->batch->time != honest->batch->time                         ? "time"
                               : lie->batch->requests.size() != honest->batch->requests.size() ? "membership"
                                                                                               : "order";
@@ -268,16 +269,16 @@ BOOST_DATA_TEST_CASE(equivocate_proposes_two_well_signed_batches,
   for (std::size_t i = 0; i < 3; ++i) {
     BOOST_TEST(commits[i].first.value == proposals[i].first.value);
     BOOST_TEST((commits[i].second->digest() == proposals[i].second->digest()));
-    BOOST_TEST(liar.authenticate(commits[i].second).good.has_value());
+    BOOST_TEST(byzantine.authenticate(commits[i].second).good.has_value());
   }
   for (const Outbound& o : sent) BOOST_TEST(o.after->value == kToken.value);
 }
 
 BOOST_AUTO_TEST_CASE(equivocate_tells_each_backup_the_same_again) {
-  Liar liar("equivocate");
-  const auto honest = liar.proposal(4, 3);
-  for (const auto& [to, told] : addressed<pbft::PrePrepare>(liar.send(honest))) {
-    const auto again = addressed<pbft::PrePrepare>(liar.send(honest, to));
+  ByzantineRig byzantine("equivocate");
+  const auto honest = byzantine.proposal(4, 3);
+  for (const auto& [to, told] : addressed<pbft::PrePrepare>(byzantine.send(honest))) {
+    const auto again = addressed<pbft::PrePrepare>(byzantine.send(honest, to));
     BOOST_TEST_REQUIRE(again.size() == 1u);
     BOOST_TEST(again[0].first.value == to.value);
     BOOST_TEST((again[0].second->header == told->header));
@@ -286,25 +287,25 @@ BOOST_AUTO_TEST_CASE(equivocate_tells_each_backup_the_same_again) {
 
 BOOST_DATA_TEST_CASE(others_proposals_pass_unchanged,
                      boost::unit_test::data::make(std::vector<std::string>{"equivocate", "forge"}), name) {
-  Liar liar(name);
-  const auto relayed = liar.proposal(4, 3, 1);
-  BOOST_TEST(is_just(liar.send(relayed), relayed));
+  ByzantineRig byzantine(name);
+  const auto relayed = byzantine.proposal(4, 3, 1);
+  BOOST_TEST(is_just(byzantine.send(relayed), relayed));
 }
 
 BOOST_AUTO_TEST_CASE(silent_hears_and_says_nothing) {
-  Liar liar("silent");
-  BOOST_TEST(liar.send(liar.commit(1)).empty());
-  BOOST_TEST(liar.send(liar.proposal(2, 1)).empty());
-  liar.receive(liar.commit(1, 2));
-  BOOST_TEST(liar.correct.stepped.size() == 1u);
+  ByzantineRig byzantine("silent");
+  BOOST_TEST(byzantine.send(byzantine.commit(1)).empty());
+  BOOST_TEST(byzantine.send(byzantine.proposal(2, 1)).empty());
+  byzantine.receive(byzantine.commit(1, 2));
+  BOOST_TEST(byzantine.correct.stepped.size() == 1u);
 }
 
 BOOST_AUTO_TEST_CASE(silent_from_a_slot_begins_when_the_group_is_there) {
-  Liar liar("silent:from=5");
-  liar.correct.chosen = SequenceNumber(3);
-  BOOST_TEST(liar.send(liar.commit(5)).size() == 1u);
-  liar.correct.chosen = SequenceNumber(4);
-  BOOST_TEST(liar.send(liar.commit(5)).empty());
+  ByzantineRig byzantine("silent:from=5");
+  byzantine.correct.chosen = SequenceNumber(3);
+  BOOST_TEST(byzantine.send(byzantine.commit(5)).size() == 1u);
+  byzantine.correct.chosen = SequenceNumber(4);
+  BOOST_TEST(byzantine.send(byzantine.commit(5)).empty());
 }
 
 BOOST_AUTO_TEST_CASE(silent_does_not_answer_clients_either) {
@@ -321,29 +322,30 @@ BOOST_AUTO_TEST_CASE(silent_does_not_answer_clients_either) {
 }
 
 BOOST_DATA_TEST_CASE(forge_signs_what_no_client_signed, boost::unit_test::data::make({4, 5}), n) {
-  Liar liar("forge");
-  const std::vector<Outbound> sent = liar.send(liar.proposal(static_cast<std::uint64_t>(n), 2));
+  ByzantineRig byzantine("forge");
+  const std::vector<Outbound> sent = byzantine.send(byzantine.proposal(static_cast<std::uint64_t>(n), 2));
   BOOST_TEST_REQUIRE(sent.size() == 1u);
   const auto lie = std::dynamic_pointer_cast<const pbft::PrePrepare>(sent[0].message);
   BOOST_TEST_REQUIRE(lie != nullptr);
   BOOST_TEST(lie->batch->requests.size() == (n == 4 ? 3u : 2u));  // invented, edited
-  BOOST_TEST(liar.authenticate(lie).signed_lie.has_value());
+  BOOST_TEST(byzantine.authenticate(lie).provable_fault.has_value());
   const pbft::Evidence evidence{pbft::EvidenceKind::forged_request, lie->header, std::nullopt, lie->batch->encoded};
-  BOOST_TEST(pbft::judge(evidence, liar.crypto, liar.config).has_value());
+  BOOST_TEST(pbft::verify(evidence, byzantine.crypto, byzantine.config).has_value());
 }
 
 BOOST_AUTO_TEST_CASE(forge_keeps_within_the_batch_limit) {
-  Liar liar("forge");
-  const std::vector<Outbound> sent = liar.send(liar.proposal(4, liar.config.max_batch_requests));
+  ByzantineRig byzantine("forge");
+  const std::vector<Outbound> sent = byzantine.send(byzantine.proposal(4, byzantine.config.max_batch_requests));
   const auto lie = std::dynamic_pointer_cast<const pbft::PrePrepare>(sent.at(0).message);
-  BOOST_TEST(lie->batch->requests.size() == liar.config.max_batch_requests);
-  BOOST_TEST(liar.authenticate(lie).signed_lie.has_value());
+  BOOST_TEST(lie->batch->requests.size() == byzantine.config.max_batch_requests);
+  BOOST_TEST(byzantine.authenticate(lie).provable_fault.has_value());
 }
 
 BOOST_AUTO_TEST_CASE(double_vote_says_both_to_everybody) {
-  Liar liar("double-vote");
-  for (const MessagePtr& honest : std::vector<MessagePtr>{liar.commit(5), liar.prepare(5), liar.prepare(4)}) {
-    const std::vector<Outbound> sent = liar.send(honest);
+  ByzantineRig byzantine("double-vote");
+  for (const MessagePtr& honest :
+       std::vector<MessagePtr>{byzantine.commit(5), byzantine.prepare(5), byzantine.prepare(4)}) {
+    const std::vector<Outbound> sent = byzantine.send(honest);
     BOOST_TEST_REQUIRE(sent.size() == 2u);
     BOOST_TEST(sent[0].message == honest);
     const auto first = std::dynamic_pointer_cast<const pbft::StatementMessage>(honest);
@@ -353,36 +355,36 @@ BOOST_AUTO_TEST_CASE(double_vote_says_both_to_everybody) {
     BOOST_TEST((sent[1].after == kToken));
     const auto found = pbft::contradiction(first->header, second->header, {});
     BOOST_TEST_REQUIRE(found.has_value());
-    BOOST_TEST(pbft::judge(*found, liar.crypto, liar.config).has_value());
+    BOOST_TEST(pbft::verify(*found, byzantine.crypto, byzantine.config).has_value());
   }
 }
 
 BOOST_AUTO_TEST_CASE(double_vote_tells_halves_different_commits_of_even_slots) {
-  Liar liar("double-vote");
-  const auto votes = addressed<pbft::Commit>(liar.send(liar.commit(4)));
+  ByzantineRig byzantine("double-vote");
+  const auto votes = addressed<pbft::Commit>(byzantine.send(byzantine.commit(4)));
   BOOST_TEST_REQUIRE(votes.size() == 3u);
   for (const auto& [to, vote] : votes) {
-    BOOST_TEST((vote->digest() == liar.commit(4)->digest()) == (to.value % 2 == 0));
-    BOOST_TEST(liar.authenticate(vote).good.has_value());
+    BOOST_TEST((vote->digest() == byzantine.commit(4)->digest()) == (to.value % 2 == 0));
+    BOOST_TEST(byzantine.authenticate(vote).good.has_value());
   }
 }
 
 BOOST_AUTO_TEST_CASE(double_vote_leaves_everything_else_alone) {
-  Liar liar("double-vote");
+  ByzantineRig byzantine("double-vote");
   const auto checkpoint =
-      std::make_shared<pbft::Checkpoint>(liar.sign(StatementKind::checkpoint, 0, 128, hash("root", {})));
-  BOOST_TEST(is_just(liar.send(checkpoint), checkpoint));
-  const auto proposal = liar.proposal(4, 2);
-  BOOST_TEST(is_just(liar.send(proposal), proposal));
+      std::make_shared<pbft::Checkpoint>(byzantine.sign(StatementKind::checkpoint, 0, 128, hash("root", {})));
+  BOOST_TEST(is_just(byzantine.send(checkpoint), checkpoint));
+  const auto proposal = byzantine.proposal(4, 2);
+  BOOST_TEST(is_just(byzantine.send(proposal), proposal));
 }
 
 BOOST_AUTO_TEST_CASE(corrupt_spoils_every_third_message) {
-  Liar liar("corrupt");
+  ByzantineRig byzantine("corrupt");
   for (std::uint64_t i = 0; i < 60; ++i) {
-    const MessagePtr honest = i % 2 == 0 ? MessagePtr(liar.proposal(4, 2)) : MessagePtr(liar.commit(4));
-    const std::vector<Outbound> sent = liar.send(honest);
+    const MessagePtr honest = i % 2 == 0 ? MessagePtr(byzantine.proposal(4, 2)) : MessagePtr(byzantine.commit(4));
+    const std::vector<Outbound> sent = byzantine.send(honest);
     BOOST_TEST_REQUIRE(sent.size() == 1u);
-    const Authenticated checked = liar.authenticate(sent[0].message);
+    const Authenticated checked = byzantine.authenticate(sent[0].message);
     // A message that was damaged after signing convicts nobody.
     BOOST_TEST(checked.dropped.has_value() == (i % 3 == 2), "message " << i);
     BOOST_TEST(checked.good.has_value() == (i % 3 != 2), "message " << i);
@@ -390,29 +392,29 @@ BOOST_AUTO_TEST_CASE(corrupt_spoils_every_third_message) {
 }
 
 BOOST_AUTO_TEST_CASE(corrupt_spoils_what_is_sent_to_those_who_lag) {
-  Liar liar("corrupt");
-  const BatchPtr batch = liar.proposal(4, 2)->batch;
-  Certificate commits{without_signer(liar.sign(StatementKind::commit, 0, 4, batch->digest).statement), {}};
+  ByzantineRig byzantine("corrupt");
+  const BatchPtr batch = byzantine.proposal(4, 2)->batch;
+  Certificate commits{without_signer(byzantine.sign(StatementKind::commit, 0, 4, batch->digest).statement), {}};
   for (std::uint32_t r = 0; r < 3; ++r) {
-    commits.entries.push_back({ReplicaId(r), liar.sign(StatementKind::commit, r, 4, batch->digest).signature});
+    commits.entries.push_back({ReplicaId(r), byzantine.sign(StatementKind::commit, r, 4, batch->digest).signature});
   }
   const auto slot = std::make_shared<pbft::DecidedSlot>(ReplicaId(0), commits, batch);
   int spoiled = 0;
-  for (int i = 0; i < 9; ++i) spoiled += liar.authenticate(liar.send(slot).at(0).message).dropped.has_value();
+  for (int i = 0; i < 9; ++i) spoiled += byzantine.authenticate(byzantine.send(slot).at(0).message).dropped.has_value();
   BOOST_TEST(spoiled == 3);
 }
 
 BOOST_AUTO_TEST_CASE(replay_says_old_messages_of_itself_and_others_again) {
-  Liar liar("replay");
-  const auto heard = liar.commit(1, 2);
-  liar.receive(heard);
-  BOOST_TEST(liar.correct.stepped.size() == 1u);
-  const auto first = liar.commit(2), second = liar.commit(3);
-  std::vector<Outbound> sent = liar.send(first);
+  ByzantineRig byzantine("replay");
+  const auto heard = byzantine.commit(1, 2);
+  byzantine.receive(heard);
+  BOOST_TEST(byzantine.correct.stepped.size() == 1u);
+  const auto first = byzantine.commit(2), second = byzantine.commit(3);
+  std::vector<Outbound> sent = byzantine.send(first);
   BOOST_TEST_REQUIRE(sent.size() == 2u);
   BOOST_TEST(sent[0].message == heard);
   BOOST_TEST(sent[1].message == first);
-  sent = liar.send(second);
+  sent = byzantine.send(second);
   BOOST_TEST_REQUIRE(sent.size() == 2u);
   BOOST_TEST(sent[0].message == first);
   BOOST_TEST((sent[0].after == kToken));  // the liar's own message still waits for the disk
@@ -420,12 +422,12 @@ BOOST_AUTO_TEST_CASE(replay_says_old_messages_of_itself_and_others_again) {
 }
 
 BOOST_AUTO_TEST_CASE(replay_remembers_the_oldest_for_good_within_a_bound) {
-  Liar liar("replay");
-  const auto oldest = liar.commit(1, 2);
-  liar.receive(oldest);
-  for (std::uint64_t n = 2; n < 2000; ++n) liar.receive(liar.commit(n, 2));
+  ByzantineRig byzantine("replay");
+  const auto oldest = byzantine.commit(1, 2);
+  byzantine.receive(oldest);
+  for (std::uint64_t n = 2; n < 2000; ++n) byzantine.receive(byzantine.commit(n, 2));
   std::set<const Message*> replayed;
-  for (int i = 0; i < 3000; ++i) replayed.insert(liar.send(liar.commit(1)).at(0).message.get());
+  for (int i = 0; i < 3000; ++i) replayed.insert(byzantine.send(byzantine.commit(1)).at(0).message.get());
   BOOST_TEST(replayed.contains(oldest.get()));
 }
 
@@ -463,30 +465,30 @@ BOOST_AUTO_TEST_CASE(only_these_strategies_touch_the_answers_to_clients) {
 }
 
 BOOST_AUTO_TEST_CASE(random_signs_what_it_changes_of_its_own_and_damages_what_others_signed) {
-  Liar liar("random");
+  ByzantineRig byzantine("random");
   int changed = 0;
   for (std::uint64_t i = 1; i <= 400; ++i) {
-    const auto mine = liar.commit(i % 20 + 1);
-    for (const Outbound& outbound : liar.send(mine)) {
-      BOOST_TEST(liar.authenticate(outbound.message).good.has_value());
+    const auto mine = byzantine.commit(i % 20 + 1);
+    for (const Outbound& outbound : byzantine.send(mine)) {
+      BOOST_TEST(byzantine.authenticate(outbound.message).good.has_value());
       BOOST_TEST((outbound.after == kToken));
       changed += outbound.message != mine;
     }
-    const auto others = liar.commit(i % 20 + 1, 2);
-    for (const Outbound& outbound : liar.send(others)) {
+    const auto others = byzantine.commit(i % 20 + 1, 2);
+    for (const Outbound& outbound : byzantine.send(others)) {
       const auto& header = dynamic_cast<const pbft::StatementMessage&>(*outbound.message).header;
-      BOOST_TEST(liar.authenticate(outbound.message).good.has_value() == (header == others->header));
+      BOOST_TEST(byzantine.authenticate(outbound.message).good.has_value() == (header == others->header));
     }
   }
   BOOST_TEST(changed > 40);
 }
 
 BOOST_AUTO_TEST_CASE(random_damages_archived_slots_on_their_way_out) {
-  Liar liar("random");
-  const BatchPtr batch = liar.proposal(4, 2)->batch;
-  Certificate commits{without_signer(liar.sign(StatementKind::commit, 0, 4, batch->digest).statement), {}};
+  ByzantineRig byzantine("random");
+  const BatchPtr batch = byzantine.proposal(4, 2)->batch;
+  Certificate commits{without_signer(byzantine.sign(StatementKind::commit, 0, 4, batch->digest).statement), {}};
   for (std::uint32_t r = 0; r < 3; ++r) {
-    commits.entries.push_back({ReplicaId(r), liar.sign(StatementKind::commit, r, 4, batch->digest).signature});
+    commits.entries.push_back({ReplicaId(r), byzantine.sign(StatementKind::commit, r, 4, batch->digest).signature});
   }
   Outbox honest;
   const auto message_sender = adversary::decorate_sender(honest, adversary::parse_strategy("random").value());
@@ -499,9 +501,9 @@ BOOST_AUTO_TEST_CASE(random_damages_archived_slots_on_their_way_out) {
 }
 
 BOOST_AUTO_TEST_CASE(lie_to_clients_orders_honestly) {
-  Liar liar("lie-to-clients");
-  const auto message = liar.commit(4);
-  BOOST_TEST(is_just(liar.send(message), message));
+  ByzantineRig byzantine("lie-to-clients");
+  const auto message = byzantine.commit(4);
+  BOOST_TEST(is_just(byzantine.send(message), message));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -10,7 +10,7 @@
 namespace raft_liars_test {
 
 using namespace breakwater;
-using adversary::Group;
+using adversary::ProtocolKind;
 
 namespace {
 
@@ -23,7 +23,7 @@ sim::ClusterOptions group_of_three(const std::string& strategy) {
 }
 
 std::vector<std::string> raft_strategies() {
-  const auto names = adversary::strategy_names(Group::raft);
+  const auto names = adversary::strategy_names(ProtocolKind::raft);
   return {names.begin(), names.end()};
 }
 
@@ -46,7 +46,7 @@ BOOST_AUTO_TEST_CASE(what_makes_no_sense_is_refused_with_the_reason_and_the_name
       "stuffed-view-changes", "favour",  "accuse"};
   for (const std::string& name : pbft_only) {
     BOOST_TEST(adversary::parse_strategy(name).has_value());
-    const auto refused = adversary::parse_strategy(name, Group::raft);
+    const auto refused = adversary::parse_strategy(name, ProtocolKind::raft);
     BOOST_TEST_REQUIRE(!refused.has_value());
     BOOST_TEST(refused.error().find("makes no sense in a raft group: ") != std::string::npos);
     BOOST_TEST(refused.error().find('\n') == std::string::npos);
@@ -55,7 +55,7 @@ BOOST_AUTO_TEST_CASE(what_makes_no_sense_is_refused_with_the_reason_and_the_name
     }
   }
   BOOST_TEST(raft_strategies().size() + pbft_only.size() == adversary::strategy_names().size());
-  BOOST_TEST(!adversary::parse_strategy("honest", Group::raft).has_value());
+  BOOST_TEST(!adversary::parse_strategy("honest", ProtocolKind::raft).has_value());
 }
 
 BOOST_DATA_TEST_CASE(nobody_lies_before_from, boost::unit_test::data::make(raft_strategies()), name) {

@@ -45,7 +45,7 @@ struct Pair {
   Channel client = Channel::of_client(client_keys, server_keys.public_key, kLimit);
   Channel server = Channel::of_server(server_keys, kLimit);
   Bytes hello = client.opening();
-  Bytes room;
+  Bytes buffer;
 };
 
 BOOST_AUTO_TEST_SUITE(channel)
@@ -64,11 +64,11 @@ BOOST_FIXTURE_TEST_CASE(a_renewal_changes_the_key_in_both_directions, Pair) {
   for (auto [receiver, sender, thief] :
        {std::tuple(&client, &server, &stolen_server), {&server, &client, &stolen_client}}) {
     receiver->arrived(sender->seal(as_bytes("new")));
-    BOOST_TEST(receiver->next_message(room).has_value());
+    BOOST_TEST(receiver->next_message(buffer).has_value());
     for (int i = 0; i < 10; ++i) thief->seal({});  // so that its nonce is high enough
     receiver->arrived(thief->seal(as_bytes("old")));
-    Channel judge = *receiver;
-    BOOST_TEST((!judge.next_message(room) && judge.is_broken()));
+    Channel copy_of_receiver = *receiver;
+    BOOST_TEST((!copy_of_receiver.next_message(buffer) && copy_of_receiver.is_broken()));
   }
 }
 
@@ -83,12 +83,12 @@ BOOST_FIXTURE_TEST_CASE(a_server_without_the_new_key_cannot_renew, Pair) {
 BOOST_FIXTURE_TEST_CASE(an_offer_waits_for_the_client_and_nothing_may_follow_it, Pair) {
   BOOST_REQUIRE(shake_hands());
   client.arrived(server.offer_renewal());
-  BOOST_TEST((!client.next_message(room) && client.is_open()));
+  BOOST_TEST((!client.next_message(buffer) && client.is_open()));
   Channel patient = client;
   patient.expect_renewal(server_keys.public_key);
   BOOST_TEST(patient.has_step());
   client.arrived(Bytes(1));
-  BOOST_TEST((!client.next_message(room) && client.is_broken()));
+  BOOST_TEST((!client.next_message(buffer) && client.is_broken()));
 }
 
 BOOST_FIXTURE_TEST_CASE(messages_of_any_size_arrive_and_leave_no_memory_behind, Pair) {
@@ -97,19 +97,19 @@ BOOST_FIXTURE_TEST_CASE(messages_of_any_size_arrive_and_leave_no_memory_behind, 
   for (const std::size_t size : {0UL, 1UL, 222UL, 223UL, kLimit}) {
     const Bytes message(size, 7), sealed = client.seal(message);
     for (const std::uint8_t& byte : sealed) {
-      if (server.next_message(room)) BOOST_FAIL("a message before its end");
+      if (server.next_message(buffer)) BOOST_FAIL("a message before its end");
       server.arrived({&byte, 1});
     }
-    BOOST_TEST(std::ranges::equal(server.next_message(room).value(), message));
+    BOOST_TEST(std::ranges::equal(server.next_message(buffer).value(), message));
   }
-  BOOST_TEST(!server.next_message(room));
+  BOOST_TEST(!server.next_message(buffer));
   BOOST_TEST(server.held_bytes() < kLimit / 4);
 }
 
 BOOST_FIXTURE_TEST_CASE(a_message_that_is_too_large_is_refused_by_its_header, Pair) {
   BOOST_REQUIRE(shake_hands());
   server.arrived(ByteView(client.seal(Bytes(kLimit + 1))).first(9));
-  BOOST_TEST(!server.next_message(room));
+  BOOST_TEST(!server.next_message(buffer));
   BOOST_TEST(server.is_broken());
 }
 
@@ -118,7 +118,7 @@ BOOST_FIXTURE_TEST_CASE(no_message_is_changed_repeated_or_sent_back, Pair) {
   const Bytes sealed = client.seal(as_bytes("vote"));
   const auto is_taken = [&](Channel& channel, ByteView bytes) {
     channel.arrived(bytes);
-    return channel.next_message(room).has_value();
+    return channel.next_message(buffer).has_value();
   };
   for (std::size_t bit = 0; bit < 8 * sealed.size(); ++bit) {
     Bytes changed = sealed;
@@ -196,7 +196,7 @@ BOOST_FIXTURE_TEST_CASE(a_recorded_handshake_opens_nothing, Pair) {
   BOOST_TEST(second.is_broken());
 }
 
-BOOST_FIXTURE_TEST_CASE(only_the_owner_of_a_key_can_admission_token_and_gets_one_turn, Pair) {
+BOOST_FIXTURE_TEST_CASE(only_the_owner_of_a_key_can_make_a_token_and_gets_one_turn, Pair) {
   server.arrived(hello);
   BOOST_REQUIRE(server.has_step());
   BOOST_TEST((server.admission_token().value().client == CurvePublicKey{}));  // a first attempt names nobody
@@ -218,12 +218,12 @@ BOOST_FIXTURE_TEST_CASE(only_the_owner_of_a_key_can_admission_token_and_gets_one
 
   BOOST_TEST(!checker.takes(admission_token, server_keys.secret_key, now + std::chrono::milliseconds(999)));
   BOOST_TEST(checker.takes(admission_token, server_keys.secret_key, now + std::chrono::seconds(1)));
-  checker.has_come_in(admission_token.client);
+  checker.on_connected(admission_token.client);
   BOOST_TEST(checker.takes(admission_token, server_keys.secret_key, now + std::chrono::seconds(1)));
   BOOST_TEST(!server.step().empty());
 }
 
-BOOST_AUTO_TEST_CASE(handshakes_have_a_pace_and_addresses_take_turns) {
+BOOST_AUTO_TEST_CASE(handshakes_are_rate_limited_and_addresses_take_turns) {
   HandshakeQueue queue;
   const HandshakeQueue::Clock::time_point now{std::chrono::hours(1)};
   queue.add({"modest", false}, 0);

@@ -14,7 +14,7 @@ Bytes frame_of(std::size_t size, std::uint8_t fill) { return Bytes(size, fill); 
 Bytes packed(const std::vector<Bytes>& frames) {
   FramePack pack(kNoLimit);
   for (const Bytes& frame : frames) {
-    BOOST_REQUIRE(pack.has_room(frame));
+    BOOST_REQUIRE(pack.has_capacity(frame));
     pack.add(frame);
   }
   return {pack.bytes().begin(), pack.bytes().end()};
@@ -41,18 +41,18 @@ BOOST_AUTO_TEST_CASE(frames_come_back_in_order_and_aligned) {
 BOOST_AUTO_TEST_CASE(packs_with_another_mark_are_not_unpacked) {
   FramePack pack(kNoLimit, 0x12345678);
   for (std::uint8_t i = 1; i <= 3; ++i) pack.add(frame_of(i, i));
-  BOOST_TEST(mark_of_pack(pack.bytes()) == 0x12345678u);
+  BOOST_TEST(fingerprint_of_pack(pack.bytes()) == 0x12345678u);
   BOOST_TEST(unpack_frames(pack.bytes(), 0x12345678).value().size() == 3u);
   BOOST_TEST(!unpack_frames(pack.bytes()).has_value());
-  BOOST_TEST(mark_of_pack(Bytes(7, 1)) == 0u);
+  BOOST_TEST(fingerprint_of_pack(Bytes(7, 1)) == 0u);
 }
 
 BOOST_AUTO_TEST_CASE(a_frame_alone_may_be_of_any_size) {
   const Bytes large = frame_of(kMaxPackedBytes + 12345, 7);
   FramePack pack(kNoLimit);
-  BOOST_TEST(pack.has_room(large));
+  BOOST_TEST(pack.has_capacity(large));
   pack.add(large);
-  BOOST_TEST(!pack.has_room(frame_of(1, 1)));
+  BOOST_TEST(!pack.has_capacity(frame_of(1, 1)));
   const auto views = unpack_frames(pack.bytes());
   BOOST_REQUIRE(views.has_value());
   BOOST_TEST((copies(*views) == std::vector<Bytes>{large}));
@@ -61,19 +61,19 @@ BOOST_AUTO_TEST_CASE(a_frame_alone_may_be_of_any_size) {
 BOOST_AUTO_TEST_CASE(count_and_bytes_are_bounded) {
   FramePack pack(kNoLimit);
   const Bytes small = frame_of(9, 1);
-  while (pack.has_room(small)) pack.add(small);
+  while (pack.has_capacity(small)) pack.add(small);
   BOOST_TEST(pack.frames() == kMaxFramesPerPack);
   BOOST_TEST(unpack_frames(pack.bytes()).has_value());
 
   pack.clear();
   BOOST_TEST(pack.empty());
   const Bytes big = frame_of(10'000, 1);
-  while (pack.has_room(big)) pack.add(big);
+  while (pack.has_capacity(big)) pack.add(big);
   BOOST_TEST(pack.bytes().size() <= kMaxPackedBytes);
   BOOST_TEST(pack.bytes().size() + 2 * big.size() > kMaxPackedBytes);
 
   FramePack narrow(20'000);  // the receiver's limit
-  while (narrow.has_room(big)) narrow.add(big);
+  while (narrow.has_capacity(big)) narrow.add(big);
   BOOST_TEST(narrow.frames() == 1u);
 
   // A hostile sender writes one frame more than a pack may hold.

@@ -19,8 +19,8 @@ using namespace testing;
 namespace {
 
 // A libzmq socket that replaces replica 1 on its replica port.
-struct StandIn : Group {
-  explicit StandIn(zmq::socket_type type) : socket(context, type) {
+struct FakePeer : Group {
+  explicit FakePeer(zmq::socket_type type) : socket(context, type) {
     nodes[1].transport.reset();
     socket.set(zmq::sockopt::linger, 0);
     if (type == zmq::socket_type::router) {
@@ -56,14 +56,14 @@ struct StandIn : Group {
 BOOST_AUTO_TEST_SUITE(links)
 
 BOOST_AUTO_TEST_CASE(libzmq_understands_a_link_and_must_not_talk_back) {
-  StandIn group(zmq::socket_type::router);
+  FakePeer group(zmq::socket_type::router);
   BOOST_TEST(group.is_called_again_after("back talk"));
   BOOST_TEST(group.heard.contains("vote"));
 }
 
 // Each handshake succeeds. A slow machine only adds to the time.
 BOOST_AUTO_TEST_CASE(a_peer_that_hangs_up_is_called_less_and_less_often) {
-  StandIn group(zmq::socket_type::router);
+  FakePeer group(zmq::socket_type::router);
   const Clock::time_point begun = Clock::now();
   BOOST_TEST(group.is_called_again_after("back talk", 10));
   BOOST_TEST((Clock::now() - begun >= 3s));
@@ -71,7 +71,7 @@ BOOST_AUTO_TEST_CASE(a_peer_that_hangs_up_is_called_less_and_less_often) {
 
 BOOST_AUTO_TEST_CASE(a_link_comes_back_after_any_answer) {
   for (const std::string_view answer : {"HTTP/1.1 400 Bad Request\r\n\r\n", ""}) {  // the empty one closes
-    StandIn group(zmq::socket_type::stream);
+    FakePeer group(zmq::socket_type::stream);
     BOOST_TEST(group.is_called_again_after(answer));
     group.socket.close();
     BOOST_REQUIRE(group.until([&] { return group.start(1); }));
@@ -83,14 +83,14 @@ BOOST_AUTO_TEST_CASE(a_link_comes_back_after_any_answer) {
 BOOST_AUTO_TEST_CASE(a_handshake_that_drips_is_ended) {
   Group group(600'000);
   const Bytes opening = Channel::of_client(group.client_keys[0], group.nodes[0].config.keys.public_key, 0).opening();
-  TcpSocket stranger;
-  stranger.connect(group.nodes[0].client_port);
+  TcpSocket unauthenticated_peer;
+  unauthenticated_peer.connect(group.nodes[0].client_port);
   std::size_t sent = 0;
   const auto drip = [&] {
-    if (sent + 1 < opening.size()) stranger.send({&opening[sent++], 1});
+    if (sent + 1 < opening.size()) unauthenticated_peer.send({&opening[sent++], 1});
     for (const auto until = Clock::now() + 20ms; Clock::now() < until;) group.nodes[0].poll(5ms);
   };
-  BOOST_TEST(group.until([&] { return stranger.has_ended(); }, drip));
+  BOOST_TEST(group.until([&] { return unauthenticated_peer.has_ended(); }, drip));
 }
 
 // Before each turn of the replica, more strangers arrive than it has steps for. The newest go first.
@@ -98,12 +98,12 @@ BOOST_AUTO_TEST_CASE(a_client_gets_in_while_its_own_address_floods_the_port) {
   Group group;
   Node& zero = group.nodes[0];
   const Bytes noise = Channel::of_client(new_curve_key_pair(), new_curve_key_pair().public_key, 0).opening();
-  std::deque<TcpSocket> strangers;
+  std::deque<TcpSocket> unauthenticated;
   const auto flood = [&] {
     for (int i = 0; i < 40; ++i) {
-      if (strangers.emplace_back().try_to_connect(zero.client_port)) strangers.back().flood(noise);
+      if (unauthenticated.emplace_back().try_to_connect(zero.client_port)) unauthenticated.back().flood(noise);
     }
-    while (strangers.size() > 400) strangers.pop_front();
+    while (unauthenticated.size() > 400) unauthenticated.pop_front();
   };
   BOOST_REQUIRE(group.until([&] { return zero.transport->counters().displaced_connections > 0; }, flood));
   const auto honest = group.client(group.client_keys[0], zero.client_port);
@@ -144,10 +144,10 @@ BOOST_AUTO_TEST_CASE(a_refused_connection_leaves_no_descriptor) {
   const auto descriptors = [] { return std::distance(std::filesystem::directory_iterator("/proc/self/fd"), {}); };
   const auto before = descriptors();
   for (int i = 0; i < 10; ++i) {
-    TcpSocket stranger;
-    stranger.connect(group.nodes[0].client_port);
-    stranger.send(Bytes(64));  // as long as a greeting
-    BOOST_REQUIRE(group.until([&] { return stranger.has_ended(); }));
+    TcpSocket unauthenticated_peer;
+    unauthenticated_peer.connect(group.nodes[0].client_port);
+    unauthenticated_peer.send(Bytes(64));  // as long as a greeting
+    BOOST_REQUIRE(group.until([&] { return unauthenticated_peer.has_ended(); }));
   }
   group.check_still_works();
   BOOST_TEST(group.until([&] { return descriptors() <= before + 2; }));  // the second link may have come later
@@ -157,20 +157,21 @@ BOOST_AUTO_TEST_CASE(a_listener_that_falls_behind_takes_no_connections_until_it_
   zmq::context_t context;
   const CurveKeyPair keys = new_curve_key_pair();
   TransportCounters counters;
-  Listener listener(context, keys, {}, {{}, kRoomForReplicas, 1000, false, {kPiecesAheadOfClient, 0}}, counters);
+  Listener listener(context, keys, {}, {{}, kReplicaConnectionLimits, 1000, false, {kReadAheadChunksPerClient, 0}},
+                    counters);
   const int port = free_ports(1).front();
   BOOST_REQUIRE(!listener.socket().listen(endpoint(port)));
   const Clock::time_point now = Clock::now();
   const auto serve = [&](std::size_t pieces) {
     listener.socket().wake();
     listener.receive(pieces);
-    listener.tend(now);
+    listener.maintain(now);
   };
   int taken = 0;
   for (; taken < 2000; ++taken) {
-    TcpSocket stranger;
-    if (!stranger.try_to_connect(port)) break;
-    stranger.send(Bytes(50'000));
+    TcpSocket unauthenticated_peer;
+    if (!unauthenticated_peer.try_to_connect(port)) break;
+    unauthenticated_peer.send(Bytes(50'000));
     if (taken % 16 == 0) serve(1);
   }
   BOOST_TEST(taken < 2000);
@@ -178,13 +179,13 @@ BOOST_AUTO_TEST_CASE(a_listener_that_falls_behind_takes_no_connections_until_it_
 }
 
 // Each desk is watched by its own socket, and ZeroMQ allows about a thousand sockets by default.
-BOOST_AUTO_TEST_CASE(a_process_may_have_hundreds_of_desks) {
+BOOST_AUTO_TEST_CASE(a_process_may_have_hundreds_of_clients) {
   allow_many_connections();
   Group group;
   const std::shared_ptr<ClientIo> io = make_client_io();
-  std::vector<std::shared_ptr<ClientTransport>> desks;
+  std::vector<std::shared_ptr<ClientTransport>> clients;
   for (int i = 0; i < 400; ++i) {
-    desks.push_back(group.client(group.client_keys[0], group.nodes[0].client_port, {}, io));
+    clients.push_back(group.client(group.client_keys[0], group.nodes[0].client_port, {}, io));
   }
 }
 
@@ -194,12 +195,12 @@ BOOST_AUTO_TEST_CASE(only_the_addresses_that_caused_a_backlog_wait) {
   TcpSocket server_socket, culprit, other;
   const int port = server_socket.bind_free_port();
   server_socket.listen();
-  keep_newcomers_waiting(server_socket.descriptor(), backlog.culprits());
+  block_new_connections(server_socket.descriptor(), backlog.flood_sources());
   culprit.bind_free_port("127.0.0.9");
   BOOST_TEST(!culprit.try_to_connect(port));
   BOOST_TEST(other.try_to_connect(port));
   for (int i = 0; i < 2; ++i) backlog.piece_of_owner();  // the socket is never empty, but the backlog is gone
-  BOOST_TEST(backlog.culprits().empty());
+  BOOST_TEST(backlog.flood_sources().empty());
 }
 
 BOOST_AUTO_TEST_SUITE_END()

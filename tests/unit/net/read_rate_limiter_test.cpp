@@ -11,79 +11,79 @@
 #include "net/transport/listener.hpp"
 #include "tests/support/transport_rig.hpp"
 
-namespace breakwater::read_pace_test {
+namespace breakwater::read_rate_limiter_test {
 
 using namespace testing;
 
-BOOST_AUTO_TEST_SUITE(read_pace)
+BOOST_AUTO_TEST_SUITE(read_rate_limiter)
 
 namespace {
 
 constexpr std::uint32_t kGreedy = 1, kModest = 100;
 
 // What clients send in each tenth of a second; a client that has to wait sends nothing.
-struct World {
-  ReadRateLimiter pace;
+struct Fixture {
+  ReadRateLimiter limiter;
   ReadRateLimiter::Clock::time_point now{1h};
   std::map<std::uint32_t, std::uint64_t> read;
 
-  World() { pace.arrived({}, now); }
+  Fixture() { limiter.arrived({}, now); }
   void pass(const std::map<std::uint32_t, std::uint64_t>& sent) {
     std::map<std::uint32_t, std::uint64_t> arrived;
     for (const auto& [client, bytes] : sent) {
-      if (!pace.has_to_wait(client)) arrived[client] = bytes;
+      if (!limiter.is_throttled(client)) arrived[client] = bytes;
     }
     for (const auto& [client, bytes] : arrived) read[client] += bytes;
     now += 100ms;
-    pace.arrived(arrived, now);
+    limiter.arrived(arrived, now);
   }
 };
 
 }  // namespace
 
 BOOST_AUTO_TEST_CASE(a_client_alone_may_send_a_window_of_large_requests_at_once) {
-  World world;
-  world.pass({{kGreedy, kReadAhead / 2}});
-  BOOST_TEST(!world.pace.has_to_wait(kGreedy));
-  world.pass({{kGreedy, kReadAhead / 2}});
-  BOOST_TEST(world.pace.has_to_wait(kGreedy));
-  for (int i = 0; i < 100 && world.pace.has_to_wait(kGreedy); ++i) world.pass({});
-  BOOST_TEST(!world.pace.has_to_wait(kGreedy));
+  Fixture fixture;
+  fixture.pass({{kGreedy, kReadBurstBytes / 2}});
+  BOOST_TEST(!fixture.limiter.is_throttled(kGreedy));
+  fixture.pass({{kGreedy, kReadBurstBytes / 2}});
+  BOOST_TEST(fixture.limiter.is_throttled(kGreedy));
+  for (int i = 0; i < 100 && fixture.limiter.is_throttled(kGreedy); ++i) fixture.pass({});
+  BOOST_TEST(!fixture.limiter.is_throttled(kGreedy));
 }
 
-BOOST_AUTO_TEST_CASE(one_that_floods_is_read_at_its_pace) {
-  World world;
+BOOST_AUTO_TEST_CASE(one_that_floods_is_read_at_its_rate_limit) {
+  Fixture fixture;
   constexpr int kSeconds = 60;
-  for (int i = 0; i < 10 * kSeconds; ++i) world.pass({{kGreedy, kReadAhead / 4}});
-  BOOST_TEST(world.read[kGreedy] <= kSeconds * kReadOfClientPerS + kReadAhead);
-  BOOST_TEST(world.read[kGreedy] >= kSeconds * kReadOfClientPerS / 2);
+  for (int i = 0; i < 10 * kSeconds; ++i) fixture.pass({{kGreedy, kReadBurstBytes / 4}});
+  BOOST_TEST(fixture.read[kGreedy] <= kSeconds * kReadOfClientPerS + kReadBurstBytes);
+  BOOST_TEST(fixture.read[kGreedy] >= kSeconds * kReadOfClientPerS / 2);
 }
 
-BOOST_AUTO_TEST_CASE(many_that_flood_share_one_pace_and_leave_the_modest_alone) {
-  World world;
+BOOST_AUTO_TEST_CASE(many_that_flood_share_one_rate_limit_and_leave_the_modest_alone) {
+  Fixture fixture;
   std::map<std::uint32_t, std::uint64_t> sent{{kModest, 50'000}};
-  for (std::uint32_t i = 0; i < 60; ++i) sent[kGreedy + i] = kReadAhead / 16;
+  for (std::uint32_t i = 0; i < 60; ++i) sent[kGreedy + i] = kReadBurstBytes / 16;
   constexpr int kSeconds = 120;
   for (int i = 0; i < 10 * kSeconds; ++i) {
-    world.pass(sent);
-    BOOST_REQUIRE(!world.pace.has_to_wait(kModest));
+    fixture.pass(sent);
+    BOOST_REQUIRE(!fixture.limiter.is_throttled(kModest));
   }
   std::uint64_t all = 0;
-  for (const auto& [client, bytes] : world.read) all += bytes;
-  BOOST_TEST(all <= kSeconds * kReadOfClientsPerS + 5 * kReadAhead);  // each may send a bit before it is told
+  for (const auto& [client, bytes] : fixture.read) all += bytes;
+  BOOST_TEST(all <= kSeconds * kReadOfClientsPerS + 5 * kReadBurstBytes);  // each may send a bit before it is told
 }
 
 // When refused frames were charged to the shared budget, five hundred desks could make busy desks wait for a minute.
 BOOST_AUTO_TEST_CASE(whose_frames_are_refused_keeps_nobody_else_waiting) {
-  World world;
+  Fixture fixture;
   for (std::uint32_t i = 0; i < 500; ++i) {
-    for (std::uint64_t k = 0; k <= 2 * kWastedAhead; ++k) world.pace.wasted(kGreedy + 1000 + i);
+    for (std::uint64_t k = 0; k <= 2 * kPenalizedFramesBurst; ++k) fixture.limiter.penalize(kGreedy + 1000 + i);
   }
   int waited = 0;
-  for (; waited == 0 || world.pace.has_to_wait(kGreedy + 1000); ++waited) {
-    for (int k = 0; k < 100; ++k) world.pace.wasted(kModest);
-    world.pass({{kModest, 50'000}});
-    BOOST_REQUIRE(!world.pace.has_to_wait(kModest));
+  for (; waited == 0 || fixture.limiter.is_throttled(kGreedy + 1000); ++waited) {
+    for (int k = 0; k < 100; ++k) fixture.limiter.penalize(kModest);
+    fixture.pass({{kModest, 50'000}});
+    BOOST_REQUIRE(!fixture.limiter.is_throttled(kModest));
     BOOST_REQUIRE(waited < 100);
   }
   BOOST_TEST(waited > 10);
@@ -111,7 +111,8 @@ BOOST_AUTO_TEST_CASE(who_sends_too_fast_waits_and_loses_nothing) {
   };
   const auto send_more = [&] {
     take();
-    for (std::uint64_t i = 0; i < kWastedAhead && !arrived.empty(); ++i) zero.transport->wasted(ClientId(10));
+    for (std::uint64_t i = 0; i < kPenalizedFramesBurst && !arrived.empty(); ++i)
+      zero.transport->penalize(ClientId(10));
     for (; sent < arrived.size() + 200; ++sent) {  // the client can queue this many
       std::memcpy(frame.data(), &sent, sizeof sent);
       greedy->send(ReplicaId(0), frame);
@@ -135,7 +136,7 @@ BOOST_AUTO_TEST_CASE(whose_frames_are_refused_has_to_wait) {
     greedy->send(ReplicaId(0), as_bytes("again"));
     let_go(*greedy);
     for (const Received& item : std::exchange(zero.from_clients, {})) {
-      for (std::uint64_t i = 0; i < kWastedAhead; ++i) zero.transport->wasted(ClientId(item.from));
+      for (std::uint64_t i = 0; i < kPenalizedFramesBurst; ++i) zero.transport->penalize(ClientId(item.from));
     }
   };
   BOOST_REQUIRE(group.until([&] { return zero.transport->counters().slowed_clients > 0; }, flood));
@@ -147,8 +148,8 @@ BOOST_AUTO_TEST_CASE(whose_frames_are_refused_has_to_wait) {
 namespace {
 
 // Replica 1, played by hand on a connection to replica 0.
-struct LyingPeer {
-  explicit LyingPeer(Group& group)
+struct ByzantinePeer {
+  explicit ByzantinePeer(Group& group)
       : channel(Channel::of_client(group.nodes[1].config.keys, group.nodes[0].config.keys.public_key, 0)) {
     socket.connect(group.nodes[0].replica_port);
     socket.send(channel.opening());
@@ -177,19 +178,19 @@ struct LyingPeer {
 
 // None of these bytes reaches the replica as a frame, so only the transport can count them.
 BOOST_AUTO_TEST_CASE(a_peer_whose_bytes_give_no_frame_has_to_wait) {
-  for (const std::string_view lie : {"other rules", "forged", "unfinished"}) {
+  for (const std::string_view offence : {"other rules", "forged", "unfinished"}) {
     Group group;
     Node& zero = group.nodes[0];
     group.nodes[1].transport.reset();
-    FramePack pack(1 << 20, zero.config.rules + (lie == "other rules" ? 1 : 0));
+    FramePack pack(1 << 20, zero.config.rules + (offence == "other rules" ? 1 : 0));
     pack.add(Bytes(15'000'000, 1));
-    LyingPeer peer(group);
+    ByzantinePeer peer(group);
     Bytes sealed = peer.channel.seal(pack.bytes());
-    if (lie == "forged") sealed.back() ^= 1;
-    if (lie == "unfinished") sealed.pop_back();
+    if (offence == "forged") sealed.back() ^= 1;
+    if (offence == "unfinished") sealed.pop_back();
     peer.send(zero, sealed);
     ::shutdown(peer.socket.descriptor(), SHUT_WR);
-    BOOST_TEST(group.until([&] { return zero.transport->counters().slowed_peers > 0; }), lie);
+    BOOST_TEST(group.until([&] { return zero.transport->counters().slowed_peers > 0; }), offence);
     BOOST_TEST(zero.from_replicas.empty());
   }
 }
@@ -217,56 +218,58 @@ BOOST_AUTO_TEST_CASE(who_ends_and_begins_again_is_read_as_before) {
 // matter.
 BOOST_AUTO_TEST_CASE(new_connections_do_not_help_who_sends_too_fast) {
   zmq::context_t context;
-  const CurveKeyPair keys = new_curve_key_pair(), desk = new_curve_key_pair();
+  const CurveKeyPair keys = new_curve_key_pair(), sender_keys = new_curve_key_pair();
   const std::string message(1 << 20, 'x');
   TransportCounters counters;
-  Listener listener(context, keys, {}, {{{desk.public_key, kGreedy}}, kRoomForClients, message.size(), true, {128, 0}},
+  Listener listener(context, keys, {},
+                    {{{sender_keys.public_key, kGreedy}}, kClientConnectionLimits, message.size(), true, {128, 0}},
                     counters);
   const int port = free_ports(1).front();
   BOOST_REQUIRE(!listener.socket().listen(endpoint(port)));
   const Clock::time_point now = Clock::now();
-  for (std::uint64_t sent = 0; sent < kReadAhead * 5 / 8; sent += message.size()) {
+  for (std::uint64_t sent = 0; sent < kReadBurstBytes * 5 / 8; sent += message.size()) {
     RawDealer greedy;
-    greedy.use_curve(desk, keys.public_key);
+    greedy.use_curve(sender_keys, keys.public_key);
     greedy.connect(port);
     greedy.send({message});
-    const Clock::time_point deadline = Clock::now() + kPatience;
+    const Clock::time_point deadline = Clock::now() + kTimeout;
     for (std::size_t pieces = SIZE_MAX; !listener.receive(pieces); listener.socket().wake()) {
       if (Clock::now() > deadline) BOOST_FAIL("a message did not come");
-      listener.tend(now);
+      listener.maintain(now);
       std::this_thread::yield();
     }
   }
-  listener.tend(now + kBetweenLooks);
+  listener.maintain(now + kPollInterval);
   BOOST_TEST(counters.slowed_clients == 1u);
 }
 
 BOOST_AUTO_TEST_CASE(unfinished_messages_are_bounded_in_total) {
   zmq::context_t context;
   const CurveKeyPair keys = new_curve_key_pair(), peer = new_curve_key_pair();
-  const std::string message(kMaxUnfinished + (8 << 20), 'x');
+  const std::string message(kMaxPartialMessageBytes + (8 << 20), 'x');
   TransportCounters counters;
   Listener listener(context, keys, {},
-                    {{{peer.public_key, kGreedy}}, kRoomForReplicas, message.size(), false, {128, 0}}, counters);
+                    {{{peer.public_key, kGreedy}}, kReplicaConnectionLimits, message.size(), false, {128, 0}},
+                    counters);
   const int port = free_ports(1).front();
   BOOST_REQUIRE(!listener.socket().listen(endpoint(port)));
   RawDealer greedy;
   greedy.use_curve(peer, keys.public_key);
   greedy.connect(port);
   greedy.send({message});
-  const Clock::time_point deadline = Clock::now() + kPatience;
+  const Clock::time_point deadline = Clock::now() + kTimeout;
   Clock::duration skipped{};  // makes the listener look after every few pieces
   for (std::size_t pieces = 8; counters.displaced_connections == 0; listener.socket().wake()) {
     if (Clock::now() > deadline || listener.receive(pieces)) BOOST_FAIL("the connection was not closed in time");
     if (pieces == 0) {
-      skipped += kBetweenLooks;
+      skipped += kPollInterval;
       pieces = 8;
     }
-    listener.tend(Clock::now() + skipped);
+    listener.maintain(Clock::now() + skipped);
   }
   BOOST_TEST(counters.malformed_frames == 0u);
 }
 
 BOOST_AUTO_TEST_SUITE_END()
 
-}  // namespace breakwater::read_pace_test
+}  // namespace breakwater::read_rate_limiter_test

@@ -17,7 +17,7 @@ namespace {
 constexpr ReplicaId kZero{0}, kOne{1};
 
 // A client of replica 0 that keeps what it hears.
-struct Caller {
+struct TestClient {
   std::unique_ptr<ClientTransport> transport;
   std::vector<std::string> heard;
 
@@ -30,32 +30,32 @@ struct Reconfiguration : Group {
   Reconfiguration() {
     for (std::size_t id = 0; id < 2; ++id) {
       nodes[id].transport.reset();
-      nodes[id].config.guest = guest;
+      nodes[id].config.anonymous = anonymous;
       nodes[id].config.rules = 7;
       BOOST_REQUIRE(until([&] { return start(id); }));
     }
     BOOST_REQUIRE(until([&] { return zero.transport->open_links() == 1 && one.transport->open_links() == 1; }));
   }
 
-  Caller& call(const CurveKeyPair& keys, const CurvePublicKey& server) {
+  TestClient& call(const CurveKeyPair& keys, const CurvePublicKey& server) {
     ClientTransportConfig config;
     config.io = io;
     config.keys = keys;
     config.servers = {{kZero, {zero.config.bind_clients, server}}};
     return callers.emplace_back(ClientTransport::open(config).value());
   }
-  Caller& connected(const CurveKeyPair& keys, const CurvePublicKey& server) {
-    Caller& caller = call(keys, server);
+  TestClient& connected(const CurveKeyPair& keys, const CurvePublicKey& server) {
+    TestClient& caller = call(keys, server);
     BOOST_REQUIRE(soon([&] { return caller.transport->open_links() == 1; }));
     return caller;
   }
-  Caller& desk(std::size_t which) { return connected(client_keys[which], key_of(zero)); }
+  TestClient& connect_client(std::size_t which) { return connected(client_keys[which], key_of(zero)); }
   static CurvePublicKey key_of(const Node& node) { return node.config.keys.public_key; }
 
   template <class Done>
   bool soon(const Done& done) {
     return until(done, [&] {
-      for (Caller& caller : callers) {
+      for (TestClient& caller : callers) {
         ClientTransport::wait_any({caller.transport.get()}, 0ms);
         caller.transport->poll(0ms, [&](ReplicaId, ByteView frame) { caller.heard.emplace_back(as_text(frame)); });
       }
@@ -76,18 +76,18 @@ struct Reconfiguration : Group {
     zero.config.peers.at(kOne).key = key_of(one);
     one.config.peers.at(kZero).key = key_of(zero);
   }
-  static void renew(Node& node, std::string_view farewell = "") {
-    const std::optional<TransportError> error = node.transport->renew(node.config, as_bytes(farewell));
+  static void renew(Node& node, std::string_view final_frame = "") {
+    const std::optional<TransportError> error = node.transport->renew(node.config, as_bytes(final_frame));
     BOOST_REQUIRE_MESSAGE(!error, error.value_or(TransportError{}).message);
   }
-  void follow(Caller& caller, const std::string& address) {
+  void follow(TestClient& caller, const std::string& address) {
     BOOST_REQUIRE(!caller.transport->renew({{kZero, {address, key_of(zero)}}}, 0));
   }
 
   Node &zero = nodes[0], &one = nodes[1];
-  const CurveKeyPair guest = new_curve_key_pair();
+  const CurveKeyPair anonymous = new_curve_key_pair();
   std::shared_ptr<ClientIo> io = make_client_io();
-  std::deque<Caller> callers;
+  std::deque<TestClient> callers;
 };
 
 }  // namespace
@@ -95,7 +95,7 @@ struct Reconfiguration : Group {
 BOOST_AUTO_TEST_SUITE(renewal)
 
 BOOST_FIXTURE_TEST_CASE(old_keys_are_refused_in_both_directions, Reconfiguration) {
-  Caller& late = desk(0);
+  TestClient& late = connect_client(0);
   plan_new_keys();
   renew(zero);
   zero.transport->send(kOne, as_bytes("new"));
@@ -134,8 +134,8 @@ BOOST_FIXTURE_TEST_CASE(a_handshake_with_the_old_key_cannot_complete, Reconfigur
   BOOST_TEST(soon([&] { return socket.has_ended(); }));
 }
 
-BOOST_FIXTURE_TEST_CASE(last_words_and_the_farewell_arrive, Reconfiguration) {
-  Caller& caller = desk(0);
+BOOST_FIXTURE_TEST_CASE(queued_frames_and_the_final_frame_arrive, Reconfiguration) {
+  TestClient& caller = connect_client(0);
   caller.say("question");
   BOOST_REQUIRE(soon([&] { return zero.heard_client("question"); }));
   const std::string answer(3 << 20, 'a');  // more than the kernel takes at once
@@ -150,7 +150,7 @@ BOOST_FIXTURE_TEST_CASE(last_words_and_the_farewell_arrive, Reconfiguration) {
 }
 
 BOOST_FIXTURE_TEST_CASE(frames_wait_for_a_peer_that_renews_later, Reconfiguration) {
-  Caller& caller = desk(0);
+  TestClient& caller = connect_client(0);
   plan_new_keys();
   renew(one);
   caller.say("stale");
@@ -169,7 +169,7 @@ BOOST_FIXTURE_TEST_CASE(frames_wait_for_a_peer_that_renews_later, Reconfiguratio
 
 // On a busy machine, the client may lose patience and connect anew. So it gets many reconfigurations for two successes.
 BOOST_FIXTURE_TEST_CASE(a_client_keeps_its_connection_when_the_replica_takes_new_keys, Reconfiguration) {
-  Caller& caller = desk(0);
+  TestClient& caller = connect_client(0);
   int kept = 0;
   for (int reconfiguration = 0; reconfiguration < 20 && kept < 2; ++reconfiguration) {
     const std::string round = "reconfiguration " + std::to_string(reconfiguration);
@@ -197,7 +197,7 @@ BOOST_FIXTURE_TEST_CASE(a_client_keeps_its_connection_when_the_replica_takes_new
 }
 
 BOOST_FIXTURE_TEST_CASE(a_client_that_is_revoked_after_the_offer_does_not_come_back, Reconfiguration) {
-  Caller& caller = desk(0);
+  TestClient& caller = connect_client(0);
   plan_new_keys();
   renew(zero);
   zero.transport->admit_clients({});
@@ -208,7 +208,7 @@ BOOST_FIXTURE_TEST_CASE(a_client_that_is_revoked_after_the_offer_does_not_come_b
 }
 
 BOOST_FIXTURE_TEST_CASE(a_replica_that_keeps_its_old_key_is_heard_no_more, Reconfiguration) {
-  Caller& caller = desk(0);
+  TestClient& caller = connect_client(0);
   caller.say("before");
   BOOST_REQUIRE(soon([&] { return zero.heard_client("before"); }));
   plan_new_keys();
@@ -228,7 +228,7 @@ BOOST_FIXTURE_TEST_CASE(frames_for_a_peer_that_never_renews_are_bounded_and_drop
 }
 
 BOOST_FIXTURE_TEST_CASE(what_is_unchanged_stays_connected, Reconfiguration) {
-  Caller& caller = desk(0);
+  TestClient& caller = connect_client(0);
   caller.say("before");
   BOOST_REQUIRE(soon([&] { return zero.heard_client("before"); }));
   renew(zero);
@@ -241,7 +241,7 @@ BOOST_FIXTURE_TEST_CASE(what_is_unchanged_stays_connected, Reconfiguration) {
 
 // The handler revokes the client in the middle of a pack.
 BOOST_FIXTURE_TEST_CASE(a_revoked_client_gets_its_answer_and_is_heard_no_more, Reconfiguration) {
-  Caller &revoked = desk(0), &other = desk(1);
+  TestClient &revoked = connect_client(0), &other = connect_client(1);
   revoked.say("revoke me");
   revoked.say("in the same pack");
   let_go(*revoked.transport);
@@ -249,7 +249,7 @@ BOOST_FIXTURE_TEST_CASE(a_revoked_client_gets_its_answer_and_is_heard_no_more, R
     zero.transport->reply(from.route, as_bytes("done"));
     zero.transport->admit_clients({{ClientId(11), client_keys[1].public_key}});
   };
-  BOOST_TEST(zero.transport->poll(kPatience, 64, [](FromReplica, ByteView) {}, revoke) == 1u);
+  BOOST_TEST(zero.transport->poll(kTimeout, 64, [](FromReplica, ByteView) {}, revoke) == 1u);
   revoked.say("later");
   other.say("still here");
   BOOST_TEST(soon([&] { return revoked.transport->open_links() == 0; }));
@@ -260,12 +260,12 @@ BOOST_FIXTURE_TEST_CASE(a_revoked_client_gets_its_answer_and_is_heard_no_more, R
   BOOST_TEST(soon([&] { return revoked.transport->open_links() == 1 && other.transport->open_links() == 0; }));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_guest_needs_no_key_of_the_replica, Reconfiguration) {
-  Caller &informed = connected(guest, key_of(zero)), &lost = connected(guest, guest.public_key);
+BOOST_FIXTURE_TEST_CASE(an_anonymous_peer_needs_no_key_of_the_replica, Reconfiguration) {
+  TestClient &informed = connected(anonymous, key_of(zero)), &lost = connected(anonymous, anonymous.public_key);
   informed.say("informed");
   lost.say("lost");
   BOOST_REQUIRE(soon([&] { return zero.from_clients.size() == 2; }));
-  for (const Received& received : zero.from_clients) BOOST_TEST(received.from == kGuest.value);
+  for (const Received& received : zero.from_clients) BOOST_TEST(received.from == kAnonymousClient.value);
   plan_new_keys();
   renew(zero);
   zero.transport->admit_clients({});
@@ -281,14 +281,14 @@ BOOST_FIXTURE_TEST_CASE(a_guest_needs_no_key_of_the_replica, Reconfiguration) {
   BOOST_TEST(soon([&] { return lost.has_heard("chain"); }));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_guest_that_reads_nothing_takes_no_room_from_other_guests, Reconfiguration) {
-  Caller deaf = std::move(connected(guest, guest.public_key));
+BOOST_FIXTURE_TEST_CASE(an_anonymous_peer_that_reads_nothing_blocks_no_other, Reconfiguration) {
+  TestClient deaf = std::move(connected(anonymous, anonymous.public_key));
   callers.clear();  // so it is never polled again
   deaf.say("deaf");
   let_go(*deaf.transport);
   BOOST_REQUIRE(soon([&] { return zero.heard_client("deaf"); }));
   const ClientRoute jammed = zero.from_clients.back().route;
-  const Bytes answer(kMaxUnreadByGuest / 4);
+  const Bytes answer(kMaxUnreadByAnonymous / 4);
   std::size_t sent = 0;
   for (int round = 0; round < 6000; ++round, zero.transport->flush()) {
     if (!zero.transport->takes(jammed, answer.size())) continue;
@@ -296,24 +296,24 @@ BOOST_FIXTURE_TEST_CASE(a_guest_that_reads_nothing_takes_no_room_from_other_gues
     sent += answer.size();
   }
   BOOST_TEST(sent < std::size_t{32} << 20);  // what the kernel and the guest's own ZeroMQ hold
-  Caller& late = connected(guest, guest.public_key);
+  TestClient& late = connected(anonymous, anonymous.public_key);
   late.say("chain?");
   BOOST_REQUIRE(soon([&] { return zero.heard_client("chain?"); }));
-  BOOST_TEST(zero.transport->takes(zero.from_clients.back().route, kMaxUnreadByGuest - 1024));
+  BOOST_TEST(zero.transport->takes(zero.from_clients.back().route, kMaxUnreadByAnonymous - 1024));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_guest_that_floods_or_talks_long_loses_only_its_own_connection, Reconfiguration) {
-  Caller &flooder = connected(guest, guest.public_key), &quiet = connected(guest, guest.public_key);
+BOOST_FIXTURE_TEST_CASE(an_anonymous_peer_that_floods_loses_only_its_own_connection, Reconfiguration) {
+  TestClient &flooder = connected(anonymous, anonymous.public_key), &quiet = connected(anonymous, anonymous.public_key);
   BOOST_TEST(soon([&] {
-    for (int i = 0; i < 2 * kMaxEarlyGuestMessages; ++i) {
+    for (int i = 0; i < 2 * kMaxEarlyAnonymousMessages; ++i) {
       flooder.say("again");
       let_go(*flooder.transport);
     }
-    zero.transport->wasted(kGuest);
+    zero.transport->penalize(kAnonymousClient);
     return zero.transport->counters().displaced_connections > 0;
   }));
   BOOST_TEST(zero.transport->counters().early_guest_messages > 0u);
-  connected(guest, guest.public_key).say(std::string(kMaxGuestMessageBytes + 1, 'x'));
+  connected(anonymous, anonymous.public_key).say(std::string(kMaxAnonymousMessageBytes + 1, 'x'));
   BOOST_TEST(soon([&] { return zero.transport->counters().malformed_frames > 0; }));
   quiet.say("chain?");
   BOOST_TEST(soon([&] { return zero.heard_client("chain?"); }));
@@ -321,40 +321,40 @@ BOOST_FIXTURE_TEST_CASE(a_guest_that_floods_or_talks_long_loses_only_its_own_con
 }
 
 BOOST_AUTO_TEST_CASE(a_members_key_holds_few_connections_at_the_clients_listener) {
-  ConnectionTable connections(kRoomForClients);
+  ConnectionTable connections(kClientConnectionLimits);
   ConnectionTable::Id id = 0;
-  while (!connections.belongs_to(++id, ConnectionTable::kFirstLearner + 3)) {
+  while (!connections.set_owner(++id, ConnectionTable::kFirstLearner + 3)) {
   }
-  BOOST_TEST(id == kRoomForClients.of_learner + 1);
+  BOOST_TEST(id == kClientConnectionLimits.per_learner + 1);
 }
 
-BOOST_FIXTURE_TEST_CASE(the_guest_key_opens_nothing_else, Reconfiguration) {
+BOOST_FIXTURE_TEST_CASE(the_anonymous_key_opens_nothing_else, Reconfiguration) {
   const auto is_refused = [&](const CurveKeyPair& keys, const CurvePublicKey& server, const std::string& address) {
     callers.clear();
     pass(50ms);
-    Caller& caller = call(keys, server);
+    TestClient& caller = call(keys, server);
     BOOST_REQUIRE(!caller.transport->renew({{kZero, {address, server}}}, 0));
     caller.say("let me in");
     return refuses_more(zero) && caller.transport->open_links() == 0;
   };
-  BOOST_TEST(is_refused(client_keys[0], guest.public_key, zero.config.bind_clients));
-  BOOST_TEST(is_refused(guest, guest.public_key, zero.config.bind_replicas));
-  BOOST_TEST(is_refused(guest, key_of(zero), zero.config.bind_replicas));
-  BOOST_TEST(is_refused(one.config.keys, guest.public_key, zero.config.bind_replicas));
+  BOOST_TEST(is_refused(client_keys[0], anonymous.public_key, zero.config.bind_clients));
+  BOOST_TEST(is_refused(anonymous, anonymous.public_key, zero.config.bind_replicas));
+  BOOST_TEST(is_refused(anonymous, key_of(zero), zero.config.bind_replicas));
+  BOOST_TEST(is_refused(one.config.keys, anonymous.public_key, zero.config.bind_replicas));
   BOOST_TEST((zero.from_clients.empty() && zero.from_replicas.empty()));
 }
 
-BOOST_AUTO_TEST_CASE(guests_lose_their_connections_before_any_client) {
-  ConnectionTable connections({.all = 6, .strangers = 3, .of_one = 4, .of_guests = 2});
+BOOST_AUTO_TEST_CASE(anonymous_peers_lose_their_connections_before_any_client) {
+  ConnectionTable connections({.all = 6, .unauthenticated = 3, .per_key = 4, .anonymous_total = 2});
   for (ConnectionTable::Id id = 1; id <= 6; ++id) {
-    BOOST_TEST(!connections.came(id, "here"));
-    BOOST_TEST(!connections.belongs_to(id, id <= 4 ? 10 : kGuest.value));
+    BOOST_TEST(!connections.on_accepted(id, "here"));
+    BOOST_TEST(!connections.set_owner(id, id <= 4 ? 10 : kAnonymousClient.value));
   }
-  BOOST_TEST((connections.came(7, "here") == 5u));
-  BOOST_TEST(!connections.belongs_to(7, kGuest.value));
+  BOOST_TEST((connections.on_accepted(7, "here") == 5u));
+  BOOST_TEST(!connections.set_owner(7, kAnonymousClient.value));
   connections.left(1);
-  BOOST_TEST(!connections.came(8, "here"));
-  BOOST_TEST((connections.belongs_to(8, kGuest.value) == 6u));
+  BOOST_TEST(!connections.on_accepted(8, "here"));
+  BOOST_TEST((connections.set_owner(8, kAnonymousClient.value) == 6u));
 }
 
 // Replica 1 becomes a learner that listens nowhere, and then a member again.
@@ -376,7 +376,7 @@ BOOST_FIXTURE_TEST_CASE(a_learner_asks_at_the_client_listener_and_hears_the_answ
     zero.transport->reply(zero.from_clients.front().route, as_bytes(large));
     zero.transport->flush();
   });
-  BOOST_TEST(one.poll(kPatience) == 1u);
+  BOOST_TEST(one.poll(kTimeout) == 1u);
   answering.join();
   BOOST_TEST((one.heard_replica(large) && one.from_replicas.front().from == 0));
 
@@ -384,10 +384,10 @@ BOOST_FIXTURE_TEST_CASE(a_learner_asks_at_the_client_listener_and_hears_the_answ
     zero.transport->reply(zero.from_clients.front().route, as_bytes("slot"));
     zero.transport->flush();
   }
-  BOOST_TEST(one.poll(kPatience, 1) == 1u);
+  BOOST_TEST(one.poll(kTimeout, 1) == 1u);
   one.config = as_member;
   const auto become_member = [&](FromReplica, ByteView) { renew(one); };
-  BOOST_TEST(one.transport->poll(kPatience, 64, become_member, [](const FromClient&, ByteView) {}) == 1u);
+  BOOST_TEST(one.transport->poll(kTimeout, 64, become_member, [](const FromClient&, ByteView) {}) == 1u);
   one.transport->send(kZero, as_bytes("vote"));
   BOOST_TEST(until([&] { return zero.heard_replica("vote") && one.heard_replica("welcome"); },
                    [&] { zero.transport->send(kOne, as_bytes("welcome")); }));
@@ -403,7 +403,7 @@ BOOST_FIXTURE_TEST_CASE(a_peer_that_answers_is_not_admitted_as_a_replica, Reconf
 
 // The replicas' listener gets another port. The clients' listener keeps its port, and opens to every interface.
 BOOST_FIXTURE_TEST_CASE(listeners_move, Reconfiguration) {
-  Caller& caller = desk(0);
+  TestClient& caller = connect_client(0);
   plan_new_keys();
   zero.config.bind_replicas = one.config.peers.at(kZero).endpoint = endpoint(free_ports(1).front());
   zero.config.bind_clients = "tcp://0.0.0.0:" + std::to_string(zero.client_port);
@@ -427,19 +427,19 @@ BOOST_FIXTURE_TEST_CASE(a_port_in_use_is_reported_and_can_be_tried_again, Reconf
   BOOST_TEST(zero.transport->renew(zero.config, {}).value().message.starts_with("cannot listen on"));
   holder.reset();
   renew(zero);
-  desk(0);
+  connect_client(0);
 }
 
-BOOST_FIXTURE_TEST_CASE(many_desks_and_guests_follow_at_once, Reconfiguration) {
+BOOST_FIXTURE_TEST_CASE(many_clients_and_anonymous_peers_follow_at_once, Reconfiguration) {
   for (int i = 0; i < 64; ++i) call(client_keys[0], key_of(zero));
   BOOST_REQUIRE(
-      soon([&] { return std::ranges::all_of(callers, [](Caller& c) { return c.transport->open_links() == 1; }); }));
+      soon([&] { return std::ranges::all_of(callers, [](TestClient& c) { return c.transport->open_links() == 1; }); }));
   plan_new_keys();
-  for (Caller& caller : callers) follow(caller, zero.config.bind_clients);
+  for (TestClient& caller : callers) follow(caller, zero.config.bind_clients);
   pass(50ms);
   renew(zero);
-  for (int i = 0; i < 64; ++i) call(guest, guest.public_key);
-  for (Caller& caller : callers) caller.say("here");
+  for (int i = 0; i < 64; ++i) call(anonymous, anonymous.public_key);
+  for (TestClient& caller : callers) caller.say("here");
   BOOST_TEST(soon([&] { return zero.from_clients.size() == callers.size(); }));
   BOOST_TEST(zero.transport->counters().displaced_connections == 0u);
 }

@@ -11,20 +11,21 @@
 #include "net/transport/tcp_connection.hpp"
 #include "tests/support/transport_rig.hpp"
 
-namespace breakwater::answer_pace_test {
+namespace breakwater::reply_rate_limiter_test {
 
 using namespace testing;
 
 // Each replica offers so many bytes in each tenth of a second. Returns how many the client has read after a minute.
-std::vector<std::uint64_t> read_of(const std::vector<std::uint64_t>& offered, std::size_t liars, std::size_t clients) {
-  ReplyRateLimiter pace(offered.size(), liars);
+std::vector<std::uint64_t> read_of(const std::vector<std::uint64_t>& offered, std::size_t max_faulty,
+                                   std::size_t clients) {
+  ReplyRateLimiter limiter(offered.size(), max_faulty);
   std::vector<std::uint64_t> read(offered.size());
   for (std::uint64_t tenth = 1; tenth <= 600; ++tenth) {
-    pace.advance(ReplyRateLimiter::Clock::time_point(tenth * 100ms));
+    limiter.advance(ReplyRateLimiter::Clock::time_point(tenth * 100ms));
     for (int poll = 0; poll < 50; ++poll) {
       for (std::size_t id = 0; id < offered.size(); ++id) {
-        const std::uint64_t bytes = std::min(tenth * offered[id] - read[id], pace.room(id, clients));
-        pace.read(id, bytes);
+        const std::uint64_t bytes = std::min(tenth * offered[id] - read[id], limiter.allowance(id, clients));
+        limiter.read(id, bytes);
         read[id] += bytes;
       }
     }
@@ -67,11 +68,11 @@ Buffers buffers_at(int (*end)(int, sockaddr*, socklen_t*), int port) {
 
 constexpr std::uint64_t kFlood = 100'000'000;
 
-BOOST_AUTO_TEST_SUITE(answer_pace)
+BOOST_AUTO_TEST_SUITE(reply_rate_limiter)
 
-BOOST_AUTO_TEST_CASE(liars_get_little_more_than_a_correct_replica) {
+BOOST_AUTO_TEST_CASE(byzantine_replicas_get_little_more_than_a_correct_one) {
   const auto read = read_of({kFlood, kFlood, 1000, 1000, 1000, 0, 0}, 2, 1000);
-  BOOST_TEST(read[0] <= 2 * read[2] + 60 * kMinAnswersAhead);
+  BOOST_TEST(read[0] <= 2 * read[2] + 60 * kMinReplyBurstBytes);
   BOOST_TEST(read[2] == 600 * 1000u);
 }
 
@@ -96,13 +97,13 @@ BOOST_AUTO_TEST_CASE(a_replica_that_floods_has_to_wait_and_loses_nothing) {
       group.until([&] { return group.nodes[0].heard_client("hello") && group.nodes[1].heard_client("hello"); }, poll));
   const Bytes answer(1 << 20, 7);
   const auto flood = [&](std::uint32_t id) {
-    for (; sent[id] < 5 * kAnswersAhead; sent[id] += answer.size()) {
+    for (; sent[id] < 5 * kReplyBurstBytes; sent[id] += answer.size()) {
       group.nodes[id].transport->reply(group.nodes[id].from_clients.front().route, answer);
     }
   };
   flood(0);
   const Clock::time_point begun = Clock::now();
-  BOOST_REQUIRE(group.until([&] { return read[0] >= 2 * kAnswersAhead; }, poll));
+  BOOST_REQUIRE(group.until([&] { return read[0] >= 2 * kReplyBurstBytes; }, poll));
   BOOST_TEST((Clock::now() - begun >= 1s));  // a slow machine only adds to this
   flood(1);
   BOOST_TEST(group.until([&] { return read[0] == sent[0] && read[1] == sent[1]; }, poll));
@@ -135,18 +136,18 @@ BOOST_AUTO_TEST_CASE(only_the_kernel_buffers_of_peers_may_grow) {
   Group group;
   group.check_still_works();
   const Node& zero = group.nodes[0];
-  const auto desk = group.client(group.client_keys[0], zero.client_port);
-  const auto ask = [&] { desk->send(ReplicaId(0), as_bytes("hello")); };
+  const auto requester = group.client(group.client_keys[0], zero.client_port);
+  const auto ask = [&] { requester->send(ReplicaId(0), as_bytes("hello")); };
   BOOST_REQUIRE(group.until([&] { return zero.heard_client("hello"); }, ask));
   BOOST_TEST(buffers_at(::getsockname, zero.client_port).growing == 0);
   BOOST_TEST(buffers_at(::getpeername, zero.client_port).growing == 0);
   BOOST_TEST(buffers_at(::getpeername, zero.client_port).fixed > 0);
   BOOST_TEST(buffers_at(::getsockname, zero.replica_port).growing > 1);  // the listener and replica 1
-  TcpSocket stranger;
-  stranger.connect(zero.replica_port);
+  TcpSocket unauthenticated_peer;
+  unauthenticated_peer.connect(zero.replica_port);
   BOOST_TEST(group.until([&] { return buffers_at(::getsockname, zero.replica_port).fixed == 1; }));
 }
 
 BOOST_AUTO_TEST_SUITE_END()
 
-}  // namespace breakwater::answer_pace_test
+}  // namespace breakwater::reply_rate_limiter_test

@@ -20,7 +20,7 @@ BOOST_AUTO_TEST_SUITE(transport)
 BOOST_AUTO_TEST_CASE(who_has_no_time_to_wait_hears_all_the_same) {
   Group group;
   auto& [zero, one] = group.nodes;
-  const auto deadline = Clock::now() + kPatience;
+  const auto deadline = Clock::now() + kTimeout;
   while (zero.from_replicas.empty() && Clock::now() < deadline) {
     one.transport->send(ReplicaId(0), as_bytes("a vote"));
     one.poll(1ms);
@@ -66,10 +66,10 @@ BOOST_AUTO_TEST_CASE(replicas_and_clients_exchange_frames) {
 BOOST_AUTO_TEST_CASE(keys_outside_the_roster_are_refused_and_counted) {
   Group group;
   Node& zero = group.nodes[0];
-  const CurveKeyPair stranger = new_curve_key_pair();
+  const CurveKeyPair unauthenticated_peer = new_curve_key_pair();
   for (const int port : {zero.client_port, zero.replica_port}) {
     const std::uint64_t before = zero.transport->counters().refused_handshakes;
-    const auto intruder = group.client(stranger, port);
+    const auto intruder = group.client(unauthenticated_peer, port);
     intruder->send(ReplicaId(0), as_bytes("let me in"));
     let_go(*intruder);
     BOOST_TEST(group.until([&] { return zero.transport->counters().refused_handshakes > before; }));
@@ -226,10 +226,10 @@ BOOST_AUTO_TEST_CASE(a_handshake_over_the_limit_ends_its_connection) {
   const std::string greeting = std::string("\xff\0\0\0\0\0\0\0\0\x7f\x03\0CURVE", 17) + std::string(47, '\0');
   const std::string header("\x06\0\0\0\0\0\0\x04\x01", 9);  // of a command with 1,025 bytes
   for (const int port : {zero.replica_port, zero.client_port}) {
-    TcpSocket stranger;
-    stranger.connect(port);
-    stranger.send(to_bytes(greeting + header));
-    BOOST_TEST(group.until([&] { return stranger.has_ended(); }));
+    TcpSocket unauthenticated_peer;
+    unauthenticated_peer.connect(port);
+    unauthenticated_peer.send(to_bytes(greeting + header));
+    BOOST_TEST(group.until([&] { return unauthenticated_peer.has_ended(); }));
   }
   group.check_still_works();
 }
@@ -317,23 +317,23 @@ BOOST_AUTO_TEST_CASE(a_key_has_so_many_connections_and_no_more) {
   Node& zero = group.nodes[0];
   const std::shared_ptr<ClientIo> io = make_client_io();
   std::vector<std::shared_ptr<ClientTransport>> greedy;
-  for (std::size_t i = 0; i <= kRoomForClients.of_one; ++i) {
+  for (std::size_t i = 0; i <= kClientConnectionLimits.per_key; ++i) {
     greedy.push_back(group.client(group.client_keys[0], zero.client_port, {}, io));
     const std::string text = "number " + std::to_string(i);
     greedy.back()->send(ReplicaId(0), as_bytes(text));
     let_go(*greedy.back());
     BOOST_REQUIRE(group.until([&] { return zero.heard_client(text); }));
-    if (i < kRoomForClients.of_one) BOOST_TEST(zero.transport->counters().displaced_connections == 0u);
+    if (i < kClientConnectionLimits.per_key) BOOST_TEST(zero.transport->counters().displaced_connections == 0u);
   }
   BOOST_TEST(group.until([&] { return zero.transport->counters().displaced_connections > 0; }));
   group.check_still_works();
 }
 
 // Rows 34 and 49: both ports get more silent connections than there is room for.
-BOOST_AUTO_TEST_CASE(silent_strangers_displace_each_other) {
+BOOST_AUTO_TEST_CASE(silent_unauthenticated_peers_displace_each_other) {
   Group group(60'000);  // no time-out ends them
   Node& zero = group.nodes[0];
-  std::vector<TcpSocket> silent(kRoomForReplicas.strangers + 40);
+  std::vector<TcpSocket> silent(kReplicaConnectionLimits.unauthenticated + 40);
   for (TcpSocket& socket : silent) socket.connect(zero.replica_port);
   BOOST_TEST(group.until([&] { return zero.transport->counters().displaced_connections >= 40; }));
   BOOST_REQUIRE(group.until([&] { return group.start(1); }, [&] { group.nodes[1].transport.reset(); }));
@@ -400,12 +400,12 @@ BOOST_AUTO_TEST_CASE(a_poll_hands_over_no_more_than_it_is_asked_for) {
   }
   one.transport->send(ReplicaId(0), as_bytes("last"));
   one.transport->flush();
-  const auto deadline = Clock::now() + kPatience;
+  const auto deadline = Clock::now() + kTimeout;
   while (!zero.heard_replica("last") && Clock::now() < deadline) {
     const std::size_t before = zero.from_replicas.size();
-    const std::size_t handed_over = zero.poll(5ms, 3);
-    BOOST_REQUIRE(handed_over <= 3u);
-    BOOST_REQUIRE(zero.from_replicas.size() - before == handed_over);
+    const std::size_t delivered = zero.poll(5ms, 3);
+    BOOST_REQUIRE(delivered <= 3u);
+    BOOST_REQUIRE(zero.from_replicas.size() - before == delivered);
   }
   BOOST_TEST(zero.heard_replica("last"));
 }
@@ -415,13 +415,12 @@ BOOST_AUTO_TEST_CASE(a_vote_is_heard_while_clients_flood) {
   Group group;
   auto& [zero, one] = group.nodes;
   const auto flooder = group.client(group.client_keys[0], zero.client_port);
-  const auto admission_token = [&] {
+  const auto send_both = [&] {
     one.transport->send(ReplicaId(0), as_bytes("hello"));
     flooder->send(ReplicaId(0), as_bytes("question"));
     let_go(*flooder);
   };
-  BOOST_REQUIRE(
-      group.until([&] { return zero.heard_replica("hello") && zero.heard_client("question"); }, admission_token));
+  BOOST_REQUIRE(group.until([&] { return zero.heard_replica("hello") && zero.heard_client("question"); }, send_both));
   const auto ask = [&](int questions) {
     for (int i = 0; i < questions; ++i) {
       flooder->send(ReplicaId(0), as_bytes("question"));
@@ -436,7 +435,7 @@ BOOST_AUTO_TEST_CASE(a_vote_is_heard_while_clients_flood) {
   } while (zero.from_replicas.size() != heard);
   one.transport->send(ReplicaId(0), as_bytes("vote"));
   one.transport->flush();
-  const auto deadline = Clock::now() + kPatience;
+  const auto deadline = Clock::now() + kTimeout;
   while (!zero.heard_replica("vote") && Clock::now() < deadline) {
     ask(2);
     zero.poll(5ms, 1);
@@ -452,8 +451,8 @@ BOOST_AUTO_TEST_CASE(a_watched_descriptor_wakes_poll) {
   const std::uint64_t one = 1;
   BOOST_REQUIRE(::write(wake, &one, sizeof(one)) == sizeof(one));
   const auto before = Clock::now();
-  BOOST_TEST(group.nodes[0].poll(2 * kPatience) == 0u);
-  BOOST_TEST((Clock::now() - before < kPatience));  // it returned before its timeout
+  BOOST_TEST(group.nodes[0].poll(2 * kTimeout) == 0u);
+  BOOST_TEST((Clock::now() - before < kTimeout));  // it returned before its timeout
   group.nodes[0].transport->watch(-1);
   ::close(wake);
 }

@@ -109,13 +109,13 @@ struct Group {
     for (std::uint32_t id = 0; id < 4; ++id) admit({SignerRole::replica, id});
     for (const std::uint32_t id : {0u, 1u}) {
       const PublicKey key = key_of({SignerRole::client, id}).public_key();
-      roster.add_client(ClientId(id), {key, id == 0 ? ClientRole::operator_role : ClientRole::desk});
+      roster.add_client(ClientId(id), {key, id == 0 ? ClientRole::operator_role : ClientRole::writer});
     }
     config.cluster = kCluster;
   }
   void admit(const Signatory& signer) { roster.add_replica(ReplicaId(signer.id), key_of(signer).public_key()); }
-  std::expected<Conviction, std::string> judge(const Evidence& evidence) const {
-    return pbft::judge(evidence, Ed25519Checker(roster), config);
+  std::expected<Conviction, std::string> verify(const Evidence& evidence) const {
+    return pbft::verify(evidence, Ed25519Checker(roster), config);
   }
 
   Roster roster{kCluster};
@@ -130,11 +130,11 @@ BOOST_DATA_TEST_CASE(only_the_member_that_signed_is_convicted, boost::unit_test:
   for (const Make make : kKinds) {
     const Evidence evidence = make(author, author);
     kinds.insert(evidence.kind);
-    const auto judged = group.judge(evidence);
-    const std::string what = std::string(name_of(evidence.kind)) + (judged ? ": convicts" : ": " + judged.error());
-    BOOST_TEST(judged.has_value() == author.is_member, what);
-    if (!judged) continue;
-    BOOST_TEST((judged->accused == ReplicaId(author.signer.id)));
+    const auto verified = group.verify(evidence);
+    const std::string what = std::string(name_of(evidence.kind)) + (verified ? ": convicts" : ": " + verified.error());
+    BOOST_TEST(verified.has_value() == author.is_member, what);
+    if (!verified) continue;
+    BOOST_TEST((verified->accused == ReplicaId(author.signer.id)));
   }
   // This test must try every kind of evidence.
   for (int kind = 0; kind < 256; ++kind) {
@@ -153,7 +153,7 @@ BOOST_AUTO_TEST_CASE(statements_of_two_authors_convict_neither) {
       for (const Author& second : kAuthors) {
         const Evidence evidence = make(first, second);
         if (&first == &second || !evidence.second) continue;
-        BOOST_TEST(!group.judge(evidence).has_value(), name_of(evidence.kind) << " by " << first << " and " << second);
+        BOOST_TEST(!group.verify(evidence).has_value(), name_of(evidence.kind) << " by " << first << " and " << second);
       }
     }
   }
@@ -165,11 +165,11 @@ BOOST_AUTO_TEST_CASE(what_a_new_primary_repeats_from_others_convicts_it_of_nothi
   const Author honest{"a replica", {SignerRole::replica, 1}, kCluster, true};
   const Author other{"another", {SignerRole::replica, 2}, kCluster, true};
   Evidence evidence = forged(honest, honest);  // slot 5
-  BOOST_TEST(group.judge(evidence).has_value());
-  BOOST_TEST(group.judge(decode_evidence(encode(evidence)).value()).has_value());
+  BOOST_TEST(group.verify(evidence).has_value());
+  BOOST_TEST(group.verify(decode_evidence(encode(evidence)).value()).has_value());
   for (const Bytes& new_view : {new_view_by(honest, 5), new_view_by(other, 4), Bytes{}}) {
     evidence.new_view = new_view;
-    BOOST_TEST(!group.judge(evidence).has_value());
+    BOOST_TEST(!group.verify(evidence).has_value());
   }
 }
 
@@ -197,21 +197,21 @@ BOOST_AUTO_TEST_CASE(a_roster_that_fits_badly_makes_nobody_guilty) {
                              std::nullopt, encoded};
   group.config.checkpoint_interval = 96;
   group.config.log_window = 480;
-  BOOST_TEST(group.judge(view_change).has_value());  // by settings that the group never had
+  BOOST_TEST(group.verify(view_change).has_value());  // by settings that the group never had
   Roster cut(kCluster);
   for (std::uint32_t id = 0; id < 4; ++id) {
     cut.add_replica(ReplicaId(id), key_of({SignerRole::replica, id}).public_key());
   }
-  BOOST_TEST(pbft::judge(proposal, Ed25519Checker(cut), group.config).has_value());  // by a roster without clients
+  BOOST_TEST(pbft::verify(proposal, Ed25519Checker(cut), group.config).has_value());  // by a roster without clients
   for (const Evidence& evidence : {proposal, view_change}) {
     for (const Roster* roster : {&cut, &group.roster}) {
-      const auto judged = audit::judge_by_roster(evidence, *roster, group.config);
-      BOOST_TEST(!judged.has_value(), (judged ? judged->why : ""));
+      const auto verified = audit::verify_by_roster(evidence, *roster, group.config);
+      BOOST_TEST(!verified.has_value(), (verified ? verified->why : ""));
     }
   }
   // A checker that has the victim's key still convicts a liar.
-  BOOST_TEST(audit::judge_by_roster(forged(honest, honest), group.roster, group.config).has_value());
-  BOOST_TEST(audit::judge_by_roster(unproved_view_change(honest, honest), cut, group.config).has_value());
+  BOOST_TEST(audit::verify_by_roster(forged(honest, honest), group.roster, group.config).has_value());
+  BOOST_TEST(audit::verify_by_roster(unproved_view_change(honest, honest), cut, group.config).has_value());
   // The liar cannot hide the forgery behind a request of an unknown client.
   std::vector<RequestPtr> requests = decode_batch(forged(honest, honest).body)->requests;
   request.client = ClientId(9999);
@@ -219,7 +219,7 @@ BOOST_AUTO_TEST_CASE(a_roster_that_fits_badly_makes_nobody_guilty) {
   const BatchPtr mixed = make_batch(AgreedTime(1), requests);
   const Evidence hidden{EvidenceKind::forged_request, sign(honest, StatementKind::pre_prepare, 1, 5, mixed->digest),
                         std::nullopt, mixed->encoded, new_view_by(honest, 4)};
-  BOOST_TEST(audit::judge_by_roster(hidden, group.roster, group.config).has_value());
+  BOOST_TEST(audit::verify_by_roster(hidden, group.roster, group.config).has_value());
 }
 
 BOOST_AUTO_TEST_CASE(a_bad_signature_convicts_the_replica_that_carries_it) {
@@ -238,7 +238,7 @@ BOOST_AUTO_TEST_CASE(a_bad_signature_convicts_the_replica_that_carries_it) {
   const Evidence evidence{EvidenceKind::bad_view_change,
                           sign(carrier, StatementKind::view_change, 3, 128, view_change_body_digest(encoded)),
                           std::nullopt, encoded};
-  BOOST_TEST(group.judge(evidence).has_value());
+  BOOST_TEST(group.verify(evidence).has_value());
 }
 
 BOOST_AUTO_TEST_SUITE_END()

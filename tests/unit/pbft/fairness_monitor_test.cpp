@@ -4,7 +4,7 @@
 #include "crypto/batch.hpp"
 #include "pbft/liveness/fairness_monitor.hpp"
 
-namespace breakwater::turn_monitor_test {
+namespace breakwater::fairness_monitor_test {
 namespace {
 
 class Slots {
@@ -51,7 +51,7 @@ std::map<std::uint32_t, int> each(std::uint32_t first, std::uint32_t last, int r
 
 }  // namespace
 
-BOOST_AUTO_TEST_SUITE(turn_monitor)
+BOOST_AUTO_TEST_SUITE(fairness_monitor)
 
 BOOST_AUTO_TEST_CASE(a_slot_that_leaves_somebody_out_is_full) {
   BOOST_TEST(Slots().unfair({{1, 3}}, {}) == 0);
@@ -138,4 +138,4 @@ BOOST_AUTO_TEST_CASE(where_a_slot_has_one_place_clients_take_turns) {
 
 BOOST_AUTO_TEST_SUITE_END()
 
-}  // namespace breakwater::turn_monitor_test
+}  // namespace breakwater::fairness_monitor_test

@@ -5,7 +5,7 @@
 
 #include "crypto/batch.hpp"
 
-namespace primary_judge_test {
+namespace primary_monitor_test {
 
 using namespace breakwater;
 using breakwater::pbft::PrimaryMonitor;
@@ -37,16 +37,16 @@ class Listings {
   std::uint64_t until_left(std::uint64_t limit, const Next& next, std::uint64_t passed = 1) {
     for (std::uint64_t tick = 1; tick <= limit; ++tick) {
       if (tick % 5 == 0) propose(next(tick / 5));
-      const PrimaryMonitor::Sight sight{.passed = passed,
-                                        .counts = true,
-                                        .follows = true,
-                                        .may_propose = true,
-                                        .in_flight = true,
-                                        .owes_word = false,
-                                        .cooldown = false,
-                                        .has_lost_one = false};
-      judge_.tick(sight, queue_, {tick, kTimeout});
-      if (judge_.doubts()) return tick;
+      const PrimaryMonitor::Observation observation{.passed = passed,
+                                                    .counts = true,
+                                                    .follows = true,
+                                                    .may_propose = true,
+                                                    .in_flight = true,
+                                                    .awaits_primary = false,
+                                                    .cooldown = false,
+                                                    .has_replica_in_later_view = false};
+      monitor_.tick(observation, queue_, {tick, kTimeout});
+      if (monitor_.suspects_primary()) return tick;
       now_ = tick;
     }
     return limit;
@@ -66,7 +66,7 @@ class Listings {
       requests.push_back(std::make_shared<Request>(make_request(ClientId(client), number, Bytes(10), {})));
       queue_.mark_proposed({ClientId(client), number});
     }
-    judge_.proposed(*make_batch(AgreedTime(1), requests), queue_, {now_, kTimeout}, true);
+    monitor_.proposed(*make_batch(AgreedTime(1), requests), queue_, {now_, kTimeout}, true);
     for (const RequestPtr& request : requests) {
       queue_.executed({request->client, request->number});
       queue_.served({request->client, request->number}, false, now_);
@@ -75,13 +75,13 @@ class Listings {
   }
 
   pbft::Config config_;
-  PrimaryMonitor judge_{config_};
+  PrimaryMonitor monitor_{config_};
   RequestQueue queue_;
   std::map<std::uint32_t, std::uint64_t> last_;  // each client's last request number
   std::uint64_t now_ = 0;
 };
 
-BOOST_AUTO_TEST_SUITE(primary_judge)
+BOOST_AUTO_TEST_SUITE(primary_monitor)
 
 BOOST_AUTO_TEST_CASE(those_who_take_long_have_turns) {
   const auto in_turn = [](std::uint64_t slot) { return Slot{kAccomplice + static_cast<std::uint32_t>(slot % 5)}; };
@@ -119,4 +119,4 @@ BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
 
-}  // namespace primary_judge_test
+}  // namespace primary_monitor_test

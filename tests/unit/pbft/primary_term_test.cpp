@@ -5,7 +5,7 @@
 
 #include "crypto/batch.hpp"
 
-namespace breakwater::pbft::turn_to_lead_test {
+namespace breakwater::pbft::primary_term_test {
 namespace {
 
 constexpr std::uint64_t kTimeout = 160, kWay = kTimeout / 16;
@@ -27,7 +27,7 @@ std::uint64_t turn(std::uint64_t limit, std::uint64_t wait, std::uint64_t every,
   return limit;
 }
 
-BOOST_AUTO_TEST_SUITE(turn_to_lead)
+BOOST_AUTO_TEST_SUITE(primary_term)
 
 BOOST_AUTO_TEST_CASE(it_ends_after_eight_timeouts_in_which_requests_waited) {
   BOOST_TEST(turn(5000, 8 * kWay, 9 * kWay) == 8 * kTimeout);
@@ -69,4 +69,4 @@ BOOST_AUTO_TEST_CASE(it_ends_as_early_for_who_has_no_time_for_each_tick) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::pbft::turn_to_lead_test
+}  // namespace breakwater::pbft::primary_term_test

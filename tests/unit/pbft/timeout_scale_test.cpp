@@ -2,7 +2,7 @@
 
 #include <boost/test/unit_test.hpp>
 
-namespace patience_test {
+namespace timeout_scale_test {
 
 using breakwater::kMinRequestWork;
 using breakwater::pbft::TimeoutScale;
@@ -10,20 +10,21 @@ using breakwater::pbft::TimeoutScale;
 namespace {
 
 // Runs `ticks` ticks, each of which executes requests with this much work. Returns how many of the ticks count.
-std::uint64_t counted(TimeoutScale& patience, std::uint64_t ticks, std::uint64_t work, std::uint64_t extra_work = 0) {
+std::uint64_t counted(TimeoutScale& timeout_scale, std::uint64_t ticks, std::uint64_t work,
+                      std::uint64_t extra_work = 0) {
   std::uint64_t sum = 0;
   for (; ticks > 0; --ticks) {
-    patience.worked(work, extra_work);
-    sum += patience.excuses_tick() ? 0 : 1;
+    timeout_scale.worked(work, extra_work);
+    sum += timeout_scale.skips_tick() ? 0 : 1;
   }
   return sum;
 }
 
-BOOST_AUTO_TEST_SUITE(patience)
+BOOST_AUTO_TEST_SUITE(timeout_scale)
 
 BOOST_AUTO_TEST_CASE(small_requests_slow_no_clock) {
-  TimeoutScale patience;
-  BOOST_TEST(counted(patience, 800, 4 * kMinRequestWork) == 800u);
+  TimeoutScale timeout_scale;
+  BOOST_TEST(counted(timeout_scale, 800, 4 * kMinRequestWork) == 800u);
 }
 
 // The slowdown is limited, because a client could send such requests for ever to help a lying primary.
@@ -35,9 +36,9 @@ BOOST_AUTO_TEST_CASE(large_requests_and_long_commands_slow_it_to_a_half) {
 }
 
 BOOST_AUTO_TEST_CASE(a_large_request_now_and_then_changes_little) {
-  TimeoutScale patience;
+  TimeoutScale timeout_scale;
   std::uint64_t sum = 0;
-  for (int i = 0; i < 10; ++i) sum += counted(patience, 1, 20 * kMinRequestWork) + counted(patience, 99, 0);
+  for (int i = 0; i < 10; ++i) sum += counted(timeout_scale, 1, 20 * kMinRequestWork) + counted(timeout_scale, 99, 0);
   BOOST_TEST(sum >= 900u);
 }
 
@@ -45,4 +46,4 @@ BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
 
-}  // namespace patience_test
+}  // namespace timeout_scale_test

@@ -16,7 +16,7 @@ Config config_of(std::uint32_t self, std::uint64_t window = 8) {
   config.self = ReplicaId(self);
   config.checkpoint_interval = 8;
   config.log_window = window;
-  config.begins_with_all = false;
+  config.bootstrap_needs_all = false;
   return config;
 }
 

@@ -90,9 +90,9 @@ BOOST_AUTO_TEST_CASE(when_leaves_are_hashed_does_not_show) {
       often.application.root();
     }
   };
-  execute_each(1, kLeavesAtOnce - 1, reservation);
-  BOOST_TEST(copy.machine.changes() == kLeavesAtOnce - 1);
-  execute_each(kLeavesAtOnce, kLeavesAtOnce + 100, reservation);
+  execute_each(1, kLeafHashBatch - 1, reservation);
+  BOOST_TEST(copy.machine.changes() == kLeafHashBatch - 1);
+  execute_each(kLeafHashBatch, kLeafHashBatch + 100, reservation);
   BOOST_TEST(copy.machine.changes() == 0u);  // that slot caused the changes to be hashed
   execute_each(1, 50, cancellation);
   BOOST_TEST((copy.application.root() == often.application.root()));
@@ -105,7 +105,7 @@ BOOST_AUTO_TEST_CASE(when_leaves_are_hashed_does_not_show) {
         restored.application.load(leaf_key(record.key), *unseal_value(record.table, record.key, *record.value)));
   }
   BOOST_TEST((restored.application.root() == copy.application.root()));
-  BOOST_TEST(often.take_saved().size() == kLeavesAtOnce + 100);
+  BOOST_TEST(often.take_saved().size() == kLeafHashBatch + 100);
   BOOST_TEST(copy.take_saved().empty());
 }
 
@@ -145,7 +145,7 @@ BOOST_AUTO_TEST_CASE(a_list_beside_a_change_is_not_kept) {
   std::size_t saved = 0;
   for (const Record& record : copy.application.take_unsaved()) saved += record.value ? record.value->size() : 0;
   BOOST_TEST(saved < 3'000u);
-  const auto again = copy.application.answered(shared);
+  const auto again = copy.application.cached_answer(shared);
   BOOST_REQUIRE((again && again->verdict == SessionVerdict::duplicate && again->results.size() == 3));
   for (const int i : {0, 1}) BOOST_TEST((again->results[i] == answers[0].results[i]), "command " << i);
   BOOST_TEST((booking::decode_result(again->results[2])->reason == booking::Reason::too_much_at_once));
@@ -158,7 +158,7 @@ BOOST_AUTO_TEST_CASE(a_long_answer_is_not_copied_for_a_primary_that_repeats_its_
   const BatchPtr batch = make_batch(AgreedTime(2), {request});
   BOOST_TEST(copy.application.apply({SequenceNumber(2), ViewNumber(0), batch, false}).at(0).results.size() == 1u);
   BOOST_TEST(copy.application.apply({SequenceNumber(3), ViewNumber(0), batch, false}).at(0).results.size() == 0u);
-  BOOST_TEST(copy.application.answered(request)->results.size() == 1u);
+  BOOST_TEST(copy.application.cached_answer(request)->results.size() == 1u);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

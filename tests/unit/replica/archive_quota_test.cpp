@@ -10,12 +10,12 @@ namespace breakwater::archive_room_test {
 namespace {
 
 struct Rig {
-  explicit Rig(std::uint64_t max_bytes) : room(store, max_bytes) { BOOST_REQUIRE(store.claim()); }
+  explicit Rig(std::uint64_t max_bytes) : quota(store, max_bytes) { BOOST_REQUIRE(store.claim()); }
   // Archives slots `first` to `last`, a kilobyte each. The last saved checkpoint does not move.
   void archive(std::uint64_t first, std::uint64_t last) {
     for (std::uint64_t n = first; n <= last; ++n) {
       std::vector<Record> records{{Table::archive, sequence_key(SequenceNumber(n)), Bytes(1000, 1)}};
-      const auto expired = room.make_room(records).value();
+      const auto expired = quota.reclaim_space(records).value();
       records.insert(records.end(), expired.begin(), expired.end());
       BOOST_REQUIRE(store.commit(records));
     }
@@ -33,10 +33,10 @@ struct Rig {
   }
   MemoryDisk disk;
   Store store = Store::open(disk, {Digest{}, ReplicaId(0)}).value();
-  ArchiveQuota room;
+  ArchiveQuota quota;
 };
 
-BOOST_AUTO_TEST_SUITE(archive_room)
+BOOST_AUTO_TEST_SUITE(archive_quota)
 
 BOOST_AUTO_TEST_CASE(the_oldest_slots_go_first_and_the_bound_holds) {
   Rig rig(200'000);
@@ -69,7 +69,7 @@ BOOST_AUTO_TEST_CASE(it_makes_room_for_others_on_a_disk_that_runs_short) {
   rig.save_checkpoint(10'000);
   rig.archive(1, 500);
   BOOST_TEST(rig.kept().size() == 500u);
-  rig.disk.set_short(true);
+  rig.disk.set_low_on_space(true);
   rig.archive(501, 1500);
   BOOST_TEST(rig.kept().size() < 300u);
 }

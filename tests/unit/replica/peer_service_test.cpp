@@ -9,7 +9,7 @@
 namespace breakwater::peer_service_test {
 namespace {
 
-const ReplicaId kLiar(1), kHonest(3);
+const ReplicaId kByzantine(1), kHonest(3);
 
 Verified<MessagePtr> question_of(ReplicaId peer) {
   const MessagePtr question = std::make_shared<StateRequest>(peer, 1, SequenceNumber(128), StatePart::bucket,
@@ -37,27 +37,28 @@ BOOST_AUTO_TEST_CASE(a_tick_has_a_budget) {
 // Row 47: a transfer has two requests in flight. A liar keeps sending the costliest requests, which return nothing.
 BOOST_AUTO_TEST_CASE(who_asks_for_nothing_takes_nothing_from_others) {
   PeerService service;
-  std::size_t honest_bytes = 0, under_way = 0;
+  std::size_t honest_bytes = 0, in_flight = 0;
   constexpr int kTicks = 1000;
   for (int i = 0; i < kTicks; ++i, service.tick()) {
-    for (; under_way < 2; ++under_way) BOOST_REQUIRE(service.ask(question_of(kHonest)));
-    for (int k = 0; k < 50; ++k) service.ask(question_of(kLiar));
+    for (; in_flight < 2; ++in_flight) BOOST_REQUIRE(service.ask(question_of(kHonest)));
+    for (int k = 0; k < 50; ++k) service.ask(question_of(kByzantine));
     while (const auto turn = service.next()) {
       const bool is_honest = turn->peer == kHonest;
       service.charge(turn->peer, is_honest ? 100'000 : kStateChunkBytes);
       if (!is_honest) continue;
       honest_bytes += 100'000;
-      --under_way;
+      --in_flight;
     }
   }
   BOOST_TEST(honest_bytes >= kTicks * kServicePerTick * 4 / 10);
-  BOOST_TEST(service.waiting() <= kMaxWaitingQuestions);
+  BOOST_TEST(service.waiting() <= kMaxWaitingPeerQueries);
 }
 
 BOOST_AUTO_TEST_CASE(a_flood_of_questions_displaces_itself) {
   PeerService service;
   bool dropped = false;
-  for (std::size_t i = 0; i < 2 * kMaxWaitingQuestions; ++i) dropped = !service.ask(question_of(kLiar)) || dropped;
+  for (std::size_t i = 0; i < 2 * kMaxWaitingPeerQueries; ++i)
+    dropped = !service.ask(question_of(kByzantine)) || dropped;
   BOOST_TEST(dropped);
   service.ask(question_of(kHonest));
   service.ask(ArchiveRead{kHonest, SequenceNumber(1), SequenceNumber(9)});

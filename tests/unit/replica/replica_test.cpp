@@ -10,7 +10,7 @@
 namespace breakwater::replica_test {
 namespace {
 
-struct Word final : Message {
+struct StubMessage final : Message {
   std::string_view name() const override { return "word"; }
   ReplicaId sender() const override { return ReplicaId(1); }
 };
@@ -39,7 +39,7 @@ struct ServerFactory final : EngineFactory {
     return server;
   }
   std::optional<Committed> read_archived(ByteView) const override { return std::nullopt; }
-  MessagePtr slot_message(ByteView) const override { return std::make_shared<Word>(); }
+  MessagePtr slot_message(ByteView) const override { return std::make_shared<StubMessage>(); }
   std::optional<RejectReason> refusal;
   std::vector<Committed> decided;
 };

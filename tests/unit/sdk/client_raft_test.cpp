@@ -7,10 +7,10 @@ namespace breakwater::client_raft_test {
 namespace {
 
 using namespace std::chrono_literals;
-using testing::Desk;
+using testing::ClientRig;
 
-struct RaftDesk : Desk {
-  explicit RaftDesk(std::uint32_t replicas = 3) : Desk(raft_routing_policy(Quorums::crash(replicas))) {}
+struct RaftClientRig : ClientRig {
+  explicit RaftClientRig(std::uint32_t replicas = 3) : ClientRig(raft_routing_policy(Quorums::crash(replicas))) {}
 
   void hear_redirection(std::uint32_t from, std::uint64_t term, std::optional<std::uint32_t> leader,
                         std::uint64_t number = 3) {
@@ -51,203 +51,203 @@ struct RaftDesk : Desk {
 BOOST_AUTO_TEST_SUITE(client_of_raft)
 
 BOOST_AUTO_TEST_CASE(one_answer_is_the_outcome) {
-  RaftDesk desk;
-  desk.submit();
-  desk.hear_executed(2, 4);
-  BOOST_REQUIRE(desk.concluded());
-  BOOST_TEST((desk.outcomes[0].status == ReplyStatus::executed));
-  BOOST_TEST((desk.outcomes[0].sequence == SequenceNumber(17)));
-  BOOST_TEST((desk.outcomes[0].view == ViewNumber(4)));
-  BOOST_TEST((desk.outcomes[0].replicas == std::vector{ReplicaId(2)}));
+  RaftClientRig rig;
+  rig.submit();
+  rig.hear_executed(2, 4);
+  BOOST_REQUIRE(rig.concluded());
+  BOOST_TEST((rig.outcomes[0].status == ReplyStatus::executed));
+  BOOST_TEST((rig.outcomes[0].sequence == SequenceNumber(17)));
+  BOOST_TEST((rig.outcomes[0].view == ViewNumber(4)));
+  BOOST_TEST((rig.outcomes[0].replicas == std::vector{ReplicaId(2)}));
 }
 
 BOOST_AUTO_TEST_CASE(requests_are_not_signed) {
-  RaftDesk desk;
-  desk.submit();
-  const auto frame = decode_client_frame(desk.transport.sent.at(0).second);
+  RaftClientRig rig;
+  rig.submit();
+  const auto frame = decode_client_frame(rig.transport.sent.at(0).second);
   BOOST_TEST((std::get<RequestPtr>(*frame)->signature == Signature{}));
-  BOOST_TEST(desk.signer.signatures() == 0u);
+  BOOST_TEST(rig.signer.signatures() == 0u);
 }
 
 BOOST_AUTO_TEST_CASE(all_are_asked_while_no_leader_is_known) {
-  RaftDesk desk;
-  desk.submit();
-  BOOST_TEST(desk.sent() == "0 1 2 ");
-  BOOST_TEST(!desk.concluded());
+  RaftClientRig rig;
+  rig.submit();
+  BOOST_TEST(rig.sent() == "0 1 2 ");
+  BOOST_TEST(!rig.concluded());
 }
 
 BOOST_AUTO_TEST_CASE(the_leader_is_learnt_from_a_status) {
-  RaftDesk desk;
-  desk.hear_status(0, 3, "follower");
-  desk.hear_status(1, 3, "leader");
-  desk.submit();
-  BOOST_TEST(desk.sent() == "1 ");
+  RaftClientRig rig;
+  rig.hear_status(0, 3, "follower");
+  rig.hear_status(1, 3, "leader");
+  rig.submit();
+  BOOST_TEST(rig.sent() == "1 ");
 }
 
 BOOST_AUTO_TEST_CASE(a_redirection_is_followed_at_once_and_is_no_outcome) {
-  RaftDesk desk;
-  desk.hear_status(0, 3, "leader");
-  desk.submit();
-  desk.submit(4);
-  BOOST_TEST(desk.sent() == "0 0 ");
-  desk.hear_redirection(0, 4, 2);
-  BOOST_TEST(!desk.concluded());
-  BOOST_TEST(desk.sent() == "2 2 ");  // all waiting requests, not only the redirected one
-  desk.hear_redirection(0, 4, 2, 4);
-  BOOST_TEST(desk.sent() == "");
-  desk.submit(5);
-  BOOST_TEST(desk.sent() == "2 ");
+  RaftClientRig rig;
+  rig.hear_status(0, 3, "leader");
+  rig.submit();
+  rig.submit(4);
+  BOOST_TEST(rig.sent() == "0 0 ");
+  rig.hear_redirection(0, 4, 2);
+  BOOST_TEST(!rig.concluded());
+  BOOST_TEST(rig.sent() == "2 2 ");  // all waiting requests, not only the redirected one
+  rig.hear_redirection(0, 4, 2, 4);
+  BOOST_TEST(rig.sent() == "");
+  rig.submit(5);
+  BOOST_TEST(rig.sent() == "2 ");
 }
 
 BOOST_AUTO_TEST_CASE(who_answered_last_is_asked_until_more_is_known) {
-  RaftDesk desk;
-  desk.submit();
-  desk.hear_executed(1, 3);
-  desk.sent();
-  desk.submit(4);
-  BOOST_TEST(desk.sent() == "1 ");
-  desk.hear_redirection(1, 3, 2, 4);  // replica 1 had only remembered the answer
-  BOOST_TEST(desk.sent() == "2 ");
-  desk.hear_executed(0, 3, 4);  // replica 0 only remembers the answer, too
-  desk.submit(5);
-  BOOST_TEST(desk.sent() == "2 ");
+  RaftClientRig rig;
+  rig.submit();
+  rig.hear_executed(1, 3);
+  rig.sent();
+  rig.submit(4);
+  BOOST_TEST(rig.sent() == "1 ");
+  rig.hear_redirection(1, 3, 2, 4);  // replica 1 had only remembered the answer
+  BOOST_TEST(rig.sent() == "2 ");
+  rig.hear_executed(0, 3, 4);  // replica 0 only remembers the answer, too
+  rig.submit(5);
+  BOOST_TEST(rig.sent() == "2 ");
 }
 
 BOOST_AUTO_TEST_CASE(a_later_term_counts_more) {
-  RaftDesk desk;
-  desk.hear_status(0, 5, "leader");
-  desk.hear_status(1, 4, "leader");  // it does not know yet
-  desk.submit();
-  BOOST_TEST(desk.sent() == "0 ");
-  desk.hear_redirection(2, 4, 1);
-  BOOST_TEST(desk.sent() == "");
-  desk.hear_redirection(2, 6, 1);
-  BOOST_TEST(desk.sent() == "1 ");
+  RaftClientRig rig;
+  rig.hear_status(0, 5, "leader");
+  rig.hear_status(1, 4, "leader");  // it does not know yet
+  rig.submit();
+  BOOST_TEST(rig.sent() == "0 ");
+  rig.hear_redirection(2, 4, 1);
+  BOOST_TEST(rig.sent() == "");
+  rig.hear_redirection(2, 6, 1);
+  BOOST_TEST(rig.sent() == "1 ");
 }
 
 // Two replicas may redirect to each other endlessly.
 BOOST_AUTO_TEST_CASE(redirections_are_no_game_of_ping_pong) {
-  RaftDesk desk;
-  desk.submit();
-  desk.sent();
+  RaftClientRig rig;
+  rig.submit();
+  rig.sent();
   for (int i = 0; i < 100; ++i) {
-    desk.hear_redirection(0, 3, 1);
-    desk.hear_redirection(1, 3, 0);
+    rig.hear_redirection(0, 3, 1);
+    rig.hear_redirection(1, 3, 0);
   }
-  BOOST_TEST(desk.sent() == "1 ");
+  BOOST_TEST(rig.sent() == "1 ");
 }
 
 BOOST_AUTO_TEST_CASE(a_leader_that_steps_down_and_its_followers_are_none_either) {
-  RaftDesk desk;
-  desk.hear_status(1, 3, "leader");
-  desk.submit();
-  desk.sent();
+  RaftClientRig rig;
+  rig.hear_status(1, 3, "leader");
+  rig.submit();
+  rig.sent();
   for (int i = 0; i < 100; ++i) {
-    desk.hear_redirection(1, 3, std::nullopt);
-    desk.hear_redirection(0, 3, 1);  // replica 0 still names the old leader
+    rig.hear_redirection(1, 3, std::nullopt);
+    rig.hear_redirection(0, 3, 1);  // replica 0 still names the old leader
   }
-  BOOST_TEST(desk.sent() == "");
-  desk.hear_status(1, 3, "leader");  // its own word counts
-  BOOST_TEST(desk.sent() == "1 ");
+  BOOST_TEST(rig.sent() == "");
+  rig.hear_status(1, 3, "leader");  // its own word counts
+  BOOST_TEST(rig.sent() == "1 ");
 }
 
 BOOST_AUTO_TEST_CASE(without_a_leader_it_looks_for_one_now_and_then) {
-  RaftDesk desk;
-  desk.submit();
-  desk.sent();
-  desk.after(10ms);
-  BOOST_TEST(desk.sent() == "");  // no replica has said that there is no leader
-  for (const std::uint32_t id : {0u, 1u, 2u}) desk.hear_redirection(id, 3, std::nullopt);
-  desk.after(1ms);
-  BOOST_TEST(desk.sent() == "0? 1? 2? ");
-  desk.after(50ms);
-  BOOST_TEST(desk.sent() == "");
-  desk.after(60ms);
-  BOOST_TEST(desk.sent() == "0? 1? 2? ");
-  desk.hear_status(0, 4, "candidate");
-  BOOST_TEST(desk.sent() == "");
-  desk.hear_status(2, 4, "leader");
-  BOOST_TEST(desk.sent() == "2 ");
-  desk.after(100ms);
-  BOOST_TEST(desk.sent() == "");  // found
-  desk.hear_executed(2, 4);
-  BOOST_TEST(desk.concluded());
+  RaftClientRig rig;
+  rig.submit();
+  rig.sent();
+  rig.after(10ms);
+  BOOST_TEST(rig.sent() == "");  // no replica has said that there is no leader
+  for (const std::uint32_t id : {0u, 1u, 2u}) rig.hear_redirection(id, 3, std::nullopt);
+  rig.after(1ms);
+  BOOST_TEST(rig.sent() == "0? 1? 2? ");
+  rig.after(50ms);
+  BOOST_TEST(rig.sent() == "");
+  rig.after(60ms);
+  BOOST_TEST(rig.sent() == "0? 1? 2? ");
+  rig.hear_status(0, 4, "candidate");
+  BOOST_TEST(rig.sent() == "");
+  rig.hear_status(2, 4, "leader");
+  BOOST_TEST(rig.sent() == "2 ");
+  rig.after(100ms);
+  BOOST_TEST(rig.sent() == "");  // found
+  rig.hear_executed(2, 4);
+  BOOST_TEST(rig.concluded());
 }
 
 // The leader died; the others have not noticed and still name it.
 BOOST_AUTO_TEST_CASE(a_leader_that_does_not_answer_is_looked_past) {
-  RaftDesk desk;
-  desk.hear_status(0, 3, "leader");
-  desk.submit();
-  desk.sent();
-  desk.after(600ms);
-  BOOST_TEST(desk.sent() == "0 1 2 ");  // it took long
-  desk.hear_redirection(1, 3, 0);
-  BOOST_TEST(desk.sent() == "");
-  desk.after(10ms);
-  BOOST_TEST(desk.sent() == "0? 1? 2? ");
-  desk.hear_status(1, 4, "leader");
-  BOOST_TEST(desk.sent() == "1 ");
+  RaftClientRig rig;
+  rig.hear_status(0, 3, "leader");
+  rig.submit();
+  rig.sent();
+  rig.after(600ms);
+  BOOST_TEST(rig.sent() == "0 1 2 ");  // it took long
+  rig.hear_redirection(1, 3, 0);
+  BOOST_TEST(rig.sent() == "");
+  rig.after(10ms);
+  BOOST_TEST(rig.sent() == "0? 1? 2? ");
+  rig.hear_status(1, 4, "leader");
+  BOOST_TEST(rig.sent() == "1 ");
 }
 
 BOOST_AUTO_TEST_CASE(it_looks_only_while_something_waits) {
-  RaftDesk desk;
-  desk.submit();
-  desk.hear_redirection(1, 3, std::nullopt);
-  desk.hear_executed(2, 3);
-  BOOST_REQUIRE(desk.concluded());
-  desk.sent();
-  desk.after(1s);
-  BOOST_TEST(desk.sent() == "");
+  RaftClientRig rig;
+  rig.submit();
+  rig.hear_redirection(1, 3, std::nullopt);
+  rig.hear_executed(2, 3);
+  BOOST_REQUIRE(rig.concluded());
+  rig.sent();
+  rig.after(1s);
+  BOOST_TEST(rig.sent() == "");
 }
 
 BOOST_AUTO_TEST_CASE(a_leader_that_does_not_exist_is_not_believed) {
-  RaftDesk desk;
-  desk.submit();
-  desk.sent();
-  desk.hear_redirection(1, 3, 3);
-  desk.hear_redirection(1, 3, 1);  // it names itself
-  BOOST_TEST(desk.sent() == "");
-  desk.submit(4);
-  BOOST_TEST(desk.sent() == "0 1 2 ");
+  RaftClientRig rig;
+  rig.submit();
+  rig.sent();
+  rig.hear_redirection(1, 3, 3);
+  rig.hear_redirection(1, 3, 1);  // it names itself
+  BOOST_TEST(rig.sent() == "");
+  rig.submit(4);
+  BOOST_TEST(rig.sent() == "0 1 2 ");
 }
 
 BOOST_AUTO_TEST_CASE(without_any_answer_the_outcome_is_unknown) {
-  RaftDesk desk;
-  desk.submit(3, 2s);
-  desk.hear_redirection(1, 3, 2);
-  for (int i = 0; i < 30; ++i) desk.after(100ms);
-  BOOST_REQUIRE(desk.concluded());
-  BOOST_TEST(!desk.outcomes[0].status.has_value());
+  RaftClientRig rig;
+  rig.submit(3, 2s);
+  rig.hear_redirection(1, 3, 2);
+  for (int i = 0; i < 30; ++i) rig.after(100ms);
+  BOOST_REQUIRE(rig.concluded());
+  BOOST_TEST(!rig.outcomes[0].status.has_value());
 }
 
 BOOST_AUTO_TEST_CASE(a_request_sent_under_raft_is_signed_under_pbft) {
-  RaftDesk desk;
-  desk.submit();
-  desk.transport.sent.clear();
-  desk.client.follow(pbft_routing_policy(Quorums::byzantine(4)), desk.now);
-  const auto frame = decode_client_frame(desk.transport.sent.back().second);
+  RaftClientRig rig;
+  rig.submit();
+  rig.transport.sent.clear();
+  rig.client.follow(pbft_routing_policy(Quorums::byzantine(4)), rig.now);
+  const auto frame = decode_client_frame(rig.transport.sent.back().second);
   const Request& request = *std::get<RequestPtr>(frame.value());
-  BOOST_TEST((request.digest == Desk::make_digest()));
-  BOOST_TEST((request.signature == desk.signer.sign(request_statement(testing::kCluster, request))));
-  BOOST_TEST(desk.sent() == "0? 1? 2? 3? 0 1 2 3 ");
-  desk.hear_executed(2, 0);
-  BOOST_TEST(!desk.concluded());  // one answer was enough only under Raft
-  desk.hear_executed(3, 0);
-  BOOST_TEST(desk.concluded());
+  BOOST_TEST((request.digest == ClientRig::make_digest()));
+  BOOST_TEST((request.signature == rig.signer.sign(request_statement(testing::kCluster, request))));
+  BOOST_TEST(rig.sent() == "0? 1? 2? 3? 0 1 2 3 ");
+  rig.hear_executed(2, 0);
+  BOOST_TEST(!rig.concluded());  // one answer was enough only under Raft
+  rig.hear_executed(3, 0);
+  BOOST_TEST(rig.concluded());
 }
 
 // Each configuration may have its own liar.
 BOOST_AUTO_TEST_CASE(replies_of_two_configurations_are_never_counted_together) {
-  Desk desk;
-  desk.submit();
-  desk.hear(Desk::reply(0));
-  desk.client.follow(pbft_routing_policy(Quorums::byzantine(4)), desk.now);
-  desk.hear(Desk::reply(1));
-  BOOST_TEST(!desk.concluded());
-  desk.hear(Desk::reply(2));
-  BOOST_REQUIRE(desk.concluded());
-  BOOST_TEST((desk.outcomes[0].replicas == std::vector{ReplicaId(1), ReplicaId(2)}));
+  ClientRig rig;
+  rig.submit();
+  rig.hear(ClientRig::reply(0));
+  rig.client.follow(pbft_routing_policy(Quorums::byzantine(4)), rig.now);
+  rig.hear(ClientRig::reply(1));
+  BOOST_TEST(!rig.concluded());
+  rig.hear(ClientRig::reply(2));
+  BOOST_REQUIRE(rig.concluded());
+  BOOST_TEST((rig.outcomes[0].replicas == std::vector{ReplicaId(1), ReplicaId(2)}));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -37,8 +37,8 @@ SigningKey key_of(std::uint32_t replica) {
 }
 
 // A desk of a group of four with request 3 on its way, in slot 17 together with another one.
-struct Desk {
-  Desk() {
+struct ClientRig {
+  ClientRig() {
     for (std::uint32_t id = 0; id < 4; ++id) roster.add_replica(ReplicaId(id), key_of(id).public_key());
     client.want_receipts(roster, checker, 3s);
     client.submit(RequestNumber(3), kCommands, now, 30s, [this](const Outcome& o) { outcomes.push_back(o); });
@@ -83,7 +83,7 @@ struct Desk {
   }
   // True if the request is done and its receipt proves the honest outcome.
   bool has_receipt() const {
-    return outcomes.size() == 1 && outcomes[0].receipt && judge(*outcomes[0].receipt, roster, checker) &&
+    return outcomes.size() == 1 && outcomes[0].receipt && verify(*outcomes[0].receipt, roster, checker) &&
            outcomes[0].receipt->results == std::vector<Bytes>{to_bytes("done")};
   }
 
@@ -99,70 +99,70 @@ struct Desk {
 BOOST_AUTO_TEST_SUITE(client_receipts)
 
 BOOST_AUTO_TEST_CASE(two_signed_replies_are_a_receipt) {
-  Desk desk;
-  desk.hear(desk.signed_reply(2));
-  BOOST_TEST(desk.outcomes.empty());
-  desk.hear(desk.signed_reply(1));
-  BOOST_TEST(desk.has_receipt());
-  BOOST_TEST(desk.outcomes[0].signed_replies == 2u);
+  ClientRig rig;
+  rig.hear(rig.signed_reply(2));
+  BOOST_TEST(rig.outcomes.empty());
+  rig.hear(rig.signed_reply(1));
+  BOOST_TEST(rig.has_receipt());
+  BOOST_TEST(rig.outcomes[0].signed_replies == 2u);
 }
 
 BOOST_AUTO_TEST_CASE(the_outcome_waits_for_more_signed_replies_and_asks_for_them) {
-  Desk desk;
-  desk.hear(desk.unsigned_reply(0));
-  desk.hear(desk.signed_reply(1));
-  BOOST_TEST(desk.outcomes.empty());
-  const std::size_t sent = desk.transport.sent;
-  desk.after(100ms);
-  BOOST_TEST(desk.transport.sent == sent + 4);  // every replica was asked again
-  desk.hear(desk.signed_reply(3));
-  BOOST_TEST(desk.has_receipt());
+  ClientRig rig;
+  rig.hear(rig.unsigned_reply(0));
+  rig.hear(rig.signed_reply(1));
+  BOOST_TEST(rig.outcomes.empty());
+  const std::size_t sent = rig.transport.sent;
+  rig.after(100ms);
+  BOOST_TEST(rig.transport.sent == sent + 4);  // every replica was asked again
+  rig.hear(rig.signed_reply(3));
+  BOOST_TEST(rig.has_receipt());
 }
 
 BOOST_AUTO_TEST_CASE(without_proofs_the_outcome_comes_alone_after_a_while) {
-  Desk desk;
-  for (const std::uint32_t id : {0u, 1u, 2u}) desk.hear(desk.unsigned_reply(id));
-  desk.hear(desk.signed_reply(3));
-  desk.after(2900ms);
-  BOOST_TEST(desk.outcomes.empty());
-  desk.after(200ms);
-  BOOST_REQUIRE(desk.outcomes.size() == 1u);
-  BOOST_TEST((desk.outcomes[0].status == ReplyStatus::executed));
-  BOOST_TEST(!desk.outcomes[0].receipt.has_value());
-  BOOST_TEST(desk.outcomes[0].signed_replies == 1u);
-  BOOST_TEST(desk.client.outstanding() == 0u);
+  ClientRig rig;
+  for (const std::uint32_t id : {0u, 1u, 2u}) rig.hear(rig.unsigned_reply(id));
+  rig.hear(rig.signed_reply(3));
+  rig.after(2900ms);
+  BOOST_TEST(rig.outcomes.empty());
+  rig.after(200ms);
+  BOOST_REQUIRE(rig.outcomes.size() == 1u);
+  BOOST_TEST((rig.outcomes[0].status == ReplyStatus::executed));
+  BOOST_TEST(!rig.outcomes[0].receipt.has_value());
+  BOOST_TEST(rig.outcomes[0].signed_replies == 1u);
+  BOOST_TEST(rig.client.outstanding() == 0u);
 }
 
 BOOST_AUTO_TEST_CASE(no_lie_gets_into_a_receipt) {
-  Desk desk;
-  desk.hear(desk.signed_reply(3, "a lie"));
-  Reply other_root = desk.signed_reply(3);  // the true outcome under a root of its own
+  ClientRig rig;
+  rig.hear(rig.signed_reply(3, "a lie"));
+  Reply other_root = rig.signed_reply(3);  // the true outcome under a root of its own
   const std::vector<Digest> leaves = {result_leaf(kSelf, other_root.number, other_root.request, other_root.results)};
   other_root.root = MerkleTree(leaves).root();
   other_root.path_index = 0;
   other_root.path_leaves = 1;
   other_root.path.clear();
-  desk.sign(other_root);
-  desk.hear(other_root);
-  desk.hear(desk.signed_reply(0));  // the outcome is known
-  BOOST_TEST(desk.outcomes.empty());
-  Reply unfit = desk.signed_reply(3);
+  rig.sign(other_root);
+  rig.hear(other_root);
+  rig.hear(rig.signed_reply(0));  // the outcome is known
+  BOOST_TEST(rig.outcomes.empty());
+  Reply unfit = rig.signed_reply(3);
   unfit.signature.bytes[0] ^= 1;
-  desk.hear(unfit);
-  Reply astray = desk.signed_reply(3);
+  rig.hear(unfit);
+  Reply astray = rig.signed_reply(3);
   astray.path_index = 0;
-  desk.hear(astray);
-  BOOST_TEST(desk.outcomes.empty());
-  desk.hear(desk.signed_reply(2));
-  BOOST_TEST(desk.has_receipt());
-  BOOST_REQUIRE(desk.outcomes[0].receipt->replies.entries.size() == 2u);
-  BOOST_TEST((desk.outcomes[0].receipt->replies.entries[0].signer == ReplicaId(0)));
-  BOOST_TEST((desk.outcomes[0].receipt->replies.entries[1].signer == ReplicaId(2)));
+  rig.hear(astray);
+  BOOST_TEST(rig.outcomes.empty());
+  rig.hear(rig.signed_reply(2));
+  BOOST_TEST(rig.has_receipt());
+  BOOST_REQUIRE(rig.outcomes[0].receipt->replies.entries.size() == 2u);
+  BOOST_TEST((rig.outcomes[0].receipt->replies.entries[0].signer == ReplicaId(0)));
+  BOOST_TEST((rig.outcomes[0].receipt->replies.entries[1].signer == ReplicaId(2)));
 }
 
 // The receipt has the same bytes despite retries, duplicates and a replica that forgot its proof.
 BOOST_AUTO_TEST_CASE(retries_and_duplicates_give_the_same_receipt) {
-  Desk plain, bumpy;
+  ClientRig plain, bumpy;
   for (const std::uint32_t id : {0u, 1u}) plain.hear(plain.signed_reply(id));
   BOOST_REQUIRE(plain.has_receipt());
   bumpy.hear(bumpy.signed_reply(0));
@@ -177,15 +177,15 @@ BOOST_AUTO_TEST_CASE(retries_and_duplicates_give_the_same_receipt) {
 }
 
 BOOST_AUTO_TEST_CASE(what_was_not_executed_has_no_receipt_and_is_not_waited_for) {
-  Desk desk;
+  ClientRig rig;
   for (const std::uint32_t id : {0u, 1u}) {
-    Reply expired = desk.unsigned_reply(id);
+    Reply expired = rig.unsigned_reply(id);
     expired.status = ReplyStatus::expired;
     expired.results.clear();
-    desk.hear(expired);
+    rig.hear(expired);
   }
-  BOOST_REQUIRE(desk.outcomes.size() == 1u);
-  BOOST_TEST(!desk.outcomes[0].receipt.has_value());
+  BOOST_REQUIRE(rig.outcomes.size() == 1u);
+  BOOST_TEST(!rig.outcomes[0].receipt.has_value());
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -12,10 +12,10 @@ namespace breakwater::client_session_test {
 namespace {
 
 using namespace std::chrono_literals;
-using testing::Desk;
+using testing::ClientRig;
 using testing::kCommands;
 
-struct SessionDesk : Desk {
+struct SessionRig : ClientRig {
   void ask(ClientProxy::Clock::duration timeout = 30s) {
     session.submit(kCommands, now, timeout, [this](const Outcome& o) { outcomes.push_back(o); });
     drive();
@@ -30,13 +30,13 @@ struct SessionDesk : Desk {
       StatusReport report;
       report.replica = ReplicaId(id);
       report.last_request = RequestNumber(last_requests[id]);
-      Desk::hear(id, encode_frame(report));
+      ClientRig::hear(id, encode_frame(report));
     }
     drive();
   }
   void answer(std::uint64_t number, ReplyStatus status = ReplyStatus::executed) {
     for (const std::uint32_t id : {1u, 2u}) {
-      Reply reply = Desk::reply(id, number);
+      Reply reply = ClientRig::reply(id, number);
       reply.status = status;
       if (status != ReplyStatus::executed) reply.results.clear();
       hear(reply);
@@ -65,85 +65,85 @@ BOOST_AUTO_TEST_SUITE(client_session)
 
 // A single liar can neither push the counter up nor keep it down.
 BOOST_AUTO_TEST_CASE(the_first_number_is_above_what_a_weak_quorum_has_executed) {
-  SessionDesk desk;
-  desk.ask();
-  BOOST_TEST(desk.transport.receivers() == "0 1 2 3 ");
-  desk.report({12, 10});
-  BOOST_TEST(desk.sent() == Numbers{});
-  desk.report({12, 10, 1'000'000'000});
-  BOOST_TEST(desk.sent() == Numbers{13});
-  desk.ask();
-  BOOST_TEST(desk.sent() == Numbers{14});  // asked once
+  SessionRig rig;
+  rig.ask();
+  BOOST_TEST(rig.transport.receivers() == "0 1 2 3 ");
+  rig.report({12, 10});
+  BOOST_TEST(rig.sent() == Numbers{});
+  rig.report({12, 10, 1'000'000'000});
+  BOOST_TEST(rig.sent() == Numbers{13});
+  rig.ask();
+  BOOST_TEST(rig.sent() == Numbers{14});  // asked once
 }
 
 BOOST_AUTO_TEST_CASE(a_question_that_was_lost_is_asked_again) {
-  SessionDesk desk;
-  desk.ask();
-  desk.transport.sent.clear();
-  desk.now += 249ms;
-  desk.drive();
-  BOOST_TEST(desk.transport.receivers() == "");
-  desk.now += 1ms;
-  desk.drive();
-  BOOST_TEST(desk.transport.receivers() == "0 1 2 3 ");
+  SessionRig rig;
+  rig.ask();
+  rig.transport.sent.clear();
+  rig.now += 249ms;
+  rig.drive();
+  BOOST_TEST(rig.transport.receivers() == "");
+  rig.now += 1ms;
+  rig.drive();
+  BOOST_TEST(rig.transport.receivers() == "0 1 2 3 ");
 }
 
 // Another request had used that number, so this request has not run.
 BOOST_AUTO_TEST_CASE(a_request_whose_number_was_used_gets_the_next_one) {
-  SessionDesk desk;
-  desk.ask();
-  desk.report({0, 0, 0, 0});
-  BOOST_TEST(desk.sent() == Numbers{1});
-  desk.answer(1, ReplyStatus::number_reused);
-  BOOST_TEST(!desk.concluded());
-  BOOST_TEST(desk.sent() == Numbers{});
-  desk.report({7, 7, 7, 7});
-  BOOST_TEST(desk.sent() == Numbers{8});
-  desk.answer(8);
-  BOOST_REQUIRE(desk.concluded());
-  BOOST_TEST((desk.outcomes[0].status == ReplyStatus::executed));
-  BOOST_TEST(desk.outcomes.size() == 1u);
-  BOOST_TEST(desk.session.outstanding() == 0u);
+  SessionRig rig;
+  rig.ask();
+  rig.report({0, 0, 0, 0});
+  BOOST_TEST(rig.sent() == Numbers{1});
+  rig.answer(1, ReplyStatus::number_reused);
+  BOOST_TEST(!rig.concluded());
+  BOOST_TEST(rig.sent() == Numbers{});
+  rig.report({7, 7, 7, 7});
+  BOOST_TEST(rig.sent() == Numbers{8});
+  rig.answer(8);
+  BOOST_REQUIRE(rig.concluded());
+  BOOST_TEST((rig.outcomes[0].status == ReplyStatus::executed));
+  BOOST_TEST(rig.outcomes.size() == 1u);
+  BOOST_TEST(rig.session.outstanding() == 0u);
 }
 
 // The request may have run. Only its caller can find out.
 BOOST_AUTO_TEST_CASE(an_expired_request_is_not_sent_again) {
-  SessionDesk desk;
-  desk.ask();
-  desk.report({0, 0, 0, 0});
-  desk.answer(1, ReplyStatus::expired);
-  BOOST_REQUIRE(desk.concluded());
-  BOOST_TEST((desk.outcomes[0].status == ReplyStatus::expired));
-  desk.sent();
-  desk.ask();
-  BOOST_TEST(desk.sent() == Numbers{});
-  desk.report({4000, 4000, 4000, 4000});
-  BOOST_TEST(desk.sent() == Numbers{4001});
+  SessionRig rig;
+  rig.ask();
+  rig.report({0, 0, 0, 0});
+  rig.answer(1, ReplyStatus::expired);
+  BOOST_REQUIRE(rig.concluded());
+  BOOST_TEST((rig.outcomes[0].status == ReplyStatus::expired));
+  rig.sent();
+  rig.ask();
+  BOOST_TEST(rig.sent() == Numbers{});
+  rig.report({4000, 4000, 4000, 4000});
+  BOOST_TEST(rig.sent() == Numbers{4001});
 }
 
 // A primary answers everything but the first request: the client waits, and the group's timers run for that one.
 BOOST_AUTO_TEST_CASE(the_oldest_request_stays_in_the_window) {
-  SessionDesk desk;
-  for (std::uint64_t i = 0; i < 2 * kSessionWindow; ++i) desk.ask(60s);
-  desk.report({0, 0, 0, 0});
-  BOOST_TEST(desk.sent().size() == kSessionWindow);
-  for (std::uint64_t number = 2; number <= kSessionWindow; ++number) desk.answer(number);
-  BOOST_TEST(desk.sent() == Numbers{});
-  desk.answer(1);
-  BOOST_TEST(desk.sent().size() == kSessionWindow);
-  BOOST_TEST(desk.outcomes.size() == kSessionWindow);
+  SessionRig rig;
+  for (std::uint64_t i = 0; i < 2 * kSessionWindow; ++i) rig.ask(60s);
+  rig.report({0, 0, 0, 0});
+  BOOST_TEST(rig.sent().size() == kSessionWindow);
+  for (std::uint64_t number = 2; number <= kSessionWindow; ++number) rig.answer(number);
+  BOOST_TEST(rig.sent() == Numbers{});
+  rig.answer(1);
+  BOOST_TEST(rig.sent().size() == kSessionWindow);
+  BOOST_TEST(rig.outcomes.size() == kSessionWindow);
 }
 
 BOOST_AUTO_TEST_CASE(what_was_never_sent_is_told_apart) {
-  SessionDesk desk;
-  desk.ask(1s);
-  desk.now += 1s;
-  desk.drive();
-  BOOST_REQUIRE(desk.concluded());
-  BOOST_TEST(!desk.outcomes[0].status.has_value());
-  BOOST_TEST(desk.outcomes[0].number.value == 0u);
-  BOOST_TEST(desk.sent() == Numbers{});
-  BOOST_TEST(desk.session.outstanding() == 0u);
+  SessionRig rig;
+  rig.ask(1s);
+  rig.now += 1s;
+  rig.drive();
+  BOOST_REQUIRE(rig.concluded());
+  BOOST_TEST(!rig.outcomes[0].status.has_value());
+  BOOST_TEST(rig.outcomes[0].number.value == 0u);
+  BOOST_TEST(rig.sent() == Numbers{});
+  BOOST_TEST(rig.session.outstanding() == 0u);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -58,7 +58,7 @@ ClusterConfig sample(std::uint32_t replicas = 4) {
   }
   for (std::uint32_t i = 0; i < 2; ++i) {
     config.clients[ClientId(i)] = {filled<PublicKey>(0x30 + static_cast<int>(i)),
-                                   i == 0 ? ClientRole::operator_role : ClientRole::desk,
+                                   i == 0 ? ClientRole::operator_role : ClientRole::writer,
                                    i == 0 ? "operator" : "desk-1", filled<CurvePublicKey>(0x40 + static_cast<int>(i))};
   }
   return config;
@@ -188,7 +188,7 @@ BOOST_AUTO_TEST_CASE(what_a_measured_cluster_leaves_out_is_written_and_read_back
 
 BOOST_AUTO_TEST_CASE(every_role_is_read_back) {
   ClusterConfig written = sample();
-  for (const ClientRole role : {ClientRole::desk, ClientRole::coordinator, ClientRole::operator_role}) {
+  for (const ClientRole role : {ClientRole::writer, ClientRole::coordinator, ClientRole::operator_role}) {
     written.clients.at(ClientId(1)).role = role;
     const auto parsed = parse_cluster_config(to_toml(written), "f");
     BOOST_REQUIRE(parsed.has_value());
@@ -204,7 +204,7 @@ BOOST_AUTO_TEST_CASE(the_roster_has_all_keys_and_roles) {
   BOOST_REQUIRE(key != nullptr);
   BOOST_TEST((*key == filled<PublicKey>(0x11)));
   BOOST_TEST((roster.client(ClientId(0))->role == ClientRole::operator_role));
-  BOOST_TEST((roster.client(ClientId(1))->role == ClientRole::desk));
+  BOOST_TEST((roster.client(ClientId(1))->role == ClientRole::writer));
   BOOST_TEST((roster.client(ClientId(1))->key == filled<PublicKey>(0x31)));
   BOOST_TEST(sample().client_named("desk-1")->first.value == 1u);
   BOOST_TEST((sample().client_named("desk-2") == nullptr));

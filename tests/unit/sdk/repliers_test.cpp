@@ -31,14 +31,14 @@ struct Fixture {
   }
 
   Quorums quorums;
-  Repliers repliers;
+  ReplierSelector repliers;
 };
 
 BOOST_AUTO_TEST_SUITE(repliers)
 
 BOOST_AUTO_TEST_CASE(all_answer_until_a_trial_is_over) {
   Fixture f;
-  BOOST_TEST(!f.until_chosen({}, Repliers::kFirstTrial - 1));
+  BOOST_TEST(!f.until_chosen({}, ReplierSelector::kFirstTrial - 1));
   BOOST_TEST(f.wanted() == "0 1 2 3 ");
   BOOST_TEST(f.until_chosen({}, 1));
   BOOST_TEST(f.repliers.has_choice());
@@ -63,7 +63,7 @@ BOOST_AUTO_TEST_CASE(the_choice_begins_behind_the_first_choice) {
 
 BOOST_AUTO_TEST_CASE(a_replica_that_is_silent_or_doubted_is_not_chosen) {
   Fixture f;
-  f.repliers.doubt(ReplicaId(1));
+  f.repliers.suspect(ReplicaId(1));
   BOOST_REQUIRE(f.until_chosen({2}));
   BOOST_TEST(f.wanted() == "3 ");
 }
@@ -77,9 +77,9 @@ BOOST_AUTO_TEST_CASE(without_enough_of_them_all_go_on_answering) {
 
 BOOST_AUTO_TEST_CASE(a_doubt_is_forgotten_when_there_is_nobody_else) {
   Fixture f;
-  for (const std::uint32_t id : {1u, 2u, 3u}) f.repliers.doubt(ReplicaId(id));
-  BOOST_TEST(!f.until_chosen({}, Repliers::kFirstTrial));
-  BOOST_TEST(f.until_chosen({}, 2 * Repliers::kFirstTrial));
+  for (const std::uint32_t id : {1u, 2u, 3u}) f.repliers.suspect(ReplicaId(id));
+  BOOST_TEST(!f.until_chosen({}, ReplierSelector::kFirstTrial));
+  BOOST_TEST(f.until_chosen({}, 2 * ReplierSelector::kFirstTrial));
 }
 
 BOOST_AUTO_TEST_CASE(a_bad_choice_makes_the_next_trial_longer) {
@@ -87,11 +87,11 @@ BOOST_AUTO_TEST_CASE(a_bad_choice_makes_the_next_trial_longer) {
   BOOST_REQUIRE(f.until_chosen());
   f.repliers.want_all();
   BOOST_TEST(f.wanted() == "0 1 2 3 ");
-  BOOST_TEST(!f.until_chosen({}, 2 * Repliers::kFirstTrial - 1));
+  BOOST_TEST(!f.until_chosen({}, 2 * ReplierSelector::kFirstTrial - 1));
   BOOST_TEST(f.until_chosen({}, 1));
   for (int i = 0; i < 20; ++i) {
     f.repliers.want_all();
-    BOOST_REQUIRE(f.until_chosen({}, Repliers::kLongestTrial));
+    BOOST_REQUIRE(f.until_chosen({}, ReplierSelector::kLongestTrial));
   }
 }
 
@@ -109,7 +109,7 @@ BOOST_AUTO_TEST_CASE(a_replica_is_judged_by_the_time_that_it_costs) {
   const auto is_dropped = [](int burst, int nth, int delay) {
     Fixture f;
     BOOST_REQUIRE(f.until_chosen());
-    Repliers::Clock::time_point now;
+    ReplierSelector::Clock::time_point now;
     for (int i = 0; i < 1000 && f.repliers.has_choice(); ++i) {
       const auto sent = now, first = sent + milliseconds(4);
       for (int k = 1; k < burst; ++k) f.repliers.completed(ReplicaId(1), {sent, first, first});
@@ -129,7 +129,7 @@ BOOST_AUTO_TEST_CASE(a_timely_answer_does_not_hide_the_late_ones_behind_it) {
   using std::chrono::milliseconds;
   Fixture f;
   BOOST_REQUIRE(f.until_chosen());
-  Repliers::Clock::time_point now;
+  ReplierSelector::Clock::time_point now;
   for (int i = 0; i < 20 && f.repliers.has_choice(); ++i) {
     const auto sent = std::exchange(now, now + milliseconds(40));
     f.repliers.completed(ReplicaId(1), {now - milliseconds(7), now - milliseconds(3), now});
@@ -139,7 +139,7 @@ BOOST_AUTO_TEST_CASE(a_timely_answer_does_not_hide_the_late_ones_behind_it) {
 }
 
 BOOST_AUTO_TEST_CASE(where_one_answer_is_enough_nobody_is_told_anything) {
-  Repliers repliers(Quorums::crash(3));
+  ReplierSelector repliers(Quorums::crash(3));
   for (std::uint32_t i = 0; i < 10'000; ++i) {
     repliers.heard(ReplicaId(1));
     BOOST_REQUIRE(!repliers.agreed(ReplicaId(1)));

@@ -9,20 +9,21 @@ namespace {
 using namespace std::chrono_literals;
 
 struct Caller {
-  Routes routes = {};
-  Routes::Clock::time_point now = Routes::Clock::time_point() + 1h;
-  Routes::Clock::duration near = 4ms, far = 4ms;  // every third helper is the far one
+  RouteSelector routes = {};
+  RouteSelector::Clock::time_point now = RouteSelector::Clock::time_point() + 1h;
+  RouteSelector::Clock::duration near = 4ms, far = 4ms;  // every third helper is the far one
   bool backups_relay = true;
   int helped = 0;
 
   // Keeps that many requests in flight. Returns the percentage that went to helpers.
-  int run(Routes::Clock::duration time, int in_flight) {
+  int run(RouteSelector::Clock::duration time, int in_flight) {
     const int before = helped;
     int sent = 0;
     for (const auto end = now + time; now < end; ++sent) {
       const Route route = routes.next(backups_relay, now);
       const auto latency = route == Route::helped && ++helped % 3 == 0 ? far : near;
-      routes.judge(route, route == Route::alone ? Confidence::Help::needed : Confidence::Help::none, latency);
+      routes.record_outcome(route, route == Route::alone ? RouteMonitor::Help::needed : RouteMonitor::Help::none,
+                            latency);
       now += latency / in_flight;
     }
     return 100 * (helped - before) / sent;

@@ -17,7 +17,7 @@ std::size_t taken(int file) {
   return static_cast<std::size_t>(found.st_blocks) * 512;
 }
 
-BOOST_AUTO_TEST_SUITE(file_room)
+BOOST_AUTO_TEST_SUITE(preallocation)
 
 // `cp --sparse`, `tar -S` and `rsync -S` leave out zeros.
 BOOST_AUTO_TEST_CASE(the_holes_of_a_copy_are_filled) {
@@ -31,9 +31,9 @@ BOOST_AUTO_TEST_CASE(the_holes_of_a_copy_are_filled) {
     return;
   }
   BOOST_REQUIRE(::pwrite(fd, "kept", 4, 100) == 4);
-  Preallocator room(fd);
-  BOOST_TEST(room.bytes() == kBytes);
-  BOOST_TEST(room.reach(kBytes / 2).value());
+  Preallocator preallocator(fd);
+  BOOST_TEST(preallocator.bytes() == kBytes);
+  BOOST_TEST(preallocator.grow_to(kBytes / 2).value());
   BOOST_TEST(taken(fd) >= kBytes);
   char text[4];
   BOOST_REQUIRE(::pread(fd, text, 4, 100) == 4);

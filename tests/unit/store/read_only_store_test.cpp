@@ -49,20 +49,20 @@ BOOST_AUTO_TEST_CASE(a_store_that_may_not_be_written_can_be_read) {
 // A salvage replaces the data file, and a reader may be at work meanwhile.
 BOOST_AUTO_TEST_CASE(a_reader_of_a_replaced_file_costs_no_transaction) {
   for (const int transactions : {1, 2}) {
-    const testing::Scratch home, elsewhere;
-    auto writer = LmdbDisk::open(home.path(), OpenMode::read_write).value();
-    const int reader = ::open((home.path() / "lock.mdb").c_str(), O_RDONLY | O_CLOEXEC);
+    const testing::Scratch directory, elsewhere;
+    auto writer = LmdbDisk::open(directory.path(), OpenMode::read_write).value();
+    const int reader = ::open((directory.path() / "lock.mdb").c_str(), O_RDONLY | O_CLOEXEC);
     const struct flock shared{F_RDLCK, SEEK_SET, 0, 1, 0};
     BOOST_REQUIRE(::fcntl(reader, F_OFD_SETLK, &shared) == 0);
     writer.reset();  // only now: newer LMDB destroys its locks if nobody else has the file open
-    fs::copy_file(home.path() / "data.mdb", elsewhere.path() / "data.mdb");
+    fs::copy_file(directory.path() / "data.mdb", elsewhere.path() / "data.mdb");
     Record record{Table::meta, to_bytes("a"), {}};
     for (int i = 0; i < transactions; ++i) {
       record.value = to_bytes(std::to_string(i));
       BOOST_REQUIRE(LmdbDisk::open(elsewhere.path(), OpenMode::read_write).value()->commit({&record, 1}).has_value());
     }
-    fs::rename(elsewhere.path() / "data.mdb", home.path() / "data.mdb");
-    const auto disk = LmdbDisk::open(home.path(), OpenMode::read_write);
+    fs::rename(elsewhere.path() / "data.mdb", directory.path() / "data.mdb");
+    const auto disk = LmdbDisk::open(directory.path(), OpenMode::read_write);
     ::close(reader);
     BOOST_TEST((disk.value()->get(Table::meta, record.key).value() == record.value));
   }
@@ -132,11 +132,11 @@ BOOST_AUTO_TEST_CASE(a_file_of_holes_is_no_store) {
   const Record record{Table::meta, to_bytes("a"), to_bytes("1")};
   BOOST_REQUIRE(LmdbDisk::open(scratch.path(), OpenMode::read_write).value()->commit({&record, 1}).has_value());
   const fs::path file = scratch.path() / "data.mdb";
-  BOOST_TEST(!hollow(file));
+  BOOST_TEST(!sparse_file_error(file));
   fs::resize_file(file, std::uintmax_t{4} << 30);
-  BOOST_TEST(hollow(file).has_value());
+  BOOST_TEST(sparse_file_error(file).has_value());
   BOOST_TEST(!LmdbDisk::open(scratch.path(), OpenMode::read_only));
-  const auto checked = check_apart(scratch.path(), [] { return false; });
+  const auto checked = check_in_child(scratch.path(), [] { return false; });
   BOOST_TEST((checked && checked->exists && checked->check.fault));
 }
 

@@ -50,12 +50,12 @@ BOOST_AUTO_TEST_SUITE(store_guard)
 
 BOOST_AUTO_TEST_CASE(a_sound_store_passes_and_none_is_no_fault) {
   Scratch scratch;
-  BOOST_TEST(!check_apart(scratch.path() / "none", never).value().exists);
-  BOOST_TEST(!check_apart(scratch.path(), never).value().exists);
+  BOOST_TEST(!check_in_child(scratch.path() / "none", never).value().exists);
+  BOOST_TEST(!check_in_child(scratch.path(), never).value().exists);
   testing::write_to_file(scratch.path() / "data.mdb", {});
-  BOOST_TEST(!check_apart(scratch.path(), never).value().exists);
+  BOOST_TEST(!check_in_child(scratch.path(), never).value().exists);
   fill(*LmdbDisk::open(scratch.path(), OpenMode::read_write).value());
-  const GuardVerdict verdict = check_apart(scratch.path(), never).value();
+  const GuardVerdict verdict = check_in_child(scratch.path(), never).value();
   BOOST_TEST(verdict.exists);
   BOOST_TEST(verdict.check.sound());
   BOOST_TEST(verdict.check.content.of(Table::archive).records == kSlots);
@@ -67,7 +67,7 @@ BOOST_AUTO_TEST_CASE(damage_is_a_verdict) {
   Bytes file = testing::content_of_file(scratch.path() / "data.mdb");
   file[4096 + 20] ^= 1;
   testing::write_to_file(scratch.path() / "data.mdb", file);
-  const GuardVerdict verdict = check_apart(scratch.path(), never).value();
+  const GuardVerdict verdict = check_in_child(scratch.path(), never).value();
   BOOST_TEST(!verdict.check.sound());
   BOOST_TEST(mentions(verdict.check.problems().front(), "page 1"), verdict.check.problems().front());
 }
@@ -87,7 +87,7 @@ BOOST_AUTO_TEST_CASE(a_child_that_dies_is_damage_and_harms_nobody) {
   fill(*LmdbDisk::open(scratch.path(), OpenMode::read_write).value());
   BOOST_TEST(try_reading(scratch.path()).has_value());
   children_die = true;
-  const auto verdict = check_apart(scratch.path(), never);
+  const auto verdict = check_in_child(scratch.path(), never);
   const auto read = try_reading(scratch.path());
   children_die = false;
   BOOST_TEST(mentions(verdict.value().check.fault.value_or(""), "died of signal"));
@@ -97,7 +97,7 @@ BOOST_AUTO_TEST_CASE(a_child_that_dies_is_damage_and_harms_nobody) {
 BOOST_AUTO_TEST_CASE(a_store_in_use_is_not_read) {
   Scratch scratch;
   const auto disk = LmdbDisk::open(scratch.path(), OpenMode::read_write).value();
-  const auto verdict = check_here(scratch.path());
+  const auto verdict = check_in_process(scratch.path());
   BOOST_REQUIRE(!verdict.has_value());
   BOOST_TEST(mentions(verdict.error().message, "is in use by another process"), verdict.error().message);
 }
@@ -105,7 +105,7 @@ BOOST_AUTO_TEST_CASE(a_store_in_use_is_not_read) {
 BOOST_AUTO_TEST_CASE(a_check_can_be_called_off) {
   Scratch scratch;
   fill(*LmdbDisk::open(scratch.path(), OpenMode::read_write).value());
-  BOOST_TEST(!check_apart(scratch.path(), [] { return true; }).has_value());
+  BOOST_TEST(!check_in_child(scratch.path(), [] { return true; }).has_value());
 }
 
 // --- what may be given up

@@ -172,22 +172,22 @@ BOOST_AUTO_TEST_CASE(an_empty_store_stays_empty_until_it_is_claimed) {
   BOOST_TEST((Store::open_any(disk).value().identity() == kOurs));
 }
 
-struct Stranger {
+struct ForeignStore {
   const char* what;
   StoreIdentity identity;
 };
-std::ostream& operator<<(std::ostream& out, const Stranger& stranger) { return out << stranger.what; }
+std::ostream& operator<<(std::ostream& out, const ForeignStore& foreign) { return out << foreign.what; }
 
-const Stranger kStrangers[] = {
+const ForeignStore kForeignStores[] = {
     {"another cluster", {Digest{{9}}, ReplicaId(2)}},
     {"another replica", {Digest{{1}}, ReplicaId(3)}},
 };
 
-BOOST_DATA_TEST_CASE(a_foreign_store_is_refused, kStrangers, stranger) {
+BOOST_DATA_TEST_CASE(a_foreign_store_is_refused, kForeignStores, foreign) {
   Scratch scratch;
   const auto disk = open_lmdb(scratch.path());
   BOOST_REQUIRE(open_store(*disk).claim().has_value());
-  const auto opened = Store::open(*disk, stranger.identity);
+  const auto opened = Store::open(*disk, foreign.identity);
   BOOST_REQUIRE(!opened.has_value());
   BOOST_TEST(mentions(opened.error().message, scratch.path().string()), opened.error().message);
   BOOST_TEST(mentions(opened.error().message, "belongs to replica 2"), opened.error().message);
@@ -371,10 +371,10 @@ BOOST_DATA_TEST_CASE(a_failed_commit_of_lmdb_leaves_nothing_and_ends_writing,
     BOOST_REQUIRE(!after.has_value());
     BOOST_TEST(mentions(after.error().message, scratch.path().string()), after.error().message);
   }
-  BOOST_TEST(fs::exists(doubt_mark(scratch.path())));
+  BOOST_TEST(fs::exists(write_failure_marker(scratch.path())));
   const auto again = open_lmdb(scratch.path());
   BOOST_TEST(again->salvaged().has_value());
-  BOOST_TEST(!fs::exists(doubt_mark(scratch.path())));
+  BOOST_TEST(!fs::exists(write_failure_marker(scratch.path())));
   BOOST_TEST(keys_of(*again, Table::journal) == "a ");
   BOOST_TEST(keys_of(*again, Table::archive) == "");
 }
@@ -387,12 +387,12 @@ BOOST_AUTO_TEST_CASE(a_doubtful_store_is_copied_whenever_the_copy_was_interrupte
   const fs::path store = scratch.path() / "store";
   BOOST_REQUIRE(commit(*open_lmdb(store), {put(Table::journal, "a", "1"), put(Table::archive, "b", "2")}));
   BOOST_TEST(!is_copied_at_opening(store));  // no doubt, no copy
-  BOOST_TEST(mark_doubtful(store));
+  BOOST_TEST(mark_write_failure(store));
   std::ofstream(store / "data.mdb.fresh") << "half a copy";
   BOOST_TEST(is_copied_at_opening(store));
   BOOST_TEST(!fs::exists(store / "data.mdb.fresh"));
   BOOST_TEST(!is_copied_at_opening(store));
-  BOOST_TEST(mark_doubtful(store));  // the process died after the copy was in place
+  BOOST_TEST(mark_write_failure(store));  // the process died after the copy was in place
   BOOST_TEST(is_copied_at_opening(store));
   const auto disk = open_lmdb(store);
   BOOST_TEST(value_of(*disk, Table::archive, "b") == "2");
@@ -404,31 +404,31 @@ BOOST_AUTO_TEST_CASE(a_doubt_outlives_a_store_that_is_out_of_sight) {
   Scratch scratch;
   const fs::path store = scratch.path() / "store", away = scratch.path() / "away";
   BOOST_REQUIRE(commit(*open_lmdb(store), {put(Table::journal, "a", "1")}));
-  BOOST_TEST(mark_doubtful(store));
+  BOOST_TEST(mark_write_failure(store));
   fs::rename(store, away);
   BOOST_TEST(!LmdbDisk::open(store, OpenMode::read_write).has_value());  // a new store would inherit the mark
   BOOST_TEST(!fs::exists(store));
   fs::rename(away, store);
   BOOST_TEST(is_copied_at_opening(store));
-  BOOST_TEST(!fs::exists(doubt_mark(store)));
+  BOOST_TEST(!fs::exists(write_failure_marker(store)));
 }
 
 BOOST_AUTO_TEST_CASE(a_store_comes_back_when_it_is_opened_again) {
   Scratch scratch;
-  const fs::path home = scratch.path() / "made" / "on opening";
+  const fs::path directory = scratch.path() / "made" / "on opening";
   {
-    const auto disk = open_lmdb(home);
+    const auto disk = open_lmdb(directory);
     Store store = open_store(*disk);
     BOOST_REQUIRE((store.claim() && commit(store, {put(Table::archive, "k", "value"), put(Table::journal, "j", "")})));
   }
-  const auto disk = open_lmdb(home);
+  const auto disk = open_lmdb(directory);
   const Store store = open_store(*disk);
   BOOST_TEST(!store.was_empty());
   BOOST_TEST(as_text(store.get(Table::archive, as_bytes("k")).value().value()) == "value");
   BOOST_TEST(store.get(Table::journal, as_bytes("j")).value().value().empty());
-  BOOST_TEST(store.where() == home.string());
+  BOOST_TEST(store.where() == directory.string());
   std::set<std::string> files;
-  for (const auto& entry : fs::directory_iterator(home)) files.insert(entry.path().filename().string());
+  for (const auto& entry : fs::directory_iterator(directory)) files.insert(entry.path().filename().string());
   BOOST_TEST((files == std::set<std::string>{"data.mdb", "lock.mdb"}));  // nothing else lives there
 }
 
@@ -516,16 +516,16 @@ BOOST_AUTO_TEST_CASE(a_file_that_is_no_store_is_refused) {
 class WriterProcess {
  public:
   WriterProcess(const fs::path& path, std::size_t map_bytes) {
-    BOOST_REQUIRE(::pipe(orders_) == 0);
+    BOOST_REQUIRE(::pipe(commands_) == 0);
     BOOST_REQUIRE(::pipe(answers_) == 0);
     pid_ = ::fork();
     BOOST_REQUIRE(pid_ >= 0);
-    if (pid_ == 0) ::_exit(write_as_told(path, map_bytes));
-    ::close(orders_[0]);
+    if (pid_ == 0) ::_exit(serve_writes(path, map_bytes));
+    ::close(commands_[0]);
     ::close(answers_[1]);
   }
   ~WriterProcess() {
-    ::close(orders_[1]);  // the writer exits when its orders end
+    ::close(commands_[1]);  // the writer exits when its orders end
     ::close(answers_[0]);
     ::waitpid(pid_, nullptr, 0);
   }
@@ -535,16 +535,16 @@ class WriterProcess {
   // Tells the process to write `count` more records, and waits until it has.
   bool write(std::uint8_t count) {
     char done = 0;
-    return ::write(orders_[1], &count, 1) == 1 && ::read(answers_[0], &done, 1) == 1 && done == 1;
+    return ::write(commands_[1], &count, 1) == 1 && ::read(answers_[0], &done, 1) == 1 && done == 1;
   }
   static constexpr std::size_t kValueBytes = 50'000;
 
  private:
-  int write_as_told(const fs::path& path, std::size_t map_bytes) {
-    ::close(orders_[1]);
+  int serve_writes(const fs::path& path, std::size_t map_bytes) {
+    ::close(commands_[1]);
     const auto disk = LmdbDisk::open(path, OpenMode::read_write, {.initial_map_bytes = map_bytes});
     std::uint32_t next = 0;
-    for (std::uint8_t count = 0; ::read(orders_[0], &count, 1) == 1;) {
+    for (std::uint8_t count = 0; ::read(commands_[0], &count, 1) == 1;) {
       std::vector<Record> records;
       for (; count > 0; --count) records.push_back({Table::roots, Writer().u32(next++).take(), Bytes(kValueBytes, 7)});
       const char done = disk && (*disk)->commit(records).has_value() ? 1 : 0;
@@ -552,7 +552,7 @@ class WriterProcess {
     }
     return 0;
   }
-  int orders_[2] = {-1, -1}, answers_[2] = {-1, -1};
+  int commands_[2] = {-1, -1}, answers_[2] = {-1, -1};
   pid_t pid_ = -1;
 };
 
@@ -587,7 +587,7 @@ BOOST_AUTO_TEST_CASE(a_reader_never_writes) {
   {
     const auto reader = open_lmdb(scratch.path(), OpenMode::read_only);
     BOOST_TEST(!commit(*reader, {put(Table::meta, "k", "w")}));
-    BOOST_TEST(!fs::exists(doubt_mark(scratch.path())));
+    BOOST_TEST(!fs::exists(write_failure_marker(scratch.path())));
   }
   BOOST_TEST(value_of(*open_lmdb(scratch.path(), OpenMode::read_only), Table::meta, "k") == "v");
 }

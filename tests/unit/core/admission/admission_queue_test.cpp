@@ -86,7 +86,7 @@ BOOST_AUTO_TEST_CASE(faults_silence_their_channel_and_drop_what_waits) {
   AdmissionQueue<int> admission_queue;
   fill(admission_queue, kPeer, 5, 1);
   fill(admission_queue, kOtherPeer, 5, 1);
-  for (std::uint32_t i = 0; i < BanList::kBorne; ++i) BOOST_TEST(admission_queue.fault(kPeer, 0) == 0u);
+  for (std::uint32_t i = 0; i < BanList::kToleratedFaults; ++i) BOOST_TEST(admission_queue.fault(kPeer, 0) == 0u);
   BOOST_TEST(admission_queue.fault(kPeer, 0) == 5u);
   BOOST_TEST((admission_queue.push(kPeer, 1, 1, 1) == RejectReason::throttled));
   BOOST_TEST(admission_queue.size() == 5u);
@@ -100,7 +100,7 @@ double share_of(AdmissionQueue<int>& admission_queue, const std::vector<Principa
   for (std::uint64_t step = 0; step < kSteps; ++step) {
     const Principal& principal = flooders[step % flooders.size()];
     if (admission_queue.refusal(principal, 100, step * kCost)) continue;
-    admission_queue.waste(principal, kCost, 100, step * kCost);
+    admission_queue.penalize(principal, kCost, 100, step * kCost);
     ++served;
   }
   return served / kSteps;
@@ -115,7 +115,7 @@ BOOST_AUTO_TEST_CASE(useless_input_gets_a_small_share_even_of_an_idle_processor)
   BOOST_TEST(!admission_queue.refusal(kOtherPeer, 100, 0));
   // Beside all those desks, another one may still repeat a window of requests.
   constexpr std::uint64_t kAfterwards = 100'000'000'000;
-  for (int request = 0; request < 256; ++request) admission_queue.waste(client(41), 50'000, 200, kAfterwards);
+  for (int request = 0; request < 256; ++request) admission_queue.penalize(client(41), 50'000, 200, kAfterwards);
   BOOST_TEST(!admission_queue.refusal(client(41), 100, kAfterwards));
 }
 
@@ -125,36 +125,36 @@ BOOST_AUTO_TEST_CASE(a_pause_in_a_flood_earns_a_client_only_a_small_burst) {
   const auto burst = [&](const Principal& principal, std::uint64_t now) {
     std::uint64_t wasted = 0;
     for (; !admission_queue.refusal(principal, 100, now); wasted += kCost)
-      admission_queue.waste(principal, kCost, 100, now);
+      admission_queue.penalize(principal, kCost, 100, now);
     return wasted;
   };
   std::uint64_t now = 1;
-  for (const Principal& principal : {client(1), kPeer}) BOOST_TEST(burst(principal, now) == kWasteBurst + kCost);
+  for (const Principal& principal : {client(1), kPeer}) BOOST_TEST(burst(principal, now) == kPenaltyBurst + kCost);
   for (int pause = 0; pause < 5; ++pause) {
     now += kPause;
-    BOOST_TEST(burst(client(1), now) == kSmallWasteBurst + kCost);
-    BOOST_TEST(burst(kPeer, now) == kWasteBurst + kCost);  // a peer that catches up needs it
+    BOOST_TEST(burst(client(1), now) == kSmallPenaltyBurst + kCost);
+    BOOST_TEST(burst(kPeer, now) == kPenaltyBurst + kCost);  // a peer that catches up needs it
   }
-  BOOST_TEST(burst(client(2), now) == kWasteBurst + kCost);
-  BOOST_TEST(burst(client(1), now + kPause + kSmallBurstLasts) == kWasteBurst + kCost);
+  BOOST_TEST(burst(client(2), now) == kPenaltyBurst + kCost);
+  BOOST_TEST(burst(client(1), now + kPause + kSmallBurstDurationNs) == kPenaltyBurst + kCost);
 }
 
 BOOST_AUTO_TEST_CASE(a_client_that_is_one_window_ahead_does_not_renew_its_silence) {
   AdmissionQueue<int> admission_queue;
   std::uint64_t now = 1;
-  while (!admission_queue.refusal(client(1), 100, now)) admission_queue.waste(client(1), kWasteOfOverflow, 100, now);
+  while (!admission_queue.refusal(client(1), 100, now)) admission_queue.penalize(client(1), kOverflowPenalty, 100, now);
   now += 1'000'000'000;
   for (std::size_t request = 0; request < kSessionWindow; ++request)
-    admission_queue.waste(client(1), kWasteOfOverflow, 100, now);
+    admission_queue.penalize(client(1), kOverflowPenalty, 100, now);
   BOOST_TEST(!admission_queue.refusal(client(1), 100, now));
 }
 
 BOOST_AUTO_TEST_CASE(neither_a_suspended_process_nor_late_copies_silence_a_sender) {
   AdmissionQueue<int> admission_queue;
-  admission_queue.waste(kPeer, 60'000'000'000, 200, 1);
+  admission_queue.penalize(kPeer, 60'000'000'000, 200, 1);
   for (int request = 0; request < 10'000; ++request) {
-    admission_queue.waste(client(1), kWastePerRequest, 200, 1);
-    admission_queue.forgive_waste(client(1), kWastePerRequest);
+    admission_queue.penalize(client(1), kPenaltyRefundPerRequest, 200, 1);
+    admission_queue.refund_penalty(client(1), kPenaltyRefundPerRequest);
   }
   BOOST_TEST((!admission_queue.refusal(kPeer, 100, 2) && !admission_queue.refusal(client(1), 100, 2)));
 }

@@ -3,7 +3,7 @@
 
 #include <boost/test/unit_test.hpp>
 
-namespace breakwater::proposer_test {
+namespace breakwater::batcher_test {
 namespace {
 
 constexpr std::size_t kBatch = 64;
@@ -15,25 +15,25 @@ struct Primary {
       const auto r = std::make_shared<const Request>(Request{ClientId(client), RequestNumber(n), Bytes(10), {}, {}});
       if (queue.refusal(*r)) return;
       queue.add(r);
-      proposer.asked(queue, r->client);
+      batcher.asked(queue, r->client);
     }
   }
   // Returns how many slots the primary opens at once.
   std::uint64_t open_all() {
     std::uint64_t opened = 0;
-    while (!proposer.next_requests(next, queue, {opened, false, false}).empty()) {
+    while (!batcher.next_requests(next, queue, {opened, false, false}).empty()) {
       next = next.next();
       ++opened;
     }
     return opened;
   }
 
-  Batcher proposer{kBatch, kPipeline, kUnsignedPerTick};
+  Batcher batcher{kBatch, kPipeline, kUnsignedPerTick};
   RequestQueue queue;
   SequenceNumber next{1};
 };
 
-BOOST_AUTO_TEST_SUITE(proposer)
+BOOST_AUTO_TEST_SUITE(batcher)
 
 // Open slots share their disk writes. A limit of two open slots cost an unsigned group a third of its throughput.
 BOOST_AUTO_TEST_CASE(as_many_full_slots_are_open_as_the_pipeline_has) {
@@ -47,7 +47,7 @@ BOOST_AUTO_TEST_CASE(a_slot_beside_others_is_worth_its_votes) {
   primary.ask(1, 1, 3);
   BOOST_TEST(primary.open_all() == 1u);
   primary.ask(1, 4, 5);
-  BOOST_TEST(primary.proposer.next_requests(primary.next, primary.queue, {1, false, false}).empty());
+  BOOST_TEST(primary.batcher.next_requests(primary.next, primary.queue, {1, false, false}).empty());
 }
 
 // Four clients have 64 requests each in open slots. If the fifth filled the pipeline, it would get half of the group.
@@ -55,7 +55,7 @@ BOOST_AUTO_TEST_CASE(the_surplus_of_one_client_opens_no_further_slot) {
   Primary primary;
   for (std::uint32_t client = 1; client <= 4; ++client) primary.ask(client, 1, 64);
   BOOST_TEST(primary.open_all() == 4u);
-  const auto next = [&] { return primary.proposer.next_requests(primary.next, primary.queue, {4, false, false}); };
+  const auto next = [&] { return primary.batcher.next_requests(primary.next, primary.queue, {4, false, false}); };
   primary.ask(5, 1, 256);
   BOOST_TEST(next().empty());
   for (std::uint32_t client = 1; client <= 4; ++client) primary.ask(client, 65, 80);
@@ -65,11 +65,11 @@ BOOST_AUTO_TEST_CASE(the_surplus_of_one_client_opens_no_further_slot) {
 BOOST_AUTO_TEST_CASE(a_greedy_client_gets_its_equal_part_of_a_slot_and_no_empty_places) {
   Primary primary;
   for (std::uint32_t client = 1; client <= 3; ++client) primary.ask(client, 1, 40);
-  while (!primary.proposer.next_requests(primary.next, primary.queue, {0, false, false}).empty()) {
+  while (!primary.batcher.next_requests(primary.next, primary.queue, {0, false, false}).empty()) {
   }
   primary.ask(4, 1, 256);
   primary.ask(1, 41, 70);
-  const auto next = [&] { return primary.proposer.next_requests(primary.next, primary.queue, {0, false, false}); };
+  const auto next = [&] { return primary.batcher.next_requests(primary.next, primary.queue, {0, false, false}); };
   const std::vector<RequestPtr> batch = next();
   BOOST_TEST(std::ranges::count(batch, ClientId(4), &Request::client) == 16);
   BOOST_TEST(batch.size() == 46u);
@@ -96,12 +96,12 @@ BOOST_AUTO_TEST_CASE(while_votes_travel_the_pipeline_is_used_beside_small_client
   for (std::uint32_t client = 1; client <= 8; ++client) primary.ask(client, 1, 128);
   primary.ask(9, 1, 1);
   BOOST_TEST(primary.open_all() == 1u);
-  for (int tick = 0; tick < 5; ++tick) primary.proposer.tick();
-  primary.proposer.decided(SequenceNumber(1));
+  for (int tick = 0; tick < 5; ++tick) primary.batcher.tick();
+  primary.batcher.decided(SequenceNumber(1));
   BOOST_TEST(primary.open_all() == kPipeline);
 }
 
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::proposer_test
+}  // namespace breakwater::batcher_test

@@ -8,7 +8,7 @@ namespace breakwater::fair_queue_test {
 namespace {
 
 using Queue = FairQueue<char, int>;
-constexpr Queue::Room kAmple{1000, 1000};
+constexpr Queue::Capacity kAmple{1000, 1000};
 
 // Serves `turns` items, each at its key's price, and counts them.
 std::map<char, int> serve(Queue& queue, int turns, const std::map<char, std::uint64_t>& price) {

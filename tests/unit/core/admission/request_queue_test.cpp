@@ -68,35 +68,36 @@ BOOST_AUTO_TEST_CASE(work_is_shared_and_not_requests) {
 }
 
 BOOST_AUTO_TEST_CASE(who_has_few_requests_may_be_first_and_loses_no_turn_by_it) {
-  constexpr std::uint64_t kMany = 64, kFew = 19;  // small ones
+  constexpr std::uint64_t kBusyClientsWork = 64, kSmallClientWork = 19;  // small ones
   RequestQueue queue;
-  for (std::uint64_t n = 1; n <= kMany; ++n) {
-    BOOST_TEST(!queue.do_others_have_many());
+  for (std::uint64_t n = 1; n <= kBusyClientsWork; ++n) {
+    BOOST_TEST(!queue.has_busy_clients());
     offer(queue, request(1, n));
   }
-  BOOST_TEST(queue.do_others_have_many());
+  BOOST_TEST(queue.has_busy_clients());
   for (std::uint64_t n = 1; n <= 4; ++n) offer(queue, request(2, n));
   offer(queue, request(3, 1));
-  BOOST_TEST(queue.unproposed_of_few() == 5u);
-  BOOST_TEST((!queue.has_few(ClientId(1)) && queue.has_few(ClientId(2)) && queue.has_few(ClientId(3))));
+  BOOST_TEST(queue.unproposed_of_small_clients() == 5u);
+  BOOST_TEST((!queue.is_small_client(ClientId(1)) && queue.is_small_client(ClientId(2)) &&
+              queue.is_small_client(ClientId(3))));
   BOOST_TEST(order_of(queue.take_batch({6, kMaxBatchBytes, 4})) == "2/1 3/1 2/2 2/3 1/1 2/4 ");
   offer(queue, request(2, 5));
   BOOST_TEST(order_of(queue.take_batch({2, kMaxBatchBytes, 2})).starts_with("2/5 "));
   // A client counts as having few requests only after a while, because its whole window may be answered at once.
-  for (std::uint64_t n = 1; n + kFew <= kMany; ++n) queue.executed(key(1, n));
-  BOOST_TEST((!queue.has_few(ClientId(1)) && !queue.do_others_have_many()));
-  const std::size_t of_others = queue.unproposed_of_few();
+  for (std::uint64_t n = 1; n + kSmallClientWork <= kBusyClientsWork; ++n) queue.executed(key(1, n));
+  BOOST_TEST((!queue.is_small_client(ClientId(1)) && !queue.has_busy_clients()));
+  const std::size_t of_others = queue.unproposed_of_small_clients();
   for (int batch = 0; batch < 16; ++batch) queue.take_batch({0, 0});
-  BOOST_TEST((queue.has_few(ClientId(1)) && queue.unproposed_of_few() > of_others));
+  BOOST_TEST((queue.is_small_client(ClientId(1)) && queue.unproposed_of_small_clients() > of_others));
   queue.forget_proposals();
-  BOOST_TEST(queue.unproposed_of_few() == queue.size());
+  BOOST_TEST(queue.unproposed_of_small_clients() == queue.size());
 }
 
 // Eight clients have one small request each. That leaves 24 of 32 places, or the work of 24 small requests.
 BOOST_AUTO_TEST_CASE(beside_clients_that_have_few_larger_requests_pay_for_their_bytes) {
   RequestQueue queue;
   for (std::uint64_t n = 1; n <= 100; ++n) offer(queue, request(1, n, 8'000));
-  const RequestQueue::BatchLimits limits{.requests = 32, .bytes = kMaxBatchBytes, .first_for_few = 16};
+  const RequestQueue::BatchLimits limits{.requests = 32, .bytes = kMaxBatchBytes, .reserved_for_small_clients = 16};
   for (std::uint64_t round = 1; round <= 5; ++round) {
     for (std::uint32_t client = 2; client < 10; ++client) offer(queue, request(client, round));
     BOOST_TEST(queue.take_batch(limits).size() == 8u + 10u);
@@ -133,7 +134,8 @@ BOOST_AUTO_TEST_CASE(who_takes_long_stands_in_line_with_large_requests) {
     for (std::uint32_t client = 1; client <= 3; ++client) offer(queue, request(client, n));
   }
   queue.took(ClientId(2), kListing);
-  BOOST_TEST((queue.unproposed() == 24u && queue.unproposed_large() == 16u && queue.unproposed_of_few() == 8u));
+  BOOST_TEST(
+      (queue.unproposed() == 24u && queue.unproposed_large() == 16u && queue.unproposed_of_small_clients() == 8u));
   RequestQueue::BatchLimits limits{.requests = 4, .bytes = 128 * 1024};
   BOOST_TEST(order_of(queue.take_batch(limits)) == "3/1 3/2 3/3 1/1 ");  // only one listing fits
   BOOST_TEST(order_of(queue.take_batch(limits)) == "3/4 3/5 3/6 2/1 ");
@@ -150,7 +152,7 @@ BOOST_AUTO_TEST_CASE(who_takes_long_stands_in_line_with_large_requests) {
   for (int i = 0; i < 6; ++i) queue.took(ClientId(2), 0);
   BOOST_TEST(queue.unproposed_large() == 14u);
   queue.took(ClientId(2), 0);
-  BOOST_TEST((queue.unproposed_large() == 7u && queue.unproposed_of_few() == 7u));
+  BOOST_TEST((queue.unproposed_large() == 7u && queue.unproposed_of_small_clients() == 7u));
   BOOST_TEST(order_of(queue.take_batch(limits)) == "2/2 2/3 2/4 2/5 ");
 }
 
@@ -248,7 +250,7 @@ BOOST_AUTO_TEST_CASE(who_changes_lines_is_late_in_neither) {
   queue.arm(key(1, 1), 0);
   for (std::uint64_t turn = 1; turn <= 6; ++turn) queue.served(key(2, turn), true, turn * kTimeout / 2);
   BOOST_TEST(!queue.is_late(3 * kTimeout, kTimeout));
-  while (queue.takes_long(ClientId(1))) queue.took(ClientId(1), 0);
+  while (queue.has_slow_commands(ClientId(1))) queue.took(ClientId(1), 0);
   BOOST_TEST(!queue.is_late(3 * kTimeout, kTimeout));
   BOOST_TEST(queue.is_late(4 * kTimeout, kTimeout));
 }
@@ -394,8 +396,8 @@ BOOST_AUTO_TEST_CASE(a_primary_is_told_of_more_when_it_has_proposed_something) {
   RequestQueue queue;
   fill_windows(queue, 4);
   queue.relay_all();
-  const std::size_t told = relay_what_may_go(queue);
-  BOOST_TEST((told > 100 && told < 4 * kSessionWindow / 2));
+  const std::size_t relayed_count = relay_what_may_go(queue);
+  BOOST_TEST((relayed_count > 100 && relayed_count < 4 * kSessionWindow / 2));
   queue.mark_proposed(key(2, 1));
   queue.decided(key(3, 2));
   BOOST_TEST(relay_what_may_go(queue) == 2u);
@@ -405,7 +407,7 @@ BOOST_AUTO_TEST_CASE(a_primary_is_told_of_more_when_it_has_proposed_something) {
   queue.disarm_all();  // the next primary has heard of nothing
   queue.forget_proposals();
   queue.relay_all();
-  BOOST_TEST(relay_what_may_go(queue) == told);
+  BOOST_TEST(relay_what_may_go(queue) == relayed_count);
 }
 
 // One client with many requests must not keep the others from being heard.
@@ -506,7 +508,7 @@ BOOST_AUTO_TEST_CASE(a_client_owes_what_it_made_useless) {
   RequestQueue queue;
   const auto debt_of = [&](std::uint32_t client) {
     std::size_t requests = 0;
-    while (queue.pays_debt(*request(client, 1))) ++requests;
+    while (queue.pay_debt(*request(client, 1))) ++requests;
     return requests;
   };
   for (std::uint64_t n = 1000; n > 1000 - kSessionWindow - 5; --n) offer(queue, request(1, n));

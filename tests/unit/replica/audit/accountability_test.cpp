@@ -2,7 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "pbft/validation.hpp"
-#include "replica/past_history.hpp"
+#include "replica/superseded_history.hpp"
 #include "tests/support/audit_rig.hpp"
 
 namespace breakwater::audit::accountability_test {
@@ -14,12 +14,12 @@ using pbft::PreparedCertificate;
 using pbft::ViewChangePtr;
 
 // Slot 2 was decided for booking 11 in view 0 and for booking 12 in view `second_view`.
-struct TwoViews : ClusterDir {
+struct TwoViews : AuditRig {
   explicit TwoViews(std::uint64_t second_view = 1) {
-    first = reservation(kDesk, 11);
-    second = reservation(kOtherDesk, 12);
-    ledgers[2]->decide(2, first, {0, 1, 2}, 0);
-    ledgers[3]->decide(2, second, {0, 1, 3}, second_view);
+    first = reservation(kWriter, 11);
+    second = reservation(kOtherWriter, 12);
+    replica_stores[2]->decide(2, first, {0, 1, 2}, 0);
+    replica_stores[3]->decide(2, second, {0, 1, 3}, second_view);
   }
   PreparedCertificate prepared(const BatchPtr& batch, std::uint64_t view,
                                const std::vector<std::uint32_t>& voters) const {
@@ -48,8 +48,8 @@ struct TwoViews : ClusterDir {
     return {keys.signed_by(primary, s), std::move(body), std::move(encoded)};
   }
   void keep(std::uint32_t replica, const pbft::NewView& new_view) {
-    ledgers[replica]->put(Table::transcripts, Writer().ordered_u64(new_view.view().value).take(),
-                          pbft::encode_transcript(new_view));
+    replica_stores[replica]->put(Table::transcripts, Writer().ordered_u64(new_view.view().value).take(),
+                                 pbft::encode_transcript(new_view));
   }
 
   BatchPtr first, second;
@@ -65,7 +65,7 @@ BOOST_AUTO_TEST_SUITE(accountability)
 
 BOOST_AUTO_TEST_CASE(without_transcripts_two_views_are_indeterminate) {
   const TwoViews cluster;
-  const Report report = cluster.examine({2, 3});
+  const Report report = cluster.run_audit({2, 3});
   BOOST_TEST(report.violated());
   BOOST_TEST(report.conflicts.size() == 1u);
   BOOST_TEST(sales(report.double_sold) == "V/C-1: 11 12;");
@@ -79,7 +79,7 @@ BOOST_AUTO_TEST_CASE(who_hides_a_commit_on_leaving_a_view_is_named) {
   TwoViews cluster;
   cluster.keep(3, cluster.new_view(1, {cluster.view_change(0, 1, {}), cluster.view_change(1, 1, {}),
                                        cluster.view_change(3, 1, {})}));
-  const Report report = cluster.examine({2, 3});
+  const Report report = cluster.run_audit({2, 3});
   BOOST_TEST(names(report.accused) == "0 1 ");
   BOOST_TEST((kinds(report) == std::set{EvidenceKind::hidden_prepared}));
   BOOST_TEST((report.accountability == Accountability::complete));
@@ -94,11 +94,11 @@ BOOST_AUTO_TEST_CASE(the_lie_may_be_in_a_view_between) {
                                        cluster.view_change(3, 1, {})}));
   cluster.keep(3, cluster.new_view(3, {cluster.view_change(0, 3, {later}), cluster.view_change(1, 3, {later}),
                                        cluster.view_change(3, 3, {later})}));
-  Report report = cluster.examine({2, 3});
+  Report report = cluster.run_audit({2, 3});
   BOOST_TEST(names(report.accused) == "0 1 ");
   BOOST_TEST((report.accountability == Accountability::complete));
   // Without the store that kept the lie, the later new-view shows nothing: carrying a later certificate is honest.
-  report = TwoViews(3).examine({2, 3});
+  report = TwoViews(3).run_audit({2, 3});
   BOOST_TEST((report.accountability == Accountability::indeterminate));
 }
 
@@ -110,7 +110,7 @@ BOOST_AUTO_TEST_CASE(a_new_view_that_drops_a_certificate_convicts_its_primary) {
                                    {cluster.view_change(0, 1, {}), cluster.view_change(1, 1, {carried}),
                                     cluster.view_change(2, 1, {carried})},
                                    true));
-  const Report report = cluster.examine({2, 3});
+  const Report report = cluster.run_audit({2, 3});
   BOOST_TEST(names(report.accused) == "0 1 ");
   BOOST_TEST((kinds(report) == std::set{EvidenceKind::hidden_prepared, EvidenceKind::bad_new_view}));
   BOOST_TEST((report.accountability == Accountability::complete));
@@ -122,7 +122,7 @@ BOOST_AUTO_TEST_CASE(votes_inside_view_changes_convict) {
   const auto other = cluster.prepared(cluster.second, 0, {1, 3});
   cluster.keep(3, cluster.new_view(1, {cluster.view_change(0, 1, {other}), cluster.view_change(1, 1, {other}),
                                        cluster.view_change(3, 1, {other})}));
-  const Report report = cluster.examine({2, 3});
+  const Report report = cluster.run_audit({2, 3});
   BOOST_TEST(names(report.accused) == "0 1 ");
   BOOST_TEST((kinds(report) ==
               std::set{EvidenceKind::conflicting_prepare_commit, EvidenceKind::conflicting_pre_prepare_commit}));
@@ -137,7 +137,7 @@ BOOST_AUTO_TEST_CASE(honest_view_changes_accuse_nobody) {
                                        cluster.view_change(2, 1, {carried})}));
   cluster.keep(3, cluster.new_view(2, {cluster.view_change(0, 2, {carried}), cluster.view_change(2, 2, {carried}),
                                        cluster.view_change(3, 2, {})}));
-  const Report report = cluster.examine({2, 3});
+  const Report report = cluster.run_audit({2, 3});
   BOOST_TEST(report.accused.empty());
   BOOST_TEST(report.transcripts == 2u);
   BOOST_TEST((report.accountability == Accountability::indeterminate));
@@ -159,8 +159,8 @@ BOOST_AUTO_TEST_CASE(forged_transcripts_accuse_nobody) {
   SignedStatement header = forged.header;
   header.statement.digest = pbft::new_view_body_digest(encoded);
   cluster.keep(3, {header, std::move(body), std::move(encoded)});
-  cluster.ledgers[2]->put(Table::transcripts, to_bytes("damaged"), to_bytes("no transcript"));
-  const Report report = cluster.examine({2, 3});
+  cluster.replica_stores[2]->put(Table::transcripts, to_bytes("damaged"), to_bytes("no transcript"));
+  const Report report = cluster.run_audit({2, 3});
   BOOST_TEST(report.accused.empty());
   BOOST_TEST((report.accountability == Accountability::indeterminate));
 }
@@ -168,8 +168,8 @@ BOOST_AUTO_TEST_CASE(forged_transcripts_accuse_nobody) {
 // Two replicas are known to have lied long ago. That does not make them guilty of anything else.
 BOOST_AUTO_TEST_CASE(an_old_conviction_explains_no_new_conflict) {
   TwoViews cluster;
-  for (const std::uint32_t liar : {0u, 2u}) cluster[1].keep_evidence(contradiction_of(cluster.keys, liar));
-  const Report report = cluster.examine();
+  for (const std::uint32_t byzantine : {0u, 2u}) cluster[1].keep_evidence(contradiction_of(cluster.keys, byzantine));
+  const Report report = cluster.run_audit();
   BOOST_TEST(report.violated());
   BOOST_TEST(names(report.accused) == "0 2 ");
   BOOST_REQUIRE(report.conflicts.size() == 1u);
@@ -180,9 +180,9 @@ BOOST_AUTO_TEST_CASE(an_old_conviction_explains_no_new_conflict) {
 class CountingChecker final : public SignatureChecker {
  public:
   explicit CountingChecker(const Roster& roster) : checker_(roster) {}
-  bool holds(const SignedStatement& s) const override {
+  bool verifies(const SignedStatement& s) const override {
     ++asked;
-    return checker_.holds(s);
+    return checker_.verifies(s);
   }
   mutable std::uint64_t asked = 0;
 
@@ -195,8 +195,9 @@ BOOST_AUTO_TEST_CASE(each_statement_is_verified_once) {
   TwoViews cluster;
   const auto asked = [&](const std::string& guilty) {
     const CountingChecker checker(cluster.keys.roster);
-    const Group group{{cluster.keys.roster, decode_pbft_slot, {2, 4}}, SignedGroup{checker, cluster.keys.config}};
-    const Report report = audit::examine(group, cluster.exhibits(), [](auto, auto) {});
+    const AuditedGroup group{{cluster.keys.roster, decode_pbft_slot, {2, 4}},
+                             SignedGroup{checker, cluster.keys.config}};
+    const Report report = audit::run_audit(group, cluster.audited_stores(), [](auto, auto) {});
     BOOST_TEST(names(report.accused) == guilty);
     return checker.asked;
   };
@@ -226,29 +227,29 @@ BOOST_AUTO_TEST_CASE(an_unsigned_copy_hides_no_view_change) {
     view_change = copy;
   }
   cluster.keep(0, cluster.new_view(4, told));
-  BOOST_TEST(names(cluster.examine().conflicts.at(0).guilty) == "0 1 ");
+  BOOST_TEST(names(cluster.run_audit().conflicts.at(0).guilty) == "0 1 ");
 }
 
 // Each proof holds the whole view-change.
 BOOST_AUTO_TEST_CASE(a_liar_cannot_multiply_the_proofs_against_itself) {
   TwoViews cluster;
   cluster.keep(0, cluster.new_view(100, {cluster.view_change(0, 100, {})}));
-  const std::size_t before = cluster.examine().evidence.size();
+  const std::size_t before = cluster.run_audit().evidence.size();
   for (std::uint64_t view = 2; view < 50; ++view) {
     const Statement commit = cluster.keys.statement(StatementKind::commit, 2, kNullDigest, view);
     const Bytes record = pbft::encode_archived(cluster.keys.certificate(commit, {0}), nullptr);
-    cluster[0].put(Table::transcripts, past_slot_key(SequenceNumber(2), record), record);
+    cluster[0].put(Table::transcripts, superseded_slot_key(SequenceNumber(2), record), record);
   }
-  BOOST_TEST(cluster.examine().evidence.size() == before);
+  BOOST_TEST(cluster.run_audit().evidence.size() == before);
 }
 
 // One half ends with its sale; the other half sells the same suite a slot later.
 BOOST_AUTO_TEST_CASE(beside_a_conflict_not_all_sales_are_known) {
-  ClusterDir cluster;
-  cluster[2].decide(2, cluster.reservation(kDesk, 11), {0, 1, 2});
+  AuditRig cluster;
+  cluster[2].decide(2, cluster.reservation(kWriter, 11), {0, 1, 2});
   cluster[3].decide(2, nullptr, {0, 1, 3});
-  cluster[3].decide(3, cluster.reservation(kOtherDesk, 12), {0, 1, 3});
-  BOOST_TEST(!cluster.examine().sales_are_known);
+  cluster[3].decide(3, cluster.reservation(kOtherWriter, 12), {0, 1, 3});
+  BOOST_TEST(!cluster.run_audit().sales_are_known);
 }
 
 BOOST_AUTO_TEST_CASE(other_new_views_of_its_primary_do_not_crowd_out_the_real_one) {
@@ -259,18 +260,18 @@ BOOST_AUTO_TEST_CASE(other_new_views_of_its_primary_do_not_crowd_out_the_real_on
   }
   cluster.keep(3, cluster.new_view(1, {cluster.view_change(0, 1, {}), cluster.view_change(1, 1, {}),
                                        cluster.view_change(3, 1, {})}));
-  BOOST_TEST(names(cluster.examine().conflicts.at(0).guilty) == "0 1 ");
+  BOOST_TEST(names(cluster.run_audit().conflicts.at(0).guilty) == "0 1 ");
 }
 
 BOOST_AUTO_TEST_CASE(the_signers_of_two_stable_checkpoints_are_named) {
-  ClusterDir cluster;
+  AuditRig cluster;
   for (const std::uint8_t id : {std::uint8_t{2}, std::uint8_t{3}}) {
     Writer out;
     encode(out,
            cluster.keys.certificate(cluster.keys.statement(StatementKind::checkpoint, 8, Digest{{id}}), {0, 1, id}));
     cluster[id].put(Table::journal, to_bytes("S"), out.take());
   }
-  BOOST_TEST(names(cluster.examine().accused) == "0 1 ");
+  BOOST_TEST(names(cluster.run_audit().accused) == "0 1 ");
 }
 
 BOOST_AUTO_TEST_SUITE_END()

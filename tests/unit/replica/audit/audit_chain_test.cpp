@@ -14,7 +14,7 @@ const char* const kEngines[] = {"pbft", "raft"};
 // Everything that keeps a report from being a clean "safe".
 std::string objections(const Report& report) {
   std::string all = report.violated() ? "violated; " : "";
-  for (const std::string& doubt : report.doubts) all += doubt + "; ";
+  for (const std::string& uncertainty : report.uncertainties) all += uncertainty + "; ";
   for (const Damage& damage : report.damage) all += damage.what + "; ";
   return all;
 }
@@ -23,7 +23,7 @@ BatchPtr signed_batch(const Keys& keys, ClientId client, std::uint64_t number, c
                       std::uint32_t version = 0) {
   Request request = make_request(client, RequestNumber(number), encode_commands({command}, 0, KeyVersion(version)), {});
   request.signature = SigningKey::from_seed(seed).sign(request_statement(keys.cluster, request).encode());
-  return ClusterDir::batch(2, {std::make_shared<Request>(request)});
+  return AuditRig::batch(2, {std::make_shared<Request>(request)});
 }
 
 // The place of replica 3 is vacant in the next configuration, and its store is no longer among the present ones.
@@ -37,10 +37,10 @@ void change_without_3(ChangingGroup& group, const std::string& engine) {
   group.cross(reconfiguration);
 }
 
-Report examine_with(const ChangingGroup& group, const FormerStore& former) {
-  std::map<ReplicaId, Exhibit> stores;
-  for (const auto& [id, ledger] : group.present) stores[ReplicaId(id)] = &ledger->store;
-  return examine(group.group(group.first), stores, [](auto, auto) {}, {former});
+Report audit_with(const ChangingGroup& group, const FormerStore& former) {
+  std::map<ReplicaId, AuditedStore> stores;
+  for (const auto& [id, replica_store] : group.present) stores[ReplicaId(id)] = &replica_store->store;
+  return run_audit(group.group(group.first), stores, [](auto, auto) {}, {former});
 }
 
 BOOST_AUTO_TEST_SUITE(audit_across_reconfigurations)
@@ -49,12 +49,12 @@ BOOST_AUTO_TEST_CASE(any_two_engines_replay_as_one_history_from_the_first_roster
   for (const char* before : kEngines) {
     for (const char* after : kEngines) {
       ChangingGroup group(before);
-      group.decide(group.sale(kDesk, 11));
+      group.decide(group.sale(kWriter, 11));
       group.decide();
       group.change_to(after);
-      group.decide(group.sale(kOtherDesk, 12));
+      group.decide(group.sale(kOtherWriter, 12));
       group.decide_up_to(9);
-      const Report report = group.examine();
+      const Report report = group.run_audit();
       BOOST_TEST(objections(report) == "", before << " to " << after << ": " << objections(report));
       BOOST_TEST((report.from.value == 1 && report.to.value == 9 && report.sales_are_known));
       BOOST_TEST(report.chain->latest().configuration.number == 2u);
@@ -66,10 +66,10 @@ BOOST_AUTO_TEST_CASE(any_two_engines_replay_as_one_history_from_the_first_roster
 BOOST_AUTO_TEST_CASE(a_reconfiguration_with_another_state_than_the_slots_lead_to_is_a_violation) {
   for (const std::string engine : kEngines) {
     ChangingGroup group(engine);
-    group.decide(group.sale(kDesk, 11));
-    group[0].application.apply({group.last, {}, group.sale(kOtherDesk, 12), false});
+    group.decide(group.sale(kWriter, 11));
+    group[0].application.apply({group.last, {}, group.sale(kOtherWriter, 12), false});
     group.change_to("pbft");
-    const Report report = group.examine();
+    const Report report = group.run_audit();
     BOOST_TEST(report.violated());
     BOOST_TEST((report.states_differ_at == SequenceNumber(2)));
     BOOST_TEST(report.checkpoints_in_conflict.size() == (engine == "pbft" ? 1u : 0u));
@@ -83,12 +83,12 @@ BOOST_AUTO_TEST_CASE(a_void_slot_decides_nothing) {
       group.decide_up_to(3);
       group.up.erase(3);
       group.change_to(after);
-      group.execute(3, group.first.latest(), SequenceNumber(4), group.sale(kOtherDesk, 12));
-      group.decide(group.sale(kDesk, 11));
-      const Report report = group.examine();
+      group.execute(3, group.first.latest(), SequenceNumber(4), group.sale(kOtherWriter, 12));
+      group.decide(group.sale(kWriter, 11));
+      const Report report = group.run_audit();
       BOOST_TEST(objections(report) == "", before << " to " << after << ": " << objections(report));
-      BOOST_REQUIRE(report.short_stores.size() == 1u);
-      BOOST_TEST(report.short_stores[0].end.value == 3u);
+      BOOST_REQUIRE(report.lagging_stores.size() == 1u);
+      BOOST_TEST(report.lagging_stores[0].end.value == 3u);
     }
   }
 }
@@ -96,25 +96,25 @@ BOOST_AUTO_TEST_CASE(a_void_slot_decides_nothing) {
 BOOST_AUTO_TEST_CASE(old_keys_certify_nothing_in_the_next_configuration) {
   ChangingGroup group("pbft");
   group.change_to("pbft");
-  group.decide(group.sale(kDesk, 11));
+  group.decide(group.sale(kWriter, 11));
   ChainEntry with_old_keys = group.chain.latest();
   with_old_keys.configuration.number = 1;
   group[3].put(Table::archive, sequence_key(group.last),
-               archived_in(with_old_keys, group.last, group.sale(kOtherDesk, 12)));
-  const Report report = group.examine();
+               archived_in(with_old_keys, group.last, group.sale(kOtherWriter, 12)));
+  const Report report = group.run_audit();
   BOOST_TEST(report.verdict == Verdict::indeterminate);
   BOOST_TEST(names(report.invalid_in) == "3 ");
 }
 
 BOOST_AUTO_TEST_CASE(a_store_cannot_extend_the_chain_by_its_own_word) {
-  for (const bool is_break : {false, true}) {
+  for (const bool is_restore : {false, true}) {
     ChangingGroup group("pbft");
     Reconfiguration forged = group.reconfiguration_to("raft");
-    forged.is_break = is_break;
+    forged.is_restore = is_restore;
     forged.votes[2] = forged.votes[1];
     ChangingGroup::write(group[3], reconfiguration_record(forged));
-    group.decide(group.sale(kDesk, 11));
-    const Report report = group.examine();
+    group.decide(group.sale(kWriter, 11));
+    const Report report = group.run_audit();
     BOOST_TEST(report.chain->reconfigurations().empty());
     BOOST_TEST(report.verdict == Verdict::indeterminate);
     BOOST_REQUIRE(report.damage.size() == 1u);
@@ -127,12 +127,12 @@ BOOST_AUTO_TEST_CASE(the_replay_crosses_a_break_that_the_reader_trusts) {
   ChangingGroup group("pbft");
   group.decide_up_to(4);
   Reconfiguration restore = group.reconfiguration_to("pbft");
-  restore.is_break = true;
+  restore.is_restore = true;
   group.cross(restore);
-  group.decide(group.sale(kDesk, 11));
-  BOOST_TEST(objections(group.examine(group.chain)) == "");
-  BOOST_TEST(group.examine(group.chain).sales_are_known);
-  BOOST_TEST(group.examine().verdict == Verdict::indeterminate);
+  group.decide(group.sale(kWriter, 11));
+  BOOST_TEST(objections(group.run_audit(group.chain)) == "");
+  BOOST_TEST(group.run_audit(group.chain).sales_are_known);
+  BOOST_TEST(group.run_audit().verdict == Verdict::indeterminate);
 }
 
 BOOST_AUTO_TEST_CASE(evidence_of_an_ended_configuration_accuses_no_present_member) {
@@ -141,7 +141,7 @@ BOOST_AUTO_TEST_CASE(evidence_of_an_ended_configuration_accuses_no_present_membe
   group.decide();
   for (const std::uint32_t id : {1u, 2u}) group[0].keep_evidence(contradiction_in(group.first.latest(), id));
   group[0].keep_evidence(contradiction_in(group.chain.latest(), 3));
-  const Report report = group.examine();
+  const Report report = group.run_audit();
   BOOST_TEST(objections(report) == "");
   BOOST_TEST(names(report.accused) == "3 ");
   BOOST_TEST(names(report.accused_before) == "1 2 ");
@@ -153,14 +153,14 @@ BOOST_AUTO_TEST_CASE(too_many_liars_are_counted_in_each_configuration) {
     group.decide_up_to(3);
     group.change_to(after);
     group[0].keep_evidence(contradiction_in(group.first.latest(), 1));
-    BOOST_TEST((group.examine().verdict == Verdict::safe && group.examine().from.value == 1));
+    BOOST_TEST((group.run_audit().verdict == Verdict::safe && group.run_audit().from.value == 1));
     group[0].keep_evidence(contradiction_in(group.first.latest(), 2));
-    BOOST_TEST(group.examine().verdict == Verdict::indeterminate);
+    BOOST_TEST(group.run_audit().verdict == Verdict::indeterminate);
     group.decide();
-    const Report report = group.examine();
+    const Report report = group.run_audit();
     BOOST_TEST((report.verdict == Verdict::safe && report.from.value == 4 && report.accused.empty()));
-    BOOST_REQUIRE(report.overrun.size() == 1u);
-    BOOST_TEST((report.overrun[0].configuration == 1 && report.overrun[0].to.value == 3));
+    BOOST_REQUIRE(report.fault_bound_exceeded.size() == 1u);
+    BOOST_TEST((report.fault_bound_exceeded[0].configuration == 1 && report.fault_bound_exceeded[0].to.value == 3));
   }
 }
 
@@ -171,8 +171,8 @@ BOOST_AUTO_TEST_CASE(the_verdict_begins_after_what_a_lost_store_could_contradict
       ChangingGroup group(engine);
       const Store& lost = group[3].store;
       group.up.erase(3);
-      group.decide(group.sale(kDesk, 11));
-      group.execute(3, group.first.latest(), group.last, group.sale(kOtherDesk, 12), {0, 1, 3});
+      group.decide(group.sale(kWriter, 11));
+      group.execute(3, group.first.latest(), group.last, group.sale(kOtherWriter, 12), {0, 1, 3});
       if (is_replaced) {
         group.change_to(engine);
         group.replace(3);
@@ -181,13 +181,14 @@ BOOST_AUTO_TEST_CASE(the_verdict_begins_after_what_a_lost_store_could_contradict
       }
       for (const std::uint64_t last : {2, 5}) {
         group.decide_up_to(last);
-        const Report report = group.examine();
+        const Report report = group.run_audit();
         BOOST_TEST((report.verdict == Verdict::safe && report.from.value == 3 && report.to.value == last));
-        BOOST_REQUIRE(report.unseen.size() == 1u);
-        const Unseen& unseen = report.unseen[0];
-        BOOST_TEST((unseen.replica.value == 3 && unseen.to.value == 2 && unseen.why == Unseen::Why::missing));
+        BOOST_REQUIRE(report.coverage_gaps.size() == 1u);
+        const CoverageGap& coverage_gaps = report.coverage_gaps[0];
+        BOOST_TEST((coverage_gaps.replica.value == 3 && coverage_gaps.to.value == 2 &&
+                    coverage_gaps.why == CoverageGap::Why::missing));
       }
-      BOOST_TEST(examine_with(group, {ReplicaId(3), &lost}).violated());
+      BOOST_TEST(audit_with(group, {ReplicaId(3), &lost}).violated());
     }
   }
 }
@@ -197,26 +198,26 @@ BOOST_AUTO_TEST_CASE(only_a_whole_store_vouches_for_a_member_that_left) {
     std::vector<std::uint64_t> erased;
     bool has_problems;
     std::uint64_t from;
-    std::optional<Unseen::Why> why;
+    std::optional<CoverageGap::Why> why;
   } cases[] = {{{}, false, 1, {}},
-               {{}, true, 7, Unseen::Why::damaged},
-               {{3}, false, 7, Unseen::Why::damaged},
-               {{6}, false, 7, Unseen::Why::ends_early},
-               {{1, 2, 3, 4, 5, 6}, false, 7, Unseen::Why::ends_early},
+               {{}, true, 7, CoverageGap::Why::damaged},
+               {{3}, false, 7, CoverageGap::Why::damaged},
+               {{6}, false, 7, CoverageGap::Why::ends_early},
+               {{1, 2, 3, 4, 5, 6}, false, 7, CoverageGap::Why::ends_early},
                {{1}, false, 5, {}}};
   for (const char* engine : kEngines) {
     for (const auto& [erased, has_problems, from, why] : cases) {
       ChangingGroup group(engine);
       group.decide_up_to(6);
-      Ledger& left = group[3];
+      ReplicaStore& left = group[3];
       change_without_3(group, engine);
       group.decide();
       for (const std::uint64_t n : erased)
         ChangingGroup::write(left, {Table::archive, sequence_key(SequenceNumber(n)), std::nullopt});
-      const Report report = examine_with(group, {ReplicaId(3), &left.store, has_problems});
+      const Report report = audit_with(group, {ReplicaId(3), &left.store, has_problems});
       BOOST_TEST(objections(report) == "");
       BOOST_TEST(report.from.value == from);
-      BOOST_TEST((why == (report.unseen.empty() ? std::nullopt : std::optional(report.unseen[0].why))));
+      BOOST_TEST((why == (report.coverage_gaps.empty() ? std::nullopt : std::optional(report.coverage_gaps[0].why))));
     }
   }
 }
@@ -224,9 +225,9 @@ BOOST_AUTO_TEST_CASE(only_a_whole_store_vouches_for_a_member_that_left) {
 BOOST_AUTO_TEST_CASE(a_conflict_is_blamed_on_the_members_of_its_configuration) {
   ChangingGroup group("raft");
   group.change_to("pbft");
-  group.execute(2, group.chain.latest(), SequenceNumber(2), group.sale(kDesk, 11), {0, 1, 2});
-  group.execute(3, group.chain.latest(), SequenceNumber(2), group.sale(kOtherDesk, 12), {0, 1, 3});
-  const Report report = group.examine();
+  group.execute(2, group.chain.latest(), SequenceNumber(2), group.sale(kWriter, 11), {0, 1, 2});
+  group.execute(3, group.chain.latest(), SequenceNumber(2), group.sale(kOtherWriter, 12), {0, 1, 3});
+  const Report report = group.run_audit();
   BOOST_TEST(report.violated());
   BOOST_TEST(names(report.accused) == "0 1 ");
   BOOST_TEST((report.accountability == Accountability::complete));
@@ -235,21 +236,22 @@ BOOST_AUTO_TEST_CASE(a_conflict_is_blamed_on_the_members_of_its_configuration) {
 BOOST_AUTO_TEST_CASE(one_replay_joins_a_dead_member_and_a_newcomer) {
   for (const char* engine : kEngines) {
     ChangingGroup group(engine);
-    group.decide(group.sale(kDesk, 11));
+    group.decide(group.sale(kWriter, 11));
     group.up.erase(3);
     group.decide_up_to(6);
     group.change_to(engine);
     group.replace(2);
-    BOOST_TEST(objections(group.examine()) == "");
+    BOOST_TEST(objections(group.run_audit()) == "");
     group.decide_up_to(9);
-    const Report report = group.examine();
+    const Report report = group.run_audit();
     BOOST_TEST(objections(report) == "");
     BOOST_TEST((report.from.value == 7 && report.to.value == 9 && report.sales_are_known));
-    BOOST_REQUIRE(report.unseen.size() == 2u);
-    BOOST_TEST((report.unseen[0].why == Unseen::Why::missing && report.unseen[1].why == Unseen::Why::ends_early));
+    BOOST_REQUIRE(report.coverage_gaps.size() == 2u);
+    BOOST_TEST((report.coverage_gaps[0].why == CoverageGap::Why::missing &&
+                report.coverage_gaps[1].why == CoverageGap::Why::ends_early));
     for (const std::uint32_t id : {0u, 1u})
       ChangingGroup::write(group[id], {Table::archive, sequence_key(SequenceNumber(1)), std::nullopt});
-    BOOST_TEST(group.examine().verdict == Verdict::indeterminate);
+    BOOST_TEST(group.run_audit().verdict == Verdict::indeterminate);
   }
 }
 
@@ -259,7 +261,7 @@ BOOST_AUTO_TEST_CASE(one_replay_does_not_vouch_for_slots_that_a_member_has_dropp
   group.decide_up_to(6);
   for (const std::uint64_t n : {1, 2, 3})
     ChangingGroup::write(group[3], {Table::archive, sequence_key(SequenceNumber(n)), std::nullopt});
-  const Report report = group.examine();
+  const Report report = group.run_audit();
   BOOST_TEST((report.verdict == Verdict::safe && report.from.value == 5));
 }
 
@@ -269,16 +271,16 @@ BOOST_AUTO_TEST_CASE(a_raft_learner_gets_the_last_slot_with_a_state_and_keeps_it
   group.decide();
   group.change_to("raft");
   group.decide_up_to(8);
-  group.take_over(3, 1);
+  group.install_state(3, 1);
   group.decide();
-  BOOST_TEST(objections(group.examine()) == "");
+  BOOST_TEST(objections(group.run_audit()) == "");
 }
 
 BOOST_AUTO_TEST_CASE(a_vacant_member_is_not_missed) {
   ChangingGroup group("pbft");
   change_without_3(group, "pbft");
   group.decide();
-  BOOST_TEST(objections(group.examine()) == "");
+  BOOST_TEST(objections(group.run_audit()) == "");
 }
 
 // Replica 3 sells the suite to another booking, misses the end, goes on, and at last takes over the group's state.
@@ -286,16 +288,16 @@ BOOST_AUTO_TEST_CASE(raft_logs_that_differed_stay_violated_but_only_before_the_r
   for (const char* after : kEngines) {
     ChangingGroup group("raft");
     group.up.erase(3);
-    group.decide(group.sale(kDesk, 11));
+    group.decide(group.sale(kWriter, 11));
     group.change_to(after);
     const ChainEntry& old = group.first.latest();
-    for (const std::uint64_t n : {2, 3, 4}) group.execute(3, old, SequenceNumber(n), group.sale(kOtherDesk, 10 + n));
-    const Bytes abandoned = archived_in(old, SequenceNumber(5), group.sale(kOtherDesk, 15));
-    group[3].put(Table::transcripts, past_slot_key(SequenceNumber(5), abandoned), abandoned);
+    for (const std::uint64_t n : {2, 3, 4}) group.execute(3, old, SequenceNumber(n), group.sale(kOtherWriter, 10 + n));
+    const Bytes abandoned = archived_in(old, SequenceNumber(5), group.sale(kOtherWriter, 15));
+    group[3].put(Table::transcripts, superseded_slot_key(SequenceNumber(5), abandoned), abandoned);
     group.decide_up_to(4);
-    group.take_over(3, 1);
+    group.install_state(3, 1);
     group.decide_up_to(9);
-    const Report report = group.examine();
+    const Report report = group.run_audit();
     BOOST_TEST(objections(report) == "violated; ");
     BOOST_REQUIRE(report.conflicts.size() == 1u);
     BOOST_TEST(report.conflicts[0].sequence.value == 2u);
@@ -311,11 +313,11 @@ BOOST_AUTO_TEST_CASE(a_request_is_checked_under_the_key_that_it_names) {
   const Bytes command = booking::encode(reserve_of_class(12));
   for (const bool is_forged : {false, true}) {
     ChangingGroup group("pbft");
-    group.decide(group.sale(kDesk, 11));
+    group.decide(group.sale(kWriter, 11));
     group.decide(signed_batch(group.keys, kOperator, 2, rotation, seed_of(2, kOperator.value)));
-    group.decide(signed_batch(group.keys, kDesk, 12, command, is_forged ? seed_of(9, 1) : new_seed, 1));
-    group.decide(signed_batch(group.keys, kDesk, 13, command, seed_of(9, 2), 2));  // nobody knows this key
-    const Report report = group.examine();
+    group.decide(signed_batch(group.keys, kWriter, 12, command, is_forged ? seed_of(9, 1) : new_seed, 1));
+    group.decide(signed_batch(group.keys, kWriter, 13, command, seed_of(9, 2), 2));  // nobody knows this key
+    const Report report = group.run_audit();
     BOOST_TEST(report.signatures.requests_forged == (is_forged ? 1u : 0u));
     if (is_forged) BOOST_TEST(objections(report).starts_with("a decided request has no valid signature"));
     else BOOST_TEST(objections(report) == "");
@@ -330,17 +332,18 @@ BOOST_AUTO_TEST_CASE(a_store_vouches_only_for_the_configurations_in_which_it_vot
     for (const bool was_away : {false, true}) {
       ChangingGroup group(engine);
       group.change_to(engine);
-      if (was_away) ChangingGroup::write(group[3], seat_record({group.chain.latest().name, false, SequenceNumber(1)}));
+      if (was_away)
+        ChangingGroup::write(group[3], membership_record({group.chain.latest().name, false, SequenceNumber(1)}));
       group.decide_up_to(3);
-      const Report meanwhile = group.examine();
+      const Report meanwhile = group.run_audit();
       BOOST_TEST(objections(meanwhile) == "");
       BOOST_TEST(meanwhile.to.value == (was_away ? 1u : 3u));
       group.change_to(engine);
       group.decide();
-      const Report report = group.examine();
+      const Report report = group.run_audit();
       BOOST_TEST(objections(report) == "");
       BOOST_TEST(report.from.value == (was_away ? 4u : 1u));
-      BOOST_TEST(report.unseen.size() == (was_away ? 1u : 0u));
+      BOOST_TEST(report.coverage_gaps.size() == (was_away ? 1u : 0u));
     }
   }
 }
@@ -348,15 +351,15 @@ BOOST_AUTO_TEST_CASE(a_store_vouches_only_for_the_configurations_in_which_it_vot
 BOOST_AUTO_TEST_CASE(a_stranger_to_a_raft_configuration_raises_only_a_doubt) {
   for (const bool has_other_slots : {false, true}) {
     ChangingGroup group("raft"), invented("raft");
-    group.decide(group.sale(kDesk, 11));
+    group.decide(group.sale(kWriter, 11));
     group.change_to("pbft");
     group.decide();
-    if (has_other_slots) invented.decide(invented.sale(kOtherDesk, 12));
+    if (has_other_slots) invented.decide(invented.sale(kOtherWriter, 12));
     else invented[3].keep_root(2, Digest{{9}});
-    const Report report = examine_with(group, {ReplicaId(4), &invented[3].store});
+    const Report report = audit_with(group, {ReplicaId(4), &invented[3].store});
     BOOST_TEST(report.verdict == Verdict::indeterminate);
     BOOST_TEST(objections(report).contains(invented[3].store.where()));
-    BOOST_TEST(examine_with(group, {ReplicaId(3), &invented[3].store}).violated());
+    BOOST_TEST(audit_with(group, {ReplicaId(3), &invented[3].store}).violated());
   }
 }
 
@@ -369,16 +372,16 @@ BOOST_AUTO_TEST_CASE(a_wrong_raft_state_is_remembered_after_it_was_replaced) {
   } cases[] = {{false, 2, 1, Verdict::safe}, {true, 2, 1, Verdict::violated}, {true, 4, 4, Verdict::safe}};
   for (const auto& [is_wrong, slot, from, verdict] : cases) {
     ChangingGroup group("raft");
-    group.decide(group.sale(kDesk, 11));
-    const GivenUpState state{group.first.group(), SequenceNumber(slot),
-                             is_wrong ? Digest{{9}} : group[3].application.root()};
+    group.decide(group.sale(kWriter, 11));
+    const AbandonedState state{group.first.group(), SequenceNumber(slot),
+                               is_wrong ? Digest{{9}} : group[3].application.root()};
     group.up.erase(3);
     group.decide();
     group.change_to("raft");
-    ChangingGroup::write(group[3], give_up_state(group[3].store, state, SequenceNumber(1)).value());
-    group.take_over(3, 1);
+    ChangingGroup::write(group[3], abandon_state(group[3].store, state, SequenceNumber(1)).value());
+    group.install_state(3, 1);
     group.decide_up_to(6);
-    const Report report = group.examine();
+    const Report report = group.run_audit();
     BOOST_TEST(report.verdict == verdict, objections(report));
     if (!report.violated()) BOOST_TEST(report.from.value == from);
   }
@@ -390,9 +393,9 @@ BOOST_AUTO_TEST_CASE(a_request_that_one_store_leaves_unchecked_is_checked_by_the
   const Bytes rotation = encode(GroupCommand(Approve{RotateClient{"desk", KeyVersion(0), {new_key, {new_key.bytes}}}}));
   ChangingGroup group("pbft");
   group.decide(signed_batch(group.keys, kOperator, 2, rotation, seed_of(2, kOperator.value)));
-  group.decide(signed_batch(group.keys, kDesk, 12, booking::encode(reserve_of_class(12)), seed_of(9, 1), 1));
+  group.decide(signed_batch(group.keys, kWriter, 12, booking::encode(reserve_of_class(12)), seed_of(9, 1), 1));
   ChangingGroup::write(group[0], {Table::archive, sequence_key(SequenceNumber(1)), std::nullopt});
-  const Report report = group.examine();
+  const Report report = group.run_audit();
   BOOST_TEST(report.verdict == Verdict::indeterminate);  // its client may have vouched for it
   BOOST_TEST((report.signatures.requests_forged == 1 && report.signatures.requests_unchecked == 0));
 }

@@ -12,34 +12,34 @@ using namespace testing;
 // Three Raft stores; slot 1 of each opens suites C-1 and C-2 of voyage V.
 struct RaftGroup {
   RaftGroup() {
-    for (std::uint32_t id = 0; id < 3; ++id) ledgers.push_back(std::make_unique<Ledger>(keys, id));
+    for (std::uint32_t id = 0; id < 3; ++id) replica_stores.push_back(std::make_unique<ReplicaStore>(keys, id));
     for (std::uint32_t id = 0; id < 3; ++id) {
-      commit(id, 1, ClusterDir::batch(1, {keys.request(kOperator, 1, booking::Open{"V", "C", 2, {}})}));
+      commit(id, 1, AuditRig::batch(1, {keys.request(kOperator, 1, booking::Open{"V", "C", 2, {}})}));
     }
   }
   // Commits the batch in replica `id`'s log, regardless of the other logs.
   void commit(std::uint32_t id, std::uint64_t sequence, const BatchPtr& batch, std::uint64_t term = 1) {
-    Ledger& ledger = *ledgers[id];
+    ReplicaStore& replica_store = *replica_stores[id];
     const SequenceNumber n(sequence);
-    ledger.put(Table::archive, sequence_key(n), raft::encode_archived({n, {ViewNumber(term), batch}}));
-    ledger.application.apply({n, ViewNumber(term), batch, keys.config.is_checkpoint(n)});
-    if (keys.config.is_checkpoint(n)) ledger.keep_root(sequence, ledger.application.root());
+    replica_store.put(Table::archive, sequence_key(n), raft::encode_archived({n, {ViewNumber(term), batch}}));
+    replica_store.application.apply({n, ViewNumber(term), batch, keys.config.is_checkpoint(n)});
+    if (keys.config.is_checkpoint(n)) replica_store.keep_root(sequence, replica_store.application.root());
   }
-  Report examine() const {
-    std::map<ReplicaId, Exhibit> stores;
-    for (std::uint32_t id = 0; id < 3; ++id) stores[ReplicaId(id)] = &ledgers[id]->store;
-    const Group group{{keys.roster, decode_raft_slot, {keys.config.checkpoint_interval, 0}}, std::nullopt};
-    return audit::examine(group, stores, [](auto, auto) {});
+  Report run_audit() const {
+    std::map<ReplicaId, AuditedStore> stores;
+    for (std::uint32_t id = 0; id < 3; ++id) stores[ReplicaId(id)] = &replica_stores[id]->store;
+    const AuditedGroup group{{keys.roster, decode_raft_slot, {keys.config.checkpoint_interval, 0}}, std::nullopt};
+    return audit::run_audit(group, stores, [](auto, auto) {});
   }
   BatchPtr race(bool reversed) const {
-    RequestPtr one = keys.request(kDesk, 1, booking::Reserve{{"V", "C-1", std::nullopt}, 8841});
-    RequestPtr other = keys.request(kOtherDesk, 1, booking::Reserve{{"V", "C-1", std::nullopt}, 8849});
+    RequestPtr one = keys.request(kWriter, 1, booking::Reserve{{"V", "C-1", std::nullopt}, 8841});
+    RequestPtr other = keys.request(kOtherWriter, 1, booking::Reserve{{"V", "C-1", std::nullopt}, 8849});
     if (reversed) std::swap(one, other);
-    return ClusterDir::batch(2, {one, other});
+    return AuditRig::batch(2, {one, other});
   }
 
   Keys keys;
-  std::vector<std::unique_ptr<Ledger>> ledgers;
+  std::vector<std::unique_ptr<ReplicaStore>> replica_stores;
 };
 
 BOOST_AUTO_TEST_SUITE(audit_of_raft_stores)
@@ -48,7 +48,7 @@ BOOST_AUTO_TEST_CASE(equal_logs_of_different_lengths_are_safe) {
   RaftGroup group;
   for (const std::uint32_t id : {0u, 1u, 2u}) group.commit(id, 2, group.race(false));
   for (const std::uint32_t id : {0u, 1u}) group.commit(id, 3, nullptr, 2);  // a leader's first entry in its term
-  const Report report = group.examine();
+  const Report report = group.run_audit();
   BOOST_TEST(!report.violated());
   BOOST_TEST(report.slots == 3u);
   BOOST_TEST(report.conflicts.empty());
@@ -60,7 +60,7 @@ BOOST_AUTO_TEST_CASE(equal_logs_of_different_lengths_are_safe) {
 BOOST_AUTO_TEST_CASE(two_orders_of_one_slot_sell_a_suite_twice_and_nobody_can_be_named) {
   RaftGroup group;
   for (const std::uint32_t id : {0u, 1u, 2u}) group.commit(id, 2, group.race(id == 2));
-  const Report report = group.examine();
+  const Report report = group.run_audit();
   BOOST_TEST(report.violated());
   BOOST_TEST_REQUIRE(report.conflicts.size() == 1u);
   BOOST_TEST(report.conflicts[0].sequence.value == 2u);
@@ -74,16 +74,16 @@ BOOST_AUTO_TEST_CASE(two_orders_of_one_slot_sell_a_suite_twice_and_nobody_can_be
 BOOST_AUTO_TEST_CASE(a_root_that_does_not_follow_from_the_log_is_told) {
   RaftGroup group;
   for (const std::uint32_t id : {0u, 1u, 2u}) group.commit(id, 2, group.race(false));
-  group.ledgers[1]->keep_root(2, Digest{{9}});
-  const Report report = group.examine();
+  group.replica_stores[1]->keep_root(2, Digest{{9}});
+  const Report report = group.run_audit();
   BOOST_TEST(report.violated());
   BOOST_TEST(report.states_differ_at.has_value());
 }
 
 BOOST_AUTO_TEST_CASE(a_record_of_the_other_engine_is_damage) {
   RaftGroup group;
-  group.ledgers[0]->decide(2, nullptr);
-  const Report report = group.examine();
+  group.replica_stores[0]->decide(2, nullptr);
+  const Report report = group.run_audit();
   BOOST_TEST_REQUIRE(report.damage.size() == 1u);
   BOOST_TEST(report.damage[0].replica.value == 0u);
 }

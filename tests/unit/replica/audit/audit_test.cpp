@@ -3,7 +3,7 @@
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 
-#include "replica/past_history.hpp"
+#include "replica/superseded_history.hpp"
 #include "tests/support/audit_rig.hpp"
 
 namespace breakwater::audit::audit_test {
@@ -16,8 +16,8 @@ BOOST_AUTO_TEST_SUITE(audit_of_stores)
 // A desk that knew the secret could choose booking numbers that make every audit slow.
 BOOST_AUTO_TEST_CASE(each_replay_has_its_own_secret) {
   static std::set<std::uint64_t> secrets;
-  const ClusterDir cluster;
-  Group group({cluster.keys.roster, decode_pbft_slot, {}}, std::nullopt);
+  const AuditRig cluster;
+  AuditedGroup group({cluster.keys.roster, decode_pbft_slot, {}}, std::nullopt);
   group.replay_with([](std::uint64_t secret) -> std::unique_ptr<StateMachine> {
     secrets.insert(secret);
     return nullptr;
@@ -28,19 +28,19 @@ BOOST_AUTO_TEST_CASE(each_replay_has_its_own_secret) {
 }
 
 BOOST_AUTO_TEST_CASE(a_clean_group_is_safe) {
-  ClusterDir cluster;
+  AuditRig cluster;
   const auto& keys = cluster.keys;
-  cluster.decide(2, cluster.batch(2, {keys.request(kDesk, 1, booking::Hold{{"V", "C-1", std::nullopt}, 1, 10}),
-                                      keys.request(kOtherDesk, 1, reserve_of_class(2))}));
+  cluster.decide(2, cluster.batch(2, {keys.request(kWriter, 1, booking::Hold{{"V", "C-1", std::nullopt}, 1, 10}),
+                                      keys.request(kOtherWriter, 1, reserve_of_class(2))}));
   cluster.decide(3, nullptr);
   // The hold expired, the reservation was cancelled, and a request decided twice counts once. So both suites are free.
-  cluster.decide(
-      4, cluster.batch(
-             12, {keys.request(kDesk, 2, reserve_of_class(3)), keys.request(kOtherDesk, 2, booking::Cancel{2}),
-                  keys.request(kOtherDesk, 1, reserve_of_class(2)), keys.request(kOtherDesk, 3, reserve_of_class(4))}));
-  const Report report = cluster.examine();
+  cluster.decide(4, cluster.batch(12, {keys.request(kWriter, 2, reserve_of_class(3)),
+                                       keys.request(kOtherWriter, 2, booking::Cancel{2}),
+                                       keys.request(kOtherWriter, 1, reserve_of_class(2)),
+                                       keys.request(kOtherWriter, 3, reserve_of_class(4))}));
+  const Report report = cluster.run_audit();
   BOOST_TEST(report.verdict == Verdict::safe);
-  BOOST_TEST(report.doubts.empty());
+  BOOST_TEST(report.uncertainties.empty());
   BOOST_TEST(report.slots == 4u);
   BOOST_TEST(report.from.value == 1u);
   BOOST_TEST(report.sales_are_known);
@@ -59,13 +59,13 @@ BOOST_AUTO_TEST_CASE(a_clean_group_is_safe) {
 }
 
 BOOST_AUTO_TEST_CASE(stores_may_lag_or_be_empty) {
-  ClusterDir cluster;
+  AuditRig cluster;
   cluster[0].decide(2, nullptr);
   cluster[0].decide(3, nullptr);
   cluster[0].decide(4, nullptr);
   cluster[1].decide(2, nullptr);
   for (const std::uint32_t id : {1u, 2u, 3u}) cluster[id].vote_on(4);
-  const Report report = cluster.examine();
+  const Report report = cluster.run_audit();
   BOOST_TEST(report.verdict == Verdict::safe);
   BOOST_TEST(report.slots == 4u);
   BOOST_TEST(!report.common_checkpoint.has_value());  // two have none yet
@@ -73,26 +73,26 @@ BOOST_AUTO_TEST_CASE(stores_may_lag_or_be_empty) {
 
 // A replica writes down each vote before it sends it.
 BOOST_AUTO_TEST_CASE(a_store_that_ends_before_its_replicas_votes_is_an_old_copy) {
-  ClusterDir cluster;
+  AuditRig cluster;
   for (const std::uint32_t id : {0u, 2u, 3u}) cluster[id].decide(2, nullptr, {0, 1, 2});
-  const Report report = cluster.examine();
+  const Report report = cluster.run_audit();
   BOOST_TEST(report.verdict == Verdict::safe);  // stores are copied one after the other while the group goes on
   BOOST_TEST((report.slots == 2u && report.to == SequenceNumber(1)));  // the verdict omits slot 2
-  BOOST_REQUIRE(report.short_stores.size() == 1u);
-  BOOST_TEST((report.short_stores[0].replica == ReplicaId(1)));
-  BOOST_TEST(report.short_stores[0].is_old_copy());
+  BOOST_REQUIRE(report.lagging_stores.size() == 1u);
+  BOOST_TEST((report.lagging_stores[0].replica == ReplicaId(1)));
+  BOOST_TEST(report.lagging_stores[0].is_old_copy());
   BOOST_TEST(report.damage.empty());
   // The store has the vote but not the decision. With more than f liars, the replica may have decided another batch.
   cluster[1].vote_on(2);
-  BOOST_TEST((cluster.examine().to == SequenceNumber(1)));
-  BOOST_TEST(cluster.examine().verdict == Verdict::safe);
+  BOOST_TEST((cluster.run_audit().to == SequenceNumber(1)));
+  BOOST_TEST(cluster.run_audit().verdict == Verdict::safe);
 }
 
 // One store has the first slot but adopted a state later. Its sales say nothing about the other stores' slots.
 BOOST_AUTO_TEST_CASE(sales_are_known_when_all_slots_are) {
-  ClusterDir cluster;
+  AuditRig cluster;
   for (std::uint64_t n = 2; n <= 6; ++n) cluster.decide(n, nullptr);
-  BOOST_TEST(cluster.examine().sales_are_known);
+  BOOST_TEST(cluster.run_audit().sales_are_known);
   const auto forget = [&](std::uint32_t id, std::uint64_t first, std::uint64_t last) {
     for (std::uint64_t n = first; n <= last; ++n) {
       const Record erased{Table::archive, sequence_key(SequenceNumber(n)), std::nullopt};
@@ -101,17 +101,17 @@ BOOST_AUTO_TEST_CASE(sales_are_known_when_all_slots_are) {
   };
   for (const std::uint32_t id : {0u, 1u, 2u}) forget(id, 1, 3);
   forget(3, 3, 4);
-  BOOST_TEST(!cluster.examine().sales_are_known);
+  BOOST_TEST(!cluster.run_audit().sales_are_known);
 }
 
 // A liar's store has the first slot and the last one among those that it gave up, and nothing between.
 BOOST_AUTO_TEST_CASE(slots_that_lie_apart_make_no_sales_known) {
-  ClusterDir cluster;
+  AuditRig cluster;
   for (std::uint64_t n = 2; n <= 6; ++n) cluster.decide(n, nullptr);
   for (const std::uint64_t n : {1u, 6u}) {
     const SequenceNumber slot(n);
     const Bytes record = cluster[0].store.get(Table::archive, sequence_key(slot)).value().value();
-    const Record past{Table::transcripts, past_slot_key(slot, record), record};
+    const Record past{Table::transcripts, superseded_slot_key(slot, record), record};
     BOOST_REQUIRE(cluster[0].store.commit({&past, 1}).has_value());
   }
   for (std::uint32_t id = 0; id < 4; ++id) {
@@ -120,26 +120,26 @@ BOOST_AUTO_TEST_CASE(slots_that_lie_apart_make_no_sales_known) {
       BOOST_REQUIRE(cluster[id].store.commit({&erased, 1}).has_value());
     }
   }
-  BOOST_TEST(!cluster.examine().sales_are_known);
+  BOOST_TEST(!cluster.run_audit().sales_are_known);
 }
 
 // With more than f liars, a stopped replica may have decided another history, and this may be an older copy of its
 // store.
 BOOST_AUTO_TEST_CASE(nothing_is_said_of_slots_that_a_store_does_not_reach) {
-  ClusterDir cluster;
+  AuditRig cluster;
   for (const std::uint32_t id : {0u, 2u, 3u}) cluster[id].decide(2, nullptr, {0, 2, 3});
-  const Report report = cluster.examine();
+  const Report report = cluster.run_audit();
   BOOST_TEST(report.verdict == Verdict::safe);
   BOOST_TEST((report.slots == 2u && report.to == SequenceNumber(1)));
-  BOOST_REQUIRE(report.short_stores.size() == 1u);
-  BOOST_TEST(!report.short_stores[0].is_old_copy());
+  BOOST_REQUIRE(report.lagging_stores.size() == 1u);
+  BOOST_TEST(!report.lagging_stores[0].is_old_copy());
 }
 
 // Replicas may run during an audit. Slots that reach a store after it was read are not compared.
 BOOST_AUTO_TEST_CASE(nothing_is_said_of_slots_that_came_while_stores_were_read) {
-  ClusterDir cluster;
+  AuditRig cluster;
   bool has_grown = false;
-  const Report report = cluster.examine_all(cluster.exhibits(), [&](ReplicaId store, auto) {
+  const Report report = cluster.audit_all(cluster.audited_stores(), [&](ReplicaId store, auto) {
     if (store == ReplicaId(1) && !std::exchange(has_grown, true)) cluster.decide(2, nullptr);
   });
   BOOST_TEST(report.verdict == Verdict::safe);
@@ -148,17 +148,17 @@ BOOST_AUTO_TEST_CASE(nothing_is_said_of_slots_that_came_while_stores_were_read) 
 
 // The missing replica may be the one to which the liars gave another history.
 BOOST_AUTO_TEST_CASE(without_the_store_of_a_member_nobody_can_tell) {
-  ClusterDir cluster;
-  cluster.decide(2, cluster.reservation(kDesk, 11));
+  AuditRig cluster;
+  cluster.decide(2, cluster.reservation(kWriter, 11));
   for (const std::uint32_t id : {0u, 1u, 2u, 3u}) {
-    ClusterDir::Exhibits stores = cluster.exhibits();
+    AuditRig::AuditedStores stores = cluster.audited_stores();
     stores.erase(ReplicaId(id));
-    Report report = cluster.examine_all(stores);
+    Report report = cluster.audit_all(stores);
     BOOST_TEST(report.verdict == Verdict::indeterminate);
     BOOST_TEST(names(report.missing) == std::to_string(id) + " ");
-    BOOST_TEST(report.doubts.size() == 1u);
+    BOOST_TEST(report.uncertainties.size() == 1u);
     stores[ReplicaId(id)] = {nullptr, {"its file is cut off"}};
-    report = cluster.examine_all(stores);
+    report = cluster.audit_all(stores);
     BOOST_TEST(report.verdict == Verdict::indeterminate);
     BOOST_TEST(report.missing.empty());
     BOOST_REQUIRE(report.damage.size() == 1u);
@@ -166,25 +166,25 @@ BOOST_AUTO_TEST_CASE(without_the_store_of_a_member_nobody_can_tell) {
     BOOST_TEST(report.slots == 2u);  // the other stores are still read
     // A proven liar's store proves nothing, so the audit does not need it.
     cluster[(id + 1) % kReplicas].keep_evidence(contradiction_of(cluster.keys, id));
-    BOOST_TEST(cluster.examine_all(stores).verdict == Verdict::safe);
+    BOOST_TEST(cluster.audit_all(stores).verdict == Verdict::safe);
     cluster[(id + 1) % kReplicas].forget_evidence(contradiction_of(cluster.keys, id));
   }
-  BOOST_TEST(cluster.examine_all({}).verdict == Verdict::indeterminate);
+  BOOST_TEST(cluster.audit_all({}).verdict == Verdict::indeterminate);
 }
 
 // More than f liars: the suite was sold twice, each time with a valid certificate.
 BOOST_AUTO_TEST_CASE(two_decisions_of_one_slot_convict_those_who_signed_both) {
-  ClusterDir cluster;
-  cluster[2].decide(2, cluster.reservation(kDesk, 11), {0, 1, 2});
-  cluster[3].decide(2, cluster.reservation(kOtherDesk, 12), {0, 1, 3});
-  const Report report = cluster.examine({2, 3});
+  AuditRig cluster;
+  cluster[2].decide(2, cluster.reservation(kWriter, 11), {0, 1, 2});
+  cluster[3].decide(2, cluster.reservation(kOtherWriter, 12), {0, 1, 3});
+  const Report report = cluster.run_audit({2, 3});
   BOOST_TEST(report.violated());
   BOOST_REQUIRE(report.conflicts.size() == 1u);
   const Conflict& conflict = report.conflicts[0];
   BOOST_TEST((conflict.sequence == SequenceNumber(2)));
   BOOST_REQUIRE(conflict.replicas.size() == 2u);
-  BOOST_TEST(names(conflict.replicas.at(cluster.reservation(kDesk, 11)->digest)) == "2 ");
-  BOOST_TEST(names(conflict.replicas.at(cluster.reservation(kOtherDesk, 12)->digest)) == "3 ");
+  BOOST_TEST(names(conflict.replicas.at(cluster.reservation(kWriter, 11)->digest)) == "2 ");
+  BOOST_TEST(names(conflict.replicas.at(cluster.reservation(kOtherWriter, 12)->digest)) == "3 ");
   BOOST_TEST(sales(report.double_sold) == "V/C-1: 11 12;");
   BOOST_TEST(names(report.accused) == "0 1 ");
   BOOST_TEST(names(conflict.guilty) == "0 1 ");
@@ -198,21 +198,21 @@ BOOST_AUTO_TEST_CASE(two_decisions_of_one_slot_convict_those_who_signed_both) {
 }
 
 BOOST_AUTO_TEST_CASE(one_decision_in_two_views_is_no_conflict) {
-  ClusterDir cluster;
-  cluster[2].decide(2, cluster.reservation(kDesk, 11), {0, 1, 2}, 0);
-  cluster[3].decide(2, cluster.reservation(kDesk, 11), {0, 1, 3}, 1);
-  const Report report = cluster.examine({2, 3});
+  AuditRig cluster;
+  cluster[2].decide(2, cluster.reservation(kWriter, 11), {0, 1, 2}, 0);
+  cluster[3].decide(2, cluster.reservation(kWriter, 11), {0, 1, 3}, 1);
+  const Report report = cluster.run_audit({2, 3});
   BOOST_TEST(!report.violated());
   BOOST_TEST(report.conflicts.empty());
 }
 
 // No checkpoint follows slot 3, so the conflict alone must count as a violation.
 BOOST_AUTO_TEST_CASE(a_batch_against_a_null_request_is_a_conflict_without_a_sale) {
-  ClusterDir cluster;
+  AuditRig cluster;
   cluster.decide(2, nullptr);
-  cluster[2].decide(3, cluster.reservation(kDesk, 11), {0, 1, 2});
+  cluster[2].decide(3, cluster.reservation(kWriter, 11), {0, 1, 2});
   cluster[3].decide(3, nullptr, {0, 1, 3});
-  const Report report = cluster.examine({2, 3});
+  const Report report = cluster.run_audit({2, 3});
   BOOST_TEST(report.violated());
   BOOST_TEST(report.conflicts.size() == 1u);
   BOOST_TEST(sales(report.double_sold) == "");
@@ -222,13 +222,13 @@ BOOST_AUTO_TEST_CASE(a_batch_against_a_null_request_is_a_conflict_without_a_sale
 
 // A replica that stopped before the second half of the lie has no sale to compare.
 BOOST_AUTO_TEST_CASE(histories_are_compared_at_the_length_that_both_have) {
-  ClusterDir cluster;
-  cluster[2].decide(2, cluster.reservation(kDesk, 11), {0, 1, 2});
+  AuditRig cluster;
+  cluster[2].decide(2, cluster.reservation(kWriter, 11), {0, 1, 2});
   cluster[3].decide(2, nullptr, {0, 1, 3});
-  cluster[3].decide(3, cluster.reservation(kOtherDesk, 12), {0, 1, 3});
-  BOOST_TEST(sales(cluster.examine({2, 3}).double_sold) == "");
+  cluster[3].decide(3, cluster.reservation(kOtherWriter, 12), {0, 1, 3});
+  BOOST_TEST(sales(cluster.run_audit({2, 3}).double_sold) == "");
   cluster[2].decide(3, nullptr, {0, 1, 2});
-  BOOST_TEST(sales(cluster.examine({2, 3}).double_sold) == "V/C-1: 11 12;");
+  BOOST_TEST(sales(cluster.run_audit({2, 3}).double_sold) == "V/C-1: 11 12;");
 }
 
 struct BadCertificate {
@@ -271,14 +271,14 @@ Certificate good_certificate(const Keys& keys, const BatchPtr& batch) {
 }
 
 BOOST_DATA_TEST_CASE(an_invalid_certificate_decides_nothing, kBadCertificates, bad) {
-  ClusterDir cluster;
+  AuditRig cluster;
   // The other stores hold another batch. So wrongly accepting the certificate would show as a conflict.
-  for (const std::uint32_t id : {0u, 1u, 2u}) cluster[id].decide(2, cluster.reservation(kDesk, 11));
-  const BatchPtr batch = cluster.reservation(kOtherDesk, 12);
+  for (const std::uint32_t id : {0u, 1u, 2u}) cluster[id].decide(2, cluster.reservation(kWriter, 11));
+  const BatchPtr batch = cluster.reservation(kOtherWriter, 12);
   Certificate certificate = good_certificate(cluster.keys, batch);
   bad.spoil(cluster.keys, certificate);
   cluster[3].keep(certificate, batch);
-  const Report report = cluster.examine();
+  const Report report = cluster.run_audit();
   BOOST_TEST(report.signatures.certificates_checked == 8u);
   BOOST_TEST(report.signatures.certificates_invalid == 1u);
   BOOST_TEST(names(report.invalid_in) == "3 ");
@@ -290,31 +290,31 @@ BOOST_DATA_TEST_CASE(an_invalid_certificate_decides_nothing, kBadCertificates, b
 
 // The case above would pass for any report if the certificate were bad before it was spoiled.
 BOOST_AUTO_TEST_CASE(the_certificate_of_the_table_is_good_unspoiled) {
-  ClusterDir cluster;
-  const BatchPtr batch = cluster.reservation(kOtherDesk, 12);
+  AuditRig cluster;
+  const BatchPtr batch = cluster.reservation(kOtherWriter, 12);
   cluster[3].keep(good_certificate(cluster.keys, batch), batch);
-  BOOST_TEST(cluster.examine({3}).signatures.certificates_invalid == 0u);
-  BOOST_TEST(cluster.examine({3}).damage.empty());
+  BOOST_TEST(cluster.run_audit({3}).signatures.certificates_invalid == 0u);
+  BOOST_TEST(cluster.run_audit({3}).damage.empty());
 }
 
 BOOST_AUTO_TEST_CASE(a_history_is_followed_no_further_than_its_first_invalid_certificate) {
-  ClusterDir cluster;
+  AuditRig cluster;
   cluster[3].decide(2, nullptr, {0, 1});
   cluster[3].decide(3, nullptr);
-  const Report report = cluster.examine({3});
+  const Report report = cluster.run_audit({3});
   BOOST_TEST(report.slots == 1u);
   BOOST_TEST(report.signatures.certificates_checked == 3u);
   BOOST_TEST(report.signatures.certificates_invalid == 1u);
 }
 
 BOOST_AUTO_TEST_CASE(the_private_story_of_an_accused_replica_violates_nothing) {
-  ClusterDir cluster;
-  for (const std::uint32_t id : {0u, 1u, 2u}) cluster[id].decide(2, cluster.reservation(kDesk, 11));
-  cluster[3].decide(2, cluster.reservation(kOtherDesk, 12), {3});
+  AuditRig cluster;
+  for (const std::uint32_t id : {0u, 1u, 2u}) cluster[id].decide(2, cluster.reservation(kWriter, 11));
+  cluster[3].decide(2, cluster.reservation(kOtherWriter, 12), {3});
   cluster[3].keep_root(2, Digest{{66}});
-  BOOST_TEST(cluster.examine().verdict == Verdict::indeterminate);
+  BOOST_TEST(cluster.run_audit().verdict == Verdict::indeterminate);
   cluster[1].keep_evidence(contradiction_of(cluster.keys, 3));
-  const Report report = cluster.examine();
+  const Report report = cluster.run_audit();
   BOOST_TEST(names(report.accused) == "3 ");
   BOOST_TEST(report.signatures.certificates_invalid == 1u);  // it is still reported
   BOOST_TEST(!report.states_differ_at);
@@ -322,7 +322,7 @@ BOOST_AUTO_TEST_CASE(the_private_story_of_an_accused_replica_violates_nothing) {
   BOOST_TEST(report.verdict == Verdict::safe);
   // An invalid certificate in another replica's store is not excused.
   cluster[2].decide(3, nullptr, {0, 1});
-  BOOST_TEST(cluster.examine().verdict == Verdict::indeterminate);
+  BOOST_TEST(cluster.run_audit().verdict == Verdict::indeterminate);
 }
 
 // The same bytes and signature under another name.
@@ -332,40 +332,40 @@ RequestPtr claimed_by(ClientId client, const RequestPtr& request) {
 
 BOOST_AUTO_TEST_CASE(a_request_that_its_client_never_signed_is_forged) {
   const Keys keys;
-  const RequestPtr good = keys.request(kDesk, 1, reserve_of_class(11));
-  const RequestPtr edited = std::make_shared<Request>(
-      make_request(kDesk, RequestNumber(1), encode_commands({booking::encode(reserve_of_class(12))}), good->signature));
+  const RequestPtr good = keys.request(kWriter, 1, reserve_of_class(11));
+  const RequestPtr edited = std::make_shared<Request>(make_request(
+      kWriter, RequestNumber(1), encode_commands({booking::encode(reserve_of_class(12))}), good->signature));
   const RequestPtr unsigned_request =
-      std::make_shared<Request>(make_request(kDesk, RequestNumber(1), good->body, Signature{}));
-  const RequestPtr forged[] = {edited, unsigned_request, claimed_by(kOtherDesk, good), claimed_by(ClientId(9), good)};
+      std::make_shared<Request>(make_request(kWriter, RequestNumber(1), good->body, Signature{}));
+  const RequestPtr forged[] = {edited, unsigned_request, claimed_by(kOtherWriter, good), claimed_by(ClientId(9), good)};
   for (const RequestPtr& request : forged) {
-    ClusterDir cluster;
-    cluster.decide(2, cluster.batch(2, {keys.request(kOtherDesk, 2, reserve_of_class(13)), request}));
-    const Report report = cluster.examine();
+    AuditRig cluster;
+    cluster.decide(2, cluster.batch(2, {keys.request(kOtherWriter, 2, reserve_of_class(13)), request}));
+    const Report report = cluster.run_audit();
     BOOST_TEST(report.signatures.requests_checked == 3u);
     BOOST_TEST(report.signatures.requests_forged == 1u);
     BOOST_TEST((report.verdict == Verdict::indeterminate));  // its client may have vouched for it
     BOOST_TEST(report.signatures.certificates_invalid == 0u);
   }
-  ClusterDir cluster;
+  AuditRig cluster;
   cluster.decide(2, cluster.batch(2, {good}));
-  BOOST_TEST(!cluster.examine().violated());
+  BOOST_TEST(!cluster.run_audit().violated());
 }
 
 BOOST_AUTO_TEST_CASE(different_roots_at_the_common_checkpoint_are_seen) {
-  ClusterDir cluster;
-  cluster.decide(2, cluster.reservation(kDesk, 11));
+  AuditRig cluster;
+  cluster.decide(2, cluster.reservation(kWriter, 11));
   const Digest root = cluster[0].application.root();
-  for (const auto& ledger : cluster.ledgers) {  // as after pruning: nothing to recompute the state from
+  for (const auto& replica_store : cluster.replica_stores) {  // as after pruning: nothing to recompute the state from
     const Record erased{Table::archive, sequence_key(SequenceNumber(1)), std::nullopt};
-    BOOST_REQUIRE(ledger->store.commit({&erased, 1}).has_value());
-    ledger->keep_root(2, root);
+    BOOST_REQUIRE(replica_store->store.commit({&erased, 1}).has_value());
+    replica_store->keep_root(2, root);
   }
-  BOOST_TEST(!cluster.examine().states_differ_at);
-  BOOST_TEST(cluster.examine().from.value == 3u);
-  BOOST_TEST(!cluster.examine().sales_are_known);
+  BOOST_TEST(!cluster.run_audit().states_differ_at);
+  BOOST_TEST(cluster.run_audit().from.value == 3u);
+  BOOST_TEST(!cluster.run_audit().sales_are_known);
   cluster[2].keep_root(2, Digest{{1}});
-  const Report report = cluster.examine();
+  const Report report = cluster.run_audit();
   BOOST_TEST(report.states_differ_at.has_value());
   BOOST_TEST(report.verdict == Verdict::indeterminate);  // anybody may have written that root
   BOOST_TEST((report.common_checkpoint == SequenceNumber(2)));
@@ -373,10 +373,10 @@ BOOST_AUTO_TEST_CASE(different_roots_at_the_common_checkpoint_are_seen) {
 
 // The stores may agree on a state that does not follow from what was decided.
 BOOST_AUTO_TEST_CASE(roots_are_compared_with_the_state_that_the_slots_give) {
-  ClusterDir cluster;
-  cluster.decide(2, cluster.reservation(kDesk, 11));
-  for (const auto& ledger : cluster.ledgers) ledger->keep_root(2, Digest{{1}});
-  Report report = cluster.examine();
+  AuditRig cluster;
+  cluster.decide(2, cluster.reservation(kWriter, 11));
+  for (const auto& replica_store : cluster.replica_stores) replica_store->keep_root(2, Digest{{1}});
+  Report report = cluster.run_audit();
   BOOST_TEST(report.states_differ_at.has_value());
   BOOST_TEST(report.verdict == Verdict::indeterminate);
   // The verdict changes if a quorum signed that state.
@@ -384,7 +384,7 @@ BOOST_AUTO_TEST_CASE(roots_are_compared_with_the_state_that_the_slots_give) {
   Writer certificate;
   encode(certificate, cluster.keys.certificate(checkpoint, kQuorum));
   cluster[2].put(Table::journal, to_bytes("S"), certificate.take());
-  report = cluster.examine();
+  report = cluster.run_audit();
   BOOST_TEST(report.violated());
   BOOST_TEST(report.checkpoints_in_conflict.size() == 1u);
 }
@@ -442,9 +442,9 @@ const BadEvidence kBadEvidence[] = {
 };
 
 BOOST_DATA_TEST_CASE(evidence_that_does_not_convict_is_counted_and_accuses_nobody, kBadEvidence, bad) {
-  ClusterDir cluster;
+  AuditRig cluster;
   cluster[0].put(Table::evidence, to_bytes("key"), bad.bytes(cluster.keys));
-  const Report report = cluster.examine();
+  const Report report = cluster.run_audit();
   BOOST_TEST(report.signatures.evidence_rejected == 1u);
   BOOST_TEST(report.evidence.empty());
   BOOST_TEST(report.accused.empty());
@@ -452,30 +452,30 @@ BOOST_DATA_TEST_CASE(evidence_that_does_not_convict_is_counted_and_accuses_nobod
 }
 
 BOOST_AUTO_TEST_CASE(one_contradiction_counts_once_in_however_many_stores) {
-  ClusterDir cluster;
+  AuditRig cluster;
   for (const std::uint32_t id : {0u, 1u, 2u}) cluster[id].keep_evidence(contradiction_of(cluster.keys, 3));
   cluster[2].keep_evidence(contradiction_of(cluster.keys, 1));
-  const Report report = cluster.examine();
+  const Report report = cluster.run_audit();
   BOOST_TEST(report.evidence.size() == 2u);
   BOOST_TEST(names(report.accused) == "1 3 ");
   BOOST_TEST(report.signatures.evidence_rejected == 0u);
   BOOST_TEST(report.verdict == Verdict::indeterminate);  // so many liars can do harm that no store here shows
-  BOOST_TEST(report.doubts.size() == 1u);
+  BOOST_TEST(report.uncertainties.size() == 1u);
 }
 
 // Slot 3 comes after the damage, and is still compared.
 BOOST_AUTO_TEST_CASE(damage_hides_nothing_that_comes_after_it) {
   const Bytes second = sequence_key(SequenceNumber(2));
   for (const char* const what : {"no slot", "flipped", "lost"}) {
-    ClusterDir cluster;
+    AuditRig cluster;
     cluster.decide(2, nullptr);
-    cluster[0].decide(3, cluster.reservation(kDesk, 11), {0, 2, 3});
-    cluster[1].decide(3, cluster.reservation(kOtherDesk, 12), {1, 2, 3});
+    cluster[0].decide(3, cluster.reservation(kWriter, 11), {0, 2, 3});
+    cluster[1].decide(3, cluster.reservation(kOtherWriter, 12), {1, 2, 3});
     for (const std::uint32_t id : {2u, 3u}) cluster[id].vote_on(3);
     if (what[0] == 'n') cluster[1].put(Table::archive, second, to_bytes(what));  // valid seal, invalid content
     if (what[0] == 'f') BOOST_REQUIRE(cluster[1].disk.damage(Table::archive, second, 40, 1));
     if (what[0] == 'l') cluster[1].disk.lose(Table::archive, second);
-    const Report report = cluster.examine();
+    const Report report = cluster.run_audit();
     BOOST_REQUIRE(!report.damage.empty());
     for (const Damage& damage : report.damage) BOOST_TEST((damage.replica == ReplicaId(1)), damage.what);
     BOOST_TEST(report.conflicts.size() == 1u, what);
@@ -485,21 +485,21 @@ BOOST_AUTO_TEST_CASE(damage_hides_nothing_that_comes_after_it) {
 }
 
 BOOST_AUTO_TEST_CASE(a_slot_kept_under_another_number_is_damage) {
-  ClusterDir cluster;
+  AuditRig cluster;
   const Bytes first = cluster[0].store.get(Table::archive, sequence_key(SequenceNumber(1))).value().value();
   cluster[0].put(Table::archive, sequence_key(SequenceNumber(2)), first);
-  BOOST_TEST(cluster.examine().damage.size() == 1u);
+  BOOST_TEST(cluster.run_audit().damage.size() == 1u);
 }
 
 // Replicas archive every slot in order, so a missing slot was removed.
 BOOST_AUTO_TEST_CASE(a_gap_is_damage_and_is_told) {
-  ClusterDir cluster;
+  AuditRig cluster;
   cluster.decide(2, nullptr);
   cluster.decide(3, nullptr);
   cluster.decide(4, nullptr);
   cluster[0].disk.lose(Table::archive, sequence_key(SequenceNumber(2)));
   cluster[0].disk.lose(Table::archive, sequence_key(SequenceNumber(3)));
-  const Report report = cluster.examine();
+  const Report report = cluster.run_audit();
   BOOST_TEST(report.verdict == Verdict::indeterminate);
   BOOST_REQUIRE(report.damage.size() == 1u);
   BOOST_TEST(report.damage[0].what == "memory: slots 2 to 3 are missing");
@@ -507,23 +507,23 @@ BOOST_AUTO_TEST_CASE(a_gap_is_damage_and_is_told) {
 
 // Slots are archived before their checkpoint. A store without them has lost or hidden them.
 BOOST_AUTO_TEST_CASE(an_archive_that_ends_before_its_checkpoint_is_damage) {
-  ClusterDir cluster;
+  AuditRig cluster;
   for (std::uint64_t n = 2; n <= 4; ++n) cluster.decide(n, nullptr);
   cluster[0].put(Table::meta, to_bytes("checkpoint"), Writer().u64(4).take());
-  BOOST_TEST(cluster.examine().verdict == Verdict::safe);
+  BOOST_TEST(cluster.run_audit().verdict == Verdict::safe);
   for (const std::uint64_t n : {4, 3}) cluster[0].disk.lose(Table::archive, sequence_key(SequenceNumber(n)));
-  const Report report = cluster.examine();
+  const Report report = cluster.run_audit();
   BOOST_TEST(report.verdict == Verdict::indeterminate);
   BOOST_REQUIRE(report.damage.size() == 1u);
   BOOST_TEST(report.damage[0].what == "memory: the archive ends at slot 2, before checkpoint 4");
   for (const std::uint64_t n : {2, 1}) cluster[0].disk.lose(Table::archive, sequence_key(SequenceNumber(n)));
-  BOOST_TEST(cluster.examine().verdict == Verdict::indeterminate);
+  BOOST_TEST(cluster.run_audit().verdict == Verdict::indeterminate);
 }
 
 // A liar fills its store with slots that it signs with invented keys. If the audit believed those slots, they would
 // contradict every history and convict honest replicas.
 BOOST_AUTO_TEST_CASE(slots_signed_with_invented_keys_convict_nobody) {
-  ClusterDir cluster;
+  AuditRig cluster;
   for (std::uint64_t n = 2; n <= 26; ++n) cluster.decide(n, nullptr);
   const auto invented_key = [](std::uint32_t id) { return SigningKey::from_seed(seed_of(5, id)); };
   const auto keep = [&](std::uint64_t n, const BatchPtr& batch) {
@@ -536,9 +536,9 @@ BOOST_AUTO_TEST_CASE(slots_signed_with_invented_keys_convict_nobody) {
     cluster[0].put(Table::archive, sequence_key(SequenceNumber(n)), pbft::encode_archived(commits, batch));
   };
   for (std::uint64_t n = 1; n <= 26; ++n) {
-    keep(n, ClusterDir::batch(n, {cluster.keys.request(kDesk, n, reserve_of_class(n))}));
+    keep(n, AuditRig::batch(n, {cluster.keys.request(kWriter, n, reserve_of_class(n))}));
   }
-  const Report report = cluster.examine();
+  const Report report = cluster.run_audit();
   BOOST_TEST(report.verdict == Verdict::indeterminate);
   BOOST_TEST(report.conflicts.empty());
   BOOST_TEST(report.accused.empty());
@@ -547,25 +547,25 @@ BOOST_AUTO_TEST_CASE(slots_signed_with_invented_keys_convict_nobody) {
 }
 
 BOOST_AUTO_TEST_CASE(a_cancelled_sale_was_a_sale) {
-  ClusterDir cluster;
-  cluster[2].decide(2, cluster.reservation(kDesk, 11), {0, 1, 2});
-  cluster[2].decide(3, ClusterDir::batch(3, {cluster.keys.request(kDesk, 2, booking::Cancel{11})}), {0, 1, 2});
-  cluster[3].decide(2, cluster.reservation(kOtherDesk, 12), {0, 1, 3});
+  AuditRig cluster;
+  cluster[2].decide(2, cluster.reservation(kWriter, 11), {0, 1, 2});
+  cluster[2].decide(3, AuditRig::batch(3, {cluster.keys.request(kWriter, 2, booking::Cancel{11})}), {0, 1, 2});
+  cluster[3].decide(2, cluster.reservation(kOtherWriter, 12), {0, 1, 3});
   cluster[3].decide(3, nullptr, {0, 1, 3});
-  BOOST_TEST(sales(cluster.examine().double_sold) == "V/C-1: 11 12;");
+  BOOST_TEST(sales(cluster.run_audit().double_sold) == "V/C-1: 11 12;");
 }
 
 // The histories conflict over something else. Both sold the suite to one booking after another, in the same order.
 BOOST_AUTO_TEST_CASE(a_suite_that_passes_on_is_sold_once_at_a_time) {
-  ClusterDir cluster;
+  AuditRig cluster;
   cluster[2].decide(2, nullptr, {0, 1, 2});
-  cluster[3].decide(2, ClusterDir::batch(2, {cluster.keys.request(kOtherDesk, 7, booking::Show{"V", {}, {}})}),
+  cluster[3].decide(2, AuditRig::batch(2, {cluster.keys.request(kOtherWriter, 7, booking::Show{"V", {}, {}})}),
                     {0, 1, 3});
   const auto& keys = cluster.keys;
-  cluster.decide(3, ClusterDir::batch(
-                        3, {keys.request(kDesk, 1, reserve_of_class(11)), keys.request(kDesk, 2, booking::Cancel{11}),
-                            keys.request(kOtherDesk, 1, reserve_of_class(12))}));
-  const Report report = cluster.examine({2, 3});
+  cluster.decide(3, AuditRig::batch(3, {keys.request(kWriter, 1, reserve_of_class(11)),
+                                        keys.request(kWriter, 2, booking::Cancel{11}),
+                                        keys.request(kOtherWriter, 1, reserve_of_class(12))}));
+  const Report report = cluster.run_audit({2, 3});
   BOOST_TEST(report.conflicts.size() == 1u);
   BOOST_TEST(sales(report.double_sold) == "");
 }
@@ -574,18 +574,18 @@ BOOST_AUTO_TEST_CASE(a_suite_that_passes_on_is_sold_once_at_a_time) {
 // the conflict.
 BOOST_AUTO_TEST_CASE(what_was_given_up_is_compared_too) {
   for (const std::uint64_t checkpoint : {4u, 8u}) {  // at replica 3's last slot, or ahead of it
-    ClusterDir cluster;
-    for (const std::uint32_t id : {0u, 1u, 2u}) cluster[id].decide(2, cluster.reservation(kDesk, 11), {0, 1, 2});
-    cluster[3].decide(2, cluster.reservation(kOtherDesk, 12), {0, 1, 3});
+    AuditRig cluster;
+    for (const std::uint32_t id : {0u, 1u, 2u}) cluster[id].decide(2, cluster.reservation(kWriter, 11), {0, 1, 2});
+    cluster[3].decide(2, cluster.reservation(kOtherWriter, 12), {0, 1, 3});
     for (std::uint64_t n = 3; n <= checkpoint + 1; ++n) {
       for (const std::uint32_t id : {0u, 1u, 2u}) cluster[id].decide(n, nullptr);
       if (n <= 4 || n > checkpoint) cluster[3].decide(n, nullptr);
     }
-    const Record taken_over = taken_over_record({SequenceNumber(checkpoint)});
-    BOOST_REQUIRE(cluster[3].store.commit({&taken_over, 1}).has_value());
+    const Record installed_checkpoints = installed_checkpoints_record({SequenceNumber(checkpoint)});
+    BOOST_REQUIRE(cluster[3].store.commit({&installed_checkpoints, 1}).has_value());
     cluster[3].put(Table::meta, to_bytes("checkpoint"), Writer().u64(checkpoint).take());
     cluster[3].forget_roots();
-    const Report report = cluster.examine();
+    const Report report = cluster.run_audit();
     BOOST_TEST(report.violated());
     BOOST_TEST(report.damage.empty());
     BOOST_TEST(report.conflicts.size() == 1u);

@@ -14,9 +14,9 @@ namespace breakwater::audit::testing::checkpoint_file_test {
 namespace {
 
 // A group at a stable checkpoint. The rig's checkpoint interval is 2, so that is slot 2.
-struct Stage {
-  Stage() : chain(chain_of("pbft")), group(chain, cluster.keys.roster.clients()) {
-    cluster.decide(2, cluster.reservation(kDesk, 11));
+struct Fixture {
+  Fixture() : chain(chain_of("pbft")), group(chain, cluster.keys.roster.clients()) {
+    cluster.decide(2, cluster.reservation(kWriter, 11));
     for (std::uint32_t id = 0; id < kReplicas; ++id) keep_checkpoint(cluster[id], 2);
   }
   Chain chain_of(const std::string& engine) const {
@@ -26,16 +26,16 @@ struct Stage {
     return {cluster.keys.cluster, first};
   }
   // Stores the leaves, the root and the certificate, as a replica does.
-  void keep_checkpoint(Ledger& ledger, std::uint64_t sequence) {
-    std::vector<Record> leaves = ledger.application.take_unsaved();
-    BOOST_REQUIRE(ledger.store.commit_sealed(leaves));
-    ledger.keep_root(sequence, ledger.application.root());
-    ledger.put(Table::meta, to_bytes("checkpoint"), Writer().u64(sequence).take());
+  void keep_checkpoint(ReplicaStore& replica_store, std::uint64_t sequence) {
+    std::vector<Record> leaves = replica_store.application.take_unsaved();
+    BOOST_REQUIRE(replica_store.store.commit_sealed(leaves));
+    replica_store.keep_root(sequence, replica_store.application.root());
+    replica_store.put(Table::meta, to_bytes("checkpoint"), Writer().u64(sequence).take());
     Writer stable;
     encode(stable,
            cluster.keys.certificate(
-               cluster.keys.statement(StatementKind::checkpoint, sequence, ledger.application.root()), kQuorum));
-    ledger.put(Table::journal, to_bytes("S"), stable.take());
+               cluster.keys.statement(StatementKind::checkpoint, sequence, replica_store.application.root()), kQuorum));
+    replica_store.put(Table::journal, to_bytes("S"), stable.take());
   }
   CheckpointFile file() {
     auto read = read_checkpoint(cluster[0].store, chain);
@@ -44,9 +44,9 @@ struct Stage {
   }
   std::string refusal(const CheckpointFile& file) const { return refusal_of(file, chain).value_or(""); }
 
-  ClusterDir cluster;
+  AuditRig cluster;
   Chain chain;
-  Group group;
+  AuditedGroup group;
 };
 
 bool mentions(const std::string& text, const std::string& part) { return text.find(part) != std::string::npos; }
@@ -54,19 +54,19 @@ bool mentions(const std::string& text, const std::string& part) { return text.fi
 BOOST_AUTO_TEST_SUITE(checkpoint_file)
 
 BOOST_AUTO_TEST_CASE(a_checkpoint_travels_and_is_believed) {
-  Stage stage;
-  const CheckpointFile file = stage.file();
+  Fixture fixture;
+  const CheckpointFile file = fixture.file();
   BOOST_TEST(file.sequence.value == 2u);
   BOOST_TEST(!file.leaves.empty());
   const auto again = decode_checkpoint_file(encode(file));
   BOOST_REQUIRE(again.has_value());
   BOOST_TEST((encode(*again) == encode(file)));
-  BOOST_TEST(stage.refusal(*again) == "");
+  BOOST_TEST(fixture.refusal(*again) == "");
 }
 
 BOOST_AUTO_TEST_CASE(any_flipped_byte_and_any_truncation_is_refused) {
-  Stage stage;
-  const Bytes whole = encode(stage.file());
+  Fixture fixture;
+  const Bytes whole = encode(fixture.file());
   for (std::size_t i = 0; i < whole.size(); ++i) {
     Bytes flipped = whole;
     flipped[i] ^= 0x20;
@@ -78,8 +78,8 @@ BOOST_AUTO_TEST_CASE(any_flipped_byte_and_any_truncation_is_refused) {
 }
 
 BOOST_AUTO_TEST_CASE(an_unknown_format_is_named) {
-  Stage stage;
-  Bytes bytes = encode(stage.file());
+  Fixture fixture;
+  Bytes bytes = encode(fixture.file());
   bytes[std::string_view("breakwater checkpoint\n").size()] = 9;
   const auto decoded = decode_checkpoint_file(bytes);
   BOOST_REQUIRE(!decoded.has_value());
@@ -87,67 +87,67 @@ BOOST_AUTO_TEST_CASE(an_unknown_format_is_named) {
 }
 
 BOOST_AUTO_TEST_CASE(what_the_group_did_not_certify_is_refused) {
-  Stage stage;
-  const CheckpointFile good = stage.file();
+  Fixture fixture;
+  const CheckpointFile good = fixture.file();
   CheckpointFile bad = good;
   bad.leaves.front().second.push_back(0);
-  BOOST_TEST(stage.refusal(bad) == "its leaves do not hash to its root");
+  BOOST_TEST(fixture.refusal(bad) == "its leaves do not hash to its root");
   bad = good;
   bad.leaves.pop_back();
-  BOOST_TEST(stage.refusal(bad) == "its leaves do not hash to its root");
+  BOOST_TEST(fixture.refusal(bad) == "its leaves do not hash to its root");
   bad = good;
   std::swap(bad.leaves.front(), bad.leaves.back());
-  BOOST_TEST(stage.refusal(bad) == "its leaves are out of order");
+  BOOST_TEST(fixture.refusal(bad) == "its leaves are out of order");
   bad = good;
   bad.cluster = Digest{{9}};
-  BOOST_TEST(mentions(stage.refusal(bad), "it belongs to cluster 09"), stage.refusal(bad));
+  BOOST_TEST(mentions(fixture.refusal(bad), "it belongs to cluster 09"), fixture.refusal(bad));
   bad = good;
   bad.engine = "raft";
-  BOOST_TEST(mentions(stage.refusal(bad), "for engine raft"));
+  BOOST_TEST(mentions(fixture.refusal(bad), "for engine raft"));
   bad = good;
   bad.certificate.reset();
-  BOOST_TEST(mentions(stage.refusal(bad), "no certificate"));
+  BOOST_TEST(mentions(fixture.refusal(bad), "no certificate"));
   bad = good;
   bad.certificate->entries.pop_back();
-  BOOST_TEST(stage.refusal(bad) == "its certificate does not hold");
+  BOOST_TEST(fixture.refusal(bad) == "its certificate does not hold");
   bad = good;
   bad.certificate->entries[0].signature.bytes[3] ^= 1;
-  BOOST_TEST(stage.refusal(bad) == "its certificate does not hold");
+  BOOST_TEST(fixture.refusal(bad) == "its certificate does not hold");
   bad = good;
   bad.sequence = SequenceNumber(4);
-  BOOST_TEST(stage.refusal(bad) == "its last slot is not the checkpoint's");
+  BOOST_TEST(fixture.refusal(bad) == "its last slot is not the checkpoint's");
   bad.slot.clear();
-  BOOST_TEST(stage.refusal(bad) == "its certificate is for another state");
+  BOOST_TEST(fixture.refusal(bad) == "its certificate is for another state");
   bad = good;
-  stage.chain = stage.chain_of("raft");  // no certificate can be checked
+  fixture.chain = fixture.chain_of("raft");  // no certificate can be checked
   bad.engine = "raft";
-  bad.slot = archived_in(stage.chain.latest(), bad.sequence, nullptr);
-  BOOST_TEST(mentions(stage.refusal(bad), "this group signs nothing"));
+  bad.slot = archived_in(fixture.chain.latest(), bad.sequence, nullptr);
+  BOOST_TEST(mentions(fixture.refusal(bad), "this group signs nothing"));
 }
 
 BOOST_AUTO_TEST_CASE(a_state_that_is_not_the_certified_one_is_not_exported) {
-  Stage stage;
-  Ledger& ledger = stage.cluster[0];
-  ledger.put(Table::meta, to_bytes("checkpoint"), Writer().u64(4).take());
-  const auto read = read_checkpoint(ledger.store, stage.chain);
+  Fixture fixture;
+  ReplicaStore& replica_store = fixture.cluster[0];
+  replica_store.put(Table::meta, to_bytes("checkpoint"), Writer().u64(4).take());
+  const auto read = read_checkpoint(replica_store.store, fixture.chain);
   BOOST_REQUIRE(!read.has_value());
   BOOST_TEST(mentions(read.error().message, "its state is at checkpoint 4, the last certified is checkpoint 2"),
              read.error().message);
 }
 
 BOOST_AUTO_TEST_CASE(an_imported_store_is_a_learners) {
-  Stage stage;
-  const CheckpointFile file = stage.file();
+  Fixture fixture;
+  const CheckpointFile file = fixture.file();
   MemoryDisk disk;
-  const StoreIdentity ours{stage.cluster.keys.cluster, ReplicaId(3)};
+  const StoreIdentity ours{fixture.cluster.keys.cluster, ReplicaId(3)};
   Store store = Store::open(disk, ours).value();
-  BOOST_REQUIRE(fill(store, file, stage.chain).has_value());
+  BOOST_REQUIRE(fill(store, file, fixture.chain).has_value());
   BOOST_TEST(check_content(disk).value().sound());
   Store again = Store::open(disk, ours).value();
   BOOST_TEST(!again.was_empty());
-  BOOST_TEST((seat_of(again).value() == MembershipRecord{ours.cluster, false, SequenceNumber(0)}));
+  BOOST_TEST((membership_of(again).value() == MembershipRecord{ours.cluster, false, SequenceNumber(0)}));
   BOOST_TEST(!again.last_key(Table::journal).value().has_value());
-  const StoreReport report = read_store(stage.group, again);
+  const StoreReport report = read_store(fixture.group, again);
   BOOST_TEST(report.problems.empty());
   BOOST_TEST((report.root == file.root));
 }
@@ -169,33 +169,33 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_is_read_from_a_read_only_disk) {
 
 // A crash before the end of an import leaves a store without an identity. No replica accepts such a store.
 BOOST_AUTO_TEST_CASE(a_half_imported_store_is_refused) {
-  Stage stage;
-  const CheckpointFile file = stage.file();
+  Fixture fixture;
+  const CheckpointFile file = fixture.file();
   MemoryDisk disk;
-  const StoreIdentity ours{stage.cluster.keys.cluster, ReplicaId(3)};
+  const StoreIdentity ours{fixture.cluster.keys.cluster, ReplicaId(3)};
   Store store = Store::open(disk, ours).value();
   disk.fail_commit(1);
-  BOOST_TEST(!fill(store, file, stage.chain).has_value());
+  BOOST_TEST(!fill(store, file, fixture.chain).has_value());
   const auto opened = Store::open(disk, ours);
   BOOST_REQUIRE(!opened.has_value());
   BOOST_TEST(mentions(opened.error().message, "holds data but no identity"), opened.error().message);
 }
 
 BOOST_AUTO_TEST_CASE(a_report_names_what_does_not_fit_together) {
-  Stage stage;
-  BOOST_TEST(read_store(stage.group, stage.cluster[0].store).problems.empty());
-  BOOST_TEST(read_store(stage.group, stage.cluster[0].store).last_slot->value == 2u);
+  Fixture fixture;
+  BOOST_TEST(read_store(fixture.group, fixture.cluster[0].store).problems.empty());
+  BOOST_TEST(read_store(fixture.group, fixture.cluster[0].store).last_slot->value == 2u);
   const auto first_problem = [&](std::size_t id) {
-    const auto problems = read_store(stage.group, stage.cluster[id].store).problems;
+    const auto problems = read_store(fixture.group, fixture.cluster[id].store).problems;
     return problems.empty() ? std::string() : problems.front();
   };
-  stage.cluster[0].put(Table::leaves, stored_leaf_key(as_bytes("zz")), to_bytes("more"));
+  fixture.cluster[0].put(Table::leaves, stored_leaf_key(as_bytes("zz")), to_bytes("more"));
   BOOST_TEST(mentions(first_problem(0), "do not hash to its root"), first_problem(0));
-  stage.cluster[1].put(Table::archive, sequence_key(SequenceNumber(3)), to_bytes("junk"));
+  fixture.cluster[1].put(Table::archive, sequence_key(SequenceNumber(3)), to_bytes("junk"));
   BOOST_TEST(mentions(first_problem(1), "does not decode"), first_problem(1));
-  stage.cluster[2].decide(3, nullptr, {0, 1});
+  fixture.cluster[2].decide(3, nullptr, {0, 1});
   BOOST_TEST(mentions(first_problem(2), "the certificate of slot 3 does not hold"), first_problem(2));
-  stage.cluster[3].put(Table::journal, to_bytes("S"), to_bytes("junk"));
+  fixture.cluster[3].put(Table::journal, to_bytes("S"), to_bytes("junk"));
   BOOST_TEST(mentions(first_problem(3), "certificate does not decode"), first_problem(3));
 }
 

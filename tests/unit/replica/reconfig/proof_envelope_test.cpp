@@ -7,15 +7,15 @@
 #include "sdk/verify/proofs.hpp"
 #include "tests/support/chain_rig.hpp"
 
-namespace breakwater::audit::carried_proof_test {
+namespace breakwater::audit::proof_envelope_test {
 namespace {
 
 using namespace testing;
 
 // Raft decides slots 1 and 2, PBFT slots 3 to 5, and PBFT with other keys the rest.
-struct ThreeChainEntries : ChangingGroup {
-  ThreeChainEntries() : ChangingGroup("raft") {
-    decide(sale(kDesk, 11));
+struct ThreeConfigurations : ChangingGroup {
+  ThreeConfigurations() : ChangingGroup("raft") {
+    decide(sale(kWriter, 11));
     change_to("pbft");
     decide_up_to(5);
     change_to("pbft");
@@ -26,27 +26,27 @@ struct ThreeChainEntries : ChangingGroup {
 Bytes receipt_in(const ChainEntry& chain_entry, std::uint64_t slot) {
   const Bytes body = encode_commands({to_bytes("reserve")});
   const std::vector<Bytes> results = {to_bytes("yours")};
-  const MerkleTree tree({result_leaf(kDesk, RequestNumber(3), request_body_digest(body), results)});
+  const MerkleTree tree({result_leaf(kWriter, RequestNumber(3), request_body_digest(body), results)});
   const Certificate replies =
       certified_in(chain_entry, StatementKind::reply, SequenceNumber(slot), tree.root(), {0, 2});
-  return encode(Receipt{kDesk, RequestNumber(3), body, results, tree.path(0), replies});
+  return encode(Receipt{kWriter, RequestNumber(3), body, results, tree.path(0), replies});
 }
 
 std::string refusal_of_receipt(const Bytes& file, Chain trusted) {
   const auto opened = open_receipt(file, trusted);
   if (!opened) return opened.error();
-  const auto judged = judge(*opened, trusted);
-  return judged ? "" : judged.error();
+  const auto verified = verify(*opened, trusted);
+  return verified ? "" : verified.error();
 }
 
 bool convicts(const Bytes& file, Chain trusted) {
   const auto opened = open_evidence(file, trusted);
-  return opened && judge(*opened, trusted, {});
+  return opened && verify(*opened, trusted, {});
 }
 
-Reconfiguration break_at(ChangingGroup& group) {
+Reconfiguration restore_at(ChangingGroup& group) {
   Reconfiguration reconfiguration = group.reconfiguration_to("pbft");
-  reconfiguration.is_break = true;
+  reconfiguration.is_restore = true;
   reconfiguration.votes.clear();
   return reconfiguration;
 }
@@ -55,17 +55,17 @@ std::string refusal(const CheckpointFile& file, const Chain& trusted) {
   return refusal_of(decode_checkpoint_file(encode(file)).value(), trusted).value_or("");
 }
 
-BOOST_AUTO_TEST_SUITE(carried_proofs)
+BOOST_AUTO_TEST_SUITE(proof_envelopes)
 
 BOOST_AUTO_TEST_CASE(a_receipt_holds_for_an_older_and_a_newer_reader) {
-  const ThreeChainEntries group;
+  const ThreeConfigurations group;
   const Bytes file = with_reconfigurations(group.chain, group.chain_entry(2), receipt_in(group.chain_entry(2), 4));
   for (const ChainEntry& known : group.chain.entries())
     BOOST_TEST(refusal_of_receipt(file, group.chain.up_to(known)) == "");
 }
 
 BOOST_AUTO_TEST_CASE(a_receipt_counts_only_in_its_own_configuration) {
-  const ThreeChainEntries group;
+  const ThreeConfigurations group;
   const auto refusal = [&](std::size_t carried, std::size_t signers, std::uint64_t slot) {
     return refusal_of_receipt(
         with_reconfigurations(group.chain, group.chain_entry(carried), receipt_in(group.chain_entry(signers), slot)),
@@ -79,7 +79,7 @@ BOOST_AUTO_TEST_CASE(a_receipt_counts_only_in_its_own_configuration) {
 }
 
 BOOST_AUTO_TEST_CASE(evidence_counts_only_with_its_own_reconfigurations) {
-  const ThreeChainEntries group;
+  const ThreeConfigurations group;
   const auto file = [&](std::size_t carried, std::size_t signer) {
     return with_reconfigurations(group.chain, group.chain_entry(carried),
                                  pbft::encode(contradiction_in(group.chain_entry(signer), 1)));
@@ -90,7 +90,7 @@ BOOST_AUTO_TEST_CASE(evidence_counts_only_with_its_own_reconfigurations) {
 }
 
 BOOST_AUTO_TEST_CASE(any_changed_byte_is_refused) {
-  const ThreeChainEntries group;
+  const ThreeConfigurations group;
   const Bytes receipt = with_reconfigurations(group.chain, group.chain_entry(2), receipt_in(group.chain_entry(2), 4));
   const Bytes evidence =
       with_reconfigurations(group.chain, group.chain_entry(2), pbft::encode(contradiction_in(group.chain_entry(2), 1)));
@@ -105,7 +105,7 @@ BOOST_AUTO_TEST_CASE(any_changed_byte_is_refused) {
 
 BOOST_AUTO_TEST_CASE(only_the_readers_own_chain_confirms_a_break) {
   ChangingGroup group("pbft");
-  group.cross(break_at(group));
+  group.cross(restore_at(group));
   const Bytes file = with_reconfigurations(group.chain, group.chain.latest(), receipt_in(group.chain.latest(), 2));
   BOOST_TEST(refusal_of_receipt(file, group.chain) == "");
   BOOST_TEST(refusal_of_receipt(file, group.first) != "");
@@ -128,7 +128,7 @@ BOOST_AUTO_TEST_CASE(a_reconfiguration_certifies_the_checkpoint_at_its_slot) {
 }
 
 BOOST_AUTO_TEST_CASE(a_later_checkpoint_becomes_the_store_of_a_learner) {
-  ThreeChainEntries group;
+  ThreeConfigurations group;
   group.decide_up_to(8);
   const Certificate stable =
       certified_in(group.chain_entry(3), StatementKind::checkpoint, group.last, group[0].application.root());
@@ -138,7 +138,7 @@ BOOST_AUTO_TEST_CASE(a_later_checkpoint_becomes_the_store_of_a_learner) {
   MemoryDisk disk;
   Store store = Store::open(disk, {group.keys.cluster, ReplicaId(7)}).value();
   BOOST_REQUIRE(fill(store, file, group.first));
-  BOOST_TEST((seat_of(store).value() == MembershipRecord{group.chain_entry(3).name, false, SequenceNumber(0)}));
+  BOOST_TEST((membership_of(store).value() == MembershipRecord{group.chain_entry(3).name, false, SequenceNumber(0)}));
   BOOST_TEST(reconfigurations_of(store).value().size() == 2u);
   BOOST_TEST(read_store(group.group(group.first), store).problems.empty());
 }
@@ -146,7 +146,7 @@ BOOST_AUTO_TEST_CASE(a_later_checkpoint_becomes_the_store_of_a_learner) {
 BOOST_AUTO_TEST_CASE(a_checkpoint_that_a_restore_gave_up_is_refused) {
   ChangingGroup group("raft");
   Chain restored = group.first;
-  BOOST_REQUIRE(restored.add(break_at(group), Chain::Breaks::trusted));
+  BOOST_REQUIRE(restored.add(restore_at(group), Chain::RestorePolicy::trusted));
   group.decide_up_to(4);
   const CheckpointFile file = read_checkpoint(group[0].store, group.first).value();
   BOOST_TEST(refusal(file, group.first) == "");
@@ -156,15 +156,15 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_that_a_restore_gave_up_is_refused) {
 BOOST_AUTO_TEST_CASE(nothing_is_believed_of_a_break_that_another_has_replaced) {
   ChangingGroup group("pbft");
   Chain restored = group.first;
-  Reconfiguration real = break_at(group);
-  BOOST_REQUIRE(restored.add(real, Chain::Breaks::trusted));
+  Reconfiguration real = restore_at(group);
+  BOOST_REQUIRE(restored.add(real, Chain::RestorePolicy::trusted));
   group.change_to("pbft");
   CheckpointFile file = read_checkpoint(group[0].store, group.first).value();
   real.votes.clear();
   file.reconfigurations = {real};
   file.reconfigurations[0].next.protocol.operators_needed = 64;
   BOOST_TEST(refusal(file, restored) == "");
-  forget_unproven_break(file, restored);
+  drop_unproven_restore(file, restored);
   BOOST_TEST((file.reconfiguration()->name() == real.name()));
 }
 
@@ -182,23 +182,23 @@ BOOST_AUTO_TEST_CASE(a_reconfiguration_that_the_readers_chain_refutes_is_refused
 
 BOOST_AUTO_TEST_CASE(a_restore_needs_the_operators_of_the_checkpoint) {
   ChangingGroup group("pbft");
-  Reconfiguration restore = break_at(group);
+  Reconfiguration restore = restore_at(group);
   group.change_to("pbft");  // the restore takes the place of this reconfiguration
   const CheckpointFile file = read_checkpoint(group[0].store, group.first).value();
   const auto accepts = [&](ClientId named, ClientId signer) {
     restore.votes = {
         {named.value, SigningKey::from_seed(seed_of(2, signer.value)).sign(restore.statement(named.value).encode())}};
     Chain restored = group.first;
-    BOOST_REQUIRE(restored.add(restore, Chain::Breaks::trusted));
+    BOOST_REQUIRE(restored.add(restore, Chain::RestorePolicy::trusted));
     BOOST_TEST(refusal(file, restored) == "");
-    return !refusal_of_break(file, restored, group.keys.roster.clients());
+    return !refusal_of_restore(file, restored, group.keys.roster.clients());
   };
   BOOST_TEST(accepts(kOperator, kOperator));
-  BOOST_TEST(!accepts(kOperator, kDesk));
-  BOOST_TEST(!accepts(kDesk, kDesk));
+  BOOST_TEST(!accepts(kOperator, kWriter));
+  BOOST_TEST(!accepts(kWriter, kWriter));
 }
 
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::audit::carried_proof_test
+}  // namespace breakwater::audit::proof_envelope_test

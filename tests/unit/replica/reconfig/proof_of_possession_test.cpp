@@ -9,35 +9,35 @@ namespace breakwater::testing::possession_test {
 
 struct Members {
   const CurveKeyPair challenge = new_curve_key_pair();
-  const ReplicaId correct{0}, liar{3};
-  const SecretKeys of_correct = SecretKeys::random(), of_liar = SecretKeys::random();
+  const ReplicaId correct{0}, byzantine{3};
+  const SecretKeys of_correct = SecretKeys::random(), of_byzantine = SecretKeys::random();
   const Signature true_proof = prove_possession(correct, of_correct, challenge.public_key).value();
-  const Signature liars_proof = prove_possession(liar, of_liar, challenge.public_key).value();
+  const Signature byzantine_proof = prove_possession(byzantine, of_byzantine, challenge.public_key).value();
 };
 
 BOOST_FIXTURE_TEST_SUITE(possession, Members)
 
 BOOST_AUTO_TEST_CASE(a_proof_holds_for_its_member_and_its_challenge_only) {
   BOOST_TEST(proves_possession(true_proof, correct, of_correct.public_keys(), challenge));
-  BOOST_TEST(!proves_possession(true_proof, liar, of_correct.public_keys(), challenge));
+  BOOST_TEST(!proves_possession(true_proof, byzantine, of_correct.public_keys(), challenge));
   BOOST_TEST(!proves_possession(true_proof, correct, of_correct.public_keys(), new_curve_key_pair()));
 }
 
 BOOST_AUTO_TEST_CASE(a_proof_needs_both_keys) {
-  const PublicKeys own = of_liar.public_keys(), others = of_correct.public_keys();
-  BOOST_TEST(proves_possession(liars_proof, liar, own, challenge));
-  BOOST_TEST(!proves_possession(liars_proof, liar, {own.key, others.curve_key}, challenge));
-  BOOST_TEST(!proves_possession(liars_proof, liar, {others.key, own.curve_key}, challenge));
+  const PublicKeys own = of_byzantine.public_keys(), others = of_correct.public_keys();
+  BOOST_TEST(proves_possession(byzantine_proof, byzantine, own, challenge));
+  BOOST_TEST(!proves_possession(byzantine_proof, byzantine, {own.key, others.curve_key}, challenge));
+  BOOST_TEST(!proves_possession(byzantine_proof, byzantine, {others.key, own.curve_key}, challenge));
 }
 
 BOOST_AUTO_TEST_CASE(a_weak_key_proves_nothing) {
   BOOST_TEST(!prove_possession(correct, of_correct, CurvePublicKey{}));
-  BOOST_TEST(!proves_possession(liars_proof, liar, {of_liar.public_keys().key, {}}, challenge));
+  BOOST_TEST(!proves_possession(byzantine_proof, byzantine, {of_byzantine.public_keys().key, {}}, challenge));
 }
 
 BOOST_AUTO_TEST_CASE(challenge_and_proof_travel_whole_or_not_at_all) {
-  Bytes question = encode(ChainMessage::Body(GroupQuestion{false, true, challenge.public_key}));
-  BOOST_TEST((std::get<GroupQuestion>(decode_chain_body(question).value()).challenge == challenge.public_key));
+  Bytes question = encode(ChainMessage::Body(GroupQuery{false, true, challenge.public_key}));
+  BOOST_TEST((std::get<GroupQuery>(decode_chain_body(question).value()).challenge == challenge.public_key));
   question.pop_back();
   BOOST_TEST(!decode_chain_body(question));
   GroupReport report;

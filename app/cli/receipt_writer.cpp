@@ -1,4 +1,4 @@
-#include "app/cli/receipt_keeper.hpp"
+#include "app/cli/receipt_writer.hpp"
 
 #include <iostream>
 
@@ -12,7 +12,7 @@ namespace {
 constexpr auto kWaitForReceipt = std::chrono::seconds(3);
 }  // namespace
 
-ReceiptKeeper::ReceiptKeeper(const ClusterDir& cluster, const std::string& file) : file_(file) {
+ReceiptWriter::ReceiptWriter(const ClusterDir& cluster, const std::string& file) : file_(file) {
   if (cluster.config.engine != "pbft") {
     throw UserError("no receipt from a group with engine \"" + cluster.config.engine + "\" (" +
                     cluster.cluster_file().string() +
@@ -26,32 +26,32 @@ ReceiptKeeper::ReceiptKeeper(const ClusterDir& cluster, const std::string& file)
   if (const auto possible = can_write_new_file(file_); !possible) throw UserError(possible.error());
 }
 
-void ReceiptKeeper::ask(ClusterClient& client) const { client.want_receipts(kWaitForReceipt); }
+void ReceiptWriter::ask(ClusterClient& client) const { client.want_receipts(kWaitForReceipt); }
 
-void ReceiptKeeper::keep(const Outcome& outcome, const Chain& chain) {
+void ReceiptWriter::save(const Outcome& outcome, const Chain& chain) {
   const ChainEntry& chain_entry = chain.of_slot(outcome.sequence);
   if (outcome.receipt) {
     const auto written = write_new_file(file_, with_reconfigurations(chain, chain_entry, encode(*outcome.receipt)));
-    trouble_ = written ? "" : "no receipt: " + written.error() + "; the outcome stands";
+    error_ = written ? "" : "no receipt: " + written.error() + "; the outcome stands";
   } else if (outcome.status == ReplyStatus::executed && !chain_entry.configuration.kind().signs) {
-    trouble_ =
+    error_ =
         "no receipt: a " + chain_entry.configuration.engine + " configuration decided that slot; the outcome stands";
   } else if (outcome.status == ReplyStatus::executed) {
-    trouble_ = "no receipt: only " + std::to_string(outcome.signed_replies) + " of the " +
-               std::to_string(chain_entry.configuration.quorums().weak) +
-               " required replicas still had their signature of slot " + std::to_string(outcome.sequence.value) +
-               "; the outcome stands, and a new request can get a receipt: 'breakwater book --receipt FILE show ...'";
+    error_ = "no receipt: only " + std::to_string(outcome.signed_replies) + " of the " +
+             std::to_string(chain_entry.configuration.quorums().weak) +
+             " required replicas still had their signature of slot " + std::to_string(outcome.sequence.value) +
+             "; the outcome stands, and a new request can get a receipt: 'breakwater book --receipt FILE show ...'";
   } else {
-    trouble_ = "no receipt: the group did not execute the request";
+    error_ = "no receipt: the group did not execute the request";
   }
 }
 
-int ReceiptKeeper::report(const GlobalOptions& options, int booked) const {
-  if (kept()) {
+int ReceiptWriter::report(const GlobalOptions& options, int booked) const {
+  if (is_saved()) {
     if (!options.json) std::cout << "  receipt " << file_ << "\n";
     return booked;
   }
-  std::cerr << "breakwater: " << trouble_ << "\n";
+  std::cerr << "breakwater: " << error_ << "\n";
   return booked == kDone ? kUnknown : booked;  // not a usage error: the command was sent and booked
 }
 

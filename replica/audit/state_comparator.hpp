@@ -10,7 +10,7 @@
 
 namespace breakwater::audit {
 
-class States {
+class StateComparator {
  public:
   // `is_proof`: nothing is signed in that slot's configuration, and this is the word of a member or of its
   // reconfiguration.

@@ -1,11 +1,11 @@
 // Long answers that clients ask for again.
-#include "replica/repeated_requests.hpp"
+#include "replica/duplicate_request_queue.hpp"
 
 #include <boost/test/unit_test.hpp>
 
 #include "crypto/batch.hpp"
 
-namespace breakwater::repeated_requests_test {
+namespace breakwater::duplicate_request_queue_test {
 namespace {
 
 RequestPtr request(std::uint32_t client, std::uint64_t number) {
@@ -15,7 +15,7 @@ RequestPtr request(std::uint32_t client, std::uint64_t number) {
 BOOST_AUTO_TEST_SUITE(repeated_requests)
 
 BOOST_AUTO_TEST_CASE(a_long_answer_takes_the_budget_of_several_ticks) {
-  RepeatedRequests repeated;
+  DuplicateRequestQueue repeated;
   int answers = 0;
   for (int tick = 0; tick < 100; ++tick) {
     repeated.add(request(1, 1), 10 * kRepeatedAnswersPerTick);
@@ -26,7 +26,7 @@ BOOST_AUTO_TEST_CASE(a_long_answer_takes_the_budget_of_several_ticks) {
 }
 
 BOOST_AUTO_TEST_CASE(a_request_waits_once) {
-  RepeatedRequests repeated;
+  DuplicateRequestQueue repeated;
   BOOST_TEST(repeated.add(request(1, 1), 1));
   BOOST_TEST(!repeated.add(request(1, 1), 1));
   BOOST_TEST(repeated.holds(*request(1, 1)));
@@ -36,7 +36,7 @@ BOOST_AUTO_TEST_CASE(a_request_waits_once) {
 }
 
 BOOST_AUTO_TEST_CASE(a_modest_client_passes_a_flood) {
-  RepeatedRequests repeated;
+  DuplicateRequestQueue repeated;
   for (std::uint64_t n = 1; n <= 2 * kMaxRepeatedRequests; ++n) repeated.add(request(1, n), kRepeatedAnswersPerTick);
   BOOST_TEST(!repeated.holds(*request(1, 2 * kMaxRepeatedRequests)));
   repeated.add(request(2, 1), kRepeatedAnswersPerTick);
@@ -48,4 +48,4 @@ BOOST_AUTO_TEST_CASE(a_modest_client_passes_a_flood) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::repeated_requests_test
+}  // namespace breakwater::duplicate_request_queue_test

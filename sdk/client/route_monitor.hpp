@@ -11,19 +11,20 @@ namespace breakwater {
 // already has. But a lying primary can delay the client by ignoring a request until a backup forwards it. If that
 // happens to more than one request in 32, the client sends to some backups too. From time to time it tests the
 // primary again with one request. The client judges those backups in the same way, and then sends to all. One thread.
-class Confidence {
+class RouteMonitor {
  public:
   // How many requests go to backups too before the next test. The number doubles each time, and is reset when the
   // primary has worked well for a long time.
   static constexpr std::uint32_t kShortest = 128, kLongest = 4096;
 
-  // True if the next request should go only to the primary. The caller must then call judge() for that request.
-  bool is_given() {
-    if (told_at_once_ > 0) {
-      --told_at_once_;
+  // True if the next request should go only to the primary. The caller must then call record_outcome() for that
+  // request.
+  bool should_use() {
+    if (bypass_left_ > 0) {
+      --bypass_left_;
       return false;
     }
-    return doubt_ < kLimit - kMiss || !std::exchange(is_trying_, true);
+    return suspicion_ < kLimit - kMiss || !std::exchange(is_trying_, true);
   }
   enum class Help {
     none,     // the request went to no other replica
@@ -32,17 +33,17 @@ class Confidence {
   };
   // Reports that the request has finished. A test must pass clearly: while a late test holds up the client's window,
   // the group falls idle, and then answers very soon.
-  void judge(Help help) {
+  void record_outcome(Help help) {
     const bool was_test = std::exchange(is_trying_, false);
-    if (told_at_once_ > 0) return;  // the request is older than the loss of confidence
+    if (bypass_left_ > 0) return;  // the request is older than the loss of confidence
     if (help == Help::none || (help == Help::unclear && !was_test)) {
-      if (doubt_ == 1) next_ = kShortest;
-      if (doubt_ > 0) --doubt_;
+      if (suspicion_ == 1) next_ = kShortest;
+      if (suspicion_ > 0) --suspicion_;
     } else {
-      doubt_ += kMiss;
-      if (doubt_ < kLimit) return;
-      doubt_ = kLimit - kMiss;
-      told_at_once_ = next_;
+      suspicion_ += kMiss;
+      if (suspicion_ < kLimit) return;
+      suspicion_ = kLimit - kMiss;
+      bypass_left_ = next_;
       next_ = std::min(2 * next_, kLongest);
     }
   }
@@ -50,7 +51,7 @@ class Confidence {
  private:
   static constexpr std::uint32_t kMiss = 32, kLimit = 4 * kMiss;  // a few misses may be chance
 
-  std::uint32_t doubt_ = 0, told_at_once_ = 0, next_ = kShortest;
+  std::uint32_t suspicion_ = 0, bypass_left_ = 0, next_ = kShortest;
   bool is_trying_ = false;
 };
 

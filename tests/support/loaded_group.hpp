@@ -8,12 +8,12 @@
 namespace breakwater::testing {
 
 // A group under an even load, as one backup sees it: four requests a slot, a slot in ten ticks.
-class Busy {
+class LoadedGroup {
  public:
   EngineRig rig{1};
   std::uint64_t slots = 0;
 
-  Busy() {
+  LoadedGroup() {
     for (int i = 0; i < 30; ++i) {
       decide(load(slots + 1));
       rig.tick(10);
@@ -47,13 +47,13 @@ class Busy {
       rig.step(rig.checkpoint(id, slots, rig.root_of(SequenceNumber(slots))));
     }
   }
-  bool is_left() const { return !rig.sent_of<ViewChange>().empty(); }
+  bool has_started_view_change() const { return !rig.sent_of<ViewChange>().empty(); }
   // Ticks until the backup leaves its primary, at most `most` times, and returns the count. Calls `step` before each
   // tick.
   template <class Step>
-  std::uint64_t ticks_until_left(std::uint64_t limit, const Step& step) {
+  std::uint64_t ticks_until_view_change(std::uint64_t limit, const Step& step) {
     std::uint64_t ticks = 0;
-    for (; !is_left() && ticks < limit; ++ticks) {
+    for (; !has_started_view_change() && ticks < limit; ++ticks) {
       step(ticks);
       rig.tick();
     }

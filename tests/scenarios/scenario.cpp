@@ -1,4 +1,4 @@
-#include "tests/scenarios/story.hpp"
+#include "tests/scenarios/scenario.hpp"
 
 #include <fstream>
 #include <functional>
@@ -19,10 +19,10 @@ using sim::ClusterOptions;
 
 constexpr const char* kTraceLine = "--- trace";
 
-class Client {
+class ScenarioRunner {
  public:
-  Told tell(const Story& story) {
-    for (const std::string& line : story.lines) {
+  ScenarioResult run_scenario(const Scenario& scenario) {
+    for (const std::string& line : scenario.lines) {
       std::istringstream words(line);
       std::string verb;
       if (!(words >> verb) || verb[0] == '#') continue;
@@ -231,25 +231,25 @@ class Client {
 
 }  // namespace
 
-Story read_story(const std::filesystem::path& file) {
+Scenario read_scenario(const std::filesystem::path& file) {
   std::ifstream in(file);
   if (!in) throw std::runtime_error("cannot read " + file.string());
-  Story story;
+  Scenario scenario;
   bool in_trace = false;
   for (std::string line; std::getline(in, line);) {
     if (line == kTraceLine) in_trace = true;
-    else if (in_trace) story.golden += line + "\n";
-    else story.lines.push_back(line);
+    else if (in_trace) scenario.golden += line + "\n";
+    else scenario.lines.push_back(line);
   }
-  return story;
+  return scenario;
 }
 
-void write_story(const std::filesystem::path& file, const Story& story, const std::string& trace) {
+void write_scenario(const std::filesystem::path& file, const Scenario& scenario, const std::string& trace) {
   std::ofstream out(file);
-  for (const std::string& line : story.lines) out << line << "\n";
+  for (const std::string& line : scenario.lines) out << line << "\n";
   out << kTraceLine << "\n" << trace;
 }
 
-Told tell(const Story& story) { return Client().tell(story); }
+ScenarioResult run_scenario(const Scenario& scenario) { return ScenarioRunner().run_scenario(scenario); }
 
 }  // namespace breakwater::testing

@@ -15,10 +15,10 @@ namespace breakwater {
 
 // This key in Table::meta lists the checkpoints whose states were installed, u64 each. The archive up to the last of
 // them is past history: it did not lead to the present state.
-inline Bytes taken_over_key() { return to_bytes("taken over"); }
+inline Bytes installed_checkpoints_key() { return to_bytes("taken over"); }
 
-inline std::expected<std::set<SequenceNumber>, StoreError> taken_over(const Store& store) {
-  const auto value = store.get(Table::meta, taken_over_key());
+inline std::expected<std::set<SequenceNumber>, StoreError> installed_checkpoints(const Store& store) {
+  const auto value = store.get(Table::meta, installed_checkpoints_key());
   if (!value) return std::unexpected(value.error());
   std::set<SequenceNumber> checkpoints;
   if (!*value) return checkpoints;
@@ -26,10 +26,10 @@ inline std::expected<std::set<SequenceNumber>, StoreError> taken_over(const Stor
   return checkpoints;
 }
 
-inline Record taken_over_record(const std::set<SequenceNumber>& checkpoints) {
+inline Record installed_checkpoints_record(const std::set<SequenceNumber>& checkpoints) {
   Writer value;
   for (const SequenceNumber n : checkpoints) value.u64(n.value);
-  return {Table::meta, taken_over_key(), value.take()};
+  return {Table::meta, installed_checkpoints_key(), value.take()};
 }
 
 // This key in Table::meta lists the installed states: a u64 and a root each. The replica did not compute them, and more
@@ -56,9 +56,9 @@ inline Record installed_states_record(const InstalledStates& states) {
 }
 
 // In Table::transcripts: the slot, big-endian, and a digest of its record, since one slot may be given up twice.
-inline Bytes past_slot_key(SequenceNumber sequence, ByteView record) {
+inline Bytes superseded_slot_key(SequenceNumber sequence, ByteView record) {
   return Writer().ordered_u64(sequence.value).fixed(hash("past slot", record)).take();
 }
-inline bool is_past_slot(ByteView key) { return key.size() == sizeof(std::uint64_t) + Digest::kSize; }
+inline bool is_superseded_slot(ByteView key) { return key.size() == sizeof(std::uint64_t) + Digest::kSize; }
 
 }  // namespace breakwater

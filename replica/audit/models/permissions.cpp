@@ -1,4 +1,4 @@
-#include "replica/audit/models/rights.hpp"
+#include "replica/audit/models/permissions.hpp"
 
 #include <algorithm>
 
@@ -6,27 +6,27 @@ namespace breakwater::audit {
 
 static_assert(std::variant_size_v<booking::Command> == 22, "a new command: tell note() who may send it");
 
-std::uint64_t Rights::holds_of(ClientId client) const {
+std::uint64_t PermissionModel::holds_of(ClientId client) const {
   return static_cast<std::uint64_t>(std::ranges::count_if(bookings_, [&](const auto& entry) {
     return entry.second.owner == client && entry.second.held_until_us > now_.value;
   }));
 }
 
-std::optional<std::string> Rights::note(const Asker& asker, const booking::Command& command,
-                                        const booking::Result& result) {
+std::optional<std::string> PermissionModel::note(const Caller& caller, const booking::Command& command,
+                                                 const booking::Result& result) {
   if (!result.accepted) return std::nullopt;
-  const std::string who = "client " + std::to_string(asker.client.value);
+  const std::string who = "client " + std::to_string(caller.client.value);
   const std::string_view kind = kind_of(command);
   const bool bars_others = std::holds_alternative<booking::JobView>(result.view) ||
                            std::holds_alternative<booking::ShardView>(result.view) ||
                            std::holds_alternative<booking::EpochView>(result.view);
   if (bars_others) {
     const bool only_asks = kind == "show" || kind == "check-fence";
-    if (only_asks || asker.role != ClientRole::desk) return std::nullopt;
+    if (only_asks || caller.role != ClientRole::writer) return std::nullopt;
     return who + ", a desk, was allowed to " + std::string(kind);
   }
   const bool is_for_operators = kind == "open" || kind == "extend" || kind.contains("close") || kind == "reopen-suite";
-  if (is_for_operators && asker.role != ClientRole::operator_role) return who + " was allowed to " + std::string(kind);
+  if (is_for_operators && caller.role != ClientRole::operator_role) return who + " was allowed to " + std::string(kind);
   if (const auto* close = std::get_if<booking::CloseSuite>(&command)) closed_.emplace(close->voyage, close->suite);
   if (const auto* reopen = std::get_if<booking::ReopenSuite>(&command)) closed_.erase({reopen->voyage, reopen->suite});
   if (const auto* end = std::get_if<booking::CloseVoyage>(&command)) {
@@ -44,30 +44,30 @@ std::optional<std::string> Rights::note(const Asker& asker, const booking::Comma
     return who + " got only a part of a party";
   const bool makes = kind == "reserve" || kind == "hold" || kind == "party" || kind == "wait";
   for (const booking::BookingView& view : views) {
-    if (const auto wrong = makes ? note_new(asker, view) : note_change(asker, kind, view))
+    if (const auto wrong = makes ? note_new(caller, view) : note_change(caller, kind, view))
       return who + *wrong + " booking " + std::to_string(view.booking);
   }
   return std::nullopt;
 }
 
-std::optional<std::string> Rights::note_new(const Asker& asker, const booking::BookingView& view) {
-  bookings_[view.booking] = {asker.client, view.hold_expires_us.value_or(0), view.voyage};
+std::optional<std::string> PermissionModel::note_new(const Caller& caller, const booking::BookingView& view) {
+  bookings_[view.booking] = {caller.client, view.hold_expires_us.value_or(0), view.voyage};
   if (closed_.contains({view.voyage, view.suite}) || closed_.contains({view.voyage, ""}))
     return " got a closed suite for";
   if (!view.hold_expires_us) return std::nullopt;
   if (*view.hold_expires_us > now_.value + rules_.max_hold_seconds * 1'000'000) return " got too long a hold for";
-  if (holds_of(asker.client) > rules_.max_holds_per_client) return " holds too many suites with";
+  if (holds_of(caller.client) > rules_.max_holds_per_client) return " holds too many suites with";
   return std::nullopt;
 }
 
-std::optional<std::string> Rights::note_change(const Asker& asker, std::string_view kind,
-                                               const booking::BookingView& view) {
+std::optional<std::string> PermissionModel::note_change(const Caller& caller, std::string_view kind,
+                                                        const booking::BookingView& view) {
   const auto known = bookings_.find(view.booking);
-  const bool is_own = known != bookings_.end() && known->second.owner == asker.client;
+  const bool is_own = known != bookings_.end() && known->second.owner == caller.client;
   if (known != bookings_.end()) known->second.voyage = view.voyage;
   if (kind == "confirm" && known != bookings_.end()) known->second.held_until_us = 0;
   if (kind == "cancel") bookings_.erase(view.booking);
-  if (is_own || asker.role == ClientRole::operator_role) return std::nullopt;
+  if (is_own || caller.role == ClientRole::operator_role) return std::nullopt;
   return " was allowed to " + std::string(kind) + " another client's";
 }
 

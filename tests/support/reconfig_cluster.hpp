@@ -9,24 +9,24 @@
 namespace breakwater::testing {
 
 // Four spare hosts follow the founders. A `puppet` counts as a liar, but lies only when the test speaks for it.
-inline sim::ClusterOptions changing(sim::Engines engine, std::optional<std::uint32_t> puppet = {}) {
+inline sim::ClusterOptions changing(sim::Engines engine, std::optional<std::uint32_t> scripted_id = {}) {
   sim::ClusterOptions options;
   options.engine = engine;
   options.replicas = engine == sim::Engines::raft ? 3 : 4;
   options.may_change = true;
   options.spare_hosts = 4;
   options.view_change_timeout_ticks = 50;
-  if (puppet) options.byzantine[*puppet] = "silent:from=1000000000";
+  if (scripted_id) options.byzantine[*scripted_id] = "silent:from=1000000000";
   return options;
 }
 
 // Every failure is a line "violated: ...", as tests/mutants/run.py expects it. One thread.
-class ChangingWorld : public sim::Cluster {
+class ReconfigCluster : public sim::Cluster {
  public:
-  static constexpr std::uint64_t kPatienceMs = 20'000;
+  static constexpr std::uint64_t kTimeoutMs = 20'000;
 
   // Opens a voyage.
-  explicit ChangingWorld(sim::ClusterOptions options) : Cluster(std::move(options)), oracles(*this) {
+  explicit ReconfigCluster(sim::ClusterOptions options) : Cluster(std::move(options)), oracles(*this) {
     observe(oracles);
     submit(0, booking::Open{"V", "A", 200, {}});
     settles();
@@ -34,7 +34,7 @@ class ChangingWorld : public sim::Cluster {
 
   sim::ReconfigOracles oracles;
 
-  bool soon(const std::function<bool()>& holds) { return run_until(holds, kPatienceMs); }
+  bool soon(const std::function<bool()>& holds) { return run_until(holds, kTimeoutMs); }
   bool settles() {
     return soon([&] { return all_answered(); });
   }
@@ -61,8 +61,8 @@ class ChangingWorld : public sim::Cluster {
   }
   // Does all but give the order, and returns that.
   Reconfigure prepare(sim::Change wanted) {
-    wanted.stops_before = sim::Change::Step::order;
-    return work_on(wanted).order();
+    wanted.stops_before = sim::Change::Step::reconfigure;
+    return work_on(wanted).reconfigure();
   }
   std::optional<GroupResult> ask_group(const GroupCommand& command, std::uint32_t client = 0) {
     const std::size_t index = submit_to_group(client, command);
@@ -97,7 +97,7 @@ class ChangingWorld : public sim::Cluster {
     return problems.empty();
   }
   // The network heals, but what is down stays down. The group must be safe, and take one more booking.
-  void judge() {
+  void check_safe_and_live() {
     if (!is_safe()) return;
     heal();
     reserve(kDesks);

@@ -18,7 +18,7 @@ namespace breakwater {
 //
 // Costs are in any one unit. Deterministic. One thread. Bounded by the number of keys.
 template <class Key>
-class FairOrder {
+class FairScheduler {
  public:
   // Marks `key` as waiting. No effect if it is already waiting.
   void enter(const Key& key) {
@@ -26,7 +26,7 @@ class FairOrder {
     if (account.waits) return;
     account.waits = true;
     account.used = std::max(account.used, now_);
-    line_up(key, account);
+    schedule(key, account);
   }
 
   // Marks `key` as no longer waiting.
@@ -34,33 +34,33 @@ class FairOrder {
     const auto account = accounts_.find(key);
     if (account == accounts_.end() || !account->second.waits) return;
     account->second.waits = false;
-    step_out(key, account->second);
-    if (line_.empty()) now_ = max_used_;  // cancels all debts
+    unschedule(key, account->second);
+    if (queue_.empty()) now_ = max_used_;  // cancels all debts
   }
 
   // Returns the key that goes next, or nothing if no key waits.
   std::optional<Key> next() {
-    if (line_.empty()) return std::nullopt;
-    now_ = line_.back().first;
-    return line_.back().second;
+    if (queue_.empty()) return std::nullopt;
+    now_ = queue_.back().first;
+    return queue_.back().second;
   }
 
   // Charges `key` for work that it caused, now or earlier. The work is free if no key waits.
   void charge(const Key& key, std::uint64_t cost) {
-    if (line_.empty()) return;
+    if (queue_.empty()) return;
     Account& account = accounts_[key];
-    if (account.waits) step_out(key, account);
+    if (account.waits) unschedule(key, account);
     account.used = std::max(account.used, now_) + cost;
     max_used_ = std::max(max_used_, account.used);
-    if (account.waits) line_up(key, account);
+    if (account.waits) schedule(key, account);
   }
 
-  std::size_t waiting() const { return line_.size(); }  // keys
+  std::size_t waiting() const { return queue_.size(); }  // keys
   // How much more service `key` has had than the least served waiting key.
   std::uint64_t lead(const Key& key) const {
     const auto account = accounts_.find(key);
-    if (line_.empty() || account == accounts_.end()) return 0;
-    return account->second.used - std::min(account->second.used, line_.back().first);
+    if (queue_.empty() || account == accounts_.end()) return 0;
+    return account->second.used - std::min(account->second.used, queue_.back().first);
   }
 
  private:
@@ -71,13 +71,13 @@ class FairOrder {
   using Place = std::pair<std::uint64_t, Key>;
 
   auto place_of(const Key& key, const Account& account) {
-    return std::lower_bound(line_.begin(), line_.end(), Place(account.used, key), std::greater<>());
+    return std::lower_bound(queue_.begin(), queue_.end(), Place(account.used, key), std::greater<>());
   }
-  void line_up(const Key& key, const Account& account) { line_.emplace(place_of(key, account), account.used, key); }
-  void step_out(const Key& key, const Account& account) { line_.erase(place_of(key, account)); }
+  void schedule(const Key& key, const Account& account) { queue_.emplace(place_of(key, account), account.used, key); }
+  void unschedule(const Key& key, const Account& account) { queue_.erase(place_of(key, account)); }
 
   std::map<Key, Account> accounts_;  // an account stays when its key leaves, because most keys return
-  std::vector<Place> line_;          // the waiting keys; the last one goes next
+  std::vector<Place> queue_;         // the waiting keys; the last one goes next
   std::uint64_t now_ = 0;            // the usage of the key served last, before that turn
   std::uint64_t max_used_ = 0;       // of all accounts
 };

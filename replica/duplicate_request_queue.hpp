@@ -12,7 +12,7 @@ namespace breakwater {
 // A new request waits for its client's turn at the primary. A repeated request needs no slot, so a client could get
 // megabytes for a hundred bytes as often as it likes. To prevent that, clients share a budget per tick, and the client
 // that has received the least goes next. No I/O, no clock; one thread.
-class RepeatedRequests {
+class DuplicateRequestQueue {
  public:
   bool holds(const RequestHead& request) const { return waiting_.contains({request.client, request.number}); }
 

@@ -19,18 +19,18 @@
 
 namespace breakwater::testing {
 
-struct Story {
+struct Scenario {
   std::vector<std::string> lines;  // commands and comments
   std::string golden;              // the trace below the line "--- trace"
 };
 
-Story read_story(const std::filesystem::path& file);
-void write_story(const std::filesystem::path& file, const Story& story, const std::string& trace);
+Scenario read_scenario(const std::filesystem::path& file);
+void write_scenario(const std::filesystem::path& file, const Scenario& scenario, const std::string& trace);
 
-struct Told {
+struct ScenarioResult {
   std::string trace;
   std::vector<std::string> problems;  // failed expectations and oracle violations, each with its line
 };
-Told tell(const Story& story);
+ScenarioResult run_scenario(const Scenario& scenario);
 
 }  // namespace breakwater::testing

@@ -1,4 +1,4 @@
-#include "replica/audit/records.hpp"
+#include "replica/audit/record_reader.hpp"
 
 namespace breakwater::audit {
 

@@ -18,18 +18,18 @@ namespace breakwater::audit {
 // - a hold is longer than the rules allow, or its client has too many holds at a time;
 // - a desk takes a lease or a shard, or bumps the epoch.
 // A refusal is never a violation. One thread.
-class Rights {
+class PermissionModel {
  public:
-  explicit Rights(const ServiceRules& rules = {}) : rules_(rules) {}
+  explicit PermissionModel(const ServiceRules& rules = {}) : rules_(rules) {}
 
   // Sets the agreed time of the next slot.
   void at_time(AgreedTime now) { now_ = now; }
-  struct Asker {
+  struct Caller {
     ClientId client;
     ClientRole role;
   };
   // Records a result. Returns the violation, if there is one.
-  std::optional<std::string> note(const Asker& asker, const booking::Command& command, const booking::Result& result);
+  std::optional<std::string> note(const Caller& caller, const booking::Command& command, const booking::Result& result);
 
  private:
   struct Booking {
@@ -38,8 +38,8 @@ class Rights {
     std::string voyage;
   };
   std::uint64_t holds_of(ClientId client) const;
-  std::optional<std::string> note_new(const Asker& asker, const booking::BookingView& view);
-  std::optional<std::string> note_change(const Asker& asker, std::string_view kind, const booking::BookingView& view);
+  std::optional<std::string> note_new(const Caller& caller, const booking::BookingView& view);
+  std::optional<std::string> note_change(const Caller& caller, std::string_view kind, const booking::BookingView& view);
 
   ServiceRules rules_;
   AgreedTime now_;

@@ -4,13 +4,13 @@
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 
-#include "tests/scenarios/story.hpp"
+#include "tests/scenarios/scenario.hpp"
 
 namespace {
 
 using namespace breakwater::testing;
 
-std::vector<std::string> stories() {
+std::vector<std::string> scenario_files() {
   std::vector<std::string> files;
   for (const auto& entry : std::filesystem::directory_iterator(BREAKWATER_SOURCE_DIR "/tests/scenarios")) {
     if (entry.path().extension() == ".txt") files.push_back(entry.path().string());
@@ -29,23 +29,24 @@ bool rewriting() {
 
 }  // namespace
 
-BOOST_AUTO_TEST_SUITE(stories_told)
+BOOST_AUTO_TEST_SUITE(scenarios)
 
-BOOST_DATA_TEST_CASE(story_holds, boost::unit_test::data::make(stories()), file) {
-  const Story story = read_story(file);
-  const Told told = tell(story);
-  for (const std::string& problem : told.problems) BOOST_ERROR(file << ": " << problem);
+BOOST_DATA_TEST_CASE(scenario_holds, boost::unit_test::data::make(scenario_files()), file) {
+  const Scenario scenario = read_scenario(file);
+  const ScenarioResult result = run_scenario(scenario);
+  for (const std::string& problem : result.problems) BOOST_ERROR(file << ": " << problem);
   if (rewriting()) {
-    write_story(file, story, told.trace);
+    write_scenario(file, scenario, result.trace);
   } else {
-    BOOST_TEST(told.trace == story.golden, file << ": another trace; if it is right, run test_scenarios -- --rewrite");
+    BOOST_TEST(result.trace == scenario.golden,
+               file << ": another trace; if it is right, run test_scenarios -- --rewrite");
   }
 }
 
 // This story must fail. It shows that the story runner and its oracles detect errors.
 BOOST_AUTO_TEST_CASE(a_false_expectation_is_noticed) {
-  const Told told = tell({{"replicas 4", "open V A 1", "answered 5000", "expect accepted 2"}, ""});
-  BOOST_TEST(told.problems.size() == 1u);
+  const ScenarioResult result = run_scenario({{"replicas 4", "open V A 1", "answered 5000", "expect accepted 2"}, ""});
+  BOOST_TEST(result.problems.size() == 1u);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

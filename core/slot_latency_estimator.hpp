@@ -13,10 +13,10 @@ namespace breakwater {
 // A primary measures the time to decide a slot that it opened while no other slot was open. It subtracts what the
 // slot's requests may cost on a busy machine; the rest is the wait for the network. It remembers the last few seconds.
 // Time is in ticks. One thread.
-class SlotTimes {
+class SlotLatencyEstimator {
  public:
   // `requests_per_tick` is a low estimate of what the engine orders when the network takes no time.
-  explicit SlotTimes(std::size_t requests_per_tick) : requests_per_tick_(requests_per_tick) {}
+  explicit SlotLatencyEstimator(std::size_t requests_per_tick) : requests_per_tick_(requests_per_tick) {}
 
   void opened_alone(SequenceNumber slot, std::size_t requests) {
     timed_ = {slot, now_, std::min(requests, kMaxRequests) / requests_per_tick_};
@@ -36,7 +36,7 @@ class SlotTimes {
   // Whether the group would mostly be idle if it opened one slot at a time. One slow slot may be chance, so it takes
   // several, or a very slow one. A few quick slots prove nothing: a liar may be prompt now and then. While several
   // slots are always open, nothing is measured, and this becomes false.
-  bool is_way_long() const {
+  bool is_latency_high() const {
     const std::uint64_t slots = last_.slots + current_.slots;
     const std::uint64_t shortest_wait = std::min(last_.shortest_wait, current_.shortest_wait);
     if (slots < kSeveral) return slots > 0 && shortest_wait >= kVeryLong;

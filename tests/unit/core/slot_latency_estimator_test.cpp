@@ -1,13 +1,13 @@
-#include "core/slot_times.hpp"
+#include "core/slot_latency_estimator.hpp"
 
 #include <boost/test/unit_test.hpp>
 
-namespace breakwater::slot_times_test {
+namespace breakwater::slot_latency_estimator_test {
 namespace {
 
-BOOST_AUTO_TEST_SUITE(slot_times)
+BOOST_AUTO_TEST_SUITE(slot_latency_estimator)
 
-void decide_one_that_takes(SlotTimes& times, std::uint64_t ticks, std::size_t requests = 1) {
+void decide_one_that_takes(SlotLatencyEstimator& times, std::uint64_t ticks, std::size_t requests = 1) {
   times.opened_alone(SequenceNumber(7), requests);
   for (std::uint64_t i = 0; i < ticks; ++i) times.tick();
   times.decided(SequenceNumber(6));
@@ -16,47 +16,47 @@ void decide_one_that_takes(SlotTimes& times, std::uint64_t ticks, std::size_t re
 
 // A busy machine makes some slots slow, but the network delay to the others stays the same.
 BOOST_AUTO_TEST_CASE(one_stall_is_no_way) {
-  SlotTimes times(8);
+  SlotLatencyEstimator times(8);
   for (int i = 0; i < 50; ++i) decide_one_that_takes(times, 2, 32);
   decide_one_that_takes(times, 150, 32);
-  BOOST_TEST(!times.is_way_long());
+  BOOST_TEST(!times.is_latency_high());
 }
 
 // A liar votes at once now and then. Otherwise the group waits for a distant replica.
 BOOST_AUTO_TEST_CASE(a_few_quick_slots_do_not_make_the_way_short) {
-  SlotTimes times(8);
+  SlotLatencyEstimator times(8);
   for (int i = 0; i < 20; ++i) decide_one_that_takes(times, 1, 32);
   for (int i = 0; i < 20; ++i) decide_one_that_takes(times, 11, 32);
-  BOOST_TEST(times.is_way_long());
+  BOOST_TEST(times.is_latency_high());
 }
 
 BOOST_AUTO_TEST_CASE(a_slow_slot_may_be_chance) {
-  SlotTimes times(8);
+  SlotLatencyEstimator times(8);
   for (int i = 0; i < 8; ++i) {
-    BOOST_TEST(!times.is_way_long());
+    BOOST_TEST(!times.is_latency_high());
     decide_one_that_takes(times, 2);
   }
-  BOOST_TEST(times.is_way_long());
+  BOOST_TEST(times.is_latency_high());
 }
 
 BOOST_AUTO_TEST_CASE(what_many_requests_cost_is_no_way) {
-  SlotTimes times(8);
+  SlotLatencyEstimator times(8);
   decide_one_that_takes(times, 9, 32);
-  BOOST_TEST(times.is_way_long());
+  BOOST_TEST(times.is_latency_high());
   decide_one_that_takes(times, 8, 32);
-  BOOST_TEST(!times.is_way_long());
+  BOOST_TEST(!times.is_latency_high());
 }
 
 // While several slots are always open, no slot measures the network delay. So after a while the delay is unknown.
 BOOST_AUTO_TEST_CASE(what_was_measured_is_forgotten) {
-  SlotTimes times(8);
+  SlotLatencyEstimator times(8);
   decide_one_that_takes(times, 12);
-  BOOST_TEST(times.is_way_long());
+  BOOST_TEST(times.is_latency_high());
   for (int i = 0; i < 512; ++i) times.tick();
-  BOOST_TEST(!times.is_way_long());
+  BOOST_TEST(!times.is_latency_high());
 }
 
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::slot_times_test
+}  // namespace breakwater::slot_latency_estimator_test

@@ -6,15 +6,15 @@
 
 namespace breakwater::cli {
 
-class ReceiptKeeper {
+class ReceiptWriter {
  public:
   // Throws UserError before anything is sent if the group does not sign replies, or the file exists or is unwritable.
-  ReceiptKeeper(const ClusterDir& cluster, const std::string& file);
+  ReceiptWriter(const ClusterDir& cluster, const std::string& file);
 
   void ask(ClusterClient& client) const;
   // Writes the receipt atomically, if the outcome has one.
-  void keep(const Outcome& outcome, const Chain& chain);
-  bool kept() const { return trouble_.empty(); }
+  void save(const Outcome& outcome, const Chain& chain);
+  bool is_saved() const { return error_.empty(); }
   const std::string& file() const { return file_; }
   // Prints where the receipt is, or explains on stderr why there is none and how to fix that. Returns the exit code,
   // which is `booked` if the receipt was saved or the command did not succeed anyway.
@@ -22,7 +22,7 @@ class ReceiptKeeper {
 
  private:
   std::string file_;
-  std::string trouble_ = "no outcome yet";  // why there is no receipt
+  std::string error_ = "no outcome yet";  // why there is no receipt
 };
 
 }  // namespace breakwater::cli
