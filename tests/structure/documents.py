@@ -1,16 +1,16 @@
-"""Checks that the files, scripts and commands named in documents exist, and so do the documents named in comments."""
+"""Checks that the files, scripts and commands named in documents exist, and so do the files named in comments."""
 import pathlib
 import re
 
-TOP = (r"(?:adversary|audit|bench|board|booking|cli|client|crypto|docs|events|examples|feed|gateway|cluster|net|node|packaging|pbft|raft|replica|replication|scripts|"
-       r"sim|store|tests)")
+TOP_FOLDERS = "app bench booking core crypto docs faults findings net pbft raft replica scripts sdk store tests".split()
+TOP = f"(?:{'|'.join(TOP_FOLDERS)})"
 PATH = re.compile(rf"(?<![\w/.-])({TOP}/[\w./*-]*\w\*?|[A-Z][\w]*\.(?:md|txt|json))(?![\w/])")
 LINK = re.compile(r"\]\(([^)#\s]+)[^)]*\)")
 COMMAND = re.compile(r"(?:\bbreakwater|\$B)[ \t]+([a-z][a-z-]*)\b")
 CODE_SPAN = re.compile(r"`([^`\n]+)`|^(?: {4}|```)(.*)$", re.MULTILINE)
 # Other names have fewer words, or are in the code too. tests/observability checks the metrics against a live gateway.
 TEST_NAME = re.compile(r"`(?!breakwater_)([a-z0-9]+(?:_[a-z0-9]+){3,})`")
-DOCUMENT_IN_CODE = re.compile(r"\bdocs/[\w./-]*\w\b")
+FILE_IN_CODE = re.compile(r"\bdocs/[\w./-]*\w\b|(?<![\w/.<\"-])[a-z]+/[\w/]+\.[ch]pp\b")
 
 
 def exists(root, path):
@@ -21,7 +21,7 @@ def exists(root, path):
 
 
 def subcommands(root):
-    text = "".join(f.read_text(encoding="utf-8") for f in root.glob("cli/command_*.cpp"))
+    text = "".join(f.read_text(encoding="utf-8") for f in root.glob("app/cli/commands/*.cpp"))
     return set(re.findall(r'add(?:_subcommand)?\(\s*"([a-z-]+)"', text))
 
 
@@ -34,7 +34,7 @@ def missing(root):
     root = pathlib.Path(root)
     found = []
     known = subcommands(root)
-    sources = [file for folder in re.findall(r"[a-z]+", TOP[3:-1])
+    sources = [file for folder in TOP_FOLDERS
                for file in sorted([*root.glob(f"{folder}/**/*.hpp"), *root.glob(f"{folder}/**/*.cpp")])]
     code_files = [*sources, *root.glob("scripts/check"), *root.glob("tests/reconfig/*.py"), *root.glob("tests/observability/*.py"),
                   *root.glob("tests/api/*.py")]
@@ -54,7 +54,7 @@ def missing(root):
                 found.append(f"{name} names the command 'breakwater {command}', which is not there")
         found += [f"{name} names {test}, which is not there" for test in TEST_NAME.findall(text) if test not in words]
     for file in sources:
-        for path in DOCUMENT_IN_CODE.findall(file.read_text(encoding="utf-8")):
-            if not exists(root, path):
+        for path in FILE_IN_CODE.findall(file.read_text(encoding="utf-8")):
+            if not exists(root, path) and not exists(root / "sdk/include", path):
                 found.append(f"{file.relative_to(root)} names {path}, which is not there")
     return found

@@ -1,90 +1,108 @@
-"""Who may include whom: the table of docs/architecture.md as a check."""
+"""Who may include whom. docs/architecture.md says what each folder holds."""
 import pathlib
 import re
 
+PUBLIC = "sdk/include"  # included as "breakwater/NAME.hpp"
+BASE = {PUBLIC, "core", "crypto"}
+ENGINES = {"pbft", "raft"}
+NET = {"net", "net/codec", "net/transport"}
+REPLICA = {"core/admission", "store", "replica", "replica/reconfig"}
+# What each layer may include. A subfolder that is not listed belongs to the layer around it.
 ALLOWED = {
-    "replication": set(),
-    "crypto": {"replication"},
-    "chain": {"replication", "crypto"},
-    "booking": {"replication", "crypto"},
-    "pbft": {"replication", "crypto"},
-    "raft": {"replication", "crypto"},
-    "store": {"replication", "crypto"},
-    "replica": {"replication", "crypto", "chain", "store"},
-    "adversary": {"replication", "crypto", "chain", "pbft", "raft", "replica"},
-    "events": {"replication", "crypto", "chain", "booking", "pbft", "raft", "replica"},
-    "net": {"replication", "crypto", "chain", "pbft", "raft"},
-    "node": {"replication", "crypto", "chain", "booking", "pbft", "raft", "store", "replica", "adversary", "events", "net",
-             "audit"},
-    "audit": {"replication", "crypto", "chain", "booking", "pbft", "raft", "store", "replica"},
-    "client": {"replication", "crypto", "chain", "net"},
-    "sim": {"replication", "crypto", "chain", "booking", "pbft", "raft", "store", "replica", "adversary", "audit"},
-    "bench": {"replication", "crypto", "chain", "booking", "pbft", "raft", "store", "replica", "adversary", "net", "audit", "sim"},
-    "cluster": {"replication", "crypto", "chain", "booking", "pbft", "raft", "store", "replica", "net", "node", "audit", "client"},
+    PUBLIC: set(),
+    "core": {PUBLIC},
+    "core/admission": {PUBLIC, "core"},
+    "crypto": {PUBLIC, "core"},
+    "booking": BASE,
+    "pbft": BASE | {"core/admission"},
+    "raft": BASE | {"core/admission"},
+    "store/files": BASE,
+    "store": BASE,
+    "store/lmdb": BASE | {"store", "store/files"},
+    "replica/reconfig": BASE | {"core/admission"},
+    "replica": BASE | REPLICA,
+    "replica/audit": BASE | REPLICA | ENGINES | {"booking", "sdk/verify"},
+    "net/codec": BASE | ENGINES | {"replica/reconfig", "net/transport"},
+    "net/transport": BASE | {"core/admission", "net/codec"},
+    "net": BASE | NET | {"replica/reconfig"},
+    "sdk/config": BASE | {"booking", "pbft", "replica/reconfig", "net/transport", "store/files"},
+    "sdk/verify": BASE | {"booking", "pbft", "replica/reconfig", "sdk/config"},
+    "sdk/client": BASE | NET | {"booking", "replica/reconfig", "sdk/config", "store/files"},
+    "sdk/examples": {PUBLIC},
+    "faults/adversary": BASE | REPLICA | ENGINES,
+    "faults/sim": BASE | REPLICA | ENGINES | {"booking", "replica/audit", "faults/adversary", "sdk/verify"},
+    "app/events": BASE | REPLICA | ENGINES | {"booking"},
 }
-ALLOWED["bench/live"] = set(ALLOWED)
-ALLOWED["feed"] = {"replication", "crypto", "booking", "node", "cluster"}
-ALLOWED["gateway"] = {"replication", "crypto", "chain", "booking", "adversary", "events", "net", "node", "cluster", "feed"}
-ALLOWED["cli"] = set(ALLOWED)
-# Narrower than the folder: net knows pbft's messages, not its engine.
-ONLY_HEADERS = {("net", "pbft"): {"pbft/messages.hpp", "pbft/limits.hpp"},
-                ("net", "raft"): {"raft/messages.hpp", "raft/entry.hpp"}}
-# Third-party headers that one folder alone may use.
-ONLY_USER = {"sodium.h": "crypto", "sodium/": "crypto", "lmdb.h": "store", "zmq.hpp": "net", "zmq.h": "net",
-             "boost/": "gateway", "sqlite3.h": "feed", "libpq-fe.h": "feed"}
-JSON_USERS = {"events", "feed", "gateway", "cli"}
-CLI11_USER = "app/cli/parser/command_line.cpp"
-# node/ gets its clocks from outside.
-READS_CLOCK = re.compile(r"[cC]lock::now\(|\b(?:clock_gettime|gettimeofday|kSystemClocks)\b|\btime\((?:nullptr|0|&)")
+RUNTIME = BASE | REPLICA | ENGINES | NET | {"booking", "store/files", "store/lmdb", "sdk/config", "sdk/verify"}
+ALLOWED["app/node"] = RUNTIME | {"app/events", "faults/adversary"}
+ALLOWED["app/admin"] = RUNTIME | {"app/node", "replica/audit", "sdk/client"}
+ALLOWED["app/feed"] = RUNTIME | {"app/node", "app/admin", "sdk/client"}
+ALLOWED["app/gateway"] = RUNTIME | {"app/node", "app/admin", "app/events", "app/feed", "faults/adversary", "sdk/client"}
+ALLOWED["bench"] = RUNTIME | {"faults/sim"}
+ALLOWED["bench/live"] = RUNTIME | {"app/node", "app/admin", "bench", "replica/audit", "sdk/client"}
+ALLOWED["app/cli"] = set(ALLOWED) - {"sdk/examples"}
+# Narrower than the layer: the codec knows the engines' messages, not the engines.
+ONLY_HEADERS = {("net/codec", "pbft"): {"pbft/messages.hpp", "pbft/limits.hpp"},
+                ("net/codec", "raft"): {"raft/messages.hpp", "raft/entry.hpp"},
+                ("sdk/config", "net/transport"): {"net/transport/transport.hpp"}}
+# Third-party headers, by how their names begin, and the only places that may include them.
+ONLY_USERS = {"sodium": ("crypto/",), "lmdb.h": ("store/lmdb/",), "zmq.h": ("net/transport/",),
+              "boost/": ("app/gateway/http/",), "sqlite3.h": ("app/feed/",), "libpq-fe.h": ("app/feed/",),
+              "nlohmann/": ("app/",), "spdlog/": ("app/",), "CLI/": ("app/cli/parser/command_line.cpp",),
+              "toml++/": ("sdk/config/",)}
 # An engine is a pure state machine. Neither pbft/ nor the code that it builds on may include these.
-NO_WORLD = {"thread", "mutex", "atomic", "chrono", "random", "fstream", "iostream", "filesystem", "ctime", "unistd.h",
-            "unordered_map", "unordered_set"}
-PURE = {"replication", "chain", "booking", "pbft", "raft"}
-# The exception is the map that cannot be iterated.
-UNORDERED = ("core/hash_map.hpp", "unordered_map")
+IMPURE_HEADERS = {"thread", "mutex", "atomic", "chrono", "random", "fstream", "iostream", "filesystem", "ctime", "unistd.h",
+                  "unordered_map", "unordered_set"}
+PURE = {"core", "core/admission", "replica/reconfig", "booking", "pbft", "raft"}
+# These layers get their clocks from outside.
+NO_CLOCK = PURE | {"replica", "app/node"}
+READS_CLOCK = re.compile(r"[cC]lock::now\(|\b(?:clock_gettime|gettimeofday|kSystemClocks)\b|\btime\((?:nullptr|0|&)")
+BOOKING_WORD = re.compile(r"(?i)(?<![a-z])(?:booking|desk|suite|voyage)")
 # This file changes often. If a header included it, each change would recompile everything.
 NOT_IN_HEADERS = "core/mutant.hpp"
 
 INCLUDE = re.compile(r'^\s*#\s*include\s+["<]([^">]+)[">]', re.MULTILINE)
 
 
-def room_of(path):
+def layer_of(path):
     """The innermost folder of the table that holds `path`, or None."""
+    if path.startswith("breakwater/"):
+        return PUBLIC
     return max((folder for folder in ALLOWED if path.startswith(folder + "/")), key=len, default=None)
 
 
+def why_forbidden(name, layer, included):
+    """Says why the file `name` may not include `included`, or returns None."""
+    other = layer_of(included)
+    if included.startswith((".", "tests/")) or "/../" in included:
+        return "use a path from the root, and nothing from tests/"
+    for prefix, users in ONLY_USERS.items():
+        if included.startswith(prefix) and not name.startswith(users):
+            return f"only {', '.join(users)} may"
+    if layer == PUBLIC and other is None and not included.replace("_", "").isalpha():
+        return "a public header needs only the standard library"
+    if layer in PURE and included in IMPURE_HEADERS:
+        return f"{layer}/ has no clock, thread, randomness or I/O"
+    if included == NOT_IN_HEADERS and name.endswith(".hpp"):
+        return "only source files may"
+    if other not in (None, layer, *ALLOWED[layer]):
+        return f"{layer}/ may not use {other}/"
+    if included not in ONLY_HEADERS.get((layer, other), [included]):
+        return f"of {other}/ only {', '.join(sorted(ONLY_HEADERS[layer, other]))}"
+    return None
+
+
 def violations(root):
-    """Lines that name each forbidden include under `root`."""
+    """Returns one line for each broken rule under `root`."""
     found = []
     root = pathlib.Path(root)
-    for folder, allowed in ALLOWED.items():
-        for file in sorted([*root.glob(f"{folder}/**/*.hpp"), *root.glob(f"{folder}/**/*.cpp")]):
-            name = file.relative_to(root)
-            if room_of(name.as_posix()) != folder:
-                continue
-            text = file.read_text(encoding="utf-8")
-            if folder in {"node", "replica", *PURE} and file.name != "clocks.hpp" and READS_CLOCK.search(text):
-                found.append(f"{name} reads a clock: use app/node/os/clocks.hpp")
-            for included in INCLUDE.findall(text):
-                top = room_of(included)
-                if included.startswith((".", "tests/")) or "/../" in included:
-                    found.append(f"{name} includes {included}: use a path from the root, and nothing from tests/")
-                if included.startswith("CLI/") and name.as_posix() != CLI11_USER:
-                    found.append(f"{name} includes {included}: only {CLI11_USER} may")
-                if included.startswith("nlohmann/") and folder not in JSON_USERS:
-                    found.append(f"{name} includes {included}: only {', '.join(sorted(JSON_USERS))} may")
-                only_user = ONLY_USER.get(included) or ONLY_USER.get(included.split("/")[0] + "/")
-                if only_user not in (None, folder):
-                    found.append(f"{name} includes {included}: only {only_user}/ may")
-                if folder in PURE and included in NO_WORLD and (name.as_posix(), included) != UNORDERED:
-                    found.append(f"{name} includes <{included}>: {folder}/ has no clock, thread, chance or I/O")
-                if included == NOT_IN_HEADERS and file.suffix == ".hpp":
-                    found.append(f"{name} includes {included}: only source files may")
-                if top in (None, folder):
-                    continue
-                if top not in allowed:
-                    found.append(f"{name} includes {included}: {folder}/ may not use {top}/")
-                narrow = ONLY_HEADERS.get((folder, top))
-                if narrow is not None and included not in narrow:
-                    found.append(f"{name} includes {included}: of {top}/ only {', '.join(sorted(narrow))}")
+    for file in sorted({file for layer in ALLOWED for file in root.glob(f"{layer}/**/*.[ch]pp")}):
+        name, text = file.relative_to(root).as_posix(), file.read_text(encoding="utf-8")
+        layer = layer_of(name)
+        if layer in NO_CLOCK and file.name != "clocks.hpp" and READS_CLOCK.search(text):
+            found.append(f"{name} reads a clock: use app/node/os/clocks.hpp")
+        if name.startswith("core/") and (word := BOOKING_WORD.search(text)):
+            found.append(f"{name} says '{word[0]}': core/ knows nothing of bookings")
+        found += [f"{name} includes {included}: {why}" for included in INCLUDE.findall(text)
+                  if (why := why_forbidden(name, layer, included))]
     return found

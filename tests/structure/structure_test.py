@@ -26,30 +26,28 @@ class Layering(unittest.TestCase):
     def test_this_checkout(self):
         self.assertEqual(layering.violations(ROOT), [])
 
-    def test_every_folder_with_code_is_in_the_table(self):
-        folders = {f.parent.name for f in ROOT.glob("*/*.hpp")}
-        self.assertEqual(folders - {"tests"} | {"bench/live"}, set(layering.ALLOWED))
+    def test_every_source_file_is_in_a_layer(self):
+        names = [file.relative_to(ROOT).as_posix() for top in ROOT.iterdir() if top.name in documents.TOP_FOLDERS
+                 for file in top.glob("**/*.[ch]pp") if top.name != "tests"]
+        self.assertEqual({layering.layer_of(name) for name in names}, set(layering.ALLOWED))
 
     def test_it_objects(self):
         for folder, line in [("pbft", '#include "store/store.hpp"'), ("booking", '#include "pbft/engine.hpp"'),
-                             ("pbft", "#include <thread>"), ("pbft", "#include <unordered_map>"),
-                             ("node", "#include <lmdb.h>"), ("client", "#include <zmq.hpp>"),
-                             ("net", '#include "pbft/engine.hpp"'), ("replication", '#include "crypto/digest.hpp"'),
-                             ("cluster", '#include "app/cli/app.hpp"'), ("bench", '#include "bench/live/load.hpp"'),
-                             ("cli", "#include <CLI/CLI.hpp>"), ("node", "auto t = Clock::now();"),
-                             ("pbft", '#include "core/mutant.hpp"')]:
+                             ("pbft/liveness", "#include <thread>"), ("pbft", "#include <unordered_map>"),
+                             ("app/node", "#include <lmdb.h>"), ("sdk/client", "#include <zmq.hpp>"),
+                             ("net/codec", '#include "pbft/engine.hpp"'), ("core", '#include "crypto/digest.hpp"'),
+                             ("app/admin", '#include "app/cli/app.hpp"'), ("bench", '#include "bench/live/load.hpp"'),
+                             ("app/cli", "#include <CLI/CLI.hpp>"), ("app/node", "auto t = Clock::now();"),
+                             ("pbft", '#include "core/mutant.hpp"'), ("core", "int max_desks;"),
+                             ("sdk/client", '#include "store/store.hpp"'), ("sdk/examples", '#include "core/ids.hpp"'),
+                             ("sdk/include/breakwater", "#include <fmt/format.h>"),
+                             ("sdk/include/breakwater", '#include "core/ids.hpp"')]:
             with self.subTest(line=line), tree({f"{folder}/a.hpp": line + "\n"}) as root:
                 self.assertEqual(len(layering.violations(root)), 1)
 
-    def test_the_table_is_the_one_of_the_architecture_page(self):
+    def test_the_architecture_page_names_every_layer(self):
         page = (ROOT / "docs/architecture.md").read_text(encoding="utf-8")
-        rows = dict(re.findall(r"^\| `([\w/]+)/` \|[^|]*\| ([^|]*?) \|", page, re.MULTILINE))
-        self.assertEqual(set(rows), set(layering.ALLOWED))
-        for folder, text in rows.items():
-            if text in ("all", "all above"):
-                continue
-            named = set(re.findall(r"[a-z]+", re.sub("'s messages", "", text)))
-            self.assertEqual(named, layering.ALLOWED[folder], folder)
+        self.assertEqual([layer for layer in layering.ALLOWED if f"{layer}/" not in page], [])
 
 
 class Documents(unittest.TestCase):
@@ -67,14 +65,19 @@ class Documents(unittest.TestCase):
                      "    scripts/nothing --now\n"]:
             with self.subTest(text=text), tree({"README.md": text}) as root:
                 self.assertEqual(len(documents.missing(root)), 1)
-        with tree({"pbft/a.hpp": "// docs/nothing.md says why\n"}) as root:
-            self.assertEqual(len(documents.missing(root)), 1)
+        for text in ["// docs/nothing.md says why\n", "// see pbft/nothing.cpp\n"]:
+            with self.subTest(text=text), tree({"pbft/a.hpp": text}) as root:
+                self.assertEqual(len(documents.missing(root)), 1)
+
+    def test_the_index_lists_every_page(self):
+        index = (ROOT / "docs/README.md").read_text(encoding="utf-8")
+        self.assertEqual([page.name for page in ROOT.glob("docs/*.md") if page.name not in index + "README.md"], [])
 
 
 class Sources(unittest.TestCase):
     def files(self):
-        for folder in [*layering.ALLOWED, "tests"]:
-            yield from sorted([*ROOT.glob(f"{folder}/**/*.hpp"), *ROOT.glob(f"{folder}/**/*.cpp")])
+        for folder in documents.TOP_FOLDERS:
+            yield from sorted(ROOT.glob(f"{folder}/**/*.[ch]pp"))
 
     def test_no_file_is_too_long_to_read(self):
         long = [f"{f.relative_to(ROOT)}: {n}" for f in self.files()
