@@ -65,7 +65,7 @@ class BookingMachine final : public StateMachine {
   // Tells the present state, as events that would lead to it.
   void replay_state(const std::function<void(Event)>& emit) const;
   // Like `show`, but a hold counts until a command has ended it. So the result agrees with the events so far.
-  Result look(const Show& show) const { return on(show, CommandContext{}); }
+  Result show(const Show& query) const { return on(query, CommandContext{}); }
   const Inventory& inventory() const { return inventory_; }
   std::optional<AgreedTime> next_expiry() const;
 

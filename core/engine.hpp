@@ -220,7 +220,7 @@ class Engine {
   // engine wants to hear only of a lie.
   virtual MessagePtr next_deferred_verification() { return nullptr; }
   // `key` is the version of the key whose channel the notice came over. Returns false if the notice is waste.
-  virtual bool request_auth(ClientId, KeyVersion /*key*/, const RequestAuth&) { return false; }
+  virtual bool add_request_auth(ClientId, KeyVersion /*key*/, const RequestAuth&) { return false; }
   // Asked after step(). True if the sender cannot repeat such messages without limit.
   // Otherwise the message counts as waste (core/admission/penalty_meter.hpp).
   virtual bool is_single_use(const Message&) const { return true; }

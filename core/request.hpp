@@ -47,7 +47,7 @@ KeyVersion key_version_of(ByteView body);
 // A client's word to a backup that it has sent this request to the primary. crypto/batch.hpp makes it.
 struct RequestAuth {
   RequestNumber number;
-  Digest print;  // of the request's digest and signature
+  Digest fingerprint;  // of the request's digest and signature
 };
 
 // Identifies a request within the group.

@@ -49,13 +49,13 @@ Clients::const_iterator client_named(const Clients& clients, std::string_view na
 }
 
 Clients initial_clients_of(const Clients& clients) {
-  Clients founders;
+  Clients initial;
   for (const auto& [id, client] : clients) {
     if (client.first_version() != KeyVersion(0)) continue;
     const PublicKeys first = client.earlier.empty() ? client.keys() : client.earlier.front();
-    founders.emplace(id, ClientEntry{first.key, client.role, client.name, first.curve_key});
+    initial.emplace(id, ClientEntry{first.key, client.role, client.name, first.curve_key});
   }
-  return founders;
+  return initial;
 }
 
 bool merge(Clients& clients, const Clients& later) {

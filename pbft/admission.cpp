@@ -172,7 +172,7 @@ MessagePtr PbftEngine::defer_verification(MessagePtr message) const {
   auto lighter = std::make_shared<PrePrepare>(*m);
   lighter->deferred_signatures.clear();
   for (const RequestPtr& request : m->batch->requests)
-    lighter->deferred_signatures.push_back(request_auths_.name(*request));
+    lighter->deferred_signatures.push_back(request_auths_.covers(*request));
   return std::ranges::find(lighter->deferred_signatures, true) == lighter->deferred_signatures.end() ? message
                                                                                                      : lighter;
 }

@@ -15,7 +15,7 @@ std::size_t bytes_held(const PrePrepare& proposal) {
 
 bool RequestAuthTable::add(ClientId client, KeyVersion key, const RequestAuth& request_auth) {
   ClientState& own = clients_[client];
-  own.ring[request_auth.number.value % kSessionWindow] = {request_auth.print, request_auth.number, key};
+  own.ring[request_auth.number.value % kSessionWindow] = {request_auth.fingerprint, request_auth.number, key};
   if (own.unanswered >= 2 * kSessionWindow) return false;
   ++own.unanswered;
   return true;
@@ -26,13 +26,13 @@ void RequestAuthTable::executed(ClientId client) {
   if (own != clients_.end() && own->second.unanswered > 0) --own->second.unanswered;
 }
 
-bool RequestAuthTable::name(const Request& request) const {
+bool RequestAuthTable::covers(const Request& request) const {
   const auto own = clients_.find(request.client);
   if (own == clients_.end()) return false;
   const Received& received = own->second.ring[request.number.value % kSessionWindow];
   return received.number == request.number &&
          (received.key == key_version_of(request.body) || mutant(Mutant::notice_of_any_key)) &&
-         (received.print == request_auth_of(request).print || mutant(Mutant::notice_of_any_body));
+         (received.fingerprint == request_auth_of(request).fingerprint || mutant(Mutant::notice_of_any_body));
 }
 
 void DeferredVerificationQueue::add(const PrePrepare& proposal, std::shared_ptr<const NewView> new_view) {

@@ -18,11 +18,11 @@ class RequestAuthTable {
   bool add(ClientId client, KeyVersion key, const RequestAuth& request_auth);
   void executed(ClientId client);
   // Whether its client named exactly this request, signature included, over the channel of the key that it names.
-  bool name(const Request& request) const;
+  bool covers(const Request& request) const;
 
  private:
   struct Received {
-    Digest print;  // zero: nothing
+    Digest fingerprint;  // zero: nothing
     RequestNumber number;
     KeyVersion key;
   };

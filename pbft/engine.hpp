@@ -39,7 +39,7 @@ class PbftEngine final : public Engine {
   MessagePtr part_to_verify(MessagePtr message) const override;
   MessagePtr defer_verification(MessagePtr message) const override;
   MessagePtr next_deferred_verification() override;
-  bool request_auth(ClientId client, KeyVersion key, const RequestAuth& request_auth) override {
+  bool add_request_auth(ClientId client, KeyVersion key, const RequestAuth& request_auth) override {
     return request_auths_.add(client, key, request_auth);
   }
   void set_timing(const Timing& timing) override;

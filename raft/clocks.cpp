@@ -75,10 +75,10 @@ bool RaftEngine::agrees_with_majority() const {
 
 // If the clock keeps this replica from leading, returns the explanation. Otherwise returns an empty string.
 std::string RaftEngine::clock_skew_warning() const {
-  const auto astray =
+  const auto skewed =
       std::ranges::find_if(clock_offsets_, [&](const auto& clock) { return exceeds_max_skew(clock.second); });
-  if (astray == clock_offsets_.end() || agrees_with_majority()) return "";
-  const auto& [other, its] = *astray;
+  if (skewed == clock_offsets_.end() || agrees_with_majority()) return "";
+  const auto& [other, its] = *skewed;
   return "clocks that agree: this one is " + std::to_string(std::abs(its) / 1'000'000) + " s " +
          (its < 0 ? "ahead of" : "behind") + " that of replica " + std::to_string(other.value) +
          "; fix the wrong clock";

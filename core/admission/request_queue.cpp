@@ -48,26 +48,26 @@ std::optional<RequestQueue::Key> RequestQueue::eviction_candidate_for(const Requ
                                                                       bool is_admitted) const {
   const bool large = is_large(request);
   const auto own = per_client_.find(request.client);
-  auto limit = own;
+  auto largest = own;
   bool loses_large = large;
   if (!is_window_full(request)) {
-    limit = per_client_.end();
+    largest = per_client_.end();
     std::uint64_t held = 0;
     for (auto client = per_client_.begin(); client != per_client_.end(); ++client) {
       const std::uint64_t holds = client->second.work() + (client == own ? request.work : 0);
       const bool has_any = !client->second.usual.to_propose.empty() || !client->second.large.to_propose.empty();
       if (!has_any || holds <= held) continue;
       held = holds;
-      limit = client;
+      largest = client;
     }
-    if (limit == per_client_.end()) return std::nullopt;
-    loses_large = !limit->second.large.to_propose.empty();
+    if (largest == per_client_.end()) return std::nullopt;
+    loses_large = !largest->second.large.to_propose.empty();
   }
-  const std::set<RequestNumber>& candidates = limit->second.of(loses_large).to_propose;
+  const std::set<RequestNumber>& candidates = largest->second.of(loses_large).to_propose;
   if (candidates.empty()) return std::nullopt;
   const bool is_last = large == loses_large ? request.number > *candidates.rbegin() : large;
-  if (limit == own && is_last && !is_admitted) return std::nullopt;
-  return Key{limit->first, *candidates.rbegin()};
+  if (largest == own && is_last && !is_admitted) return std::nullopt;
+  return Key{largest->first, *candidates.rbegin()};
 }
 
 std::optional<RejectReason> RequestQueue::refusal(const RequestHead& request) const {

@@ -12,9 +12,9 @@ namespace breakwater::pbft {
 // later than this backup. So a client that has just changed lines does not count as left out in either line.
 bool PrimaryMonitor::has_changed_queues(ClientId client, const RequestQueue& requests, Time time) {
   const bool has_slow_commands = requests.has_slow_commands(client);
-  Line& line = lines_.try_emplace(client, Line{has_slow_commands, 0}).first->second;
-  if (line.has_slow_commands != has_slow_commands) line = {has_slow_commands, time.now};
-  return line.since > 0 && time.now - line.since < 2 * time.max_response_time();
+  QueueMembership& membership = memberships_.try_emplace(client, QueueMembership{has_slow_commands, 0}).first->second;
+  if (membership.has_slow_commands != has_slow_commands) membership = {has_slow_commands, time.now};
+  return membership.since > 0 && time.now - membership.since < 2 * time.max_response_time();
 }
 
 // Returns the clients that a correct primary must include in its next proposal, or soon after. They had already waited
@@ -128,7 +128,7 @@ void PrimaryMonitor::left_view() {
   term_.begin();
   large_ = {};
   large_waiting_.clear();
-  lines_.clear();
+  memberships_.clear();
   is_large_unfair_ = misbehaved_ = false;
   large_idle_ticks_ = 0;
   faults_ = awaiting_primary_ticks_ = idle_ticks_ = pauses_ = suspicion_ticks_ = 0;

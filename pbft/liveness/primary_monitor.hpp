@@ -72,14 +72,14 @@ class PrimaryMonitor {
   std::vector<ClientId> waiting(const RequestQueue& requests, Time time, bool large);
   void check_large_fairness(const Batch& batch, const RequestQueue& requests, Time before);
 
-  struct Line {
+  struct QueueMembership {
     bool has_slow_commands;
     std::uint64_t since;  // 0 if this backup never saw the client change lines
   };
 
   FairnessMonitor fairness_;
   PrimaryTerm term_;
-  std::map<ClientId, Line> lines_;  // for the clients that sent requests in this view
+  std::map<ClientId, QueueMembership> memberships_;  // for the clients that sent requests in this view
   // The accounts that a correct primary must have for the clients in the line for large requests (RequestQueue).
   FairScheduler<ClientId> large_;
   std::vector<ClientId> large_waiting_;

@@ -108,12 +108,12 @@ double share_of(AdmissionQueue<int>& admission_queue, const std::vector<Principa
 
 BOOST_AUTO_TEST_CASE(useless_input_gets_a_small_share_even_of_an_idle_processor) {
   AdmissionQueue<int> admission_queue;
-  std::vector<Principal> desks;
-  for (std::uint32_t id = 1; id <= 40; ++id) desks.push_back(client(id));
-  for (const double share : {share_of(admission_queue, {kPeer}), share_of(admission_queue, desks)})
+  std::vector<Principal> clients;
+  for (std::uint32_t id = 1; id <= 40; ++id) clients.push_back(client(id));
+  for (const double share : {share_of(admission_queue, {kPeer}), share_of(admission_queue, clients)})
     BOOST_TEST((share > 0.04 && share < 0.08), share);
   BOOST_TEST(!admission_queue.refusal(kOtherPeer, 100, 0));
-  // Beside all those desks, another one may still repeat a window of requests.
+  // Beside all those clients, another one may still repeat a window of requests.
   constexpr std::uint64_t kAfterwards = 100'000'000'000;
   for (int request = 0; request < 256; ++request) admission_queue.penalize(client(41), 50'000, 200, kAfterwards);
   BOOST_TEST(!admission_queue.refusal(client(41), 100, kAfterwards));
@@ -123,10 +123,10 @@ BOOST_AUTO_TEST_CASE(a_pause_in_a_flood_earns_a_client_only_a_small_burst) {
   constexpr std::uint64_t kCost = 100'000, kPause = 2'000'000'000;
   AdmissionQueue<int> admission_queue;
   const auto burst = [&](const Principal& principal, std::uint64_t now) {
-    std::uint64_t wasted = 0;
-    for (; !admission_queue.refusal(principal, 100, now); wasted += kCost)
+    std::uint64_t penalty = 0;
+    for (; !admission_queue.refusal(principal, 100, now); penalty += kCost)
       admission_queue.penalize(principal, kCost, 100, now);
-    return wasted;
+    return penalty;
   };
   std::uint64_t now = 1;
   for (const Principal& principal : {client(1), kPeer}) BOOST_TEST(burst(principal, now) == kPenaltyBurst + kCost);
