@@ -159,19 +159,19 @@ ContrastResult crash_stop(const std::filesystem::path& dir, const std::string& e
   wait_until_archived(trial);
   trial.group.kill(*trial.group.running().begin());
   const bool accepts = trial.load.run_until_recovered(ContrastLoad::Clock::now(), kNoQuorumTimeout).has_value();
-  const bool says_so = !trial.group.status().quorum_healthy;
+  const bool reports_lost_quorum = !trial.group.status().quorum_healthy;
 
   trial.result.detail =
       "The " + role + " was killed, " + of_group(trial, trial.quorums().f) + ": the others went on after " +
       seconds(trial.result.recovery) + ". With " + of_group(trial, trial.quorums().f + 1) + " dead, fewer than " +
       std::to_string(trial.quorums().quorum) +
       " are left to decide anything: " + (accepts ? "yet writes were ACCEPTED." : "no write was accepted") +
-      (accepts   ? ""
-       : says_so ? ", and the status reports the lost quorum."
-                 : ", but the status does NOT report the lost quorum.");
+      (accepts               ? ""
+       : reports_lost_quorum ? ", and the status reports the lost quorum."
+                             : ", but the status does NOT report the lost quorum.");
   conclude(trial);
   trial.result.over_f = {trial.result.safe, accepts};
-  trial.result.as_expected = trial.result.safe && trial.result.live && !accepts && says_so;
+  trial.result.as_expected = trial.result.safe && trial.result.live && !accepts && reports_lost_quorum;
   return trial.result;
 }
 
@@ -406,8 +406,8 @@ void wait_until_all_archive(const ClusterDir& cluster, ReplicaId but, SequenceNu
 
 // Fills in what the audit found in the result's slots.
 void evaluate_slots(ContrastResult& result, const audit::Report& report) {
-  const auto is_its = [&](SequenceNumber n) { return n >= result.slots->from && n <= result.slots->to; };
-  std::ranges::copy_if(report.double_sold, std::back_inserter(result.double_sold), is_its,
+  const auto is_in_slots = [&](SequenceNumber n) { return n >= result.slots->from && n <= result.slots->to; };
+  std::ranges::copy_if(report.double_sold, std::back_inserter(result.double_sold), is_in_slots,
                        &audit::DoubleSale::sequence);
   for (const pbft::Evidence& evidence : report.evidence) {
     if (report.chain_of(evidence)->named(evidence.first.statement.cluster)->configuration.engine != result.engine)
@@ -416,8 +416,8 @@ void evaluate_slots(ContrastResult& result, const audit::Report& report) {
     result.proofs.emplace(pbft::name_of(evidence.kind));
   }
   result.safe = result.double_sold.empty() &&
-                std::ranges::none_of(report.conflicts, is_its, &audit::Conflict::sequence) &&
-                std::ranges::none_of(report.checkpoints_in_conflict, is_its) && report.damage.empty() &&
+                std::ranges::none_of(report.conflicts, is_in_slots, &audit::Conflict::sequence) &&
+                std::ranges::none_of(report.checkpoints_in_conflict, is_in_slots) && report.damage.empty() &&
                 report.missing.empty() && report.signatures.requests_forged == 0;
 }
 

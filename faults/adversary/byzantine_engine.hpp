@@ -20,8 +20,8 @@ class ByzantineEngine : public Engine {
     return correct_->defer_verification(std::move(message));
   }
   MessagePtr next_deferred_verification() override { return correct_->next_deferred_verification(); }
-  bool request_auth(ClientId client, KeyVersion key, const RequestAuth& request_auth) override {
-    return correct_->request_auth(client, key, request_auth);
+  bool add_request_auth(ClientId client, KeyVersion key, const RequestAuth& request_auth) override {
+    return correct_->add_request_auth(client, key, request_auth);
   }
   void set_timing(const Timing& timing) override { correct_->set_timing(timing); }
   bool is_single_use(const Message& message) const override { return correct_->is_single_use(message); }

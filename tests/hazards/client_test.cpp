@@ -86,14 +86,14 @@ BOOST_AUTO_TEST_CASE(hazard_37_flood_of_well_signed_requests) {
 BOOST_AUTO_TEST_CASE(hazard_37_request_that_the_primary_is_kept_from) {
   Fixture fixture(group_of(4));
   fixture.open(64);
-  std::uint64_t told = 0;
+  std::uint64_t sent = 0;
   const std::uint64_t before = fixture.replica(0).counters().requests;
   const auto fill_for = [&](int ms) {
     for (int i = 0; i < ms; ++i) {
       const std::uint64_t executed = fixture.replica(0).counters().requests - before;
       const std::uint64_t refused = fixture.rejected_anywhere(RejectReason::client_window_full);
-      while (told < executed + refused + kSessionWindow + 200) {  // some are still on their way
-        fixture.send_request(fixture.reserve_request(9, ++told, 5000), ReplicaId(0));
+      while (sent < executed + refused + kSessionWindow + 200) {  // some are still on their way
+        fixture.send_request(fixture.reserve_request(9, ++sent, 5000), ReplicaId(0));
       }
       fixture.run_for(1);
     }

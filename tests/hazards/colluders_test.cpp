@@ -43,7 +43,7 @@ static Ids accused(const audit::Report& report) {
 }
 
 // The correct replicas of the two halves cannot hear each other.
-static void part_the_victims(Fixture& fixture) {
+static void partition_victims(Fixture& fixture) {
   const Ids correct = fixture.correct();
   std::map<std::uint32_t, bool> half;
   for (const std::uint32_t id : correct) half[id] = half.size() < correct.size() / 2;
@@ -55,7 +55,7 @@ static void part_the_victims(Fixture& fixture) {
 
 static void race_for_a_suite(Fixture& fixture) {
   fixture.open();
-  part_the_victims(fixture);
+  partition_victims(fixture);
   fixture.reserve(1, 101);
   fixture.reserve(2, 102);
   fixture.run_for(1500);
@@ -137,13 +137,13 @@ BOOST_AUTO_TEST_CASE(hazard_20_new_views_are_kept) {
 
 // With at most f liars, the same lies sell nothing twice, whatever the network does.
 BOOST_DATA_TEST_CASE(hazard_20_f_colluders_break_nothing, boost::unit_test::data::make({4u, 7u}), replicas) {
-  const Ids liars = replicas == 4 ? Ids{0} : Ids{0, 1};
-  Fixture fixture(group_of(replicas, colluding(liars)));
+  const Ids byzantine = replicas == 4 ? Ids{0} : Ids{0, 1};
+  Fixture fixture(group_of(replicas, colluding(byzantine)));
   race_for_a_suite(fixture);
   BOOST_TEST(fixture.violation() == "");
   BOOST_TEST(fixture.double_sale() == "");
   BOOST_TEST(fixture.heals_and_converges());
-  for (const std::uint32_t id : fixture.accused()) BOOST_TEST(liars.contains(id));
+  for (const std::uint32_t id : fixture.accused()) BOOST_TEST(byzantine.contains(id));
   const audit::Report report = run_audit(fixture);
   BOOST_TEST(!report.violated());
   BOOST_TEST((report.accountability == audit::Accountability::no_conflict));
@@ -155,9 +155,9 @@ static void swarm_of_colluders(std::uint32_t replicas, std::uint64_t seeds, std:
   const std::uint32_t f = (replicas - 1) / 3;
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     sim::Random random(seed);
-    Ids liars;
-    while (liars.size() < f + 1) liars.insert(static_cast<std::uint32_t>(random.below(replicas)));
-    sim::ClusterOptions options = group_of(replicas, colluding(liars));
+    Ids byzantine;
+    while (byzantine.size() < f + 1) byzantine.insert(static_cast<std::uint32_t>(random.below(replicas)));
+    sim::ClusterOptions options = group_of(replicas, colluding(byzantine));
     options.seed = seed;
     options.max_delay_ms = 4 + random.below(40);
     options.drop_percent = static_cast<std::uint32_t>(random.below(10));
@@ -166,7 +166,7 @@ static void swarm_of_colluders(std::uint32_t replicas, std::uint64_t seeds, std:
     fixture.open();
     booking::BookingNumber booking = 100;
     for (int round = 0; round < 6; ++round) {
-      if (random.below(3) != 0) part_the_victims(fixture);
+      if (random.below(3) != 0) partition_victims(fixture);
       else fixture.clear_rule();
       const std::uint64_t asking = 1 + random.below(4);
       for (std::uint64_t i = 0; i < asking; ++i) {
@@ -184,8 +184,8 @@ static void swarm_of_colluders(std::uint32_t replicas, std::uint64_t seeds, std:
     fixture.run_for(10'000);
     const audit::Report report = run_audit(fixture);
     const std::string where = "seed " + std::to_string(seed) + " of " + std::to_string(replicas);
-    for (const std::uint32_t id : accused(report)) BOOST_TEST(liars.contains(id), where << ": accuses " << id);
-    for (const std::uint32_t id : fixture.accused()) BOOST_TEST(liars.contains(id), where << ": convicts " << id);
+    for (const std::uint32_t id : accused(report)) BOOST_TEST(byzantine.contains(id), where << ": accuses " << id);
+    for (const std::uint32_t id : fixture.accused()) BOOST_TEST(byzantine.contains(id), where << ": convicts " << id);
     const bool answers = report.conflicts.empty() || report.accountability == audit::Accountability::complete;
     BOOST_TEST(answers, where << ": " << report.indeterminate_because);
     conflicts += !report.conflicts.empty();

@@ -14,43 +14,43 @@ BOOST_AUTO_TEST_SUITE(identity)
 BOOST_AUTO_TEST_CASE(hazard_31_signature_of_another_cluster_kind_or_view) {
   Fixture fixture(group_of(4, {{3, kScripted}}));
   fixture.open();
-  const SignedStatement said = fixture.sign(StatementKind::commit, 1, 0, 2, hash("a batch", {}));
+  const SignedStatement genuine = fixture.sign(StatementKind::commit, 1, 0, 2, hash("a batch", {}));
   const auto refused = [&](const MessagePtr& message, RejectReason reason) {
     const std::uint64_t before = fixture.rejected(2, reason);
     fixture.inject(ReplicaId(3), ReplicaId(2), message);
     fixture.run_for(5);
     return fixture.rejected(2, reason) == before + 1;
   };
-  SignedStatement other = said;
+  SignedStatement other = genuine;
   other.statement.cluster = hash("another cluster", {});
   BOOST_TEST(refused(std::make_shared<Commit>(other), RejectReason::wrong_cluster));
   const sim::FakeCrypto elsewhere(other.statement.cluster);
   other.signature = elsewhere.sign(other.statement);  // valid in the other cluster
   BOOST_TEST(refused(std::make_shared<Commit>(other), RejectReason::wrong_cluster));
-  other.statement.cluster = said.statement.cluster;
+  other.statement.cluster = genuine.statement.cluster;
   BOOST_TEST(refused(std::make_shared<Commit>(other), RejectReason::bad_signature));
 
-  other = said;
+  other = genuine;
   other.statement.kind = StatementKind::prepare;
   BOOST_TEST(refused(std::make_shared<Commit>(other), RejectReason::wrong_kind));
-  const SignedStatement proposal = fixture.sign(StatementKind::pre_prepare, 0, 0, 2, said.statement.digest);
+  const SignedStatement proposal = fixture.sign(StatementKind::pre_prepare, 0, 0, 2, genuine.statement.digest);
   BOOST_TEST(refused(std::make_shared<Prepare>(other, proposal.statement.signer, proposal.signature),
                      RejectReason::bad_signature));
-  other = said;
+  other = genuine;
   other.statement.sequence = SequenceNumber(3);
   BOOST_TEST(refused(std::make_shared<Commit>(other), RejectReason::bad_signature));
-  other = said;
+  other = genuine;
   other.statement.kind = StatementKind::checkpoint;
   other.statement.sequence = SequenceNumber(8);
   BOOST_TEST(refused(std::make_shared<Checkpoint>(other), RejectReason::bad_signature));
-  other = said;
+  other = genuine;
   other.statement.signer = fixture.config(0).signatory(ReplicaId(0));
   BOOST_TEST(refused(std::make_shared<Commit>(other), RejectReason::bad_signature));
 
   // In the right context the signature is accepted from any sender: a second copy counts as a duplicate.
-  fixture.inject(ReplicaId(3), ReplicaId(2), std::make_shared<Commit>(said));
+  fixture.inject(ReplicaId(3), ReplicaId(2), std::make_shared<Commit>(genuine));
   fixture.run_for(5);
-  BOOST_TEST(refused(std::make_shared<Commit>(said), RejectReason::duplicate));
+  BOOST_TEST(refused(std::make_shared<Commit>(genuine), RejectReason::duplicate));
   BOOST_TEST(fixture.accused().empty());
 }
 
@@ -131,9 +131,9 @@ BOOST_AUTO_TEST_CASE(hazard_33_peer_claims_another_name) {
   SignedStatement as_client = fixture.sign(StatementKind::commit, 1, 0, 3, hash("a batch", {}));
   as_client.statement.signer.role = SignerRole::client;
   fixture.inject(ReplicaId(3), ReplicaId(2), std::make_shared<Commit>(as_client));
-  SignedStatement stranger = fixture.sign(StatementKind::commit, 1, 0, 3, hash("a batch", {}));
-  stranger.statement.signer.id = 77;
-  fixture.inject(ReplicaId(3), ReplicaId(2), std::make_shared<Commit>(stranger));
+  SignedStatement non_member = fixture.sign(StatementKind::commit, 1, 0, 3, hash("a batch", {}));
+  non_member.statement.signer.id = 77;
+  fixture.inject(ReplicaId(3), ReplicaId(2), std::make_shared<Commit>(non_member));
   fixture.run_for(5);
   BOOST_TEST(fixture.rejected(2, RejectReason::sender_mismatch) == before + 1);
   BOOST_TEST(fixture.rejected(2, RejectReason::bad_signature) == 1u);

@@ -61,12 +61,12 @@ class Collector {
     body.prepared.push_back({old.header, {vote, pbft::matching(old.prepares, old_view, old.batch->digest)}});
     const Bytes encoded = encode_body(body);
     const auto header = fixture_.sign(StatementKind::view_change, 0, next, 0, pbft::view_change_body_digest(encoded));
-    const auto lie = std::make_shared<pbft::ViewChange>(header, body, encoded);
+    const auto falsified = std::make_shared<pbft::ViewChange>(header, body, encoded);
     for (const std::uint32_t to : fixture_.correct()) {
       if (gives_late_ && shown.contains(view)) {
         fixture_.inject(ReplicaId(0), ReplicaId(to), std::make_shared<pbft::BatchBody>(ReplicaId(0), shown[view]), 0);
       }
-      for (std::uint32_t ms = 3; ms < 20; ++ms) fixture_.inject(ReplicaId(0), ReplicaId(to), lie, ms);
+      for (std::uint32_t ms = 3; ms < 20; ++ms) fixture_.inject(ReplicaId(0), ReplicaId(to), falsified, ms);
     }
   }
 
@@ -160,9 +160,9 @@ BOOST_AUTO_TEST_CASE(timeouts_double_where_only_view_changes_are_quick) {
 BOOST_AUTO_TEST_CASE(every_client_is_served_on_networks_that_are_slower_than_the_timeout) {
   for (const std::uint32_t n : {4, 7}) {
     for (const std::uint32_t delay_ms : {150, 600, 1800}) {
-      for (const std::string lie : {"silent", "censor:client=1", "equivocate", "slow:delay_ms=900"}) {
-        sim::ClusterOptions options = group_of(n, {{0, lie}});
-        if (n == 7) options.byzantine[1] = lie;
+      for (const std::string falsified : {"silent", "censor:client=1", "equivocate", "slow:delay_ms=900"}) {
+        sim::ClusterOptions options = group_of(n, {{0, falsified}});
+        if (n == 7) options.byzantine[1] = falsified;
         options.view_change_timeout_ticks = 20;
         options.min_delay_ms = delay_ms / 10;
         options.max_delay_ms = delay_ms;
@@ -171,7 +171,7 @@ BOOST_AUTO_TEST_CASE(every_client_is_served_on_networks_that_are_slower_than_the
           fixture.reserve(1 + booking % 3, booking);
           fixture.run_for(3 * delay_ms);
         }
-        BOOST_TEST(fixture.answered(600'000), n << " replicas, " << delay_ms << " ms, " << lie);
+        BOOST_TEST(fixture.answered(600'000), n << " replicas, " << delay_ms << " ms, " << falsified);
         BOOST_TEST(fixture.violation() == "");
       }
     }

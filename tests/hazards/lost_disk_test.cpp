@@ -12,16 +12,16 @@ BOOST_AUTO_TEST_SUITE(lost_disk)
 // A primary that lies proposes one batch to 1 and 2, and another to 2 and 3, with the network split in between.
 static void equivocate_around_a_loss(Fixture& fixture, bool forgets) {
   fixture.open();
-  std::uint32_t story = 0;
+  std::uint32_t branch = 0;
   for (const auto& [first, second] : {std::pair{1u, 2u}, {3u, 2u}}) {
-    ++story;
+    ++branch;
     fixture.split({{0, first, second}});
-    if (story == 2) {
+    if (branch == 2) {
       fixture.wipe(2);
       if (forgets) fixture.restart_with_amnesia(2);
       fixture.run_for(3000);  // it fetches slot 1 again
     }
-    const BatchPtr batch = fixture.batch({fixture.reserve_request(story, 1, 100 + story)});
+    const BatchPtr batch = fixture.batch({fixture.reserve_request(branch, 1, 100 + branch)});
     for (const std::uint32_t to : {first, second}) {
       fixture.send_as(0, to, fixture.pre_prepare(0, 0, 2, batch));
       fixture.send_as(0, to, fixture.commit(0, 0, 2, batch->digest));

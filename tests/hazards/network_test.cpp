@@ -33,12 +33,12 @@ BOOST_AUTO_TEST_CASE(hazard_28_bites_when_half_is_a_quorum) {
 }
 
 // Everybody hears the deaf ones; they hear nobody.
-static bool serves_with_deaf(Fixture& fixture, const Ids& deaf) {
+static bool serves_with_one_way_links(Fixture& fixture, const Ids& unreachable) {
   fixture.open(64);
-  fixture.rule([&](ReplicaId, ReplicaId to, const Message&) { return !deaf.contains(to.value); });
+  fixture.rule([&](ReplicaId, ReplicaId to, const Message&) { return !unreachable.contains(to.value); });
   for (std::uint32_t i = 0; i < 20; ++i) {
     const std::size_t call = fixture.reserve(1 + i % 8, 100 + i);
-    for (const std::uint32_t id : deaf) fixture.send_request(fixture.call(call).request, ReplicaId(id));
+    for (const std::uint32_t id : unreachable) fixture.send_request(fixture.call(call).request, ReplicaId(id));
     fixture.run_for(1000);
   }
   return fixture.answered(1000);
@@ -46,7 +46,7 @@ static bool serves_with_deaf(Fixture& fixture, const Ids& deaf) {
 
 BOOST_AUTO_TEST_CASE(hazard_29_one_way_link) {
   Fixture fixture(group_of(4));
-  BOOST_TEST(serves_with_deaf(fixture, {3}));
+  BOOST_TEST(serves_with_one_way_links(fixture, {3}));
   for (const std::uint32_t id : {0u, 1u, 2u, 3u}) BOOST_TEST(fixture.status(id).view.value == 0u);  // it doubts alone
   BOOST_TEST(fixture.heals_and_converges());
   // That replica still votes when the group needs it.
@@ -60,7 +60,7 @@ BOOST_AUTO_TEST_CASE(hazard_29_one_way_link) {
 
 BOOST_AUTO_TEST_CASE(hazard_29_bites_when_one_more_is_deaf) {
   Fixture fixture(group_of(4));
-  BOOST_TEST(!serves_with_deaf(fixture, {2, 3}));
+  BOOST_TEST(!serves_with_one_way_links(fixture, {2, 3}));
   BOOST_TEST(fixture.heals_and_converges());  // only the links were at fault; they left no bad state behind
 }
 
@@ -111,7 +111,7 @@ BOOST_AUTO_TEST_CASE(hazard_30_drops_duplicates_reorders_and_hour_old_replays) {
 }
 
 // Replica 0 leads view 0, is cut off with a request of its own, and comes back when the others are in view 1.
-static void lead_from_exile(Fixture& fixture) {
+static void lead_while_partitioned(Fixture& fixture) {
   fixture.open(1);
   fixture.split({{0}, {1, 2, 3}});
   fixture.send_request(fixture.reserve_request(1, 1, 101), ReplicaId(0));
@@ -121,7 +121,7 @@ static void lead_from_exile(Fixture& fixture) {
 
 BOOST_AUTO_TEST_CASE(hazard_39_stale_leader_returns) {
   Fixture fixture(group_of(4));
-  lead_from_exile(fixture);
+  lead_while_partitioned(fixture);
   BOOST_TEST(fixture.status(0).role == "primary");
   BOOST_TEST(fixture.status(0).executed.value == 1u);
   BOOST_TEST(fixture.status(1).view.value == 1u);
@@ -143,7 +143,7 @@ BOOST_AUTO_TEST_CASE(hazard_39_stale_leader_returns) {
 
 BOOST_AUTO_TEST_CASE(hazard_39_bites_when_a_leader_needs_nobody) {
   Fixture fixture(group_of(4, {}, 1));
-  lead_from_exile(fixture);
+  lead_while_partitioned(fixture);
   BOOST_TEST(fixture.violation().find("agreement violated") != std::string::npos);
   BOOST_TEST(fixture.double_sale().find("sold 2 times") != std::string::npos);
 }

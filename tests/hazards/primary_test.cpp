@@ -83,7 +83,7 @@ BOOST_AUTO_TEST_CASE(hazard_03_bites_when_one_more_is_silent) {
 
 // Fifteen clients each keep one request in flight, and send it to all replicas in `told`. Returns how many requests
 // replica 1 executes in `ms`.
-static std::uint64_t served_in(Fixture& fixture, const Ids& told, std::uint64_t ms) {
+static std::uint64_t served_in(Fixture& fixture, const Ids& recipients, std::uint64_t ms) {
   std::uint64_t served = 0;
   for (const std::uint64_t end = fixture.now_ms() + ms; fixture.now_ms() < end;) {
     const std::uint64_t number = fixture.now_ms();  // rises
@@ -95,7 +95,7 @@ static std::uint64_t served_in(Fixture& fixture, const Ids& told, std::uint64_t 
     };
     for (std::uint32_t client = 1; client < 16; ++client) {
       const RequestPtr request = fixture.reserve_request(client, number, number * 16 + client);
-      for (const std::uint32_t id : told) fixture.send_request(request, ReplicaId(id));
+      for (const std::uint32_t id : recipients) fixture.send_request(request, ReplicaId(id));
     }
     if (!fixture.run_until(all_are, ms)) break;
     served += 15;
@@ -104,10 +104,10 @@ static std::uint64_t served_in(Fixture& fixture, const Ids& told, std::uint64_t 
 }
 
 // The primary delays each proposal by 45 % of the timeout. So even a request that waits for two proposals is not late.
-static const std::string kDawdles = "slow:delay_ms=900,from=200";
+static const std::string kSlowPrimary = "slow:delay_ms=900,from=200";
 
 BOOST_AUTO_TEST_CASE(hazard_04_slow_primary_just_under_the_timeout) {
-  Fixture fixture(group_of(4, {{0, kDawdles}}));
+  Fixture fixture(group_of(4, {{0, kSlowPrimary}}));
   fixture.open();
   const Ids all{0, 1, 2, 3};
   const std::uint64_t before = served_in(fixture, all, 2'000);
@@ -121,7 +121,7 @@ BOOST_AUTO_TEST_CASE(hazard_04_slow_primary_just_under_the_timeout) {
 }
 
 BOOST_AUTO_TEST_CASE(hazard_04_bites_when_too_few_replicas_know_who_waits) {
-  Fixture fixture(group_of(4, {{0, kDawdles}}));
+  Fixture fixture(group_of(4, {{0, kSlowPrimary}}));
   fixture.open();
   const Ids too_few{0, 3};
   const std::uint64_t before = served_in(fixture, too_few, 2'000);
@@ -135,9 +135,9 @@ BOOST_AUTO_TEST_CASE(hazard_04_bites_when_too_few_replicas_know_who_waits) {
 // its window is full. The liars blame it for that.
 BOOST_AUTO_TEST_CASE(hazard_04_correct_primary_is_not_blamed_for_what_others_keep_from_it) {
   for (const std::uint32_t replicas : {4u, 7u}) {
-    std::map<std::uint32_t, std::string> liars{{replicas - 1, "accuse"}};
-    if (replicas == 7) liars[5] = "silent";
-    Fixture fixture(group_of(replicas, std::move(liars)));
+    std::map<std::uint32_t, std::string> byzantine{{replicas - 1, "accuse"}};
+    if (replicas == 7) byzantine[5] = "silent";
+    Fixture fixture(group_of(replicas, std::move(byzantine)));
     fixture.open(8000);
     booking::BookingNumber served = 0;
     for (int pauses = 0; pauses < 6; ++pauses) {
@@ -153,13 +153,13 @@ BOOST_AUTO_TEST_CASE(hazard_04_correct_primary_is_not_blamed_for_what_others_kee
 }
 
 // The primary behaves as if client 2 did not exist, and serves everybody else.
-static bool censored_client_is_served(Fixture& fixture, const std::vector<std::uint32_t>& told) {
+static bool censored_client_is_served(Fixture& fixture, const std::vector<std::uint32_t>& recipients) {
   fixture.rule([](ReplicaId, ReplicaId to, const Message& message) {
     const RequestPtr request = message.relayed_client_request();
     return to != ReplicaId(0) || request == nullptr || request->client != ClientId(2);
   });
   fixture.open(64);
-  for (const std::uint32_t id : told) fixture.send_request(fixture.reserve_request(2, 1, 202), ReplicaId(id));
+  for (const std::uint32_t id : recipients) fixture.send_request(fixture.reserve_request(2, 1, 202), ReplicaId(id));
   for (std::uint32_t i = 0; i < 40 && !fixture.has_executed(1, ClientId(2), 1); ++i) {
     fixture.reserve(1, 300 + i);  // others make progress all the while
     fixture.answered();

@@ -11,7 +11,7 @@ using sim::Profile;
 
 BOOST_AUTO_TEST_SUITE(raft_breaks)
 
-BOOST_AUTO_TEST_CASE(hazard_01_raft_two_stories_for_one_index) {
+BOOST_AUTO_TEST_CASE(hazard_01_raft_two_entries_for_one_index) {
   BOOST_TEST(first_seed_that_violates("log-matching", {{0, "equivocate"}}) > 0u);
 }
 

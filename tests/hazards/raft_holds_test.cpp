@@ -105,7 +105,7 @@ BOOST_AUTO_TEST_CASE(hazard_30_raft_drops_duplicates_reorders_replays) {
   expect_worlds_hold({FaultKind::replay_old, FaultKind::clog, FaultKind::swizzle}, 3, true);
 }
 
-BOOST_AUTO_TEST_CASE(hazard_32_raft_clocks_astray) {
+BOOST_AUTO_TEST_CASE(hazard_32_raft_skewed_clocks) {
   expect_worlds_hold({FaultKind::skew_clock, FaultKind::freeze_clock}, 3);
 }
 

@@ -93,7 +93,7 @@ BOOST_AUTO_TEST_CASE(nothing_above_the_last_slot_survives_a_crash) {
   }
 }
 
-BOOST_AUTO_TEST_CASE(a_request_crosses_the_reconfiguration_and_convicts_nobody) {
+BOOST_AUTO_TEST_CASE(a_request_signed_before_a_reconfiguration_executes_and_convicts_nobody) {
   ReconfigCluster world(changing(Engines::pbft));
   const RequestPtr request = world.make_signed_request(1, 1, booking::Reserve{{"V", std::nullopt, "A"}, 77});
   BOOST_REQUIRE(world.changes({.first = 2}));
@@ -109,19 +109,19 @@ BOOST_AUTO_TEST_CASE(a_request_crosses_the_reconfiguration_and_convicts_nobody) 
 
 BOOST_AUTO_TEST_CASE(all_are_ready_or_named_as_absent) {
   ReconfigCluster world(changing(Engines::pbft));
-  const sim::Operator& at_work = world.change({.add = {4, 5, 6}});
+  const sim::Operator& active_operator = world.change({.add = {4, 5, 6}});
   world.run_for(10);
   world.crash(5);
   world.crash(6);
   world.run_for(1000);
   const std::set<ReplicaId> gone{ReplicaId(5), ReplicaId(6)};
-  BOOST_TEST(
-      (world.ask_group(at_work.reconfigure(), sim::kSecondOperator) == GroupResult{GroupReason::not_ready, 0, gone}));
-  PlannedChange three_absent = at_work.plan();
+  BOOST_TEST((world.ask_group(active_operator.reconfigure(), sim::kSecondOperator) ==
+              GroupResult{GroupReason::not_ready, 0, gone}));
+  PlannedChange three_absent = active_operator.plan();
   three_absent.absent = {ReplicaId(4), ReplicaId(5), ReplicaId(6)};
   BOOST_TEST((world.ask_group(Approve{three_absent}, sim::kSecondOperator)->reason == GroupReason::cannot_start));
-  BOOST_TEST(world.soon([&] { return at_work.has_succeeded(); }));
-  BOOST_TEST((at_work.plan().absent == gone));
+  BOOST_TEST(world.soon([&] { return active_operator.has_succeeded(); }));
+  BOOST_TEST((active_operator.plan().absent == gone));
   world.check_safe_and_live();
 }
 
@@ -133,9 +133,9 @@ BOOST_AUTO_TEST_CASE(a_raft_member_with_another_state_takes_the_right_one_into_p
   world.filter([&](ReplicaId from, ReplicaId to, const Message& m) {
     const auto* const append = dynamic_cast<const raft::AppendEntries*>(&m);
     if (append == nullptr || append->entries.empty() || to.value != odd) return true;
-    const auto lie = std::make_shared<raft::AppendEntries>(*append);
-    lie->entries.back().batch = make_batch(lie->entries.back().batch->time, {other});
-    world.inject(from, to, lie);
+    const auto falsified = std::make_shared<raft::AppendEntries>(*append);
+    falsified->entries.back().batch = make_batch(falsified->entries.back().batch->time, {other});
+    world.inject(from, to, falsified);
     return false;
   });
   world.reserve(1);
@@ -143,11 +143,11 @@ BOOST_AUTO_TEST_CASE(a_raft_member_with_another_state_takes_the_right_one_into_p
   world.heal();
   BOOST_REQUIRE(world.replica(odd).state_digest() != world.replica(leader).state_digest());
 
-  const sim::Operator& at_work = world.change({.add = {3}, .engine = "pbft"});
+  const sim::Operator& active_operator = world.change({.add = {3}, .engine = "pbft"});
   world.run_for(1000);
   const GroupResult refusal{GroupReason::not_ready, 0, {ReplicaId(odd)}};
-  BOOST_TEST((world.ask_group(at_work.reconfigure(), sim::kSecondOperator) == refusal));
-  BOOST_REQUIRE(world.soon([&] { return at_work.has_succeeded() && world.has_begun(); }));
+  BOOST_TEST((world.ask_group(active_operator.reconfigure(), sim::kSecondOperator) == refusal));
+  BOOST_REQUIRE(world.soon([&] { return active_operator.has_succeeded() && world.has_begun(); }));
   BOOST_TEST((world.replica(odd).state_digest() == world.replica(leader).state_digest()));
   world.crash(3);  // now it is needed
   world.reserve(1);
@@ -225,11 +225,11 @@ BOOST_AUTO_TEST_CASE(a_refused_client_takes_no_key_that_was_only_proposed) {
 
 // Two backups hear a badly signed request from its desk, and the primary proposes it to them. If they prepared it, the
 // next view would need the third backup to take a body whose signature it cannot accept.
-BOOST_AUTO_TEST_CASE(a_request_that_two_backups_only_heard_does_not_stop_the_next_view) {
+BOOST_AUTO_TEST_CASE(a_badly_signed_request_at_two_backups_does_not_stop_the_next_view) {
   ReconfigCluster world(changing(Engines::pbft, 0));
-  Request heard = *world.make_signed_request(5, 1, booking::Reserve{{"V", std::nullopt, "A"}, 900});
-  heard.signature.bytes[0] ^= 1;
-  const auto request = std::make_shared<const Request>(heard);
+  Request badly_signed = *world.make_signed_request(5, 1, booking::Reserve{{"V", std::nullopt, "A"}, 900});
+  badly_signed.signature.bytes[0] ^= 1;
+  const auto request = std::make_shared<const Request>(badly_signed);
   const BatchPtr batch = make_batch(AgreedTime(sim::Cluster::kEpochUs + world.now_ms() * 1000), {request});
   const Statement proposal{StatementKind::pre_prepare,         world.history().group(),
                            {SignerRole::replica, 0},           ViewNumber(0),
@@ -285,7 +285,7 @@ BOOST_AUTO_TEST_CASE(every_member_is_exchanged_at_once) {
   }
 }
 
-BOOST_AUTO_TEST_CASE(at_max_f_members_move_under_their_ids) {
+BOOST_AUTO_TEST_CASE(at_most_f_members_move_under_their_ids) {
   ReconfigCluster world(changing(Engines::pbft));
   PlannedChange plan = world.work_on({.stops_before = sim::Change::Step::approval}).plan();
   plan.next.replicas.at(ReplicaId(1)).host = "elsewhere";

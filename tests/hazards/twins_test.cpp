@@ -32,7 +32,7 @@ class Twin final : private MessageSender {
   }
   bool talks_to(ReplicaId peer) const { return partners_.contains(peer.value); }
   // Delivers to this copy a message that a partner sent to replica `id`.
-  void hear(ReplicaId from, const MessagePtr& message) {
+  void deliver(ReplicaId from, const MessagePtr& message) {
     const auto admitted = replica_->admit(message);
     if (!admitted) return;
     replica_->step(authenticator_.authenticate(*admitted, from));
@@ -70,10 +70,10 @@ class Twin final : private MessageSender {
 static void lead_two_ways(Fixture& fixture) {
   fixture.run_for(20);  // until every clock ticks
   Twin twin(fixture, 0, {2, 3});
-  std::vector<std::pair<ReplicaId, MessagePtr>> heard;
+  std::vector<std::pair<ReplicaId, MessagePtr>> received;
   fixture.rule([&](ReplicaId from, ReplicaId to, const Message& message) {
     const bool twin_side = twin.talks_to(from) || twin.talks_to(to);
-    if (to == ReplicaId(0) && twin.talks_to(from)) heard.emplace_back(from, fixture.copy_of(message));
+    if (to == ReplicaId(0) && twin.talks_to(from)) received.emplace_back(from, fixture.copy_of(message));
     const bool first_side = from.value <= 1 && to.value <= 1;
     return first_side || (twin_side && from.value >= 2 && to.value >= 2);
   });
@@ -85,8 +85,8 @@ static void lead_two_ways(Fixture& fixture) {
   twin.request(fixture.reserve_request(2, 1, 102));
   for (int round = 0; round < 60; ++round) {
     fixture.run_for(10);
-    for (const auto& [from, message] : std::exchange(heard, {})) {
-      if (message != nullptr) twin.hear(from, message);
+    for (const auto& [from, message] : std::exchange(received, {})) {
+      if (message != nullptr) twin.deliver(from, message);
     }
     twin.tick();
   }

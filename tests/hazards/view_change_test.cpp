@@ -36,13 +36,13 @@ BOOST_AUTO_TEST_CASE(hazard_11_view_change_with_a_bogus_prepared_certificate) {
     const SignedStatement vote = fixture.sign(StatementKind::prepare, 3, 0, 1, other);
     bogus.prepares = {without_signer(vote.statement), {{ReplicaId(3), vote.signature}}};
     if (is_forged) bogus.prepares.entries = {{ReplicaId(1), {}}, {ReplicaId(2), {}}};
-    const MessagePtr lie = view_change(fixture, 3, 1, {std::nullopt, {bogus}});
-    fixture.broadcast_as(3, lie);
+    const MessagePtr falsified = view_change(fixture, 3, 1, {std::nullopt, {bogus}});
+    fixture.broadcast_as(3, falsified);
     lose_proposals_of_0(fixture);
     fixture.reserve(1, 101);
     BOOST_TEST(fixture.answered());  // only the valid view-changes count
     BOOST_TEST(fixture.highest_view() == 1u);
-    fixture.broadcast_as(3, lie);  // the others are now in that view, so they read the body
+    fixture.broadcast_as(3, falsified);  // the others are now in that view, so they read the body
     fixture.run_for(50);
     BOOST_TEST(fixture.everybody_accuses(3, "bad_view_change"));
     BOOST_TEST(fixture.accused() == Ids{3}, boost::test_tools::per_element());

@@ -25,17 +25,17 @@ BOOST_AUTO_TEST_CASE(hazard_10_backup_votes_for_two_digests) {
 }
 
 // The liars propose and vote one thing to one side, another to the other, with the network split between the sides.
-static void equivocate(Fixture& fixture, const Ids& liars, const std::vector<std::uint32_t>& a,
+static void equivocate(Fixture& fixture, const Ids& byzantine, const std::vector<std::uint32_t>& a,
                        const std::vector<std::uint32_t>& b) {
   fixture.open();
   fixture.split({a, b});
-  std::uint32_t story = 0;
+  std::uint32_t branch = 0;
   for (const auto& side : {a, b}) {
-    ++story;
-    const BatchPtr batch = fixture.batch({fixture.reserve_request(story, 1, 100 + story)});
+    ++branch;
+    const BatchPtr batch = fixture.batch({fixture.reserve_request(branch, 1, 100 + branch)});
     for (const std::uint32_t to : side) {
       fixture.send_as(0, to, fixture.pre_prepare(0, 0, 2, batch));
-      for (const std::uint32_t byzantine_id : liars) {
+      for (const std::uint32_t byzantine_id : byzantine) {
         if (byzantine_id != 0) fixture.send_as(byzantine_id, to, fixture.prepare(byzantine_id, 0, 2, batch->digest));
         fixture.send_as(byzantine_id, to, fixture.commit(byzantine_id, 0, 2, batch->digest));
       }
@@ -93,8 +93,8 @@ BOOST_AUTO_TEST_CASE(hazard_14_bites_when_two_signers_are_a_quorum) {
 static void lie_about_checkpoints(Fixture& fixture) {
   fixture.open(64);
   for (const std::uint64_t n : {8u, 16u}) {
-    const SignedStatement lie = fixture.sign(StatementKind::checkpoint, 3, 0, n, hash("made up", {}));
-    fixture.broadcast_as(3, std::make_shared<pbft::Checkpoint>(lie));
+    const SignedStatement falsified = fixture.sign(StatementKind::checkpoint, 3, 0, n, hash("made up", {}));
+    fixture.broadcast_as(3, std::make_shared<pbft::Checkpoint>(falsified));
   }
   for (std::uint32_t i = 0; i < 20; ++i) {
     fixture.reserve(1 + i % 8, 100 + i);

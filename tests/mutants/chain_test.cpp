@@ -75,12 +75,12 @@ BOOST_AUTO_TEST_CASE(journal_crosses) {
 // Two of three newcomers never get ready. Then one founder fails, which both configurations should survive.
 BOOST_AUTO_TEST_CASE(unready_counted) {
   ReconfigCluster world(changing(Engines::pbft));
-  const sim::Operator& at_work = world.change({.add = {4, 5, 6}, .attempts = 1});
+  const sim::Operator& active_operator = world.change({.add = {4, 5, 6}, .attempts = 1});
   world.run_for(10);
   world.crash(5);
   world.crash(6);
   world.run_for(1000);
-  world.ask_group(at_work.reconfigure(), sim::kSecondOperator);
+  world.ask_group(active_operator.reconfigure(), sim::kSecondOperator);
   world.run_for(500);
   world.crash(3);
   world.check_safe_and_live();
@@ -135,8 +135,8 @@ BOOST_AUTO_TEST_CASE(learner_believes) {
   options.falsifies_chain = true;
   options.max_lag = 100'000;  // so that the liar's checkpoints do not distract the learner from its slots
   ReconfigCluster world(options);
-  const sim::Operator& at_work = world.change({.add = {4, 5, 6}});
-  world.soon([&] { return at_work.is_done() || world.oracles.violation(); });
+  const sim::Operator& active_operator = world.change({.add = {4, 5, 6}});
+  world.soon([&] { return active_operator.is_done() || world.oracles.violation(); });
   world.check_safe_and_live();
 }
 

@@ -14,7 +14,7 @@ namespace {
 constexpr std::uint32_t kByzantineClient = Cluster::kDesks + 1;
 
 // Replica 0 orders slot 1. After that, the test speaks for it.
-ClusterOptions with_played_primary() {
+ClusterOptions with_scripted_primary() {
   ClusterOptions options;
   options.byzantine = {{0, "silent:from=2"}};
   return options;
@@ -65,7 +65,7 @@ bool all_suspect_the_primary(Fixture& fixture) {
 
 BOOST_AUTO_TEST_CASE(notice_of_any_body) {
   for (const bool changes_body : {true, false}) {
-    Fixture fixture(with_played_primary());
+    Fixture fixture(with_scripted_primary());
     open(fixture);
     const RequestPtr last_sent = reservation(fixture, 7);
     Request other = changes_body ? *reservation(fixture, 8) : *badly_signed(fixture);
@@ -82,15 +82,15 @@ BOOST_AUTO_TEST_CASE(notice_of_any_body) {
 BOOST_AUTO_TEST_CASE(notice_of_any_key) {
   const Request request =
       make_request(ClientId(1), RequestNumber(1), encode_commands({to_bytes("book")}, 1, KeyVersion(1)), {});
-  RequestAuthTable notices;
-  notices.add(request.client, KeyVersion(0), request_auth_of(request));
-  if (notices.name(request)) BOOST_ERROR("violated: the channel of an old key vouches for a new one");
-  notices.add(request.client, KeyVersion(1), request_auth_of(request));
-  BOOST_TEST(notices.name(request));
+  RequestAuthTable request_auths;
+  request_auths.add(request.client, KeyVersion(0), request_auth_of(request));
+  if (request_auths.name(request)) BOOST_ERROR("violated: the channel of an old key vouches for a new one");
+  request_auths.add(request.client, KeyVersion(1), request_auth_of(request));
+  BOOST_TEST(request_auths.name(request));
 }
 
 BOOST_AUTO_TEST_CASE(never_checked_later) {
-  Fixture fixture(with_played_primary());
+  Fixture fixture(with_scripted_primary());
   open(fixture);
   const RequestPtr request = badly_signed(fixture);
   send_request_auths(fixture, *request, {1, 2, 3});
@@ -104,7 +104,7 @@ BOOST_AUTO_TEST_CASE(never_checked_later) {
 
 // Row 11. Replicas 1 and 2 prepare on hearsay. Replica 3 has no notice, and the next view needs its vote.
 BOOST_AUTO_TEST_CASE(repeated_body_judged) {
-  ClusterOptions options = with_played_primary();
+  ClusterOptions options = with_scripted_primary();
   options.min_delay_ms = options.max_delay_ms = 1;  // they are prepared before their next tick
   Fixture fixture(options);
   open(fixture);
@@ -123,7 +123,7 @@ BOOST_AUTO_TEST_CASE(repeated_body_judged) {
 }
 
 // Row 10.
-BOOST_AUTO_TEST_CASE(a_bad_signature_that_all_have_heard_of_replaces_no_primary) {
+BOOST_AUTO_TEST_CASE(a_bad_signature_with_authenticators_for_all_replaces_no_primary) {
   Fixture fixture({});
   open(fixture);
   const RequestPtr request = badly_signed(fixture);
@@ -138,7 +138,7 @@ BOOST_AUTO_TEST_CASE(a_bad_signature_that_all_have_heard_of_replaces_no_primary)
 
 // The backup without a notice leaves the view at once. The others must not go on without it.
 BOOST_AUTO_TEST_CASE(a_backup_that_finds_a_bad_signature_is_not_left_alone) {
-  Fixture fixture(with_played_primary());
+  Fixture fixture(with_scripted_primary());
   open(fixture);
   const RequestPtr request = badly_signed(fixture);
   send_request_auths(fixture, *request, {1, 2});
@@ -150,7 +150,7 @@ BOOST_AUTO_TEST_CASE(a_backup_that_finds_a_bad_signature_is_not_left_alone) {
 
 // Replica 3 skips the first request, and finds proof in the second. The others must read on after the first.
 BOOST_AUTO_TEST_CASE(a_bad_signature_under_a_later_key_hides_no_proof) {
-  ClusterOptions options = with_played_primary();
+  ClusterOptions options = with_scripted_primary();
   options.may_change = true;
   Fixture fixture(options);
   Cluster& world = fixture.cluster;
@@ -197,8 +197,8 @@ BOOST_AUTO_TEST_CASE(a_backup_that_was_cut_off_skips_no_view_after_a_late_resign
 }
 
 // The same as a_backup_that_finds_a_bad_signature_is_not_left_alone, when the others have forgotten what they let pass.
-BOOST_AUTO_TEST_CASE(a_proposal_gets_a_second_look_after_a_restart) {
-  ClusterOptions options = with_played_primary();
+BOOST_AUTO_TEST_CASE(a_proposal_is_verified_again_after_a_restart) {
+  ClusterOptions options = with_scripted_primary();
   options.min_delay_ms = options.max_delay_ms = 1;
   Fixture fixture(options);
   open(fixture);
@@ -249,7 +249,7 @@ BOOST_AUTO_TEST_CASE(lead_unsaved) {
 }
 
 BOOST_AUTO_TEST_CASE(a_liar_that_resigns_to_one_backup_moves_all) {
-  Fixture fixture(with_played_primary());
+  Fixture fixture(with_scripted_primary());
   open(fixture);
   fixture.send_as(0, {2}, fixture.view_change(0, 1000, 0, {}));
   fixture.cluster.run_for(100);

@@ -20,11 +20,11 @@ BOOST_AUTO_TEST_CASE(archive_unbounded) {
   Store store = Store::open(disk, {Digest{}, ReplicaId(0)}).value();
   BOOST_REQUIRE(store.claim());
   constexpr std::uint64_t kLimit = 1 << 20;
-  ArchiveQuota room(store, kLimit);
+  ArchiveQuota quota(store, kLimit);
   for (std::uint64_t n = 1; n <= 1000; ++n) {
     std::vector<Record> records{{Table::archive, sequence_key(SequenceNumber(n)), Bytes(10'000, 1)},
                                 {Table::meta, to_bytes("checkpoint"), Writer().u64(10'000).take()}};
-    const auto expired = room.reclaim_space(records);
+    const auto expired = quota.reclaim_space(records);
     std::ranges::copy(expired.value(), std::back_inserter(records));
     BOOST_REQUIRE(store.commit(records));
   }
@@ -88,13 +88,13 @@ BOOST_AUTO_TEST_CASE(connections_unbounded) {
 }
 
 BOOST_AUTO_TEST_CASE(pace_not_kept) {
-  ReadRateLimiter pace;
+  ReadRateLimiter limiter;
   ReadRateLimiter::Clock::time_point now{std::chrono::hours(1)};
   std::uint64_t read = 0;
   for (int i = 0; i < 1000; ++i) {
-    const std::uint64_t sent = pace.is_throttled(7) ? 0 : kReadOfClientPerS;
+    const std::uint64_t sent = limiter.is_throttled(7) ? 0 : kReadOfClientPerS;
     read += sent;
-    pace.arrived({{7, sent}}, now += std::chrono::milliseconds(100));
+    limiter.arrived({{7, sent}}, now += std::chrono::milliseconds(100));
   }
   if (read > 100 * kReadOfClientPerS + kReadBurstBytes)
     BOOST_ERROR("violated: a client is read no faster than its share");

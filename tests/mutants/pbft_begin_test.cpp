@@ -30,20 +30,20 @@ class NewGroup {
     member.store.emplace(Store::open(member.disk, {cluster_.cluster, ReplicaId(id)}).value());
     const StartPhase start = start_phase_of(*member.store).value();
     if (start == StartPhase::begun) return;
-    member.beginning.emplace(
+    member.bootstrap.emplace(
         Bootstrap::Parts{ReplicaId(id), cluster_.quorums(), cluster_.protocol, *member.store, *member.adapter, member},
         start == StartPhase::joined);
   }
   void die(std::uint32_t id) {
     members_[id]->runs = false;
-    members_[id]->beginning.reset();
+    members_[id]->bootstrap.reset();
   }
   void tick(std::uint32_t id) {
     Member& member = *members_[id];
     if (!member.runs) return;
-    if (!member.beginning) return member.send(std::nullopt, working_status(id));
-    if (member.beginning->tick().value()) member.beginning.reset();
-    else if (member.beginning->why_refused()) member.is_refused = true, die(id);
+    if (!member.bootstrap) return member.send(std::nullopt, working_status(id));
+    if (member.bootstrap->tick().value()) member.bootstrap.reset();
+    else if (member.bootstrap->why_refused()) member.is_refused = true, die(id);
   }
   // Delivers some of the messages in flight.
   void deliver(std::uint32_t percent) {
@@ -51,15 +51,15 @@ class NewGroup {
       const auto [from, to, message] = std::move(links_.front());
       links_.pop_front();
       Member& member = *members_[to];
-      if (random_.percent(percent) && member.runs && member.beginning) member.beginning->heard(*message);
+      if (random_.percent(percent) && member.runs && member.bootstrap) member.bootstrap->heard(*message);
     }
   }
   // A client asks everybody.
   void ask() {
-    for (const auto& member : members_) member->has_history |= is_at_work(*member);
+    for (const auto& member : members_) member->has_history |= is_working(*member);
   }
-  std::size_t at_work() const {
-    return static_cast<std::size_t>(std::ranges::count_if(members_, [](const auto& m) { return is_at_work(*m); }));
+  std::size_t active_operator() const {
+    return static_cast<std::size_t>(std::ranges::count_if(members_, [](const auto& m) { return is_working(*m); }));
   }
   Random& random() { return random_; }
 
@@ -81,7 +81,7 @@ class NewGroup {
     std::unique_ptr<EngineAdapter> adapter;
     MemoryDisk disk;
     std::optional<Store> store;
-    std::optional<Bootstrap> beginning;
+    std::optional<Bootstrap> bootstrap;
     bool runs = false, is_refused = false;
     bool has_history = false;  // durable, as a proposal is
   };
@@ -90,7 +90,7 @@ class NewGroup {
     MessagePtr message;
   };
 
-  static bool is_at_work(const Member& member) { return member.runs && !member.beginning; }
+  static bool is_working(const Member& member) { return member.runs && !member.bootstrap; }
   MessagePtr working_status(std::uint32_t id) const {
     auto status = std::make_shared<pbft::Status>(ReplicaId(id));
     if (members_[id]->has_history) status->slots = {{SequenceNumber(1), pbft::Status::kHasPrePrepare}};
@@ -126,8 +126,8 @@ BOOST_AUTO_TEST_CASE(begins_among_strangers) {
       for (std::uint32_t id = 0; id < kMembers; ++id) group.start(id), group.tick(id);
       group.deliver(100);
     }
-    if (group.at_work() < kMembers - kFaulty) {
-      BOOST_ERROR("violated: joining: only " << group.at_work() << " are left in world " << seed);
+    if (group.active_operator() < kMembers - kFaulty) {
+      BOOST_ERROR("violated: joining: only " << group.active_operator() << " are left in world " << seed);
       return;
     }
   }

@@ -15,9 +15,9 @@ using raft::RaftEngine;
 
 constexpr std::uint32_t kMembers = 3;
 
-class Bootstrap {
+class NewRaftGroup {
  public:
-  explicit Bootstrap(std::uint64_t seed) : random_(seed) {}
+  explicit NewRaftGroup(std::uint64_t seed) : random_(seed) {}
 
   void tick(std::uint32_t id) {
     Member& member = members_[id];
@@ -50,7 +50,7 @@ class Bootstrap {
     for (std::size_t waiting = links_.size(); waiting > 0; --waiting) {
       const auto [from, to, message] = std::move(links_.front());
       links_.pop_front();
-      if (random_.percent(percent)) hear(from, to, message);
+      if (random_.percent(percent)) receive(from, to, message);
     }
   }
   bool is_refused() const { return refused_; }
@@ -80,12 +80,12 @@ class Bootstrap {
       if (id != from && (!to || to->value == id)) links_.push_back({from, id, message});
     }
   }
-  void hear(std::uint32_t from, std::uint32_t id, const MessagePtr& message) {
+  void receive(std::uint32_t from, std::uint32_t id, const MessagePtr& message) {
     Member& member = members_[id];
     if (member.engine == nullptr) return;
     if (member.probe) {
-      const auto* told = dynamic_cast<const raft::Status*>(message.get());
-      if (told != nullptr) member.probe->heard({ReplicaId(from), told->term.value > 0, true});
+      const auto* peer_status = dynamic_cast<const raft::Status*>(message.get());
+      if (peer_status != nullptr) member.probe->heard({ReplicaId(from), peer_status->term.value > 0, true});
       return;
     }
     member.engine->step(std::move(*channel_.authenticate(message, ReplicaId(from)).good));
@@ -117,7 +117,7 @@ BOOST_AUTO_TEST_SUITE(directed)
 
 BOOST_AUTO_TEST_CASE(raft_begins_early) {
   for (std::uint64_t seed = 1; seed <= 300; ++seed) {
-    Bootstrap group(seed);
+    NewRaftGroup group(seed);
     Random& random = group.random();
     const std::uint64_t late = random.below(2000);  // member 2 starts then
     for (std::uint64_t step = 0; step < 3000 && !group.is_refused(); ++step) {

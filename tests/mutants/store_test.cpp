@@ -36,10 +36,11 @@ TrustedStore opened(const std::filesystem::path& directory) {
 }
 
 // The reader process. It starts on a signal from the test, reports when it is mid-read, and waits for a second signal.
-[[noreturn]] void read_slowly(const std::filesystem::path& directory, bool in_one_transaction, int hears, int says) {
+[[noreturn]] void read_slowly(const std::filesystem::path& directory, bool in_one_transaction, int input_fd,
+                              int output_fd) {
   char byte = 0;
-  const auto pause = [&] { return ::write(says, "r", 1) == 1 && ::read(hears, &byte, 1) == 1; };
-  if (::read(hears, &byte, 1) != 1) ::_exit(1);
+  const auto pause = [&] { return ::write(output_fd, "r", 1) == 1 && ::read(input_fd, &byte, 1) == 1; };
+  if (::read(input_fd, &byte, 1) != 1) ::_exit(1);
   const auto disk = LmdbDisk::open(directory, OpenMode::read_only);
   if (!disk) ::_exit(1);
   if (in_one_transaction) {

@@ -133,9 +133,9 @@ BOOST_AUTO_TEST_CASE(votes_after_asking) {
   fixture.set_filter([](ReplicaId, ReplicaId to, const Message& m) {
     return to.value != 2 || m.name() == "pre-prepare" || m.name() == "relayed-request";
   });
-  const auto doubt = std::make_shared<Status>(ReplicaId(1));
-  doubt->suspects_primary = true;
-  fixture.send_as(1, {2}, doubt);
+  const auto suspicion = std::make_shared<Status>(ReplicaId(1));
+  suspicion->suspects_primary = true;
+  fixture.send_as(1, {2}, suspicion);
   const std::size_t call = fixture.open_voyage();
   fixture.cluster.send_request(fixture.cluster.call(call).request, ReplicaId(2));
   BOOST_REQUIRE(fixture.cluster.run_until([&] { return fixture.last_sent<ViewChange>(2, 1) != nullptr; }, 20'000));

@@ -8,10 +8,10 @@ namespace breakwater::testing::vote_test {
 
 namespace {
 
-ClusterOptions options(std::map<std::uint32_t, std::string> liars, std::uint32_t replicas = 4) {
+ClusterOptions options(std::map<std::uint32_t, std::string> byzantine, std::uint32_t replicas = 4) {
   ClusterOptions out;
   out.replicas = replicas;
-  out.byzantine = std::move(liars);
+  out.byzantine = std::move(byzantine);
   return out;
 }
 

@@ -242,7 +242,7 @@ BOOST_AUTO_TEST_CASE(reads_take_no_slot) {
 }
 
 // Otherwise a client that reads endlessly would take the time of all others.
-BOOST_AUTO_TEST_CASE(who_reads_much_at_once_takes_turns) {
+BOOST_AUTO_TEST_CASE(a_burst_of_reads_is_ordered_in_slots) {
   Group group;
   group.sell(3);
   group.expect_answered();
@@ -298,22 +298,22 @@ BOOST_AUTO_TEST_CASE(a_leader_whose_clock_jumps_steps_down_and_says_why) {
     group.sell(1);
     group.world.submit(1, booking::Hold{{"V", std::nullopt, "A"}, 700, 600});
     group.expect_answered();
-    const std::uint32_t astray = *group.leader();
-    group.world.skew_clock(astray, ahead_us);
+    const std::uint32_t skewed = *group.leader();
+    group.world.skew_clock(skewed, ahead_us);
     group.world.run_for(2 * Cluster::kTickMs);
-    BOOST_TEST(group.world.status(astray).role != "leader");
+    BOOST_TEST(group.world.status(skewed).role != "leader");
     expect_time_goes_on(group, 700);
-    BOOST_TEST(*group.leader() != astray);
-    const std::string why = group.world.status(astray).waiting_for;
+    BOOST_TEST(*group.leader() != skewed);
+    const std::string why = group.world.status(skewed).waiting_for;
     BOOST_TEST(why.contains(ahead_us > 0 ? "s ahead of that of replica" : "s behind that of replica"), why);
     // Now the majority needs the replica with the bad clock. Nobody leads until that clock is fixed.
     group.world.crash(*group.leader());
     group.sell(1);
     group.world.run_for(5'000);
     BOOST_TEST(!group.world.all_answered());
-    group.world.skew_clock(astray, 0);
+    group.world.skew_clock(skewed, 0);
     group.expect_answered();
-    BOOST_TEST(group.world.status(astray).waiting_for.empty(), group.world.status(astray).waiting_for);
+    BOOST_TEST(group.world.status(skewed).waiting_for.empty(), group.world.status(skewed).waiting_for);
   }
 }
 
@@ -322,9 +322,9 @@ BOOST_AUTO_TEST_CASE(a_leader_whose_clock_stands_still_steps_down) {
   group.sell(1);
   group.world.submit(1, booking::Hold{{"V", std::nullopt, "A"}, 700, 600});
   group.expect_answered();
-  const std::uint32_t astray = *group.leader();
-  group.world.apply({group.world.now_ms(), FaultKind::freeze_clock, astray, 0, 0});
-  BOOST_TEST(group.world.run_until([&] { return group.leader() && *group.leader() != astray; }, 10'000));
+  const std::uint32_t skewed = *group.leader();
+  group.world.apply({group.world.now_ms(), FaultKind::freeze_clock, skewed, 0, 0});
+  BOOST_TEST(group.world.run_until([&] { return group.leader() && *group.leader() != skewed; }, 10'000));
   expect_time_goes_on(group, 700);
 }
 

@@ -28,8 +28,8 @@ bool has_input(int fd, std::chrono::milliseconds wait) {
 
 // Reads one byte. Returns nothing once the other side has ended or hung up.
 std::optional<char> read_byte(int fd) {
-  char word = 0;
-  return ::read(fd, &word, 1) == 1 ? std::optional(word) : std::nullopt;
+  char byte = 0;
+  return ::read(fd, &byte, 1) == 1 ? std::optional(byte) : std::nullopt;
 }
 
 void write_text(int fd, std::string_view text) {

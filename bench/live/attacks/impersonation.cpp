@@ -61,11 +61,11 @@ class Impersonator : public LiveAttack {
   void let_peers_in() {
     constexpr auto kTimeout = std::chrono::seconds(5);
     const auto deadline = ClientProxy::Clock::now() + kTimeout;
-    std::set<ReplicaId> heard;
-    while (heard.size() < peers_.size() && ClientProxy::Clock::now() < deadline) {
-      listen(std::chrono::milliseconds(10), 1, [&](FromReplica from, ByteView) { heard.insert(from.replica); });
+    std::set<ReplicaId> connected;
+    while (connected.size() < peers_.size() && ClientProxy::Clock::now() < deadline) {
+      listen(std::chrono::milliseconds(10), 1, [&](FromReplica from, ByteView) { connected.insert(from.replica); });
     }
-    if (heard.size() < peers_.size()) throw UserError("the other replicas did not connect to the attacker");
+    if (connected.size() < peers_.size()) throw UserError("the other replicas did not connect to the attacker");
   }
 
   const Member self_;

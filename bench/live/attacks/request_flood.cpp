@@ -30,7 +30,7 @@ class Flood final : public LiveAttack {
         body_(refused_commands()),
         first_(signed_request(identity_, signer_, next_, body_)) {
     for (const ReplicaId id : replicas()) owed_[id] = 0;
-    heard_ = Clock::now();
+    last_answer_ = Clock::now();
   }
 
   void attack_step() override {
@@ -68,11 +68,11 @@ class Flood final : public LiveAttack {
       if (!answer || !std::holds_alternative<StatusReport>(*answer)) return;
       std::uint32_t& owed = owed_.at(from);
       owed -= owed > 0 ? 1 : 0;
-      heard_ = Clock::now();
+      last_answer_ = Clock::now();
     });
-    if (Clock::now() - heard_ < kLost) return;
+    if (Clock::now() - last_answer_ < kLost) return;
     for (auto& [id, owed] : owed_) owed = 0;
-    heard_ = Clock::now();
+    last_answer_ = Clock::now();
   }
 
   ClusterClient desk_;
@@ -83,7 +83,7 @@ class Flood final : public LiveAttack {
   RequestNumber next_{1};
   const Request first_;
   std::map<ReplicaId, std::uint32_t> owed_;  // the rounds that each replica has not answered
-  Clock::time_point heard_;                  // when the last answer of any replica arrived
+  Clock::time_point last_answer_;            // when the last answer of any replica arrived
 };
 
 }  // namespace

@@ -179,19 +179,19 @@ void check_newcomers(bench::AttackResult& result, LoadRun& load_run, const Clust
   const ReplicaId restarted = last_replica(cluster);
   load_run.restart(restarted);
   StatusSampler newcomer(cluster);
-  std::set<ReplicaId> heard;
+  std::set<ReplicaId> answering;
   result.replica_got_in = false;
   for (int step = 0; Clock::now() < end; ++step) {
     if (step % kStepsPerQuestion == 0) newcomer.ask();
     load_run.run_for(bench::Timeline::kBucket);
     newcomer.receive();
     for (const auto& [id, report] : newcomer.latest()) {
-      heard.insert(id);
+      answering.insert(id);
       const bool is_level = report.executed.value + kFewSlots > load_run.reached().value;
       if (id == restarted && report.role == "backup" && is_level) result.replica_got_in = true;
     }
   }
-  result.client_got_in = heard.size() >= cluster.quorums().quorum;
+  result.client_got_in = answering.size() >= cluster.quorums().quorum;
 }
 
 void attack_under_load(bench::AttackResult& result, LoadRun& load_run, const ClusterDir& cluster,

@@ -104,7 +104,7 @@ void Cluster::send_request_auth(const Request& request, ReplicaId to) {
   at(now_ms_ + options_.min_delay_ms,
      [this, to, client = request.client, key = key_of(request.client.value), request_auth = request_auth_of(request)] {
        Node& node = nodes_[to.value];
-       if (node.replica != nullptr && connects(client, node)) node.replica->request_auth(client, key, request_auth);
+       if (node.replica != nullptr && connects(client, node)) node.replica->add_request_auth(client, key, request_auth);
      });
 }
 

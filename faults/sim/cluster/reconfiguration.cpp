@@ -138,8 +138,8 @@ bool Cluster::deliver_to_reconfigurator(const Sent& sent) {
     transmit(sent.to, sent.from,
              std::make_shared<ChainMessage>(node.id, falsify(node, node.reconfigurator->answer(*question))));
   } else if (const auto* answer = std::get_if<ChainResponse>(&message->body)) {
-    const bool is_members = sent.channel.is_member && sent.channel.latest == node.channel.latest;
-    node.reconfigurator->take(*answer, is_members ? std::optional(from) : std::nullopt);
+    const bool is_from_member = sent.channel.is_member && sent.channel.latest == node.channel.latest;
+    node.reconfigurator->take(*answer, is_from_member ? std::optional(from) : std::nullopt);
   } else {
     return false;
   }

@@ -31,7 +31,7 @@ std::optional<Violation> AuditOracle::run() {
 std::optional<Violation> AuditOracle::run_across_reconfigurations() const {
   const Chain& chain = world_.history();
   std::deque<Store> stores;
-  std::map<ReplicaId, audit::AuditedStore> exhibits;
+  std::map<ReplicaId, audit::AuditedStore> audited;
   std::vector<audit::FormerStore> former;
   for (std::uint32_t host = 0; host < plan_.options.hosts(); ++host) {
     const ReplicaId id(host);
@@ -39,11 +39,11 @@ std::optional<Violation> AuditOracle::run_across_reconfigurations() const {
     if (world_.is_lost(host) || !store || store->was_empty()) continue;
     const Member* const member = chain.latest().configuration.member(id);
     stores.push_back(*store);
-    if (member != nullptr && !member->is_vacant()) exhibits[id] = {&stores.back()};
+    if (member != nullptr && !member->is_vacant()) audited[id] = {&stores.back()};
     else former.push_back({id, &stores.back()});
   }
   const audit::AuditedGroup group(chain, world_.roster().clients(), &world_.crypto());
-  audit::Report report = audit::run_audit(group, exhibits, [](auto, auto) {}, former);
+  audit::Report report = audit::run_audit(group, audited, [](auto, auto) {}, former);
   report.accused.merge(report.accused_before);
   std::string problem = find_error(report, std::nullopt);
   if (problem.empty() && report.signatures.requests_forged != 0 && !plan_.is_beyond_budget)
@@ -55,7 +55,8 @@ std::optional<Violation> AuditOracle::run_across_reconfigurations() const {
     return world_.is_byzantine(store.replica.value) && store.end < report.from;
   });
   if (byzantine_is_behind)
-    std::erase_if(report.uncertainties, [](const std::string& doubt) { return doubt.contains("no slot in common"); });
+    std::erase_if(report.uncertainties,
+                  [](const std::string& uncertainty) { return uncertainty.contains("no slot in common"); });
   if (problem.empty() && report.missing.empty() && !report.uncertainties.empty())
     problem = "the audit doubts a sound group: " + report.uncertainties.front();
   return problem.empty() ? std::nullopt : std::optional(Violation{"proofs", problem});
@@ -65,7 +66,7 @@ audit::Report AuditOracle::run_audit(Disks& disks) const {
   const Roster& roster = world_.roster();
   const Digest& cluster = roster.cluster();
   std::map<std::uint32_t, Store> stores;
-  std::map<ReplicaId, audit::AuditedStore> exhibits;
+  std::map<ReplicaId, audit::AuditedStore> audited;
   for (auto& [id, disk] : disks) {
     const auto check = check_content(disk);
     if (!check || check->empty) continue;
@@ -73,7 +74,7 @@ audit::Report AuditOracle::run_audit(Disks& disks) const {
     const auto store = Store::open(disk, {cluster, ReplicaId(id)});
     if (store) stores.emplace(id, *store);
     else problems.push_back(store.error().message);
-    exhibits[ReplicaId(id)] = {store ? &stores.at(id) : nullptr, std::move(problems)};
+    audited[ReplicaId(id)] = {store ? &stores.at(id) : nullptr, std::move(problems)};
   }
   const bool raft = plan_.options.engine == Engines::raft;
   GroupRules rules = world_.group_rules();
@@ -81,7 +82,7 @@ audit::Report AuditOracle::run_audit(Disks& disks) const {
   audit::AuditedGroup group({roster, raft ? audit::decode_raft_slot : audit::decode_pbft_slot, rules},
                             raft ? std::nullopt : std::optional(audit::SignedGroup{world_.crypto(), world_.config(0)}));
   group.replay_with(plan_.options.own_service.make);
-  return audit::run_audit(group, exhibits, [](auto, auto) {});
+  return audit::run_audit(group, audited, [](auto, auto) {});
 }
 
 std::string AuditOracle::find_error(const audit::Report& report, std::optional<std::uint32_t> altered) const {

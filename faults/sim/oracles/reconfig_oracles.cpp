@@ -158,8 +158,9 @@ void ReconfigOracles::note_slot(ReplicaId id, const Committed& slot, const std::
 
 void ReconfigOracles::note_command(ConfigurationState& state, ClientId by, SequenceNumber n,
                                    const GroupCommand& command, GroupReason reason) {
-  if (const auto* order = std::get_if<Reconfigure>(&command); order != nullptr && reason == GroupReason::none) {
-    const auto plan = plans_.find(order->plan);
+  if (const auto* reconfigure = std::get_if<Reconfigure>(&command);
+      reconfigure != nullptr && reason == GroupReason::none) {
+    const auto plan = plans_.find(reconfigure->plan);
     if (state.end || plan == plans_.end()) return violated("one-successor", "a wrong order counted in " + text_of(n));
     state.end = n;
     state.next = plan->second.next;

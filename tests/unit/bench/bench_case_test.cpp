@@ -41,7 +41,7 @@ BOOST_AUTO_TEST_CASE(the_default_has_every_step_and_the_products_curve) {
   BOOST_TEST(contains(cases, product_with(64, 1600)));
 }
 
-BOOST_AUTO_TEST_CASE(names_are_unique_and_none_is_twice) {
+BOOST_AUTO_TEST_CASE(names_are_unique) {
   for (const std::vector<BenchCase>& cases : {default_cases(), all_cases()}) {
     std::set<std::string> names;
     for (const BenchCase& bench_case : cases) BOOST_TEST(names.insert(bench_case.name()).second, bench_case.name());
@@ -49,7 +49,7 @@ BOOST_AUTO_TEST_CASE(names_are_unique_and_none_is_twice) {
 }
 
 // 8 kinds, durable or not, 2 payloads, and those 12 of the 15 (bundle, outstanding) pairs that allow a whole bundle.
-BOOST_AUTO_TEST_CASE(all_are_all) {
+BOOST_AUTO_TEST_CASE(all_cases_cover_every_combination) {
   const std::vector<BenchCase> all = all_cases();
   BOOST_TEST(all.size() == 8u * 2 * 2 * 12 + 2 * 5);  // and two kinds at five loads over 40 ms
   for (const BenchCase& bench_case : default_cases()) BOOST_TEST(contains(all, bench_case), bench_case.name());
@@ -69,7 +69,7 @@ BOOST_AUTO_TEST_CASE(choosing_by_name) {
   BOOST_TEST(choose(none).empty());
 }
 
-BOOST_AUTO_TEST_CASE(choosing_by_hand) {
+BOOST_AUTO_TEST_CASE(choosing_custom_cases) {
   Choice outstanding;
   outstanding.outstanding = {2, 4};
   BOOST_TEST((choose(outstanding) == std::vector{product_with(1, 2), product_with(1, 4)}));

@@ -11,7 +11,7 @@ namespace {
 
 BOOST_AUTO_TEST_SUITE(bench_histogram)
 
-BOOST_AUTO_TEST_CASE(an_empty_one_says_nothing) {
+BOOST_AUTO_TEST_CASE(an_empty_histogram_reports_zero) {
   const Histogram empty;
   BOOST_TEST(empty.count() == 0u);
   BOOST_TEST(empty.max() == 0u);
@@ -51,9 +51,9 @@ BOOST_AUTO_TEST_CASE(percentiles_are_close_to_those_of_the_sorted_values) {
   std::ranges::sort(values);
   for (const double p : {0.01, 0.1, 0.5, 0.9, 0.99, 0.999}) {
     const double exact = static_cast<double>(values[static_cast<std::size_t>(p * 10'000) - 1]);
-    const double told = static_cast<double>(h.percentile(p));
-    BOOST_TEST(told >= exact);
-    BOOST_TEST(told <= exact * (1 + 1.0 / 1024) + 1);
+    const double reported = static_cast<double>(h.percentile(p));
+    BOOST_TEST(reported >= exact);
+    BOOST_TEST(reported <= exact * (1 + 1.0 / 1024) + 1);
   }
   BOOST_TEST(h.max() == values.back());
 }

@@ -68,7 +68,7 @@ const Example kExamples[] = {
 
 BOOST_AUTO_TEST_SUITE(bench_timeline)
 
-BOOST_DATA_TEST_CASE(what_became_of_it, boost::unit_test::data::make(kExamples), example) {
+BOOST_DATA_TEST_CASE(the_fall_and_the_recovery_are_found, boost::unit_test::data::make(kExamples), example) {
   const Impact impact = impact_of(timeline_of(example.stretches), 10, kFaultFree, kWindow, {});
   BOOST_TEST((impact.fell_at == example.fell_at), impact.fell_at.value_or(0));
   BOOST_TEST((impact.back_at == example.back_at), impact.back_at.value_or(0));
@@ -121,7 +121,7 @@ BOOST_AUTO_TEST_CASE(nothing_answered_has_no_latency) {
   BOOST_TEST(impact.throughput_per_s == 0);
 }
 
-BOOST_AUTO_TEST_CASE(who_still_waits_counts_with_the_time_until_then) {
+BOOST_AUTO_TEST_CASE(unanswered_commands_count_with_their_wait_so_far) {
   Histogram waiting;
   waiting.add(3'000'000, 256);
   const Impact silent = impact_of(timeline_of({{10, kFullBucket}, {20, 0}}), 10, kFaultFree, kWindow, waiting);

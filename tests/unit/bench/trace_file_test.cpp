@@ -148,7 +148,7 @@ BOOST_AUTO_TEST_CASE(a_missing_file_is_named) {
 }
 
 // Simulates a failing disk. The part that was read must not be accepted as the whole trace.
-BOOST_AUTO_TEST_CASE(a_file_that_cannot_be_read_to_its_end_is_no_trace) {
+BOOST_AUTO_TEST_CASE(a_file_that_cannot_be_read_to_its_end_is_refused) {
   class FailingDisk : public std::streambuf {
    public:
     explicit FailingDisk(std::string text) : text_(std::move(text)) {
@@ -169,7 +169,7 @@ BOOST_AUTO_TEST_CASE(a_file_that_cannot_be_read_to_its_end_is_no_trace) {
 }
 
 // A directory opens like a file, and reads as empty.
-BOOST_AUTO_TEST_CASE(a_directory_is_no_trace) { BOOST_CHECK_THROW(read_trace(fs::temp_directory_path()), UserError); }
+BOOST_AUTO_TEST_CASE(a_directory_is_refused) { BOOST_CHECK_THROW(read_trace(fs::temp_directory_path()), UserError); }
 
 BOOST_AUTO_TEST_SUITE_END()
 

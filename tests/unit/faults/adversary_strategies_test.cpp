@@ -141,13 +141,13 @@ BOOST_AUTO_TEST_CASE(censor_serves_all_but_one_until_it_is_replaced) {
     for (const RequestPtr& request : proposal->batch->requests) BOOST_TEST(request->client.value != 3u);
   };
   group.serve(3);
-  const std::size_t unheard = group.reserve(3);
+  const std::size_t censored = group.reserve(3);
   for (int i = 0; i < 10; ++i) {
     group.reserve(1);
     group.cluster.run_for(100);
-    BOOST_TEST(!group.is_answered(unheard));
+    BOOST_TEST(!group.is_answered(censored));
   }
-  BOOST_TEST(group.is_answered(unheard + 1));
+  BOOST_TEST(group.is_answered(censored + 1));
   BOOST_TEST(group.view() == 0u);
   group.expect_answered();  // serving other clients does not protect the primary
   BOOST_TEST(group.view() == 1u);
@@ -157,12 +157,12 @@ BOOST_AUTO_TEST_CASE(censor_cuts_out_what_it_learned_as_a_backup) {
   Group group(1, "censor:client=3");
   group.serve(1);
   group.cluster.isolate(0);
-  const std::size_t unheard = group.reserve(3);
+  const std::size_t censored = group.reserve(3);
   group.cluster.run_until([&] { return group.view() == 1; }, 20'000);
   BOOST_TEST_REQUIRE(group.view() == 1u);
   group.cluster.run_for(500);
-  BOOST_TEST(!group.is_answered(unheard));
-  BOOST_TEST_REQUIRE(group.cluster.run_until([&] { return group.is_answered(unheard); }, 60'000));
+  BOOST_TEST(!group.is_answered(censored));
+  BOOST_TEST_REQUIRE(group.cluster.run_until([&] { return group.is_answered(censored); }, 60'000));
   BOOST_TEST(group.view() == 2u);
   group.cluster.heal();
   group.expect_answered();
@@ -217,19 +217,19 @@ BOOST_AUTO_TEST_CASE(bad_view_change_is_refused_and_convicted) {
 BOOST_AUTO_TEST_CASE(bad_new_view_is_refused_each_time_and_convicted) {
   Group group(1, "bad-new-view");
   group.serve(3);
-  std::set<Digest> told;
+  std::set<Digest> seen;
   group.on_send = [&](const Message& message) {
     const auto* new_view = dynamic_cast<const pbft::NewView*>(&message);
-    if (new_view != nullptr && new_view->sender() == ReplicaId(1)) told.insert(new_view->digest());
+    if (new_view != nullptr && new_view->sender() == ReplicaId(1)) seen.insert(new_view->digest());
   };
   for (std::size_t round = 1; round <= 3; ++round) {
     make_byzantine_lead(group);
-    BOOST_TEST(told.size() == round);
+    BOOST_TEST(seen.size() == round);
   }
   BOOST_TEST(group.rejected(RejectReason::bad_new_view) > 0u);
   BOOST_TEST(group.convictions().contains("bad_new_view"));
   make_byzantine_lead(group);  // the fourth time it sends two versions, each valid by itself
-  BOOST_TEST(told.size() == 5u);
+  BOOST_TEST(seen.size() == 5u);
 }
 
 BOOST_AUTO_TEST_CASE(view_flood_moves_nobody) {
@@ -265,17 +265,17 @@ BOOST_AUTO_TEST_CASE(bad_votes_are_refused_and_stop_nobody) {
 BOOST_AUTO_TEST_CASE(stuffed_view_changes_are_valid_and_move_nobody) {
   Group group(3, "stuffed-view-changes:pause_ms=100");
   std::uint64_t highest = 0;
-  std::size_t limit = 0;
+  std::size_t most_prepared = 0;
   group.on_send = [&](const Message& message) {
     const auto* view_change = dynamic_cast<const pbft::ViewChange*>(&message);
     if (view_change == nullptr) return;
     highest = std::max(highest, view_change->view().value);
-    limit = std::max(limit, view_change->body.prepared.size());
+    most_prepared = std::max(most_prepared, view_change->body.prepared.size());
   };
   group.serve(80);
   group.cluster.run_for(2'000);
   BOOST_TEST(highest > 10u);
-  BOOST_TEST(limit >= 32u);
+  BOOST_TEST(most_prepared >= 32u);
   BOOST_TEST(group.rejected(RejectReason::bad_view_change) == 0u);
   BOOST_TEST(group.convictions().empty());
   BOOST_TEST(group.view() == 0u);
@@ -308,7 +308,7 @@ BOOST_AUTO_TEST_CASE(false_requests_are_answered_with_nothing) {
   BOOST_TEST(given == 0u);
 }
 
-BOOST_DATA_TEST_CASE(random_lies_of_every_kind_are_borne, boost::unit_test::data::make({1, 2, 3, 4, 5, 6}), seed) {
+BOOST_DATA_TEST_CASE(random_lies_of_every_kind_are_tolerated, boost::unit_test::data::make({1, 2, 3, 4, 5, 6}), seed) {
   Group group(0, "random:seed=" + std::to_string(seed), static_cast<std::uint64_t>(seed));
   std::set<std::string> kinds;
   group.on_send = [&](const Message& message) { kinds.insert(std::string(message.name())); };
@@ -324,18 +324,18 @@ BOOST_DATA_TEST_CASE(random_lies_of_every_kind_are_borne, boost::unit_test::data
 }
 
 BOOST_DATA_TEST_CASE(a_liar_lies_the_same_way_again, boost::unit_test::data::make(all_strategies()), name) {
-  const auto story = [&] {
+  const auto run_once = [&] {
     Group group(1, name);
-    std::string told;
-    group.cluster.trace = [&](const std::string& line) { told += line + "\n"; };
+    std::string seen;
+    group.cluster.trace = [&](const std::string& line) { seen += line + "\n"; };
     group.serve(10);
     make_byzantine_lead(group);
-    return told;
+    return seen;
   };
-  BOOST_TEST((story() == story()));
+  BOOST_TEST((run_once() == run_once()));
 }
 
-BOOST_DATA_TEST_CASE(every_liar_is_borne_wherever_it_sits,
+BOOST_DATA_TEST_CASE(every_strategy_is_tolerated_at_the_primary_and_at_a_backup,
                      boost::unit_test::data::make(all_strategies()) * boost::unit_test::data::make({0, 3}), name,
                      byzantine_id) {
   Group group(static_cast<std::uint32_t>(byzantine_id), name);

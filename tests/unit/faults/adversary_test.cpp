@@ -154,7 +154,7 @@ BOOST_AUTO_TEST_CASE(every_name_parses_alone_and_with_from) {
   }
 }
 
-BOOST_DATA_TEST_CASE(what_is_no_strategy_is_refused_in_one_line,
+BOOST_DATA_TEST_CASE(an_invalid_strategy_is_refused_in_one_line,
                      boost::unit_test::data::make(std::vector<std::string>{"",
                                                                            "honest",
                                                                            "Equivocate",
@@ -252,15 +252,15 @@ BOOST_DATA_TEST_CASE(equivocate_proposes_two_well_signed_batches,
   BOOST_TEST_REQUIRE(proposals.size() == 3u);
   BOOST_TEST(proposals[0].second == honest);
   BOOST_TEST(proposals[1].second == proposals[2].second);
-  const auto& lie = proposals[1].second;
-  BOOST_TEST(byzantine.authenticate(lie).good.has_value());
+  const auto& falsified = proposals[1].second;
+  BOOST_TEST(byzantine.authenticate(falsified).good.has_value());
 
-  const auto found = pbft::contradiction(honest->header, lie->header, {});
+  const auto found = pbft::contradiction(honest->header, falsified->header, {});
   BOOST_TEST_REQUIRE(found.has_value());
   BOOST_TEST(pbft::verify(*found, byzantine.crypto, byzantine.config).has_value());
-  const std::string differs = lie->batch->time != honest->batch->time                         ? "time"
-                              : lie->batch->requests.size() != honest->batch->requests.size() ? "membership"
-                                                                                              : "order";
+  const std::string differs = falsified->batch->time != honest->batch->time                         ? "time"
+                              : falsified->batch->requests.size() != honest->batch->requests.size() ? "membership"
+                                                                                                    : "order";
   BOOST_TEST(differs == expected);
 
   // Each backup gets a commit for the proposal that it received. All wait for the disk, like the honest proposal.
@@ -277,11 +277,11 @@ BOOST_DATA_TEST_CASE(equivocate_proposes_two_well_signed_batches,
 BOOST_AUTO_TEST_CASE(equivocate_tells_each_backup_the_same_again) {
   ByzantineRig byzantine("equivocate");
   const auto honest = byzantine.proposal(4, 3);
-  for (const auto& [to, told] : addressed<pbft::PrePrepare>(byzantine.send(honest))) {
+  for (const auto& [to, seen] : addressed<pbft::PrePrepare>(byzantine.send(honest))) {
     const auto again = addressed<pbft::PrePrepare>(byzantine.send(honest, to));
     BOOST_TEST_REQUIRE(again.size() == 1u);
     BOOST_TEST(again[0].first.value == to.value);
-    BOOST_TEST((again[0].second->header == told->header));
+    BOOST_TEST((again[0].second->header == seen->header));
   }
 }
 
@@ -325,20 +325,21 @@ BOOST_DATA_TEST_CASE(forge_signs_what_no_client_signed, boost::unit_test::data::
   ByzantineRig byzantine("forge");
   const std::vector<Outbound> sent = byzantine.send(byzantine.proposal(static_cast<std::uint64_t>(n), 2));
   BOOST_TEST_REQUIRE(sent.size() == 1u);
-  const auto lie = std::dynamic_pointer_cast<const pbft::PrePrepare>(sent[0].message);
-  BOOST_TEST_REQUIRE(lie != nullptr);
-  BOOST_TEST(lie->batch->requests.size() == (n == 4 ? 3u : 2u));  // invented, edited
-  BOOST_TEST(byzantine.authenticate(lie).provable_fault.has_value());
-  const pbft::Evidence evidence{pbft::EvidenceKind::forged_request, lie->header, std::nullopt, lie->batch->encoded};
+  const auto falsified = std::dynamic_pointer_cast<const pbft::PrePrepare>(sent[0].message);
+  BOOST_TEST_REQUIRE(falsified != nullptr);
+  BOOST_TEST(falsified->batch->requests.size() == (n == 4 ? 3u : 2u));  // invented, edited
+  BOOST_TEST(byzantine.authenticate(falsified).provable_fault.has_value());
+  const pbft::Evidence evidence{pbft::EvidenceKind::forged_request, falsified->header, std::nullopt,
+                                falsified->batch->encoded};
   BOOST_TEST(pbft::verify(evidence, byzantine.crypto, byzantine.config).has_value());
 }
 
 BOOST_AUTO_TEST_CASE(forge_keeps_within_the_batch_limit) {
   ByzantineRig byzantine("forge");
   const std::vector<Outbound> sent = byzantine.send(byzantine.proposal(4, byzantine.config.max_batch_requests));
-  const auto lie = std::dynamic_pointer_cast<const pbft::PrePrepare>(sent.at(0).message);
-  BOOST_TEST(lie->batch->requests.size() == byzantine.config.max_batch_requests);
-  BOOST_TEST(byzantine.authenticate(lie).provable_fault.has_value());
+  const auto falsified = std::dynamic_pointer_cast<const pbft::PrePrepare>(sent.at(0).message);
+  BOOST_TEST(falsified->batch->requests.size() == byzantine.config.max_batch_requests);
+  BOOST_TEST(byzantine.authenticate(falsified).provable_fault.has_value());
 }
 
 BOOST_AUTO_TEST_CASE(double_vote_says_both_to_everybody) {
@@ -441,9 +442,10 @@ BOOST_AUTO_TEST_CASE(lie_to_clients_answers_wrongly_from_its_slot_on) {
   BOOST_TEST(honest.replies.back().view.value == 2u);
   for (int i = 0; i < 8; ++i) {
     message_sender->reply(reply_of(6));
-    const Reply& lie = honest.replies.back();
-    BOOST_TEST(lie.view.value != 2u);
-    BOOST_TEST((lie.results != reply_of(6).results || lie.status != ReplyStatus::executed || lie.sequence.value != 6));
+    const Reply& falsified = honest.replies.back();
+    BOOST_TEST(falsified.view.value != 2u);
+    BOOST_TEST((falsified.results != reply_of(6).results || falsified.status != ReplyStatus::executed ||
+                falsified.sequence.value != 6));
   }
   Reply empty = reply_of(7);
   empty.results = {{}};

@@ -84,11 +84,11 @@ BOOST_DATA_TEST_CASE(a_liar_that_must_lead_does,
 }
 
 // Each half of the followers gets a different entry for each index. A retransmission repeats the same entry.
-BOOST_AUTO_TEST_CASE(an_equivocator_tells_everybody_one_story_of_his_own) {
+BOOST_AUTO_TEST_CASE(an_equivocator_repeats_the_same_entries_to_each_follower) {
   sim::ClusterOptions options = group_of_three("equivocate");
   options.drop_percent = 20;
   sim::Cluster world(options);
-  std::map<std::pair<std::uint64_t, std::uint64_t>, std::map<std::uint32_t, Digest>> told;
+  std::map<std::pair<std::uint64_t, std::uint64_t>, std::map<std::uint32_t, Digest>> seen;
   std::uint64_t again = 0;
   world.on_send = [&](std::uint64_t, std::uint32_t, std::uint32_t to, const Message& message) {
     const auto* append = dynamic_cast<const raft::AppendEntries*>(&message);
@@ -96,7 +96,7 @@ BOOST_AUTO_TEST_CASE(an_equivocator_tells_everybody_one_story_of_his_own) {
     SequenceNumber n = append->previous_index;
     for (const raft::Entry& entry : append->entries) {
       n = n.next();
-      const auto [held, is_new] = told[{n.value, entry.term.value}].try_emplace(to, digest_of(entry));
+      const auto [held, is_new] = seen[{n.value, entry.term.value}].try_emplace(to, digest_of(entry));
       again += is_new ? 0 : 1;
       BOOST_TEST((held->second == digest_of(entry)), "slot " << n.value << " to " << to);
     }
@@ -104,11 +104,11 @@ BOOST_AUTO_TEST_CASE(an_equivocator_tells_everybody_one_story_of_his_own) {
   serve(world, 100);
   BOOST_TEST(again > 10u);
   const auto differ = std::ranges::count_if(
-      told, [](const auto& entry) { return entry.second.size() == 2 && entry.second.at(1) != entry.second.at(2); });
+      seen, [](const auto& entry) { return entry.second.size() == 2 && entry.second.at(1) != entry.second.at(2); });
   BOOST_TEST(differ > 50);
 }
 
-BOOST_AUTO_TEST_CASE(slow_delays_each_answer_and_keeps_its_office) {
+BOOST_AUTO_TEST_CASE(slow_delays_each_answer_and_stays_leader) {
   sim::Cluster world(group_of_three("slow:delay_ms=400"));
   world.submit(0, booking::Open{"V", "A", 20, {}});
   BOOST_TEST(world.run_until([&] { return world.all_answered(); }, 10'000));
@@ -122,7 +122,7 @@ BOOST_AUTO_TEST_CASE(slow_delays_each_answer_and_keeps_its_office) {
 }
 
 BOOST_DATA_TEST_CASE(a_liar_lies_the_same_way_again, boost::unit_test::data::make(raft_strategies()), name) {
-  const auto story = [&] {
+  const auto run_once = [&] {
     sim::Cluster world(group_of_three(name));
     world.submit(0, booking::Open{"V", "A", 20, {}});
     for (std::uint32_t i = 1; i <= 20; ++i) {
@@ -131,7 +131,7 @@ BOOST_DATA_TEST_CASE(a_liar_lies_the_same_way_again, boost::unit_test::data::mak
     }
     return world.trace_hash();
   };
-  BOOST_TEST(story() == story());
+  BOOST_TEST(run_once() == run_once());
 }
 
 BOOST_AUTO_TEST_SUITE_END()
