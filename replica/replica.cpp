@@ -79,8 +79,8 @@ std::expected<MessagePtr, RejectReason> Replica::admit(MessagePtr message, std::
   return is_direct && from == message->sender() ? engine_->defer_verification(std::move(message)) : message;
 }
 
-bool Replica::request_auth(ClientId client, KeyVersion key, const RequestAuth& request_auth) {
-  return !is_paused() && group().client(client) != nullptr && engine_->request_auth(client, key, request_auth);
+bool Replica::add_request_auth(ClientId client, KeyVersion key, const RequestAuth& request_auth) {
+  return !is_paused() && group().client(client) != nullptr && engine_->add_request_auth(client, key, request_auth);
 }
 
 void Replica::verify_deferred(const GateAuthenticator& gate) {
@@ -247,7 +247,7 @@ std::size_t Replica::serve(PeerService::Turn turn) {
     if (!cost) failure_ = cost.error();  // damaged data is never served; run() reports it
     return cost.value_or(0);
   }
-  if (const auto* follow = chain_body<CatchUpRequest>(**question)) return serve_learner(turn.peer, *follow);
+  if (const auto* catch_up = chain_body<CatchUpRequest>(**question)) return serve_learner(turn.peer, *catch_up);
   const std::uint64_t messages = counters_.messages_sent, bytes = parts_->message_sender.bytes_sent();
   engine_->step(std::move(question));
   perform();

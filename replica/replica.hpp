@@ -89,7 +89,7 @@ class Replica final : private EffectHandler {
   // Returns whether it was useful (core/admission/penalty_meter.hpp).
   bool request(Verified<RequestPtr> request);
   // `key` is the version of the key whose channel the notice came over. Returns whether the notice was useful.
-  bool request_auth(ClientId client, KeyVersion key, const RequestAuth& request_auth);
+  bool add_request_auth(ClientId client, KeyVersion key, const RequestAuth& request_auth);
   // Checks some signatures that notices have spared. Call it at each tick.
   void verify_deferred(const GateAuthenticator& gate);
   void tick(AgreedTime wall_clock);

@@ -200,19 +200,19 @@ class Auditor {
   // Finds the sales in which conflicting histories differ.
   void compare_sales() {
     if (report_.conflicts.empty()) return;
-    std::list<SalesHistory> books;
+    std::list<SalesHistory> histories;
     for (const Source& source : sources_) {
       if (!begins_with_the_first_slot(*source.store) || disputed_.contains(source.store)) continue;
-      SalesHistory& book = books.emplace_back();
+      SalesHistory& history = histories.emplace_back();
       Signatures uncounted;  // all this was read before
       Findings known;
       walk_history(*source.store, group_, uncounted, known, [&](const HistorySlot& slot) {
-        book.note(slot);
+        history.note(slot);
         return slot.answers.has_value();
       });
     }
-    for (auto a = books.begin(); a != books.end(); ++a) {
-      for (auto b = std::next(a); b != books.end(); ++b) {
+    for (auto a = histories.begin(); a != histories.end(); ++a) {
+      for (auto b = std::next(a); b != histories.end(); ++b) {
         for (const DoubleSale& sale : sold_differently(*a, *b)) add_double_sale(sale);
       }
     }

@@ -45,20 +45,20 @@ std::expected<std::unique_ptr<Reconfigurator>, StoreError> Reconfigurator::recov
   // The state is not loaded yet, so it starts in the store's configuration. Without a vote there, run() then moves it
   // on.
   Store& store = self->parts_.store;
-  auto move = self->choose(self->membership_);
-  if (!move) return std::unexpected(move.error());
-  if (move->member_role == MemberRole::votes && !self->membership_.votes)
-    move = Transition{self->membership_, MemberRole::learns, move->keys};
-  if (move->membership != self->membership_) {
-    if (store.was_empty()) move->membership.votes_from = SequenceNumber(0);
-    std::vector<Record> records{membership_record(move->membership)};
+  auto transition = self->choose(self->membership_);
+  if (!transition) return std::unexpected(transition.error());
+  if (transition->member_role == MemberRole::votes && !self->membership_.votes)
+    transition = Transition{self->membership_, MemberRole::learns, transition->keys};
+  if (transition->membership != self->membership_) {
+    if (store.was_empty()) transition->membership.votes_from = SequenceNumber(0);
+    std::vector<Record> records{membership_record(transition->membership)};
     if (self->membership_.votes && !store.was_empty())
       records.push_back(voted_in_record(self->membership_.chain_entry));
     const auto saved = store.was_empty() ? store.claim(records) : store.commit(records);
     if (!saved) return std::unexpected(saved.error());
   }
-  if (auto retired = self->retire_keys(*move); !retired) return std::unexpected(retired.error());
-  const auto replica_parts = self->make_parts(*move);
+  if (auto retired = self->retire_keys(*transition); !retired) return std::unexpected(retired.error());
+  const auto replica_parts = self->make_parts(*transition);
   if (!replica_parts) return std::unexpected(replica_parts.error());
   auto replica = Replica::recover(*replica_parts);
   if (!replica) return std::unexpected(replica.error());
@@ -170,13 +170,13 @@ std::expected<void, StoreError> Reconfigurator::run() {
 // One transaction holds the reconfigurations, the slots that the engine had not archived yet, the seat and an empty
 // journal.
 std::expected<void, StoreError> Reconfigurator::begin_transition() {
-  const auto move = choose(current_membership());
-  if (!move) return std::unexpected(move.error());
-  std::vector<Record> records{membership_record(move->membership)};
+  const auto transition = choose(current_membership());
+  if (!transition) return std::unexpected(transition.error());
+  std::vector<Record> records{membership_record(transition->membership)};
   for (; saved_reconfigurations_ < learned_chain_.reconfigurations().size(); ++saved_reconfigurations_) {
     records.push_back(reconfiguration_record(learned_chain_.reconfigurations()[saved_reconfigurations_]));
   }
-  const bool stays = membership_.votes && move->membership == membership_;
+  const bool stays = membership_.votes && transition->membership == membership_;
   if (membership_.votes && !stays) records.push_back(voted_in_record(membership_.chain_entry));
   if (!stays && !mutant(Mutant::journal_crosses)) {
     const auto read = parts_.store.scan_keys(Table::journal, [&](ByteView key) {
@@ -186,12 +186,12 @@ std::expected<void, StoreError> Reconfigurator::begin_transition() {
     if (!read) return read;
   }
   replica_->close(std::move(records));
-  transition_ = *move;
+  transition_ = *transition;
   return {};
 }
 
 std::expected<void, StoreError> Reconfigurator::finish_transition() {
-  const Transition move = *std::exchange(transition_, std::nullopt);
+  const Transition transition = *std::exchange(transition_, std::nullopt);
   replica_->leave();
   learner_ = nullptr;
   if (chain_.latest().name != learned_chain_.latest().name) {
@@ -201,8 +201,8 @@ std::expected<void, StoreError> Reconfigurator::finish_transition() {
   chain_ = learned_chain_;
   ending_.reset();
   end_votes_.clear();
-  if (auto retired = retire_keys(move); !retired) return retired;
-  const auto replica_parts = make_parts(move);
+  if (auto retired = retire_keys(transition); !retired) return retired;
+  const auto replica_parts = make_parts(transition);
   if (!replica_parts) return std::unexpected(replica_parts.error());
   if (auto entered = replica_->enter(*replica_parts); !entered) return entered;
   if (wall_clock_ != AgreedTime(0)) replica_->tick(wall_clock_);  // an engine needs the time before it can lead
@@ -220,7 +220,7 @@ std::expected<void, StoreError> Reconfigurator::erase_unused_offers() {
 
 // Nobody may sign for a configuration that has ended, whoever gets hold of this host later. A replica that leaves needs
 // only the key of its connections.
-std::expected<void, StoreError> Reconfigurator::retire_keys(const Transition& move) {
+std::expected<void, StoreError> Reconfigurator::retire_keys(const Transition& transition) {
   if (parts_.reader) return {};
   KeyRing& key_ring = parts_.keys;
   const auto has_ended = [&](const SecretKeys& keys) {
@@ -229,12 +229,12 @@ std::expected<void, StoreError> Reconfigurator::retire_keys(const Transition& mo
   };
   const std::optional<SecretKeys> current = key_ring.current();
   KeyRing::Changed changed;
-  if (move.member_role == MemberRole::votes) {
-    if (current != move.keys) changed = key_ring.make_current(move.keys);
+  if (transition.member_role == MemberRole::votes) {
+    if (current != transition.keys) changed = key_ring.make_current(transition.keys);
   } else if (mutant(Mutant::old_keys_kept)) {
     return {};
-  } else if (move.member_role == MemberRole::leaves) {
-    if (!move.keys.seed.is_zero()) changed = key_ring.make_current({{}, move.keys.curve});
+  } else if (transition.member_role == MemberRole::leaves) {
+    if (!transition.keys.seed.is_zero()) changed = key_ring.make_current({{}, transition.keys.curve});
   } else if (current && has_ended(*current)) {
     changed = key_ring.erase(*current);
   }
@@ -245,10 +245,10 @@ std::expected<void, StoreError> Reconfigurator::retire_keys(const Transition& mo
   return {};
 }
 
-std::expected<ReplicaParts, StoreError> Reconfigurator::make_parts(const Transition& move) {
-  membership_ = move.membership;
-  member_role_ = move.member_role;
-  keys_ = move.keys;
+std::expected<ReplicaParts, StoreError> Reconfigurator::make_parts(const Transition& transition) {
+  membership_ = transition.membership;
+  member_role_ = transition.member_role;
+  keys_ = transition.keys;
   if (member_role_ == MemberRole::leaves) keys_.seed = {};
   learner_factory_.reset();
   is_member_ = chain_.entry_with_key(curve_public_key(keys_.curve)) == &chain_.latest();

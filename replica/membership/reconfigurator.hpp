@@ -119,8 +119,8 @@ class Reconfigurator {
   std::expected<void, StoreError> begin_transition();
   std::expected<void, StoreError> finish_transition();
   std::expected<void, StoreError> erase_unused_offers();
-  std::expected<void, StoreError> retire_keys(const Transition& move);
-  std::expected<ReplicaParts, StoreError> make_parts(const Transition& move);
+  std::expected<void, StoreError> retire_keys(const Transition& transition);
+  std::expected<ReplicaParts, StoreError> make_parts(const Transition& transition);
   void vote_for_end();
   void count_end_votes();
   std::expected<SecretKeys, std::string> keys_to_offer(const GroupQuery& question);
@@ -143,7 +143,7 @@ class Reconfigurator {
 
   Parts parts_;
   Chain chain_;          // as the engine knows it
-  Chain learned_chain_;  // the same, or longer until the next move
+  Chain learned_chain_;  // the same, or longer until the next transition
   std::size_t saved_reconfigurations_ = 0;
   MembershipRecord membership_{};
   MemberRole member_role_ = MemberRole::learns;

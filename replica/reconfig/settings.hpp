@@ -49,7 +49,7 @@ struct Setting {
   std::uint64_t (*get)(const ProtocolSettings&);
   void (*set)(ProtocolSettings&, std::uint64_t);  // the caller guarantees the range
 
-  bool is_for(std::string_view an_engine) const { return engine.empty() || engine == an_engine; }
+  bool is_for(std::string_view engine_name) const { return engine.empty() || engine == engine_name; }
   std::string range() const;  // "must be a whole number from ... to ..."
 };
 // The order is part of a configuration's encoding.

@@ -17,14 +17,14 @@ import sys
 import tempfile
 import time
 
-PATIENCE_S = 120
+TIMEOUT_S = 120
 SKIPPED = 77
 VICTIM = 3
 
 
 class Cluster:
-    def __init__(self, program, home):
-        self.program, self.dir = program, home / "cluster"
+    def __init__(self, program, scratch):
+        self.program, self.dir = program, scratch / "cluster"
         self.running = {}
         self.run("init", "--desks", "4")
         config = self.dir / "cluster.toml"
@@ -35,7 +35,7 @@ class Cluster:
 
     def run(self, *words, expect=0):
         done = subprocess.run([self.program, *words, "--dir", self.dir], capture_output=True, text=True,
-                              timeout=PATIENCE_S)
+                              timeout=TIMEOUT_S)
         assert expect is None or done.returncode == expect, f"{words}: {done.returncode}\n{done.stdout}\n{done.stderr}"
         return done
 
@@ -57,7 +57,7 @@ class Cluster:
     def replica(self, number):
         return self.ask("status", expect=None)["replicas"][number]
 
-    def is_level(self):
+    def agrees(self):
         replicas = self.ask("status", expect=None)["replicas"]
         return (all(r["up"] and r["role"] != "joining" for r in replicas)
                 and len({(r["executed"], r["state_digest"]) for r in replicas}) == 1)
@@ -86,20 +86,20 @@ class Cluster:
 
 
 def wait_until(condition, what):
-    deadline = time.monotonic() + PATIENCE_S
+    deadline = time.monotonic() + TIMEOUT_S
     while time.monotonic() < deadline:
         if condition():
             return
         time.sleep(0.1)
-    raise AssertionError(f"in {PATIENCE_S} s not: {what}")
+    raise AssertionError(f"in {TIMEOUT_S} s not: {what}")
 
 
-def judge(cluster):
-    wait_until(cluster.is_level, "all replicas come to one state")
+def expect_safe(cluster):
+    wait_until(cluster.agrees, "all replicas come to one state")
     for process in cluster.running.values():
         process.send_signal(signal.SIGTERM)
     for number, process in cluster.running.items():
-        assert process.wait(PATIENCE_S) == 0, f"replica {number} stopped with {process.returncode}"
+        assert process.wait(TIMEOUT_S) == 0, f"replica {number} stopped with {process.returncode}"
     audit = cluster.ask("audit")
     assert audit["verdict"] == "safe" and audit["state_digests_equal"] and not audit["accused"], audit
 
@@ -120,7 +120,7 @@ def full_disk(cluster):
     subprocess.run(["mount", "-t", "tmpfs", "-o", "size=24m,mode=0700", "none", store], check=True)
     for number in range(4):
         cluster.start(number)
-    wait_until(cluster.is_level, "the group starts")
+    wait_until(cluster.agrees, "the group starts")
     cluster.load(1)
     fill(store)
     seed = cluster.load_until_paused(2)
@@ -142,7 +142,7 @@ def full_disk(cluster):
     (store / "filler").unlink()
     wait_until(lambda: cluster.replica(VICTIM)["role"] != "paused", "it resumes when there is room")
     cluster.load(seed + 3)
-    judge(cluster)
+    expect_safe(cluster)
     log = cluster.log(VICTIM)
     assert log.count(": paused (was") >= 2 and "(was view" in log and "room on the disk" in log, log
 
@@ -157,7 +157,7 @@ def no_inode(cluster):
         shutil.copy2(file, place)
     for number in range(4):
         cluster.start(number)
-    wait_until(cluster.is_level, "the group starts")
+    wait_until(cluster.agrees, "the group starts")
     cluster.load(1)
     cluster.running[VICTIM].kill()
     cluster.running[VICTIM].wait()
@@ -170,34 +170,34 @@ def no_inode(cluster):
             break
     assert fillers > 0
     cluster.start(VICTIM)
-    wait_until(cluster.is_level, "it works without a file for its process number")
+    wait_until(cluster.agrees, "it works without a file for its process number")
     assert not (place / "pid").exists() and "pid cannot be written" in cluster.log(VICTIM), cluster.log(VICTIM)
     cluster.load(2)
-    judge(cluster)
+    expect_safe(cluster)
 
 
 def failed_sync(cluster, shim):
     for number in range(4):
         more = {"LD_PRELOAD": shim, "BW_FAILING_SYNC": "40"} if number == VICTIM else {}
         cluster.start(number, **more)
-    wait_until(cluster.is_level, "the group starts")
+    wait_until(cluster.agrees, "the group starts")
     seed = 1
     while cluster.running[VICTIM].poll() is None:
         assert seed < 60, "no sync failed"
         cluster.load(seed)
         seed += 1
-    assert cluster.running[VICTIM].wait(PATIENCE_S) == 2, cluster.log(VICTIM)
+    assert cluster.running[VICTIM].wait(TIMEOUT_S) == 2, cluster.log(VICTIM)
     log = cluster.log(VICTIM)
     assert "Input/output error" in log and "must not vote on a store that it cannot trust" in log, log
     mark = cluster.dir / f"replica-{VICTIM}" / "store.doubtful"
     assert mark.exists(), log
     cluster.load(seed)
     cluster.start(VICTIM)
-    wait_until(cluster.is_level, "it copies its store, and catches up")
+    wait_until(cluster.agrees, "it copies its store, and catches up")
     assert not mark.exists()
     log = cluster.log(VICTIM)
     assert "an earlier write or sync of the store failed: copied" in log, log
-    judge(cluster)
+    expect_safe(cluster)
 
 
 def main():
@@ -211,10 +211,10 @@ def main():
             return SKIPPED
         os.environ["BREAKWATER_MAY_MOUNT"] = "1"
         os.execvp(alone[0], alone + [sys.executable, "-B", *sys.argv])
-    home = pathlib.Path(tempfile.mkdtemp(prefix="breakwater-disk-"))
+    scratch = pathlib.Path(tempfile.mkdtemp(prefix="breakwater-disk-"))
     cluster = None
     try:
-        cluster = Cluster(program, home)
+        cluster = Cluster(program, scratch)
         if case == "full":
             full_disk(cluster)
         elif case == "inodes":
@@ -227,9 +227,9 @@ def main():
         if cluster is not None:
             cluster.end()
         if mounts:
-            place = home / "cluster" / f"replica-{VICTIM}"
+            place = scratch / "cluster" / f"replica-{VICTIM}"
             subprocess.run(["umount", place / "store" if case == "full" else place], capture_output=True)
-        shutil.rmtree(home, ignore_errors=True)
+        shutil.rmtree(scratch, ignore_errors=True)
 
 
 if __name__ == "__main__":

@@ -108,7 +108,7 @@ struct ChangingGroup {
     }
     return reconfiguration;
   }
-  void cross(const Reconfiguration& reconfiguration) {
+  void enter_next(const Reconfiguration& reconfiguration) {
     const auto added = chain.add(reconfiguration, Chain::RestorePolicy::trusted);
     BOOST_REQUIRE_MESSAGE(added.has_value(), (added ? "" : added.error()));
     for (const std::uint32_t id : up) {
@@ -116,7 +116,7 @@ struct ChangingGroup {
       record_membership(id, 1);
     }
   }
-  void change_to(const std::string& engine) { cross(reconfiguration_to(engine)); }
+  void change_to(const std::string& engine) { enter_next(reconfiguration_to(engine)); }
   void record_membership(std::uint32_t id, std::uint64_t votes_from) {
     const MembershipRecord before = membership_of((*this)[id].store).value();
     if (before.votes && chain.named(before.chain_entry)->base.value + 1 >= votes_from)

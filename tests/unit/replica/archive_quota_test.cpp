@@ -6,7 +6,7 @@
 #include "store/layout.hpp"
 #include "store/memory_disk.hpp"
 
-namespace breakwater::archive_room_test {
+namespace breakwater::archive_quota_test {
 namespace {
 
 struct Rig {
@@ -77,4 +77,4 @@ BOOST_AUTO_TEST_CASE(it_makes_room_for_others_on_a_disk_that_runs_short) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::archive_room_test
+}  // namespace breakwater::archive_quota_test

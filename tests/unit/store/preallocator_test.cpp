@@ -8,7 +8,7 @@
 #include <cstdio>
 #include <memory>
 
-namespace breakwater::file_room_test {
+namespace breakwater::preallocator_test {
 namespace {
 
 std::size_t taken(int file) {
@@ -43,4 +43,4 @@ BOOST_AUTO_TEST_CASE(the_holes_of_a_copy_are_filled) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::file_room_test
+}  // namespace breakwater::preallocator_test

@@ -128,7 +128,7 @@ BOOST_DATA_TEST_CASE(damaged_slots_below_the_checkpoint_are_dropped, boost::unit
 }
 
 BOOST_AUTO_TEST_CASE(nothing_is_given_up_for_any_other_damage) {
-  const auto judged = [](const std::function<void(MemoryDisk&)>& harm) {
+  const auto droppable_after = [](const std::function<void(MemoryDisk&)>& harm) {
     MemoryDisk disk;
     fill(disk);
     harm(disk);
@@ -136,27 +136,28 @@ BOOST_AUTO_TEST_CASE(nothing_is_given_up_for_any_other_damage) {
   };
   const Bytes first = sequence_key(SequenceNumber(1)), second = sequence_key(SequenceNumber(2));
   const auto harm_first = [&](MemoryDisk& disk) { BOOST_REQUIRE(disk.damage(Table::archive, first, 18, 4)); };
-  BOOST_TEST(judged(harm_first).has_value());
-  BOOST_TEST(!judged([](MemoryDisk&) {}).has_value());
+  BOOST_TEST(droppable_after(harm_first).has_value());
+  BOOST_TEST(!droppable_after([](MemoryDisk&) {}).has_value());
   // The damaged or lost record may have held a promise.
-  BOOST_TEST(!judged([&](MemoryDisk& disk) {
+  BOOST_TEST(!droppable_after([&](MemoryDisk& disk) {
                 harm_first(disk);
                 BOOST_REQUIRE(disk.damage(Table::journal, as_bytes("V"), 18, 4));
               }).has_value());
-  BOOST_TEST(!judged([&](MemoryDisk& disk) {
+  BOOST_TEST(!droppable_after([&](MemoryDisk& disk) {
                 harm_first(disk);
                 disk.lose(Table::journal, as_bytes("V"));
               }).has_value());
-  BOOST_TEST(!judged([&](MemoryDisk& disk) {
+  BOOST_TEST(!droppable_after([&](MemoryDisk& disk) {
                 harm_first(disk);
                 disk.lose(Table::archive, second);
               }).has_value());
-  BOOST_TEST(!judged([&](MemoryDisk& disk) {
+  BOOST_TEST(!droppable_after([&](MemoryDisk& disk) {
                 harm_first(disk);
                 BOOST_REQUIRE(disk.damage(Table::meta, as_bytes("head"), 18, 4));
               }).has_value());
   // If the stored checksum itself is damaged, the head cannot vouch for the rest of the table.
-  BOOST_TEST(!judged([&](MemoryDisk& disk) { BOOST_REQUIRE(disk.damage(Table::archive, first, 3, 4)); }).has_value());
+  BOOST_TEST(
+      !droppable_after([&](MemoryDisk& disk) { BOOST_REQUIRE(disk.damage(Table::archive, first, 3, 4)); }).has_value());
 }
 
 BOOST_AUTO_TEST_CASE(many_slots_are_dropped_in_several_transactions) {

@@ -34,7 +34,7 @@ void change_without_3(ChangingGroup& group, const std::string& engine) {
   for (auto& [id, vote] : reconfiguration.votes) vote = member_key(1, id).sign(reconfiguration.statement(id).encode());
   group.up.erase(3);
   group.present.erase(3);
-  group.cross(reconfiguration);
+  group.enter_next(reconfiguration);
 }
 
 Report audit_with(const ChangingGroup& group, const FormerStore& former) {
@@ -128,7 +128,7 @@ BOOST_AUTO_TEST_CASE(the_replay_crosses_a_break_that_the_reader_trusts) {
   group.decide_up_to(4);
   Reconfiguration restore = group.reconfiguration_to("pbft");
   restore.is_restore = true;
-  group.cross(restore);
+  group.enter_next(restore);
   group.decide(group.sale(kWriter, 11));
   BOOST_TEST(objections(group.run_audit(group.chain)) == "");
   BOOST_TEST(group.run_audit(group.chain).sales_are_known);

@@ -105,7 +105,7 @@ BOOST_AUTO_TEST_CASE(any_changed_byte_is_refused) {
 
 BOOST_AUTO_TEST_CASE(only_the_readers_own_chain_confirms_a_break) {
   ChangingGroup group("pbft");
-  group.cross(restore_at(group));
+  group.enter_next(restore_at(group));
   const Bytes file = with_reconfigurations(group.chain, group.chain.latest(), receipt_in(group.chain.latest(), 2));
   BOOST_TEST(refusal_of_receipt(file, group.chain) == "");
   BOOST_TEST(refusal_of_receipt(file, group.first) != "");
