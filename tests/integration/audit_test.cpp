@@ -121,7 +121,7 @@ BOOST_AUTO_TEST_CASE(the_rules_in_a_liars_store_are_neither_advice_nor_lines_of_
   BOOST_TEST((outvoted.exit_code == 3 && !outvoted.out.contains("set back")), outvoted);
   for (const int id : {2, 3}) fs::remove_all(rig.replica_dir(id) / "store");
   const ProcessResult even = rig.run({"audit"});
-  BOOST_TEST(even.out.contains("is not judged"), even);
+  BOOST_TEST(even.out.contains("is not audited"), even);
   BOOST_TEST(even.out.contains("?  accused: replica 2?[2J"), even);
 }
 
@@ -166,7 +166,7 @@ BOOST_AUTO_TEST_CASE(the_audit_ends_if_it_cannot_judge_the_store_that_knows_a_re
     BOOST_REQUIRE((store.claim() && store.keep_rules({{"a", "b"}})));
   }
   const ProcessResult finished = rig.run({"audit"});
-  BOOST_TEST((finished.exit_code == 3 && finished.out.contains("is not judged")), finished);
+  BOOST_TEST((finished.exit_code == 3 && finished.out.contains("is not audited")), finished);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

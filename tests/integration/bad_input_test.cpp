@@ -177,9 +177,9 @@ const TraceCase kTraces[] = {
 };
 
 // Holds a port of the loopback interface.
-class Squatter {
+class PortHolder {
  public:
-  explicit Squatter(std::uint16_t port) : fd_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
+  explicit PortHolder(std::uint16_t port) : fd_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
     sockaddr_in address{};
     address.sin_family = AF_INET;
     address.sin_port = htons(port);
@@ -189,9 +189,9 @@ class Squatter {
     BOOST_REQUIRE(::bind(fd_, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0);
     BOOST_REQUIRE(::listen(fd_, 1) == 0);
   }
-  ~Squatter() { ::close(fd_); }
-  Squatter(const Squatter&) = delete;
-  Squatter& operator=(const Squatter&) = delete;
+  ~PortHolder() { ::close(fd_); }
+  PortHolder(const PortHolder&) = delete;
+  PortHolder& operator=(const PortHolder&) = delete;
 
  private:
   int fd_;
@@ -226,7 +226,7 @@ BOOST_AUTO_TEST_CASE(ports_in_use) {
   BOOST_REQUIRE(config.has_value());
   const breakwater::Member replica = config->replicas.at(breakwater::ReplicaId(1));
   for (const std::uint16_t port : {replica.replica_port, replica.client_port}) {
-    const Squatter squatter(port);
+    const PortHolder holder(port);
     expect_refusal(rig.run({"replica", "--id", "1"}), std::to_string(port));
   }
   rig.start();  // the port is free again, and the failed starts left nothing behind
@@ -300,9 +300,9 @@ BOOST_AUTO_TEST_CASE(only_the_operator_opens) {
   BOOST_TEST(desk.exit_code == 1, desk);
   BOOST_TEST(desk.json()["outcome"] == "refused");
   BOOST_TEST(desk.json()["reason"] == "not_permitted");
-  const ProcessResult chief = as("operator");
-  BOOST_TEST(chief.exit_code == 0, chief);
-  BOOST_TEST(chief.json()["outcome"] == "accepted");
+  const ProcessResult as_operator = as("operator");
+  BOOST_TEST(as_operator.exit_code == 0, as_operator);
+  BOOST_TEST(as_operator.json()["outcome"] == "accepted");
 }
 
 BOOST_AUTO_TEST_CASE(one_replica_without_its_key_is_named_and_missed_by_nobody) {

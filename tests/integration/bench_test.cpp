@@ -47,12 +47,12 @@ BOOST_AUTO_TEST_CASE(a_case_of_the_product) {
   const ProcessResult finished =
       run_process(bench(place, {"--only", "pbft-4 durable b1 o16 16B", "--json", "--report", page.string()}));
   BOOST_TEST(finished.exit_code == 0, finished);
-  const Json told = finished.json();
+  const Json output = finished.json();
   for (const char* figure : {"cores", "ed25519_verify_us", "ed25519_sign_us", "commit_us", "commit_us_all_writing"}) {
-    BOOST_TEST(is_positive(told["machine"][figure]), figure << " in " << told["machine"].dump());
+    BOOST_TEST(is_positive(output["machine"][figure]), figure << " in " << output["machine"].dump());
   }
-  BOOST_TEST_REQUIRE(told["cases"].size() == 1u);
-  const Json& bench_case = told["cases"][0];
+  BOOST_TEST_REQUIRE(output["cases"].size() == 1u);
+  const Json& bench_case = output["cases"][0];
   const Json is = {bench_case["name"],
                    bench_case["engine"],
                    bench_case["n"],
@@ -109,14 +109,14 @@ Json attacked_by(const char* name, const TemporaryDirectory& place) {
   const fs::path page = place.path() / "report.html";
   const ProcessResult finished = run_process(
       bench(place, {"--attack", "--only", name, "--outstanding", "16", "--json", "--report", page.string()}));
-  const Json told = finished.json();
-  BOOST_TEST(told["cases"] == Json::array());
-  BOOST_TEST_REQUIRE(told["attacks"].size() == 1u);
+  const Json output = finished.json();
+  BOOST_TEST(output["cases"] == Json::array());
+  BOOST_TEST_REQUIRE(output["attacks"].size() == 1u);
   BOOST_TEST(read_file(page).contains("Throughput under attack"));
   fs::remove(page);
   BOOST_TEST(fs::is_empty(place.path()));
   BOOST_TEST(place.processes().empty());
-  Json attack = told["attacks"][0];
+  Json attack = output["attacks"][0];
   BOOST_TEST((attack["name"] == name && attack["group"] == "pbft-4 durable b1 o16 16B"), attack.dump());
   BOOST_TEST_REQUIRE(attack["failure"].is_null(), attack.dump());
   for (const char* figure : {"throughput_per_s", "p99_us", "replica_cpus"}) {

@@ -217,9 +217,10 @@ BOOST_AUTO_TEST_CASE(a_limit_on_files_is_a_full_disk) {
   write_file(output, std::string(1024, ' '));
   const std::string book =
       BREAKWATER_PROGRAM " book reserve --voyage V1 --class C --booking 7 --dir " + rig.dir().string();
-  const ProcessResult told = run_process({"bash", "-c", "ulimit -f 1; " + book + " >> " + output});
-  BOOST_TEST(told.exit_code == 3, told);
-  BOOST_TEST(told.err.find("the command succeeded, but its output could not be written") != std::string::npos, told);
+  const ProcessResult booked = run_process({"bash", "-c", "ulimit -f 1; " + book + " >> " + output});
+  BOOST_TEST(booked.exit_code == 3, booked);
+  BOOST_TEST(booked.err.find("the command succeeded, but its output could not be written") != std::string::npos,
+             booked);
   BOOST_TEST(rig.ask({"book", "show", "--booking", "7"})["outcome"] == "accepted");
 }
 

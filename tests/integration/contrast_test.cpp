@@ -25,13 +25,13 @@ const Json& row(const Json& rows, const std::string& fault) {
 }
 
 // The audit must report the same verdict, sales and accused replicas. Returns its report.
-Json expect_same_audit(const Json& told) {
-  const std::string cluster = told["dir"];
+Json expect_same_audit(const Json& output) {
+  const std::string cluster = output["dir"];
   const ProcessResult audit = Process({BREAKWATER_PROGRAM, "audit", "--dir", cluster, "--json"}).finish();
-  BOOST_TEST(audit.exit_code == (told["safe"] == true ? 0 : 1), audit);
+  BOOST_TEST(audit.exit_code == (output["safe"] == true ? 0 : 1), audit);
   const Json report = audit.json();
-  BOOST_TEST(report["double_sold"] == told["double_sold"]);
-  BOOST_TEST(report["accused"] == told["accused"]);
+  BOOST_TEST(report["double_sold"] == output["double_sold"]);
+  BOOST_TEST(report["accused"] == output["accused"]);
   std::set<std::string> kinds;
   for (const Json& evidence : report["evidence"]) {
     kinds.insert(evidence["kind"]);
@@ -40,12 +40,12 @@ Json expect_same_audit(const Json& told) {
             .finish();
     BOOST_TEST(verified.exit_code == 0, verified);
   }
-  BOOST_TEST(Json(kinds) == told["proofs"]);
+  BOOST_TEST(Json(kinds) == output["proofs"]);
   return report;
 }
 
-bool is_sold_twice(const Json& told, const std::string& suite) {
-  return std::ranges::any_of(told["double_sold"], [&](const Json& sale) { return sale["suite"] == suite; });
+bool is_sold_twice(const Json& output, const std::string& suite) {
+  return std::ranges::any_of(output["double_sold"], [&](const Json& sale) { return sale["suite"] == suite; });
 }
 
 // One cluster ran both engines, so its audit must report what both did.
@@ -83,9 +83,9 @@ BOOST_AUTO_TEST_CASE(every_row_is_as_its_fault_model_says) {
   BOOST_TEST_REQUIRE(rows.size() == 6u);
   for (const char* fault : {"crash-stop", "crash-recovery", "partition"}) {
     for (const char* engine : {"raft", "pbft"}) {
-      const Json told = row(rows, fault)[engine];
-      BOOST_TEST((told["safe"] == true && told["live"] == true), fault << " " << told.dump());
-      BOOST_TEST((told["double_sold"].empty() && told["accused"].empty()), fault << " " << told.dump());
+      const Json output = row(rows, fault)[engine];
+      BOOST_TEST((output["safe"] == true && output["live"] == true), fault << " " << output.dump());
+      BOOST_TEST((output["double_sold"].empty() && output["accused"].empty()), fault << " " << output.dump());
     }
   }
   for (const char* engine : {"raft", "pbft"}) {
@@ -217,9 +217,9 @@ BOOST_AUTO_TEST_CASE(what_crosses_a_cut_is_counted) {
   rig.start();
   BOOST_REQUIRE(!breakwater::crypto_init());
   breakwater::ClusterClient client(breakwater::open_cluster(rig.dir().string()), "operator");
-  const breakwater::LinkOrder order{{{breakwater::ReplicaId(1), breakwater::kCut}}};
+  const breakwater::SetLinkFaults faults{{{breakwater::ReplicaId(1), breakwater::kCut}}};
   BOOST_TEST(wait_until([&] {
-    client.transport().send(breakwater::ReplicaId(0), breakwater::encode_frame(order));
+    client.transport().send(breakwater::ReplicaId(0), breakwater::encode_frame(faults));
     client.transport().poll(std::chrono::milliseconds(50), [](auto, auto) {});
     return rig.status()["replicas"][0]["counters"].contains("rejected_partitioned");
   }));

@@ -73,10 +73,10 @@ BOOST_AUTO_TEST_CASE(a_suspended_replica_is_told_apart) {
 BOOST_AUTO_TEST_CASE(without_a_replica_nothing_is_sent) {
   const ClusterRig rig;
   const Words show = {"book", "show", "--voyage", "V"};
-  const ProcessResult told = rig.run(show);
-  BOOST_TEST(told.exit_code == 3, told);
-  BOOST_TEST(told.out.contains("not sent"), told);
-  BOOST_TEST(told.out.contains("breakwater start --detach --dir " + rig.dir().string()), told);
+  const ProcessResult result = rig.run(show);
+  BOOST_TEST(result.exit_code == 3, result);
+  BOOST_TEST(result.out.contains("not sent"), result);
+  BOOST_TEST(result.out.contains("breakwater start --detach --dir " + rig.dir().string()), result);
   const Json answer = rig.run({"book", "show", "--voyage", "V", "--json"}).json();
   BOOST_TEST(answer["outcome"] == "unknown", answer);
   BOOST_TEST(answer["sent"] == false, answer);
@@ -90,10 +90,10 @@ BOOST_AUTO_TEST_CASE(an_interrupt_says_whether_it_was_sent) {
   Process book = rig.begin({"book", "reserve", "--voyage", "V", "--class", "A", "--booking", "1"});
   BOOST_TEST_REQUIRE(wait_until([&] { return catches(book.pid(), SIGINT); }));
   book.send_signal(SIGINT);
-  const ProcessResult told = book.finish();
+  const ProcessResult result = book.finish();
   for (const int id : {2, 3}) ::kill(pid_of(rig, id), SIGCONT);
-  BOOST_TEST(told.exit_code == 3, told);
-  BOOST_TEST(told.out.contains("nothing has happened: interrupted"), told);
+  BOOST_TEST(result.exit_code == 3, result);
+  BOOST_TEST(result.out.contains("nothing has happened: interrupted"), result);
 }
 
 BOOST_AUTO_TEST_CASE(a_missing_class_is_answered_with_those_that_exist) {
@@ -102,9 +102,9 @@ BOOST_AUTO_TEST_CASE(a_missing_class_is_answered_with_those_that_exist) {
   for (const char* name : {"A", "D"}) {
     rig.ask({"book", "--as", "operator", "open", "--voyage", "V", "--class", name, "--suites", "2"});
   }
-  const ProcessResult told = rig.run({"book", "reserve", "--voyage", "V", "--class", "C", "--booking", "1"});
-  BOOST_TEST(told.exit_code == 1, told);
-  BOOST_TEST(told.out.contains("refused: unknown_suite: voyage V has the classes A, D"), told);
+  const ProcessResult result = rig.run({"book", "reserve", "--voyage", "V", "--class", "C", "--booking", "1"});
+  BOOST_TEST(result.exit_code == 1, result);
+  BOOST_TEST(result.out.contains("refused: unknown_suite: voyage V has the classes A, D"), result);
 }
 
 BOOST_AUTO_TEST_CASE(a_group_on_ipv6) {

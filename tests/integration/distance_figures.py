@@ -19,18 +19,18 @@ TURNS = 24  # how often each place in flight is used
 NUMBERS = itertools.count(1)
 
 
-def measure(place, home, name, desks, outstanding):
+def measure(place, work_dir, name, desks, outstanding):
     count = TURNS * desks * outstanding
-    trace = home / "trace.csv"
+    trace = work_dir / "trace.csv"
     trace.write_text("date,action,voyage,class,booking\n" + "".join(f"2030-01-01,reserve,{name},A,{next(NUMBERS)}\n" for _ in range(count)))
     summary = answered(place, trace, "--desks", desks, "--outstanding", outstanding, "--capacity", f"A={count}")
     assert summary["accepted"] == count, summary
     return summary["latency_us"]["p50"] / 1000
 
 
-def compare(program, home, round_trips):
-    hosts = Group(program, home, host_network.Network(), "pbft", is_troubled=False)
-    near = Place(program, home / "loopback")
+def compare(program, work_dir, round_trips):
+    hosts = Group(program, work_dir, host_network.Network(), "pbft", is_lossy=False)
+    near = Place(program, work_dir / "loopback")
     try:
         hosts.start()
         near.run("start", "--detach", "--desks", 8, "--fault-injection")
@@ -41,7 +41,7 @@ def compare(program, home, round_trips):
             for host in [*hosts.hosts, DESKS]:
                 hosts.network.links.shape(host, ms / 4, 0, 0)  # a frame passes two ends on each way
             for desks, outstanding in LOADS:
-                far, imitated = (measure(place, home, f"V-{ms}-{desks}", desks, outstanding) for place in (hosts.client, near))
+                far, imitated = (measure(place, work_dir, f"V-{ms}-{desks}", desks, outstanding) for place in (hosts.client, near))
                 print(f"{ms:7} ms  {desks * outstanding:9}  {far:16.1f} ms  {imitated:11.1f} ms  {imitated / far:5.2f}", flush=True)
                 agree &= abs(imitated / far - 1) <= 0.1
         return agree

@@ -19,15 +19,15 @@ Json book(const ClusterRig& rig, Words words) {
   return json;
 }
 
-void expect_refused(const Json& told, const std::string& reason) {
-  BOOST_TEST(told["outcome"] == "refused", told.dump());
-  BOOST_TEST(told["reason"] == reason, told.dump());
-  BOOST_TEST(told["result"].is_null(), told.dump());
+void expect_refused(const Json& output, const std::string& reason) {
+  BOOST_TEST(output["outcome"] == "refused", output.dump());
+  BOOST_TEST(output["reason"] == reason, output.dump());
+  BOOST_TEST(output["result"].is_null(), output.dump());
 }
 
 void open_voyage(const ClusterRig& rig) {
-  const Json told = book(rig, {"--as", "operator", "open", "--voyage", "V", "--class", "C", "--suites", "3"});
-  BOOST_TEST_REQUIRE(told["outcome"] == "accepted", told.dump());
+  const Json output = book(rig, {"--as", "operator", "open", "--voyage", "V", "--class", "C", "--suites", "3"});
+  BOOST_TEST_REQUIRE(output["outcome"] == "accepted", output.dump());
 }
 
 Json acquire(const ClusterRig& rig, const std::string& candidate, const std::string& ttl) {

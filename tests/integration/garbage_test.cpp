@@ -25,8 +25,8 @@ int connect_to(std::uint16_t port) {
   address.sin_port = htons(port);
   address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
   // A replica may hang up on us at any time, and may not read at all: no call here waits longer than this.
-  const timeval patience{0, 200'000};
-  ::setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
+  const timeval timeout{0, 200'000};
+  ::setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
   if (::connect(fd, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0) return fd;
   ::close(fd);
   return -1;
@@ -36,11 +36,11 @@ int connect_to(std::uint16_t port) {
 const std::string kGreeting = std::string("\xFF\0\0\0\0\0\0\0\x01\x7F\x03\0CURVE", 17) + std::string(47, '\0');
 
 // Writes to one port after another until `done`, by connections of its own.
-class Vandal {
+class GarbageSender {
  public:
-  Vandal(std::vector<std::uint16_t> ports, unsigned seed, const std::atomic<bool>& done)
+  GarbageSender(std::vector<std::uint16_t> ports, unsigned seed, const std::atomic<bool>& done)
       : ports_(std::move(ports)), random_(seed), done_(done), thread_([this] { work(); }) {}
-  ~Vandal() { thread_.join(); }
+  ~GarbageSender() { thread_.join(); }
   std::uint64_t bytes() const { return bytes_; }
 
  private:
@@ -52,12 +52,12 @@ class Vandal {
       if (fd < 0) continue;
       if (random_() % 2 == 0) say(fd, kGreeting);
       for (unsigned i = random_() % 4; i > 0 && !done_; --i) {
-        if (!say(fd, rubbish())) break;
+        if (!say(fd, garbage_bytes())) break;
       }
       ::close(fd);
     }
   }
-  std::string rubbish() {
+  std::string garbage_bytes() {
     std::string text(random_() % 4096 + 1, '\0');
     for (char& c : text) c = static_cast<char>(random_());
     return text;
@@ -103,7 +103,7 @@ BOOST_AUTO_TEST_CASE(random_bytes_on_every_port) {
   BOOST_REQUIRE(ports.size() == 2u * ClusterRig::kReplicas);
 
   std::atomic<bool> done = false;
-  Vandal first(ports, 1, done), second(ports, 2, done), third(ports, 3, done);
+  GarbageSender first(ports, 1, done), second(ports, 2, done), third(ports, 3, done);
   const SetAtEnd end{done};  // destroyed before the vandals, who then stop
   Process replay = rig.begin({"replay", rig.trace(6, kCommands).string(), "--desks", "8", "--json"});
   const ProcessResult replayed = replay.finish();

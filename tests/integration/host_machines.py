@@ -14,7 +14,7 @@ import time
 
 import host_network
 
-PATIENCE_S = 120
+TIMEOUT_S = 120
 CGROUPS = pathlib.Path("/sys/fs/cgroup")
 
 
@@ -23,12 +23,12 @@ def say(text):
 
 
 def wait_until(condition, what):
-    deadline = time.monotonic() + PATIENCE_S
+    deadline = time.monotonic() + TIMEOUT_S
     while time.monotonic() < deadline:
         if found := condition():
             return found
         time.sleep(0.2)
-    raise AssertionError(f"in {PATIENCE_S} s not: {what}")
+    raise AssertionError(f"in {TIMEOUT_S} s not: {what}")
 
 
 class Place:
@@ -44,7 +44,7 @@ class Place:
     def run(self, *words, expect=(0,)):
         process = self.begin(*words, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
         try:
-            out, self.err = process.communicate(timeout=2 * PATIENCE_S)
+            out, self.err = process.communicate(timeout=2 * TIMEOUT_S)
         finally:
             process.kill()
         assert process.returncode in expect, f"{words}: exit code {process.returncode}\n{out}\n{self.err}"
@@ -83,7 +83,7 @@ class Plain(Machine):
 
     def stop(self):
         self.process.terminate()
-        self.process.wait(PATIENCE_S)
+        self.process.wait(TIMEOUT_S)
 
     def exit_code(self):
         return self.process.poll()
@@ -186,27 +186,27 @@ class Booted(Machine):
 class Machines:
     """Makes machines, and ends them. With a package they are booted."""
 
-    def __init__(self, program, package, home, network):
-        self.program, self.package, self.home, self.network, self.all = program, package, home, network, []
+    def __init__(self, program, package, work_dir, network):
+        self.program, self.package, self.work_dir, self.network, self.all = program, package, work_dir, network, []
         self.cgroup = None
         if package is not None:
             if shutil.which("systemd-nspawn") is None:
                 raise host_network.Unavailable("there is no 'systemd-nspawn' (Debian: systemd-container)")
             if not (CGROUPS / "cgroup.procs").exists():
                 host_network.run("mount", "-t", "cgroup2", "none", CGROUPS)
-            self.cgroup = CGROUPS / home.name
+            self.cgroup = CGROUPS / work_dir.name
 
     def new(self, kind):
         number = len(self.all) + 1
-        files, address = self.home / f"{kind}{number}", f"10.77.0.{110 + number}"
+        files, address = self.work_dir / f"{kind}{number}", f"10.77.0.{110 + number}"
         files.mkdir()
         self.network.add(files.name, address)
-        self.network.trouble(files.name)
+        self.network.make_lossy(files.name)
         self.all.append(Plain(self.program, files, self.network, address) if self.package is None
                         else Booted(self.package, files, self.cgroup, address))
         return self.all[-1]
 
-    def last_words(self):
+    def print_log_tails(self):
         for machine in self.all:
             for line in machine.log().splitlines()[-5:]:
                 say(f"  {machine.name}: {line}")

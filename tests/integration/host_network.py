@@ -24,7 +24,7 @@ TUN = pathlib.Path("/dev/net/tun")
 TOOLS = {"ip": "iproute2", "tc": "iproute2", "unshare": "util-linux", "nsenter": "util-linux", "setpriv": "util-linux"}
 # These apply at each end of a link, in each direction. So they count twice on the way from host to host.
 DELAY_MS, JITTER_MS, LOSS = 10, 3, 0.01
-LEAST_DELAY_S = 2 * (DELAY_MS - JITTER_MS) / 1000
+MIN_DELAY_S = 2 * (DELAY_MS - JITTER_MS) / 1000
 CONDITIONS = f"{2 * DELAY_MS} ms (+-{2 * JITTER_MS}) each way between hosts, {2 * LOSS:.0%} of the packets lost"
 
 
@@ -92,7 +92,7 @@ class OwnSwitch:
     def __init__(self):
         if not TUN.exists():
             raise Unavailable(f"this kernel has neither netem nor {TUN}")
-        self.taps, self.homes, self.links = {}, {}, {}  # by host; by Ethernet address; by host
+        self.taps, self.host_by_address, self.links = {}, {}, {}  # by host; by Ethernet address; by host
         self.due = []  # (when, count, host, frame): frames under way
         self.random, self.count = random.Random(1), 0
         self.selector = selectors.DefaultSelector()
@@ -131,11 +131,11 @@ class OwnSwitch:
 
     def take(self, sender, frame):
         to, source = frame[:6], frame[6:12]
-        self.homes[source] = sender
-        if to[0] & self.BROADCAST or to not in self.homes:
+        self.host_by_address[source] = sender
+        if to[0] & self.BROADCAST or to not in self.host_by_address:
             receivers = [host for host in list(self.taps) if host != sender]
         else:
-            receivers = [self.homes[to]]
+            receivers = [self.host_by_address[to]]
         for receiver in receivers:
             ends = [self.links.get(sender, (0, 0, 0)), self.links.get(receiver, (0, 0, 0))]
             if any(self.random.random() < loss for _, _, loss in ends):
@@ -163,7 +163,7 @@ class Network:
                       ["link", "set", "lo", "up"]):
             run("ip", "-n", host, *words)
 
-    def trouble(self, host):
+    def make_lossy(self, host):
         self.links.shape(host, DELAY_MS, JITTER_MS, LOSS)
 
     def cut(self, host):

@@ -8,7 +8,7 @@ import subprocess
 import threading
 import time
 
-from host_machines import PATIENCE_S, Place, say, wait_until
+from host_machines import TIMEOUT_S, Place, say, wait_until
 
 CLUSTER = "cluster.toml"
 SUITES = 2000
@@ -27,7 +27,7 @@ class Desk(threading.Thread):
         try:
             while not self.enough.wait(0.5):
                 self.machine.run("book", "reserve", "--voyage", "V", "--class", "A", "--booking", self.next,
-                                 "--timeout", PATIENCE_S)
+                                 "--timeout", TIMEOUT_S)
                 self.booked.add(self.next)
                 self.next += 1
         except AssertionError as failure:
@@ -49,25 +49,25 @@ class Site:
 
     def __init__(self, machines, engine, older, verbose):
         self.machines, self.engine, self.verbose = machines, engine, verbose
-        self.office, self.counter = machines.new("office"), machines.new("desk")
+        self.operator, self.counter = machines.new("operator"), machines.new("desk")
         self.hosts = {number: machines.new("host") for number in range({"pbft": 4, "raft": 3}[engine])}
-        self.unused_id, self.second_office = len(self.hosts), None
+        self.unused_id, self.second_operator_machine = len(self.hosts), None
         for machine in machines.all if older else []:
             machine.install(older)
-        made = Place(self.office.program, self.office.dir / "new", self.office.before)
+        made = Place(self.operator.program, self.operator.dir / "new", self.operator.before)
         made.run("init", "--engine", engine, "--base-port", 7400, "--desks", 2,
                  "--hosts", ",".join(host.address for host in self.hosts.values()))
-        for path in list((self.office.files / "new").iterdir()):
-            path.rename(self.office.files / path.name)
+        for path in list((self.operator.files / "new").iterdir()):
+            path.rename(self.operator.files / path.name)
         for number, host in self.hosts.items():
-            host.take(self.office, CLUSTER)
-            host.take(self.office, f"replica-{number}", move=True)
-        self.counter.take(self.office, CLUSTER)
-        self.counter.take(self.office, "clients/desk-1", move=True)
+            host.take(self.operator, CLUSTER)
+            host.take(self.operator, f"replica-{number}", move=True)
+        self.counter.take(self.operator, CLUSTER)
+        self.counter.take(self.operator, "clients/desk-1", move=True)
         for number, host in self.hosts.items():
             host.start(number)
         self.all_vote()
-        self.do(self.office, "book", "--as", "operator", "open", "--voyage", "V", "--class", "A", "--suites", SUITES)
+        self.do(self.operator, "book", "--as", "operator", "open", "--voyage", "V", "--class", "A", "--suites", SUITES)
         self.desk = Desk(self.counter, 1)
 
     def do(self, machine, *words, expect=(0,)):
@@ -77,10 +77,10 @@ class Site:
         return said
 
     def change(self, *words, expect=(0,)):
-        return self.do(self.office, "group", "change", *words, expect=expect)
+        return self.do(self.operator, "group", "change", *words, expect=expect)
 
     def status(self):
-        return self.office.ask("status", expect=(0, 3))
+        return self.operator.ask("status", expect=(0, 3))
 
     def all_vote(self):
         def report():
@@ -93,42 +93,42 @@ class Site:
         """The host makes keys. Returns the options that hand its request to the operator's command."""
         name = f"replica-{number}.request"
         self.do(host, "group", "request", host.dir / name, "--id", number, *words)
-        return ["--request", self.office.take(host, name, move=True)]
+        return ["--request", self.operator.take(host, name, move=True)]
 
     def newcomer(self, number=None, start=True):
         """A new host asks for a replica's place, by default for a new one."""
         if number is None:
             number, self.unused_id = self.unused_id, self.unused_id + 1
         host = self.hosts[number] = self.machines.new("host")
-        host.take(self.office, CLUSTER)
+        host.take(self.operator, CLUSTER)
         request = self.request(host, number, "--host", f"{host.address}:7400")
         if start:
             host.start(number)
         return number, request
 
     def new_client(self, machine, name, role):
-        machine.take(self.office, CLUSTER)
+        machine.take(self.operator, CLUSTER)
         self.client_keys(machine, name, "add", "--role", role)
 
     def second_operator(self):
         """From now on, two operators must agree."""
-        if self.second_office is None:
-            self.second_office = self.machines.new("office")
-            self.new_client(self.second_office, "bob", "operator")
+        if self.second_operator_machine is None:
+            self.second_operator_machine = self.machines.new("operator")
+            self.new_client(self.second_operator_machine, "bob", "operator")
         self.change("--set", "operators_needed=2")
-        return self.second_office
+        return self.second_operator_machine
 
     def client_keys(self, machine, name, verb, *words):
         file = f"{name}.request"
         self.do(machine, "client", "request", name, machine.dir / file)
-        self.do(self.office, "client", verb, name, *words, "--request", self.office.take(machine, file, move=True))
-        machine.take(self.office, CLUSTER)
+        self.do(self.operator, "client", verb, name, *words, "--request", self.operator.take(machine, file, move=True))
+        machine.take(self.operator, CLUSTER)
 
     def snapshot(self, name):
         """Exports from a running replica, and takes the file to the operator."""
         number, host = next(iter(self.hosts.items()))
         self.do(host, "store", "export", "--replica", number, host.dir / name)
-        return self.office.ask("store", "verify", self.office.take(host, name, move=True))
+        return self.operator.ask("store", "verify", self.operator.take(host, name, move=True))
 
     def bookings(self):
         suites = self.counter.ask("book", "show", "--voyage", "V")["result"]["suites"]
@@ -137,7 +137,7 @@ class Site:
     def audit(self):
         """Stops all replicas, and judges copies of their stores on the operator's machine."""
         auditor = self.machines.new("audit")
-        auditor.take(self.office, CLUSTER)
+        auditor.take(self.operator, CLUSTER)
         for host in self.hosts.values():
             host.stop()
         for number, host in self.hosts.items():
@@ -175,11 +175,11 @@ def keys_from_the_operator(site):
     """Without requests: the whole disk is gone, a replica moves to another host, and one more comes."""
     def install(number, *command):
         host = site.hosts[number]
-        assert "not ready" in site.do(site.office, *command, "--timeout", 5, expect=(1,))
-        host.take(site.office, CLUSTER)
-        host.take(site.office, f"replica-{number}", move=True)
+        assert "not ready" in site.do(site.operator, *command, "--timeout", 5, expect=(1,))
+        host.take(site.operator, CLUSTER)
+        host.take(site.operator, f"replica-{number}", move=True)
         host.start(number)
-        site.do(site.office, *command)
+        site.do(site.operator, *command)
         site.all_vote()
 
     site.hosts[1].stop()
@@ -223,14 +223,14 @@ def one_more_and_one_less(site):
 
 def settings(site):
     site.change("--set", "checkpoint_interval=8", "--set", "log_window=32")
-    assert site.office.ask("group", "show")["configurations"][-1]["settings"]["log_window"] == 32
+    assert site.operator.ask("group", "show")["configurations"][-1]["settings"]["log_window"] == 32
 
 
 def lead(site):
     def leaders():
         return [r["id"] for r in site.all_vote()["replicas"] if r["role"] in ("primary", "leader")]
     number = max(set(site.hosts) - set(leaders()))
-    site.do(site.office, "group", "lead", number)
+    site.do(site.operator, "group", "lead", number)
     assert leaders() == [number]
 
 
@@ -258,17 +258,17 @@ def clients(site):
     site.do(night, *show)
     site.client_keys(night, "night-desk", "rotate")
     site.do(night, *show)
-    site.do(site.office, "client", "revoke", "night-desk")
+    site.do(site.operator, "client", "revoke", "night-desk")
     site.do(night, *show, "--timeout", 3, expect=(1, 2, 3))
-    site.do(site.office, "client", "rotate", "operator")
-    assert re.search(r"night-desk +desk, revoked", site.do(site.office, "client", "list"))
+    site.do(site.operator, "client", "rotate", "operator")
+    assert re.search(r"night-desk +desk, revoked", site.do(site.operator, "client", "list"))
 
 
 def several_operators(site):
     second = site.second_operator()
 
     def with_both(*words, expect=(0,), replaces=False):
-        proposal = re.search(r"group approve (\w+)", site.do(site.office, *words, expect=(1,))).group(1)
+        proposal = re.search(r"group approve (\w+)", site.do(site.operator, *words, expect=(1,))).group(1)
         shown = site.do(second, "group", "show")
         assert proposal in shown and ("is replaced" in shown) == replaces, shown
         site.do(second, "group", "approve", proposal, *["--timeout", 5] * (0 not in expect), expect=expect)
@@ -285,7 +285,7 @@ def several_operators(site):
     with_both("group", "change", "--set", "operators_needed=1")
     number, request = site.newcomer(start=False)
     del site.hosts[number]
-    first = site.office.begin("group", "change", *request, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE)
+    first = site.operator.begin("group", "change", *request, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE)
     assert any("waiting for" in line for line in first.stderr)
     site.do(second, "group", "change", "--rotate", 0)
     assert "another operator's change came first" in first.stderr.read() and first.wait() == 1
@@ -303,7 +303,7 @@ def learner(site):
         if from_snapshot:
             shutil.rmtree(host.files / f"replica-{LEARNER}")
             site.snapshot("learner.bwc")
-            site.do(host, "store", "import", "--replica", LEARNER, host.take(site.office, "learner.bwc"))
+            site.do(host, "store", "import", "--replica", LEARNER, host.take(site.operator, "learner.bwc"))
         host.start(LEARNER, learn=True)
         site.change("--rotate", 1)
         slot = max(r["executed"] for r in site.all_vote()["replicas"])
@@ -319,7 +319,7 @@ def upgrade(site):
         host.start(number)
         site.all_vote()
         site.desk.books_again()
-    site.office.install()
+    site.operator.install()
     site.counter.install()
     said = site.change("--rules", "latest", expect=(0, 1))
     assert "has begun" in said or "too few programs know later ones" in said, said
@@ -327,10 +327,10 @@ def upgrade(site):
 
 def interrupted_change(site):
     number, request = site.newcomer(start=False)
-    command = site.office.begin("group", "change", *request, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE)
+    command = site.operator.begin("group", "change", *request, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE)
     assert any("waiting for" in line for line in command.stderr)
-    site.office.interrupt(command)
-    assert "approved, but not made" in site.do(site.office, "group", "show")
+    site.operator.interrupt(command)
+    assert "approved, but not made" in site.do(site.operator, "group", "show")
     host = site.hosts[number]
     request = site.request(host, number, "--host", f"{host.address}:7400", "--lost")  # other keys, under the same name
     assert "not ready" in site.change(*request, "--timeout", 5, expect=(1,))
@@ -347,7 +347,7 @@ def absent_member(site):
     assert "--absent 2" in site.change("--rotate", 1, expect=(1,))
     site.change("--rotate", 1, "--absent", 2)
     site.desk.books_again()
-    host.take(site.office, CLUSTER)
+    host.take(site.operator, CLUSTER)
     request = site.request(host, 2)
     host.start(2)
     site.change(*request)
@@ -371,28 +371,28 @@ def restore(site):
     for number in sorted(site.hosts)[1:]:
         shutil.rmtree(site.hosts[number].files / f"replica-{number}")
     requests = [word for number, host in site.hosts.items() for word in site.request(host, number, "--lost")]
-    assert "more operators" in site.do(site.office, "group", "restore", site.office.dir / "backup.bwc", *requests,
+    assert "more operators" in site.do(site.operator, "group", "restore", site.operator.dir / "backup.bwc", *requests,
                                        expect=(1,))
-    second.take(site.office, "restore.pending", move=True)
+    second.take(site.operator, "restore.pending", move=True)
     own_requests = requests
-    requests = [word if word == "--request" else second.take(site.office, word.name) for word in requests]
-    snapshot = second.take(site.office, "backup.bwc")
+    requests = [word if word == "--request" else second.take(site.operator, word.name) for word in requests]
+    snapshot = second.take(site.operator, "backup.bwc")
     assert "operators_needed will be 2" in site.do(second, "group", "restore", snapshot, *requests, "--dry-run")
     fingerprint = re.search(r"has the fingerprint \w+", site.do(second, "group", "restore", snapshot, *requests))[0]
-    site.office.take(second, "restore.signed")
-    (site.office.files / "restore.signed").rename(site.office.files / "restore.pending")
-    assert fingerprint in site.do(site.office, "group", "restore", site.office.dir / "backup.bwc", *own_requests)
+    site.operator.take(second, "restore.signed")
+    (site.operator.files / "restore.signed").rename(site.operator.files / "restore.pending")
+    assert fingerprint in site.do(site.operator, "group", "restore", site.operator.dir / "backup.bwc", *own_requests)
     for number, host in site.hosts.items():
-        host.take(site.office, CLUSTER)
-        assert fingerprint in site.do(host, "store", "import", "--replica", number, host.take(site.office, "backup.bwc"))
+        host.take(site.operator, CLUSTER)
+        assert fingerprint in site.do(host, "store", "import", "--replica", number, host.take(site.operator, "backup.bwc"))
         host.start(number)
-    site.counter.take(site.office, CLUSTER)
+    site.counter.take(site.operator, CLUSTER)
     site.all_vote()
     assert kept <= site.bookings()
-    watcher.take(site.office, CLUSTER)
+    watcher.take(site.operator, CLUSTER)
     store = watcher.files / f"replica-{LEARNER}" / "store"
     store.rename(store.with_name(f"store.given-up-at-{checkpoint}"))
-    site.do(watcher, "store", "import", "--replica", LEARNER, watcher.take(site.office, "backup.bwc"))
+    site.do(watcher, "store", "import", "--replica", LEARNER, watcher.take(site.operator, "backup.bwc"))
     watcher.start(LEARNER, learn=True)
     wait_until_learned(watcher, checkpoint + 1)
     watcher.stop()

@@ -18,7 +18,7 @@ import tempfile
 import time
 
 import host_network
-from host_machines import PATIENCE_S, Machines, Place, say, wait_until
+from host_machines import TIMEOUT_S, Machines, Place, say, wait_until
 from host_recipes import RECIPES, run_recipes
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -31,7 +31,7 @@ LOAD = 240
 
 def answered(place, trace, *more):
     """Every command of the trace gets an answer, whatever it is."""
-    summary = place.ask("replay", trace, "--timeout", PATIENCE_S, *more)
+    summary = place.ask("replay", trace, "--timeout", TIMEOUT_S, *more)
     refused = sum(summary["refused"].values())
     assert summary["unknown"] == 0 and summary["accepted"] + refused == summary["commands"] > 0, summary
     return summary
@@ -40,37 +40,37 @@ def answered(place, trace, *more):
 class Group:
     """A replica on each host. A troubled group has lossy links and a short log window."""
 
-    def __init__(self, program, home, network, engine, is_troubled=True):
-        self.home, self.network, self.running = home, network, {}
+    def __init__(self, program, work_dir, network, engine, is_lossy=True):
+        self.work_dir, self.network, self.running = work_dir, network, {}
         self.seeds = []  # of the loads that were acknowledged
         self.n = {"pbft": 4, "raft": 3}[engine]
         self.too_many = 2  # with this many replicas gone there is no quorum
         self.leading = {"pbft": "primary", "raft": "leader"}[engine]
-        self.office = home / "office"
+        self.operator = work_dir / "operator"
         self.hosts = {f"host-{number}": f"10.77.0.{number + 1}" for number in range(self.n)}
-        made = Place(program, self.office)
+        made = Place(program, self.operator)
         made.run("init", "--engine", engine, "--hosts", ",".join(self.hosts.values()), "--base-port", str(PORT),
                  "--desks", "8", "--fault-injection")
-        if is_troubled:
-            with_short_window(self.office)
+        if is_lossy:
+            with_short_window(self.operator)
         for host, address in [*self.hosts.items(), (DESKS, "10.77.0.100")]:
             network.add(host, address)
-            if is_troubled:
-                network.trouble(host)
+            if is_lossy:
+                network.make_lossy(host)
         self.places = {host: self.copy(program, host, f"replica-{number}") for number, host in enumerate(self.hosts)}
         self.client = self.copy(program, DESKS, "clients")
 
     def copy(self, program, host, part):
-        directory = self.home / host
+        directory = self.work_dir / host
         directory.mkdir()
-        shutil.copy2(self.office / "cluster.toml", directory)
-        shutil.copytree(self.office / part, directory / part)
+        shutil.copy2(self.operator / "cluster.toml", directory)
+        shutil.copytree(self.operator / part, directory / part)
         return Place(program, directory, lambda words: self.network.on(host, words))
 
     def start(self):
         for number in range(self.n):
             self.launch(number)
-        wait_until(self.is_level, "all replicas hear each other")
+        wait_until(self.is_in_sync, "all replicas hear each other")
 
     def launch(self, number):
         host = list(self.hosts)[number]
@@ -88,7 +88,7 @@ class Group:
             assert process.poll() is None, f"the replica on {host} ended, exit code {process.returncode}"
         return self.client.ask("status", expect=(0, 3))["replicas"]
 
-    def is_level(self):
+    def is_in_sync(self):
         """Returns the reports if all replicas have the same state. Asking again could miss one: packets get lost."""
         replicas = self.status()
         return (all(r["up"] and r["role"] not in ("joining", "catching-up") for r in replicas)
@@ -104,7 +104,7 @@ class Group:
 
     def load(self, seed):
         """Books from eight desks. There is a suite for every booking."""
-        trace = self.home / f"load-{seed}.csv"
+        trace = self.work_dir / f"load-{seed}.csv"
         lines = [f"2030-01-01,reserve,Load-{seed},A,{seed * 1000 + i}" for i in range(LOAD)]
         trace.write_text("\n".join(["date,action,voyage,class,booking", *lines]) + "\n")
         begun = time.monotonic()
@@ -115,9 +115,9 @@ class Group:
 
     def heal(self, *hosts):
         for host in hosts:
-            self.network.trouble(host)
+            self.network.make_lossy(host)
         begun = time.monotonic()
-        replicas = wait_until(self.is_level, "all replicas come to one state after the partition")
+        replicas = wait_until(self.is_in_sync, "all replicas come to one state after the partition")
         say(f"  healed: {time.monotonic() - begun:.1f} s later all {self.n} are at slot {replicas[0]['executed']}, "
             f"state {replicas[0]['state_digest'][:8]}")
 
@@ -125,14 +125,14 @@ class Group:
         for process in self.running.values():
             process.send_signal(signal.SIGTERM)
         for host, process in self.running.items():
-            assert process.wait(PATIENCE_S) == 0, f"the replica on {host} stopped with {process.returncode}"
+            assert process.wait(TIMEOUT_S) == 0, f"the replica on {host} stopped with {process.returncode}"
         self.running = {}
 
     def end(self):
         for host in list(self.running):
             self.kill(host)
 
-    def last_words(self):
+    def print_log_tails(self):
         for number, (host, place) in enumerate(self.places.items()):
             log = place.dir / f"replica-{number}" / "log"
             for line in log.read_text().splitlines()[-5:] if log.exists() else []:
@@ -150,28 +150,28 @@ def with_short_window(directory):
 
 def as_on_loopback(group, program, engine):
     """One desk sends one command at a time, so the trace alone determines each outcome."""
-    trace = group.home / "trace.csv"
+    trace = group.work_dir / "trace.csv"
     make_trace = [sys.executable, ROOT / "tests" / "oracle" / "make_trace.py", str(TRACE_SEED), str(TRACE_LENGTH)]
     trace.write_text(subprocess.run(make_trace, capture_output=True, text=True, check=True).stdout)
     voyages = sorted({line.split(",")[2] for line in trace.read_text().splitlines()[1:]})
-    near = Place(program, group.home / "loopback", host_network.bound_to_this_process)
+    near = Place(program, group.work_dir / "loopback", host_network.bound_to_this_process)
     near.run("init", "--engine", engine, "--desks", "8")
     replicas = [near.begin("replica", "--id", str(number), stderr=subprocess.DEVNULL) for number in range(group.n)]
     try:
         wait_until(lambda: near.ask("status", expect=(0, 3))["quorum_healthy"], "the group on loopback serves")
-        told = []
+        outcomes = []
         for place in (near, group.client):
             begun = time.monotonic()
             summary = answered(place, trace, "--desks", "1", "--capacity", "default=4")
             seconds = time.monotonic() - begun
             shown = {v: place.ask("book", "show", "--voyage", v)["result"] for v in voyages}
-            told.append((summary["accepted"], summary["refused"], shown))
+            outcomes.append((summary["accepted"], summary["refused"], shown))
             say(f"  {'on loopback' if place is near else 'over hosts '}: {summary['accepted']} accepted, refused "
                 f"{summary['refused']}; {seconds:.1f} s")
-        assert told[0] == told[1], told
+        assert outcomes[0] == outcomes[1], outcomes
         # A command takes four hops: desk, leader, follower, leader, desk. A faster run means that the links add no
         # delay.
-        assert seconds >= TRACE_LENGTH * 4 * host_network.LEAST_DELAY_S, seconds
+        assert seconds >= TRACE_LENGTH * 4 * host_network.MIN_DELAY_S, seconds
     finally:
         for process in replicas:
             process.kill()
@@ -201,11 +201,11 @@ def without_a_quorum(group):
     return away
 
 
-def judge(group, program):
+def audit_stores(group, program):
     """Collects the stores of all hosts and checks them."""
-    gathered = Place(program, group.home / "gathered")
+    gathered = Place(program, group.work_dir / "gathered")
     gathered.dir.mkdir()
-    shutil.copy2(group.office / "cluster.toml", gathered.dir)
+    shutil.copy2(group.operator / "cluster.toml", gathered.dir)
     for number, place in enumerate(group.places.values()):
         shutil.copytree(place.dir / f"replica-{number}", gathered.dir / f"replica-{number}")
     audit = gathered.ask("audit")
@@ -225,7 +225,7 @@ def judge(group, program):
         f"each of {len(whole)} whole logs")
 
 
-def story(group, program, engine):
+def run_scenario(group, program, engine):
     say(f"{group.n} replicas ({engine}) on {group.n} hosts, clients on another; {host_network.CONDITIONS} "
         f"(by {group.network.links.name})")
     group.start()
@@ -245,9 +245,9 @@ def story(group, program, engine):
     say("no quorum is left:")
     group.heal(*without_a_quorum(group))
     say(f"  and {LOAD} more bookings, all accepted in {group.load(3):.1f} s")
-    wait_until(group.is_level, "all replicas come to one state")
+    wait_until(group.is_in_sync, "all replicas come to one state")
     group.stop()
-    judge(group, program)
+    audit_stores(group, program)
 
 
 def main():
@@ -263,16 +263,16 @@ def main():
     options = parser.parse_args()
     program = str(pathlib.Path(options.program).resolve())
     signal.signal(signal.SIGTERM, signal.default_int_handler)
-    home, group = None, None
+    work_dir, group = None, None
     try:
         host_network.enter_own_namespaces()
         network = host_network.Network(options.network)
-        home = pathlib.Path(tempfile.mkdtemp(prefix="breakwater-hosts-"))
+        work_dir = pathlib.Path(tempfile.mkdtemp(prefix="breakwater-hosts-"))
         if options.recipes is None:
-            group = Group(program, home, network, options.engine)
-            story(group, program, options.engine)
+            group = Group(program, work_dir, network, options.engine)
+            run_scenario(group, program, options.engine)
             options.recipes = ["lost_disk"]
-        group = Machines(program, options.package, home, network)
+        group = Machines(program, options.package, work_dir, network)
         say(f"recipes ({options.engine}) on {'booted hosts' if options.package else 'network namespaces'}; "
             f"{host_network.CONDITIONS}")
         run_recipes(group, options.engine, options.recipes or RECIPES, options.older, options.verbose)
@@ -284,7 +284,7 @@ def main():
     except AssertionError as failure:
         say(f"FAILED: {failure}")
         if group is not None:
-            group.last_words()
+            group.print_log_tails()
         return 1
     except KeyboardInterrupt:
         say("interrupted")
@@ -293,9 +293,9 @@ def main():
         if group is not None:
             group.end()
         if options.keep:
-            say(f"the files are in {home}")
-        elif home is not None:
-            shutil.rmtree(home, ignore_errors=True)
+            say(f"the files are in {work_dir}")
+        elif work_dir is not None:
+            shutil.rmtree(work_dir, ignore_errors=True)
 
 
 if __name__ == "__main__":

@@ -4,7 +4,7 @@
 
 #include "tests/integration/expectations.hpp"
 
-namespace liar_test {
+namespace pbft_byzantine_test {
 
 namespace {
 
@@ -16,9 +16,9 @@ std::vector<std::filesystem::path> evidence_files(const Json& report) {
   return files;
 }
 
-ProcessResult verify(const std::filesystem::path& file, const ClusterRig& judge) {
-  return run_process(
-      {BREAKWATER_PROGRAM, "evidence", "verify", file.string(), "--roster", judge.cluster_file().string(), "--json"});
+ProcessResult verify(const std::filesystem::path& file, const ClusterRig& verifier) {
+  return run_process({BREAKWATER_PROGRAM, "evidence", "verify", file.string(), "--roster",
+                      verifier.cluster_file().string(), "--json"});
 }
 
 // A group that was lied to.
@@ -53,14 +53,14 @@ BOOST_AUTO_TEST_CASE(an_equivocating_primary_is_survived_and_convicted) {
   const ClusterRig& rig = lied.rig;
   BOOST_TEST(expect_safe(rig)["accused"] == Json::array({0}));
 
-  ClusterRig stranger;  // another group, which knows nothing of these signatures
+  ClusterRig other_cluster;  // another group, which knows nothing of these signatures
   for (const std::filesystem::path& file : lied.files) {
     BOOST_TEST(file.is_absolute());
     const ProcessResult verdict = verify(file, rig);
     BOOST_TEST(verdict.exit_code == 0, verdict);
     BOOST_TEST(verdict.json()["convicts"] == true);
     BOOST_TEST(verdict.json()["accused"] == 0);
-    const ProcessResult elsewhere = verify(file, stranger);
+    const ProcessResult elsewhere = verify(file, other_cluster);
     BOOST_TEST(elsewhere.exit_code == 1, elsewhere);
     BOOST_TEST(elsewhere.json()["convicts"] == false);
   }
@@ -103,4 +103,4 @@ BOOST_AUTO_TEST_CASE(honest_again_but_not_forgiven) {
 
 BOOST_AUTO_TEST_SUITE_END()
 
-}  // namespace liar_test
+}  // namespace pbft_byzantine_test

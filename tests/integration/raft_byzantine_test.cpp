@@ -8,7 +8,7 @@
 #include "faults/adversary/strategies.hpp"
 #include "tests/integration/expectations.hpp"
 
-namespace raft_liars_test {
+namespace raft_byzantine_test {
 
 namespace {
 
@@ -185,4 +185,4 @@ BOOST_DATA_TEST_CASE(one_liar_of_three, boost::unit_test::data::make(kCases), c)
 
 BOOST_AUTO_TEST_SUITE_END()
 
-}  // namespace raft_liars_test
+}  // namespace raft_byzantine_test

@@ -9,13 +9,13 @@ namespace {
 
 using namespace breakwater::testing;
 
-ProcessResult verify(const std::filesystem::path& file, const ClusterRig& judge) {
+ProcessResult verify(const std::filesystem::path& file, const ClusterRig& verifier) {
   return run_process(
-      {BREAKWATER_PROGRAM, "receipt", "verify", file.string(), "--roster", judge.cluster_file().string(), "--json"});
+      {BREAKWATER_PROGRAM, "receipt", "verify", file.string(), "--roster", verifier.cluster_file().string(), "--json"});
 }
 
-void expect_no_proof(const std::filesystem::path& file, const ClusterRig& judge, const std::string& what) {
-  const ProcessResult verdict = verify(file, judge);
+void expect_no_proof(const std::filesystem::path& file, const ClusterRig& verifier, const std::string& what) {
+  const ProcessResult verdict = verify(file, verifier);
   BOOST_TEST(verdict.exit_code == 1, what << ": " << verdict);
   BOOST_TEST(verdict.json()["proves"] == false, what);
 }
@@ -77,8 +77,8 @@ BOOST_AUTO_TEST_CASE(a_sale_is_proved_offline_and_its_file_is_canonical) {
   expect_no_proof(rig.scratch_path("no such file"), rig, "no file");
   expect_no_proof(rig.dir(), rig, "a directory");
   expect_no_proof("/dev/zero", rig, "an endless file");
-  ClusterRig stranger;
-  expect_no_proof(file, stranger, "another group");
+  ClusterRig other_cluster;
+  expect_no_proof(file, other_cluster, "another group");
 }
 
 BOOST_AUTO_TEST_CASE(who_lies_to_clients_makes_no_false_receipt) {

@@ -19,12 +19,12 @@ BOOST_AUTO_TEST_SUITE(simulator)
 BOOST_AUTO_TEST_CASE(seeds_are_told_as_the_contract_says) {
   const ProcessResult finished = sim({"--seeds", "1..3", "--commands", "20", "--json"});
   BOOST_TEST(finished.exit_code == 0, finished);
-  const Json told = finished.json();
-  BOOST_TEST(told["engine"] == "pbft");
-  BOOST_TEST(told["seeds"] == 3);
-  BOOST_TEST(told["violations"].empty());
+  const Json output = finished.json();
+  BOOST_TEST(output["engine"] == "pbft");
+  BOOST_TEST(output["seeds"] == 3);
+  BOOST_TEST(output["violations"].empty());
   for (const char* key : {"replicas", "faults", "commands", "simulated_seconds", "seconds"}) {
-    BOOST_TEST(told.contains(key), key);
+    BOOST_TEST(output.contains(key), key);
   }
 }
 

@@ -284,12 +284,12 @@ BOOST_AUTO_TEST_CASE(a_group_comes_back_from_one_exported_checkpoint) {
   BOOST_TEST(rig.run({"store", "import", file, "--replica", "0"}).exit_code == 2);  // it is a member
 
   // Another cluster refuses the file. This cluster refuses it too if it is damaged.
-  const ClusterRig stranger;
-  const ProcessResult foreign = stranger.run({"store", "import", file, "--replica", "0"});
+  const ClusterRig other_cluster;
+  const ProcessResult foreign = other_cluster.run({"store", "import", file, "--replica", "0"});
   BOOST_TEST(foreign.exit_code == 2);
   BOOST_TEST(mentions(foreign.err, "it belongs to cluster"), foreign.err);
-  BOOST_TEST(!fs::exists(data_file(stranger, 0)));
-  BOOST_TEST(mentions(stranger.run({"group", "restore", file}).err, "it belongs to cluster"));
+  BOOST_TEST(!fs::exists(data_file(other_cluster, 0)));
+  BOOST_TEST(mentions(other_cluster.run({"group", "restore", file}).err, "it belongs to cluster"));
   const std::string damaged = rig.scratch_path("damaged.bwc").string();
   fs::copy_file(file, damaged);
   flip(damaged, 200);

@@ -14,12 +14,12 @@ def main():
     voyages = [f"V{i}" for i in range(rng.randint(2, 6))]
     classes = ["A", "B", "C"][: rng.randint(1, 3)]
     numbers = count // 4 + 2  # few, so that numbers repeat
-    home = {b: (rng.choice(voyages), rng.choice(classes)) for b in range(1, numbers)}
+    usual_request = {b: (rng.choice(voyages), rng.choice(classes)) for b in range(1, numbers)}
     print("date,action,voyage,class,booking")
     for _ in range(count):
         booking = rng.randrange(1, numbers)
         action = rng.choices(["reserve", "confirm", "cancel"], weights=[5, 3, 2])[0]
-        voyage, suite_class = home[booking]
+        voyage, suite_class = usual_request[booking]
         if action == "reserve" and rng.random() < 0.1:  # the same number asks for another suite
             voyage, suite_class = rng.choice(voyages), rng.choice(classes)
         print(f"2030-01-01,{action},{voyage},{suite_class},{booking}")

@@ -272,7 +272,7 @@ void print_verdict(const audit::Report& report) {
     std::cout << "; " << survives(latest.kind(), latest.quorums());
   }
   std::cout << "\n";
-  for (const std::string& doubt : report.uncertainties) std::cout << "  " << printable(doubt) << "\n";
+  for (const std::string& reason : report.uncertainties) std::cout << "  " << printable(reason) << "\n";
   if (!report.violated()) print_not_covered(report);
   for (const audit::LaggingStore& store : report.lagging_stores) {
     std::cout << "  the store of replica " << store.replica.value << " ends at slot " << store.end.value;

@@ -1,4 +1,4 @@
-// bench: measures what each safeguard costs (the cost suite), and what attacks cost.
+// bench: measures what each safeguard costs (the benchmark suite), and what attacks cost.
 #include <chrono>
 #include <ctime>
 #include <fstream>

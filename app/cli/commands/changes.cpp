@@ -48,7 +48,7 @@ class ChangeReader {
         at_(after),
         model_(open_model(cluster, a_.to)),
         learner_(cluster, {model_ ? "database-" + model_->name() : "changes", a_.as, a_.follow}) {
-    if (model_) at_ = {model_->slot(), (model_->line() + 1) * feed::RestoreHistory::kIndexes - 1};
+    if (model_) at_ = {model_->slot(), (model_->timeline() + 1) * feed::RestoreHistory::kIndexes - 1};
   }
 
   // Until now a signal ends the process at once, because opening a locked database may take for ever.

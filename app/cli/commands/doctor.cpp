@@ -91,23 +91,23 @@ void write_report(const std::filesystem::path& file, const HealthCheck& health_c
   const ClusterDir& cluster = health_check.cluster;
   utsname machine{};
   ::uname(&machine);
-  Json data_dir_ids = Json::object();
+  Json local_replicas = Json::object();
   for (const ReplicaId id : cluster.data_dir_ids()) {
     const std::filesystem::path data_dir = cluster.replica_dir(id);
     std::error_code no_space, no_store;
     const std::filesystem::space_info space = std::filesystem::space(data_dir, no_space);
     const std::uintmax_t bytes = std::filesystem::file_size(data_dir / "store" / "data.mdb", no_store);
     if (no_space) continue;
-    data_dir_ids[std::to_string(id.value)] = {{"free_bytes", space.available},
-                                              {"store_bytes", no_store ? Json(nullptr) : Json(bytes)},
-                                              {"log", end_of_log(data_dir / "log")}};
+    local_replicas[std::to_string(id.value)] = {{"free_bytes", space.available},
+                                                {"store_bytes", no_store ? Json(nullptr) : Json(bytes)},
+                                                {"log", end_of_log(data_dir / "log")}};
   }
   const Json report = {{"version", version()},
                        {"time_s", std::time(nullptr)},
                        {"machine", std::string(machine.sysname) + " " + machine.release + " " + machine.machine},
                        {"diagnosis", diagnosis_json(health_check, diagnosis)},
                        {"status", status_json(cluster, health_check.group)},
-                       {"replicas_here", std::move(data_dir_ids)},
+                       {"replicas_here", std::move(local_replicas)},
                        {"cluster_toml", to_toml(cluster.config)}};
   if (const auto written = write_new_file(
           file, to_bytes(report.dump(1, ' ', false, Json::error_handler_t::replace) + "\n"), cluster.dir);

@@ -184,13 +184,14 @@ int restore(const GlobalOptions& options, const GroupArguments& a) {
   });
 }
 
-void add_common_change_options(Subcommand command, ChangeOptions& w) {
-  command.add_option("--add", w.add, "HOST[:PORT] of one more replica").one_value_each_time();
-  command.add_option("--remove", w.remove, "the id of a replica that leaves").one_value_each_time();
-  command.add_option("--move", w.move, "ID=HOST[:PORT]").one_value_each_time();
-  command.add_option("--request", w.requests, "a host's file from 'group request': adds or replaces that replica")
+void add_common_change_options(Subcommand command, ChangeOptions& options) {
+  command.add_option("--add", options.add, "HOST[:PORT] of one more replica").one_value_each_time();
+  command.add_option("--remove", options.remove, "the id of a replica that leaves").one_value_each_time();
+  command.add_option("--move", options.move, "ID=HOST[:PORT]").one_value_each_time();
+  command.add_option("--request", options.requests, "a host's file from 'group request': adds or replaces that replica")
       .one_value_each_time();
-  command.add_option("--set", w.set, "NAME=VALUE: a setting under [protocol] in cluster.toml").one_value_each_time();
+  command.add_option("--set", options.set, "NAME=VALUE: a setting under [protocol] in cluster.toml")
+      .one_value_each_time();
 }
 
 }  // namespace

@@ -28,20 +28,20 @@ std::set<ReplicaId> replicas_here(const ClusterDir& cluster) {
 int check_health(const GlobalOptions& options, std::optional<std::uint32_t> only) {
   const ClusterDir cluster = open_cluster(options.cluster());
   Json replicas = Json::array();
-  bool are_well = true;
+  bool are_healthy = true;
   for (const ReplicaId id : only ? std::set{ReplicaId(*only)} : replicas_here(cluster)) {
     const std::optional<pid_t> pid = running_replica(cluster.dir, id.value);
     const Health silent{false,
                         pid ? "its process runs, but does not answer: it is starting, or it hangs" : "it does not run"};
     const Health health = pid ? ask_health(*pid, options.timeout_or(3)).value_or(silent) : silent;
-    are_well = are_well && health.is_healthy;
+    are_healthy = are_healthy && health.is_healthy;
     replicas.push_back({{"id", id.value}, {"well", health.is_healthy}, {"says", health.line}});
     if (!options.json)
       std::cout << "replica " << id.value << (health.is_healthy ? " is well: " : " is NOT WELL: ") << health.line
                 << "\n";
   }
-  if (options.json) print_json({{"well", are_well}, {"replicas", std::move(replicas)}});
-  return are_well ? kDone : kRefused;
+  if (options.json) print_json({{"well", are_healthy}, {"replicas", std::move(replicas)}});
+  return are_healthy ? kDone : kRefused;
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <memory>
 
 #include "app/admin/reconfig/client_change.hpp"
+#include "app/admin/stores/supported_lmdb.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/group_output.hpp"
 #include "app/node/os/process_table.hpp"
@@ -47,6 +48,7 @@ SecretKeys reader_keys(const GlobalOptions& options, std::string name) {
 }
 
 int run_one(const GlobalOptions& options, const ReplicaArguments& a) {
+  expect_supported_lmdb();
   if (!a.id && !a.learn) throw UserError("--id is required; it says which replica to run");
   if (!a.learn && !a.as.empty()) throw UserError("--as goes only with --learn");
   ReplicaOptions replica{options.cluster(), ReplicaId(a.id.value_or(kUnnamedLearner)), std::nullopt, kSystemClocks,

@@ -7,6 +7,7 @@
 #include "app/admin/init.hpp"
 #include "app/admin/interrupts.hpp"
 #include "app/admin/process/start.hpp"
+#include "app/admin/stores/supported_lmdb.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/output.hpp"
 #include "app/node/engines/engine_adapter.hpp"
@@ -57,6 +58,7 @@ void expect_matching_options(const ClusterDir& cluster, const InitArguments& wan
 }
 
 int start(const GlobalOptions& options, const StartArguments& arguments) {
+  expect_supported_lmdb();
   if (!std::filesystem::exists(options.cluster() / "cluster.toml")) {
     if (!arguments.byzantine.empty() && !arguments.init.fault_injection) {
       throw UserError("--byzantine needs a cluster with fault injection: add --fault-injection to create one");

@@ -30,8 +30,7 @@ struct StatusSnapshot {
 // It reads cluster.toml each time, because the keys may have changed.
 StatusSnapshot poll_group(const GlobalOptions& options, std::chrono::milliseconds timeout) {
   StatusSnapshot snapshot{open_cluster(options.cluster()), {}};
-  snapshot.group = ask_group(snapshot.cluster, timeout, true);
-  if (snapshot.group.later) snapshot.cluster.config.move_to(*snapshot.group.later);
+  snapshot.group = ask_and_follow_group(snapshot.cluster, timeout, true);
   return snapshot;
 }
 

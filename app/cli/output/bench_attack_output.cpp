@@ -116,7 +116,7 @@ std::string mib(std::uint64_t bytes) { return std::to_string(bytes >> 20); }
 // Prints the details that do not fit into a column below the row.
 void print_remarks(const AttackResult& r) {
   const auto remark = [] { return std::string(4, ' '); };
-  for (const std::string& promise : violated_guarantees(r)) std::cout << remark() << "fails: " << promise << "\n";
+  for (const std::string& guarantee : violated_guarantees(r)) std::cout << remark() << "fails: " << guarantee << "\n";
   if (r.flood) {
     std::cout << remark() << "the attacker sent " << std::llround(r.flood->requests_per_s) << " requests, "
               << figure(r.flood->bytes_per_s / 1e6) << " MB a second\n";

@@ -1,4 +1,4 @@
-// Prints the cost suite for `bench`.
+// Prints the benchmark suite for `bench`.
 #pragma once
 
 #include "app/cli/output/output.hpp"

@@ -93,8 +93,8 @@ void print_replica(std::ostream& out, const ClusterDir& cluster, const StatusRep
       << to_hex(r.state_digest.view()).substr(0, 8) << "  " << (r.version.empty() ? "older" : r.version) << "\n";
   const auto note = [&](const std::string& text) { out << "      " << text << "\n"; };
   if (!group.voting().contains(r.replica)) note("does not vote");
-  if (const auto skewed_clocks = group.skewed_clocks.find(r.replica); skewed_clocks != group.skewed_clocks.end()) {
-    const auto s = std::chrono::duration_cast<std::chrono::seconds>(skewed_clocks->second).count();
+  if (const auto skew = group.skewed_clocks.find(r.replica); skew != group.skewed_clocks.end()) {
+    const auto s = std::chrono::duration_cast<std::chrono::seconds>(skew->second).count();
     note("its clock is " + std::to_string(std::abs(s)) + " s " + (s > 0 ? "ahead of" : "behind") +
          " most others', so it cannot lead: let NTP set it");
   }
