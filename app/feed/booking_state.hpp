@@ -13,10 +13,10 @@ class BookingState final : public StateMachine {
  public:
   explicit BookingState(std::uint64_t secret) : machine_(secret) {}
 
-  // For any thread. Returns `look(machine, slot)`.
-  auto look(const auto& look) const {
+  // For any thread. Returns `visit(machine, slot)`.
+  auto inspect(const auto& visit) const {
     const std::lock_guard lock(mutex_);
-    return look(machine_, slot_.load());
+    return visit(machine_, slot_.load());
   }
   std::uint64_t slot() const { return slot_; }
 

@@ -38,7 +38,7 @@ RestoreHistory restores_in(const ClusterDir& cluster) {
   RestoreHistory restores;
   const Chain chain = cluster.config.chain();
   for (const Reconfiguration& reconfiguration : chain.reconfigurations()) {
-    if (reconfiguration.is_restore) restores.lines[reconfiguration.slot.value] = reconfiguration.next.number;
+    if (reconfiguration.is_restore) restores.timelines[reconfiguration.slot.value] = reconfiguration.next.number;
   }
   return restores;
 }
@@ -85,7 +85,7 @@ class EmbeddedLearner::Inner {
   FileStamp cluster_file_stamp() const { return stamp_of(cluster_file_); }
 
   Checkpoint checkpoint() const {
-    return booking_state_.look([&](const booking::BookingMachine& machine, std::uint64_t slot) {
+    return booking_state_.inspect([&](const booking::BookingMachine& machine, std::uint64_t slot) {
       const std::lock_guard lock(mutex_);
       const AgreedTime now = kSystemClocks.wall_time();
       Checkpoint state{progress_.restores.end_of(slot), ""};
@@ -136,7 +136,7 @@ class EmbeddedLearner::Inner {
 
   // A new file needs no check, so this does not fork.
   void reset_storage() {
-    next_.span = {.line = next_.restores.latest()};
+    next_.span = {.timeline = next_.restores.latest()};
     next_.last_event_slot = 0;
     clear_state();
     {
@@ -165,7 +165,7 @@ class EmbeddedLearner::Inner {
     // A journal that was made anew lacks the slots before the store's checkpoint.
     const auto saved = store_ ? store_->get(Table::meta, to_bytes("checkpoint")) : std::optional<Bytes>();
     const bool has_gap = !saved || (*saved && Reader(**saved).u64() > next_.span.last);
-    if (!store_ || has_gap || next_.restores.latest() != next_.span.line) reset_storage();
+    if (!store_ || has_gap || next_.restores.latest() != next_.span.timeline) reset_storage();
   }
 
   // Returns when it should stop, or when cluster.toml has news that no member can tell.
@@ -220,12 +220,12 @@ class EmbeddedLearner::Inner {
       booking_state_.commit_slot(slot.value);
       events_.clear();
       ended_ = 0;
-      if (slot.value > next_.span.last) journal_->clear(next_.span = {slot.value, slot.value, next_.span.line});
+      if (slot.value > next_.span.last) journal_->clear(next_.span = {slot.value, slot.value, next_.span.timeline});
     };
   }
 
   void end_slot(std::uint64_t slot) {
-    for (std::uint64_t index = next_.restores.line_of(slot) * RestoreHistory::kIndexes; ended_ < events_.size();
+    for (std::uint64_t index = next_.restores.timeline_of(slot) * RestoreHistory::kIndexes; ended_ < events_.size();
          ++index)
       events_[ended_++].id = {slot, index};
   }
@@ -250,7 +250,7 @@ class EmbeddedLearner::Inner {
     ended_ = 0;
     const std::uint64_t last = replica.executed().value, kept = cluster_.config.protocol.archive_retention;
     if (last <= next_.span.last) return;
-    const Journal::Span now{std::max(next_.span.pruned_to, last - std::min(last, kept)), last, next_.span.line};
+    const Journal::Span now{std::max(next_.span.pruned_to, last - std::min(last, kept)), last, next_.span.timeline};
     journal_->append(lines, next_.span, now);
     next_.span = now;
     if (!lines.empty()) next_.last_event_slot = lines.back().id.slot;
@@ -306,7 +306,8 @@ class EmbeddedLearner::Inner {
   }
 
   void publish() {
-    BW_ASSERT(next_.span.line == next_.restores.latest());  // or a void slot would get an id of the restored history
+    BW_ASSERT(next_.span.timeline ==
+              next_.restores.latest());  // or a void slot would get an id of the restored history
     {
       const std::lock_guard lock(mutex_);
       if (std::exchange(progress_, next_) == next_) return;

@@ -60,8 +60,8 @@ void Journal::in_transaction(const std::function<void()>& work) {
 Journal::Head Journal::head() {
   Head head{{}, kNoEvent};
   database_->run("SELECT gone_to, last, line, newest, sum FROM span", {}, [&](std::span<const std::string_view> row) {
-    const auto [pruned_to, last, line, newest] = checked(row);
-    head = {{pruned_to, last, parse_number(line).value_or(0)}, newest};
+    const auto [pruned_to, last, timeline, newest] = checked(row);
+    head = {{pruned_to, last, parse_number(timeline).value_or(0)}, newest};
     return false;
   });
   return head;
@@ -95,7 +95,7 @@ void Journal::check() {
 
 void Journal::save(const Span& now, EventId newest) {
   database_->run("REPLACE INTO span VALUES (1, $1, $2, $3, $4, $5)",
-                 values_of({now.pruned_to, now.last, std::to_string(now.line), newest}));
+                 values_of({now.pruned_to, now.last, std::to_string(now.timeline), newest}));
 }
 
 void Journal::append(const std::vector<Line>& lines, const Span& before, const Span& now) {
@@ -119,11 +119,11 @@ void Journal::clear(const Span& now) {
   });
 }
 
-std::optional<Journal::Page> Journal::read(EventId after, std::uint64_t line, std::size_t bytes, bool whole_slots) {
+std::optional<Journal::Page> Journal::read(EventId after, std::uint64_t timeline, std::size_t bytes, bool whole_slots) {
   Page page{.lines = {}, .end = after};
   in_transaction([&] {
     const Head kept = head();
-    if (kept.span.line != line) return;
+    if (kept.span.timeline != timeline) return;
     page.is_gone = kept.span.has_lost(after);
     if (page.is_gone) return;
     page.end = std::max(after, EventId{kept.span.last});

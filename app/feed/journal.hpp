@@ -18,7 +18,7 @@ class Journal {
   // It has all events after slot `pruned_to`, up to slot `last`.
   struct Span {
     std::uint64_t pruned_to = 0, last = 0;
-    std::uint64_t line = 0;  // the latest one (app/feed/restore_history.hpp)
+    std::uint64_t timeline = 0;  // the latest one (app/feed/restore_history.hpp)
     // True if some events after that place are no longer kept.
     bool has_lost(EventId after) const { return pruned_to > 0 && after < EventId{pruned_to}; }
     bool operator==(const Span&) const = default;
@@ -40,8 +40,8 @@ class Journal {
     EventId end;  // the place to go on from; the end of a slot, unless the page ends within one
   };
   // Returns the next events, until they have `bytes`. With `whole_slots`, it then goes on to the end of the slot.
-  // The follower must have told of slots after that place, in that line. Returns nothing if the file lacks them.
-  std::optional<Page> read(EventId after, std::uint64_t line, std::size_t bytes, bool whole_slots = false);
+  // The follower must have told of slots after that place, in that timeline. Returns nothing if the file lacks them.
+  std::optional<Page> read(EventId after, std::uint64_t timeline, std::size_t bytes, bool whole_slots = false);
 
  private:
   struct Head {

@@ -44,23 +44,23 @@ ReadModel::ReadModel(const std::string& target, const std::string& group) : data
   database_->run("SELECT cluster, slot, line, name FROM progress", {}, [&](std::span<const std::string_view> row) {
     if (row[0] != group) throw UserError("--to: this database holds the bookings of another group; name an empty one");
     slot_ = parse_number(row[1]).value_or(0);
-    line_ = parse_number(row[2]).value_or(0);
+    timeline_ = parse_number(row[2]).value_or(0);
     name_ = to_hex(as_bytes(row[3].substr(0, 8)));
     return true;
   });
 }
 
-void ReadModel::advance(const std::vector<std::string_view>& events, std::uint64_t slot, std::uint64_t line) {
+void ReadModel::advance(const std::vector<std::string_view>& events, std::uint64_t slot, std::uint64_t timeline) {
   database_->run("BEGIN");
   bool is_ours = false;
   database_->run("UPDATE progress SET slot = $1, line = $2 WHERE slot = $3 RETURNING slot",
-                 {std::to_string(slot), std::to_string(line), std::to_string(slot_)},
+                 {std::to_string(slot), std::to_string(timeline), std::to_string(slot_)},
                  [&](std::span<const std::string_view>) { return is_ours = true; });
   if (!is_ours) throw UserError("--to: another process writes to this database; one is enough");
   for (std::size_t place = 0; place < events.size(); ++place) apply(events[place], place);
   database_->run("COMMIT");
   slot_ = slot;
-  line_ = line;
+  timeline_ = timeline;
 }
 
 void ReadModel::apply(std::string_view json, std::size_t place) {

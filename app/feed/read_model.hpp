@@ -15,17 +15,17 @@ class ReadModel {
   // Hex digits that stay with this database, whatever its address is.
   const std::string& name() const { return name_; }
   std::uint64_t slot() const { return slot_; }
-  std::uint64_t line() const { return line_; }  // of that slot (app/feed/restore_history.hpp)
+  std::uint64_t timeline() const { return timeline_; }  // of that slot (app/feed/restore_history.hpp)
 
   // Applies the events after slot(), up to `slot`. They are lines of JSON.
-  void advance(const std::vector<std::string_view>& events, std::uint64_t slot, std::uint64_t line);
+  void advance(const std::vector<std::string_view>& events, std::uint64_t slot, std::uint64_t timeline);
 
  private:
   void apply(std::string_view json, std::size_t place);
 
   std::unique_ptr<Database> database_;
   std::string name_;
-  std::uint64_t slot_ = 0, line_ = 0;
+  std::uint64_t slot_ = 0, timeline_ = 0;
 };
 
 }  // namespace breakwater::feed

@@ -40,7 +40,7 @@ void Node::on_hint(const Principal& principal, const Hint& hint, const ClientRou
     } else {
       const RequestAuth& request_auth = std::get<RequestAuth>(hint);
       parts_.host.routes().asked(client->first, request_auth.number, route);  // the client may have several processes
-      if (replica_.request_auth(client->first, client->second.version, request_auth)) return;
+      if (replica_.add_request_auth(client->first, client->second.version, request_auth)) return;
     }
   }
   transport().penalize(ClientId(principal.id));
@@ -115,7 +115,7 @@ void Node::on_client_frame(const FromClient& from, ByteView frame) {
     transport().penalize(from.client);
     return on_status_query(from, *query);
   }
-  if (const auto* order = std::get_if<LinkOrder>(&*decoded)) return on_link_order(from, *order);
+  if (const auto* faults = std::get_if<SetLinkFaults>(&*decoded)) return on_set_link_faults(from, *faults);
   submit(Principal::of(from.client), std::move(std::get<RequestPtr>(*decoded)), frame.size());
 }
 
@@ -184,14 +184,14 @@ void Node::count_throttled(std::size_t dropped) {
 }
 
 // A status report confirms the order.
-void Node::on_link_order(const FromClient& from, const LinkOrder& order) {
+void Node::on_set_link_faults(const FromClient& from, const SetLinkFaults& faults) {
   if (!parts_.cluster.fault_injection || !parts_.host.has_role(from.client, ClientRole::operator_role)) {
     return replica_.count_rejected(RejectReason::not_permitted);
   }
-  if (LinkFaults& links = parts_.host.links(); links.set(order)) {
+  if (LinkFaults& links = parts_.host.links(); links.set(faults)) {
     parts_.log.warn("*** FAULT INJECTION: cut links to [{}], slow or lossy links to [{}]{} ***",
                     listed(links.peers(true)), listed(links.peers(false)),
-                    order.clients.value_or(LinkFault{}) != LinkFault{} ? ", faulty links to clients" : "");
+                    faults.clients.value_or(LinkFault{}) != LinkFault{} ? ", faulty links to clients" : "");
   }
   report_.reset();
   on_status_query(from, StatusQuery{false});

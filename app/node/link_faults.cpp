@@ -18,10 +18,10 @@ void LinkFaults::DelayQueue::release(Clock::time_point now, const ClientSend& se
   }
 }
 
-bool LinkFaults::set(const LinkOrder& order) {
+bool LinkFaults::set(const SetLinkFaults& faults) {
   bool has_changed = false;
-  for (const auto& [peer, fault] : order.links) has_changed |= peers_[peer].set(fault);
-  for (DelayQueue& queue : clients_) has_changed |= order.clients && queue.set(*order.clients);
+  for (const auto& [peer, fault] : faults.links) has_changed |= peers_[peer].set(fault);
+  for (DelayQueue& queue : clients_) has_changed |= faults.clients && queue.set(*faults.clients);
   return has_changed;
 }
 

@@ -25,7 +25,7 @@ class LinkFaults {
   explicit LinkFaults(std::uint64_t seed) : random_(seed) {}
 
   // Changes the named links. Returns false if they were like that already.
-  bool set(const LinkOrder& order);
+  bool set(const SetLinkFaults& faults);
   void keep_only(const Quorums& members) {
     std::erase_if(peers_, [&](const auto& peer) { return !members.has(peer.first); });
   }

@@ -78,7 +78,7 @@ class Node {
   bool handle_chain_frame(ReplicaId from, const Message& message);
   void on_client_frame(const FromClient& from, ByteView frame);
   std::optional<RejectReason> refusal_of(const FromClient& from, const RequestHead& request);
-  void on_link_order(const FromClient& from, const LinkOrder& order);
+  void on_set_link_faults(const FromClient& from, const SetLinkFaults& faults);
   void on_status_query(const FromClient& from, const StatusQuery& query);
   StatusReport& report_of_this_tick(bool with_state_digest);
   StatusReport& recent_report_with_digest();

@@ -162,19 +162,19 @@ std::optional<LinkFault> read(const wire::client::Link& in) {
   return LinkFault{in.delay_ms(), in.jitter_ms(), in.loss_ppm()};
 }
 
-std::expected<ClientFrame, RejectReason> read(const wire::client::LinkOrder& in) {
+std::expected<ClientFrame, RejectReason> read(const wire::client::SetLinkFaults& in) {
   if (wire::size_of(in.links()) > kMaxSigners) return std::unexpected(RejectReason::oversized);
-  LinkOrder order;
+  SetLinkFaults faults;
   for (std::size_t i = 0; i < wire::size_of(in.links()); ++i) {
     const wire::client::Link link = wire::element(*in.links(), i);
     const std::optional<LinkFault> fault = read(link);
     if (!fault) return std::unexpected(RejectReason::malformed);
-    order.links[ReplicaId(link.peer())] = *fault;
+    faults.links[ReplicaId(link.peer())] = *fault;
   }
-  if (in.clients() == nullptr) return order;
-  order.clients = read(*in.clients());
-  if (!order.clients) return std::unexpected(RejectReason::malformed);
-  return order;
+  if (in.clients() == nullptr) return faults;
+  faults.clients = read(*in.clients());
+  if (!faults.clients) return std::unexpected(RejectReason::malformed);
+  return faults;
 }
 
 std::expected<const wire::client::Envelope*, RejectReason> open(const wire::AlignedFrame& frame) {
@@ -197,16 +197,16 @@ Bytes encode_frame(const StatusQuery& query) {
                                               query.events && query.events->with_suites));
 }
 
-Bytes encode_frame(const LinkOrder& order) {
+Bytes encode_frame(const SetLinkFaults& faults) {
   FlatBufferBuilder builder(kTableOverheadBytes);
   std::vector<wire::client::Link> links;
-  links.reserve(order.links.size());
-  for (const auto& [peer, f] : order.links) links.emplace_back(peer.value, f.delay_ms, f.jitter_ms, f.loss_ppm);
-  const LinkFault fault = order.clients.value_or(LinkFault{});
+  links.reserve(faults.links.size());
+  for (const auto& [peer, f] : faults.links) links.emplace_back(peer.value, f.delay_ms, f.jitter_ms, f.loss_ppm);
+  const LinkFault fault = faults.clients.value_or(LinkFault{});
   const wire::client::Link clients(0, fault.delay_ms, fault.jitter_ms, fault.loss_ppm);
   const auto links_at = builder.CreateVectorOfStructs(links);
-  return seal(builder, Kind::LinkOrder,
-              wire::client::CreateLinkOrder(builder, links_at, order.clients ? &clients : nullptr));
+  return seal(builder, Kind::SetLinkFaults,
+              wire::client::CreateSetLinkFaults(builder, links_at, faults.clients ? &clients : nullptr));
 }
 
 Bytes encode_frame(const Reply& reply) {
@@ -279,7 +279,7 @@ std::expected<ClientFrame, RejectReason> decode_client_frame(
     return std::move(*decoded);
   }
   if (const auto* query = (*in)->message_as_StatusQuery()) return read(*query);
-  if (const auto* order = (*in)->message_as_LinkOrder()) return read(*order);
+  if (const auto* faults = (*in)->message_as_SetLinkFaults()) return read(*faults);
   return std::unexpected(RejectReason::unexpected_message);
 }
 

@@ -74,7 +74,7 @@ struct LinkFault {
 };
 inline constexpr LinkFault kCut{.loss_ppm = LinkFault::kAllLost};
 // Fault injection, by an operator only: from now on, the replica's links to these peers are like this.
-struct LinkOrder {
+struct SetLinkFaults {
   std::map<ReplicaId, LinkFault> links;
   std::optional<LinkFault> clients = {};  // for requests, hints and replies; other frames always pass
 };
@@ -91,7 +91,7 @@ struct StatusReport {
   std::string waiting_for;
   std::uint64_t uptime_s = 0, rss_bytes = 0;
   std::vector<std::pair<std::string, std::uint64_t>> counters;  // metrics by name
-  std::set<ReplicaId> cut_off, slowed;                          // by a LinkOrder
+  std::set<ReplicaId> cut_off, slowed;                          // by a SetLinkFaults
   RequestNumber last_request;                                   // the asking client's highest executed request number
   std::set<ReplicaId> unheard;                                  // replicas that have been silent for some seconds
   std::uint32_t configuration = 0;  // the latest that it knows; 0 from a program that knows no configurations
@@ -100,14 +100,14 @@ struct StatusReport {
   std::string events;  // unchecked lines of app/events/event.hpp
 };
 
-using ClientFrame = std::variant<RequestPtr, StatusQuery, LinkOrder>;  // client to replica
-using ReplicaAnswer = std::variant<Reply, StatusReport>;               // replica to client
+using ClientFrame = std::variant<RequestPtr, StatusQuery, SetLinkFaults>;  // client to replica
+using ReplicaAnswer = std::variant<Reply, StatusReport>;                   // replica to client
 // A reply carries its proof only with `signed_reply`, and its leader only when redirected. A report's texts and lists
 // are truncated to the reader's limits. The decoders refuse as above; a message for the opposite direction is
 // `unexpected_message`.
 Bytes encode_frame(const Request& request);
 Bytes encode_frame(const StatusQuery& query);
-Bytes encode_frame(const LinkOrder& order);
+Bytes encode_frame(const SetLinkFaults& order);
 Bytes encode_frame(const Reply& reply);
 Bytes encode_frame(const StatusReport& report);
 // `refuses`, if given, can reject a request before any work is spent on its body.

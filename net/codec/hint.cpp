@@ -25,9 +25,9 @@ Bytes encode_frame(const Echo& echo) {
 
 Bytes encode_frame(const RequestAuth& request_auth) {
   flatbuffers::FlatBufferBuilder builder(kMaxBytes);
-  const wire::Digest32 print = wire::to_wire(request_auth.print);
-  return seal(builder, wire::hint::Message::Notice,
-              wire::hint::CreateNotice(builder, request_auth.number.value, &print));
+  const wire::Digest32 fingerprint = wire::to_wire(request_auth.fingerprint);
+  return seal(builder, wire::hint::Message::RequestAuth,
+              wire::hint::CreateRequestAuth(builder, request_auth.number.value, &fingerprint));
 }
 
 std::optional<Hint> decode_hint_frame(ByteView frame) {
@@ -39,9 +39,9 @@ std::optional<Hint> decode_hint_frame(ByteView frame) {
   const auto in = wire::open_envelope<wire::hint::Envelope>(aligned, wire::hint::EnvelopeIdentifier(), 2);
   if (!in) return std::nullopt;
   if (const auto* echo = (*in)->message_as_Echo()) return Echo{echo->sent(), echo->is_answer()};
-  const auto* request_auth = (*in)->message_as_Notice();
+  const auto* request_auth = (*in)->message_as_RequestAuth();
   if (request_auth == nullptr) return std::nullopt;
-  return RequestAuth{RequestNumber(request_auth->number()), wire::from_wire(*request_auth->print())};
+  return RequestAuth{RequestNumber(request_auth->number()), wire::from_wire(*request_auth->fingerprint())};
 }
 
 }  // namespace breakwater

@@ -2,7 +2,7 @@
 // copies, and kinds before it decodes a body.
 #include "net/codec/codec.hpp"
 #include "net/codec/frame.hpp"
-#include "net/codec/schema/replica_generated.h"
+#include "net/codec/schema/pbft_generated.h"
 #include "pbft/limits.hpp"
 
 namespace breakwater {
@@ -35,7 +35,7 @@ std::expected<BatchPtr, RejectReason> read_batch(ByteView bytes) {
   return batch;
 }
 
-Decoded read(const wire::replica::PrePrepare& in) {
+Decoded read(const wire::pbft::PrePrepare& in) {
   const auto header = read_header(*in.header(), StatementKind::pre_prepare);
   if (!header) return refused(header.error());
   if (in.batch() == nullptr) return std::make_shared<pbft::PrePrepare>(*header, nullptr);
@@ -44,7 +44,7 @@ Decoded read(const wire::replica::PrePrepare& in) {
   return std::make_shared<pbft::PrePrepare>(*header, std::move(*batch));
 }
 
-Decoded read(const wire::replica::Prepare& in) {
+Decoded read(const wire::pbft::Prepare& in) {
   const auto header = read_header(*in.header(), StatementKind::prepare);
   if (!header) return refused(header.error());
   const auto primary = wire::from_wire(*in.primary());
@@ -61,7 +61,7 @@ Decoded read_vote(const wire::SignedStatement& in, StatementKind kind) {
   return std::make_shared<Vote>(*header);
 }
 
-Decoded read(const wire::replica::ViewChange& in, const pbft::BodyLimits& limits) {
+Decoded read(const wire::pbft::ViewChange& in, const pbft::BodyLimits& limits) {
   const auto header = read_header(*in.header(), StatementKind::view_change);
   if (!header) return refused(header.error());
   const ByteView bytes = wire::view_of(in.body());
@@ -71,7 +71,7 @@ Decoded read(const wire::replica::ViewChange& in, const pbft::BodyLimits& limits
   return std::make_shared<pbft::ViewChange>(*header, std::move(*body), Bytes(bytes.begin(), bytes.end()));
 }
 
-Decoded read(const wire::replica::NewView& in, const pbft::BodyLimits& limits) {
+Decoded read(const wire::pbft::NewView& in, const pbft::BodyLimits& limits) {
   const auto header = read_header(*in.header(), StatementKind::new_view);
   if (!header) return refused(header.error());
   const ByteView bytes = wire::view_of(in.body());
@@ -81,7 +81,7 @@ Decoded read(const wire::replica::NewView& in, const pbft::BodyLimits& limits) {
   return std::make_shared<pbft::NewView>(*header, std::move(*body), Bytes(bytes.begin(), bytes.end()));
 }
 
-Decoded read(const wire::replica::Status& in) {
+Decoded read(const wire::pbft::Status& in) {
   const std::size_t slots = wire::size_of(in.slots());
   const std::size_t view_changes = wire::size_of(in.view_changes());
   const std::size_t wanted = wire::size_of(in.wanted_batches());
@@ -93,7 +93,7 @@ Decoded read(const wire::replica::Status& in) {
   status->view_changing = in.view_changing();
   status->fetching = in.fetching();
   status->joining = in.joining();
-  status->suspects_primary = in.doubts();
+  status->suspects_primary = in.suspects_primary();
   status->stable_checkpoint = SequenceNumber(in.stable_checkpoint());
   status->decided = SequenceNumber(in.decided());
   for (std::size_t i = 0; i < slots; ++i) {
@@ -110,19 +110,19 @@ Decoded read(const wire::replica::Status& in) {
   return status;
 }
 
-Decoded read(const wire::replica::RelayedRequest& in) {
+Decoded read(const wire::pbft::RelayedRequest& in) {
   auto request = wire::from_wire(*in.request());
   if (!request) return refused(request.error());
   return std::make_shared<pbft::RelayedRequest>(ReplicaId(in.from()), std::move(*request));
 }
 
-Decoded read(const wire::replica::BatchBody& in) {
+Decoded read(const wire::pbft::BatchBody& in) {
   auto batch = read_batch(wire::view_of(in.batch()));
   if (!batch) return refused(batch.error());
   return std::make_shared<pbft::BatchBody>(ReplicaId(in.from()), std::move(*batch));
 }
 
-Decoded read(const wire::replica::DecidedSlot& in) {
+Decoded read(const wire::pbft::DecidedSlot& in) {
   const ByteView bytes = wire::view_of(in.archived());
   if (bytes.size() > kMaxArchivedBytes) return refused(RejectReason::oversized);
   auto slot = pbft::decode_archived(bytes);
@@ -131,7 +131,7 @@ Decoded read(const wire::replica::DecidedSlot& in) {
   return std::make_shared<pbft::DecidedSlot>(ReplicaId(in.from()), std::move(slot->commits), std::move(slot->batch));
 }
 
-Decoded read(const wire::replica::StableCheckpoint& in) {
+Decoded read(const wire::pbft::StableCheckpoint& in) {
   Reader bytes(wire::view_of(in.certificate()));
   Certificate votes = decode_certificate(bytes);
   if (!bytes.finished()) return refused(RejectReason::malformed);
@@ -139,7 +139,7 @@ Decoded read(const wire::replica::StableCheckpoint& in) {
   return std::make_shared<pbft::StableCheckpoint>(ReplicaId(in.from()), std::move(votes));
 }
 
-Decoded read(const wire::replica::Proof& in, const pbft::BodyLimits& limits) {
+Decoded read(const wire::pbft::Proof& in, const pbft::BodyLimits& limits) {
   const auto first = wire::from_wire(*in.first());
   const auto second = wire::from_wire(*in.second());
   if (!first || !second) return refused(RejectReason::malformed);
@@ -153,11 +153,10 @@ Decoded read(const wire::replica::Proof& in, const pbft::BodyLimits& limits) {
 Decoded decode_pbft_frame(ByteView frame, const pbft::BodyLimits& limits) {
   if (frame.size() > wire::kMaxReplicaFrameBytes) return refused(RejectReason::oversized);
   const wire::AlignedFrame aligned(frame);
-  const auto opened =
-      wire::open_envelope<wire::replica::Envelope>(aligned, wire::replica::EnvelopeIdentifier(), kMaxTables);
+  const auto opened = wire::open_envelope<wire::pbft::Envelope>(aligned, wire::pbft::EnvelopeIdentifier(), kMaxTables);
   if (!opened) return refused(opened.error());
-  const wire::replica::Envelope& in = **opened;
-  using Kind = wire::replica::Message;
+  const wire::pbft::Envelope& in = **opened;
+  using Kind = wire::pbft::Message;
   switch (in.message_type()) {
     case Kind::PrePrepare: return read(*in.message_as_PrePrepare());
     case Kind::Prepare: return read(*in.message_as_Prepare());

@@ -3,7 +3,7 @@
 #include "core/assert.hpp"
 #include "net/codec/codec.hpp"
 #include "net/codec/frame.hpp"
-#include "net/codec/schema/replica_generated.h"
+#include "net/codec/schema/pbft_generated.h"
 
 namespace breakwater {
 
@@ -11,14 +11,14 @@ namespace {
 
 using flatbuffers::FlatBufferBuilder;
 using wire::put_bytes;
-using Kind = wire::replica::Message;
+using Kind = wire::pbft::Message;
 
 constexpr std::size_t kTableOverheadBytes = 512;  // envelope, header and vtables of any one message
 
 template <class T>
 Bytes seal(FlatBufferBuilder& builder, Kind kind, flatbuffers::Offset<T> message) {
-  const auto envelope = wire::replica::CreateEnvelope(builder, wire::kProtocol, kind, message.Union());
-  wire::replica::FinishEnvelopeBuffer(builder, envelope);
+  const auto envelope = wire::pbft::CreateEnvelope(builder, wire::kProtocol, kind, message.Union());
+  wire::pbft::FinishEnvelopeBuffer(builder, envelope);
   return wire::take_frame(builder);
 }
 
@@ -27,7 +27,7 @@ Bytes write(const pbft::PrePrepare& m) {
   flatbuffers::Offset<flatbuffers::Vector<std::uint8_t>> batch;
   if (m.batch != nullptr) batch = put_bytes(builder, m.batch->encoded);
   const auto header = wire::to_wire(m.header);
-  return seal(builder, Kind::PrePrepare, wire::replica::CreatePrePrepare(builder, &header, batch));
+  return seal(builder, Kind::PrePrepare, wire::pbft::CreatePrePrepare(builder, &header, batch));
 }
 
 Bytes write(const pbft::Prepare& m) {
@@ -35,44 +35,44 @@ Bytes write(const pbft::Prepare& m) {
   const auto header = wire::to_wire(m.header);
   const auto primary = wire::to_wire(m.primary);
   const auto signature = wire::to_wire(m.primary_signature);
-  return seal(builder, Kind::Prepare, wire::replica::CreatePrepare(builder, &header, &primary, &signature));
+  return seal(builder, Kind::Prepare, wire::pbft::CreatePrepare(builder, &header, &primary, &signature));
 }
 
 Bytes write(const pbft::Commit& m) {
   FlatBufferBuilder builder(kTableOverheadBytes);
   const auto header = wire::to_wire(m.header);
-  return seal(builder, Kind::Commit, wire::replica::CreateCommit(builder, &header));
+  return seal(builder, Kind::Commit, wire::pbft::CreateCommit(builder, &header));
 }
 
 Bytes write(const pbft::Checkpoint& m) {
   FlatBufferBuilder builder(kTableOverheadBytes);
   const auto header = wire::to_wire(m.header);
-  return seal(builder, Kind::Checkpoint, wire::replica::CreateCheckpoint(builder, &header));
+  return seal(builder, Kind::Checkpoint, wire::pbft::CreateCheckpoint(builder, &header));
 }
 
 Bytes write(const pbft::ViewChangeHeader& m) {
   FlatBufferBuilder builder(kTableOverheadBytes);
   const auto header = wire::to_wire(m.header);
-  return seal(builder, Kind::ViewChangeHeader, wire::replica::CreateViewChangeHeader(builder, &header));
+  return seal(builder, Kind::ViewChangeHeader, wire::pbft::CreateViewChangeHeader(builder, &header));
 }
 
 Bytes write(const pbft::ViewChange& m) {
   FlatBufferBuilder builder(kTableOverheadBytes + m.encoded_body.size());
   const auto body = put_bytes(builder, m.encoded_body);
   const auto header = wire::to_wire(m.header);
-  return seal(builder, Kind::ViewChange, wire::replica::CreateViewChange(builder, &header, body));
+  return seal(builder, Kind::ViewChange, wire::pbft::CreateViewChange(builder, &header, body));
 }
 
 Bytes write(const pbft::NewView& m) {
   FlatBufferBuilder builder(kTableOverheadBytes + m.encoded_body.size());
   const auto body = put_bytes(builder, m.encoded_body);
   const auto header = wire::to_wire(m.header);
-  return seal(builder, Kind::NewView, wire::replica::CreateNewView(builder, &header, body));
+  return seal(builder, Kind::NewView, wire::pbft::CreateNewView(builder, &header, body));
 }
 
 Bytes write(const pbft::Status& m) {
   FlatBufferBuilder builder(kTableOverheadBytes);
-  std::vector<wire::replica::SlotStatus> slots;
+  std::vector<wire::pbft::SlotStatus> slots;
   slots.reserve(m.slots.size());
   for (const pbft::Status::Slot& slot : m.slots) slots.emplace_back(slot.sequence.value, slot.has);
   std::vector<std::uint32_t> view_changes;
@@ -85,28 +85,28 @@ Bytes write(const pbft::Status& m) {
   const auto view_changes_at = builder.CreateVector(view_changes);
   const auto wanted_at = builder.CreateVectorOfStructs(wanted);
   return seal(builder, Kind::Status,
-              wire::replica::CreateStatus(builder, m.from.value, m.view.value, m.view_changing,
-                                          m.stable_checkpoint.value, m.decided.value, slots_at, view_changes_at,
-                                          wanted_at, m.fetching, m.joining, m.suspects_primary));
+              wire::pbft::CreateStatus(builder, m.from.value, m.view.value, m.view_changing, m.stable_checkpoint.value,
+                                       m.decided.value, slots_at, view_changes_at, wanted_at, m.fetching, m.joining,
+                                       m.suspects_primary));
 }
 
 Bytes write(const pbft::RelayedRequest& m) {
   FlatBufferBuilder builder(kTableOverheadBytes + m.request->body.size());
   const auto request = wire::to_wire(builder, *m.request);
-  return seal(builder, Kind::RelayedRequest, wire::replica::CreateRelayedRequest(builder, m.from.value, request));
+  return seal(builder, Kind::RelayedRequest, wire::pbft::CreateRelayedRequest(builder, m.from.value, request));
 }
 
 Bytes write(const pbft::BatchBody& m) {
   FlatBufferBuilder builder(kTableOverheadBytes + m.batch->encoded.size());
   const auto batch = put_bytes(builder, m.batch->encoded);
-  return seal(builder, Kind::BatchBody, wire::replica::CreateBatchBody(builder, m.from.value, batch));
+  return seal(builder, Kind::BatchBody, wire::pbft::CreateBatchBody(builder, m.from.value, batch));
 }
 
 Bytes write(const pbft::DecidedSlot& m) {
   const Bytes archived = pbft::encode_archived(m.commits, m.batch);
   FlatBufferBuilder builder(kTableOverheadBytes + archived.size());
   const auto bytes = put_bytes(builder, archived);
-  return seal(builder, Kind::DecidedSlot, wire::replica::CreateDecidedSlot(builder, m.from.value, bytes));
+  return seal(builder, Kind::DecidedSlot, wire::pbft::CreateDecidedSlot(builder, m.from.value, bytes));
 }
 
 Bytes write(const pbft::StableCheckpoint& m) {
@@ -114,7 +114,7 @@ Bytes write(const pbft::StableCheckpoint& m) {
   encode(certificate, m.votes);
   FlatBufferBuilder builder(kTableOverheadBytes);
   const auto bytes = put_bytes(builder, certificate.take());
-  return seal(builder, Kind::StableCheckpoint, wire::replica::CreateStableCheckpoint(builder, m.from.value, bytes));
+  return seal(builder, Kind::StableCheckpoint, wire::pbft::CreateStableCheckpoint(builder, m.from.value, bytes));
 }
 
 Bytes write(const pbft::Proof& m) {
@@ -122,7 +122,7 @@ Bytes write(const pbft::Proof& m) {
   const auto body = put_bytes(builder, m.body);
   const auto first = wire::to_wire(m.first);
   const auto second = wire::to_wire(m.second);
-  return seal(builder, Kind::Proof, wire::replica::CreateProof(builder, m.from.value, &first, &second, body));
+  return seal(builder, Kind::Proof, wire::pbft::CreateProof(builder, m.from.value, &first, &second, body));
 }
 
 }  // namespace

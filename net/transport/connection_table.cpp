@@ -79,16 +79,16 @@ ConnectionTable::Id ConnectionTable::drop_oldest_of(Held::const_iterator holder)
 // In a tie, picks the holder with the oldest connection. So strangers with one connection from each of a thousand
 // addresses cannot keep a newcomer out by staying.
 ConnectionTable::Held::const_iterator ConnectionTable::largest_holder(bool (*is_among)(const Holder&)) const {
-  auto limit = held_.end();
+  auto largest = held_.end();
   for (auto it = held_.begin(); it != held_.end(); ++it) {
     if (!is_among(it->first)) continue;
-    const bool has_more = limit == held_.end() || it->second.size() > limit->second.size();
+    const bool has_more = largest == held_.end() || it->second.size() > largest->second.size();
     const bool is_older =
-        !has_more && it->second.size() == limit->second.size() && *it->second.begin() < *limit->second.begin();
-    if (has_more || is_older) limit = it;
+        !has_more && it->second.size() == largest->second.size() && *it->second.begin() < *largest->second.begin();
+    if (has_more || is_older) largest = it;
   }
-  BW_ASSERT(limit != held_.end());
-  return limit;
+  BW_ASSERT(largest != held_.end());
+  return largest;
 }
 
 }  // namespace breakwater

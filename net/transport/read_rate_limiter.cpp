@@ -22,7 +22,7 @@ std::size_t ReadRateLimiter::arrived(const std::map<std::uint32_t, std::uint64_t
   for (auto& [client, bucket] : buckets_) {
     const std::uint64_t factor = bucket.waits ? 2 : 1;
     const bool has_capacity = fits_send_budget(kReadBurstBytes, 0, factor * bucket.bytes, all);
-    const bool waits = (!has_capacity || factor * bucket.penalize > kPenalizedFramesBurst) && enforces_rate_limit();
+    const bool waits = (!has_capacity || factor * bucket.penalty > kPenalizedFramesBurst) && enforces_rate_limit();
     if (waits && !bucket.waits) ++slowed;
     bucket.waits = waits;
   }
@@ -30,8 +30,8 @@ std::size_t ReadRateLimiter::arrived(const std::map<std::uint32_t, std::uint64_t
 }
 
 void ReadRateLimiter::penalize(std::uint32_t client, std::uint64_t frames) {
-  std::uint64_t& penalize = buckets_[client].penalize;
-  penalize = std::min(penalize + frames, kMaxPenalty);
+  std::uint64_t& penalty = buckets_[client].penalty;
+  penalty = std::min(penalty + frames, kMaxPenalty);
 }
 
 // Clients get equal shares of the total rate. The unused part of a share goes to the clients that need more.
@@ -50,13 +50,13 @@ void ReadRateLimiter::empty(double seconds) {
     by_content[i]->bytes -= read;
     left -= read;
   }
-  for (auto& [client, bucket] : buckets_) bucket.penalize -= std::min(bucket.penalize, in_time(kPenalizedFramesPerS));
-  std::erase_if(buckets_, [](const auto& entry) { return entry.second.bytes == 0 && entry.second.penalize == 0; });
+  for (auto& [client, bucket] : buckets_) bucket.penalty -= std::min(bucket.penalty, in_time(kPenalizedFramesPerS));
+  std::erase_if(buckets_, [](const auto& entry) { return entry.second.bytes == 0 && entry.second.penalty == 0; });
 }
 
 bool ReadRateLimiter::has_max_penalty(std::uint32_t client) const {
   const auto bucket = buckets_.find(client);
-  return bucket != buckets_.end() && bucket->second.penalize == kMaxPenalty;
+  return bucket != buckets_.end() && bucket->second.penalty == kMaxPenalty;
 }
 
 bool ReadRateLimiter::is_throttled(std::uint32_t client) const {

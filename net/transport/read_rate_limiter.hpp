@@ -27,8 +27,8 @@ class ReadRateLimiter {
  private:
   struct Bucket {
     std::uint64_t bytes = 0;
-    std::uint64_t penalize = 0;  // frames
-    bool waits = false;          // until the bucket drains to half of its limit
+    std::uint64_t penalty = 0;  // frames
+    bool waits = false;         // until the bucket drains to half of its limit
   };
   void empty(double seconds);
 

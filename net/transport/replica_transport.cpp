@@ -166,7 +166,7 @@ class ZmqReplicaTransport final : public ReplicaTransport {
   std::uint64_t renewals_ = 0;                 // shows that a handler may have ended the connection that is being read
   std::map<Listener::Id, FramePack> answers_;  // unsent answers; the last flush's packs are kept to reuse their memory
   int wake_fd_ = -1;
-  Clock::time_point next_expectation_;
+  Clock::time_point next_address_refresh_;
   std::set<ReplicaId> under_other_rules_;
 };
 
@@ -223,7 +223,7 @@ std::optional<TransportError> ZmqReplicaTransport::renew(ReplicaTransportConfig 
 
   replica_listener_.admit(keys_of_replicas(config_), has_new_keys);
   client_listener_.admit(keys_of_clients(config_), has_new_keys);
-  next_expectation_ = {};
+  next_address_refresh_ = {};
   // Both listeners close before either opens, because one may take the port of the other.
   if (replica_listener_.socket().listens_elsewhere(config_.bind_replicas)) replica_listener_.stop_listening();
   if (client_listener_.socket().listens_elsewhere(config_.bind_clients)) client_listener_.stop_listening();
@@ -295,8 +295,8 @@ void ZmqReplicaTransport::send_pack(FramePack& pack, Listener::Id connection) {
 
 // The address behind a host's name becomes known later, and may change.
 void ZmqReplicaTransport::expect_peers(Clock::time_point now) {
-  if (now < next_expectation_) return;
-  next_expectation_ = now + std::chrono::seconds(1);
+  if (now < next_address_refresh_) return;
+  next_address_refresh_ = now + std::chrono::seconds(1);
   std::multiset<std::string> addresses;
   for (const auto& [id, peer] : peers_) addresses.insert(address_in(peer.link->endpoint()));
   for (const std::string& endpoint : config_.expected)

@@ -184,11 +184,12 @@ BOOST_AUTO_TEST_CASE(requests_and_queries_round_trip) {
   }
   const auto for_events = decode_client_frame(encode_frame(StatusQuery{false, true, EventQuery{0, true}}));
   BOOST_TEST(std::get<StatusQuery>(for_events.value()).events.value().with_suites);
-  BOOST_TEST(!decode_client_frame(encode_frame(LinkOrder{{{ReplicaId(0), {.delay_ms = 60'001}}}})));
-  for (const LinkOrder& sent : {LinkOrder{}, LinkOrder{{{ReplicaId(0), kCut}, {ReplicaId(63), {1, 2, 3}}}}}) {
-    const auto order = decode_client_frame(encode_frame(sent));
-    BOOST_REQUIRE(order.has_value());
-    BOOST_TEST((std::get<LinkOrder>(*order).links == sent.links));
+  BOOST_TEST(!decode_client_frame(encode_frame(SetLinkFaults{{{ReplicaId(0), {.delay_ms = 60'001}}}})));
+  for (const SetLinkFaults& sent :
+       {SetLinkFaults{}, SetLinkFaults{{{ReplicaId(0), kCut}, {ReplicaId(63), {1, 2, 3}}}}}) {
+    const auto faults = decode_client_frame(encode_frame(sent));
+    BOOST_REQUIRE(faults.has_value());
+    BOOST_TEST((std::get<SetLinkFaults>(*faults).links == sent.links));
   }
 }
 

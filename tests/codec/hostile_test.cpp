@@ -27,7 +27,7 @@ std::optional<Bytes> decoded_client_bytes(ByteView frame, bool to_replica) {
     const auto decoded = decode_client_frame(frame);
     if (!decoded) return std::nullopt;
     if (const auto* request = std::get_if<RequestPtr>(&*decoded)) return encode_frame(**request);
-    if (const auto* order = std::get_if<LinkOrder>(&*decoded)) return encode_frame(*order);
+    if (const auto* faults = std::get_if<SetLinkFaults>(&*decoded)) return encode_frame(*faults);
     return encode_frame(std::get<StatusQuery>(*decoded));
   }
   const auto decoded = decode_answer_frame(frame);

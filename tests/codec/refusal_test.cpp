@@ -6,7 +6,7 @@
 
 #include "net/codec/frame.hpp"
 #include "net/codec/schema/client_generated.h"
-#include "net/codec/schema/replica_generated.h"
+#include "net/codec/schema/pbft_generated.h"
 #include "tests/codec/samples.hpp"
 
 namespace breakwater::refusal_test {
@@ -54,9 +54,9 @@ std::string_view outcome_with_header(std::string_view name, const SignedStatemen
 
 const char* const kStatementMessages[] = {"pre_prepare", "prepare", "commit", "checkpoint", "view_change", "new_view"};
 
-Bytes replica_frame(flatbuffers::FlatBufferBuilder& builder, std::uint16_t protocol, wire::replica::Message kind,
+Bytes replica_frame(flatbuffers::FlatBufferBuilder& builder, std::uint16_t protocol, wire::pbft::Message kind,
                     flatbuffers::Offset<void> message) {
-  wire::replica::FinishEnvelopeBuffer(builder, wire::replica::CreateEnvelope(builder, protocol, kind, message));
+  wire::pbft::FinishEnvelopeBuffer(builder, wire::pbft::CreateEnvelope(builder, protocol, kind, message));
   return wire::take_frame(builder);
 }
 
@@ -66,10 +66,10 @@ Bytes client_frame(flatbuffers::FlatBufferBuilder& builder, std::uint16_t protoc
   return wire::take_frame(builder);
 }
 
-Bytes commit_frame(std::uint16_t protocol, wire::replica::Message kind) {
+Bytes commit_frame(std::uint16_t protocol, wire::pbft::Message kind) {
   flatbuffers::FlatBufferBuilder builder;
   const auto header = wire::to_wire(copy_of<pbft::Commit>("commit").header);
-  return replica_frame(builder, protocol, kind, wire::replica::CreateCommit(builder, &header).Union());
+  return replica_frame(builder, protocol, kind, wire::pbft::CreateCommit(builder, &header).Union());
 }
 
 BatchPtr batch_of_bytes(std::size_t bytes) {
@@ -124,7 +124,7 @@ BOOST_AUTO_TEST_CASE(a_decided_slot_needs_a_certificate_of_commits) {
 }
 
 BOOST_AUTO_TEST_CASE(another_protocol_or_message_is_unexpected) {
-  using Kind = wire::replica::Message;
+  using Kind = wire::pbft::Message;
   BOOST_TEST(outcome(decode_pbft_frame(commit_frame(wire::kProtocol, Kind::Commit))) == "decoded");
   BOOST_TEST(outcome(decode_pbft_frame(commit_frame(wire::kProtocol + 1, Kind::Commit))) == "unexpected_message");
   BOOST_TEST(outcome(decode_pbft_frame(commit_frame(0, Kind::Commit))) == "unexpected_message");

@@ -192,7 +192,7 @@ const std::vector<ClientSample>& client_samples() {
     return std::vector<ClientSample>{
         {"request", encode_frame(*request(41, {to_bytes("reserve S-7")})), true},
         {"status_query", encode_frame(StatusQuery{true}), true},
-        {"link_order", encode_frame(LinkOrder{{{ReplicaId(1), kCut}, {ReplicaId(3), {20, 5, 100}}}}), true},
+        {"link_order", encode_frame(SetLinkFaults{{{ReplicaId(1), kCut}, {ReplicaId(3), {20, 5, 100}}}}), true},
         {"reply_signed", encode_frame(signed_reply()), false},
         {"reply_overloaded", encode_frame(unsigned_reply), false},
         {"reply_redirected", encode_frame(redirection), false},

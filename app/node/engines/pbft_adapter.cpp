@@ -25,9 +25,9 @@ class PbftAdapter final : public EngineAdapter {
       : config_(pbft_config(cluster.cluster, chain_entry, self)),
         ed25519_signer_(SigningKey::from_seed(seed), config_.signatory(self)),
         ed25519_checker_(roster),
-        remembering_signer_(ed25519_signer_, ed25519_checker_),
+        caching_signer_(ed25519_signer_, ed25519_checker_),
         placeholder_(ed25519_signer_.identity()),
-        signer_(cluster.bench.insecure_unsigned_votes ? static_cast<Signer&>(placeholder_) : remembering_signer_),
+        signer_(cluster.bench.insecure_unsigned_votes ? static_cast<Signer&>(placeholder_) : caching_signer_),
         waiving_checker_(ed25519_checker_,
                          {cluster.bench.insecure_unsigned_votes, cluster.bench.insecure_unsigned_requests}),
         authenticator_(
@@ -78,7 +78,7 @@ class PbftAdapter final : public EngineAdapter {
   const pbft::BodyLimits longest_bodies_ = pbft::body_limits(config_.quorums.quorum, config_.log_window);
   Ed25519Signer ed25519_signer_;
   Ed25519Checker ed25519_checker_;
-  CachingSigner remembering_signer_;
+  CachingSigner caching_signer_;
   PlaceholderSigner placeholder_;
   Signer& signer_;
   WaivingChecker waiving_checker_;

@@ -5,16 +5,15 @@
 
 #include <fstream>
 
+#include "store/files/durable_file.hpp"
+
 namespace breakwater {
 
 PidFile::PidFile(std::filesystem::path file) : file_(std::move(file)) {
-  const std::filesystem::path fresh = file_.string() + ".new";
-  std::error_code failure;
-  is_written_ = static_cast<bool>(std::ofstream(fresh) << ::getpid() << std::endl);
-  if (is_written_) std::filesystem::rename(fresh, file_, failure);
-  if (is_written_ && !failure) return;
-  is_written_ = false;
-  for (const std::filesystem::path& stale : {fresh, file_}) std::filesystem::remove(stale, failure);
+  const std::string text = std::to_string(::getpid()) + "\n";
+  is_written_ = write_durably(file_, as_bytes(text), {.replaces = true, .mode = 0644}).has_value();
+  std::error_code ignored;
+  if (!is_written_) std::filesystem::remove(file_, ignored);
 }
 
 PidFile::~PidFile() {

@@ -1,9 +1,8 @@
 #include "app/node/startup/first_start.hpp"
 
-#include <fstream>
-
 #include "sdk/config/cluster_config.hpp"
 #include "sdk/config/suggested_commands.hpp"
+#include "store/files/durable_file.hpp"
 
 namespace breakwater {
 
@@ -12,8 +11,7 @@ std::filesystem::path marker_path(const std::filesystem::path& store_directory) 
 }  // namespace
 
 void mark_old_copy(const std::filesystem::path& store_directory) {
-  std::ofstream(marker_path(store_directory)).flush();
-  sync_directory(store_directory);
+  static_cast<void>(write_durably(marker_path(store_directory), {}, {.mode = 0644}));
 }
 
 std::expected<void, std::string> refuse_old_copy(const std::filesystem::path& store_directory, const Store& store) {
@@ -27,7 +25,7 @@ std::expected<void, std::string> refuse_old_copy(const std::filesystem::path& st
 void clear_old_copy_mark(const std::filesystem::path& store_directory) {
   std::error_code error;
   std::filesystem::remove(marker_path(store_directory), error);
-  sync_directory(store_directory);
+  static_cast<void>(sync_directory(store_directory));
 }
 
 }  // namespace breakwater

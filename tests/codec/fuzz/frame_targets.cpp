@@ -56,9 +56,9 @@ bool client_frame(ByteView bytes) {
   if (const auto* request = std::get_if<RequestPtr>(&*frame)) {
     const auto again = decode_client_frame(encode_frame(**request));
     BW_ASSERT(again.has_value() && *std::get<RequestPtr>(*again) == **request);
-  } else if (const auto* order = std::get_if<LinkOrder>(&*frame)) {
-    const auto again = decode_client_frame(encode_frame(*order));
-    BW_ASSERT(again.has_value() && std::get<LinkOrder>(*again).links == order->links);
+  } else if (const auto* faults = std::get_if<SetLinkFaults>(&*frame)) {
+    const auto again = decode_client_frame(encode_frame(*faults));
+    BW_ASSERT(again.has_value() && std::get<SetLinkFaults>(*again).links == faults->links);
   } else {
     BW_ASSERT(decode_client_frame(encode_frame(std::get<StatusQuery>(*frame))).has_value());
   }

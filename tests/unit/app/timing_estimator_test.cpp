@@ -16,17 +16,17 @@ struct EchoingPeers {
   int run_a_second(Ms round_trip) {
     int sent = 0;
     for (const auto end = now + Ms(1000); now < end; now += Ms(10)) {
-      if (const auto echo = meter.tick(now)) {
+      if (const auto echo = estimator.tick(now)) {
         under_way.emplace(now + round_trip, *echo);
         ++sent;
       }
       for (auto it = under_way.begin(); it != under_way.end() && it->first <= now; it = under_way.erase(it))
-        meter.take(it->second.first, {it->second.second.sent, true}, now);
+        estimator.take(it->second.first, {it->second.second.sent, true}, now);
     }
     return sent;
   }
 
-  TimingEstimator meter{Quorums::byzantine(4), {ReplicaId(1), ReplicaId(2), ReplicaId(3)}};
+  TimingEstimator estimator{Quorums::byzantine(4), {ReplicaId(1), ReplicaId(2), ReplicaId(3)}};
   TimingEstimator::Clock::time_point now{Ms(5000)};
   std::multimap<TimingEstimator::Clock::time_point, std::pair<ReplicaId, Echo>> under_way;
 };
@@ -39,7 +39,7 @@ BOOST_DATA_TEST_CASE(it_follows_a_link_within_a_second, boost::unit_test::data::
   EchoingPeers peers;
   for (const std::uint64_t ms : {0u, far_ms, 0u, far_ms}) {
     peers.run_a_second(EchoingPeers::Ms(ms));
-    BOOST_TEST(peers.meter.timing(peers.now).round_trip == ms * 1000);
+    BOOST_TEST(peers.estimator.timing(peers.now).round_trip == ms * 1000);
   }
 }
 

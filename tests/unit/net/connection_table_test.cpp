@@ -5,7 +5,7 @@
 
 #include "net/transport/handshake_queue.hpp"
 
-namespace breakwater::connections_test {
+namespace breakwater::connection_table_test {
 namespace {
 
 constexpr ConnectionLimits kCapacity{10, 6, 3};
@@ -125,4 +125,4 @@ BOOST_AUTO_TEST_CASE(on_a_busy_port_a_flood_does_not_displace_an_anonymous_peer)
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::connections_test
+}  // namespace breakwater::connection_table_test
