@@ -25,7 +25,7 @@ namespace {
 
 constexpr const char* kQuickStart = R"(Breakwater: a Byzantine-fault-tolerant booking authority.
 
-  breakwater start --detach                               four replicas on this machine
+  breakwater start --detach                               start four replicas on this machine
   breakwater book --as operator open --voyage V1 --class C --suites 12
   breakwater book reserve --voyage V1 --class C --booking 8841
   breakwater status                                       show the group's state
@@ -33,10 +33,10 @@ constexpr const char* kQuickStart = R"(Breakwater: a Byzantine-fault-tolerant bo
   breakwater audit                                        check every store
   breakwater stop
 
-With a liar among them:
+With a replica that lies:
 
-  breakwater init --dir h --fault-injection
-  breakwater start --dir h --detach --byzantine 0=equivocate
+  breakwater init --dir trial --fault-injection
+  breakwater start --dir trial --detach --byzantine 0=equivocate
 
 'breakwater --help' lists all commands; each has its own --help.
 )";
@@ -122,15 +122,20 @@ std::filesystem::path GlobalOptions::cluster() const {
 
 void GlobalOptions::expect_own_service(const ClusterConfig& config, const std::filesystem::path& file) const {
   if (config.service == program.service) return;
-  throw UserError(file.string() + " belongs to the service '" + config.service + "', but this program runs '" +
-                  std::string(program.service) + "'; use the program that made that cluster, or name another cluster");
+  throw UserError(
+      fmt::format("{} belongs to the service '{}', but this program runs '{}'; use the program that made that cluster, "
+                  "or name another cluster",
+                  file.string(), config.service, program.service));
 }
 
 std::chrono::milliseconds GlobalOptions::timeout_or(double seconds) const {
   return std::chrono::milliseconds(std::llround(timeout_s.value_or(seconds) * 1000));
 }
 
-int run(int argc, char** argv, const Program& program) {
+}  // namespace breakwater::cli
+
+int breakwater::run(int argc, char** argv, const Program& program) {
+  using namespace cli;
   occupy_standard_descriptors();
   std::signal(SIGXFSZ, SIG_IGN);  // report a file size limit as a full disk
   std::signal(SIGCHLD, SIG_DFL);  // if the caller ignores this signal, the exit codes of children are lost
@@ -149,7 +154,7 @@ int run(int argc, char** argv, const Program& program) {
   } catch (const UserError& error) {
     return fail_with(error.what());
   } catch (const std::filesystem::filesystem_error& error) {
-    return fail_with(std::string(error.what()) + "; check that path");
+    return fail_with(fmt::format("{}; check that path", error.what()));
   } catch (const std::bad_alloc&) {
     return fail_with("there is not enough memory for this command");
   }
@@ -159,5 +164,3 @@ int run(int argc, char** argv, const Program& program) {
             << " output could not be written; free space at its destination\n";
   return exit_code == kDone ? kUnknown : exit_code;
 }
-
-}  // namespace breakwater::cli

@@ -34,6 +34,4 @@ struct GlobalOptions {
   mutable bool is_service_checked_ = false;  // a large cluster.toml is slow to read
 };
 
-int run(int argc, char** argv, const Program& program = this_program());
-
 }  // namespace breakwater::cli

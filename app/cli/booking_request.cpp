@@ -1,5 +1,6 @@
 #include "app/cli/booking_request.hpp"
 
+#include <fmt/format.h>
 #include <ctime>
 #include <iostream>
 #include <variant>
@@ -16,7 +17,7 @@ namespace {
 
 constexpr auto kProcessCheckDelay = std::chrono::milliseconds(300);  // without an answer by then, check the processes
 
-// The state of a request.
+// What is known about a request after the wait.
 struct Answer : SendResult {
   std::optional<booking::Result> result;  // what the group decided, if that is known
 };
@@ -32,13 +33,13 @@ Answer ask(const ClusterDir& cluster, ClusterClient& client, const booking::Comm
   return {send_result, send_result.outcome ? result_of(*send_result.outcome) : std::nullopt};
 }
 
-// The flags of `book show` that tell whether a command happened. Empty if the command is itself a question.
+// The flags of `book show` that tell whether a command happened. Empty if the command only reads.
 std::string show_flags_for(const booking::Command& command) {
   const std::string name(booking::describe_kind(command).shown_by);
   if (name.empty()) return "";
   const Json value = command_json(command)[name];
   if (value.is_null()) return "--" + name;
-  return "--" + name + " " + shell_word(value.is_string() ? value.get<std::string>() : value.dump());
+  return fmt::format("--{} {}", name, shell_word(value.is_string() ? value.get<std::string>() : value.dump()));
 }
 
 std::string why_not_sent(const ClusterDir& cluster, const std::string& as, std::size_t answering) {
@@ -47,21 +48,22 @@ std::string why_not_sent(const ClusterDir& cluster, const std::string& as, std::
   if (is_stopped(cluster)) return "no replica runs; start them with: " + start_command(cluster);
   if (answering == 0) return "no replica answered in time; see " + status;
   if (answering < quorums.quorum) {
-    return "only " + std::to_string(answering) + " of " + std::to_string(quorums.n) +
-           " replicas answered in time, and a quorum needs " + std::to_string(quorums.quorum) + "; see " + status;
+    return fmt::format("only {} of {} replicas answered in time, and a quorum needs {}; see {}", answering, quorums.n,
+                       quorums.quorum, status);
   }
-  return "time ran out; if another process books as " + as + " and waits for an answer, book as another client (--as)";
+  return fmt::format(
+      "time ran out; if another process books as {} and waits for an answer, book as another client (--as)", as);
 }
 
 std::string why_unknown(const Answer& answer, const Quorums& quorums) {
   if (!answer.outcome) return "interrupted";
   if (answer.outcome->status == ReplyStatus::expired) {
-    return "the group has forgotten the outcome of request " + std::to_string(answer.outcome->number.value);
+    return fmt::format("the group has forgotten the outcome of request {}", answer.outcome->number.value);
   }
   if (answer.outcome->status == ReplyStatus::key_refused) return "this client was revoked, or has new keys";
   if (answer.outcome->status) return "this program does not understand the answer";
   if (quorums.weak == 1) return "no replica answered in time";
-  return "fewer than " + std::to_string(quorums.weak) + " replicas agreed in time";
+  return fmt::format("fewer than {} replicas agreed in time", quorums.weak);
 }
 
 // Tells the user what is known and what to do next, in at most two lines.
@@ -74,8 +76,8 @@ std::string unknown_outcome_text(const ClusterDir& cluster, const std::string& a
   const std::string why = "unknown: " + why_unknown(answer, cluster.quorums());
   const std::string question = show_flags_for(command);
   if (question.empty()) return why + "; ask again";
-  return why + "; it may have happened, or may still happen\n  ask with: " +
-         command_for(cluster.dir, "book --as " + shell_word(as)) + " show " + question;
+  return fmt::format("{}; it may have happened, or may still happen\n  ask with: {} show {}", why,
+                     command_for(cluster.dir, "book --as " + shell_word(as)), question);
 }
 
 Json answer_json(const Answer& answer, const std::string& client) {
@@ -100,59 +102,59 @@ std::string utc(std::uint64_t us) {
   std::tm parts{};
   char text[64];
   if (::gmtime_r(&seconds, &parts) == nullptr || std::strftime(text, sizeof text, "%F %T UTC", &parts) == 0) {
-    return std::to_string(us) + " us";
+    return fmt::format("{} us", us);
   }
   return text;
 }
 
 std::string view_text(const booking::ShardView& view) {
-  return "shard " + view.shard + ", " + (view.owner ? "owner " + *view.owner : "no owner") + ", epoch " +
-         std::to_string(view.epoch);
+  return fmt::format("shard {}, {}, epoch {}", view.shard, view.owner ? "owner " + *view.owner : "no owner",
+                     view.epoch);
 }
 
 std::string view_text(const booking::JobView& view) {
-  const std::string job = "job " + view.job + ", ";
+  const std::string job = fmt::format("job {}, ", view.job);
   if (view.lease) {
-    return job + "token " + std::to_string(view.token) + ", held by " + view.lease->candidate + " until " +
-           utc(view.lease->expires_us);
+    return fmt::format("{}token {}, held by {} until {}", job, view.token, view.lease->candidate,
+                       utc(view.lease->expires_us));
   }
-  return job + (view.token == 0 ? "never held" : "free, last token " + std::to_string(view.token));
+  return job + (view.token == 0 ? "never held" : fmt::format("free, last token {}", view.token));
 }
 
-std::string view_text(const booking::EpochView& view) { return "epoch " + std::to_string(view.epoch); }
+std::string view_text(const booking::EpochView& view) { return fmt::format("epoch {}", view.epoch); }
 
 std::string view_text(const booking::BookingView& view) {
-  std::string line = "booking " + std::to_string(view.booking) + ", voyage " + view.voyage + ", suite " + view.suite;
-  if (view.state) line += ", " + std::string(name_of(*view.state));
+  std::string line = fmt::format("booking {}, voyage {}, suite {}", view.booking, view.voyage, view.suite);
+  if (view.state) line += fmt::format(", {}", name_of(*view.state));
   return line;
 }
 
 std::string view_text(const booking::OpenView& view) {
-  return std::to_string(view.suites) + " suites of class " + view.suite_class + " on voyage " + view.voyage;
+  return fmt::format("{} suites of class {} on voyage {}", view.suites, view.suite_class, view.voyage);
 }
 
 std::string view_text(const booking::VoyageView& view) {
   std::string lines = "voyage " + view.voyage;
   for (const booking::SuiteView& s : view.suites) {
-    lines += "\n  " + s.suite + "  " + std::string(name_of(s.state));
-    if (s.booking) lines += "  " + std::to_string(*s.booking);
+    lines += fmt::format("\n  {}  {}", s.suite, name_of(s.state));
+    if (s.booking) lines += fmt::format("  {}", *s.booking);
   }
   return lines;
 }
 
 std::string view_text(const booking::PartyView& view) {
-  std::string lines = "a party of " + std::to_string(view.bookings.size());
+  std::string lines = fmt::format("a party of {}", view.bookings.size());
   for (const booking::BookingView& booking : view.bookings) lines += "\n  " + view_text(booking);
   return lines;
 }
 
 std::string view_text(const booking::WaitView& view) {
-  return "booking " + std::to_string(view.booking) + ", voyage " + view.voyage + ", place " +
-         std::to_string(view.place) + " on the waitlist of class " + view.suite_class;
+  return fmt::format("booking {}, voyage {}, place {} on the waitlist of class {}", view.booking, view.voyage,
+                     view.place, view.suite_class);
 }
 
 std::string view_text(const booking::ClosedView& view) {
-  return "voyage " + view.voyage + " is closed; " + std::to_string(view.bookings) + " bookings went to the archive";
+  return fmt::format("voyage {} is closed; {} bookings went to the archive", view.voyage, view.bookings);
 }
 
 // Only refusals have these.
@@ -164,39 +166,39 @@ std::string result_text(const booking::Result& result) {
 }
 
 std::string agreement(const Outcome& outcome) {
-  if (outcome.replicas.size() == 1) return "replica " + std::to_string(outcome.replicas[0].value) + " answered";
-  return std::to_string(outcome.replicas.size()) + " replicas agree";
+  if (outcome.replicas.size() == 1) return fmt::format("replica {} answered", outcome.replicas[0].value);
+  return fmt::format("{} replicas agree", outcome.replicas.size());
 }
 
 // Describes the limits of a command, because the group only answers "malformed".
 std::string limits_of(const booking::Command& command, const ClusterDir& cluster) {
-  std::string names = "a name has 1 to " + std::to_string(booking::kMaxNameBytes) + " bytes";
+  std::string names = fmt::format("a name has 1 to {} bytes", booking::kMaxNameBytes);
   if (booking::describe_kind(command).since_rules > cluster.config.rules)
     return "this command needs later rules; upgrade the programs, and run 'breakwater group change --rules latest'";
   if (std::holds_alternative<booking::Open>(command) || std::holds_alternative<booking::Extend>(command)) {
-    return "a class has 1 to " + std::to_string(booking::kMaxSuitesPerClass) + " suites, a voyage " +
-           std::to_string(booking::kMaxSuitesPerVoyage) + "; --names takes " +
-           std::to_string(booking::kMaxNamesPerOpen) + " at a time, each unique in its voyage; " + names;
+    return fmt::format(
+        "a class has 1 to {} suites, a voyage {}; --names takes {} at a time, each unique in its voyage; {}",
+        booking::kMaxSuitesPerClass, booking::kMaxSuitesPerVoyage, booking::kMaxNamesPerOpen, names);
   }
   if (std::holds_alternative<booking::Hold>(command) || std::holds_alternative<booking::Party>(command)) {
-    return "a hold lasts 1 to " + std::to_string(cluster.config.protocol.service.max_hold_seconds) + " seconds; " +
-           names;
+    return fmt::format("a hold lasts 1 to {} seconds; {}",
+                       cluster.config.protocol.service.get(booking::kMaxHoldSeconds), names);
   }
   if (std::holds_alternative<booking::Acquire>(command) || std::holds_alternative<booking::Renew>(command)) {
-    return "a lease lasts 1 to " + std::to_string(booking::kMaxTtlSeconds) + " seconds; " + names;
+    return fmt::format("a lease lasts 1 to {} seconds; {}", booking::kMaxTtlSeconds, names);
   }
   return names;
 }
 
 std::string refusal(const booking::Result& result, const booking::Command& command, const ClusterDir& cluster) {
-  std::string line = "refused: " + std::string(name_of(result.reason));
+  std::string line = fmt::format("refused: {}", name_of(result.reason));
   if (result.reason == booking::Reason::malformed) line += ": " + limits_of(command, cluster);
   const auto* has = std::get_if<booking::ClassesView>(&result.view);
   if (has == nullptr || has->classes.empty()) return line;
-  line += ": voyage " + has->voyage + " has the class" + (has->count == 1 ? "" : "es");
+  line += fmt::format(": voyage {} has the class{}", has->voyage, has->count == 1 ? "" : "es");
   for (const std::string& name : has->classes) line += (name == has->classes.front() ? " " : ", ") + name;
   const std::size_t others = has->count - has->classes.size();
-  return others == 0 ? line : line + " and " + std::to_string(others) + " more";
+  return others == 0 ? line : fmt::format("{} and {} more", line, others);
 }
 
 }  // namespace
@@ -222,8 +224,8 @@ int book(const GlobalOptions& options, const std::string& as, const std::string&
          const booking::Command& command) {
   const ClusterDir cluster = open_cluster(options.cluster());
   if (const std::size_t bytes = booking::encode(command).size(); bytes > kMaxCommandBytes) {
-    throw UserError("this command has " + std::to_string(bytes) + " bytes, but the limit is " +
-                    std::to_string(kMaxCommandBytes) + "; use shorter names, or fewer at a time");
+    throw UserError(fmt::format("this command has {} bytes, but the limit is {}; use shorter names, or fewer at a time",
+                                bytes, kMaxCommandBytes));
   }
   catch_interrupts();
   std::optional<ReceiptWriter> receipt;

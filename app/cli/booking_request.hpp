@@ -2,8 +2,8 @@
 #pragma once
 
 #include "app/cli/app.hpp"
-#include "booking/commands.hpp"
-#include "sdk/config/cluster_dir.hpp"
+#include "breakwater/booking.hpp"
+#include "sdk/client/cluster_client.hpp"
 
 namespace breakwater::cli {
 
@@ -18,7 +18,7 @@ struct SendResult {
 SendResult send_and_wait(const ClusterDir& cluster, ClusterClient& client, Bytes command,
                          ClientProxy::Clock::duration timeout);
 
-// Sends `command` as the client `as`, keeps a receipt in `receipt_file` unless that is empty, and prints the outcome.
+// Sends `command` as the client `as`, saves a receipt in `receipt_file` unless that is empty, and prints the outcome.
 // Returns the exit code. Throws UserError. During the call, an interrupt ends the wait, not the process.
 int book(const GlobalOptions& options, const std::string& as, const std::string& receipt_file,
          const booking::Command& command);

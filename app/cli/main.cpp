@@ -1,3 +1,3 @@
-#include "app/cli/app.hpp"
+#include "app/node/program.hpp"
 
-int main(int argc, char** argv) { return breakwater::cli::run(argc, argv); }
+int main(int argc, char** argv) { return breakwater::run(argc, argv, breakwater::this_program()); }

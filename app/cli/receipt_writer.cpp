@@ -1,5 +1,6 @@
 #include "app/cli/receipt_writer.hpp"
 
+#include <fmt/format.h>
 #include <iostream>
 
 #include "app/admin/stores/proof_file.hpp"
@@ -8,21 +9,23 @@
 namespace breakwater::cli {
 
 namespace {
-// How long to go on asking for signed replies once the outcome is known.
+// How long to keep asking for signed replies once the outcome is known.
 constexpr auto kWaitForReceipt = std::chrono::seconds(3);
 }  // namespace
 
 ReceiptWriter::ReceiptWriter(const ClusterDir& cluster, const std::string& file) : file_(file) {
   if (cluster.config.engine != "pbft") {
-    throw UserError("no receipt from a group with engine \"" + cluster.config.engine + "\" (" +
-                    cluster.cluster_file().string() +
-                    "): its replicas trust each other and sign nothing; ask a PBFT group, or leave --receipt out");
+    throw UserError(
+        fmt::format("no receipt from a group with engine \"{}\" ({}): its replicas trust each other and sign nothing; "
+                    "ask a PBFT group, or leave --receipt out",
+                    cluster.config.engine, cluster.cluster_file().string()));
   }
   if (const std::string warning = cluster.config.bench.warning(); !warning.empty()) {
-    throw UserError("no receipt from this group (" + cluster.cluster_file().string() + "): it is " + warning +
-                    "; leave --receipt out");
+    throw UserError(fmt::format("no receipt from this group ({}): it is {}; leave --receipt out",
+                                cluster.cluster_file().string(), warning));
   }
-  if (file_.starts_with('-')) throw UserError("--receipt must name a file, and " + file_ + " looks like an option");
+  if (file_.starts_with('-'))
+    throw UserError(fmt::format("--receipt must name a file, and {} looks like an option", file_));
   if (const auto possible = can_write_new_file(file_); !possible) throw UserError(possible.error());
 }
 
@@ -32,15 +35,15 @@ void ReceiptWriter::save(const Outcome& outcome, const Chain& chain) {
   const ChainEntry& chain_entry = chain.of_slot(outcome.sequence);
   if (outcome.receipt) {
     const auto written = write_new_file(file_, with_reconfigurations(chain, chain_entry, encode(*outcome.receipt)));
-    error_ = written ? "" : "no receipt: " + written.error() + "; the outcome stands";
+    error_ = written ? "" : fmt::format("no receipt: {}; the outcome stands", written.error());
   } else if (outcome.status == ReplyStatus::executed && !chain_entry.configuration.kind().signs) {
-    error_ =
-        "no receipt: a " + chain_entry.configuration.engine + " configuration decided that slot; the outcome stands";
+    error_ = fmt::format("no receipt: a {} configuration decided that slot; the outcome stands",
+                         chain_entry.configuration.engine);
   } else if (outcome.status == ReplyStatus::executed) {
-    error_ = "no receipt: only " + std::to_string(outcome.signed_replies) + " of the " +
-             std::to_string(chain_entry.configuration.quorums().weak) +
-             " required replicas still had their signature of slot " + std::to_string(outcome.sequence.value) +
-             "; the outcome stands, and a new request can get a receipt: 'breakwater book --receipt FILE show ...'";
+    error_ = fmt::format(
+        "no receipt: only {} of the {} required replicas still had their signature of slot {}; the outcome stands, and "
+        "a new request can get a receipt: 'breakwater book --receipt FILE show ...'",
+        outcome.signed_replies, chain_entry.configuration.quorums().weak, outcome.sequence.value);
   } else {
     error_ = "no receipt: the group did not execute the request";
   }

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "app/cli/app.hpp"
-#include "sdk/config/cluster_dir.hpp"
+#include "sdk/client/cluster_client.hpp"
 
 namespace breakwater::cli {
 

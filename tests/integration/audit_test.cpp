@@ -1,4 +1,4 @@
-// Audits of a cluster with one bad store. The audit reports that store separately, and still judges the others.
+// Audits of a cluster with one bad store. The audit reports that store separately, and still checks the others.
 #include <signal.h>
 
 #include <boost/test/unit_test.hpp>
@@ -150,7 +150,7 @@ BOOST_AUTO_TEST_CASE(a_store_that_a_restore_gave_up_is_known_by_its_chain) {
 
 // Only the store of replica 0 knows the reconfiguration, and the audit closes it because the other store names other
 // rules.
-BOOST_AUTO_TEST_CASE(the_audit_ends_if_it_cannot_judge_the_store_that_knows_a_reconfiguration) {
+BOOST_AUTO_TEST_CASE(the_audit_ends_if_it_cannot_check_the_store_that_knows_a_reconfiguration) {
   using namespace breakwater;
   const ClusterRig rig;
   const std::string first_file = read_file(rig.cluster_file());

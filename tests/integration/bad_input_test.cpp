@@ -32,7 +32,7 @@ void expect_refusal(const ProcessResult& finished, const std::string& named) {
   BOOST_TEST(finished.err.contains(named), "does not name " << named << ": " << finished);
 }
 
-// --- a cluster that was tampered with
+// --- a cluster directory that was tampered with
 
 void leave(const ClusterRig&) {}
 void append(const ClusterRig& rig, const std::string& text) {
@@ -305,7 +305,7 @@ BOOST_AUTO_TEST_CASE(only_the_operator_opens) {
   BOOST_TEST(as_operator.json()["outcome"] == "accepted");
 }
 
-BOOST_AUTO_TEST_CASE(one_replica_without_its_key_is_named_and_missed_by_nobody) {
+BOOST_AUTO_TEST_CASE(one_replica_without_its_key_is_named_and_the_others_continue) {
   const ClusterRig rig;
   remove_replica_key(rig);
   const ProcessResult started = rig.run({"start", "--detach"});
@@ -355,7 +355,7 @@ BOOST_AUTO_TEST_CASE(an_interrupted_replay_counts_what_is_under_way) {
   // One slot may answer everything in flight just when the signal comes. The test then tries that signal again.
   std::vector<int> signals = {SIGINT, SIGTERM};
   for (int tries = 0; !signals.empty(); ++tries) {
-    BOOST_TEST_REQUIRE(tries < 12, "no command is ever told as unknown");
+    BOOST_TEST_REQUIRE(tries < 12, "no command is ever reported as unknown");
     const int number = signals.back();
     const ClusterRig rig;
     rig.start();

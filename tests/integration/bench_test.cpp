@@ -92,7 +92,7 @@ BOOST_AUTO_TEST_CASE(every_kind_of_group_answers) {
   BOOST_TEST(fs::is_empty(place.path()));
 }
 
-BOOST_AUTO_TEST_CASE(an_open_loop_says_its_rate) {
+BOOST_AUTO_TEST_CASE(an_open_loop_reports_its_rate) {
   const TemporaryDirectory place;
   const ProcessResult finished =
       run_process(bench(place, {"--engine", "raft", "--replicas", "3", "--open-loop", "100", "--json"}));
@@ -148,7 +148,7 @@ BOOST_AUTO_TEST_CASE(an_attack_by_a_client) {
   BOOST_TEST(is_positive(attack["flood"]["attacker_cpus"]), attack.dump());
 }
 
-BOOST_AUTO_TEST_CASE(an_attack_by_what_stands_in_for_a_backup) {
+BOOST_AUTO_TEST_CASE(an_attack_by_an_impersonated_backup) {
   const TemporaryDirectory place;
   const Json attack = attacked_by("far-behind", place);
   BOOST_TEST(attack["attacker"] == "backup");
@@ -222,7 +222,7 @@ BOOST_AUTO_TEST_SUITE_END()
 BOOST_AUTO_TEST_SUITE(insecure_cluster)
 
 // Normally only `bench` makes such a cluster; here it is made by hand. Nobody may mistake it for one that gives proofs.
-BOOST_AUTO_TEST_CASE(says_what_it_is_and_proves_nothing) {
+BOOST_AUTO_TEST_CASE(is_labelled_insecure_and_gives_no_proofs) {
   const ClusterRig rig;
   const std::string text = read_file(rig.cluster_file());
   write_file(rig.cluster_file(),

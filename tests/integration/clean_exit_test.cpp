@@ -66,7 +66,7 @@ BOOST_AUTO_TEST_CASE(stop_finds_a_replica_in_the_default_cluster_directory) {
 }
 
 // Root may search any directory. But a link to itself fails in the same way as a directory that is not ours.
-BOOST_AUTO_TEST_CASE(an_unreadable_default_cluster_does_not_matter_to_other_clusters) {
+BOOST_AUTO_TEST_CASE(an_unreadable_default_cluster_directory_does_not_affect_others) {
   const TemporaryDirectory here;
   std::filesystem::create_symlink("cluster", here.path() / "cluster");
   const ProcessResult init =
@@ -160,7 +160,7 @@ BOOST_AUTO_TEST_CASE(a_stale_pid_file_harms_no_other_cluster) {
 }
 
 // Ctrl-C, Ctrl-\\, and a terminal that is closed.
-BOOST_AUTO_TEST_CASE(who_ends_start_stops_all) {
+BOOST_AUTO_TEST_CASE(a_signal_to_start_stops_all_replicas) {
   const ClusterRig rig;
   for (const int signal : {SIGINT, SIGQUIT, SIGHUP}) {
     Process foreground = rig.begin({"start"});
@@ -244,7 +244,7 @@ BOOST_AUTO_TEST_CASE(status_has_every_field) {
   }
 }
 
-BOOST_AUTO_TEST_CASE(status_of_the_stopped) {
+BOOST_AUTO_TEST_CASE(status_of_stopped_replicas) {
   const ClusterRig rig;
   rig.start();
   rig.kill_replica(1);

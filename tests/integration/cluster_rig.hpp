@@ -42,7 +42,7 @@ class ReservedPorts {
 class ClusterRig {
  public:
   static constexpr int kReplicas = 4;  // of a cluster made without --engine or --replicas
-  // Checkpoints come often, so that a short run crosses several.
+  // Checkpoints come often, so that a short run passes several.
   static constexpr int kCheckpointInterval = 16;
 
   // Makes a cluster with 8 desks. `init` holds more flags for `breakwater init`. Each rig uses free ports, so rigs can
@@ -57,10 +57,10 @@ class ClusterRig {
   std::filesystem::path replica_dir(int id) const { return dir() / ("replica-" + std::to_string(id)); }
   // How many replicas the cluster has.
   int replicas() const;
-  // A place for the test's own files, beside the cluster.
+  // A place for the test's own files, beside the cluster directory.
   std::filesystem::path scratch_path(const std::string& name) const { return directory_.path() / name; }
 
-  // breakwater WORDS --dir CLUSTER
+  // breakwater WORDS --dir DIR
   Process begin(const Words& words) const;
   ProcessResult run(const Words& words) const { return begin(words).finish(); }
   // The same with --json; fails the test case unless the exit code is 0.

@@ -6,7 +6,7 @@
 #include <set>
 
 #include "net/codec/codec.hpp"
-#include "sdk/config/cluster_dir.hpp"
+#include "sdk/client/cluster_client.hpp"
 #include "tests/integration/cluster_rig.hpp"
 
 namespace contrast_test {
@@ -160,7 +160,7 @@ BOOST_AUTO_TEST_CASE(an_interruption_during_the_change_leaves_nothing_running) {
   BOOST_TEST(place.processes().empty());
 }
 
-BOOST_AUTO_TEST_CASE(a_place_that_cannot_be_made_gets_a_line) {
+BOOST_AUTO_TEST_CASE(a_directory_that_cannot_be_made_is_refused_in_one_line) {
   const TemporaryDirectory place;
   const std::string file = (place.path() / "file").string();
   write_file(file, "");
@@ -201,7 +201,7 @@ BOOST_AUTO_TEST_CASE(an_even_split_decides_nothing_until_it_heals) {
 }
 
 // The cut-off replica still believes that it is a backup.
-BOOST_AUTO_TEST_CASE(whom_nobody_hears_is_not_counted_on) {
+BOOST_AUTO_TEST_CASE(an_isolated_replica_does_not_count_as_a_spare) {
   const ClusterRig rig({"--fault-injection"});
   rig.start();
   BOOST_TEST(rig.status()["spare"] == 1);
@@ -212,7 +212,7 @@ BOOST_AUTO_TEST_CASE(whom_nobody_hears_is_not_counted_on) {
 }
 
 // Only replica 0 is told of the cut, so its peers keep sending to it.
-BOOST_AUTO_TEST_CASE(what_crosses_a_cut_is_counted) {
+BOOST_AUTO_TEST_CASE(messages_on_a_cut_link_are_counted) {
   const ClusterRig rig({"--fault-injection"});
   rig.start();
   BOOST_REQUIRE(!breakwater::crypto_init());
@@ -238,7 +238,7 @@ BOOST_AUTO_TEST_CASE(slow_and_lossy_links_still_decide) {
   BOOST_TEST(rig.status()["replicas"][0]["slowed"] == Json({2, 3}));
 }
 
-BOOST_AUTO_TEST_CASE(sides_that_make_no_sense_get_a_line) {
+BOOST_AUTO_TEST_CASE(invalid_sides_are_refused_in_one_line) {
   const ClusterRig rig({"--fault-injection"});
   for (const char* sides : {"0", "0:", "0:7", "0:0,1", "a:b", "0,1", "0:1:2"}) {
     const ProcessResult refused = rig.run({"links", "--between", sides});

@@ -1,4 +1,4 @@
-// What a person at a desk is told, and how request numbers are used, with real processes.
+// What `book` prints, and how it uses request numbers, with real processes.
 #include <signal.h>
 
 #include <boost/test/unit_test.hpp>
@@ -53,7 +53,7 @@ BOOST_AUTO_TEST_CASE(a_counter_from_a_copy_does_no_harm) {
   }
 }
 
-BOOST_AUTO_TEST_CASE(a_suspended_replica_is_told_apart) {
+BOOST_AUTO_TEST_CASE(a_suspended_replica_is_reported_as_suspended) {
   const ClusterRig rig;
   rig.start();
   BOOST_TEST(rig.status()["spare"] == 1);

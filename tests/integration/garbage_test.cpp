@@ -1,4 +1,4 @@
-// Strangers write garbage to every port. The group must still answer every client.
+// Unauthenticated peers write garbage to every port. The group must still answer every client.
 #include <arpa/inet.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -104,7 +104,7 @@ BOOST_AUTO_TEST_CASE(random_bytes_on_every_port) {
 
   std::atomic<bool> done = false;
   GarbageSender first(ports, 1, done), second(ports, 2, done), third(ports, 3, done);
-  const SetAtEnd end{done};  // destroyed before the vandals, who then stop
+  const SetAtEnd end{done};  // destroyed before the senders, which then stop
   Process replay = rig.begin({"replay", rig.trace(6, kCommands).string(), "--desks", "8", "--json"});
   const ProcessResult replayed = replay.finish();
   done = true;

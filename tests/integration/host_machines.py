@@ -1,4 +1,4 @@
-"""The machines of a test with several hosts. Each has an address (host_network.py) and a cluster's directory.
+"""The machines of a test with several hosts. Each has an address (host_network.py) and a cluster directory.
 
 A `Plain` machine is a network namespace, and this program starts and stops its replica. A `Booted` machine is a
 container with its own systemd and the Debian package. Its root is an overlay on this machine's, so nothing is changed
@@ -28,11 +28,11 @@ def wait_until(condition, what):
         if found := condition():
             return found
         time.sleep(0.2)
-    raise AssertionError(f"in {TIMEOUT_S} s not: {what}")
+    raise AssertionError(f"waited {TIMEOUT_S} s in vain for this: {what}")
 
 
 class Place:
-    """Where commands run: a cluster's directory, and the words that go before each command."""
+    """Where commands run: a cluster directory, and the words that go before each command."""
 
     def __init__(self, program, directory, before=lambda words: words):
         self.program, self.dir, self.before = program, directory, before
@@ -55,14 +55,14 @@ class Place:
 
 
 class Machine(Place):
-    """`dir` is the cluster as the machine sees it, and `files` as this program does."""
+    """`dir` is the cluster directory as the machine sees it, and `files` is the same as this program sees it."""
 
     def __init__(self, program, directory, before, files, address):
         super().__init__(program, directory, before)
         self.files, self.address, self.name, self.id = files, address, files.name, None
 
     def take(self, source, name, move=False):
-        """Copies a file or directory from another machine's cluster, and returns its path here."""
+        """Copies a file or directory from another machine's cluster directory, and returns its path here."""
         there, here, owner = source.files / name, self.files / name, self.files.stat()
         here.parent.mkdir(exist_ok=True)
         (shutil.move if move else shutil.copy)(there, here)
@@ -105,11 +105,11 @@ class Plain(Machine):
 
 
 class Booted(Machine):
-    CLUSTER = pathlib.Path("/var/lib/breakwater")
-    LEARNER = f"[Service]\nExecStart=\nExecStart=/usr/bin/breakwater replica --dir {CLUSTER} --id %i --learn\n"
+    CLUSTER_DIR = pathlib.Path("/var/lib/breakwater")
+    LEARNER = f"[Service]\nExecStart=\nExecStart=/usr/bin/breakwater replica --dir {CLUSTER_DIR} --id %i --learn\n"
 
     def __init__(self, package, files, cgroup, address):
-        super().__init__("breakwater", self.CLUSTER,
+        super().__init__("breakwater", self.CLUSTER_DIR,
                          lambda words: self.inside("runuser", "-u", "breakwater", "--", *words), files, address)
         name = files.name
         upper, work, self.root = parts = [pathlib.Path("/run/machines", name, p) for p in ("upper", "work", "root")]
@@ -122,7 +122,7 @@ class Booted(Machine):
         self.process = subprocess.Popen(host_network.bound_to_this_process(
             ["sh", "-c", f'echo $$ > {cgroup / name}/cgroup.procs && exec "$@"', "-", "systemd-nspawn", "--quiet",
              f"--directory={self.root}", f"--machine={name}", "--register=no", "--keep-unit", "--link-journal=no",
-             f"--network-namespace-path=/run/netns/{name}", f"--bind={files}:{self.CLUSTER}", "--console=passive",
+             f"--network-namespace-path=/run/netns/{name}", f"--bind={files}:{self.CLUSTER_DIR}", "--console=passive",
              "--boot", "--", "--unit=basic.target", "systemd.mask=timers.target"]),
             stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         init = cgroup / name / "payload/init.scope/cgroup.procs"

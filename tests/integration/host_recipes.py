@@ -96,7 +96,7 @@ class Site:
         return ["--request", self.operator.take(host, name, move=True)]
 
     def newcomer(self, number=None, start=True):
-        """A new host asks for a replica's place, by default for a new one."""
+        """A new host requests a replica's id, by default a new one."""
         if number is None:
             number, self.unused_id = self.unused_id, self.unused_id + 1
         host = self.hosts[number] = self.machines.new("host")
@@ -135,7 +135,7 @@ class Site:
         return {suite["booking"] for suite in suites if suite["state"] != "free"}
 
     def audit(self):
-        """Stops all replicas, and judges copies of their stores on the operator's machine."""
+        """Stops all replicas, and audits copies of their stores on the operator's machine."""
         auditor = self.machines.new("audit")
         auditor.take(self.operator, CLUSTER)
         for host in self.hosts.values():

@@ -38,7 +38,7 @@ def answered(place, trace, *more):
 
 
 class Group:
-    """A replica on each host. A troubled group has lossy links and a short log window."""
+    """A replica on each host. `is_lossy` gives the group lossy links and a short log window."""
 
     def __init__(self, program, work_dir, network, engine, is_lossy=True):
         self.work_dir, self.network, self.running = work_dir, network, {}

@@ -90,7 +90,7 @@ BOOST_AUTO_TEST_CASE(evidence_is_canonical) {
 }
 
 // Convictions outlive the lie, because the honest replicas store them.
-BOOST_AUTO_TEST_CASE(honest_again_but_not_forgiven) {
+BOOST_AUTO_TEST_CASE(a_conviction_stays_after_the_replica_stops_lying) {
   const LiedTo lied(200);
   const ClusterRig& rig = lied.rig;
   rig.stop();

@@ -18,10 +18,10 @@ using Words = std::vector<std::string>;
 // Far longer than any test needs, so that a loaded machine makes a test slow but does not fail it.
 constexpr std::chrono::seconds kTimeout{60};
 
-// True as soon as `condition` holds; false when it does not within `patience`. Asks every 20 ms.
+// True as soon as `condition` holds; false when it does not within `timeout`. Asks every 20 ms.
 bool wait_until(const std::function<bool()>& condition, std::chrono::seconds timeout = kTimeout);
 
-// Waits until the process is gone; it need not be our child. False if it still runs after `patience`.
+// Waits until the process is gone; it need not be our child. False if it still runs after `timeout`.
 bool wait_for_end(pid_t pid, std::chrono::milliseconds timeout = kTimeout);
 
 // The exit code and output of a process.
@@ -50,7 +50,7 @@ class Process {
   // True if the process has printed `text` to stdout so far.
   bool has_printed(const std::string& text);
   // Waits until the process and its output end. The output stays open while a grandchild holds stdout or stderr. After
-  // `patience`, kills the process and fails the test case. Call it once. Before this call, a process blocks if it
+  // `timeout`, kills the process and fails the test case. Call it once. Before this call, a process blocks if it
   // prints more than a pipe holds (64 KiB).
   ProcessResult finish(std::chrono::seconds timeout = 2 * kTimeout);
 

@@ -194,7 +194,7 @@ BOOST_DATA_TEST_CASE(the_store_of_another_engine_is_refused, boost::unit_test::d
   expect_agreement(rig);
 }
 
-BOOST_AUTO_TEST_CASE(mistakes_are_told_in_one_line) {
+BOOST_AUTO_TEST_CASE(mistakes_are_reported_in_one_line) {
   const TemporaryDirectory place;
   const auto init = [&](const Words& more) {
     Words words = {BREAKWATER_PROGRAM, "init", "--dir", (place.path() / "cluster").string()};

@@ -81,7 +81,7 @@ BOOST_AUTO_TEST_CASE(a_sale_is_proved_offline_and_its_file_is_canonical) {
   expect_no_proof(file, other_cluster, "another group");
 }
 
-BOOST_AUTO_TEST_CASE(who_lies_to_clients_makes_no_false_receipt) {
+BOOST_AUTO_TEST_CASE(a_replica_that_lies_to_clients_causes_no_false_receipt) {
   ClusterRig rig{{"--fault-injection"}};
   rig.start({"--byzantine", "2=lie-to-clients"});
   open_suites(rig);

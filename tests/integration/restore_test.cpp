@@ -27,7 +27,7 @@ bool is_booked(const ClusterRig& rig, int booking) {
   return shown.exit_code == 0;
 }
 
-// Crosses at least one checkpoint.
+// Passes at least one checkpoint.
 void work(const ClusterRig& rig, int seed) {
   constexpr int kCommands = 5 * ClusterRig::kCheckpointInterval;
   expect_all_answered(rig.run({"replay", rig.trace(seed, kCommands).string(), "--desks", "4", "--json"}), kCommands);

@@ -16,7 +16,7 @@ ProcessResult sim(Words words) {
 
 BOOST_AUTO_TEST_SUITE(simulator)
 
-BOOST_AUTO_TEST_CASE(seeds_are_told_as_the_contract_says) {
+BOOST_AUTO_TEST_CASE(the_json_report_has_its_documented_fields) {
   const ProcessResult finished = sim({"--seeds", "1..3", "--commands", "20", "--json"});
   BOOST_TEST(finished.exit_code == 0, finished);
   const Json output = finished.json();

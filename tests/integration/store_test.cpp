@@ -74,7 +74,7 @@ uid_t owner_of(const fs::path& file) {
   return status.st_uid;
 }
 
-// As on a host, where an administrator works beside the service's user. Returns the cluster's owner.
+// As on a host, where an administrator works beside the service's user. Returns the owner of the cluster directory.
 uid_t give_to_a_service(const ClusterRig& rig) {
   const uid_t owner = ::geteuid() == 0 ? 65534 : ::geteuid();
   if (::geteuid() != 0) std::puts("skipped: working on another user's files, because that needs root");
@@ -114,7 +114,7 @@ BOOST_AUTO_TEST_CASE(what_was_booked_stays_booked_when_a_rule_is_changed) {
   BOOST_TEST(rig.ask({"audit"})["verdict"] == "safe");
 }
 
-BOOST_AUTO_TEST_CASE(a_sound_store_is_said_to_be_and_a_running_one_is_left_alone) {
+BOOST_AUTO_TEST_CASE(a_sound_store_passes_the_check_and_a_running_one_is_refused) {
   const ClusterRig rig;
   rig.start();
   const ProcessResult running = check(rig, 1);
@@ -196,7 +196,7 @@ BOOST_AUTO_TEST_CASE(a_restored_store_inherits_no_mark_of_a_failed_write) {
   expect_agreement(rig);
 }
 
-BOOST_AUTO_TEST_CASE(an_import_by_root_changes_only_what_the_clusters_owner_may_change) {
+BOOST_AUTO_TEST_CASE(an_import_by_root_changes_only_what_the_directorys_owner_may_change) {
   const ClusterRig rig;
   work_and_stop(rig, 64);
   const fs::path file = rig.scratch_path("checkpoint.bwc"), foreign = rig.scratch_path("foreign");
@@ -374,7 +374,7 @@ BOOST_AUTO_TEST_CASE(a_raft_group_comes_back_from_one_exported_checkpoint) {
       0);
 }
 
-BOOST_AUTO_TEST_CASE(an_import_is_no_way_back_for_who_lost_its_store) {
+BOOST_AUTO_TEST_CASE(a_replica_that_lost_its_store_cannot_return_by_an_import) {
   const ClusterRig rig;
   work_and_stop(rig, 67);
   const std::string file = rig.scratch_path("checkpoint.bwc").string();

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Replays a trace with one desk and bundle 1 against a running cluster, and compares every outcome with the oracle.
 
-    compare.py BREAKWATER CLUSTER TRACE.csv [CAPACITIES]
+    compare.py BREAKWATER CLUSTER_DIR TRACE.csv [CAPACITIES]
 
 Exit code 1 when anything differs: the counts, or who has which suite of which voyage in which state.
 """

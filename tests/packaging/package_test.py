@@ -42,10 +42,10 @@ class Package(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.scratch = tempfile.TemporaryDirectory(prefix="breakwater-package-")
-        home = pathlib.Path(cls.scratch.name)
-        run(CPACK, "-G", "DEB", "-B", home / "made", "--config", BUILD / "CPackConfig.cmake")
-        cls.file, = (home / "made").glob("breakwater_*.deb")
-        cls.root, cls.control = home / "root", home / "control"
+        work_dir = pathlib.Path(cls.scratch.name)
+        run(CPACK, "-G", "DEB", "-B", work_dir / "made", "--config", BUILD / "CPackConfig.cmake")
+        cls.file, = (work_dir / "made").glob("breakwater_*.deb")
+        cls.root, cls.control = work_dir / "root", work_dir / "control"
         run("dpkg-deb", "-x", cls.file, cls.root)
         run("dpkg-deb", "-e", cls.file, cls.control)
 

@@ -1,4 +1,5 @@
 // audit: reads every store of the cluster and checks it all.
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -209,21 +210,21 @@ void print_checks(const audit::Report& report) {
   }
   if (report.abandoned_at) {
     std::cout << "  this verdict is about the history that was given up at checkpoint " << report.abandoned_at->value
-              << "; to judge the present one, move the stores store.given-up-at-* out of the cluster\n";
+              << "; to audit the present one, move the stores store.given-up-at-* out of the cluster directory\n";
   } else if (report.abandoned > 0 && !report.violated()) {
     std::cout << "  " << report.abandoned
               << " stores are from before the group was restored from a checkpoint: this verdict "
               << "does not cover their slots\n";
   }
   for (const SequenceNumber n : report.checkpoints_in_conflict) {
-    std::cout << "  a quorum vouches for another state at checkpoint " << n.value << "\n";
+    std::cout << "  a quorum certified another state at checkpoint " << n.value << "\n";
   }
   if (report.states_differ_at) {
     std::cout << "  state digests DIFFER at checkpoint " << report.states_differ_at->value << "\n";
   } else if (report.common_checkpoint) {
     std::cout << "  state digests equal at checkpoint " << report.common_checkpoint->value << "\n";
   } else {
-    std::cout << "  no common checkpoint to compare states by\n";
+    std::cout << "  the stores have no common checkpoint, so their states are not compared\n";
   }
 }
 
@@ -233,7 +234,7 @@ void print_rest(std::size_t all, const char* what) {
   if (all > kListed) std::cout << "  and " << all - kListed << " more " << what << "; --json lists all\n";
 }
 
-// Says why the verdict begins after a reconfiguration.
+// Explains why the verdict begins after a reconfiguration.
 void print_not_covered(const audit::Report& report) {
   for (const audit::CoverageGap& u : report.coverage_gaps) {
     std::cout << "  not covered: slots 1 to " << u.to.value << ", because the store that replica " << u.replica.value
@@ -256,13 +257,14 @@ void print_verdict(const audit::Report& report) {
   };
   const auto stores = std::ranges::count_if(latest.replicas, is_here);
   const std::string from = std::to_string(report.from.value);
-  std::string range = std::to_string(report.slots) + " slots";
+  std::string range = fmt::format("{} slots", report.slots);
   if (report.to < report.from) {
-    if (report.verdict == audit::Verdict::safe && report.slots > 0) range = "slots from " + from + " on (none yet)";
+    if (report.verdict == audit::Verdict::safe && report.slots > 0)
+      range = fmt::format("slots from {} on (none yet)", from);
   } else if (!report.violated() && (report.from.value > 1 || report.to.value < report.slots)) {
-    range = "slots " + from + " to " + std::to_string(report.to.value);
+    range = fmt::format("slots {} to {}", from, report.to.value);
   }
-  const std::string slots = range + " in " + std::to_string(stores) + " stores of a " + latest.engine + " group";
+  const std::string slots = fmt::format("{} in {} stores of a {} group", range, stores, latest.engine);
   switch (report.verdict) {
     case audit::Verdict::safe: std::cout << "safe: " << slots; break;
     case audit::Verdict::violated: std::cout << "VIOLATED: " << slots; break;
@@ -297,7 +299,7 @@ void print_accused(const audit::Report& report, const std::vector<EvidenceFile>&
   }
   if (files.empty() || files.front().file.empty()) return;
   for (const EvidenceFile& file : files) std::cout << "    " << file.file.string() << "\n";
-  std::cout << "  check one with public keys alone: breakwater evidence verify FILE --roster "
+  std::cout << "  check a file with public keys alone: breakwater evidence verify FILE --roster "
             << shell_word(cluster.cluster_file().string()) << "\n";
 }
 
@@ -328,7 +330,7 @@ int audit_cluster(const GlobalOptions& options) {
   std::optional<ProgressLine> line;
   const auto progress = [&](ReplicaId id, audit::Progress now) {
     if (now.slots_read == 1) line.emplace("slots", 1 + now.slots_left);
-    if (now.slots_read % 64 == 0) line->show(now.slots_read, "in the store of replica " + std::to_string(id.value));
+    if (now.slots_read % 64 == 0) line->show(now.slots_read, fmt::format("in the store of replica {}", id.value));
   };
   const audit::Report report = audit_stores(cluster, progress, options.program);
   line.reset();
@@ -347,7 +349,8 @@ int audit_cluster(const GlobalOptions& options) {
 }  // namespace
 
 void add_audit_command(Subcommand app, const GlobalOptions& options) {
-  Subcommand command = app.add_subcommand("audit", "read and check every store of the cluster");
+  Subcommand command =
+      app.add_subcommand("audit", "check all stores in the cluster directory: do they agree, and did a replica lie?");
   command.runs([&options] {
     continue_in_child_process();
     return audit_cluster(options);

@@ -1,4 +1,5 @@
 // bench: measures what each safeguard costs (the benchmark suite), and what attacks cost.
+#include <fmt/format.h>
 #include <chrono>
 #include <ctime>
 #include <fstream>
@@ -32,11 +33,11 @@ void check(const bench::BenchCase& bench_case) {
   const EngineKind& engine = *engine_kind(name_of(bench_case.kind.protocol));
   const std::string name = bench_case.name();
   if (bench_case.kind.replicas < engine.min_replicas || bench_case.kind.replicas > kMaxReplicas) {
-    throw UserError("--replicas " + std::to_string(bench_case.kind.replicas) + ": a " + std::string(engine.name) +
-                    " group has " + std::to_string(engine.min_replicas) + " to " + std::to_string(kMaxReplicas));
+    throw UserError(fmt::format("--replicas {}: a {} group has {} to {} replicas", bench_case.kind.replicas,
+                                engine.name, engine.min_replicas, kMaxReplicas));
   }
   if (bench_case.round_trip_ms % 2 != 0)
-    throw UserError("--round-trip-ms " + std::to_string(bench_case.round_trip_ms) + ": give an even number");
+    throw UserError(fmt::format("--round-trip-ms {}: give an even number", bench_case.round_trip_ms));
   if (bench_case.loss_ppm == LinkFault::kAllLost)
     throw UserError("--loss: nothing would arrive; give a share such as 1%");
   // A request must fit into a batch, and be kept with its results.
@@ -56,8 +57,8 @@ std::vector<bench::BenchCase> chosen_cases(const BenchArguments& a) {
   std::erase_if(cases,
                 [&](const bench::BenchCase& bench_case) { return !names.insert(bench_case.name(a.open_loop)).second; });
   if (cases.empty() && !choice.pattern.empty()) {
-    throw UserError("--only " + choice.pattern + ": no case has that in its name, as in '" + bench::product().name() +
-                    "'");
+    throw UserError(fmt::format("--only {}: no case has that in its name; an example of a name is '{}'", choice.pattern,
+                                bench::product().name()));
   }
   if (cases.empty()) throw UserError("--outstanding counts commands: it must not be less than --bundle");
   for (const bench::BenchCase& bench_case : cases) check(bench_case);
@@ -70,7 +71,7 @@ bench::BenchCase attacked_group(const BenchArguments& a) {
   if (a.engine == "raft") throw UserError("--attack needs a group that survives a liar; leave out --engine raft");
   bench::BenchCase bench_case = bench::product();
   const auto take = [](const std::vector<std::uint32_t>& given, std::uint32_t& figure, const std::string& option) {
-    if (given.size() > 1) throw UserError("--attack measures one group: give " + option + " one value");
+    if (given.size() > 1) throw UserError(fmt::format("--attack measures one group: give {} one value", option));
     if (!given.empty()) figure = given.front();
   };
   take(choice.replicas, bench_case.kind.replicas, "--replicas");
@@ -94,7 +95,8 @@ BenchPlan planned(const BenchArguments& a) {
     plan.attacked = attacked_group(a);
     plan.attacks = bench::choose_attacks(a.choice.pattern);
     if (plan.attacks.empty()) {
-      throw UserError("--only " + a.choice.pattern + ": no attack has that in its name, as in 'silent'");
+      throw UserError(
+          fmt::format("--only {}: no attack has that in its name; an example of a name is 'silent'", a.choice.pattern));
     }
     return plan;
   }
@@ -118,7 +120,8 @@ std::string today() {
 std::ofstream open_report(const std::string& file) {
   if (file.empty()) return {};
   std::ofstream out(file, std::ios::app);  // keep the old content until the new report is ready
-  if (!out) throw UserError("--report " + file + ": cannot be written; name a file in a directory that exists");
+  if (!out)
+    throw UserError(fmt::format("--report {}: cannot be written; name a file in a directory that exists", file));
   return out;
 }
 
@@ -126,7 +129,7 @@ void write_report(std::ofstream& out, const std::string& file, const std::string
   out = std::ofstream(file);
   out << page;
   out.close();
-  if (!out) throw UserError("--report " + file + ": cannot be written; free space on this disk");
+  if (!out) throw UserError(fmt::format("--report {}: cannot be written; free space on this disk", file));
 }
 
 BenchTiming timing_of(const BenchArguments& a) {
@@ -168,8 +171,8 @@ int bench_command(const GlobalOptions& options, const BenchArguments& a) {
   show_progress("");
   const bool is_empty = results.empty() && (!attacks || attacks->results.empty());
   if (!a.report.empty() && !is_empty) {
-    const std::string made = "breakwater " + std::string(version()) + " bench, " + today() +
-                             (ended.empty() ? "" : "; ended early: " + ended);
+    const std::string made =
+        fmt::format("breakwater {} bench, {}{}", version(), today(), ended.empty() ? "" : "; ended early: " + ended);
     write_report(report, a.report, bench::report_page(calibration, results, attacks, made));
   }
   if (options.json) {
@@ -195,36 +198,38 @@ void add_bench_command(Subcommand app, const GlobalOptions& options) {
   const auto a = std::make_shared<BenchArguments>();
   bench::Choice& choice = a->choice;
   command.add_flag("--full", choice.full,
-                   "measure every setup and the attacks; takes about an hour instead of a few minutes");
-  command.add_flag("--attack", a->attack,
-                   "measure only throughput under attack by lying replicas and by clients, "
-                   "compared with the group without a fault; --replicas, --bundle, --outstanding, --payload, "
-                   "--round-trip-ms and --loss change the "
-                   "group, --only chooses attacks");
+                   "measure every case and the attacks; takes about an hour instead of a few minutes");
+  command.add_flag(
+      "--attack", a->attack,
+      "measure only the throughput under attacks by replicas and clients, beside that without a fault; --only chooses "
+      "the attacks, and --replicas, --bundle, --outstanding, --payload, --round-trip-ms and --loss change the group");
   command.add_option("--attacker", a->attacker, "act as the attacker; --attack uses this internally").hidden();
   command.add_option("--report", a->report, "also write a page with charts to this file");
   command.add_option("--only", choice.pattern,
-                     "run only setups or attacks whose names contain this; * matches any text");
-  command.add_option("--engine", a->engine, "custom setups: all groups of this engine").one_of({"pbft", "raft"});
-  command.add_option("--replicas", choice.replicas, "custom setups: all groups of these sizes").comma_separated();
-  command.add_option("--bundle", choice.bundles, "custom setups: commands in a request")
+                     "run only the cases or attacks whose names contain this; * matches any text");
+  command.add_option("--engine", a->engine, "custom cases: the engine").one_of({"pbft", "raft"});
+  command.add_option("--replicas", choice.replicas, "custom cases: the numbers of replicas").comma_separated();
+  command.add_option("--bundle", choice.bundles, "custom cases: commands in a request")
       .comma_separated()
       .range(1u, kMaxCommandsPerRequest);
-  command.add_option("--outstanding", choice.outstanding, "custom setups: total commands in flight")
+  command.add_option("--outstanding", choice.outstanding, "custom cases: total commands in flight")
       .comma_separated()
       .range(1, 4096);
-  command.add_option("--payload", choice.payloads, "custom setups: average bytes per command")
+  command.add_option("--payload", choice.payloads, "custom cases: average bytes per command")
       .comma_separated()
       .range(bench::Workload::kMinPayload, bench::Workload::kMaxPayload);
-  command.add_option("--round-trip-ms", choice.round_trips_ms, "custom setups: the time there and back on every link")
+  command.add_option("--round-trip-ms", choice.round_trips_ms, "custom cases: the round-trip time of every link")
       .comma_separated()
       .range(0, 1000);
-  command.add_option("--loss", a->loss, "custom setups: the share of messages that every link loses, such as 1%");
-  command.add_flag("--in-memory", choice.in_memory, "custom setups: keep stores in memory and sync nothing");
-  command.add_option("--windows", a->windows, "measuring windows per setup").range(1, 1000).show_default();
-  command.add_option("--window-ms", a->window_ms, "length of a window").range(50, 600000).show_default();
-  command.add_option("--warm-up-ms", a->warm_up_ms, "load before the first window").range(0, 600000).show_default();
-  command.add_option("--open-loop", a->open_loop, "send this many commands a second, answered or not").range(1.0, 1e6);
+  command.add_option("--loss", a->loss, "custom cases: the share of messages that every link loses, such as 1%");
+  command.add_flag("--in-memory", choice.in_memory, "custom cases: keep stores in memory and sync nothing");
+  command.add_option("--windows", a->windows, "how many windows to measure per case").range(1, 1000).show_default();
+  command.add_option("--window-ms", a->window_ms, "the length of a window").range(50, 600000).show_default();
+  command.add_option("--warm-up-ms", a->warm_up_ms, "how long the load runs before the first window")
+      .range(0, 600000)
+      .show_default();
+  command.add_option("--open-loop", a->open_loop, "send this many commands a second, without waiting for answers")
+      .range(1.0, 1e6);
   command.runs([&options, a] { return bench_command(options, *a); });
 }
 

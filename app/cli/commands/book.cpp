@@ -1,4 +1,5 @@
-// book: sends one command to the group. The subcommands and their flags follow from booking/commands.hpp.
+// book: sends one command to the group. The subcommands and their flags follow from breakwater/booking.hpp.
+#include <fmt/format.h>
 #include <algorithm>
 #include <charconv>
 #include <memory>
@@ -25,7 +26,7 @@ booking::Fence parse_fence(const std::string& text) {
     const auto [stop, error] = std::from_chars(text.data() + colon + 1, end, fence.token);
     if (error == std::errc{} && stop == end) return fence;
   }
-  throw UserError("--fence: '" + text + "' is not JOB:TOKEN, such as nightly:7; `acquire` gives the token");
+  throw UserError(fmt::format("--fence: '{}' is not JOB:TOKEN, such as nightly:7; `acquire` gives the token", text));
 }
 
 // Fields that many commands share need no text of their own.
@@ -61,8 +62,9 @@ void check_alternatives(const C& c) {
     if (!c.is_valid()) throw UserError("name either a suite (--suite S) or a class (--class C)");
   } else if constexpr (std::is_same_v<C, booking::Party>) {
     if (!c.is_valid()) {
-      throw UserError("give 1 to " + std::to_string(booking::kMaxPartySize) +
-                      " different --bookings, and either --class C or as many different --suites");
+      throw UserError(
+          fmt::format("give 1 to {} different --bookings, and either --class C or as many different --suites",
+                      booking::kMaxPartySize));
     }
   } else if constexpr (booking::OneOf<C, booking::Open, booking::Extend>) {
     if ((c.suites == 0) == c.names.empty()) throw UserError("give either --suites N (at least 1) or --names S1,S2,...");
@@ -136,11 +138,11 @@ void add_show(Subcommand parent, const SendCommand& send) {
 }  // namespace
 
 void add_book_command(Subcommand app, const GlobalOptions& options) {
-  const Subcommand command = app.add_subcommand("book", "send one command to the group");
+  const Subcommand command = app.add_subcommand("book", "send one booking command to the group");
   command.needs_subcommand();
   const auto a = std::make_shared<BookArguments>();
   command.add_option("--as", a->as, "the client that sends the command").show_default();
-  command.add_option("--receipt", a->receipt, "keep signed proof of the outcome in this new file")
+  command.add_option("--receipt", a->receipt, "save a signed proof of the outcome in this new file")
       .not_empty("must name a file");
   const SendCommand send = [&options, a](const booking::Command& c) { return book(options, a->as, a->receipt, c); };
   booking::for_each_kind([&]<class C>(std::type_identity<C>) {

@@ -1,4 +1,5 @@
-// changes: tells what happened to the bookings, in order, or keeps a database up to date with it.
+// changes: prints the booking events in order, or keeps a database up to date with them.
+#include <fmt/format.h>
 #include <iostream>
 #include <memory>
 #include <thread>
@@ -23,7 +24,7 @@ struct ChangesArguments {
 void print_event(std::string_view line) {
   const Json event = Json::parse(line, nullptr, false);
   if (!event.is_object())
-    throw UserError("the follower's journal is damaged; remove the cluster's directory 'followers'");
+    throw UserError("the follower's journal is damaged; remove 'followers' from the cluster directory");
   std::cout << (event["id"].is_null() ? "state" : event["id"].get<std::string>()) << "  "
             << event["type"].get<std::string>();
   for (const auto& [key, value] : event.items()) {
@@ -64,26 +65,29 @@ class ChangeReader {
     while (!was_interrupted() && std::cout.good()) {
       const feed::EmbeddedLearner::Progress now = learner_.progress();
       if (now.restores.is_from_later_restore(at_))
-        return fail(kUnknown,
-                    "that place comes from a restore that this cluster lacks; copy the group's cluster.toml here");
+        return fail(
+            kUnknown,
+            "that position is from a restore that this cluster.toml does not know; copy the group's cluster.toml here");
       // A bare slot would not show that a later restore has undone it.
       if (at_.index == feed::EventId::kEnd && at_.slot <= now.span.last) at_ = now.restores.end_of(at_.slot);
       const std::optional<feed::EventId> position = now.restores.place_of(at_);
       if (!position) {
-        return fail(kRefused,
-                    "the group was restored from a backup, and some events that you have are void; begin again with "
-                    "--checkpoint" +
-                        empty_database_hint());
+        return fail(kRefused, fmt::format("the group was restored from a backup, and some events that you have are "
+                                          "void; begin again with --checkpoint{}",
+                                          empty_database_hint()));
       }
       const bool has_more = *position < feed::EventId{now.span.last};
       if (has_more && !take_page(*position, now.restores)) {
-        return fail(kRefused, "history is gone up to slot " + std::to_string(now.span.pruned_to) +
-                                  "; begin from the present state with --checkpoint" + empty_database_hint());
+        return fail(kRefused,
+                    fmt::format("history is gone up to slot {}; begin from the present state with --checkpoint{}",
+                                now.span.pruned_to, empty_database_hint()));
       }
       if (!a_.follow && at_.slot >= end) break;
       if (has_more) continue;
       if (!a_.follow)
-        return fail(kUnknown, "this is not all: the group was restored, or this follower began afresh; run it again");
+        return fail(
+            kUnknown,
+            "the output is incomplete: the group was restored, or this follower started over; run the command again");
       emit_heartbeat(now.restores.end_of(now.span.last), now.is_connected);
       std::this_thread::sleep_for(kPause);
     }
@@ -103,7 +107,7 @@ class ChangeReader {
   }
   std::string empty_database_hint() const { return model_ ? " and an empty database" : ""; }
 
-  // A full pipe or a locked database can hold the main thread for ever. To end at any moment loses nothing.
+  // A full pipe or a locked database can hold the main thread for ever. Exiting at any moment loses no data.
   static void end_soon_after_interrupt(const std::stop_token& stop, int code) {
     constexpr int kPauses = 300;
     for (int pauses = 0; !stop.stop_requested(); std::this_thread::sleep_for(kPause)) {
@@ -120,7 +124,7 @@ class ChangeReader {
       if (now.has_caught_up) return true;
       if (std::exchange(reached, now.span.last) != now.span.last) moved = Clock::now();
       if (!a_.follow && Clock::now() - moved > options_.timeout_or(30)) break;
-      if (now.is_isolated && !now.restores.place_of(at_)) return true;  // no member is needed to say that
+      if (now.is_isolated && !now.restores.place_of(at_)) return true;  // the caller can report that without a member
       // A heartbeat would look like the end of an empty checkpoint.
       if (a_.follow && now.is_isolated && !a_.checkpoint)
         emit_heartbeat(at_.index == feed::EventId::kEnd ? now.restores.end_of(at_.slot) : at_, false);
@@ -139,13 +143,13 @@ class ChangeReader {
     take(lines, state.end);
     if (!model_)
       std::cout << (options_.json ? feed::heartbeat_json(state.end, true)
-                                  : "that was the state at slot " + std::to_string(state.end.slot))
+                                  : fmt::format("that was the state at slot {}", state.end.slot))
                 << std::endl;
   }
 
   bool take_page(feed::EventId after, const feed::RestoreHistory& restores) {
     const std::optional<feed::Journal::Page> page = journal_.read(after, restores.latest(), kPageBytes, true);
-    if (!page && learner_.progress().restores != restores) return true;  // a restore came between, so look again
+    if (!page && learner_.progress().restores != restores) return true;  // the group was restored meanwhile
     if (!page) throw UserError("this follower's journal has lost events; run it again");
     if (page->is_gone) return false;
     std::vector<std::string_view> lines;
@@ -186,19 +190,23 @@ class ChangeReader {
 }  // namespace
 
 void add_changes_command(Subcommand app, const GlobalOptions& options) {
-  Subcommand command = app.add_subcommand("changes", "tell what happened to the bookings, in order and verified");
+  Subcommand command =
+      app.add_subcommand("changes", "print the verified booking events in order, or copy them to a database");
   const auto a = std::make_shared<ChangesArguments>();
   const Option after =
-      command.add_option("--after", a->after, "SLOT, or the id of the last event that you have").show_default();
-  command.add_flag("--follow", a->follow, "do not stop at the present");
+      command.add_option("--after", a->after, "begin after this slot, or after the event with this id").show_default();
+  command.add_flag("--follow", a->follow, "keep running, and print new events as they happen");
   command.add_flag("--checkpoint", a->checkpoint, "begin with the present state instead of the history");
-  command.add_option("--to", a->to, "sqlite:FILE or postgresql:URL: keep tables there; it goes on where it stopped")
+  command
+      .add_option("--to", a->to,
+                  "sqlite:FILE or postgresql:URL: keep tables there up to date; continues where it stopped")
       .not_empty("name a database")
       .excludes(after);
-  command.add_option("--as", a->as, "the reader or operator whose key it uses (default: one whose key is here)");
+  command.add_option("--as", a->as, "the reader or operator whose key to use (default: one whose key is here)");
   command.runs([&options, a] {
     const auto position = feed::EventId::parse(a->after);
-    if (!position) throw UserError("--after " + a->after + ": give a slot such as 12, or an event's id such as 12/0");
+    if (!position)
+      throw UserError(fmt::format("--after {}: give a slot such as 12, or an event's id such as 12/0", a->after));
     if (a->checkpoint && a->after != "0") throw UserError("give --after or --checkpoint, but not both");
     return ChangeReader(options, open_cluster(options.cluster()), *a, *position).run();
   });

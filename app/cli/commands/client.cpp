@@ -1,4 +1,4 @@
-// client: lists and changes who may speak to the group.
+// client: lists and changes the clients that may send requests to the group.
 #include <iostream>
 #include <memory>
 
@@ -23,7 +23,7 @@ int request_keys(const GlobalOptions& options, const ClientArguments& a) {
   if (options.json) print_json({{"file", a.request}, {"fingerprint", fingerprint(keys)}});
   else
     std::cout << a.request << " asks for the client " << a.name << ", with the keys of fingerprint "
-              << fingerprint(keys) << "\nGive it to an operator, and take their cluster.toml afterwards.\n";
+              << fingerprint(keys) << "\nGive it to an operator. Afterwards, copy the operator's cluster.toml here.\n";
   return kDone;
 }
 
@@ -36,7 +36,7 @@ void add_client_command(Subcommand app, const GlobalOptions& options) {
   const auto change = [&](const std::string& name, const std::string& help,
                           Clients::value_type (*work)(OperatorSession&, const ClientArguments&)) {
     Subcommand command = client.add_subcommand(name, help);
-    command.add_option("NAME", a->name, "the client").required();
+    command.add_option("NAME", a->name, "the client's name").required();
     command.add_option("--as", a->as, "the operator (default: one whose key is here)");
     command.runs([&options, a, work, rotates = name == "rotate"] {
       if (rotates && a->request.empty() && a->name == operator_name(open_cluster(options.cluster()), a->as) &&
@@ -49,29 +49,30 @@ void add_client_command(Subcommand app, const GlobalOptions& options) {
     return command;
   };
   const std::string with_request = "a file from 'client request'; without it, the keys are made here";
-  client.add_subcommand("list", "all clients, with their roles").runs([&options] { return show_group(options, true); });
+  client.add_subcommand("list", "list all clients, with their roles").runs([&options] {
+    return show_group(options, true);
+  });
 
-  Subcommand command = change("add", "admit a new client", [](OperatorSession& session, const ClientArguments& given) {
+  Subcommand command = change("add", "add a new client", [](OperatorSession& session, const ClientArguments& given) {
     return add_client(session, given.name, *role_named(given.role), given.request);
   });
-  command.add_option("--role", a->role, "what it may do")
+  command.add_option("--role", a->role, "what the client may do")
       .required()
       .one_of({"desk", "operator", "reader", "coordinator"});
   command.add_option("--request", a->request, with_request);
 
-  command = change("rotate", "give a client new keys; its old ones stop counting",
+  command = change("rotate", "give a client new keys; its old keys become invalid",
                    [](OperatorSession& session, const ClientArguments& given) {
                      return rotate_client(session, given.name, given.request);
                    });
   command.add_option("--request", a->request, with_request);
 
-  change("revoke", "shut a client out for good",
+  change("revoke", "revoke a client's access permanently",
          [](OperatorSession& session, const ClientArguments& given) { return revoke_client(session, given.name); });
 
-  command = client.add_subcommand("request",
-                                  "on a client's machine: make keys, and a file that asks an operator to admit them");
-  command.add_option("NAME", a->name, "the client").required();
-  command.add_option("FILE", a->request, "the request; it holds no secret").required();
+  command = client.add_subcommand("request", "on a client's machine: make keys, and a request file for an operator");
+  command.add_option("NAME", a->name, "the client's name").required();
+  command.add_option("FILE", a->request, "the request file to write; it holds no secret").required();
   command.runs([&options, a] { return request_keys(options, *a); });
 }
 

@@ -1,6 +1,7 @@
 // contrast: compares Raft and PBFT under the four fault models, and changes from one to the other, on real processes.
 
-#include <iomanip>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <iostream>
 #include <memory>
 #include <sstream>
@@ -29,7 +30,7 @@ struct Row : ContrastRow {
   bool as_expected() const { return (!raft || raft->as_expected) && pbft.as_expected; }
 };
 
-// The directory for the clusters. It is removed at the end unless the user wants to keep it.
+// Holds the cluster directories. It is removed at the end unless the user wants to keep it.
 class WorkDirectory {
  public:
   explicit WorkDirectory(const std::string& keep) {
@@ -37,14 +38,14 @@ class WorkDirectory {
       path_ = std::filesystem::absolute(keep);
       std::error_code failure;
       if (std::filesystem::exists(path_, failure) && !std::filesystem::is_directory(path_, failure)) {
-        throw UserError("--keep " + keep + " is not a directory; name another");
+        throw UserError(fmt::format("--keep {} is not a directory; name another", keep));
       }
       if (std::filesystem::exists(path_, failure) && !std::filesystem::is_empty(path_, failure)) {
-        throw UserError("--keep " + keep + " exists and is not empty; name another directory, or remove it");
+        throw UserError(fmt::format("--keep {} exists and is not empty; name another directory, or remove it", keep));
       }
       std::filesystem::create_directories(path_, failure);
       if (failure) {
-        throw UserError("--keep " + keep + " cannot be made: " + failure.message() + "; name another directory");
+        throw UserError(fmt::format("--keep {} cannot be made: {}; name another directory", keep, failure.message()));
       }
       return;
     }
@@ -80,27 +81,20 @@ Json contrast_json(const std::optional<ContrastResult>& r, bool kept) {
 }
 
 std::string accused_text(const ContrastResult& r) {
-  std::string text;
-  for (const ReplicaId id : r.accused) text += (text.empty() ? "replica " : ", ") + std::to_string(id.value);
-  if (text.empty()) return r.safe ? "-" : "nobody: nothing is signed";
-  std::string proofs;
-  for (const std::string& proof : r.proofs) proofs += (proofs.empty() ? "" : ", ") + proof;
-  return text + " (" + proofs + ")";
+  if (r.accused.empty()) return r.safe ? "-" : "nobody: nothing is signed";
+  return fmt::format("replica {} ({})", listed({r.accused.begin(), r.accused.end()}), fmt::join(r.proofs, ", "));
 }
 
 void print_line(const std::string& fault, const ContrastResult& r) {
-  std::ostringstream back;
-  if (r.recovery) back << std::fixed << std::setprecision(1) << static_cast<double>(r.recovery->count()) / 1000 << " s";
-  else back << "never";
+  const std::string back =
+      r.recovery ? fmt::format("{:.1f} s", static_cast<double>(r.recovery->count()) / 1000) : "never";
   const std::string over = !r.over_f        ? ""
                            : r.over_f->live ? "GOES ON"
                            : r.over_f->safe ? "stops, safe"
                                             : "stops, UNSAFE";
-  std::cout << std::left << std::setw(16) << fault << std::setw(6) << r.engine << std::setw(3) << r.quorums.n
-            << std::setw(6) << (r.safe ? "yes" : "NO") << std::setw(6) << (r.live ? "yes" : "NO") << std::right
-            << std::setw(10) << r.double_sold.size() << std::setw(11) << back.str() << "  " << std::left
-            << std::setw(13) << over << accused_text(r) << (r.as_expected ? "" : "   <-- NOT as the fault model says")
-            << "\n";
+  std::cout << fmt::format("{:<16}{:<6}{:<3}{:<6}{:<6}{:>10}{:>11}  {:<13}{}{}\n", fault, r.engine, r.quorums.n,
+                           r.safe ? "yes" : "NO", r.live ? "yes" : "NO", r.double_sold.size(), back, over,
+                           accused_text(r), r.as_expected ? "" : "   <-- NOT as the fault model says");
 }
 
 // Prints an indented, wrapped paragraph.
@@ -126,19 +120,19 @@ void print_rows(const std::vector<Row>& rows, const WorkDirectory& work_dir) {
     print_line(row.raft ? "" : std::string(row.fault.name), row.pbft);
   }
   for (const Row& row : rows) {
-    const std::string heading = std::string(row.fault.name) + ": " + std::string(row.fault.what);
+    const std::string heading = fmt::format("{}: {}", row.fault.name, row.fault.what);
     std::string text;
-    if (row.raft) text += "Raft: " + row.raft->detail + " ";
+    if (row.raft) text += fmt::format("Raft: {} ", row.raft->detail);
     text += "PBFT: " + row.pbft.detail;
     print_paragraph(heading, text);
   }
   if (work_dir.is_kept()) {
-    std::cout << "\nThe clusters are in " << work_dir.path().string()
+    std::cout << "\nThe cluster directories are in " << work_dir.path().string()
               << "; audit one: " << command_for(rows.front().pbft.cluster, "audit") << "\n";
   }
 }
 
-Row play(const FaultModel& fault, const WorkDirectory& work_dir) {
+Row run_row(const FaultModel& fault, const WorkDirectory& work_dir) {
   if (::isatty(STDERR_FILENO) != 0) std::cerr << "\r\033[K" << fault.name << " ..." << std::flush;
   return {fault.play(work_dir.path(), std::string(fault.name)), fault};
 }
@@ -148,10 +142,10 @@ std::vector<FaultModel> chosen_faults(const ContrastArguments& a) {
   const bool is_named = a.only == over_budget().name;
   if (!a.only.empty() && !is_named) {
     std::string known;
-    for (const FaultModel& fault : faults) known += std::string(fault.name) + ", ";
+    for (const FaultModel& fault : faults) known += fmt::format("{}, ", fault.name);
     std::erase_if(faults, [&](const FaultModel& fault) { return fault.name != a.only; });
     if (faults.empty()) {
-      throw UserError("--only " + a.only + ": the faults are " + known + std::string(over_budget().name));
+      throw UserError(fmt::format("--only {}: the faults are {}{}", a.only, known, over_budget().name));
     }
   }
   if (is_named) faults.clear();
@@ -169,7 +163,7 @@ int contrast(const GlobalOptions& options, const ContrastArguments& a) {
   const WorkDirectory work_dir(a.keep);
   std::vector<Row> rows;
   try {
-    for (const FaultModel& fault : faults) rows.push_back(play(fault, work_dir));
+    for (const FaultModel& fault : faults) rows.push_back(run_row(fault, work_dir));
     if (!a.strategy.empty())
       rows.push_back({contrast_strategy(work_dir.path(), a.strategy), {"byzantine", a.strategy, nullptr}});
   } catch (const ExperimentFailed& failure) {
@@ -177,7 +171,7 @@ int contrast(const GlobalOptions& options, const ContrastArguments& a) {
       std::cerr << "breakwater: contrast: interrupted; nothing is left running\n";
       return kUnknown;
     }
-    throw UserError("contrast: " + std::string(failure.what()) + "; nothing is left running");
+    throw UserError(fmt::format("contrast: {}; nothing is left running", failure.what()));
   }
   if (::isatty(STDERR_FILENO) != 0) std::cerr << "\r\033[K";
   if (options.json) {
@@ -201,10 +195,10 @@ void add_contrast_command(Subcommand app, const GlobalOptions& options) {
   Subcommand command =
       app.add_subcommand("contrast", "compare Raft and PBFT under four fault models, on real processes");
   const auto a = std::make_shared<ContrastArguments>();
-  command.add_option("--keep", a->keep, "keep the clusters in this new directory for an audit");
+  command.add_option("--keep", a->keep, "keep the cluster directories in this new directory, for an audit");
   const Option only = command.add_option(
       "--only", a->only, "run one row: crash-stop, crash-recovery, partition, byzantine, raft-to-pbft, over-budget");
-  command.add_option("--lie", a->strategy, "run one row, in which replica 0 plays this strategy").excludes(only);
+  command.add_option("--lie", a->strategy, "run one row, in which replica 0 lies with this strategy").excludes(only);
   command.add_flag("--over-budget", a->over_budget, "also let f+1 replicas lie together, more than PBFT survives");
   command.runs([&options, a] { return contrast(options, *a); });
 }

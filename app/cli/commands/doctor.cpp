@@ -1,4 +1,5 @@
 // doctor: gives one verdict on the group, and says how to fix what it finds.
+#include <fmt/format.h>
 #include <sys/utsname.h>
 
 #include <algorithm>
@@ -25,9 +26,10 @@ std::string first_line(const Diagnosis& diagnosis) {
   if (diagnosis.verdict == Diagnosis::Verdict::stuck) return "STUCK: the group decided nothing while the doctor waited";
   if (!diagnosis.faults_left) return "CANNOT TELL: the group did not answer, but it may work for others";
   const std::uint32_t left = *diagnosis.faults_left;
-  return (diagnosis.verdict == Diagnosis::Verdict::healthy ? "healthy" : "DEGRADED") +
-         std::string(": the group works, and survives ") +
-         (left == 0 ? "no further fault" : std::to_string(left) + (left == 1 ? " more fault" : " more faults"));
+  const std::string faults =
+      left == 0 ? "no further fault" : fmt::format("{} more fault{}", left, left == 1 ? "" : "s");
+  return fmt::format("{}: the group works, and survives {}",
+                     diagnosis.verdict == Diagnosis::Verdict::healthy ? "healthy" : "DEGRADED", faults);
 }
 
 void print_diagnosis(const HealthCheck& health_check, const Diagnosis& diagnosis) {
@@ -86,7 +88,7 @@ Json end_of_log(const std::filesystem::path& file) {
   return lines;
 }
 
-// It reads no key file, and no booking.
+// The report holds no key and no booking.
 void write_report(const std::filesystem::path& file, const HealthCheck& health_check, const Diagnosis& diagnosis) {
   const ClusterDir& cluster = health_check.cluster;
   utsname machine{};
@@ -104,7 +106,7 @@ void write_report(const std::filesystem::path& file, const HealthCheck& health_c
   }
   const Json report = {{"version", version()},
                        {"time_s", std::time(nullptr)},
-                       {"machine", std::string(machine.sysname) + " " + machine.release + " " + machine.machine},
+                       {"machine", fmt::format("{} {} {}", machine.sysname, machine.release, machine.machine)},
                        {"diagnosis", diagnosis_json(health_check, diagnosis)},
                        {"status", status_json(cluster, health_check.group)},
                        {"replicas_here", std::move(local_replicas)},
@@ -134,10 +136,12 @@ int doctor(const GlobalOptions& options, const std::string& report) {
 }  // namespace
 
 void add_doctor_command(Subcommand app, const GlobalOptions& options) {
-  Subcommand command = app.add_subcommand("doctor", "say whether the group works, what is wrong, and how to fix it");
+  Subcommand command =
+      app.add_subcommand("doctor", "check whether the group works, and show what is wrong and how to fix it");
   const auto report = std::make_shared<std::string>();
-  command.add_option("--report", *report,
-                     "also write what an expert would ask for to this new file; it holds no secret");
+  command.add_option(
+      "--report", *report,
+      "also write the status, the settings and the ends of the logs to this new file; it holds no secret");
   command.runs([&options, report] { return doctor(options, *report); });
 }
 

@@ -66,11 +66,13 @@ int verify(const GlobalOptions& options, const EvidenceArguments& arguments) {
     std::cout << "convicts replica " << conviction->accused.value << ": " << conviction->why << "\n";
     if (!chain.reconfigurations().empty()) {
       std::cout << "  in configuration " << opened->chain_entry.configuration.number
-                << (has_ended ? ", which has ended: whoever got its old keys since could have made this\n" : "\n");
+                << (has_ended
+                        ? ", which has ended: anyone who has obtained its old keys since then could have made this\n"
+                        : "\n");
     }
     if (!evidence->second) {
-      std::cout
-          << "  this verdict rests on the other keys and the settings in the roster too: they must be the group's\n";
+      std::cout << "  this verdict also depends on the other keys and the settings in the roster, so they must be the "
+                   "group's\n";
     }
   } else {
     std::cout << "convicts nobody: " << conviction.error() << "\n";
@@ -85,7 +87,7 @@ void add_evidence_command(Subcommand app, const GlobalOptions& options) {
   evidence.needs_subcommand();
   Subcommand command = evidence.add_subcommand("verify", "check an evidence file offline, using only public keys");
   const auto a = std::make_shared<EvidenceArguments>();
-  command.add_option("file", a->file, "the evidence").required();
+  command.add_option("file", a->file, "the evidence file").required();
   command.add_option("--roster", a->roster, "a cluster.toml with the public keys").required();
   command.runs([&options, a] { return verify(options, *a); });
 }

@@ -1,4 +1,5 @@
 // gateway: serves bookings, the dashboard, the metrics and the health of a group over HTTP, or plays a recording.
+#include <fmt/format.h>
 #include <sys/resource.h>
 
 #include <fstream>
@@ -31,7 +32,7 @@ int serve_site(const GlobalOptions& options, gateway::HttpServer& server, const 
                gateway::BookingApi* booking_api = nullptr, const std::string& token_file = "") {
   const std::string url = "http://" + server.address();
   const bool prints_token = site.fault_injector != nullptr && !site.page_has_token;
-  const std::string dashboard = url + "/" + (prints_token ? "#token=" + site.token : "");
+  const std::string dashboard = fmt::format("{}/{}", url, prints_token ? "#token=" + site.token : "");
   if (options.json) {
     print_json({{"url", url},
                 {"board", dashboard},
@@ -60,7 +61,7 @@ void expect_files_for(const ClusterDir& cluster) {
   const rlim_t needed = std::max<rlim_t>(1024, own_files(cluster) + 256);
   rlimit files{};
   if (::getrlimit(RLIMIT_NOFILE, &files) == 0 && files.rlim_cur < needed)
-    throw UserError("the gateway needs " + std::to_string(needed) + " open files; raise the limit (ulimit -Hn)");
+    throw UserError(fmt::format("the gateway needs {} open files; raise the limit (ulimit -Hn)", needed));
 }
 
 int serve_group(const GlobalOptions& options, const GatewayArguments& a) {
@@ -96,7 +97,7 @@ int serve_group(const GlobalOptions& options, const GatewayArguments& a) {
                     booking_api ? &*booking_api : nullptr, booking_api ? token_file : "");
 }
 
-// Returns the words that name the replica, if the path is its directory, its store, or the store's file.
+// Returns the options that name the replica, if the path is its directory, its store, or the store's file.
 std::optional<std::vector<std::string>> owner_of_store(const std::string& given) {
   std::error_code none;
   std::filesystem::path path = std::filesystem::canonical(given, none);
@@ -119,7 +120,8 @@ std::unique_ptr<gateway::EventBuffer> read_recording(const std::string& given) {
   gateway::Job job(std::move(*words));
   std::optional<gateway::Job::End> end;
   while (!(end = job.end()) && !was_interrupted()) std::this_thread::sleep_for(std::chrono::milliseconds(20));
-  if (!end || end->code != 0) throw UserError("--play " + given + ": " + (end ? end->last_line : "interrupted"));
+  if (!end || end->code != 0)
+    throw UserError(fmt::format("--play {}: {}", given, end ? end->last_line : "interrupted"));
   return std::make_unique<gateway::EventBuffer>(trace);
 }
 
@@ -131,7 +133,8 @@ int export_page(const GlobalOptions& options, const GatewayArguments& a, const g
   out << gateway::dashboard_page(R"({"live":false,"exported":true})", event_buffer.all());
   out.close();
   if (!out)
-    throw UserError("--export: " + a.page + " cannot be written; name a file in a directory that exists and has room");
+    throw UserError(fmt::format(
+        "--export: {} cannot be written; name a file in a directory that exists and has free space", a.page));
   if (options.json) print_json({{"page", a.page}});
   else std::cout << "open " << a.page << " in a browser; it needs no other file\n";
   return kDone;
@@ -154,19 +157,20 @@ void add_gateway_command(Subcommand app, const GlobalOptions& options) {
   Subcommand command =
       app.add_subcommand("gateway", "serve bookings, the change feed, the dashboard and metrics over HTTP");
   const auto a = std::make_shared<GatewayArguments>();
-  command.add_option("--listen", a->listen, "ADDRESS:PORT; port 0 takes a free one").show_default();
+  command.add_option("--listen", a->listen, "ADDRESS:PORT; port 0 chooses a free port").show_default();
   command.add_option("--name", a->names, "a host name under which callers may reach it").one_value_each_time();
   command.add_option("--as", a->as,
-                     "the desk that books; the same for all gateways of a site (default: the first one here)");
+                     "the desk that sends the bookings; use the same for all gateways of a site (default: the first "
+                     "whose key is here)");
   command.add_option("--reader", a->reader,
                      "the client that follows the log (default: a reader here, or else an operator)");
   command.add_option("--operator", a->operator_client,
-                     "an operator: callers may then open and close voyages and suites");
-  command.add_option("--token-file", a->token_file, "writers need the token in this file; it is made if it is missing")
+                     "the operator whose key lets callers open and close voyages and suites");
+  command.add_option("--token-file", a->token_file, "writes need the token in this file; a missing file is created")
       .not_empty("name a file");
-  command.add_option("--play", a->play, "show a recording instead: a file of --trace, or the directory of a replica")
+  command.add_option("--play", a->play, "show a recording instead: a file written by --trace, or a replica's directory")
       .not_empty("name a file");
-  command.add_option("--export", a->page, "with --play: write one HTML page with everything in it, and end")
+  command.add_option("--export", a->page, "with --play: write the recording as one self-contained HTML page, and exit")
       .not_empty("name a file");
   command.runs([&options, a] { return run_gateway(options, *a); });
 }

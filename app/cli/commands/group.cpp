@@ -1,4 +1,5 @@
 // group, rejoin: change the group's configuration.
+#include <fmt/format.h>
 #include <iostream>
 #include <memory>
 
@@ -38,7 +39,7 @@ void print_changed(const GlobalOptions& options, const ChangeResult& changed) {
     return print_json(json);
   }
   std::cout << "configuration " << c.number << " has begun with slot " << changed.chain_entry.base.value + 1;
-  if (changed.took.count() > 0) std::cout << ", " << changed.took.count() << " ms after the order";
+  if (changed.took.count() > 0) std::cout << ", " << changed.took.count() << " ms after the request";
   std::cout << "; " << changed.voting.size() << " of " << c.replicas.size() << " vote\n";
   for (const Member& member : changed.left)
     std::cout << "replica " << member.id.value << " at " << address_text(member) << " may be switched off\n";
@@ -48,7 +49,7 @@ int change(const GlobalOptions& options, const GroupArguments& a) {
   ChangeOptions nothing;
   nothing.absent = a.change_options.absent;
   if (a.change_options == nothing)
-    throw UserError("say what is to change, such as --add HOST; see 'breakwater group change --help'");
+    throw UserError("name a change, such as --add HOST; see 'breakwater group change --help'");
   return as_operator(options, a.as, [&](OperatorSession& session) {
     const auto on_plan = [&](const PlannedChange& plan) {
       const Configuration& present = session.chain().named(plan.ends)->configuration;
@@ -73,13 +74,13 @@ PendingChanges pending_changes_of(OperatorSession& session) {
 
 void drop(const GlobalOptions& options, OperatorSession& session, const std::optional<PlannedChange>& plan) {
   if (!plan)
-    throw refused("no change is under way; configuration " +
-                  std::to_string(session.chain().latest().configuration.number) + " is in effect");
+    throw refused(fmt::format("no change is under way; configuration {} is in effect",
+                              session.chain().latest().configuration.number));
   session.approve(DropPlan{plan->digest()});
   if (session.chain().latest().name != plan->ends) {
     session.save();
-    throw refused("it is too late: configuration " + std::to_string(session.cluster().config.number) +
-                  " has begun meanwhile; see 'breakwater group show'");
+    throw refused(fmt::format("it is too late: configuration {} has begun meanwhile; see 'breakwater group show'",
+                              session.cluster().config.number));
   }
   stop_newcomers(session.cluster(), *plan);
   forget_change(session.cluster());
@@ -87,7 +88,7 @@ void drop(const GlobalOptions& options, OperatorSession& session, const std::opt
   else std::cout << "the change is dropped; configuration " << session.cluster().config.number << " goes on\n";
 }
 
-// Notes a plan, because the group forgets it once it is made, and the same command must then say so.
+// Saves a plan to a file. The group forgets the plan once it takes effect, but a repeated command must report success.
 Proposal proposal_named(const std::string& name, const PendingChanges& pending_changes, OperatorSession& session) {
   std::optional<Proposal> open;
   if (pending_changes.plan && short_name(*pending_changes.plan) == name) open = *pending_changes.plan;
@@ -106,7 +107,8 @@ Proposal proposal_named(const std::string& name, const PendingChanges& pending_c
   PlannedChange plan = decode_plan(in);
   const std::span<const Reconfiguration> later = session.chain().after(plan.ends);
   if (in.finished() && !later.empty() && later.front().next == plan.next) return plan;
-  throw refused("no proposal " + name + " is open: it has taken effect, or was dropped; see 'breakwater group show'");
+  throw refused(
+      fmt::format("no proposal {} is open: it has taken effect, or was dropped; see 'breakwater group show'", name));
 }
 
 int approve(const GlobalOptions& options, const GroupArguments& a) {
@@ -177,20 +179,20 @@ int restore(const GlobalOptions& options, const GroupArguments& a) {
       return print_json({{"outcome", "restored"},
                          {"configuration", reconfiguration.next.number},
                          {"sequence", reconfiguration.slot.value}});
-    std::cout
-        << "configuration " << reconfiguration.next.number << " begins from checkpoint " << reconfiguration.slot.value
-        << ": " << summary(reconfiguration.next)
-        << "\nWhat was booked after it is lost. Give every client the new cluster.toml, and start the replicas.\n";
+    std::cout << "configuration " << reconfiguration.next.number << " begins from checkpoint "
+              << reconfiguration.slot.value << ": " << summary(reconfiguration.next)
+              << "\nBookings after that checkpoint are lost. Give every client the new cluster.toml, and start the "
+                 "replicas.\n";
   });
 }
 
 void add_common_change_options(Subcommand command, ChangeOptions& options) {
-  command.add_option("--add", options.add, "HOST[:PORT] of one more replica").one_value_each_time();
-  command.add_option("--remove", options.remove, "the id of a replica that leaves").one_value_each_time();
-  command.add_option("--move", options.move, "ID=HOST[:PORT]").one_value_each_time();
+  command.add_option("--add", options.add, "HOST[:PORT]: add a replica there").one_value_each_time();
+  command.add_option("--remove", options.remove, "remove the replica with this id").one_value_each_time();
+  command.add_option("--move", options.move, "ID=HOST[:PORT]: give this replica another address").one_value_each_time();
   command.add_option("--request", options.requests, "a host's file from 'group request': adds or replaces that replica")
       .one_value_each_time();
-  command.add_option("--set", options.set, "NAME=VALUE: a setting under [protocol] in cluster.toml")
+  command.add_option("--set", options.set, "NAME=VALUE: change a setting under [protocol] in cluster.toml")
       .one_value_each_time();
 }
 
@@ -208,56 +210,56 @@ void add_group_commands(Subcommand app, const GlobalOptions& options) {
   const auto add_absent = [&](Subcommand command) {
     command
         .add_option("--absent", a->change_options.absent,
-                    "go on without this replica; on another host, it loses its keys")
+                    "continue without this replica; if it is on another host, it loses its keys")
         .one_value_each_time();
   };
-  group.add_subcommand("show", "the chain of configurations, and what is under way").runs([&options] {
+  group.add_subcommand("show", "show all configurations, and the changes that are pending").runs([&options] {
     return show_group(options, false);
   });
 
   Subcommand command =
       for_operator(group, "change", "begin the next configuration; all options together are one change");
   add_common_change_options(command, a->change_options);
-  command.add_option("--replace", a->change_options.replace, "the id of a replica whose disk is lost")
+  command.add_option("--replace", a->change_options.replace, "replace the replica with this id, whose disk is lost")
       .one_value_each_time();
   command
-      .add_option("--rotate", a->change_options.rotate, "the id of a replica that gets new keys, and keeps its store")
+      .add_option("--rotate", a->change_options.rotate, "give new keys to the replica with this id; it keeps its store")
       .one_value_each_time();
-  command.add_option("--engine", a->change_options.engine, "pbft or raft");
+  command.add_option("--engine", a->change_options.engine, "switch to this engine: pbft or raft");
   command.add_option("--rules", a->change_options.rules, "switch to the latest rules that enough programs know")
       .one_of({"latest"});
   add_absent(command);
-  command.add_flag("--dry-run", a->dry_run, "only say what the next configuration would be");
+  command.add_flag("--dry-run", a->dry_run, "only show what the next configuration would be");
   command.runs([&options, a] { return change(options, *a); });
 
   command = for_operator(group, "lead", "make this replica the primary or leader");
-  command.add_option("ID", a->change_options.lead, "the replica").required();
+  command.add_option("ID", a->change_options.lead, "the replica's id").required();
   add_absent(command);
   command.runs([&options, a] { return change(options, *a); });
 
   command = for_operator(group, "approve", "approve what another operator proposed, and carry it out");
-  command.add_option("PROPOSAL", a->proposal, "as 'group show' names it").required();
+  command.add_option("PROPOSAL", a->proposal, "the proposal's name, from 'group show'").required();
   command.runs([&options, a] { return approve(options, *a); });
 
-  for_operator(group, "cancel", "drop a change that is approved, but not made").runs([&options, a] {
+  for_operator(group, "cancel", "cancel a change that is approved, but not yet in effect").runs([&options, a] {
     return as_operator(options, a->as,
                        [&](OperatorSession& session) { drop(options, session, pending_changes_of(session).plan); });
   });
 
-  command = group.add_subcommand("request",
-                                 "on a host: make keys for a replica, and a file that asks an operator for its place");
-  command.add_option("FILE", a->file, "the request; it holds no secret").required();
+  command = group.add_subcommand("request", "on a host: make keys for a replica, and a request file for an operator");
+  command.add_option("FILE", a->file, "the request file to write; it holds no secret").required();
   command.add_option("--id", a->id, "the replica's id").required().range(0, kMaxReplicas - 1);
   command.add_option("--host", a->host, "HOST[:PORT] of this host (default: where that replica is now)");
-  command.add_flag("--lost", a->is_lost,
-                   "its store is lost or damaged: stop it, erase its keys, and put the store aside");
+  command.add_flag(
+      "--lost", a->is_lost,
+      "the replica's store is lost or damaged: stop the replica, erase its keys, and move the store aside");
   command.runs([&options, a] { return request(options, *a); });
 
   command = for_operator(group, "restore",
                          "after a disaster: give up the present configuration, and begin from a checkpoint");
-  command.add_option("FILE", a->file, "from 'store export'").required();
+  command.add_option("FILE", a->file, "a checkpoint file from 'store export'").required();
   add_common_change_options(command, a->change_options);
-  command.add_flag("--dry-run", a->dry_run, "only say what you would sign");
+  command.add_flag("--dry-run", a->dry_run, "only show what you would sign");
   command.runs([&options, a] { return restore(options, *a); });
 
   command = app.add_subcommand("rejoin", "another name for 'group change --replace'");

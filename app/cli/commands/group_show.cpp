@@ -1,5 +1,5 @@
-// group show: prints the chain of configurations, the clients, and what is under way.
-#include <iomanip>
+// group show: prints the chain of configurations, the clients, and pending changes.
+#include <fmt/format.h>
 #include <iostream>
 
 #include "app/admin/health/group_status.hpp"
@@ -74,11 +74,11 @@ Json group_json(OperatorSession& session, const GroupView& view) {
 void print_group(OperatorSession& session, const GroupView& view) {
   for (const ChainEntry& chain_entry : view.chain.entries()) {
     const Reconfiguration* const end = view.chain.end_of(chain_entry);
-    const std::string slots = std::to_string(chain_entry.base.value + 1) +
-                              (end != nullptr ? " to " + std::to_string(end->slot.value) : " on");
-    std::cout << "configuration " << std::left << std::setw(3) << chain_entry.configuration.number
-              << to_hex(chain_entry.name.view().first(4)) << "  slots " << std::setw(16) << slots << " "
-              << summary(chain_entry.configuration) << "\n";
+    const std::uint64_t first = chain_entry.base.value + 1;
+    const std::string slots =
+        end != nullptr ? fmt::format("{} to {}", first, end->slot.value) : fmt::format("{} on", first);
+    std::cout << fmt::format("configuration {:<3}{}  slots {:<16} {}\n", chain_entry.configuration.number,
+                             to_hex(chain_entry.name.view().first(4)), slots, summary(chain_entry.configuration));
     if (end != nullptr && end->is_restore)
       std::cout << "  operators restored the group from checkpoint " << end->slot.value << "\n";
   }
@@ -87,15 +87,14 @@ void print_group(OperatorSession& session, const GroupView& view) {
     const std::string_view role = member.is_vacant()          ? "has no keys; see 'breakwater group change --replace'"
                                   : view.reports.contains(id) ? view.role_of(member)
                                                               : "no answer";
-    std::cout << std::right << std::setw(4) << id.value << "  " << std::left << std::setw(22) << address_text(member)
-              << " " << role << "\n";
+    print_member_line(member, role);
   }
   const auto revoked = std::ranges::count_if(view.clients, [](const auto& client) { return client.second.is_revoked; });
   std::cout << std::ssize(view.clients) - revoked << " clients, " << revoked << " revoked; operators_needed is "
             << present.protocol.operators_needed << "\n";
   if (view.pending_changes.plan) {
     std::cout << "\nA change is approved, but not made. 'breakwater group approve "
-              << short_name(*view.pending_changes.plan) << "' goes on; 'breakwater group cancel' drops it.\n";
+              << short_name(*view.pending_changes.plan) << "' continues it; 'breakwater group cancel' cancels it.\n";
     print_checked_plan(session, *view.pending_changes.plan);
   }
   for (const auto& [name, open] : view.proposals()) {
@@ -110,7 +109,7 @@ void print_group(OperatorSession& session, const GroupView& view) {
 
 int show_group(const GlobalOptions& options, bool only_clients) {
   const ClusterDir cluster = open_cluster(options.cluster());
-  // Members tell their next keys only to an operator.
+  // Members report their next keys only to an operator.
   const std::optional<std::string> an_operator =
       local_client_name(cluster.dir, cluster.config.clients, ClientRole::operator_role);
   OperatorSession session(cluster, an_operator ? *an_operator : asking_client(cluster), options.timeout_or(3),
@@ -119,7 +118,7 @@ int show_group(const GlobalOptions& options, bool only_clients) {
   const std::optional<GroupReport> agreed_report = session.agreed_report(session.timeout(), &reports);
   session.save();
   if (!agreed_report) {
-    std::cerr << "breakwater: too few replicas answered, so this is only what cluster.toml knows\n";
+    std::cerr << "breakwater: too few replicas answered, so this shows only what cluster.toml knows\n";
     if (const auto why = reports.empty() ? explain_no_answer(session) : std::nullopt)
       std::cerr << "breakwater: " << *why << "\n";
   }
@@ -129,8 +128,8 @@ int show_group(const GlobalOptions& options, bool only_clients) {
     print_json(only_clients ? Json{{"clients", clients_json(view.clients)}} : group_json(session, view));
   } else if (only_clients) {
     for (const auto& [id, client] : view.clients) {
-      std::cout << std::right << std::setw(5) << id.value << "  " << std::left << std::setw(20) << client.name << " "
-                << name_of(client.role) << (client.is_revoked ? ", revoked" : "") << "\n";
+      std::cout << fmt::format("{:>5}  {:<20} {}{}\n", id.value, client.name, name_of(client.role),
+                               client.is_revoked ? ", revoked" : "");
     }
   } else {
     print_group(session, view);

@@ -1,4 +1,4 @@
-// health: asks the replicas of this host how they are. It needs no key.
+// health: checks the replicas of this host. It needs no key.
 #include <iostream>
 #include <memory>
 
@@ -49,7 +49,7 @@ int check_health(const GlobalOptions& options, std::optional<std::uint32_t> only
 void add_health_command(Subcommand app, const GlobalOptions& options) {
   Subcommand command = app.add_subcommand("health", "check the replicas of this host, without a client's key");
   const auto id = std::make_shared<std::optional<std::uint32_t>>();
-  command.add_option("--id", *id, "only this replica");
+  command.add_option("--id", *id, "check only this replica");
   command.runs([&options, id] { return check_health(options, *id); });
 }
 

@@ -1,4 +1,5 @@
-// completion and manual: what --help says, for shells and for man.
+// completion, manual: turn the help texts into shell completion and manual pages.
+#include <fmt/format.h>
 #include <fstream>
 #include <iostream>
 #include <memory>
@@ -22,7 +23,7 @@ int write_manual(const GlobalOptions& options, const CommandNode& root, const st
     files.push_back(file.string());
   };
   write(root.name, nullptr);
-  for (const CommandNode& command : root.commands) write(root.name + "-" + command.name, &command);
+  for (const CommandNode& command : root.commands) write(fmt::format("{}-{}", root.name, command.name), &command);
   if (options.json) print_json({{"pages", files}});
   else std::cout << "wrote " << files.size() << " pages to " << directory.string() << "\n";
   return kDone;
@@ -42,7 +43,7 @@ void add_help_commands(Subcommand app, const GlobalOptions& options) {
     return kDone;
   });
   Subcommand manual = app.add_subcommand("manual", "write the manual pages");
-  manual.add_option("directory", *word, "where they go").not_empty("must name a directory").required();
+  manual.add_option("directory", *word, "the directory for the pages").not_empty("must name a directory").required();
   manual.runs([&options, app, word] { return write_manual(options, app.tree(), *word); });
 }
 

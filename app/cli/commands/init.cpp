@@ -1,4 +1,5 @@
 // init: creates the keys and cluster.toml.
+#include <fmt/format.h>
 #include <algorithm>
 #include <iostream>
 #include <memory>
@@ -18,7 +19,7 @@ void print_steps_for_hosts(const ClusterDir& cluster) {
   const std::string install = "    install -o breakwater -g breakwater ";
   std::cout << "\nInstall the package on every host. Then, as root:\n";
   for (const auto& [id, member] : cluster.config.replicas) {
-    const std::string data_dir = "replica-" + std::to_string(id.value);
+    const std::string data_dir = fmt::format("replica-{}", id.value);
     std::cout << "\n  on " << member.host << ": open TCP port " << member.replica_port << " to the other replicas, and "
               << member.client_port << " to clients.\n  Copy cluster.toml and " << data_dir << "/ there, and run:\n"
               << install << "-m 0640 cluster.toml /var/lib/breakwater/\n"
@@ -36,22 +37,22 @@ void print_steps_for_hosts(const ClusterDir& cluster) {
 void add_init_options(Subcommand command, InitArguments& a) {
   std::string sizes, names;
   for (const EngineKind& kind : kEngineKinds) {
-    sizes += (sizes.empty() ? "" : "; ") + std::string(kind.name) + ": " + std::to_string(kind.default_replicas) +
-             " when not given, " + std::string(kind.sizes);
-    names += (names.empty() ? "" : " or ") + std::string(kind.name);
+    sizes += fmt::format("{}{}: {} when not given, {}", sizes.empty() ? "" : "; ", kind.name, kind.default_replicas,
+                         kind.sizes);
+    names += fmt::format("{}{}", names.empty() ? "" : " or ", kind.name);
   }
-  command.add_option("--replicas", a.replicas, "how many replicas (" + sizes + ")");
+  command.add_option("--replicas", a.replicas, fmt::format("how many replicas ({})", sizes));
   command.add_option("--engine", a.engine, names).show_default("pbft");
   command.add_option("--base-port", a.base_port, "the first port (default: any free ports)").range(1, 65535);
   command.add_option("--hosts", a.hosts, "one host for all replicas, or one for each").comma_separated();
-  command.add_option("--desks", a.desks, "booking desks: clients desk-1 to desk-N")
+  command.add_option("--desks", a.desks, "how many booking clients to create, named desk-1 to desk-N")
       .range(1, 10000)
       .show_default(std::to_string(kDefaultDesks));
   command.add_flag("--fault-injection", a.fault_injection, "allow Byzantine replicas, for experiments");
 }
 
 void add_init_command(Subcommand app, const GlobalOptions& options) {
-  Subcommand command = app.add_subcommand("init", "create a cluster: keys and cluster.toml");
+  Subcommand command = app.add_subcommand("init", "create a cluster directory, with keys and cluster.toml");
   const auto a = std::make_shared<InitArguments>();
   a->service = options.program.service;
   add_init_options(command, *a);

@@ -1,4 +1,5 @@
 // log: shows the decided slots in one replica's store.
+#include <fmt/format.h>
 #include <iostream>
 #include <memory>
 
@@ -133,15 +134,15 @@ void print_slot(const Json& slot) {
 }
 
 std::string damaged(const ClusterDir& cluster, ReplicaId id, const std::vector<std::string>& problems) {
-  return (cluster.replica_dir(id) / "store" / "data.mdb").string() + " is damaged: " + problems.front() +
-         "; 'breakwater store check' lists the damage";
+  return fmt::format("{} is damaged: {}; 'breakwater store check' lists the damage",
+                     (cluster.replica_dir(id) / "store" / "data.mdb").string(), problems.front());
 }
 
 int log(const GlobalOptions& options, const LogArguments& arguments) {
   const ClusterDir cluster = open_cluster(options.cluster());
   const ReplicaId id = known_replica(cluster, arguments.replica);
   if (arguments.to && *arguments.to < arguments.from) {
-    throw UserError("--to " + std::to_string(*arguments.to) + " is before --from " + std::to_string(arguments.from));
+    throw UserError(fmt::format("--to {} is before --from {}", *arguments.to, arguments.from));
   }
   std::vector<std::string> problems;
   if (running_replica(cluster.dir, id.value)) {
@@ -153,8 +154,8 @@ int log(const GlobalOptions& options, const LogArguments& arguments) {
   }
   const auto file = StoreFile::open(cluster, id);
   if (file == nullptr) {
-    throw UserError("replica " + std::to_string(id.value) + " has no store in " + cluster.replica_dir(id).string() +
-                    "; start it first, or run this on its host");
+    throw UserError(fmt::format("replica {} has no store in {}; start it first, or run this on its host", id.value,
+                                cluster.replica_dir(id).string()));
   }
   audit::AuditedGroup group = audit_group(cluster.config, file->store(), options.program);
   if (!cluster.config.bench.warning().empty()) group.ignore_signatures();  // made without signatures
@@ -167,8 +168,10 @@ int log(const GlobalOptions& options, const LogArguments& arguments) {
     return kDone;
   }
   if (options.json) {
-    std::cout << R"({"replica":)" << id.value << R"(,"engine":)"
-              << Json(group.latest().chain_entry->configuration.engine).dump() << R"(,"slots":[)";
+    // A log may not fit into memory, so the document stays open and the slots follow one by one.
+    const std::string& engine = group.latest().chain_entry->configuration.engine;
+    const std::string empty_log = Json{{"replica", id.value}, {"engine", engine}, {"slots", Json::array()}}.dump();
+    std::cout << empty_log.substr(0, empty_log.rfind(']'));
   }
   audit::Signatures signatures;
   audit::Findings findings;
@@ -215,8 +218,8 @@ void add_log_command(Subcommand app, const GlobalOptions& options) {
   Subcommand command = app.add_subcommand("log", "show the decided slots in one replica's store");
   const auto a = std::make_shared<LogArguments>();
   command.add_option("--replica", a->replica, "the replica whose store to read").required();
-  command.add_option("--from", a->from, "first slot").show_default();
-  command.add_option("--to", a->to, "last slot");
+  command.add_option("--from", a->from, "the first slot to show").show_default();
+  command.add_option("--to", a->to, "the last slot to show");
   command.add_option("--trace", a->trace, "write the slots as events to this file, for 'gateway --play'");
   command.runs([&options, a] {
     continue_in_child_process();

@@ -1,4 +1,5 @@
 // receipt verify: checks the outcome of one request, offline, using only public keys.
+#include <fmt/format.h>
 #include <algorithm>
 #include <iostream>
 #include <memory>
@@ -57,7 +58,7 @@ std::string words(const Json& json) {
 
 std::string name_of_client(const ClusterConfig& config, ClientId id) {
   const auto found = config.clients.find(id);
-  return found == config.clients.end() ? "client " + std::to_string(id.value) : found->second.name;
+  return found == config.clients.end() ? fmt::format("client {}", id.value) : found->second.name;
 }
 
 std::string signers(const Receipt& receipt) {
@@ -103,7 +104,7 @@ void print_proved(const OpenedReceipt& opened, const std::vector<Line>& lines, c
   const Quorums quorums = configuration.quorums();
   const bool has_changed = config.number > 1 || configuration.number > 1;
   std::cout << "  signed by replicas " << signers(receipt) << " of " << quorums.n
-            << (has_changed ? " in configuration " + std::to_string(configuration.number) : "")
+            << (has_changed ? fmt::format(" in configuration {}", configuration.number) : "")
             << "; at least one of them is honest, "
             << "unless more than " << quorums.f << " of the group's replicas lie\n";
 }
@@ -143,7 +144,7 @@ void add_receipt_command(Subcommand app, const GlobalOptions& options) {
   receipt.needs_subcommand();
   Subcommand command = receipt.add_subcommand("verify", "check a receipt offline, using only public keys");
   const auto a = std::make_shared<ReceiptArguments>();
-  command.add_option("file", a->file, "the receipt").required();
+  command.add_option("file", a->file, "the receipt file").required();
   command.add_option("--roster", a->roster, "a cluster.toml with the public keys").required();
   command.runs([&options, a] { return verify(options, *a); });
 }

@@ -1,7 +1,7 @@
 // replay: sends a booking trace to the group.
 
+#include <fmt/format.h>
 #include <algorithm>
-#include <iomanip>
 #include <iostream>
 
 #include "app/admin/health/group_status.hpp"
@@ -41,12 +41,12 @@ void print_summary(const ReplayTally& tally, double seconds, bool json) {
                   {"max", sorted.empty() ? 0 : sorted.back()}}}});
     return;
   }
-  std::cout << std::fixed << std::setprecision(1) << commands << " commands in " << seconds << " s: " << rate
-            << " per second\n  accepted " << tally.accepted << "\n  refused  " << refused << "\n";
+  std::cout << fmt::format("{} commands in {:.1f} s: {:.1f} per second\n  accepted {}\n  refused  {}\n", commands,
+                           seconds, rate, tally.accepted, refused);
   for (const auto& [reason, count] : tally.refused) std::cout << "    " << reason << " " << count << "\n";
-  std::cout << "  unknown  " << tally.unknown << "\n  latency  p50 " << static_cast<double>(percentile(0.5)) / 1000
-            << " ms, p95 " << static_cast<double>(percentile(0.95)) / 1000 << " ms, p99 "
-            << static_cast<double>(percentile(0.99)) / 1000 << " ms\n";
+  const auto ms = [&](double p) { return static_cast<double>(percentile(p)) / 1000; };
+  std::cout << fmt::format("  unknown  {}\n  latency  p50 {:.1f} ms, p95 {:.1f} ms, p99 {:.1f} ms\n", tally.unknown,
+                           ms(0.5), ms(0.95), ms(0.99));
 }
 
 int replay(const GlobalOptions& options, const ReplayArguments& arguments) {
@@ -56,8 +56,9 @@ int replay(const GlobalOptions& options, const ReplayArguments& arguments) {
   std::uint32_t desks = 0;
   for (const auto& [id, client] : cluster.config.clients) desks += client.role != ClientRole::operator_role;
   if (arguments.desks > desks) {
-    throw UserError("--desks " + std::to_string(arguments.desks) + ": this cluster has " + std::to_string(desks) +
-                    " desks; create a larger one with 'breakwater init --desks N'");
+    throw UserError(
+        fmt::format("--desks {}: this cluster has {} desks; create a larger one with 'breakwater init --desks N'",
+                    arguments.desks, desks));
   }
   catch_interrupts();
   if (is_stopped(cluster)) {
@@ -97,7 +98,7 @@ void add_replay_command(Subcommand app, const GlobalOptions& options) {
   command.add_option("--desks", a->desks, "how many clients send the trace").range(1, 100000).show_default();
   command.add_option("--bundle", a->bundle, "commands in one request").range(1u, kMaxCommandsPerRequest).show_default();
   command.add_option("--outstanding", a->outstanding, "requests in flight per desk").range(1, 128).show_default();
-  command.add_option("--capacity", a->capacity, "suites per class: CLASS=N,...,default=N (10)");
+  command.add_option("--capacity", a->capacity, "suites per class: CLASS=N,...,default=N (default: 10 of each)");
   command.runs([&options, a] { return replay(options, *a); });
 }
 

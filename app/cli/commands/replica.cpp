@@ -1,4 +1,5 @@
 // replica: runs one replica in the foreground.
+#include <fmt/format.h>
 #include <iostream>
 #include <memory>
 
@@ -20,7 +21,7 @@ struct ReplicaArguments {
   bool learn = false;
 };
 
-// A learner that is no member speaks as a reader. On a machine with an operator's key, that reader is added first.
+// A learner outside the group connects as a reader. On a machine with an operator's key, that reader is added first.
 SecretKeys reader_keys(const GlobalOptions& options, std::string name) {
   if (name.empty())
     name = local_client_name(options.cluster(), open_cluster(options.cluster()).config.clients, ClientRole::reader)
@@ -33,16 +34,17 @@ SecretKeys reader_keys(const GlobalOptions& options, std::string name) {
       add_client(session, name, ClientRole::reader, "");
     } catch (const std::runtime_error& failure) {  // GroupCommandError or UserError
       throw UserError(
-          "a learner needs the key of a reader, from 'breakwater client add NAME --role reader', and none could be "
-          "added: " +
-          std::string(failure.what()));
+          fmt::format("a learner needs the key of a reader, from 'breakwater client add NAME --role reader', and none "
+                      "could be added: {}",
+                      failure.what()));
     }
     std::cerr << "breakwater: added the reader " << name << " for this learner\n";
   }
   const ClusterDir cluster = open_cluster(options.cluster());
   const SecretKeys keys = keys_of_client(cluster, name);
   if (cluster.config.client_named(name)->second.role != ClientRole::reader) {
-    throw UserError("--as " + name + ": a learner needs a client with the role reader; see 'breakwater client add'");
+    throw UserError(
+        fmt::format("--as {}: a learner needs a client with the role reader; see 'breakwater client add'", name));
   }
   return keys;
 }
@@ -58,7 +60,7 @@ int run_one(const GlobalOptions& options, const ReplicaArguments& a) {
     const ClusterDir cluster = open_cluster(options.cluster());
     const KeyFiles files(cluster.replica_dir(replica.id));
     if (files.current() || (cluster.config.member(replica.id) != nullptr && files.spares().empty())) {
-      throw UserError("--id " + std::to_string(replica.id.value) + " belongs to a member; give the learner another id");
+      throw UserError(fmt::format("--id {} belongs to a member; give the learner another id", replica.id.value));
     }
     if (files.spares().empty()) replica.reader = reader_keys(options, a.as);  // a newcomer learns under its own keys
     std::filesystem::create_directories(cluster.replica_dir(replica.id));
@@ -73,8 +75,8 @@ int run_one(const GlobalOptions& options, const ReplicaArguments& a) {
 void add_replica_command(Subcommand app, const GlobalOptions& options) {
   Subcommand command = app.add_subcommand("replica", "run one replica in the foreground, logging to stderr");
   const auto a = std::make_shared<ReplicaArguments>();
-  command.add_option("--id", a->id, "which replica (a learner's default: " + std::to_string(kUnnamedLearner) + ")");
-  command.add_flag("--learn", a->learn, "follow and verify the log, without a vote");
+  command.add_option("--id", a->id, fmt::format("the replica's id (a learner's default: {})", kUnnamedLearner));
+  command.add_flag("--learn", a->learn, "run as a learner: follow and verify the log, but do not vote");
   command.add_option("--as", a->as, "the reader whose key a learner uses (default: one whose key is here)");
   command.add_option("--byzantine", a->byzantine, "STRATEGY[:key=value,...]: make this replica lie");
   command.runs([&options, a] { return run_one(options, *a); });

@@ -1,4 +1,5 @@
-// send: one command for a service other than the bookings (docs/own-service.md).
+// send: sends one command to a service other than the bookings (docs/own-service.md).
+#include <fmt/format.h>
 #include <iostream>
 #include <memory>
 
@@ -20,7 +21,7 @@ struct SendArguments {
 
 int send_text(const GlobalOptions& options, const SendArguments& a) {
   if (a.text.empty() || a.text.size() > kMaxCommandBytes || is_group_command(as_bytes(a.text)))
-    throw UserError("a command is text of 1 to " + std::to_string(kMaxCommandBytes) + " bytes");
+    throw UserError(fmt::format("a command is text of 1 to {} bytes", kMaxCommandBytes));
   const ClusterDir cluster = open_cluster(options.cluster());
   catch_interrupts();
   std::optional<ReceiptWriter> receipt;
@@ -53,7 +54,7 @@ void add_send_command(Subcommand app, const GlobalOptions& options) {
   const auto a = std::make_shared<SendArguments>();
   command.add_option("text", a->text, "the command").required();
   command.add_option("--as", a->as, "the client that sends the command").show_default();
-  command.add_option("--receipt", a->receipt, "keep signed proof of the outcome in this new file")
+  command.add_option("--receipt", a->receipt, "save a signed proof of the outcome in this new file")
       .not_empty("must name a file");
   command.runs([&options, a] { return send_text(options, *a); });
 }

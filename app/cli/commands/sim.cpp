@@ -1,12 +1,11 @@
 // sim: runs the deterministic simulator and shows its progress. Reports a violation with its seed, trace and shrunk
 // schedule.
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <array>
 #include <chrono>
-#include <iomanip>
 #include <iostream>
-#include <sstream>
 #include <thread>
 
 #include "app/admin/progress.hpp"
@@ -40,13 +39,13 @@ std::pair<std::uint64_t, std::uint64_t> parse_range(const std::string& text) {
       used = 0;
     }
     if (part.empty() || used != part.size() || part[0] == '-' || value == 0) {
-      throw UserError("--seeds: '" + text + "' is not A..B with A and B from 1");
+      throw UserError(fmt::format("--seeds: '{}' is not A..B with A and B from 1", text));
     }
     return value;
   };
   const std::uint64_t first = number(text.substr(0, dots));
   const std::uint64_t last = dots == std::string::npos ? first : number(text.substr(dots + 2));
-  if (last < first) throw UserError("--seeds: '" + text + "' counts down; write the lower seed first");
+  if (last < first) throw UserError(fmt::format("--seeds: '{}' counts down; write the lower seed first", text));
   return {first, last};
 }
 
@@ -63,8 +62,7 @@ void add_byzantine(sim::PlanOptions& options, const std::string& item) {
   const std::uint32_t smallest = options.engine == sim::Engines::raft ? 3 : 4;
   const std::uint32_t replicas = options.replicas == 0 ? smallest : options.replicas;
   if (equals == std::string::npos || id.size() != 1 || id[0] < '0' || id[0] >= '0' + static_cast<char>(replicas)) {
-    throw UserError("--byzantine: '" + item + "' is not ID=STRATEGY with an id from 0 to " +
-                    std::to_string(replicas - 1));
+    throw UserError(fmt::format("--byzantine: '{}' is not ID=STRATEGY with an id from 0 to {}", item, replicas - 1));
   }
   const bool raft = options.engine == sim::Engines::raft;
   const auto strategy = adversary::parse_strategy(item.substr(equals + 1),
@@ -75,11 +73,11 @@ void add_byzantine(sim::PlanOptions& options, const std::string& item) {
 
 sim::PlanOptions plan_options(const SimArguments& a, const Program& program) {
   const bool raft = a.engine == "raft";
-  if (!raft && a.engine != "pbft") throw UserError("--engine " + a.engine + ": choose pbft or raft");
+  if (!raft && a.engine != "pbft") throw UserError(fmt::format("--engine {}: choose pbft or raft", a.engine));
   const auto profile = sim::profile_named(a.profile);
   if (!profile)
-    throw UserError("--profile " + a.profile +
-                    ": choose mixed, calm, brutal, colluders, twins, costly, changes or reconfig");
+    throw UserError(fmt::format(
+        "--profile {}: choose mixed, calm, brutal, colluders, twins, costly, changes or reconfig", a.profile));
   sim::PlanOptions options;
   options.profile = *profile;
   options.commands = a.commands;
@@ -90,7 +88,7 @@ sim::PlanOptions plan_options(const SimArguments& a, const Program& program) {
     if (replicas_of(a) == std::to_string(n)) options.replicas = n;
   }
   if (options.replicas == 0 && a.replicas != "mixed") {
-    throw UserError("--replicas " + a.replicas + ": choose " + (raft ? "3, 4, 5, 7" : "4, 5, 7, 10") + " or mixed");
+    throw UserError(fmt::format("--replicas {}: choose {} or mixed", a.replicas, raft ? "3, 4, 5, 7" : "4, 5, 7, 10"));
   }
   if (*profile == sim::Profile::costly && (raft || !a.byzantine.empty())) {
     throw UserError("--profile costly has its own liar, in a PBFT group; leave out --engine and --byzantine");
@@ -108,8 +106,8 @@ std::string rerun_command(const SimArguments& a, std::uint64_t seed) {
   const std::string engine = a.engine == "pbft" ? "" : " --engine " + a.engine;
   std::string byzantine_flags;
   for (const std::string& item : a.byzantine) byzantine_flags += " --byzantine " + item;
-  return "breakwater sim" + engine + " --replicas " + replicas_of(a) + " --commands " + std::to_string(a.commands) +
-         " --profile " + a.profile + byzantine_flags + " --seed " + std::to_string(seed);
+  return fmt::format("breakwater sim{} --replicas {} --commands {} --profile {}{} --seed {}", engine, replicas_of(a),
+                     a.commands, a.profile, byzantine_flags, seed);
 }
 
 void show_violation(const SimArguments& a, const sim::FailedSeed& failure) {
@@ -144,8 +142,7 @@ int run_one(const GlobalOptions& options, const SimArguments& a, std::uint64_t s
                             {"shrunk", sim::describe(plan)},
                             {"rerun", rerun_command(a, seed)}});
     }
-    std::ostringstream hash;
-    hash << std::hex << std::setw(16) << std::setfill('0') << outcome.trace_hash;
+    const std::string hash = fmt::format("{:016x}", outcome.trace_hash);
     print_json({{"engine", a.engine},
                 {"replicas", plan.options.replicas},
                 {"seeds", 1},
@@ -154,7 +151,7 @@ int run_one(const GlobalOptions& options, const SimArguments& a, std::uint64_t s
                 {"commands", outcome.commands},
                 {"simulated_seconds", static_cast<double>(outcome.simulated_ms) / 1000},
                 {"seconds", std::chrono::duration<double>(std::chrono::steady_clock::now() - started).count()},
-                {"trace_hash", hash.str()}});
+                {"trace_hash", hash}});
   } else {
     for (const std::string& line : sim::describe(plan)) std::cout << "  " << line << "\n";
     show_faults(outcome.faults);
@@ -177,7 +174,7 @@ int run_many(const GlobalOptions& options, const SimArguments& a) {
   std::optional<ProgressLine> progress(std::in_place, "seeds", last - first + 1);
   const auto ran = sim::run_seeds(
       first, last, plan_options(a, options.program), jobs, a.first,
-      [&](const sim::Totals& now) { progress->show(now.seeds, std::to_string(now.failures.size()) + " violations"); });
+      [&](const sim::Totals& now) { progress->show(now.seeds, fmt::format("{} violations", now.failures.size())); });
   progress.reset();
   if (!ran) throw UserError(ran.error());
   const sim::Totals& totals = *ran;
@@ -190,8 +187,7 @@ int run_many(const GlobalOptions& options, const SimArguments& a) {
     }
     const nlohmann::json replicas =
         a.replicas == "mixed" ? nlohmann::json("mixed") : nlohmann::json(std::stoul(replicas_of(a)));
-    std::ostringstream hash;
-    hash << std::hex << std::setw(16) << std::setfill('0') << totals.trace_hash;
+    const std::string hash = fmt::format("{:016x}", totals.trace_hash);
     print_json({{"engine", a.engine},
                 {"replicas", replicas},
                 {"seeds", totals.seeds},
@@ -200,13 +196,13 @@ int run_many(const GlobalOptions& options, const SimArguments& a) {
                 {"commands", totals.commands},
                 {"simulated_seconds", static_cast<double>(totals.simulated_ms) / 1000},
                 {"seconds", seconds},
-                {"trace_hash", hash.str()}});
+                {"trace_hash", hash}});
   } else {
     for (const sim::FailedSeed& f : totals.failures) show_violation(a, f);
-    std::cout << totals.seeds << " seeds, " << totals.failures.size() << " violations; " << totals.commands
-              << " commands, " << std::fixed << std::setprecision(1)
-              << static_cast<double>(totals.simulated_ms) / 3'600'000 << " simulated hours in " << seconds << " s ("
-              << static_cast<double>(totals.seeds) * 60 / seconds << " seeds a minute)\n";
+    std::cout << fmt::format(
+        "{} seeds, {} violations; {} commands, {:.1f} simulated hours in {:.1f} s ({:.1f} seeds a minute)\n",
+        totals.seeds, totals.failures.size(), totals.commands, static_cast<double>(totals.simulated_ms) / 3'600'000,
+        seconds, static_cast<double>(totals.seeds) * 60 / seconds);
     show_faults(totals.faults);
   }
   return totals.failures.empty() ? kDone : kRefused;
@@ -221,12 +217,14 @@ void add_sim_command(Subcommand app, const GlobalOptions& options) {
   command.add_option("--engine", a->engine, "pbft or raft").show_default();
   command.add_option("--replicas", a->replicas,
                      "4 (default), 5, 7, 10 or mixed; under raft 3 (default), 4, 5, 7 or mixed");
-  const Option seeds = command.add_option("--seeds", a->seeds, "A..B").show_default();
+  const Option seeds = command.add_option("--seeds", a->seeds, "A..B: the range of seeds to run").show_default();
   command.add_option("--commands", a->commands, "commands per seed").range(1u, 100000u).show_default();
-  command.add_option("--profile", a->profile, "mixed, calm, brutal, colluders, twins, costly, changes, reconfig")
+  command
+      .add_option("--profile", a->profile,
+                  "the kind of faults: mixed, calm, brutal, colluders, twins, costly, changes or reconfig")
       .show_default();
   command.add_option("--byzantine", a->byzantine, "ID=STRATEGY: make this replica lie; the seed then picks no liars");
-  command.add_option("--jobs", a->jobs, "processes; 0: one per processor").show_default();
+  command.add_option("--jobs", a->jobs, "how many processes to use; 0 means one per processor").show_default();
   command
       .add_option("--seed", a->seed,
                   "run one seed and show its schedule; if it fails, show a shorter one that still fails")

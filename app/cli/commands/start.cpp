@@ -1,4 +1,5 @@
 // start: starts every local replica of the cluster that is not running.
+#include <fmt/format.h>
 #include <iostream>
 #include <memory>
 #include <thread>
@@ -30,20 +31,22 @@ std::map<ReplicaId, std::string> parse_byzantine(const ClusterDir& cluster, cons
     const std::string id_text = item.substr(0, equals);
     if (equals == std::string::npos || id_text.empty() || id_text.size() > 4 ||
         id_text.find_first_not_of("0123456789") != std::string::npos) {
-      throw UserError("--byzantine '" + item + "': write it as ID=STRATEGY[:key=value,...]");
+      throw UserError(fmt::format("--byzantine '{}': write it as ID=STRATEGY[:key=value,...]", item));
     }
     const ReplicaId id(static_cast<std::uint32_t>(std::stoul(id_text)));
     if (!cluster.config.replicas.contains(id)) {
-      throw UserError("--byzantine '" + item + "': this cluster has replicas " + ids_of(cluster.config));
+      throw UserError(fmt::format("--byzantine '{}': this cluster has replicas {}", item, ids_of(cluster.config)));
     }
     const auto strategy = parse_strategy(cluster.config, item.substr(equals + 1));
     if (!strategy) throw UserError("--byzantine: " + strategy.error());
     if (!cluster.config.fault_injection) {
-      throw UserError("--byzantine needs fault_injection = true in " + cluster.cluster_file().string() +
-                      "; make such a cluster with 'breakwater init --fault-injection'");
+      throw UserError(
+          fmt::format("--byzantine needs fault_injection = true in {}; make such a cluster with 'breakwater init "
+                      "--fault-injection'",
+                      cluster.cluster_file().string()));
     }
     if (!out.emplace(id, item.substr(equals + 1)).second)
-      throw UserError("--byzantine names replica " + id_text + " twice");
+      throw UserError(fmt::format("--byzantine names replica {} twice", id_text));
   }
   return out;
 }
@@ -52,9 +55,10 @@ std::map<ReplicaId, std::string> parse_byzantine(const ClusterDir& cluster, cons
 void expect_matching_options(const ClusterDir& cluster, const InitArguments& wanted) {
   const std::string options = conflicting_options(wanted, cluster.config);
   if (options.empty()) return;
-  throw UserError(cluster.dir.string() + " is a " + cluster.config.engine + " group of " +
-                  std::to_string(cluster.config.replicas.size()) + " already, made with another " + options +
-                  "; leave that out, or make another cluster with --dir");
+  throw UserError(
+      fmt::format("{} is a {} group of {} already, made with another {}; leave that out, or name another cluster "
+                  "directory with --dir",
+                  cluster.dir.string(), cluster.config.engine, cluster.config.replicas.size(), options));
 }
 
 int start(const GlobalOptions& options, const StartArguments& arguments) {
@@ -119,11 +123,12 @@ int start(const GlobalOptions& options, const StartArguments& arguments) {
 }  // namespace
 
 void add_start_command(Subcommand app, const GlobalOptions& options) {
-  Subcommand command = app.add_subcommand("start", "start the cluster's local replicas; create the cluster if needed");
+  Subcommand command =
+      app.add_subcommand("start", "start the replicas of this machine; create the cluster directory if needed");
   const auto a = std::make_shared<StartArguments>();
   a->init.service = options.program.service;
   add_init_options(command, a->init);
-  command.add_flag("--detach", a->detach, "return when a quorum answers");
+  command.add_flag("--detach", a->detach, "leave the replicas in the background, and return when a quorum answers");
   command.add_option("--byzantine", a->byzantine, "ID=STRATEGY[:key=value,...]: make this replica lie")
       .one_value_each_time();
   command.runs([&options, a] { return start(options, *a); });

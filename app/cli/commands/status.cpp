@@ -39,7 +39,7 @@ void print_snapshot(const GlobalOptions& options, const StatusSnapshot& snapshot
   else print_status(std::cout, snapshot.cluster, snapshot.group);
 }
 
-// Under load the replicas are never at one slot. So each must reach what the group had decided at an earlier look.
+// Under load the replicas are never at one slot. So each must reach what the group had decided at an earlier poll.
 int wait_until_in_sync(const GlobalOptions& options) {
   constexpr std::chrono::milliseconds kPollTimeout{3000}, kPause{100};
   const auto deadline = ClientProxy::Clock::now() + options.timeout_or(60);
@@ -54,7 +54,7 @@ int wait_until_in_sync(const GlobalOptions& options) {
     if (is_in_sync || ClientProxy::Clock::now() >= deadline) {
       print_snapshot(options, snapshot);
       if (!is_in_sync)
-        std::cerr << "breakwater: the group is not level yet; see " << command_for(snapshot.cluster.dir, "doctor")
+        std::cerr << "breakwater: the replicas are not in sync yet; see " << command_for(snapshot.cluster.dir, "doctor")
                   << "\n";
       return is_in_sync ? kDone : kUnknown;
     }
@@ -70,7 +70,7 @@ std::string time_of_day() {
   return text;
 }
 
-// Draws over the last picture without clearing it first, so that nothing flickers. It shows what fits the window.
+// Draws over the last frame without clearing it first, so that nothing flickers. It shows what fits the window.
 void redraw(const std::string& frame, const winsize& window) {
   std::istringstream lines(frame);
   std::string out = "\033[H";
@@ -110,7 +110,8 @@ void add_status_command(Subcommand app, const GlobalOptions& options) {
   Subcommand command = app.add_subcommand("status", "show the state of the group, as the replicas report it");
   const auto a = std::make_shared<StatusArguments>();
   command.add_flag("--watch", a->watch, "refresh every second, with the rate of commands and what has changed");
-  command.add_flag("--wait", a->wait, "first wait until all members vote and have caught up (--timeout, 60 s)");
+  command.add_flag("--wait", a->wait,
+                   "first wait until all members vote and have caught up (at most --timeout, by default 60 s)");
   command.runs([&options, a]() -> int {
     if (a->watch && a->wait) throw UserError("--watch never ends, so it cannot --wait; give one of them");
     if (a->watch) return watch_group(options);

@@ -31,7 +31,7 @@ int stop(const GlobalOptions& options) {
 }  // namespace
 
 void add_stop_command(Subcommand app, const GlobalOptions& options) {
-  Subcommand command = app.add_subcommand("stop", "stop every local replica of the cluster cleanly");
+  Subcommand command = app.add_subcommand("stop", "stop the cluster's replicas on this machine cleanly");
   command.runs([&options] { return stop(options); });
 }
 

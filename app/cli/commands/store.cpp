@@ -1,4 +1,5 @@
 // store: works on one replica's store, offline. `store check` shows which parts are sound.
+#include <fmt/format.h>
 #include <iostream>
 #include <memory>
 
@@ -55,9 +56,8 @@ void print_check(const FileCheck& check, const std::optional<audit::StoreReport>
   if (check.content.head) std::cout << "writes    " << check.content.head->transactions << " transactions\n";
   for (std::size_t t = 0; t < kTableCount && !check.fault; ++t) {
     const TableCheck& table = check.content.tables[t];
-    const std::string name(name_of(static_cast<Table>(t)));
-    std::cout << name << std::string(12 - name.size(), ' ') << table.records << " records, " << table.bytes << " bytes"
-              << (table.sound() ? "\n" : "  DAMAGED\n");
+    std::cout << fmt::format("{:<12}{} records, {} bytes{}\n", name_of(static_cast<Table>(t)), table.records,
+                             table.bytes, table.sound() ? "" : "  DAMAGED");
   }
   if (!report) return;
   if (report->checkpoint) {

@@ -1,4 +1,5 @@
-// store export, import, verify: a checkpoint as a portable file.
+// store export, import, verify: write, load and check a checkpoint as a portable file.
+#include <fmt/format.h>
 #include <iostream>
 #include <memory>
 
@@ -28,17 +29,17 @@ std::vector<std::uint32_t> signers_of(const CheckpointFile& file) {
 }
 
 std::string described(const CheckpointFile& file) {
-  std::string text = "checkpoint " + std::to_string(file.sequence.value) + " of cluster " +
-                     to_hex(file.cluster.view()).substr(0, 16) + ", " + std::to_string(file.leaves.size()) +
-                     " leaves, root " + to_hex(file.root.view()).substr(0, 16);
+  std::string text = fmt::format("checkpoint {} of cluster {}, {} leaves, root {}", file.sequence.value,
+                                 to_hex(file.cluster.view()).substr(0, 16), file.leaves.size(),
+                                 to_hex(file.root.view()).substr(0, 16));
   if (const Reconfiguration* const reconfiguration = file.reconfiguration()) {
-    text += ", with which configuration " + std::to_string(reconfiguration->next.number) + " began";
+    text += fmt::format(", with which configuration {} began", reconfiguration->next.number);
     if (reconfiguration->is_restore) return text + " after a restore";
   } else if (!file.certificate) {
     return text + "; unsigned: its configuration's replicas sign nothing, so nothing proves it";
   }
   text += ", certified by";
-  for (const std::uint32_t id : signers_of(file)) text += " " + std::to_string(id);
+  for (const std::uint32_t id : signers_of(file)) text += fmt::format(" {}", id);
   return text;
 }
 
@@ -101,7 +102,7 @@ void add_store_file_commands(Subcommand store, const GlobalOptions& options) {
       .add_option("--replica", a->replica, "the replica to import into")
       .required();
   add("verify", "check an exported checkpoint against the group's public keys", verify_checkpoint)
-      .add_option("--roster", a->roster, "the group's cluster.toml (default: the cluster's)");
+      .add_option("--roster", a->roster, "the group's cluster.toml (default: the one in the cluster directory)");
 }
 
 }  // namespace breakwater::cli

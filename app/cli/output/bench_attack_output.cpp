@@ -1,8 +1,8 @@
 #include "app/cli/output/bench_attack_output.hpp"
 
+#include <fmt/format.h>
 #include <algorithm>
 #include <cmath>
-#include <iomanip>
 #include <iostream>
 
 #include "bench/report/figure.hpp"
@@ -115,55 +115,51 @@ std::string mib(std::uint64_t bytes) { return std::to_string(bytes >> 20); }
 
 // Prints the details that do not fit into a column below the row.
 void print_remarks(const AttackResult& r) {
-  const auto remark = [] { return std::string(4, ' '); };
-  for (const std::string& guarantee : violated_guarantees(r)) std::cout << remark() << "fails: " << guarantee << "\n";
+  constexpr const char* kIndent = "    ";
+  for (const std::string& guarantee : violated_guarantees(r)) std::cout << kIndent << "fails: " << guarantee << "\n";
   if (r.flood) {
-    std::cout << remark() << "the attacker sent " << std::llround(r.flood->requests_per_s) << " requests, "
+    std::cout << kIndent << "the attacker sent " << std::llround(r.flood->requests_per_s) << " requests, "
               << figure(r.flood->bytes_per_s / 1e6) << " MB a second\n";
   }
   if (!r.impact.is_recovered()) {
-    std::cout << remark() << "not recovered; commands per second in its windows:";
+    std::cout << kIndent << "not recovered; commands per second in its windows:";
     for (const double throughput : r.impact.windows_per_s) std::cout << " " << std::llround(throughput);
     std::cout << "\n";
   }
   if (r.impact.relapses > 0) {
-    std::cout << remark() << r.impact.relapses << " windows fell below half again after the recovery\n";
+    std::cout << kIndent << r.impact.relapses << " windows fell below half again after the recovery\n";
   }
   if (r.refused + r.unanswered > 0) {
-    std::cout << remark() << "honest commands: " << r.refused << " refused, " << r.unanswered << " given up\n";
+    std::cout << kIndent << "honest commands: " << r.refused << " refused, " << r.unanswered << " given up\n";
   }
 }
 
 void print_attack(const AttackResult& r) {
-  std::cout << std::left << std::setw(21) << r.attack.name << std::right;
+  std::cout << fmt::format("{:<21}", r.attack.name);
   if (r.failure) {
     std::cout << "  not measured: " << *r.failure << "\n";
     return;
   }
   const bench::Impact& impact = r.impact;
   const auto ratio = ratio_to(r.fault_free.throughput_per_s, impact), to_before = ratio_to(r.before_per_s, impact);
-  std::cout << std::setw(6) << (violated_guarantees(r).empty() ? "holds" : "FAILS") << std::setw(7)
-            << (r.before_per_s > 0 ? std::to_string(std::llround(r.before_per_s)) : "-") << std::setw(9)
-            << std::llround(impact.throughput_per_s) << std::setw(11)
-            << (impact.settled_per_s ? std::to_string(std::llround(*impact.settled_per_s)) : "-") << std::setw(8)
-            << (ratio ? bench::percent(*ratio) : "-") << std::setw(8) << (to_before ? bench::percent(*to_before) : "-")
-            << std::setw(10) << recovery_text(impact) << std::setw(10) << p99_text(impact.latency_us) << std::setw(11)
-            << (impact.settled_latency_us ? p99_text(*impact.settled_latency_us) : "-") << std::setw(7)
-            << figure(r.replica_cpus) << std::setw(7) << figure(r.attacker_cpus) << std::setw(7)
-            << mib(r.memory_growth_bytes) << std::setw(6) << r.last_view << "  "
-            << (!r.attack.is_replica() ? ""
-                : r.is_accused         ? "accused"
-                                       : "no evidence")
-            << "\n";
+  const char* const accusation = !r.attack.is_replica() ? "" : r.is_accused ? "accused" : "no evidence";
+  std::cout << fmt::format("{:>6}{:>7}{:>9}{:>11}{:>8}{:>8}", violated_guarantees(r).empty() ? "holds" : "FAILS",
+                           r.before_per_s > 0 ? std::to_string(std::llround(r.before_per_s)) : "-",
+                           std::llround(impact.throughput_per_s),
+                           impact.settled_per_s ? std::to_string(std::llround(*impact.settled_per_s)) : "-",
+                           ratio ? bench::percent(*ratio) : "-", to_before ? bench::percent(*to_before) : "-");
+  std::cout << fmt::format(
+      "{:>10}{:>10}{:>11}{:>7}{:>7}{:>7}{:>6}  {}\n", recovery_text(impact), p99_text(impact.latency_us),
+      impact.settled_latency_us ? p99_text(*impact.settled_latency_us) : "-", figure(r.replica_cpus),
+      figure(r.attacker_cpus), mib(r.memory_growth_bytes), r.last_view, accusation);
   print_remarks(r);
 }
 
 void print_fault_free(const bench::FaultFree& f, std::uint32_t outstanding) {
-  std::cout << std::left << std::setw(27)
-            << (outstanding == 0 ? "no fault" : "no fault, " + std::to_string(outstanding) + " in flight") << std::right
-            << std::setw(7) << std::llround(f.throughput_per_s) << std::setw(56)
-            << figure(static_cast<double>(f.p99_us) / 1000) << std::setw(18) << figure(f.replica_cpus) << std::setw(14)
-            << mib(f.memory_growth_bytes) << "\n";
+  const std::string name = outstanding == 0 ? "no fault" : fmt::format("no fault, {} in flight", outstanding);
+  std::cout << fmt::format("{:<27}{:>7}{:>56}{:>18}{:>14}\n", name, std::llround(f.throughput_per_s),
+                           figure(static_cast<double>(f.p99_us) / 1000), figure(f.replica_cpus),
+                           mib(f.memory_growth_bytes));
 }
 
 }  // namespace
@@ -187,19 +183,16 @@ void print_attacks(const AttackReport& report) {
     print_fault_free(result.fault_free, result.attack.outstanding);
     print_attack(result);
   }
-  std::cout
-      << "\nOnly honest clients' commands count. 'Under it' covers the whole attack. 'Recovered' begins "
-         "one window after the group\nis back at half of the fault-free throughput. A command still waiting at the end "
-         "counts in p99 with its wait so far. CPUs: seconds of\nprocessor time a second, of all replicas, and "
-         "of the attacker (att.). Memory: the largest rise of a correct replica's peak. Accused:\na replica holds "
-         "evidence against the attacker.\n"
-         "The group FAILS when honest clients lose more than half of the throughput, or wait more than three times as "
-         "long "
-         "(p99); under a lying\nprimary, this applies once it is replaced. The group also fails when a replica grows "
-         "by more than 256 "
-         "MiB, or when a client makes\nthe group leave a view.\n"
-         "Other processes, or other machines, took up to "
-      << bench::percent(others) << " of this machine meanwhile. Compare only runs with a similar share.\n";
+  std::cout << R"(
+Only the commands of honest clients count. 'Under it' covers the whole attack. 'Recovered' begins one window after the
+group is back at half of the fault-free throughput. A command that still waits at the end counts in p99 with its wait
+so far. CPUs: seconds of processor time per second, for all replicas and for the attacker (att.). Memory: the largest
+rise of a correct replica's peak. Accused: a replica holds evidence against the attacker.
+The group FAILS if honest clients lose more than half of the throughput, or wait more than three times as long (p99).
+Under a lying primary, this applies once it is replaced. The group also fails if a replica grows by more than 256 MiB,
+or if a client makes the group leave a view.
+Other processes, or other machines, took up to )"
+            << bench::percent(others) << " of this machine meanwhile. Compare only runs with a similar share.\n";
 }
 
 }  // namespace breakwater::cli

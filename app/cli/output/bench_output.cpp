@@ -1,7 +1,7 @@
 #include "app/cli/output/bench_output.hpp"
 
+#include <fmt/format.h>
 #include <cmath>
-#include <iomanip>
 #include <iostream>
 
 #include "bench/report/figure.hpp"
@@ -115,7 +115,7 @@ void print_machine(const Calibration& c) {
             << " a KiB.\nSynced transaction";
   for (const auto& [writers, us] : c.commit_us) {
     std::cout << (writers == 1 ? " " : ", ") << figure(us) << " us "
-              << (writers == 1 ? std::string("alone") : "with " + std::to_string(writers) + " stores writing");
+              << (writers == 1 ? std::string("alone") : fmt::format("with {} stores writing", writers));
   }
   std::cout << "; processor time per transaction " << figure(c.commit_cpu_us) << " us.\n\n";
 }
@@ -123,20 +123,20 @@ void print_machine(const Calibration& c) {
 constexpr int kNameWidth = 43;
 
 void print_case(const CaseResult& r) {
-  std::cout << std::left << std::setw(kNameWidth) << r.name() << std::right;
+  std::cout << fmt::format("{:<{}}", r.name(), kNameWidth);
   if (r.windows.empty()) {
     std::cout << "  not measured: " << *r.invalid_reason() << "\n";
     return;
   }
   const auto share = r.share_of_floor();
-  std::cout << std::setw(8) << std::llround(r.throughput_per_s.median) << std::setw(15)
-            << std::to_string(std::llround(r.throughput_per_s.low)) + "-" +
-                   std::to_string(std::llround(r.throughput_per_s.high))
-            << std::setw(8) << figure(r.p50_us.median / 1000) << std::setw(8) << figure(r.p99_us.median / 1000)
-            << std::setw(8) << figure(r.floor.latency_us / 1000) << std::setw(8) << figure(r.cpu_us_per_command.median)
-            << std::setw(8) << figure(r.floor.cpu_us_per_command) << std::setw(8)
-            << (share ? bench::percent(*share) : "-") << std::setw(8) << figure(r.requests_per_slot.median)
-            << std::setw(6) << std::to_string(r.valid_windows()) + "/" + std::to_string(r.windows.size());
+  const std::string spread =
+      fmt::format("{}-{}", std::llround(r.throughput_per_s.low), std::llround(r.throughput_per_s.high));
+  const std::string windows = fmt::format("{}/{}", r.valid_windows(), r.windows.size());
+  std::cout << fmt::format("{:>8}{:>15}{:>8}{:>8}{:>8}{:>8}{:>8}{:>8}{:>8}{:>6}",
+                           std::llround(r.throughput_per_s.median), spread, figure(r.p50_us.median / 1000),
+                           figure(r.p99_us.median / 1000), figure(r.floor.latency_us / 1000),
+                           figure(r.cpu_us_per_command.median), figure(r.floor.cpu_us_per_command),
+                           share ? bench::percent(*share) : "-", figure(r.requests_per_slot.median), windows);
   if (r.bench_case.round_trip_ms > 0) std::cout << "  " << figure(r.p50_in_round_trips()) << " round trips";
   if (r.bench_case.kind.is_insecure()) std::cout << "  INSECURE";
   if (const auto reason = r.invalid_reason()) std::cout << "  INVALID: " << *reason;
@@ -160,12 +160,10 @@ void print_steps(const std::vector<CaseResult>& results) {
                "p50 ms\n";
   for (const bench::Step& step : steps) {
     const auto added = [](double value) { return (value < 0 ? "" : "+") + figure(value); };
-    std::cout << std::left << std::setw(56) << step.what << std::right << std::setw(9)
-              << std::llround(step.from->throughput_per_s.median) << " -> " << std::setw(6)
-              << std::llround(step.to->throughput_per_s.median) << std::setw(11) << "x "
-              << figure(step.throughput_ratio()) << std::setw(9) << added(step.added_cpu_us()) << std::setw(8)
-              << added(step.added_p50_us() / 1000);
-    std::cout << "  " << step.to->name() << "\n";
+    std::cout << fmt::format("{:<56}{:>9} -> {:>6}{:>11}{}{:>9}{:>8}  {}\n", step.what,
+                             std::llround(step.from->throughput_per_s.median),
+                             std::llround(step.to->throughput_per_s.median), "x ", figure(step.throughput_ratio()),
+                             added(step.added_cpu_us()), added(step.added_p50_us() / 1000), step.to->name());
   }
 }
 
@@ -179,17 +177,17 @@ Json bench_json(const Calibration& calibration, const std::vector<CaseResult>& r
 
 void print_bench(const Calibration& calibration, const std::vector<CaseResult>& results) {
   print_machine(calibration);
-  std::cout << std::left << std::setw(kNameWidth) << "case" << std::right
+  std::cout << fmt::format("{:<{}}", "case", kNameWidth)
             << "   cmd/s       (spread)  p50 ms  p99 ms   floor  CPU us   floor   of it  batch windows\n";
   for (const CaseResult& result : results) print_case(result);
   print_steps(results);
-  std::cout
-      << "\nb: commands in a request, o: commands outstanding. Values are medians of the valid windows.\nCPU: "
-         "per command, over all "
-         "replicas and clients. First floor: the round trips, synced transactions and signatures that run in sequence "
-         "(ms).\nSecond floor: all signatures (us). of it: the share reached of the throughput that this floor "
-         "allows on all cores.\nbatch: "
-         "requests in a slot. INSECURE cases only show where the cost comes from.\n";
+  std::cout << R"(
+b: commands in a request, o: commands outstanding. Values are medians of the valid windows.
+CPU: per command, over all replicas and clients.
+First floor: the round trips, synced transactions and signatures that run in sequence (ms).
+Second floor: all signatures (us). of it: the share reached of the throughput that this floor allows on all cores.
+batch: requests in a slot. INSECURE cases only show where the cost comes from.
+)";
   print_disturbance(results);
 }
 

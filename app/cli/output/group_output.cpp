@@ -1,6 +1,6 @@
 #include "app/cli/output/group_output.hpp"
 
-#include <iomanip>
+#include <fmt/format.h>
 #include <iostream>
 
 #include "app/admin/reconfig/data_dirs.hpp"
@@ -13,7 +13,7 @@ namespace breakwater::cli {
 
 namespace {
 
-// `member` is the plan's, or the present one if it leaves.
+// `member` comes from the plan, or from the present configuration if it leaves.
 std::string status_of(const Member& member, const PlannedChange& plan, const Configuration& present,
                       bool has_own_keys) {
   const Member* const before = present.member(member.id);
@@ -29,7 +29,7 @@ bool is_operator(const OperatorSession& session) {
   return session.cluster().config.client_named(session.name())->second.role == ClientRole::operator_role;
 }
 
-// Returns the plan's members that do not confirm their keys. For a client that is no operator, those are the newcomers.
+// Returns the plan's members that do not confirm their keys. Only operators can ask; others get the new members.
 std::set<ReplicaId> unconfirmed_in(OperatorSession& session, const PlannedChange& plan) {
   const GroupReports reports = session.ask({.with_next_keys = true}, session.timeout());
   std::set<ReplicaId> unconfirmed;
@@ -62,8 +62,10 @@ int run_group_command(const GlobalOptions& options, const std::function<void()>&
 std::string operator_name(const ClusterDir& cluster, const std::string& as) {
   if (!as.empty()) return as;
   if (const auto name = local_client_name(cluster.dir, cluster.config.clients, ClientRole::operator_role)) return *name;
-  throw UserError("no operator's key under " + (cluster.dir / "clients").string() +
-                  "; run this on an operator's machine. A host asks for new keys with 'breakwater group request'");
+  throw UserError(
+      fmt::format("no operator's key under {}; run this on an operator's machine. A host asks for new keys with "
+                  "'breakwater group request'",
+                  (cluster.dir / "clients").string()));
 }
 
 int as_operator(const GlobalOptions& options, const std::string& as,
@@ -74,14 +76,14 @@ int as_operator(const GlobalOptions& options, const std::string& as,
     const std::string name = operator_name(cluster, as);
     OperatorSession session(cluster, name, options.timeout_or(60), std::cerr);
     if (cluster.config.client_named(name)->second.role != ClientRole::operator_role) {
-      throw refused(name + " is no operator; name one with --as");
+      throw refused(name + " is not an operator; name one with --as");
     }
     try {
       work(session);
     } catch (const GroupCommandError& end) {
       const auto why = end.reason == GroupCommandError::Reason::no_quorum ? explain_no_answer(session) : std::nullopt;
       if (!why) throw;
-      throw GroupCommandError(end.reason, std::string(end.what()) + ". Note that " + *why);
+      throw GroupCommandError(end.reason, fmt::format("{}. Note that {}", end.what(), *why));
     }
   });
 }
@@ -140,13 +142,17 @@ Json clients_json(const Clients& clients) {
 }
 
 std::string summary(const Configuration& c) {
-  return c.engine + ", " + std::to_string(c.replicas.size()) + " replicas, rules " + std::to_string(c.rules) + "; " +
-         survives(c.kind(), c.quorums());
+  return fmt::format("{}, {} replicas, rules {}; {}", c.engine, c.replicas.size(), c.rules,
+                     survives(c.kind(), c.quorums()));
 }
 
 std::string address_text(const Member& member) {
-  return (member.host.contains(':') ? "[" + member.host + "]" : member.host) + ":" +
-         std::to_string(member.replica_port);
+  return fmt::format("{}:{}", member.host.contains(':') ? fmt::format("[{}]", member.host) : member.host,
+                     member.replica_port);
+}
+
+void print_member_line(const Member& member, std::string_view remark) {
+  std::cout << fmt::format("{:>4}  {:<22} {}\n", member.id.value, address_text(member), remark);
 }
 
 void print_plan(const PlannedChange& plan, const Configuration& present, const std::set<ReplicaId>& with_own_keys) {
@@ -159,8 +165,7 @@ void print_plan(const PlannedChange& plan, const Configuration& present, const s
       what += ", with the keys of fingerprint " + fingerprint(member.keys());
     if (plan.absent.contains(id)) what += "; ABSENT, so it counts as a fault";
     if (id == plan.next.first) what += ", and leads";
-    std::cout << std::right << std::setw(4) << id.value << "  " << std::left << std::setw(22) << address_text(member)
-              << " " << what << "\n";
+    print_member_line(member, what);
   }
   for (const Setting& setting : all_settings()) {
     const std::uint64_t before = setting.get(present.protocol), after = setting.get(plan.next.protocol);

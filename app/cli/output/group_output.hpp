@@ -12,7 +12,7 @@ int run_group_command(const GlobalOptions& options, const std::function<void()>&
 
 // Returns `as`, or else the name of an operator whose key is on this machine.
 std::string operator_name(const ClusterDir& cluster, const std::string& as);
-// Like run_group_command(), with the cluster locked and a console of that operator.
+// Like run_group_command(), but locks the cluster directory and gives `work` a session of that operator.
 int as_operator(const GlobalOptions& options, const std::string& as, const std::function<void(OperatorSession&)>& work);
 
 Json member_json(const Member& member, std::string_view role);
@@ -26,6 +26,7 @@ Json clients_json(const Clients& clients);
 // "pbft, 4 replicas, rules 3; 1 of 4 may lie or crash"
 std::string summary(const Configuration& configuration);
 std::string address_text(const Member& member);
+void print_member_line(const Member& member, std::string_view remark);
 void print_plan(const PlannedChange& plan, const Configuration& present, const std::set<ReplicaId>& with_own_keys = {});
 // These two are for a plan that somebody else made. Only the members can tell whether it names their keys, and they
 // tell only operators.

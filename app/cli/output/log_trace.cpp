@@ -1,5 +1,6 @@
 #include "app/cli/output/log_trace.hpp"
 
+#include <fmt/format.h>
 #include "app/cli/output/trace_writer.hpp"
 #include "app/events/tracer.hpp"
 #include "pbft/evidence/evidence.hpp"
@@ -26,7 +27,7 @@ class LogTracer {
   void emit_slot(const audit::HistorySlot& history) {
     const audit::DecidedSlot& slot = history.slot;
     if (slot.batch != nullptr) ms_ = std::max(ms_, slot.batch->time.value / 1000);
-    if (chain_entry_ == nullptr) out_.note(ms_, "the stored log of replica " + std::to_string(owner_.value));
+    if (chain_entry_ == nullptr) out_.note(ms_, fmt::format("the stored log of replica {}", owner_.value));
     enter(*history.period.chain_entry);
     emit_evidence(slot.sequence);
     const std::string digest = to_hex(slot.digest.view().first(6));
@@ -85,7 +86,7 @@ void write_log_trace(const std::filesystem::path& file, ReplicaId owner, const S
   audit::walk_history(store, group, signatures, findings, [&](const audit::HistorySlot& history) {
     const std::uint64_t n = history.slot.sequence.value;
     if (history.is_superseded || n < range.first || n > range.second) return history.is_superseded || n <= range.second;
-    if (history.validity == audit::SlotValidity::unproven) tracer.note("no quorum signed slot " + std::to_string(n));
+    if (history.validity == audit::SlotValidity::unproven) tracer.note(fmt::format("no quorum signed slot {}", n));
     else tracer.emit_slot(history);
     return true;
   });

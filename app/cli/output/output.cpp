@@ -1,9 +1,11 @@
 #include "app/cli/output/output.hpp"
 
+#include <fmt/format.h>
 #include <algorithm>
 #include <cmath>
 #include <iostream>
 
+#include "booking/command_kind.hpp"
 #include "booking/fields.hpp"
 #include "replica/reconfig/commands.hpp"
 
@@ -21,7 +23,7 @@ Json field_json(const std::optional<T>& value) {
 }
 
 void put_guard(Json& json, const booking::Guard& guard) {
-  if (guard.fence) json["fence"] = guard.fence->job + ":" + std::to_string(guard.fence->token);
+  if (guard.fence) json["fence"] = fmt::format("{}:{}", guard.fence->job, guard.fence->token);
   if (guard.epoch) json["epoch"] = *guard.epoch;
 }
 

@@ -4,8 +4,8 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 
-#include "app/node/program.hpp"
-#include "booking/commands.hpp"
+#include "breakwater/booking.hpp"
+#include "breakwater/server.hpp"
 #include "replica/audit/models/occupancy.hpp"
 
 namespace breakwater::cli {

@@ -1,5 +1,6 @@
 #include "app/cli/output/sim_trace.hpp"
 
+#include <fmt/format.h>
 #include "app/cli/output/trace_writer.hpp"
 #include "app/events/tracer.hpp"
 #include "faults/sim/run.hpp"
@@ -10,12 +11,11 @@ namespace {
 
 std::string contents_of(const Message& message) {
   const auto* s = dynamic_cast<const pbft::StatementMessage*>(&message);
-  if (s == nullptr) return message.step() ? " n" + std::to_string(message.step()->slot.value) : "";
-  return " v" + std::to_string(s->view().value) + " n" + std::to_string(s->sequence().value) + " " +
-         to_hex(s->digest().view()).substr(0, 6);
+  if (s == nullptr) return message.step() ? fmt::format(" n{}", message.step()->slot.value) : "";
+  return fmt::format(" v{} n{} {}", s->view().value, s->sequence().value, to_hex(s->digest().view()).substr(0, 6));
 }
 
-// It only looks, so the world runs as it does without a trace. It must outlive the run.
+// Only observes, so the simulation runs as it does without a trace. It must outlive the run.
 class SimTracer {
  public:
   explicit SimTracer(TraceWriter& out) : out_(out) {}
@@ -40,7 +40,7 @@ class SimTracer {
  private:
   struct TracedNode {
     std::optional<events::Tracer> tracer;
-    std::optional<events::Event> status;  // the last one told
+    std::optional<events::Event> status;  // the last one written
     std::uint32_t configuration = 0;
   };
 
@@ -126,12 +126,12 @@ class SimTracer {
 void write_sim_trace(const std::filesystem::path& file, std::uint64_t seed, const sim::Plan& plan) {
   constexpr std::uint64_t kStartMs = sim::Cluster::kEpochUs / 1000;
   TraceWriter out(file);  // before the run, which may be long
-  out.note(kStartMs, "simulation, seed " + std::to_string(seed));
+  out.note(kStartMs, fmt::format("simulation, seed {}", seed));
   for (const std::string& line : sim::describe(plan)) out.note(kStartMs, "plan: " + line);
   SimTracer sim_tracer(out);
   const sim::Outcome outcome = sim::run(plan, [&](sim::Cluster& world) { sim_tracer.watch(world); });
   std::string detail = plan.is_beyond_budget ? "more replicas lie here than the group survives." : "";
-  if (outcome.violation) detail = outcome.violation->property + ": " + outcome.violation->detail;
+  if (outcome.violation) detail = fmt::format("{}: {}", outcome.violation->property, outcome.violation->detail);
   // Beyond the fault budget, a slot may be decided twice although no check fails.
   const bool is_violated = outcome.violation || outcome.faults.contains("slot-decided-twice");
   sim_tracer.add({"audited",

@@ -1,4 +1,4 @@
-// Writes the events of one simulated world.
+// Writes the events of one simulation.
 #pragma once
 
 #include <filesystem>

@@ -1,5 +1,6 @@
 #include "app/cli/output/status_history.hpp"
 
+#include <fmt/format.h>
 #include <algorithm>
 #include <cmath>
 
@@ -25,7 +26,7 @@ std::uint64_t StatusHistory::commands_since(const GroupStatus& group, const Quor
 void StatusHistory::add(const ClusterDir& cluster, GroupStatus group, Clock::time_point now,
                         const std::string& time_of_day) {
   const auto note = [&](const std::string& text) {
-    changes_.push_back(time_of_day + "  " + text);
+    changes_.push_back(fmt::format("{}  {}", time_of_day, text));
     if (changes_.size() > kChangesKept) changes_.pop_front();
   };
   const Quorums quorums = cluster.quorums();
@@ -33,16 +34,15 @@ void StatusHistory::add(const ClusterDir& cluster, GroupStatus group, Clock::tim
     rates_.push_back(static_cast<double>(commands_since(group, quorums)) /
                      std::chrono::duration<double>(now - last_at_).count());
     if (rates_.size() > kRatesKept) rates_.pop_front();
-    if (cluster.config.number != configuration_)
-      note("configuration " + std::to_string(cluster.config.number) + " began");
+    if (cluster.config.number != configuration_) note(fmt::format("configuration {} began", cluster.config.number));
     for (const auto& [id, member] : cluster.config.replicas) {
-      const std::string name = "replica " + std::to_string(id.value);
+      const std::string name = fmt::format("replica {}", id.value);
       const auto was = last_->reports.find(id), is = group.reports.find(id);
       const bool answered = was != last_->reports.end(), answers = is != group.reports.end();
       if (answered != answers) note(name + (answers ? " answers" : " stopped answering"));
       if (answers && is->second.role == cluster.config.kind().leading_role &&
           (!answered || was->second.role != is->second.role || was->second.view != is->second.view)) {
-        note(name + " leads view " + std::to_string(is->second.view.value));
+        note(fmt::format("{} leads view {}", name, is->second.view.value));
       }
       if (group.proven_faulty(quorums).contains(id) && !last_->proven_faulty(quorums).contains(id))
         note(name + " was proved to lie");

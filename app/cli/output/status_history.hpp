@@ -1,4 +1,4 @@
-// What `status --watch` remembers between its looks: the rate of commands, and what has happened.
+// What `status --watch` remembers between its polls: the rate of commands, and what has changed.
 #pragma once
 
 #include <deque>

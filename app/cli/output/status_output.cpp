@@ -1,7 +1,7 @@
 #include "app/cli/output/status_output.hpp"
 
+#include <fmt/format.h>
 #include <algorithm>
-#include <iomanip>
 
 #include "app/admin/process/hosts.hpp"
 #include "app/events/event.hpp"
@@ -78,7 +78,7 @@ std::string silent_replica_text(const ClusterDir& cluster, const Member& replica
       return "no answer, though its process runs: see " + (cluster.replica_dir(replica.id) / "log").string();
     case ReplicaProcess::suspended: {
       const auto pid = running_replica(cluster.dir, replica.id.value);
-      return "suspended" + (pid ? ": 'kill -CONT " + std::to_string(*pid) + "' resumes it" : std::string());
+      return fmt::format("suspended{}", pid ? fmt::format(": 'kill -CONT {}' resumes it", *pid) : std::string());
     }
     case ReplicaProcess::gone: return "down";
     case ReplicaProcess::hidden:
@@ -88,21 +88,21 @@ std::string silent_replica_text(const ClusterDir& cluster, const Member& replica
 }
 
 void print_replica(std::ostream& out, const ClusterDir& cluster, const StatusReport& r, const GroupStatus& group) {
-  out << std::left << std::setw(13) << r.role << std::right << std::setw(6) << r.view.value << std::setw(10)
-      << r.chosen.value << std::setw(10) << r.executed.value << std::setw(10) << r.stable_checkpoint.value << "  "
-      << to_hex(r.state_digest.view()).substr(0, 8) << "  " << (r.version.empty() ? "older" : r.version) << "\n";
+  out << fmt::format("{:<13}{:>6}{:>10}{:>10}{:>10}  {}  {}\n", r.role, r.view.value, r.chosen.value, r.executed.value,
+                     r.stable_checkpoint.value, to_hex(r.state_digest.view()).substr(0, 8),
+                     r.version.empty() ? "older" : r.version);
   const auto note = [&](const std::string& text) { out << "      " << text << "\n"; };
   if (!group.voting().contains(r.replica)) note("does not vote");
   if (const auto skew = group.skewed_clocks.find(r.replica); skew != group.skewed_clocks.end()) {
     const auto s = std::chrono::duration_cast<std::chrono::seconds>(skew->second).count();
-    note("its clock is " + std::to_string(std::abs(s)) + " s " + (s > 0 ? "ahead of" : "behind") +
-         " most others', so it cannot lead: let NTP set it");
+    note(fmt::format("its clock is {} s {} most others', so it cannot lead: let NTP set it", std::abs(s),
+                     s > 0 ? "ahead of" : "behind"));
   }
   if (group.unheard.contains(r.replica)) note("the others have heard nothing from it for some seconds");
   else if (group.not_receiving.contains(r.replica)) {
     note("it hears too few others: check its firewall, and restart the others if its address has changed");
   } else if (const auto others = group.disconnected_peers.find(r.replica); others != group.disconnected_peers.end()) {
-    note("it and replica " + spaced(others->second) + " have heard nothing from each other for some seconds");
+    note(fmt::format("it and replica {} have heard nothing from each other for some seconds", spaced(others->second)));
   }
   if (!r.byzantine.empty()) note("BYZANTINE: " + r.byzantine);
   if (!r.cut_off.empty()) note("CUT OFF from " + spaced(r.cut_off));
@@ -111,32 +111,35 @@ void print_replica(std::ostream& out, const ClusterDir& cluster, const StatusRep
   std::set<ReplicaId> convicted, claimed;  // one replica's word may be a lie
   for (const ReplicaId suspect : r.suspects) (proven_faulty.contains(suspect) ? convicted : claimed).insert(suspect);
   if (!convicted.empty()) note("convicted: " + spaced(convicted));
-  if (!claimed.empty()) note("claims that replica " + spaced(claimed) + " lied; 'breakwater audit' checks that");
+  if (!claimed.empty())
+    note(fmt::format("claims that replica {} lied; 'breakwater audit' checks that", spaced(claimed)));
   if (!r.waiting_for.empty()) note("waits for " + r.waiting_for);
   const std::uint64_t ahead_ms = counter(r, "agreed_time_ahead_ms");
   constexpr std::uint64_t kReportThresholdMs = 60'000;
   if (ahead_ms > kReportThresholdMs) {
-    note("agreed time is " + std::to_string(ahead_ms / 1000) +
-         " s ahead of its clock: until then no hold and no lease ends by itself");
+    note(fmt::format("agreed time is {} s ahead of its clock: until then no hold and no lease ends by itself",
+                     ahead_ms / 1000));
   }
 }
 
-// Says in one line how many more faults the group survives.
+// Describes in one line how many more faults the group survives.
 std::string quorum_summary(const GroupStatus& group, const Quorums& q) {
-  const std::string votes = std::to_string(group.voting().size()) + " of " + std::to_string(q.n) + " vote";
+  const std::string votes = fmt::format("{} of {} vote", group.voting().size(), q.n);
   const std::optional<std::uint32_t> spare = group.spare(q);
   if (!spare && group.voting().size() >= q.quorum) return votes + ", but no quorum in one view: nothing is decided";
   if (!spare && group.voting().size() + q.n - group.reports.size() >= q.quorum) {
-    return votes + ", and a quorum needs " + std::to_string(q.quorum) +
-           ": nothing is decided, unless the silent ones are only out of reach or slow (try --timeout)";
+    return fmt::format(
+        "{}, and a quorum needs {}: nothing is decided, unless the silent ones are only out of reach or slow (try "
+        "--timeout)",
+        votes, q.quorum);
   }
-  if (!spare) return votes + ", and a quorum needs " + std::to_string(q.quorum) + ": nothing is decided";
+  if (!spare) return fmt::format("{}, and a quorum needs {}: nothing is decided", votes, q.quorum);
   const std::set<ReplicaId> proven_faulty = group.proven_faulty(q);
-  std::string besides = proven_faulty.empty() ? "" : ", replica " + spaced(proven_faulty) + " proved to lie";
+  std::string besides = proven_faulty.empty() ? "" : fmt::format(", replica {} proved to lie", spaced(proven_faulty));
   if (const std::set<ReplicaId> late = group.behind(q); !late.empty())
-    besides += ", replica " + spaced(late) + " far behind";
-  if (*spare == 0) return votes + besides + ": NO SPARE, the group stops if one more replica stops";
-  return votes + besides + ": " + std::to_string(*spare) + " more may stop";
+    besides += fmt::format(", replica {} far behind", spaced(late));
+  if (*spare == 0) return fmt::format("{}{}: NO SPARE, the group stops if one more replica stops", votes, besides);
+  return fmt::format("{}{}: {} more may stop", votes, besides, *spare);
 }
 
 }  // namespace
@@ -153,7 +156,7 @@ void print_status(std::ostream& out, const ClusterDir& cluster, const GroupStatu
   }
   out << "  id  role           view    chosen  executed    stable  state     version\n";
   for (const auto& [id, replica] : cluster.config.replicas) {
-    out << std::setw(4) << id.value << "  ";
+    out << fmt::format("{:>4}  ", id.value);
     const auto it = group.reports.find(id);
     if (it != group.reports.end()) print_replica(out, cluster, it->second, group);
     else out << silent_replica_text(cluster, replica) << "\n";

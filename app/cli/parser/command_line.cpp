@@ -1,5 +1,7 @@
 #include "app/cli/parser/command_line.hpp"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <charconv>
@@ -21,7 +23,7 @@ std::string decimal(std::string& text) {
   const char* const end = text.data() + text.size();
   const auto [stop, error] = std::from_chars(text.data(), end, value);
   if (text.empty() || stop != end || error != std::errc{}) {
-    return "'" + text + "' is not a whole number from 0 to " + std::to_string(UINT64_MAX) + " in decimal digits";
+    return fmt::format("'{}' is not a whole number from 0 to {} in decimal digits", text, UINT64_MAX);
   }
   text = std::to_string(value);
   return "";
@@ -32,7 +34,7 @@ std::string finite(std::string& text) {
   double value = 0;
   const char* const end = text.data() + text.size();
   const auto [stop, error] = std::from_chars(text.data(), end, value);
-  return stop == end && error == std::errc{} && std::isfinite(value) ? "" : "'" + text + "' is not a number";
+  return stop == end && error == std::errc{} && std::isfinite(value) ? "" : fmt::format("'{}' is not a number", text);
 }
 
 std::vector<std::string> commands_of(const CLI::App& app) {
@@ -63,20 +65,14 @@ std::vector<std::string> options_of(const CLI::App* app) {
 
 std::string full_name(const CLI::App* app) {
   const std::string& name = app->get_name();
-  return app->get_parent() == nullptr ? name : full_name(app->get_parent()) + " " + name;
-}
-
-std::string listed(const std::vector<std::string>& names) {
-  std::string text;
-  for (const std::string& name : names) text += (text.empty() ? "" : ", ") + name;
-  return text;
+  return app->get_parent() == nullptr ? name : fmt::format("{} {}", full_name(app->get_parent()), name);
 }
 
 std::string unknown_word(const CLI::App* app, const char* kind, const std::string& word,
                          const std::vector<std::string>& known) {
-  const std::string line = "'" + full_name(app) + "' has no " + kind + " '" + word + "'";
-  if (const auto meant = nearest(word, known)) return line + "; did you mean '" + *meant + "'?";
-  return line + "; see '" + full_name(app) + " --help'";
+  const std::string line = fmt::format("'{}' has no {} '{}'", full_name(app), kind, word);
+  if (const auto meant = nearest(word, known)) return fmt::format("{}; did you mean '{}'?", line, *meant);
+  return fmt::format("{}; see '{} --help'", line, full_name(app));
 }
 
 // Explains a refused command line: its first unknown word, or the missing subcommand. Nothing if all words are known.
@@ -99,7 +95,7 @@ std::optional<std::string> misspelt(const CLI::App& app, const std::vector<std::
   }
   const std::vector<std::string> commands = commands_of(*at);
   if (commands.empty() || at == &app) return std::nullopt;
-  return "'" + full_name(at) + "' needs a command: " + listed(commands);
+  return fmt::format("'{}' needs a command: {}", full_name(at), fmt::join(commands, ", "));
 }
 
 // CLI11 shows a set of values as the type "TEXT:{a,b}".
@@ -183,7 +179,7 @@ int run_command_line(int argc, char** argv, const std::function<void(Subcommand)
   }
   for (const std::string_view word : std::span(argv, argc)) {  // CLI11 would read the next option as the value
     if (word.starts_with("--") && word.find('=') == word.size() - 1) {
-      throw UserError(std::string(word) + " has no value; give one, or leave the option out");
+      throw UserError(fmt::format("{} has no value; give one, or leave the option out", word));
     }
   }
   app.require_subcommand(0, 1);
@@ -193,7 +189,7 @@ int run_command_line(int argc, char** argv, const std::function<void(Subcommand)
     return app.exit(help);
   } catch (const CLI::ParseError& error) {
     throw UserError(
-        misspelt(app, {argv + 1, argv + argc}).value_or(std::string(error.what()) + "; see 'breakwater --help'"));
+        misspelt(app, {argv + 1, argv + argc}).value_or(fmt::format("{}; see 'breakwater --help'", error.what())));
   }
   if (app.get_subcommands().empty()) throw UserError("no command given; 'breakwater --help' lists them");
   return exit_code;

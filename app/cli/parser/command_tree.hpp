@@ -10,7 +10,7 @@ struct OptionNode {
   std::string name;  // "--dir"; without dashes for a word such as a file's name
   std::string help, default_value;
   bool takes_value = false, is_required = false;
-  std::vector<std::string> values;  // empty if it takes any
+  std::vector<std::string> values;  // empty if it takes any value
 };
 
 struct CommandNode {

@@ -1,3 +1,4 @@
+#include <fmt/format.h>
 #include <algorithm>
 
 #include "app/cli/parser/command_tree.hpp"
@@ -25,35 +26,35 @@ std::string usage_of(const OptionNode& option) {
   for (const std::string& word : option.values) value += (value.empty() ? "" : "|") + word;
   const bool has_dashes = option.name.starts_with('-');
   if (value.empty()) value = has_dashes ? "VALUE" : to_upper(option.name);
-  value = "\\fI" + roff(value) + "\\fR";
+  value = fmt::format("\\fI{}\\fR", roff(value));
   if (!has_dashes) return value;
-  return "\\fB" + roff(option.name) + "\\fR" + (option.takes_value ? " " + value : "");
+  return fmt::format("\\fB{}\\fR{}", roff(option.name), option.takes_value ? " " + value : "");
 }
 
 std::string options_in_roff(const CommandNode& command) {
   std::string out;
   for (const OptionNode& option : command.options) {
-    out += ".TP\n" + usage_of(option) + "\n" + roff(option.help) +
-           (option.default_value.empty() ? "" : " (default: " + roff(option.default_value) + ")") + "\n";
+    out += fmt::format(".TP\n{}\n{}{}\n", usage_of(option), roff(option.help),
+                       option.default_value.empty() ? "" : fmt::format(" (default: {})", roff(option.default_value)));
   }
   return out;
 }
 
 std::string synopsis(const std::string& path, const CommandNode& command) {
-  std::string out = "\\fB" + roff(path) + "\\fR [\\fIOPTIONS\\fR]";
+  std::string out = fmt::format("\\fB{}\\fR [\\fIOPTIONS\\fR]", roff(path));
   for (const OptionNode& option : command.options) {
     if (option.is_required) out += " " + usage_of(option);
-    else if (!option.name.starts_with('-')) out += " [" + usage_of(option) + "]";
+    else if (!option.name.starts_with('-')) out += fmt::format(" [{}]", usage_of(option));
   }
-  return out + (command.commands.empty() ? "" : " \\fICOMMAND\\fR") + "\n";
+  return fmt::format("{}{}\n", out, command.commands.empty() ? "" : " \\fICOMMAND\\fR");
 }
 
 std::string commands_in_roff(const std::string& path, const CommandNode& command) {
   std::string out;
   for (const CommandNode& under : command.commands) {
-    const std::string name = path + " " + under.name;
-    out += ".SS " + roff(under.name) + "\n" + synopsis(name, under) + ".PP\n" + roff(under.help) + "\n" +
-           options_in_roff(under) + commands_in_roff(name, under);
+    const std::string name = fmt::format("{} {}", path, under.name);
+    out += fmt::format(".SS {}\n{}.PP\n{}\n{}{}", roff(under.name), synopsis(name, under), roff(under.help),
+                       options_in_roff(under), commands_in_roff(name, under));
   }
   return out;
 }
@@ -64,8 +65,8 @@ std::string manual_page(const CommandNode& root, const CommandNode* command) {
   const CommandNode& subject = command == nullptr ? root : *command;
   const std::string title = root.name + (command == nullptr ? "" : "-" + command->name);
   const std::string path = root.name + (command == nullptr ? "" : " " + command->name);
-  std::string out = ".TH " + to_upper(title) + " 1 \"\" \"breakwater " + version() + "\"\n.ad l\n.nh\n.SH NAME\n" +
-                    roff(title) + " \\- " + roff(subject.help) + "\n.SH SYNOPSIS\n" + synopsis(path, subject);
+  std::string out = fmt::format(".TH {} 1 \"\" \"breakwater {}\"\n.ad l\n.nh\n.SH NAME\n{} \\- {}\n.SH SYNOPSIS\n{}",
+                                to_upper(title), version(), roff(title), roff(subject.help), synopsis(path, subject));
   if (!subject.options.empty()) out += ".SH OPTIONS\n" + options_in_roff(subject);
   if (command != nullptr) {
     if (!command->commands.empty()) out += ".SH COMMANDS\n" + commands_in_roff(path, *command);
@@ -73,12 +74,13 @@ std::string manual_page(const CommandNode& root, const CommandNode* command) {
   }
   out += ".SH COMMANDS\n";
   for (const CommandNode& under : root.commands)
-    out += ".TP\n.BR " + roff(root.name + "-" + under.name) + " (1)\n" + roff(under.help) + "\n";
+    out += fmt::format(".TP\n.BR {} (1)\n{}\n", roff(fmt::format("{}-{}", root.name, under.name)), roff(under.help));
   return out +
-         ".SH EXIT STATUS\n.TP\n0\ndone\n.TP\n1\nthe system answered \"no\"\n.TP\n2\nthe command, a file or the "
-         "machine "
-         "is wrong; one line on stderr says how to fix it\n.TP\n3\nno quorum answered in time, so the outcome is "
-         "unknown\n"
+         ".SH EXIT STATUS\n"
+         ".TP\n0\ndone\n"
+         ".TP\n1\nthe system answered \"no\"\n"
+         ".TP\n2\nthe command, a file or the machine is wrong; one line on stderr says how to fix it\n"
+         ".TP\n3\nno quorum answered in time, so the outcome is unknown\n"
          ".SH SEE ALSO\n/usr/share/doc/breakwater/docs/operations.md\n";
 }
 
