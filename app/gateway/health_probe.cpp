@@ -1,5 +1,7 @@
 #include "app/gateway/health_probe.hpp"
 
+#include <fmt/format.h>
+
 #include <iostream>
 #include <utility>
 
@@ -11,8 +13,7 @@ namespace breakwater::gateway {
 
 HttpResponse measure_metrics(const ClusterDir& known, std::chrono::milliseconds timeout) {
   ClusterDir cluster = open_again(known);
-  const GroupStatus group = ask_group(cluster, timeout, false);
-  if (group.later) cluster.config.move_to(*group.later);
+  const GroupStatus group = ask_and_follow_group(cluster, timeout, false);
   return {200, "text/plain; version=0.0.4; charset=utf-8", metrics_text(cluster.config, group)};
 }
 
@@ -45,8 +46,8 @@ HttpResponse HealthProbe::measure() const {
   try {
     return measure_();
   } catch (const std::runtime_error& error) {  // UserError, or a file; callers must not learn the paths
-    std::cerr << "breakwater: " + printable(error.what()) + "\n";
-    return unavailable("cluster", "the gateway cannot use its cluster; its log says why");
+    std::cerr << fmt::format("breakwater: {}\n", printable(error.what()));
+    return unavailable("cluster", "the gateway cannot use its cluster directory; its log says why");
   }
 }
 

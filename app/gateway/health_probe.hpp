@@ -11,7 +11,7 @@
 
 namespace breakwater::gateway {
 
-// These read cluster.toml each time, because the keys may have changed. `patience` is for each step that waits for
+// These read cluster.toml each time, because the keys may have changed. `timeout` is for each step that waits for
 // replicas. They throw UserError.
 HttpResponse measure_metrics(const ClusterDir& known, std::chrono::milliseconds timeout);
 // 200 only if the group has just ordered a command.

@@ -1,5 +1,7 @@
 #include "app/gateway/metrics.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <charconv>
 
@@ -60,10 +62,10 @@ class MetricsWriter {
   static std::string of(ReplicaId id) { return label("replica", std::to_string(id.value)); }
   void begin(const std::string& name, const std::string& type, const std::string& help) {
     name_ = "breakwater_" + name;
-    out_ += "# HELP " + name_ + " " + help + "\n# TYPE " + name_ + " " + type + "\n";
+    out_ += fmt::format("# HELP {} {}\n# TYPE {} {}\n", name_, help, name_, type);
   }
   void put(const std::string& labels, const std::string& value, const std::string& ending = "") {
-    out_ += name_ + ending + (labels.empty() ? "" : "{" + labels + "}") + " " + value + "\n";
+    out_ += fmt::format("{}{}{} {}\n", name_, ending, labels.empty() ? "" : fmt::format("{{{}}}", labels), value);
   }
   void put(const std::string& labels, std::uint64_t value) { put(labels, std::to_string(value)); }
   void of_replicas(const std::string& name, const std::string& type, const std::string& help,
@@ -79,7 +81,7 @@ class MetricsWriter {
       const std::function<void(const StatusReport&, ReplicaId peer, const std::string& labels)>& visit) const {
     for (const auto& [id, report] : group_.reports) {
       for (const ReplicaId peer : quorums_.ids()) {
-        if (peer != id) visit(report, peer, of(id) + "," + label("peer", std::to_string(peer.value)));
+        if (peer != id) visit(report, peer, fmt::format("{},{}", of(id), label("peer", std::to_string(peer.value))));
       }
     }
   }
@@ -101,7 +103,7 @@ class MetricsWriter {
     of_members("clock_astray", "1 if the replica's clock is too far from the others'.", group_.skewed_clocks);
     begin("replica_info", "gauge", "The replica's role and its program's version.");
     for (const auto& [id, r] : group_.reports)
-      put(of(id) + "," + label("role", r.role) + "," + label("version", r.version), 1);
+      put(fmt::format("{},{},{}", of(id), label("role", r.role), label("version", r.version)), 1);
     begin("clock_offset_seconds", "gauge", "How far the replica's clock is ahead of the gateway's.");
     for (const auto& [id, ahead] : group_.clocks_ahead) put(of(id), seconds(1e3 * static_cast<double>(ahead.count())));
     of_replicas("uptime_seconds", "gauge", "Since the replica started.", &StatusReport::uptime_s);
@@ -125,14 +127,14 @@ class MetricsWriter {
       for (const auto& [name, count] : report.counters) {
         if (name.starts_with(kPrefix) && causes.size() < kMaxCauses) causes[name.substr(kPrefix.size())] = count;
       }
-      for (const auto& [cause, count] : causes) put(of(id) + "," + label("cause", cause), count);
+      for (const auto& [cause, count] : causes) put(fmt::format("{},{}", of(id), label("cause", cause)), count);
     }
   }
 
   void add_peers() {
     begin("peer_round_trip_seconds", "gauge", "To a peer and back, as TCP measures it. Absent while the link is down.");
     each_link([&](const StatusReport& report, ReplicaId peer, const std::string& labels) {
-      const std::uint64_t us = counter(report, "round_trip_us_to_" + std::to_string(peer.value));
+      const std::uint64_t us = counter(report, fmt::format("round_trip_us_to_{}", peer.value));
       if (us > 0) put(labels, seconds(static_cast<double>(us)));
     });
     begin("peer_silent", "gauge", "1 if the replica expects to hear this peer, and has not for some seconds.");
@@ -142,7 +144,7 @@ class MetricsWriter {
     begin("missed_votes_total", "counter",
           "Executed slots for which the peer's last vote had not come a second later.");
     each_link([&](const StatusReport& report, ReplicaId peer, const std::string& labels) {
-      put(labels, counter(report, "missed_votes_of_" + std::to_string(peer.value)));
+      put(labels, counter(report, fmt::format("missed_votes_of_{}", peer.value)));
     });
   }
 
@@ -153,7 +155,7 @@ class MetricsWriter {
     for (const auto& [id, report] : group_.reports) {
       for (const std::string_view name : kRejectReasonNames) {
         const std::string reason(name);
-        put(of(id) + "," + label("reason", reason), counter(report, "rejected_" + reason));
+        put(fmt::format("{},{}", of(id), label("reason", reason)), counter(report, "rejected_" + reason));
       }
     }
   }
@@ -166,7 +168,7 @@ class MetricsWriter {
         count += std::min(counter(report, Histogram::bucket_name(counters, bucket)), UINT64_MAX - count);
         const bool has_bound = bucket < Histogram::kBoundsUs.size();
         const std::string bound = has_bound ? seconds(static_cast<double>(Histogram::kBoundsUs[bucket])) : "+Inf";
-        put(of(id) + "," + label("le", bound), std::to_string(count), "_bucket");
+        put(fmt::format("{},{}", of(id), label("le", bound)), std::to_string(count), "_bucket");
       }
       put(of(id), seconds(static_cast<double>(counter(report, counters + "_sum_us"))), "_sum");
       put(of(id), std::to_string(count), "_count");

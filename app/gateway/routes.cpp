@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <nlohmann/json.hpp>
 
 #include "app/gateway/dashboard/page.hpp"
 #include "net/transport/tcp_connection.hpp"
@@ -30,11 +31,10 @@ bool is_foreign(const HttpRequest& request) {
 }
 
 std::string settings_of(const Site& site) {
-  std::string settings =
-      R"({"run":")" + site.event_buffer.run() + R"(","live":)" + (site.health_probes.empty() ? "false" : "true");
-  if (site.fault_injector != nullptr) settings += R"(,"strategies":)" + strategies_json();
-  if (site.fault_injector != nullptr && site.page_has_token) settings += R"(,"token":")" + site.token + "\"";
-  return settings + "}";
+  Json settings = {{"run", site.event_buffer.run()}, {"live", !site.health_probes.empty()}};
+  if (site.fault_injector != nullptr) settings["strategies"] = strategies_json();
+  if (site.fault_injector != nullptr && site.page_has_token) settings["token"] = site.token;
+  return serialize(settings);
 }
 
 // A foreign page must not show the dashboard in a frame, and trick the viewer into a click.
@@ -65,7 +65,7 @@ void post_fault(const Call& call, const Site& site) {
   auto request = parse_fault_request(call.request.body);
   if (!request) call.respond(problem(400, "malformed", request.error()));
   else if (!site.fault_injector->ask(std::move(*request)))
-    call.respond(problem(429, "overloaded", "earlier wishes still wait; try again"));
+    call.respond(problem(429, "overloaded", "earlier requests still wait; try again"));
   else call.respond({202, "text/plain", "the events will say what happened\n"});
 }
 

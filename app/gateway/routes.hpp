@@ -17,7 +17,7 @@ struct Site {
   // A foreign page in the user's browser can reach loopback, too. It either shows its Origin, or comes under a name
   // that its owner points here. So callers may use any address, "localhost", and these names, but no other name.
   std::set<std::string> names;
-  std::string token;    // for the stage
+  std::string token;    // for the fault injector
   bool page_has_token;  // only where nobody but this machine's users can get the page
   std::vector<Route> more_routes = {};
 };

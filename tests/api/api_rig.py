@@ -6,7 +6,7 @@ import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests/observability"), str(ROOT / "tests/oracle"), str(ROOT / "sdk/python")]
-from observability_rig import PROGRAM, WatchTest, free_port, wait_until  # noqa: E402,F401
+from observability_rig import PROGRAM, GatewayTest, free_port, wait_until  # noqa: E402,F401
 
 
 class Books:
@@ -33,7 +33,7 @@ class Books:
         return {suite: (booking, self.states[booking]) for suite, booking in self.suites.items()}
 
 
-class DoorsTest(WatchTest):
+class ApiTest(GatewayTest):
     def open(self, voyage, suite_class, suites):
         self.run_words("book", "--as", "operator", "open", "--voyage", voyage, "--class", suite_class, "--suites", suites)
 

@@ -1,4 +1,4 @@
-"""The gateway's contract, and what it does with callers that mean harm."""
+"""The gateway's contract, and what it does with hostile callers."""
 import concurrent.futures
 import contextlib
 import http.client
@@ -11,7 +11,7 @@ import socket
 import sqlite3
 import subprocess
 
-from api_rig import ROOT, Books, DoorsTest, wait_until
+from api_rig import ROOT, Books, ApiTest, wait_until
 
 from browser import Browser
 
@@ -21,7 +21,7 @@ def setUpModule():
     resource.setrlimit(resource.RLIMIT_NOFILE, (min(hard, 32768), hard))
 
 
-class Bookings(DoorsTest):
+class Bookings(ApiTest):
     def test_a_request_can_be_repeated_at_any_gateway(self):
         self.start()
         self.start_gateway()
@@ -80,8 +80,8 @@ class Bookings(DoorsTest):
         self.assertEqual(" ".join(event["type"] for event in events), "opened opened extended" + 3 * " reserved" + 3 * " waitlisted" +
                          " suite_closed changed suite_reopened reserved cancelled reserved closed")
         self.assertEqual(self.changes(), events)
-        self.run_words("changes", "--to", f"sqlite:{self.home}/books")
-        with contextlib.closing(sqlite3.connect(self.home / "books")) as books:
+        self.run_words("changes", "--to", f"sqlite:{self.tmp}/books")
+        with contextlib.closing(sqlite3.connect(self.tmp / "books")) as books:
             rows = [row for row, in books.execute("SELECT printf('%s|%s|%s', booking, suite, state) FROM bookings ORDER BY booking")]
         self.assertEqual(rows, ["1|C-1|reserved", "2|C-2|cancelled", "3|C-3|reserved", "4|C-2|reserved", "5|C-1|reserved", "6||waiting"])
         self.expect_sound()
@@ -130,13 +130,13 @@ class Bookings(DoorsTest):
         self.start_gateway()
         wait_until(lambda: self.exchange("GET", "/v1/voyages")[0] == 200, "it follows")
         file = self.dir / "cluster.toml"
-        file.rename(self.home / "saved")
+        file.rename(self.tmp / "saved")
         file.symlink_to(file)  # even root cannot follow this
         try:
             for path in ("/readyz", "/receipt", "/metrics"):
                 self.call(503, "GET", path)
         finally:
-            (self.home / "saved").replace(file)
+            (self.tmp / "saved").replace(file)
         self.put(201, 1)
 
     def test_writes_go_on_when_the_key_of_the_desk_is_replaced(self):
@@ -163,21 +163,21 @@ class Bookings(DoorsTest):
     def test_the_description_is_valid_and_names_the_routes(self):
         self.run_words("init", "--desks", 1)
         self.start_gateway("--timeout", 0.05)
-        (self.home / "api.json").write_bytes(self.exchange("GET", "/openapi.json")[1])
-        for path, methods in json.loads((self.home / "api.json").read_text())["paths"].items():
+        (self.tmp / "api.json").write_bytes(self.exchange("GET", "/openapi.json")[1])
+        for path, methods in json.loads((self.tmp / "api.json").read_text())["paths"].items():
             self.assertEqual(self.exchange("PATCH", re.sub("{.*?}", "1", path))[0], 405, path)
             self.assertEqual(set(self.response.getheader("Allow").lower().split(", ")) - {"head"}, set(methods), path)
         validator = ROOT / "build/tools/node_modules/.bin/validate-api"
         if not validator.exists():
             self.skipTest("the validator is not installed; run scripts/setup --test-tools")
-        subprocess.run([validator, self.home / "api.json"], check=True, stdout=subprocess.DEVNULL)
+        subprocess.run([validator, self.tmp / "api.json"], check=True, stdout=subprocess.DEVNULL)
 
     def test_a_gateway_serves_no_other_group_that_takes_its_directory(self):
         self.start()
         self.start_gateway()
         self.call(200, "GET", "/v1/voyages")
         self.run_words("stop")
-        self.dir.rename(self.home / "former")
+        self.dir.rename(self.tmp / "former")
         self.start()
         self.assertEqual(self.put(503, 1), "no_key")
         for path in ("/readyz", "/metrics", "/receipt"):
@@ -185,27 +185,27 @@ class Bookings(DoorsTest):
         self.assertEqual([event["type"] for event in self.changes()], ["opened"])
 
 
-class Receipts(DoorsTest):
+class Receipts(ApiTest):
     def test_a_saved_page_checks_a_receipt_from_a_later_configuration(self):
         self.start("--engine", "raft")
         self.start_gateway()
         self.put(201, 8841)
         self.assertEqual(self.call(404, "GET", "/v1/bookings/8841/receipt"), "no_signatures")
-        (self.home / "page.html").write_bytes(self.exchange("GET", "/receipt")[1])
+        (self.tmp / "page.html").write_bytes(self.exchange("GET", "/receipt")[1])
         self.change("--engine", "pbft", "--add", "127.0.0.1")
         self.assertEqual(self.call(404, "GET", "/v1/bookings/1/receipt"), "unknown_booking")
         status, receipt = self.exchange("GET", "/v1/bookings/8841/receipt")
-        (self.home / "r").write_bytes(receipt)
-        self.assertTrue(self.ask("receipt", "verify", self.home / "r", "--roster", self.dir / "cluster.toml")["proves"], status)
+        (self.tmp / "r").write_bytes(receipt)
+        self.assertTrue(self.ask("receipt", "verify", self.tmp / "r", "--roster", self.dir / "cluster.toml")["proves"], status)
         self.stop_gateway()
         self.run_words("stop")
-        browser = Browser(self.need("chromedriver"), self.home)
+        browser = Browser(self.need("chromedriver"), self.tmp)
         self.addCleanup(browser.end)
         browser.begin()
-        browser.open((self.home / "page.html").as_uri())
+        browser.open((self.tmp / "page.html").as_uri())
         good, *changed = browser.call("/execute/async", {"args": [list(receipt)], "script": """
             const [bytes, done] = arguments, verdict = document.getElementById("verdict"), chooser = document.getElementById("file");
-            const judge = (content) => new Promise((told) => {
+            const verdictOn = (content) => new Promise((told) => {
               const seen = new MutationObserver(() => verdict.textContent && (seen.disconnect(), told(verdict.textContent)));
               seen.observe(verdict, { childList: true });
               const files = new DataTransfer();
@@ -214,14 +214,14 @@ class Receipts(DoorsTest):
               chooser.dispatchEvent(new Event("change"));
             });
             const all = [bytes, [...bytes, 0], bytes.slice(0, -1), ...bytes.map((byte, at) => bytes.with(at, byte ^ (1 << at % 8)))];
-            (async () => { const told = []; for (const one of all) told.push(await judge(one)); done(told); })();"""})
+            (async () => { const told = []; for (const one of all) told.push(await verdictOn(one)); done(told); })();"""})
         for words in ("is genuine", "Booking 8841: voyage V, suite C-1, reserved", "cancelled since", "configuration 2"):
             self.assertIn(words, good)
         self.assertEqual([at for at, verdict in enumerate(changed) if "is refused" not in verdict], [])
         self.assertEqual(browser.complaints(), [])
 
 
-class Attacks(DoorsTest):
+class Attacks(ApiTest):
     def connect(self):
         connection = socket.create_connection(("127.0.0.1", int(self.url.rsplit(":", 1)[1])), timeout=120)
         self.addCleanup(connection.close)
@@ -256,7 +256,7 @@ class Attacks(DoorsTest):
         """Time is counted in slots, because the flood also takes this machine's processors."""
         self.start()
         self.start_gateway("--as", "desk-2")
-        trace = self.home / "trace.csv"
+        trace = self.tmp / "trace.csv"
         trace.write_text("date,action,voyage,class,booking\n" + "".join(f"2026-01-01,reserve,W,C,{number}\n" for number in range(1, 101)))
         flood = subprocess.Popen([self.need("wrk"), "-t1", "-c1000", "-d600s", "-s", ROOT / "tests/api/book.lua", self.url], stdout=subprocess.DEVNULL)
         self.addCleanup(lambda: (flood.kill(), flood.wait()))

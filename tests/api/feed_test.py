@@ -13,7 +13,7 @@ import subprocess
 import sys
 import tempfile
 
-from api_rig import ROOT, Books, DoorsTest, free_port, wait_until
+from api_rig import ROOT, Books, ApiTest, free_port, wait_until
 
 import booking_oracle
 import breakwater
@@ -21,8 +21,8 @@ import breakwater
 HAS_LIBPQ = os.environ.get("BREAKWATER_HAS_LIBPQ") != "0"
 
 
-class Feed(DoorsTest):
-    def test_a_stream_resumes_after_an_id_and_tells_of_an_expired_hold(self):
+class Feed(ApiTest):
+    def test_a_stream_resumes_after_an_id_and_reports_an_expired_hold(self):
         self.start()
         self.start_gateway()
         self.call(201, "POST", "/v1/parties", {"voyage": "V", "class": "C", "bookings": [1, 2], "hold_s": 1})
@@ -105,11 +105,11 @@ class Feed(DoorsTest):
         self.read(200, "/v1/voyages/V")
         self.gateway.kill()
         self.gateway.wait()
-        shutil.copy(self.dir / "followers/gateway-1/events.sqlite", self.home / "synced")
-        with contextlib.closing(sqlite3.connect(self.home / "synced")) as journal:
+        shutil.copy(self.dir / "followers/gateway-1/events.sqlite", self.tmp / "synced")
+        with contextlib.closing(sqlite3.connect(self.tmp / "synced")) as journal:
             self.assertGreaterEqual(journal.execute("SELECT last FROM span").fetchone()[0], 128)
 
-    def test_a_journal_that_rots_gives_no_answer_that_looks_whole(self):
+    def test_a_corrupted_journal_gives_no_answer_that_looks_whole(self):
         self.start()
         self.start_gateway()
         for first in range(0, 240, 16):
@@ -168,7 +168,7 @@ class Feed(DoorsTest):
             self.call(201, "POST", "/v1/parties", {"voyage": "W", "class": "C", "bookings": list(range(first, first + 16))})
         self.change("--rotate", 1)
         self.wait_for_votes(0)
-        self.run_words("store", "export", "--replica", 0, self.home / "snapshot")
+        self.run_words("store", "export", "--replica", 0, self.tmp / "snapshot")
         for number in range(1, 6):
             self.put(201, number)
         self.read(200, "/v1/voyages")
@@ -177,7 +177,7 @@ class Feed(DoorsTest):
         self.gateway.send_signal(signal.SIGSTOP)
         self.addCleanup(self.gateway.send_signal, signal.SIGCONT)
         self.run_words("stop")
-        self.ask("group", "restore", self.home / "snapshot")
+        self.ask("group", "restore", self.tmp / "snapshot")
         self.run_words("start", "--detach")
         with contextlib.closing(self.connection()) as caller:
             caller.request("GET", f"/v1/bookings/1?after={self.reserve(9)['sequence']}")
@@ -186,13 +186,13 @@ class Feed(DoorsTest):
         slow.communicate(timeout=120)
         self.assertNotEqual(slow.returncode, 0)
 
-    def test_a_follower_of_a_restored_group_outlives_a_missing_cluster_file(self):
+    def test_a_feed_reader_of_a_restored_group_outlives_a_missing_cluster_file(self):
         self.start()
         self.change("--rotate", 1)
         self.wait_for_votes(0)
-        self.run_words("store", "export", "--replica", 0, self.home / "snapshot")
+        self.run_words("store", "export", "--replica", 0, self.tmp / "snapshot")
         self.run_words("stop")
-        self.ask("group", "restore", self.home / "snapshot")
+        self.ask("group", "restore", self.tmp / "snapshot")
         self.run_words("start", "--detach")
         self.changes("--checkpoint")
         file = self.dir / "followers/changes-1/events.sqlite"
@@ -201,9 +201,9 @@ class Feed(DoorsTest):
             journal.executescript("PRAGMA locking_mode = EXCLUSIVE; BEGIN EXCLUSIVE")  # holds it before its first try
             reader = self.begin("changes", "--checkpoint")
             wait_until((file.parent / "lock").exists, "it has read cluster.toml")
-            (self.dir / "cluster.toml").rename(self.home / "away")
+            (self.dir / "cluster.toml").rename(self.tmp / "away")
         complaint = reader.stderr.readline()
-        (self.home / "away").rename(self.dir / "cluster.toml")
+        (self.tmp / "away").rename(self.dir / "cluster.toml")
         self.assertIn("cluster.toml is missing", complaint)
         self.assertIn("opened", reader.communicate(timeout=120)[0])
         self.assertEqual(reader.returncode, 0)
@@ -223,7 +223,7 @@ class Feed(DoorsTest):
         self.put(201, 1)
         self.change("--rotate", 1)
         self.wait_for_votes(0)
-        self.run_words("store", "export", "--replica", 0, self.home / "snapshot")
+        self.run_words("store", "export", "--replica", 0, self.tmp / "snapshot")
         self.put(201, 2)
         site = breakwater.Client(self.url)
         for _ in range(20):  # more slots than the restored group will have
@@ -233,12 +233,12 @@ class Feed(DoorsTest):
         self.assertTrue(json.loads(idle.stdout.readline())["connected"])
         for number in (3, 4):  # the same backup twice
             self.read(200, "/v1/voyages/V")
-            model = ("changes", "--to", f"sqlite:{self.home}/{number}")
+            model = ("changes", "--to", f"sqlite:{self.tmp}/{number}")
             self.run_words(*model, "--checkpoint")
             self.events("/v1/checkpoint")
             void = json.loads(self.exchange("GET", f"/v1/changes?follow=false&after={self.slot}")[1].splitlines()[-1])["after"]
             self.run_words("stop")
-            self.ask("group", "restore", self.home / "snapshot")
+            self.ask("group", "restore", self.tmp / "snapshot")
             self.assertIn("was restored", self.run_words("changes", "--json", "--follow", "--after", void, expect=1)[1])
             self.run_words("start", "--detach")
             self.slot = self.reserve(number)["sequence"]
@@ -250,13 +250,13 @@ class Feed(DoorsTest):
             self.assertIn("was restored", self.run_words(*model, expect=1)[1])
         self.assertIsNone(site.booking(2))
         self.assertIn("was restored", idle.communicate(timeout=120)[1])
-        self.assertIn("history is gone", self.run_words("changes", "--to", f"sqlite:{self.home}/new", expect=1)[1])
+        self.assertIn("history is gone", self.run_words("changes", "--to", f"sqlite:{self.tmp}/new", expect=1)[1])
 
 
-class Trace(DoorsTest):
+class Trace(ApiTest):
     def test_postgresql_out_of_reach_gets_one_line(self):
         self.start()
-        said = self.run_words("changes", "--to", f"postgresql:///site?host={self.home}", expect=2)[1]
+        said = self.run_words("changes", "--to", f"postgresql:///site?host={self.tmp}", expect=2)[1]
         self.assertRegex(said, r"\A.*PostgreSQL: .*\n\Z" if HAS_LIBPQ else r"\A.*built without PostgreSQL.*libpq.*\n\Z")
 
     def start_postgresql(self):
@@ -266,15 +266,15 @@ class Trace(DoorsTest):
         found = glob.glob("/usr/lib/postgresql/*/bin/initdb") or [os.path.realpath(path) for path in [shutil.which("initdb")] if path]
         if not found:
             return print("\nskipped: PostgreSQL, because its server is not installed (Debian: scripts/setup --test-tools)", file=sys.stderr)
-        self.programs, home = os.path.dirname(found[0]), tempfile.mkdtemp(prefix="breakwater-postgresql-")
-        self.addCleanup(shutil.rmtree, home)
+        self.programs, data_dir = os.path.dirname(found[0]), tempfile.mkdtemp(prefix="breakwater-postgresql-")
+        self.addCleanup(shutil.rmtree, data_dir)
         user = {"user": "nobody"} if os.getuid() == 0 else {}
         if user:
-            shutil.chown(home, "nobody")
-        subprocess.run([found[0], "-D", home, "-U", "site", "-A", "trust", "-N"], check=True, stdout=subprocess.DEVNULL, cwd=home, **user)
-        server = subprocess.Popen([self.programs + "/postgres", "-D", home, "-k", home, "-h", ""], stderr=subprocess.DEVNULL, cwd=home, **user)
+            shutil.chown(data_dir, "nobody")
+        subprocess.run([found[0], "-D", data_dir, "-U", "site", "-A", "trust", "-N"], check=True, stdout=subprocess.DEVNULL, cwd=data_dir, **user)
+        server = subprocess.Popen([self.programs + "/postgres", "-D", data_dir, "-k", data_dir, "-h", ""], stderr=subprocess.DEVNULL, cwd=data_dir, **user)
         self.addCleanup(lambda: (server.send_signal(2), server.wait()))
-        address = f"postgresql:///postgres?host={home}&user=site"
+        address = f"postgresql:///postgres?host={data_dir}&user=site"
         wait_until(lambda: subprocess.run([self.programs + "/pg_isready", "-q", "-d", address]).returncode == 0, "PostgreSQL is ready")
         return address
 
@@ -286,7 +286,7 @@ class Trace(DoorsTest):
         return [tuple(line.split("|")) for line in out.splitlines()]
 
     def test_the_books_agree_while_replicas_gateways_and_read_models_are_killed(self):
-        trace = os.environ.get("BREAKWATER_TRACE", self.home / "trace.csv")
+        trace = os.environ.get("BREAKWATER_TRACE", self.tmp / "trace.csv")
         if "BREAKWATER_TRACE" not in os.environ:
             trace.write_bytes(subprocess.check_output([sys.executable, ROOT / "tests/oracle/make_trace.py", "7", "1500"]))
         commands = booking_oracle.read(trace)
@@ -299,7 +299,7 @@ class Trace(DoorsTest):
         classes = sorted({(voyage, suite_class) for _, voyage, suite_class, _ in commands})
         for voyage, suite_class in classes:
             self.call(201, "PUT", f"/v1/voyages/{voyage}/classes/{suite_class}", {"suites": 20})
-        targets = list(filter(None, [f"sqlite:{self.home}/books", self.start_postgresql()]))
+        targets = list(filter(None, [f"sqlite:{self.tmp}/books", self.start_postgresql()]))
         models = [self.begin("changes", "--follow", "--to", target) for target in targets]
         site = breakwater.Client(*("http://" + address for address in addresses), timeout_s=120)
         told, done = {}, []

@@ -7,7 +7,7 @@ import subprocess
 import sys
 import unittest
 
-from api_rig import ROOT, DoorsTest, free_port
+from api_rig import ROOT, ApiTest, free_port
 
 import breakwater
 
@@ -18,7 +18,7 @@ def run(*words):
     return done.stdout
 
 
-class Libraries(DoorsTest):
+class Libraries(ApiTest):
     def expect_refusals(self, recorded, own, commands, **program):
         """A program with the service `own` refuses the stopped cluster of the service `recorded`."""
         def expect_refusal(*words):
@@ -44,40 +44,40 @@ class Libraries(DoorsTest):
     def test_the_examples_build_and_run(self):
         for name, most in (("reserve.cpp", 40), ("counter.cpp", 120)):
             self.assertLessEqual(len((ROOT / "sdk/examples" / name).read_text().splitlines()), most)
-        run("cmake", "--install", os.environ["BREAKWATER_BUILD"], "--component", "library", "--prefix", self.home / "usr")
-        run("cmake", "-S", ROOT / "sdk/examples", "-B", self.home / "b", "-G", "Ninja", f"-DCMAKE_PREFIX_PATH={self.home / 'usr'}")
-        run("cmake", "--build", self.home / "b")
+        run("cmake", "--install", os.environ["BREAKWATER_BUILD"], "--component", "library", "--prefix", self.tmp / "usr")
+        run("cmake", "-S", ROOT / "sdk/examples", "-B", self.tmp / "b", "-G", "Ninja", f"-DCMAKE_PREFIX_PATH={self.tmp / 'usr'}")
+        run("cmake", "--build", self.tmp / "b")
         self.start()
         self.open("V1", "C", 1)
         self.kill(0)
-        self.assertIn("suite C-1", run(self.home / "b/reserve", self.dir, 8841))
+        self.assertIn("suite C-1", run(self.tmp / "b/reserve", self.dir, 8841))
         self.run_words("stop")
 
-        counter = {"program": self.home / "b/counter"}
+        counter = {"program": self.tmp / "b/counter"}
         self.expect_refusals("booking", "counter", [["send", "add visits 1"]], **counter)
-        self.dir = self.home / "counters"
+        self.dir = self.tmp / "counters"
         self.run_words("start", "--detach", "--engine", "raft", "--desks", 1, **counter)
         self.assertEqual(self.ask("send", "add visits 5", **counter)["result"], "5")
         self.change("--engine", "pbft", "--add", "127.0.0.1", **counter)
-        self.assertEqual(self.ask("send", "add visits 2", "--receipt", self.home / "r", **counter)["result"], "7")
-        proved = self.ask("receipt", "verify", self.home / "r", "--roster", self.dir / "cluster.toml", **counter)
+        self.assertEqual(self.ask("send", "add visits 2", "--receipt", self.tmp / "r", **counter)["result"], "7")
+        proved = self.ask("receipt", "verify", self.tmp / "r", "--roster", self.dir / "cluster.toml", **counter)
         self.assertEqual((proved["commands"][0]["text"], proved["results"][0]["result"]["text"]), ("add visits 2", "7"))
         self.assertIn("add visits 5", self.run_words("log", "--replica", 0, **counter)[0])
         self.expect_sound(**counter)
         self.run_words("stop", **counter)
         self.expect_refusals("counter", "booking", [["book", "confirm", "--booking", 1], ["changes"]])
-        refusal = self.run_words("receipt", "verify", self.home / "r", "--roster", self.dir / "cluster.toml", expect=2)[1]
+        refusal = self.run_words("receipt", "verify", self.tmp / "r", "--roster", self.dir / "cluster.toml", expect=2)[1]
         self.assertIn("belongs to the service 'counter'", refusal)
         for engine in ("pbft", "raft"):
             self.assertEqual(self.ask("sim", "--engine", engine, "--seeds", "1..16", "--jobs", 1, **counter)["violations"], [])
 
     @unittest.skipUnless(importlib.util.find_spec("pip"), "pip is not installed")
     def test_pip_installs_the_python_library(self):
-        run(sys.executable, "-B", "-m", "pip", "install", "--no-index", "--target", self.home / "site", ROOT / "sdk/python")
-        self.assertTrue((self.home / "site/breakwater/py.typed").exists())
+        run(sys.executable, "-B", "-m", "pip", "install", "--no-index", "--target", self.tmp / "site", ROOT / "sdk/python")
+        self.assertTrue((self.tmp / "site/breakwater/py.typed").exists())
         self.start()
         self.start_gateway()
-        script = (f"import sys; sys.path.insert(0, '{self.home / 'site'}'); import breakwater, json\n"
+        script = (f"import sys; sys.path.insert(0, '{self.tmp / 'site'}'); import breakwater, json\n"
                   f"site = breakwater.Client('http://127.0.0.1:{free_port()}', '{self.url}')\n"
                   "site.reserve(1, 'V', suite_class='C', hold_s=600); site.change(1, suite='C-9'); site.confirm(1); site.cancel(2)\n"
                   "print(json.dumps([site.booking(1).suite, [event['type'] for event in site.changes(follow=False)]]))")

@@ -13,17 +13,17 @@ TAB, ENTER = "\ue004", "\ue007"
 
 
 class Browser:
-    def __init__(self, driver, home):
+    def __init__(self, driver, tmp):
         self.url = f"http://127.0.0.1:{free_port()}"
         self.driver = subprocess.Popen([driver, "--port=" + self.url.rsplit(":", 1)[1]], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
-                                       start_new_session=True, env={**os.environ, "HOME": str(home), "TMPDIR": str(home)})
+                                       start_new_session=True, env={**os.environ, "HOME": str(tmp), "TMPDIR": str(tmp)})
 
     def begin(self):
         wait_until(self.is_listening, "the driver listens")
         words = ["--headless", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--hide-scrollbars",
                  "--proxy-server=127.0.0.1:9"]  # loopback needs no proxy, and nothing else can be reached
-        wishes = {"goog:chromeOptions": {"args": words}, "goog:loggingPrefs": {"browser": "WARNING", "performance": "ALL"}}
-        self.url += "/session/" + self.call("/session", {"capabilities": {"alwaysMatch": wishes}})["sessionId"]
+        capabilities = {"goog:chromeOptions": {"args": words}, "goog:loggingPrefs": {"browser": "WARNING", "performance": "ALL"}}
+        self.url += "/session/" + self.call("/session", {"capabilities": {"alwaysMatch": capabilities}})["sessionId"]
         self.look(1280, 1000)
 
     def end(self):

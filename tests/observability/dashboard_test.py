@@ -1,4 +1,4 @@
-"""The board in a real browser: what a person does, checked on the page and against the command line."""
+"""The dashboard in a real browser: what a person does, checked on the page and against the command line."""
 import json
 import os
 import pathlib
@@ -9,16 +9,16 @@ import urllib.error
 import urllib.request
 
 from browser import ENTER, TAB, Browser
-from observability_rig import NO_PROXY, PROGRAM, ROOT, WatchTest, get, tool, wait_until
+from observability_rig import NO_PROXY, PROGRAM, ROOT, GatewayTest, get, tool, wait_until
 
 PICTURES = os.environ.get("BREAKWATER_PICTURES")  # a directory for the screenshots in docs/
 
 
-class BoardTest(WatchTest):
-    def start_board(self, *words):
+class DashboardTest(GatewayTest):
+    def start_dashboard(self, *words):
         self.gateway = self.begin("gateway", "--listen", "127.0.0.1:0", "--json", *words)
         told = json.loads(self.gateway.stdout.readline())
-        self.url, self.board, self.token = told["url"], told["board"], told["token"]
+        self.url, self.dashboard, self.token = told["url"], told["board"], told["token"]
         self.addCleanup(self.stop_gateway)  # it ends the commands that it has started
 
     def play(self, body, **headers):
@@ -33,21 +33,21 @@ class BoardTest(WatchTest):
         return [json.loads(line) for line in get(self.url + "/board/events")[1].splitlines()]
 
     def simulate(self, *words):
-        file = self.home / "run.txt"
+        file = self.tmp / "run.txt"
         subprocess.run([PROGRAM, "sim", "--commands", "20", "--trace", file, *map(str, words)], stdout=subprocess.DEVNULL, check=True)
         return file
 
 
-class Routes(BoardTest):
+class Routes(DashboardTest):
     def test_nobody_can_play_without_fault_injection(self):
         self.run_words("init", "--desks", 1)
-        self.start_board()
+        self.start_dashboard()
         self.assertEqual((self.token, self.play({"action": "heal"})), (None, 404))
         self.assertRegex(get(self.url)[1], r'id="settings">{"run":"\d+","live":true}<')
 
     def test_play_needs_the_token_and_our_own_origin(self):
         self.run_words("init", "--desks", 1, "--fault-injection")
-        self.start_board()
+        self.start_dashboard()
         for headers, status in (({}, 202), ({"Authorization": "Bearer 0"}, 401), ({"Authorization": ""}, 401),
                                 ({"Origin": "http://evil.example"}, 403), ({"Host": "evil.example"}, 403)):
             self.assertEqual(self.play({"action": "heal"}, **headers), status, headers)
@@ -58,14 +58,14 @@ class Routes(BoardTest):
 
     def test_a_page_that_others_can_reach_has_no_token(self):
         self.run_words("init", "--desks", 1, "--fault-injection")
-        self.start_board("--name", "watch.example")
-        self.assertTrue(self.board.endswith("#token=" + self.token))
+        self.start_dashboard("--name", "watch.example")
+        self.assertTrue(self.dashboard.endswith("#token=" + self.token))
         self.assertNotIn(self.token, get(self.url)[1])
 
     def test_a_desk_sees_no_events_of_the_replicas(self):
         self.start()
-        (self.dir / "clients/operator").rename(self.home / "operator")
-        self.start_board()
+        (self.dir / "clients/operator").rename(self.tmp / "operator")
+        self.start_dashboard()
         wait_until(lambda: "status" in [event["type"] for event in self.events()], "a status comes")
         self.assertEqual({event["type"] for event in self.events()} - {"audited"}, {"note", "group", "status"})
 
@@ -76,18 +76,18 @@ class Routes(BoardTest):
         rows = re.findall(r"^\| `(\w+)` \| (?:replica|watcher) \|(.*?)\|", (ROOT / "docs/dashboard.md").read_text(), re.MULTILINE)
         self.assertEqual({name: set(re.findall(r"`(\w+)`", fields)) for name, fields in rows}, in_code)
 
-    def test_a_file_that_is_no_recording_gets_a_line(self):
+    def test_a_file_that_is_not_a_recording_gets_one_error_line(self):
         good = self.simulate("--seed", 3).read_text()
         for text in ("", "seed 3\n", good + '{"n":1,"t":1,"type":"voted","replica":0}\n', good + "[]\n"):
-            (self.home / "bad").write_text(text)
-            self.assertRegex(self.run_words("gateway", "--play", self.home / "bad", expect=2)[1], r"^[^\n]*--play[^\n]*--trace FILE[^\n]*\n$")
+            (self.tmp / "bad").write_text(text)
+            self.assertRegex(self.run_words("gateway", "--play", self.tmp / "bad", expect=2)[1], r"^[^\n]*--play[^\n]*--trace FILE[^\n]*\n$")
 
 
 @unittest.skipUnless(tool("chromedriver"), "chromium is not installed (Debian: scripts/setup --test-tools)")
-class InBrowser(BoardTest):
+class InBrowser(DashboardTest):
     def setUp(self):
         super().setUp()
-        self.browser = Browser(tool("chromedriver"), self.home)
+        self.browser = Browser(tool("chromedriver"), self.tmp)
         self.addCleanup(self.browser.end)
         self.browser.begin()
 
@@ -105,8 +105,8 @@ class InBrowser(BoardTest):
         self.browser.click("#do-" + action)
 
     def open_export(self, recording):
-        self.run_words("gateway", "--play", recording, "--export", self.home / "page.html")
-        self.browser.open(f"file://{self.home}/page.html")
+        self.run_words("gateway", "--play", recording, "--export", self.tmp / "page.html")
+        self.browser.open(f"file://{self.tmp}/page.html")
         self.see("#when", "a recording")
 
     def expect_figures_of_status(self):
@@ -119,24 +119,24 @@ class InBrowser(BoardTest):
             wait_until(lambda: self.browser.run("return document.documentElement.scrollWidth <= innerWidth"), f"the page fits a {name}")
             if PICTURES and self.browser.text("#sold-beside"):
                 self.browser.run("scrollTo(0, 0)")
-                self.browser.screenshot(pathlib.Path(PICTURES, f"board-{name}.png"))
+                self.browser.screenshot(pathlib.Path(PICTURES, f"dashboard-{name}.png"))
         self.assertEqual(self.browser.complaints(), [])
         own = ("data:", "about:", "file:", getattr(self, "url", "file:"))
         self.assertEqual([url for url in self.browser.addresses_called() if not url.startswith(own)], [])
 
     def test_a_viewer_starts_an_attack_and_sees_the_proof(self):
         self.start("--fault-injection")
-        self.start_board()
-        self.browser.open(self.board)
+        self.start_dashboard()
+        self.browser.open(self.dashboard)
         self.see("#headline", "^All 4 replicas are up, and replica 0 leads. No suite was sold twice.$")
         self.do("book")
-        self.see("#deck-hint", "[1-9][0-9]* of 48 suites taken")
+        self.see("#suites-hint", "[1-9][0-9]* of 48 suites taken")
         self.see("#slots .what", r"S-\d+ → \d+")
         wait_until(lambda: len(self.browser.texts(".slot:last-child .cast")) == 8, "four replicas have voted twice")
         self.see("#slots", "Slot.*" * 5)
         self.do("lie", 0)
         self.see("#headline", r"^Replica 0 lied. The others noticed after \S+ m?s and replaced it. No suite was sold twice")
-        self.assertEqual(self.browser.text("#lies").count("Your browser just checked it."), 2)
+        self.assertEqual(self.browser.text("#evidence").count("Your browser just checked it."), 2)
         self.see("#replica-0", "Convicted")
         self.see("[role=log]", "reports proof that replica 0 lied")
         self.see("#sold-beside .big", "^[1-9]")
@@ -147,8 +147,8 @@ class InBrowser(BoardTest):
 
     def test_a_viewer_breaks_the_group_and_changes_it(self):
         self.start("--fault-injection")
-        self.start_board()
-        self.browser.open(self.board)
+        self.start_dashboard()
+        self.browser.open(self.dashboard)
         self.see("#headline", "^All 4")
         self.expect_figures_of_status()
         self.do("kill", 3)
@@ -166,7 +166,7 @@ class InBrowser(BoardTest):
         self.do("add")
         self.see("#headline", "^All 5")
         self.reserve(7)
-        self.see("#deck .taken", "C-1 7")
+        self.see("#suites .taken", "C-1 7")
         self.expect_figures_of_status()
         self.gateway.terminate()
         self.see("#headline", "^The gateway does not answer")
@@ -174,11 +174,11 @@ class InBrowser(BoardTest):
     def test_a_page_forgets_what_an_earlier_gateway_told(self):
         self.start("--fault-injection", start=["--byzantine", "0=equivocate:from=2"])
         self.reserve(7)
-        self.start_board()
-        self.browser.open(self.board)
+        self.start_dashboard()
+        self.browser.open(self.dashboard)
         self.see("#headline", "^Replica 0 lied")
         self.run_words("stop")
-        self.dir.rename(self.home / "other")
+        self.dir.rename(self.tmp / "other")
         self.start()
         self.see("body", "cannot use its cluster")
         self.stop_gateway()
@@ -187,8 +187,8 @@ class InBrowser(BoardTest):
 
     def test_a_replica_that_missed_a_new_key_does_not_blind_the_page(self):
         self.start("--fault-injection")
-        self.start_board()
-        self.browser.open(self.board)
+        self.start_dashboard()
+        self.browser.open(self.dashboard)
         self.see("#headline", "^All 4")
         self.run_words("links", "--loss", 1, "--between", "3:0,1,2")
         self.run_words("client", "rotate", "operator")
@@ -197,30 +197,30 @@ class InBrowser(BoardTest):
     def test_a_page_without_the_proof_does_not_deny_the_lie(self):
         self.start("--fault-injection", start=["--byzantine", "0=equivocate:from=2"])
         self.reserve(7)
-        (self.dir / "clients" / "operator").rename(self.home / "operator")
-        self.start_board()
-        self.browser.open(self.board)
+        (self.dir / "clients" / "operator").rename(self.tmp / "operator")
+        self.start_dashboard()
+        self.browser.open(self.dashboard)
         self.see("#headline", "^The others say that replica 0 lied")
-        self.see("#lies", "^The replicas report a lie")
+        self.see("#evidence", "^The replicas report a lie")
 
     def test_old_news_is_not_shown_as_live(self):
         self.start()
-        self.start_board()
-        self.browser.open(self.board)
+        self.start_dashboard()
+        self.browser.open(self.dashboard)
         self.see("#headline", "^All 4")
-        (self.dir / "cluster.toml").rename(self.home / "cluster.toml")
+        (self.dir / "cluster.toml").rename(self.tmp / "cluster.toml")
         for number in range(4):
             self.kill(number)
         self.see("#headline", "^The gateway has no fresh news")
-        (self.home / "cluster.toml").rename(self.dir / "cluster.toml")
+        (self.tmp / "cluster.toml").rename(self.dir / "cluster.toml")
         self.see("#headline", "^No replica answers")
 
     def test_the_keyboard_pauses_steps_back_and_gets_a_link(self):
         self.start()
-        self.start_board()
-        self.browser.open(self.board)
+        self.start_dashboard()
+        self.browser.open(self.dashboard)
         self.see("#replicas .executed", "^1 1 1 1$")
-        self.assertEqual(self.browser.texts("#play, .attack"), [])
+        self.assertEqual(self.browser.texts("#fault-controls, .attack"), [])
         for key in (TAB, ENTER, ENTER):
             self.browser.press(key)
         self.see("#when", "not live")
@@ -238,10 +238,10 @@ class InBrowser(BoardTest):
         self.see("#replicas .executed", "^1 1 1 1$")
 
     def test_a_simulation_plays_step_by_step(self):
-        self.start_board("--play", self.simulate("--seed", 3, "--profile", "calm", "--byzantine", "0=equivocate:from=3"))
-        self.browser.open(self.board)
+        self.start_dashboard("--play", self.simulate("--seed", 3, "--profile", "calm", "--byzantine", "0=equivocate:from=3"))
+        self.browser.open(self.dashboard)
         self.see("#headline", "^Replica 0 lied.*No suite was sold twice")
-        self.see("#lies", "no real keys")
+        self.see("#evidence", "no real keys")
         self.see("#messages", "commit v1")
         self.browser.click("#pause")
         self.see("#slots", "Slot 1")
@@ -260,12 +260,12 @@ class InBrowser(BoardTest):
         self.run_words("stop")
         self.open_export(self.dir / "replica-1")
         self.see("#headline", "^Replica 0 lied. Your browser has checked the proof")  # one replica is not "the others"
-        self.see("#lies", "Your browser just checked it")
+        self.see("#evidence", "Your browser just checked it")
         self.see("#voyage", "^Voyage </script><h1>$")
         self.expect_fit_and_silence()
 
-        self.run_words("log", "--replica", 1, "--trace", self.home / "log")
-        events = [json.loads(line) for line in (self.home / "log").read_text().splitlines()]
+        self.run_words("log", "--replica", 1, "--trace", self.tmp / "log")
+        events = [json.loads(line) for line in (self.tmp / "log").read_text().splitlines()]
         proof = next(event for event in events if event.get("kind", "").startswith("conflicting"))
         (one, other), (signed, _) = proof["statements"], proof["signatures"]
         forgeries = [{**proof, "signatures": [signed, signed]}, {**proof, "accused": 2}, {**proof, "replica": 0},
@@ -274,7 +274,7 @@ class InBrowser(BoardTest):
                      {**proof, "statements": [one, other[:-2] + format(int(other[-2:], 16) ^ 1, "02x")]}]
         honest = [event for event in events if event["type"] != "convicted"]
         forgeries.append({"n": 1, "t": 1, "type": "voted", "replica": 0, "slot": 99, "view": 0, "digest": "ab", "phase": "proposal"})
-        (self.home / "log").write_text("".join(json.dumps(event) + "\n" for event in honest + forgeries))
-        self.open_export(self.home / "log")
-        self.see("#lies", "^Nobody has been caught")
+        (self.tmp / "log").write_text("".join(json.dumps(event) + "\n" for event in honest + forgeries))
+        self.open_export(self.tmp / "log")
+        self.see("#evidence", "^Nobody has been caught")
         self.assertEqual(self.browser.complaints(), [])

@@ -1,4 +1,4 @@
-"""Stages each cause on real processes. The doctor must name it, and Prometheus must raise its alert."""
+"""Injects each fault on real processes. The doctor must name it, and Prometheus must raise its alert."""
 import json
 import os
 import pathlib
@@ -7,12 +7,12 @@ import resource
 import shutil
 import signal
 
-from observability_rig import MONITORING, WatchTest, free_port, get, wait_until
+from observability_rig import MONITORING, GatewayTest, free_port, get, wait_until
 
 EXIT_CODES = {"healthy": 0, "degraded": 1, "stuck": 3, "cannot_tell": 3}
 
 
-class Doctor(WatchTest):
+class Doctor(GatewayTest):
     def expect(self, verdict, *causes, cluster=None, where=lambda said: True):
         """A cause is (word, replica). Nothing else may be found, but for a disk that this machine makes slow."""
         said = {}
@@ -34,7 +34,7 @@ class Doctor(WatchTest):
     def with_own_file(self, number, old, new):
         """Restarts the replica from a cluster whose cluster.toml differs."""
         self.kill(number)
-        cluster = self.home / "own"
+        cluster = self.tmp / "own"
         cluster.mkdir()
         shutil.copy(self.dir / "cluster.toml", cluster)
         (self.dir / f"replica-{number}").rename(cluster / f"replica-{number}")
@@ -72,7 +72,7 @@ class Doctor(WatchTest):
         said = self.expect("stuck", ("silent", 0), ("silent", 1), ("silent", 2), ("silent", 3), ("link", None), where=lambda said: said["open_slot"])
         self.assertEqual(said["open_slot"], {"slot": 2, "phase": "prepare", "missing": [2, 3]})
 
-    def test_a_slow_link_is_no_spare(self):
+    def test_a_slow_link_does_not_count_as_spare(self):
         self.start("--fault-injection")
         self.start_prometheus()
         self.run_words("links", "--delay-ms", 2500, "--between", "3:0,1,2")
@@ -93,7 +93,7 @@ class Doctor(WatchTest):
         self.assertIn("replica 2 says that it hears nothing from replica 1", said["findings"][-1]["what"])
         self.expect_alert("LinkSilent", replica=2, peer=1)
 
-    def test_under_raft_a_follower_that_the_leader_does_not_hear_is_no_spare(self):
+    def test_under_raft_a_follower_that_the_leader_does_not_hear_does_not_count_as_spare(self):
         self.start("--engine", "raft")
         roles = {replica["role"]: replica["id"] for replica in self.ask("status", "--wait")["replicas"]}
         self.with_own_file(roles["follower"], rf'(id = {roles["leader"]}\nhost = .*\nreplica_port = )\d+', rf"\g<1>{free_port()}")
@@ -137,8 +137,8 @@ class Doctor(WatchTest):
     def fill(self, commands=5000):
         self.voyages = getattr(self, "voyages", 0) + 1
         lines = [f"2030-01-01,reserve,W{self.voyages},A,{self.voyages * 100_000 + i}" for i in range(commands)]
-        (self.home / "trace.csv").write_text("\n".join(["date,action,voyage,class,booking", *lines]) + "\n")
-        return self.ask("replay", self.home / "trace.csv", "--desks", 4, "--bundle", 64, "--capacity", f"A={commands}")
+        (self.tmp / "trace.csv").write_text("\n".join(["date,action,voyage,class,booking", *lines]) + "\n")
+        return self.ask("replay", self.tmp / "trace.csv", "--desks", 4, "--bundle", 64, "--capacity", f"A={commands}")
 
     def test_a_silent_primary(self):
         self.start("--fault-injection", start=("--byzantine", "0=silent:from=2"))
@@ -164,28 +164,28 @@ class Doctor(WatchTest):
 
     def test_an_old_cluster_file(self):
         self.start("--engine", "raft")
-        old = self.home / "old"
+        old = self.tmp / "old"
         shutil.copytree(self.dir, old, ignore=shutil.ignore_patterns("replica-*"))
         self.change("--rotate", 1)
         said = self.expect("healthy", cluster=old)
         self.assertEqual(said["configuration"], 2)
-        shutil.copytree(self.dir / "clients/desk-1", self.home / "desk/clients/desk-1")
-        shutil.copy(self.dir / "cluster.toml", self.home / "desk")
+        shutil.copytree(self.dir / "clients/desk-1", self.tmp / "desk/clients/desk-1")
+        shutil.copy(self.dir / "cluster.toml", self.tmp / "desk")
         self.ask("client", "revoke", "desk-1")
-        self.expect("cannot_tell", ("old_cluster_file", None), *(("no_answer", n) for n in range(3)), cluster=self.home / "desk")
+        self.expect("cannot_tell", ("old_cluster_file", None), *(("no_answer", n) for n in range(3)), cluster=self.tmp / "desk")
 
     def test_a_report_has_the_logs_and_no_secret(self):
         self.start()
         (self.dir / "replica-1/log").unlink()
         (self.dir / "replica-1/log").symlink_to(self.dir / "clients/operator/key")
-        self.run_words("doctor", "--report", self.home / "report", expect=None)
-        text = (self.home / "report").read_text()
+        self.run_words("doctor", "--report", self.tmp / "report", expect=None)
+        text = (self.tmp / "report").read_text()
         self.assertIn("taking part", "".join(json.loads(text)["replicas_here"]["0"]["log"]))
         secrets = [word for key in self.dir.glob("**/key") for word in re.findall(r"[0-9a-f]{64}", key.read_text())]
         self.assertEqual((len(secrets), [secret for secret in secrets if secret in text]), (18, []))
-        self.run_words("doctor", "--report", self.home / "report", expect=2)
+        self.run_words("doctor", "--report", self.tmp / "report", expect=2)
 
-    def test_each_alert_is_staged_here_and_has_a_runbook_entry(self):
+    def test_each_alert_is_tested_here_and_has_a_runbook_entry(self):
         alerts = set(re.findall(r"alert: Breakwater(\w+)", (MONITORING / "alerts.yml").read_text()))
         self.assertEqual(alerts, set(re.findall(r'expect_alert\("(\w+)"', pathlib.Path(__file__).read_text())))
         self.assertEqual(alerts, set(re.findall(r"^### Breakwater(\w+)", (MONITORING / "monitoring.md").read_text(), re.MULTILINE)))

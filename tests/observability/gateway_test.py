@@ -1,4 +1,4 @@
-"""The gateway's metrics, and what it does with callers that mean harm."""
+"""The gateway's metrics, and what it does with hostile callers."""
 import json
 import re
 import resource
@@ -6,7 +6,7 @@ import socket
 import subprocess
 from pathlib import Path
 
-from observability_rig import MONITORING, WatchTest, get, wait_until
+from observability_rig import MONITORING, GatewayTest, get, wait_until
 
 
 def setUpModule():
@@ -14,7 +14,7 @@ def setUpModule():
     resource.setrlimit(resource.RLIMIT_NOFILE, (min(hard, 4096), hard))
 
 
-class Gateway(WatchTest):
+class Gateway(GatewayTest):
     def connect(self):
         connection = socket.create_connection(("127.0.0.1", int(self.url.rsplit(":", 1)[1])), timeout=120)
         self.addCleanup(connection.close)

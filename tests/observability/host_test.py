@@ -8,7 +8,7 @@ import signal
 import socket
 import subprocess
 
-from observability_rig import PROGRAM, WatchTest, wait_until
+from observability_rig import PROGRAM, GatewayTest, wait_until
 
 
 class Terminal:
@@ -31,15 +31,15 @@ class Terminal:
         wait_until(is_there, f"the terminal shows {pattern}")
 
 
-class Host(WatchTest):
+class Host(GatewayTest):
     def test_systemd_hears_what_a_replica_does_and_the_journal_gets_levels(self):
         self.start()
         self.kill(3)
-        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd, open(self.home / "journal", "a") as journal:
-            systemd.bind(str(self.home / "notify"))
+        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd, open(self.tmp / "journal", "a") as journal:
+            systemd.bind(str(self.tmp / "notify"))
             systemd.settimeout(120)
             stream = "{0.st_dev}:{0.st_ino}".format(os.fstat(journal.fileno()))
-            replica = self.run_replica(3, log=journal, NOTIFY_SOCKET=str(self.home / "notify"), JOURNAL_STREAM=stream)
+            replica = self.run_replica(3, log=journal, NOTIFY_SOCKET=str(self.tmp / "notify"), JOURNAL_STREAM=stream)
             told = [systemd.recv(4096).decode() for _ in range(3)]
             self.assertEqual([re.sub(r"\d+ MiB", "", line) for line in told], ["STATUS=checking its store of ", "STATUS=loading its state", "READY=1"])
             self.kill(2)
@@ -49,12 +49,12 @@ class Host(WatchTest):
             replica.terminate()
             while systemd.recv(4096) != b"STOPPING=1":
                 pass
-        lines = (self.home / "journal").read_text().splitlines()
+        lines = (self.tmp / "journal").read_text().splitlines()
         self.assertEqual({line[:3] for line in lines}, {"<6>", "<4>", "<3>"})
         self.assertTrue(all("warning: " in line for line in lines if line.startswith("<4>")))
 
     def test_json_logs_name_a_request_alike_on_all_replicas(self):
-        self.dir = self.home / 'a "quoted" \\ h\u00e4fen'
+        self.dir = self.tmp / 'a "quoted" \\ h\u00e4fen'
         self.run_words("init", "--desks", 1)
         self.edit_cluster_file(r"\[cluster\]", '[cluster]\nlog_format = "json"\nlog_level = "debug"')
         self.run_words("start", "--detach")
@@ -63,7 +63,7 @@ class Host(WatchTest):
         booked = self.reserve(1, expect=1)
         self.run_words("status", "--wait")
         self.assertEqual(self.run_replica(0).wait(), 2)
-        self.assertIn(str(self.dir), json.loads((self.home / "log-0").read_text())["message"])
+        self.assertIn(str(self.dir), json.loads((self.tmp / "log-0").read_text())["message"])
         self.run_words("stop")
         for number in range(4):
             events = [json.loads(line) for line in (self.dir / f"replica-{number}/log").read_text().splitlines()]
@@ -73,15 +73,15 @@ class Host(WatchTest):
         self.edit_cluster_file('"json"', '"xml"')
         self.assertIn('log_format must be "text" or "json"', self.run_words("status", expect=2)[1])
 
-    def test_health_needs_no_key_and_status_waits_until_the_group_is_level(self):
+    def test_health_needs_no_key_and_status_waits_until_the_group_is_in_sync(self):
         self.start("--engine", "raft")
         version = self.run_words("--version")[0].split()[1]
         self.assertEqual({replica["version"] for replica in self.ask("status", "--wait")["replicas"]}, {version})
-        (self.dir / "clients").rename(self.home / "clients")
+        (self.dir / "clients").rename(self.tmp / "clients")
         self.assertTrue(self.ask("health")["well"])
         os.kill(self.pid(1), signal.SIGSTOP)
         self.assertIn("does not answer", self.run_words("health", "--id", 1, "--timeout", 0.3, expect=1)[0])
-        (self.home / "clients").rename(self.dir / "clients")
+        (self.tmp / "clients").rename(self.dir / "clients")
         self.run_words("status", "--wait", "--timeout", 0.5, expect=3)
         slot = self.reserve(1)["sequence"]
         waiting = self.begin("status", "--wait", "--json")
@@ -107,25 +107,25 @@ class Host(WatchTest):
         self.assertNotIn("start --detach", said)
 
     def test_the_manual_has_every_option_of_the_help(self):
-        for page in map(pathlib.Path, self.ask("manual", self.home / "man")["pages"]):
+        for page in map(pathlib.Path, self.ask("manual", self.tmp / "man")["pages"]):
             text = page.read_text().replace("\\-", "-")
             for option in set(re.findall(r"^  (--[\w-]+)", self.run_words(*page.stem.split("-")[1:], "--help")[0], re.MULTILINE)):
                 self.assertIn(option, text, page)
         groff = self.need("groff")
-        self.assertEqual(subprocess.run([groff, "-man", "-ww", "-z", *(self.home / "man").iterdir()], capture_output=True).stderr, b"")
+        self.assertEqual(subprocess.run([groff, "-man", "-ww", "-z", *(self.tmp / "man").iterdir()], capture_output=True).stderr, b"")
 
     def completes_in(self, shell, *words):
-        environment = {"PATH": f"{pathlib.Path(PROGRAM).parent}:{os.environ['PATH']}", "HOME": str(self.home), "TERM": "xterm"}
-        (self.home / "script").write_text(self.run_words("completion", shell)[0])
-        (self.home / "a-trace.csv").touch()
-        terminal = Terminal(self, "setsid", "--ctty", self.need(shell), *words, env=environment, cwd=self.home)
+        environment = {"PATH": f"{pathlib.Path(PROGRAM).parent}:{os.environ['PATH']}", "HOME": str(self.tmp), "TERM": "xterm"}
+        (self.tmp / "script").write_text(self.run_words("completion", shell)[0])
+        (self.tmp / "a-trace.csv").touch()
+        terminal = Terminal(self, "setsid", "--ctty", self.need(shell), *words, env=environment, cwd=self.tmp)
         start = "autoload -U compinit; compinit -u; " if shell == "zsh" else ""
         os.write(terminal.screen, f"{start}source ./script; echo is-''loaded\n".encode())
         terminal.shows("is-loaded")
         for typed, meant in (("--dir h gro\tcha\t--dry\t", "--dir h group change --dry-run"),
                              ("client add x --role op\t", "client add x --role operator"), ("replay a-t\t", "replay a-trace.csv")):
             os.write(terminal.screen, f"breakwater {typed}\x01echo \x05> line\n".encode())
-            line = self.home / "line"
+            line = self.tmp / "line"
             wait_until(lambda: terminal.shows("") or line.exists() and line.read_text(), "the line has run")
             self.assertEqual(line.read_text(), f"breakwater {meant}\n")
             line.unlink()

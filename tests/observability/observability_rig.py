@@ -39,7 +39,7 @@ def get(url, **headers):
             return refusal.code, refusal.read().decode()
 
 
-class WatchTest(ClusterTest):
+class GatewayTest(ClusterTest):
     prometheus = None
 
     def need(self, name):
@@ -55,7 +55,7 @@ class WatchTest(ClusterTest):
         return int((self.dir / f"replica-{number}/pid").read_text())
 
     def run_replica(self, number, *words, cluster=None, log=None, **environment):
-        with open(self.home / f"log-{number}", "a") as file:
+        with open(self.tmp / f"log-{number}", "a") as file:
             self.children.append(subprocess.Popen([PROGRAM, "replica", "--id", str(number), "--dir", cluster or self.dir, *words],
                                                   stderr=log or file, env={**os.environ, **environment}))
         return self.children[-1]
@@ -83,15 +83,15 @@ class WatchTest(ClusterTest):
         self.start_gateway()
         if not tool("prometheus"):
             return print("\nskipped: the alerts, because prometheus is not installed (Debian: scripts/setup --test-tools)", file=sys.stderr)
-        (self.home / "alerts.yml").write_text(re.sub(r"for: \w+", "for: 0s", (MONITORING / "alerts.yml").read_text()))
+        (self.tmp / "alerts.yml").write_text(re.sub(r"for: \w+", "for: 0s", (MONITORING / "alerts.yml").read_text()))
         target = {"targets": [self.url.removeprefix("http://")]}
-        (self.home / "prometheus.yml").write_text(json.dumps({
+        (self.tmp / "prometheus.yml").write_text(json.dumps({
             "global": {"scrape_interval": "3s", "evaluation_interval": "500ms"}, "rule_files": ["alerts.yml"],
             "scrape_configs": [{"job_name": "breakwater", "static_configs": [target]}]}))
         address = f"127.0.0.1:{free_port()}"
         self.children.append(subprocess.Popen(
             [tool("prometheus"), "--config.file=prometheus.yml", "--storage.tsdb.path=series", f"--web.listen-address={address}"],
-            cwd=self.home, stderr=subprocess.DEVNULL))
+            cwd=self.tmp, stderr=subprocess.DEVNULL))
         self.prometheus = f"http://{address}/api/v1/query?query="
 
     def query(self, expression):

@@ -14,12 +14,12 @@ class Changes(ClusterTest):
         self.start_load()
         self.assertEqual(self.change("--engine", "pbft", "--add", "127.0.0.1")["voting"], [0, 1, 2, 3])
         self.assertEqual(self.change(*["--add", "127.0.0.1"] * 3)["f"], 2)
-        self.run_words("book", "--receipt", self.home / "receipt", "reserve", "--voyage", "V", "--class", "C", "--booking", 1)
+        self.run_words("book", "--receipt", self.tmp / "receipt", "reserve", "--voyage", "V", "--class", "C", "--booking", 1)
         self.kill(1)
         self.kill(5)
         shutil.rmtree(self.dir / "replica-5")
         self.assertNotIn(1, self.change("--replace", 5)["voting"])
-        self.books_on()
+        self.expect_bookings()
         self.run_words("start", "--detach")  # the absent member follows with the keys that were left for it
         self.wait_for_votes(1)
         left = self.change("--engine", "raft", "--remove", 0, "--remove", 6)["may_be_switched_off"]
@@ -27,11 +27,11 @@ class Changes(ClusterTest):
         wait_until(lambda: not list(self.dir.glob("replica-[06]/key*")), "those who left have erased their keys")
         self.assertEqual([c["engine"] for c in self.ask("group", "show")["configurations"]], ["raft", "pbft", "pbft", "pbft", "raft"])
         self.expect_sound()
-        self.run_words("receipt", "verify", self.home / "receipt", "--roster", self.dir / "cluster.toml")
+        self.run_words("receipt", "verify", self.tmp / "receipt", "--roster", self.dir / "cluster.toml")
 
     def keys_ports_settings_and_the_lead(self, engine):
         self.start("--engine", engine)
-        old = self.home / "old"
+        old = self.tmp / "old"
         shutil.copytree(self.dir, old, ignore=shutil.ignore_patterns("replica-*"))
         self.start_load()
         self.change("--rotate", 1, "--dry-run")
@@ -47,7 +47,7 @@ class Changes(ClusterTest):
         self.run_words("replica", "--id", 0, expect=2)
         self.ask("rejoin", "--id", 0)
         self.kill(2)  # from here on, the group needs the new member
-        self.books_on()
+        self.expect_bookings()
         self.reserve(1, cluster=old)  # a client that slept through all of it
         self.assertIn("configuration = 5", (old / "cluster.toml").read_text())
         self.expect_sound()
@@ -91,7 +91,7 @@ class Changes(ClusterTest):
         self.start("--fault-injection", start=["--byzantine", "3=silent"])  # so the group needs every other member
         self.start_load()
         self.assertIn("replica 2 works", self.change("--replace", 2, expect=1)["reason"])
-        self.books_on()
+        self.expect_bookings()
         self.assertIn(3, self.change("--replace", 3)["voting"])
         self.expect_sound()
 
@@ -115,9 +115,9 @@ class Changes(ClusterTest):
     def test_a_slow_member_keeps_its_keys(self):
         other = self.start_with_two_operators()
         self.kill(2)
-        proposal, note = self.propose("change", "--replace", 2), (self.dir / "change.pending").read_bytes()
+        proposal, kept = self.propose("change", "--replace", 2), (self.dir / "change.pending").read_bytes()
         self.ask("group", "approve", proposal, "--as", "second")
-        (self.dir / "change.pending").write_bytes(note)  # as if the command had been killed at the very end
+        (self.dir / "change.pending").write_bytes(kept)  # as if the command had been killed at the very end
         with self.paused(2):
             self.assertEqual(self.change("--replace", 2, "--as", "operator")["configuration"], 3)
             refusal = self.change("--rotate", 1, "--as", "second", "--timeout", 4, cluster=other, expect=1)["reason"]
@@ -134,28 +134,28 @@ class Changes(ClusterTest):
         self.start(*init)
         self.ask("client", "add", "second", "--role", "operator")
         self.change("--set", "operators_needed=2")
-        other = self.home / "other"
+        other = self.tmp / "other"
         shutil.copytree(self.dir, other, ignore=shutil.ignore_patterns("replica-*"))
         return other
 
-    def test_a_note_does_not_stand_for_a_change_that_was_undone_or_lost(self):
+    def test_a_resume_file_does_not_stand_for_a_change_that_was_undone_or_lost(self):
         other = self.start_with_two_operators("--replicas", 5)
-        note = self.dir / "change.pending"
+        resume_file = self.dir / "change.pending"
         removal = self.propose("change", "--remove", 4)
         for _ in range(2):  # as after an interruption
             self.assertEqual(self.ask("group", "approve", removal, "--as", "second", cluster=other)["configuration"], 3)
-        kept = note.read_bytes()
-        self.run_words("group", "request", self.home / "request", "--id", 4, "--host", "127.0.0.1", "--lost")
+        kept = resume_file.read_bytes()
+        self.run_words("group", "request", self.tmp / "request", "--id", 4, "--host", "127.0.0.1", "--lost")
         self.begin_replica("--id", 4)
-        self.ask("group", "approve", self.propose("change", "--request", self.home / "request"), "--as", "second", cluster=other)
-        note.write_bytes(kept)
+        self.ask("group", "approve", self.propose("change", "--request", self.tmp / "request"), "--as", "second", cluster=other)
+        resume_file.write_bytes(kept)
         self.propose("change", "--remove", 4)
         first = self.propose("lead", 1)
         self.propose("lead", 3)
-        kept = note.read_bytes()
+        kept = resume_file.read_bytes()
         self.assertEqual(self.propose("lead", 1), first)
         self.ask("group", "approve", first, "--as", "second", cluster=other)
-        note.write_bytes(kept)
+        resume_file.write_bytes(kept)
         self.propose("lead", 3)
 
     def test_a_liar_that_forgets_its_next_keys_does_not_hold_up_a_change(self):
@@ -167,23 +167,23 @@ class Changes(ClusterTest):
             spare.unlink()
         self.assertEqual((command.communicate()[1].count("not ready"), command.returncode), (0, 0))
 
-    def test_the_note_of_an_old_change_does_not_stand_for_a_new_one(self):
+    def test_the_resume_file_of_an_old_change_does_not_stand_for_a_new_one(self):
         self.start_with_two_operators()
-        note = self.dir / "change.pending"
+        resume_file = self.dir / "change.pending"
 
         def with_two_operators(*words):
-            proposal, kept = self.propose("change", *words), note.read_bytes()
+            proposal, kept = self.propose("change", *words), resume_file.read_bytes()
             self.ask("group", "approve", proposal, "--as", "second")
-            note.write_bytes(kept)  # as if the second operator had another machine
+            resume_file.write_bytes(kept)  # as if the second operator had another machine
 
         for _ in range(2):
             self.kill(2)
             shutil.rmtree(self.dir / "replica-2" / "store")
             with_two_operators("--replace", 2)
         with_two_operators("--rotate", 1)
-        os.utime(note, (0, 0))
+        os.utime(resume_file, (0, 0))
         with_two_operators("--rotate", 1)
-        self.assertEqual(self.change("--rotate", 1, "--as", "operator")["outcome"], "begun")  # the note is new now
+        self.assertEqual(self.change("--rotate", 1, "--as", "operator")["outcome"], "begun")  # the resume file is new now
         self.assertEqual(self.ask("status")["configuration"], 6)
 
     def test_an_interrupted_change_goes_on_and_happens_once(self):
@@ -206,7 +206,7 @@ class Changes(ClusterTest):
     def test_of_two_operators_one_wins_and_the_other_is_told(self):
         self.start()
         self.ask("client", "add", "second", "--role", "operator")
-        other = self.home / "other"
+        other = self.tmp / "other"
         shutil.copytree(self.dir, other, ignore=shutil.ignore_patterns("replica-*"))
         first = self.begin("group", "change", "--add", "far.invalid:7000")
         wait_until(lambda: self.ask("group", "show")["pending"], "the first plan is approved")
@@ -216,21 +216,21 @@ class Changes(ClusterTest):
 
     def test_a_host_asks_and_never_sees_the_operators_key(self):
         self.start()
-        host = self.home / "host"
+        host = self.tmp / "host"
         host.mkdir()
         shutil.copy(self.dir / "cluster.toml", host)
-        self.run_words("group", "request", self.home / "request", "--id", 7, "--host", "127.0.0.1", cluster=host)
+        self.run_words("group", "request", self.tmp / "request", "--id", 7, "--host", "127.0.0.1", cluster=host)
         self.begin_replica("--id", 7, cluster=host)
-        self.assertIn(7, self.change("--request", self.home / "request")["voting"])
+        self.assertIn(7, self.change("--request", self.tmp / "request")["voting"])
         self.assertFalse((self.dir / "replica-7").exists() or (host / "clients").exists())
 
     def test_a_learner_follows_from_nothing_across_a_reconfiguration(self):
         self.start()
         self.start_load()
         self.begin_replica("--learn")
-        wait_until(lambda: "as a learner" in (self.home / "log").read_text(), "the learner runs")
+        wait_until(lambda: "as a learner" in (self.tmp / "log").read_text(), "the learner runs")
         self.change("--engine", "raft")
-        self.books_on()
+        self.expect_bookings()
         self.stop_load()
         last = f'"booking":{max(self.sold)}'
         wait_until(lambda: last in self.run_words("log", "--replica", 100, "--json", expect=None)[0],

@@ -13,12 +13,12 @@ class Clients(ClusterTest):
         self.start_load()
         self.ask("client", "add", "night", "--role", "desk")
         self.ask("client", "add", "night", "--role", "desk", expect=1)
-        self.reserve(1, "--as", "night", "--receipt", self.home / "first")
-        thief = self.home / "thief"
+        self.reserve(1, "--as", "night", "--receipt", self.tmp / "first")
+        thief = self.tmp / "thief"
         shutil.copytree(self.dir, thief, ignore=shutil.ignore_patterns("replica-*"))
         self.ask("client", "rotate", "night")
         self.reserve(2, "--as", "night", "--timeout", 2, cluster=thief, expect=3)
-        self.reserve(3, "--as", "night", "--receipt", self.home / "second")
+        self.reserve(3, "--as", "night", "--receipt", self.tmp / "second")
         self.assertTrue(self.ask("client", "revoke", "night")["revoked"])
         self.run_words("book", "--as", "night", "reserve", "--voyage", "V", "--class", "C", "--booking", 4, expect=2)
         self.ask("client", "add", "eye", "--role", "reader")
@@ -26,7 +26,7 @@ class Clients(ClusterTest):
         self.change("--rotate", 0)
         self.expect_sound()
         for receipt in ("first", "second"):
-            self.run_words("receipt", "verify", self.home / receipt, "--roster", self.dir / "cluster.toml")
+            self.run_words("receipt", "verify", self.tmp / receipt, "--roster", self.dir / "cluster.toml")
 
     def test_two_operators_must_agree(self):
         self.start("--engine", "raft")
@@ -46,7 +46,7 @@ class Clients(ClusterTest):
 
     def elsewhere(self, name, *clients):
         """Another machine, with the present cluster.toml and the keys of these clients."""
-        machine = self.home / name
+        machine = self.tmp / name
         machine.mkdir()
         shutil.copy(self.dir / "cluster.toml", machine)
         for client in clients:
@@ -65,12 +65,12 @@ class Clients(ClusterTest):
     def test_the_second_operator_sees_the_proposed_keys(self):
         self.start_with_two_operators()
         host = self.elsewhere("host")
-        asked = self.ask("client", "request", "carol", self.home / "carol", cluster=host)["fingerprint"]
-        self.ask("client", "add", "carol", "--role", "desk", "--request", self.home / "carol", expect=1)
+        asked = self.ask("client", "request", "carol", self.tmp / "carol", cluster=host)["fingerprint"]
+        self.ask("client", "add", "carol", "--role", "desk", "--request", self.tmp / "carol", expect=1)
         self.assertEqual((self.proposal()["fingerprint"], len(self.proposal()["id"])), (asked, 32))
         self.assertIn(asked, self.run_words("group", "show")[0])
-        asked = self.ask("group", "request", self.home / "two", "--id", 2, cluster=host)["fingerprint"]
-        self.change("--request", self.home / "two", expect=1)
+        asked = self.ask("group", "request", self.tmp / "two", "--id", 2, cluster=host)["fingerprint"]
+        self.change("--request", self.tmp / "two", expect=1)
         self.assertEqual([(member["what"], member["fingerprint"]) for member in self.proposal()["change"]["members"]],
                          [("stays", None), ("stays", None), ("is replaced", asked)])
 
@@ -91,13 +91,13 @@ class Clients(ClusterTest):
         rotation = self.begin("client", "rotate", "operator", "--timeout", 120)
         listing = ["ls", "-l", f"/proc/{rotation.pid}/fd"]
         wait_until(lambda: b"socket:" in subprocess.run(listing, capture_output=True).stdout, "it waits for the group")
-        self.dir.rename(self.home / "moved")
+        self.dir.rename(self.tmp / "moved")
         for pid in pids:
             os.kill(pid, signal.SIGCONT)
         rotation.communicate(timeout=300)
         is_made_again = self.dir.exists()
         shutil.rmtree(self.dir, ignore_errors=True)
-        (self.home / "moved").rename(self.dir)
+        (self.tmp / "moved").rename(self.dir)
         self.assertEqual((rotation.returncode, is_made_again), (2, False))
         self.ask("client", "rotate", "operator")
 
@@ -115,7 +115,7 @@ class Clients(ClusterTest):
     def test_a_request_counts_for_one_rotation(self):
         self.start("--engine", "raft")
         desk = self.elsewhere("desk")
-        for request in (self.home / "first", self.home / "second"):
+        for request in (self.tmp / "first", self.tmp / "second"):
             self.ask("client", "request", "desk-1", request, cluster=desk)
             self.ask("client", "rotate", "desk-1", "--request", request)
             self.assertIn("already", self.ask("client", "rotate", "desk-1", "--request", request, expect=1)["reason"])

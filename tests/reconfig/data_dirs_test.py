@@ -4,7 +4,7 @@ import shutil
 from rig import ClusterTest, wait_until
 
 
-class Homes(ClusterTest):
+class DataDirs(ClusterTest):
     def test_start_includes_a_member_that_has_not_finished_leaving(self):
         self.start("--engine", "raft")
         self.kill(2)
@@ -35,6 +35,6 @@ class Homes(ClusterTest):
         (self.dir / "cluster.toml").write_text(stale)
         key = self.dir / "replica-2" / "key"
         before = key.read_text()
-        refusal = self.run_words("group", "request", self.home / "request", "--id", 2, expect=2)[1]
+        refusal = self.run_words("group", "request", self.tmp / "request", "--id", 2, expect=2)[1]
         self.assertIn("take the latest cluster.toml", refusal)
         self.assertEqual(key.read_text(), before)

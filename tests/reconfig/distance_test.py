@@ -28,7 +28,7 @@ class Distance(ClusterTest):
         self.run_words(*far)
         self.start_load()
         self.kill(0)
-        self.books_on()
+        self.expect_bookings()
         shutil.rmtree(self.dir / "replica-0")
         self.change("--replace", 0, "--timeout", 120)
         self.run_words(*far)
@@ -43,11 +43,11 @@ class Distance(ClusterTest):
         wait_until(lambda: {replica["view"] for replica in self.replicas().values()} == {1}, "all have moved, without a request")
         self.reserve(1)
 
-    def test_the_ladder_counts_round_trips_and_checks_a_request_once(self):
-        report = self.home / "suite.html"
+    def test_the_suite_counts_round_trips_and_checks_a_request_once(self):
+        report = self.tmp / "suite.html"
         cases = self.ask("bench", "--round-trip-ms", "0,40", "--outstanding", 64, "--bundle", 1, "--windows", 2, "--report", report)["cases"]
         self.assertEqual([case["round_trip_ms"] for case in cases], [0, 40])
         self.assertGreaterEqual(cases[1]["latency_us"]["p50"], 100_000)
         self.assertIn("Latency in round trips against load", report.read_text())
         near = cases[0]
-        self.assertLess(near["verifications_per_request"] - 16 / near["requests_per_slot"], 3)  # without notices, it is 4
+        self.assertLess(near["verifications_per_request"] - 16 / near["requests_per_slot"], 3)  # without request authenticators, it is 4

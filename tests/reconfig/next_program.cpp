@@ -1,6 +1,6 @@
-// Stands for the next release: this program with one rule more. Under rules 4, nobody may book under the number 13.
-#include "app/cli/app.hpp"
+// Plays the next release: this program with one more rule. Under rules 4, nobody may book under the number 13.
 #include "booking/booking_machine.hpp"
+#include "breakwater/server.hpp"
 
 namespace {
 
@@ -37,4 +37,4 @@ std::unique_ptr<StateMachine> make_service(std::uint64_t seed) { return std::mak
 
 }  // namespace
 
-int main(int argc, char** argv) { return cli::run(argc, argv, {kBookingService, 4, make_service}); }
+int main(int argc, char** argv) { return run(argc, argv, {kBookingService, 4, make_service}); }

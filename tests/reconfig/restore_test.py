@@ -9,10 +9,10 @@ from rig import ClusterTest, wait_until
 class Restore(ClusterTest):
     def export(self, name, replica=0):
         self.wait_for_votes(replica)
-        return self.run_words("store", "export", "--replica", replica, self.home / name)[1]
+        return self.run_words("store", "export", "--replica", replica, self.tmp / name)[1]
 
     def restore(self, name, *words, **more):
-        return self.ask("group", "restore", self.home / name, *words, **more)
+        return self.ask("group", "restore", self.tmp / name, *words, **more)
 
     def goes_on(self, *words):
         self.run_words("start", "--detach")
@@ -24,12 +24,12 @@ class Restore(ClusterTest):
         self.reserve(1)
         self.change("--rotate", 1)  # its last slot gets a checkpoint
         self.assertNotIn("operators changed", self.export("before"))
-        stale = self.home / "stale"
+        stale = self.tmp / "stale"
         shutil.copytree(self.dir, stale, ignore=shutil.ignore_patterns("replica-*"))
         for _ in range(2):
             self.ask("client", "rotate", "operator")
         self.assertIn("operators changed", self.export("after"))
-        self.assertIn("operators changed", self.run_words("store", "verify", self.home / "before")[1])
+        self.assertIn("operators changed", self.run_words("store", "verify", self.tmp / "before")[1])
         # The group no longer takes the operator's key in that copy, and must be found running all the same.
         self.assertIn("still answer", self.restore("before", cluster=stale, expect=1)["reason"])
         self.run_words("stop")
@@ -47,7 +47,7 @@ class Restore(ClusterTest):
             self.export(name)
             self.run_words("stop")
             self.restore(name)
-            self.run_words("store", "import", "--replica", 60, self.home / name)
+            self.run_words("store", "import", "--replica", 60, self.tmp / name)
             shutil.rmtree(self.dir / "replica-60")
             self.run_words("start", "--detach")
         self.goes_on()
@@ -64,10 +64,10 @@ class Restore(ClusterTest):
         self.assertIn("was revoked since", self.restore("snapshot", "--as", "operator", expect=1)["reason"])
         self.assertIn("bob (fingerprint ", self.restore("snapshot", "--as", "carol", expect=1)["reason"])
         key = self.dir / "clients" / "bob" / "key"
-        key.rename(self.home / "key")
+        key.rename(self.tmp / "key")
         self.assertIn("lacks the keys that bob had", self.restore("snapshot", "--as", "bob", expect=1)["reason"])
-        (self.home / "key").rename(key)
-        advice = self.run_words("group", "restore", self.home / "snapshot")[1]
+        (self.tmp / "key").rename(key)
+        advice = self.run_words("group", "restore", self.tmp / "snapshot")[1]
         self.assertIn("operator was revoked after this checkpoint", advice)
         self.goes_on("--as", "bob")
 
@@ -78,8 +78,8 @@ class Restore(ClusterTest):
     def lose_disks(self, *numbers):
         self.run_words("stop")
         for number in numbers:
-            self.ask("group", "request", self.home / f"{number}.request", "--id", number, "--lost")
-        return [word for number in numbers for word in ("--request", self.home / f"{number}.request")]
+            self.ask("group", "request", self.tmp / f"{number}.request", "--id", number, "--lost")
+        return [word for number in numbers for word in ("--request", self.tmp / f"{number}.request")]
 
     def test_nobody_signs_an_edited_draft(self):
         self.start()
@@ -95,10 +95,10 @@ class Restore(ClusterTest):
         draft, plan = pending.read_bytes(), self.restore(*second, "--dry-run")
         self.assertEqual(plan["without_request"], [2, 3])
         members, lowest = plan["change"]["members"], plan["change"]["settings"]["lowest_request"]
-        order = "big" if lowest.to_bytes(8, "big") in draft else "little"
+        byte_order = "big" if lowest.to_bytes(8, "big") in draft else "little"
 
         def settings(needed, lowest_request):
-            return needed.to_bytes(8, order) + lowest_request.to_bytes(8, order)
+            return needed.to_bytes(8, byte_order) + lowest_request.to_bytes(8, byte_order)
 
         for what, old, new in (("operators_needed", settings(2, lowest), settings(1, lowest)),
                                ("lowest_request", settings(2, lowest), settings(2, 2_000_000)),
@@ -112,14 +112,14 @@ class Restore(ClusterTest):
             for signer in (first, second):
                 self.assertIn(what, self.restore(*signer, expect=1)["reason"])
         pending.write_bytes(draft)
-        shown = self.run_words("group", "restore", self.home / "snapshot", *second[1:])[0]
+        shown = self.run_words("group", "restore", self.tmp / "snapshot", *second[1:])[0]
         for member in members:
             self.assertIn(member["fingerprint"], shown)
         self.assertIn("begins from checkpoint", shown)
 
     def machine_of(self, name):
-        shutil.copytree(self.dir, self.home / name, ignore=shutil.ignore_patterns("replica-*"))
-        return self.home / name
+        shutil.copytree(self.dir, self.tmp / name, ignore=shutil.ignore_patterns("replica-*"))
+        return self.tmp / name
 
     def edit_desks_key(self, cluster):
         text = (cluster / "cluster.toml").read_text()
@@ -127,7 +127,7 @@ class Restore(ClusterTest):
         (cluster / "cluster.toml").write_text(text.replace(key, key[::-1]))
 
     def fingerprint_from_restore(self, *words, **where):
-        return re.search(r"has the fingerprint (\w+)", self.run_words("group", "restore", self.home / "snapshot", *words, **where)[1])[1]
+        return re.search(r"has the fingerprint (\w+)", self.run_words("group", "restore", self.tmp / "snapshot", *words, **where)[1])[1]
 
     def test_nobody_signs_keys_that_another_machine_made(self):
         self.start("--engine", "raft")
@@ -169,7 +169,7 @@ class Restore(ClusterTest):
         shutil.copy(carols / "cluster.toml", self.dir)  # against the recipe
         self.assertEqual(self.fingerprint_from_restore(*first), honest)
         for number in range(3):
-            self.assertIn(honest, self.run_words("store", "import", "--replica", number, self.home / "snapshot")[1])
+            self.assertIn(honest, self.run_words("store", "import", "--replica", number, self.tmp / "snapshot")[1])
         self.run_words("start", "--detach")
         self.reserve(1)
         for change in (("client", "revoke", "desk-2"), ("group", "change", "--rotate", 1)):
@@ -184,7 +184,7 @@ class Restore(ClusterTest):
         self.export("snapshot")
         self.run_words("stop")
         self.restore("snapshot")
-        twin = self.home / "twin"
+        twin = self.tmp / "twin"
         shutil.copytree(self.dir, twin)
         for booking, cluster in enumerate((twin, self.dir), 1):
             self.run_words("start", "--detach", cluster=cluster)
@@ -208,7 +208,7 @@ class Restore(ClusterTest):
         self.add_operators("bob", "carol")
         self.change("--set", "operators_needed=2")
         self.run_words("stop")
-        self.assertIn("operators_needed falls to 1", self.run_words("group", "restore", self.home / "alone")[1])
+        self.assertIn("operators_needed falls to 1", self.run_words("group", "restore", self.tmp / "alone")[1])
         self.goes_on()
 
     def test_an_older_snapshot_needs_as_many_signers(self):
@@ -216,7 +216,7 @@ class Restore(ClusterTest):
         self.add_operators("bob")
         self.change("--rotate", 1)
         self.export("older")
-        stale = self.home / "stale"
+        stale = self.tmp / "stale"
         shutil.copytree(self.dir, stale, ignore=shutil.ignore_patterns("replica-*"))
         self.change("--set", "operators_needed=2")
         self.export("reconfiguration")
@@ -244,5 +244,5 @@ class Restore(ClusterTest):
         self.start_load()
         self.begin_replica("--learn")
         words = ("store", "export", "--replica", 100, "--timeout", 1)
-        attempts = (self.run_words(*words, self.home / str(n), expect=None)[1] for n in itertools.count())
+        attempts = (self.run_words(*words, self.tmp / str(n), expect=None)[1] for n in itertools.count())
         wait_until(lambda: "export the store of a member" in next(attempts), "the learner is beyond the reconfiguration")

@@ -22,9 +22,9 @@ def wait_until(condition, what):
 
 class ClusterTest(unittest.TestCase):
     def setUp(self):
-        self.home = pathlib.Path(tempfile.mkdtemp(prefix="breakwater-group-"))
-        self.dir = self.home / "h"
-        self.children, self.sold, self.troubles, self.load = [], {}, [], None
+        self.tmp = pathlib.Path(tempfile.mkdtemp(prefix="breakwater-group-"))
+        self.dir = self.tmp / "h"
+        self.children, self.sold, self.failures, self.load = [], {}, [], None
         self.addCleanup(self.end)
 
     def end(self):
@@ -33,7 +33,7 @@ class ClusterTest(unittest.TestCase):
             child.kill()
             child.communicate()
         subprocess.run([PROGRAM, "stop", "--dir", self.dir], capture_output=True)
-        shutil.rmtree(self.home)
+        shutil.rmtree(self.tmp)
 
     def begin(self, *words, program=PROGRAM, cluster=None, output=subprocess.PIPE):
         child = subprocess.Popen([program, *map(str, words), "--dir", cluster or self.dir], stdout=output, stderr=output, text=True)
@@ -41,7 +41,7 @@ class ClusterTest(unittest.TestCase):
         return child
 
     def begin_replica(self, *words, **where):
-        with (self.home / "log").open("w") as log:
+        with (self.tmp / "log").open("w") as log:
             self.begin("replica", *words, output=log, **where)
 
     def run_words(self, *words, expect=0, **where):
@@ -89,17 +89,17 @@ class ClusterTest(unittest.TestCase):
                 done = subprocess.run([PROGRAM, "book", "--dir", self.dir, "--json", "--timeout", "120", "--as", "desk-2", "reserve",
                                        "--voyage", "V", "--class", "C", "--booking", str(booking)], capture_output=True, text=True)
                 if done.returncode != 0:
-                    return self.troubles.append(done)
+                    return self.failures.append(done)
                 self.sold[booking] = json.loads(done.stdout)["result"]["suite"]
 
         self.load = threading.Thread(target=book)
         self.load.start()
-        self.books_on()
+        self.expect_bookings()
 
-    def books_on(self):
+    def expect_bookings(self):
         before = len(self.sold)
-        wait_until(lambda: self.troubles or len(self.sold) > before + 2, "bookings go on")
-        self.assertEqual(self.troubles, [])
+        wait_until(lambda: self.failures or len(self.sold) > before + 2, "bookings go on")
+        self.assertEqual(self.failures, [])
 
     def stop_load(self):
         self.is_stopping = True
@@ -109,9 +109,9 @@ class ClusterTest(unittest.TestCase):
     def expect_sound(self, **where):
         """A booking that was lost would free its suite, and the next booking would get that one."""
         if self.load:
-            self.books_on()
+            self.expect_bookings()
         self.stop_load()
-        self.assertEqual(self.troubles, [])
+        self.assertEqual(self.failures, [])
         self.assertEqual(len(set(self.sold.values())), len(self.sold))
         self.run_words("stop")
         self.assertEqual(self.ask("audit", **where)["verdict"], "safe")

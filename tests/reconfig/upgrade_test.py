@@ -11,7 +11,7 @@ class Upgrade(ClusterTest):
         self.kill(number)
         self.run_words("start", "--detach", program=NEXT)
         self.wait_for_votes(number)
-        self.books_on()
+        self.expect_bookings()
 
     def test_member_by_member_under_load(self):
         self.start()
@@ -30,6 +30,6 @@ class Upgrade(ClusterTest):
         self.run_words("start", "--detach", program=NEXT)
         self.wait_for_votes(3)
         self.kill(1)
-        self.books_on()
+        self.expect_bookings()
         self.assertIn("install the newer program", self.run_words("audit", expect=2)[1])
         self.expect_sound(program=NEXT)

@@ -1,5 +1,7 @@
 #include "app/gateway/api/booking_api.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <iostream>
 #include <thread>
@@ -32,7 +34,7 @@ HttpResponse receipt_response(const ClusterDir& known) {
             receipt_page(open_again(known).config.chain()),
             {{"Content-Security-Policy", "frame-ancestors 'none'"}}};
   } catch (const std::runtime_error&) {  // UserError, or a file
-    return unavailable("cluster", "the gateway cannot read its cluster");
+    return unavailable("cluster", "the gateway cannot read its cluster directory");
   }
 }
 
@@ -76,17 +78,18 @@ BookingApi::BookingApi(HttpServer& server, const Options& options) : probe_timeo
 void BookingApi::open_clients(HttpServer& server, const Options& options) {
   const ClusterDir& cluster = options.cluster;
   const std::string writer = options.writer.empty() ? default_writer(cluster) : options.writer;
-  const auto log_error = [](const std::string& error) { std::cerr << "breakwater: " + printable(error) + "\n"; };
-  writer_.emplace(cluster, ClientOptions{cluster.dir, writer, options.timeout, true, false, log_error});
+  const auto log_error = [](const std::string& error) {
+    std::cerr << fmt::format("breakwater: {}\n", printable(error));
+  };
+  writer_.emplace(ClientOptions{cluster.dir, writer, options.timeout, true, false, cluster.id(), log_error});
   if (cluster.config.client_named(writer)->second.role == ClientRole::reader)
-    throw UserError("--as " + writer + ": a reader cannot book; name a desk");
-  receipt_client_.emplace(cluster, ClientOptions{cluster.dir, writer, options.timeout, false, true, log_error});
+    throw UserError(fmt::format("--as {}: a reader cannot book; name a desk", writer));
+  receipt_client_.emplace(ClientOptions{cluster.dir, writer, options.timeout, false, true, cluster.id(), log_error});
   if (!options.operator_client.empty()) {
-    operator_client_.emplace(
-        cluster, ClientOptions{cluster.dir, options.operator_client, options.timeout, false, false, log_error});
+    operator_client_.emplace(ClientOptions{cluster.dir, options.operator_client, options.timeout, false, false, cluster.id(), log_error});
     if (cluster.config.client_named(options.operator_client)->second.role != ClientRole::operator_role)
-      throw UserError("--operator " + options.operator_client +
-                      ": that client is no operator; see 'breakwater client list'");
+      throw UserError(fmt::format("--operator {}: that client is not an operator; see 'breakwater client list'",
+                                  options.operator_client));
   }
   std::ranges::move(write_routes({server, *read_replica_, *writer_, *receipt_client_,
                                   operator_client_ ? &*operator_client_ : nullptr, options.token}),
@@ -96,9 +99,9 @@ void BookingApi::open_clients(HttpServer& server, const Options& options) {
 HttpResponse BookingApi::readiness() {
   if (!writer_) return unavailable("no_key", "this gateway takes no bookings; its log says why");
   const auto until = std::chrono::steady_clock::now() + probe_timeout_;
-  const Client::Answer answer = writer_->ask(booking::CheckFence{"breakwater-trial", 0}, probe_timeout_);
+  const Client::Answer answer = writer_->execute(booking::CheckFence{"breakwater-trial", 0}, probe_timeout_);
   if (answer.status != Client::Status::executed)
-    return unavailable(answer.why, "a command of the gateway's desk was not answered; run 'breakwater doctor'");
+    return unavailable(std::string(name_of(answer.error)), "a command of the gateway's desk was not answered; run 'breakwater doctor'");
   for (;; std::this_thread::sleep_for(std::chrono::milliseconds(5))) {
     const feed::EmbeddedLearner::Progress now = read_replica_->learner().progress();
     if (now.has_caught_up && now.span.last >= answer.slot.value)
@@ -108,7 +111,7 @@ HttpResponse BookingApi::readiness() {
 }
 
 void BookingApi::close_routes(const std::vector<std::string>& methods, const std::string& why) {
-  std::cerr << "breakwater: " + printable(why) + "\n";
+  std::cerr << fmt::format("breakwater: {}\n", printable(why));
   const auto refuse = [](const Call& call) {
     call.respond(unavailable("no_key", "this gateway cannot serve that; its log says why"));
   };
@@ -125,7 +128,7 @@ std::string token_from(const std::filesystem::path& file) {
     if (!written && !std::filesystem::exists(file)) throw UserError(written.error());  // another gateway may be first
   }
   const auto bytes = read_proof_file(file, kMaxBytes);
-  if (!bytes) throw UserError(file.string() + ": " + bytes.error());
+  if (!bytes) throw UserError(fmt::format("{}: {}", file.string(), bytes.error()));
   std::string token(as_text(*bytes));
   token.erase(token.find_last_not_of(" \r\n") + 1);
   if (token.size() < kMinBytes || !std::ranges::all_of(token, [](char c) { return c > ' ' && c <= '~'; }))

@@ -1,5 +1,8 @@
-// The change feed over HTTP. A stream holds only its place, and gets the next page when it has taken the last one.
+// The change feed over HTTP. A stream holds only its position, and gets the next page when it has taken the last one.
+#include <fmt/format.h>
+
 #include <iostream>
+#include <nlohmann/json.hpp>
 
 #include "app/gateway/api/reads.hpp"
 #include "app/gateway/http/shared_bodies.hpp"
@@ -23,16 +26,16 @@ struct Feed {
   };
   std::optional<Checkpoint> checkpoint = {};
   SharedBodies texts = {};      // also earlier checkpoints, while callers read them
-  std::string last_error = {};  // the last trouble
+  std::string last_error = {};  // the last one logged
 };
 
-// The follower has told of events after that place. Returns nothing if the journal cannot be read, or lacks them.
+// The learner has reported events after `position`. Returns nothing if the journal cannot be read, or lacks them.
 std::optional<feed::Journal::Page> page_after(Feed& feed, feed::EventId position) {
   try {
-    return feed.journal.read(position, feed.read_replica.progress().span.line, kFeedPageBytes);
+    return feed.journal.read(position, feed.read_replica.progress().span.timeline, kFeedPageBytes);
   } catch (const std::runtime_error& error) {
     if (std::exchange(feed.last_error, error.what()) != error.what())
-      std::cerr << "breakwater: " + printable(error.what()) + "\n";
+      std::cerr << fmt::format("breakwater: {}\n", printable(error.what()));
     return std::nullopt;
   }
 }
@@ -44,13 +47,13 @@ class EventStream {
         at_(after),
         is_sse_(is_sse),
         follows_(follows),
-        line_(progress().span.line),
+        line_(progress().span.timeline),
         end_(follows ? UINT64_MAX : progress().span.last) {}
 
   // When it is cut off, the caller asks again with its last id, and learns why.
   std::optional<std::string> operator()() {
     if (is_over_) return std::nullopt;
-    if (progress().span.line != line_) throw StreamAborted();
+    if (progress().span.timeline != line_) throw StreamAborted();
     return has_sent_all() ? heartbeat() : next_page();
   }
 
@@ -84,7 +87,7 @@ class EventStream {
   std::shared_ptr<Feed> feed_;
   feed::EventId at_;
   bool is_sse_, follows_, is_over_ = false;
-  std::uint64_t line_, end_;  // it tells no slot after `end_`
+  std::uint64_t line_, end_;  // it sends no slot after `end_`
   std::chrono::steady_clock::time_point next_heartbeat_;
 };
 
@@ -94,20 +97,20 @@ const Feed::Checkpoint& recent_checkpoint(Feed& feed) {
   const feed::Journal::Span& span = feed.read_replica.progress().span;
   std::optional<Feed::Checkpoint>& kept = feed.checkpoint;
   const bool is_connected = feed.read_replica.progress().is_connected;
-  if (kept && kept->line == span.line && kept->is_connected == is_connected && kept->slot >= span.pruned_to &&
+  if (kept && kept->line == span.timeline && kept->is_connected == is_connected && kept->slot >= span.pruned_to &&
       (kept->slot == span.last || now < kept->until))
     return *kept;
   kept.reset();
   feed::EmbeddedLearner::Checkpoint made = feed.read_replica.learner().checkpoint();
   made.lines += feed::heartbeat_json(made.end, is_connected) + "\n";
   return *(
-      kept = {feed.texts.add(std::move(made.lines)), made.end.slot, span.line, is_connected, now + kCacheLifetime});
+      kept = {feed.texts.add(std::move(made.lines)), made.end.slot, span.timeline, is_connected, now + kCacheLifetime});
 }
 
 HttpResponse gone(Feed& feed, const std::string& reason, const std::string& why) {
   const std::uint64_t slot = recent_checkpoint(feed).slot;
   return problem(410, reason, why + "; read /v1/checkpoint, and go on from its last line",
-                 ",\"checkpoint\":" + feed::JsonObject().text("url", "/v1/checkpoint").number("slot", slot).close());
+                 Json::object({{"checkpoint", {{"url", "/v1/checkpoint"}, {"slot", slot}}}}));
 }
 
 // A browser sends Last-Event-ID when it connects again, with the address that it first used.
@@ -128,8 +131,8 @@ void get_changes(const std::shared_ptr<Feed>& feed, const Call& call) {
     if (!position)
       return respond(gone(*feed, "restored", "the group was restored from a backup, and that event is void"));
     if (span.has_lost(*position))
-      return respond(gone(*feed, "history_gone",
-                          "the events up to slot " + std::to_string(span.pruned_to) + " are no longer kept"));
+      return respond(
+          gone(*feed, "history_gone", fmt::format("the events up to slot {} are no longer kept", span.pruned_to)));
     if (*position < feed::EventId{feed->read_replica.progress().last_event_slot} && !page_after(*feed, *position))
       return respond(unavailable("journal", "this gateway cannot read its events; its log says why"));
     respond({200,

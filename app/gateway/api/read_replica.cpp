@@ -17,7 +17,7 @@ bool ReadReplica::has(std::uint64_t slot) const {
          (progress_.has_caught_up || (progress_.is_isolated && progress_.span.last > 0)) && has_read_cluster_file();
 }
 
-// The file may tell of a restore. The follower may be busy, or this whole process may have been paused.
+// The file may record a restore. The learner may be busy, or this whole process may have been paused.
 bool ReadReplica::has_read_cluster_file() const {
   constexpr std::chrono::milliseconds kPollInterval{10};  // no restored group starts and answers in that time
   const Clock::time_point now = Clock::now();
@@ -40,7 +40,7 @@ void ReadReplica::serve_waiters() {
 }
 
 void ReadReplica::tick() {
-  serve_waiters();  // cluster.toml may be back, which is no news to the follower
+  serve_waiters();  // cluster.toml may be back, which the learner does not report
   const Clock::time_point now = Clock::now();
   for (auto next = waiters_.begin(); next != waiters_.end();) {
     const auto waiter = next++;

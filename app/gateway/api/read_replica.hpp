@@ -1,4 +1,4 @@
-// The follower, as the server's thread sees it.
+// The embedded learner, as the server's thread sees it.
 #pragma once
 
 #include <map>
@@ -18,7 +18,7 @@ class ReadReplica {
 
   const feed::EmbeddedLearner& learner() const { return *learner_; }
   const feed::EmbeddedLearner::Progress& progress() const { return progress_; }
-  // A follower that has just started is far behind. Its old state counts only if no member answers.
+  // A learner that has just started is far behind. Its old state counts only if no member answers.
   bool has(std::uint64_t slot) const;
   // Calls `then(true)` as soon as has(slot), or `then(false)` if that takes too long.
   void await(std::uint64_t slot, std::function<void(bool)> then);
@@ -41,7 +41,7 @@ class ReadReplica {
   const std::chrono::milliseconds timeout_;
   feed::EmbeddedLearner::Progress progress_;
   mutable FileStamp cluster_file_stamp_;
-  mutable Clock::time_point next_poll_;           // at that file
+  mutable Clock::time_point next_poll_;           // of cluster.toml
   std::multimap<std::uint64_t, Waiter> waiters_;  // by slot
   std::atomic<bool> has_update_ = false;
   std::unique_ptr<feed::EmbeddedLearner> learner_;  // last, so that its thread ends first

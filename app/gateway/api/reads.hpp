@@ -6,7 +6,7 @@
 
 namespace breakwater::gateway {
 
-// `mirror` must outlive the use of the routes. They throw nothing. feed_routes() itself may throw UserError.
+// `read_replica` must outlive the use of the routes. They throw nothing. feed_routes() itself may throw UserError.
 std::vector<Route> read_routes(ReadReplica& read_replica);
 std::vector<Route> feed_routes(ReadReplica& read_replica);
 

@@ -1,5 +1,7 @@
 #include "app/gateway/api/responses.hpp"
 
+#include <nlohmann/json.hpp>
+
 #include "app/feed/event_text.hpp"
 
 namespace breakwater::gateway {
@@ -55,7 +57,19 @@ std::string BookingDetails::json() const {
   return out.close();
 }
 
-std::string suite_json(const booking::SuiteView& suite) {
+Json BookingDetails::to_json() const {
+  const auto or_null = [](const std::string& text) { return text.empty() ? Json() : Json(text); };
+  Json out = {{"booking", number},
+              {"voyage", voyage},
+              {"class", or_null(suite_class)},
+              {"suite", or_null(suite)},
+              {"state", state}};
+  if (hold_expires_us != 0) out["hold_expires"] = feed::iso_time(hold_expires_us);
+  if (place != 0) out["place"] = place;
+  return out;
+}
+
+static std::string suite_json(const booking::SuiteView& suite) {
   feed::JsonObject out;
   out.text("suite", suite.suite).text("class", suite.suite_class).text("state", name_of(suite.state));
   return out.raw("booking", suite.booking ? std::to_string(*suite.booking) : "null").close();
@@ -76,22 +90,23 @@ std::string voyage_json(const booking::Voyage& voyage, const booking::VoyageView
   return out.raw("suites", lines + "]").close();
 }
 
-HttpResponse json_response(unsigned status, std::string json, std::uint64_t slot) {
-  json.pop_back();
-  json.append(",\"slot\":").append(std::to_string(slot)).append("}\n");
-  return {status, "application/json", std::move(json), {}, slot};
+HttpResponse read_response(std::string object, std::uint64_t slot) {
+  object.pop_back();
+  object.append(",\"slot\":").append(std::to_string(slot)).append("}\n");
+  return {200, "application/json", std::move(object), {}, slot};
+}
+
+HttpResponse write_response(unsigned status, Json object, std::uint64_t slot) {
+  object["slot"] = slot;
+  return {status, "application/json", serialize(object) + "\n", {}, slot};
 }
 
 HttpResponse refusal_response(const booking::Result& result, std::uint64_t slot) {
   if (result.reason == booking::Reason::too_much_at_once)
     return unavailable("overloaded", "the group had no time for it, and did nothing; try again");
   const auto [status, detail] = meaning_of(result.reason);
-  std::string members;
-  if (const auto* has = std::get_if<booking::ClassesView>(&result.view)) {
-    std::string classes = "[";
-    for (const std::string& name : has->classes) feed::add_item(classes, feed::json_text(name));
-    members = ",\"classes\":" + classes + "]";
-  }
+  Json members = Json::object();
+  if (const auto* has = std::get_if<booking::ClassesView>(&result.view)) members["classes"] = has->classes;
   HttpResponse response = problem(status, std::string(name_of(result.reason)), detail, members);
   response.slot = slot;
   return response;

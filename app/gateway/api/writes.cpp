@@ -1,6 +1,9 @@
 #include "app/gateway/api/writes.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <nlohmann/json.hpp>
 
 #include "app/gateway/api/responses.hpp"
 #include "app/gateway/http/body.hpp"
@@ -12,10 +15,10 @@ namespace {
 HttpResponse without_outcome(const Client::Answer& answer) {
   if (answer.status != Client::Status::not_sent)
     return problem(504, "unknown", "it may have happened, or may still happen; repeat the same request");
-  const char* const why = answer.why == "overloaded" ? "too many requests wait"
-                          : answer.why == "no_key"   ? "the gateway's key or its cluster cannot be used"
+  const char* const why = answer.error == ErrorCode::overloaded ? "too many requests wait"
+                          : answer.error == ErrorCode::no_key   ? "the gateway's key or its cluster directory cannot be used"
                                                      : "too few replicas answer";
-  return unavailable(answer.why, std::string(why) + ", so nothing was sent; try again");
+  return unavailable(std::string(name_of(answer.error)), fmt::format("{}, so nothing was sent; try again", why));
 }
 
 // What a caller wants a new booking to be.
@@ -103,7 +106,7 @@ class WriteHandler {
           respond({200,
                    "application/octet-stream",
                    std::string(as_text(answer.receipt)),
-                   {{"Content-Disposition", "attachment; filename=\"booking-" + name + ".bwr\""}},
+                   {{"Content-Disposition", fmt::format("attachment; filename=\"booking-{}.bwr\"", name)}},
                    answer.slot.value});
         });
   }
@@ -164,12 +167,12 @@ class WriteHandler {
                 });
   }
 
-  // A result names no class. The mirror knows it, unless the suite is newer than the mirror's state.
+  // A result names no class. The read replica knows it, unless the suite is newer than its state.
   void with_classes(const Results& results, std::uint64_t slot,
                     const std::function<void(const Bookings&, bool has_classes)>& then) const {
     const auto describe = [&read_replica = context_.read_replica, results] {
       Bookings all;
-      read_replica.learner().booking_state().look([&](const booking::BookingMachine& machine, std::uint64_t) {
+      read_replica.learner().booking_state().inspect([&](const booking::BookingMachine& machine, std::uint64_t) {
         for (const booking::Result& result : results) all.push_back(BookingDetails::of(result, machine));
       });
       return all;
@@ -198,10 +201,10 @@ class WriteHandler {
           return respond(without_outcome({Client::Status::unknown}));
         if (!first.accepted && !std::ranges::equal(requested, all, &RequestedBooking::is))
           return respond(refusal_response(first, slot));
-        std::string list = "[";
-        for (const std::optional<BookingDetails>& booked : all) feed::add_item(list, booked.value().json());
-        std::string json = is_party ? feed::JsonObject().raw("bookings", list + "]").close() : list.substr(1);
-        respond(json_response(first.accepted ? 201 : 200, std::move(json), slot));
+        Json list = Json::array();
+        for (const std::optional<BookingDetails>& booked : all) list.push_back(booked.value().to_json());
+        Json json = is_party ? Json::object({{"bookings", list}}) : list.at(0);
+        respond(write_response(first.accepted ? 201 : 200, std::move(json), slot));
       });
     });
   }
@@ -213,7 +216,7 @@ class WriteHandler {
       with_classes({results[is_gone ? 0 : 1]}, slot, [=](const Bookings& all, bool) {
         BookingDetails booked = all[0].value();
         if (is_gone) booked = {booked.number, booked.voyage, booked.suite_class, booked.suite, "cancelled"};
-        respond(json_response(200, booked.json(), slot));
+        respond(write_response(200, booked.to_json(), slot));
       });
     });
   }
@@ -224,15 +227,21 @@ class WriteHandler {
   }
 
   static HttpResponse admin_response(const booking::Result& result, unsigned status, std::uint64_t slot) {
-    if (const auto* one = std::get_if<booking::VoyageView>(&result.view))
-      return json_response(status, suite_json(one->suites.at(0)), slot);
-    feed::JsonObject json;
-    if (const auto* open = std::get_if<booking::OpenView>(&result.view))
-      json.text("voyage", open->voyage).text("class", open->suite_class).number("suites", open->suites);
-    else if (const auto* closed = std::get_if<booking::ClosedView>(&result.view))
-      json.text("voyage", closed->voyage).number("bookings", closed->bookings);
-    else return refusal_response(result, slot);
-    return json_response(status, json.close(), slot);
+    Json json;
+    if (const auto* one = std::get_if<booking::VoyageView>(&result.view)) {
+      const booking::SuiteView& suite = one->suites.at(0);
+      json = {{"suite", suite.suite},
+              {"class", suite.suite_class},
+              {"state", name_of(suite.state)},
+              {"booking", suite.booking ? Json(*suite.booking) : Json()}};
+    } else if (const auto* open = std::get_if<booking::OpenView>(&result.view)) {
+      json = {{"voyage", open->voyage}, {"class", open->suite_class}, {"suites", open->suites}};
+    } else if (const auto* closed = std::get_if<booking::ClosedView>(&result.view)) {
+      json = {{"voyage", closed->voyage}, {"bookings", closed->bookings}};
+    } else {
+      return refusal_response(result, slot);
+    }
+    return write_response(status, std::move(json), slot);
   }
 
   WriteContext context_;

@@ -3,7 +3,7 @@
 
 #include "app/gateway/api/read_replica.hpp"
 #include "app/gateway/http/call.hpp"
-#include "sdk/client/client.hpp"
+#include "breakwater/client.hpp"
 
 namespace breakwater::gateway {
 

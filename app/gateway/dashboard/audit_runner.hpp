@@ -1,4 +1,4 @@
-// Gets the dashboard its verdicts. The gateway judges nothing itself: it runs `audit` and `contrast`.
+// Provides the dashboard's verdicts. The gateway checks nothing itself: it runs `audit` and `contrast`.
 #pragma once
 
 #include <set>
@@ -9,7 +9,7 @@
 
 namespace breakwater::gateway {
 
-// One thread. `event buffer` must outlive it.
+// One thread. `event_buffer` must outlive it.
 class AuditRunner {
  public:
   // An audit reads the whole log. While the group is busy, audits take at most one part in this many of the time.
@@ -18,9 +18,9 @@ class AuditRunner {
 
   explicit AuditRunner(EventBuffer& event_buffer) : event_buffer_(event_buffer) {}
 
-  // Call it after each look at the group. `strategies` are those that the replicas have announced. Throws UserError.
+  // Call it after each poll of the group. `strategies` are those that the replicas have announced. Throws UserError.
   void poll(const ClusterDir& cluster, SequenceNumber executed, const std::set<std::string>& strategies);
-  // Tells the results of the commands that have ended.
+  // Emits the results of the commands that have ended.
   void collect();
 
  private:

@@ -1,6 +1,8 @@
 #include "app/gateway/dashboard/demo_load.hpp"
 
-#include "booking/commands.hpp"
+#include <fmt/format.h>
+
+#include "breakwater/booking.hpp"
 #include "sdk/config/key_files.hpp"
 
 namespace breakwater::gateway {
@@ -18,12 +20,12 @@ bool is_accepted(const Outcome& outcome) {
 
 }  // namespace
 
-// The numbers are drawn. If one is in use already, that booking is refused, and no harm is done.
+// The numbers are random. If one is in use already, that booking is refused, and no harm is done.
 DemoLoad::DemoLoad(const ClusterDir& cluster, std::uint32_t suites, std::chrono::milliseconds pause)
     : suites_(suites),
       pause_(pause),
       first_booking_((100 + random_u64() % 900) * kBookingsPerVoyage),
-      voyage_("P" + std::to_string(1000 + random_u64() % 9000)) {
+      voyage_(fmt::format("P{}", 1000 + random_u64() % 9000)) {
   const std::shared_ptr<ClientIo> io = make_client_io();
   const auto operator_name = local_client_name(cluster.dir, cluster.config.clients, ClientRole::operator_role);
   all_.push_back(&clients_.emplace_back(cluster, operator_name.value_or("operator"), io));
@@ -41,7 +43,7 @@ DemoLoad::DemoLoad(const ClusterDir& cluster, std::uint32_t suites, std::chrono:
 void DemoLoad::race() {
   ++raced_;
   for (std::uint32_t place = 2 * raced_; place < 2 * raced_ + 2; ++place) {
-    const booking::Reserve request{{voyage_, "S-" + std::to_string(raced_), std::nullopt}, first_booking_ + place};
+    const booking::Reserve request{{voyage_, fmt::format("S-{}", raced_), std::nullopt}, first_booking_ + place};
     ClusterClient& writer = all_.size() == 1 ? *all_.front() : *all_[1 + place % (all_.size() - 1)];
     ++waiting_;
     writer.submit({booking::encode(request)}, kReplyTimeout, [this](const Outcome& outcome) {
@@ -58,9 +60,10 @@ std::optional<std::string> DemoLoad::step() {
   while (has_more() && waiting_ < kMaxWaiting && ClientProxy::Clock::now() >= next_race_) race();
   pump(all_, std::chrono::milliseconds(20));
   if (waiting_ > 0 || has_more()) return std::nullopt;
-  if (!is_open_) return "The group did not confirm that voyage " + voyage_ + " is open, so no booking was sent.";
-  return "Voyage " + voyage_ + ": " + std::to_string(sold_) + " of " + std::to_string(2 * raced_) +
-         " bookings got a suite" + (unknown_ == 0 ? "." : "; " + std::to_string(unknown_) + " outcomes are unknown.");
+  if (!is_open_)
+    return fmt::format("The group did not confirm that voyage {} is open, so no booking was sent.", voyage_);
+  return fmt::format("Voyage {}: {} of {} bookings got a suite{}", voyage_, sold_, 2 * raced_,
+                     unknown_ == 0 ? "." : fmt::format("; {} outcomes are unknown.", unknown_));
 }
 
 }  // namespace breakwater::gateway

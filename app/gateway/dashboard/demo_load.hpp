@@ -3,7 +3,7 @@
 
 #include <list>
 
-#include "sdk/config/cluster_dir.hpp"
+#include "sdk/client/cluster_client.hpp"
 
 namespace breakwater::gateway {
 

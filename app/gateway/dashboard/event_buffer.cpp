@@ -1,5 +1,7 @@
 #include "app/gateway/dashboard/event_buffer.hpp"
 
+#include <fmt/format.h>
+
 #include <fstream>
 
 #include "sdk/config/user_error.hpp"
@@ -27,18 +29,18 @@ EventBuffer::EventBuffer(const std::filesystem::path& recording) : capacity_{SIZ
   const std::uintmax_t size = std::filesystem::file_size(recording, failure);
   std::ifstream in;
   if (!failure) in.open(recording);
-  if (!in.is_open()) throw UserError(name + ": this is no file that can be read" + kRecordingHint);
+  if (!in.is_open()) throw UserError(fmt::format("{}: this is not a readable file{}", name, kRecordingHint));
   if (size > kMaxRecordedBytes)
     throw UserError(name + ": it has more than 128 MiB; record less, with 'log --from' or 'sim --commands'");
   bool has_group = false;
   for (std::string line; std::getline(in, line);) {
     const auto read = events::read_event(line);
     if (!read)
-      throw UserError(name + ": line " + std::to_string(last_ + 1) + " is no event: " + read.error() + kRecordingHint);
+      throw UserError(fmt::format("{}: line {} is not an event: {}{}", name, last_ + 1, read.error(), kRecordingHint));
     has_group |= read->event.type == "group";
     add(read->event);
   }
-  if (!has_group) throw UserError(name + ": it describes no group" + kRecordingHint);
+  if (!has_group) throw UserError(fmt::format("{}: it describes no group{}", name, kRecordingHint));
 }
 
 void EventBuffer::add(const events::Event& event) {

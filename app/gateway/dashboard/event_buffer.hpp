@@ -38,7 +38,7 @@ class EventBuffer {
   mutable std::mutex mutex_;
   const events::RingBuffer::Capacity capacity_;
   std::map<std::optional<ReplicaId>, events::RingBuffer> rings_;
-  std::uint64_t last_;  // a live one begins with the time, so that a link into an earlier run finds no wrong moment
+  std::uint64_t last_;  // a live buffer starts from the time, so a link into an earlier run matches no event
   std::optional<std::chrono::steady_clock::time_point> asked_at_;
 };
 

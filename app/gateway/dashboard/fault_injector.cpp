@@ -1,5 +1,8 @@
 #include "app/gateway/dashboard/fault_injector.hpp"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <csignal>
 #include <iostream>
 #include <nlohmann/json.hpp>
@@ -56,8 +59,8 @@ class ActionRunner {
     for (const auto end = std::chrono::steady_clock::now() + 20s; change_; std::this_thread::sleep_for(20ms)) {
       if (change_->end()) return;
       if (std::chrono::steady_clock::now() < end) continue;
-      std::cerr << "breakwater: a change of the group is interrupted; see: " + command_for(known_.dir, "group show") +
-                       "\n";
+      std::cerr << fmt::format("breakwater: a change of the group is interrupted; see: {}\n",
+                               command_for(known_.dir, "group show"));
       return;
     }
   }
@@ -65,7 +68,7 @@ class ActionRunner {
  private:
   // A replica gets its strategy when it starts.
   void inject_process_fault(const ClusterDir& cluster, const FaultRequest& request) {
-    const std::string name = "Replica " + std::to_string(request.replica.value);
+    const std::string name = fmt::format("Replica {}", request.replica.value);
     const std::string strategy = request.action == "lie" ? request.strategy : "";
     if (const auto parsed = parse_strategy(cluster.config, strategy); request.action == "lie" && !parsed)
       throw UserError(parsed.error());
@@ -77,8 +80,8 @@ class ActionRunner {
     }
     if (pid) stop_processes({*pid}, 5s);
     children_.push_back(spawn_replica(cluster, request.replica, strategy));
-    event_buffer_.note(name + " was started again, and told to " +
-                       (strategy.empty() ? "be honest." : "lie (--byzantine " + strategy + ")."));
+    event_buffer_.note(fmt::format("{} was started again, and told to {}", name,
+                                   strategy.empty() ? "be honest." : fmt::format("lie (--byzantine {}).", strategy)));
     if (!strategy.empty() && !load_) start_load(cluster, false);  // in an idle group, there is nothing to lie about
   }
 
@@ -89,19 +92,20 @@ class ActionRunner {
         request.action == "heal"
             ? set_links(cluster, {}, 2s)
             : set_links(cluster, {request.replica}, {ids.begin(), ids.end()}, is_cut ? kCut : kSlow, 2s);
-    const std::string links = "The links of replica " + std::to_string(request.replica.value);
-    event_buffer_.note((request.action == "heal"
-                            ? "All links are normal again."
-                            : links + (is_cut ? " are cut." : " now take 100 ms in each direction.")) +
-                       (unconfirmed.empty() ? "" : " Replica " + listed(unconfirmed) + " did not confirm that."));
+    const std::string links = fmt::format("The links of replica {}", request.replica.value);
+    event_buffer_.note(
+        (request.action == "heal" ? "All links are normal again."
+                                  : links + (is_cut ? " are cut." : " now take 100 ms in each direction.")) +
+        (unconfirmed.empty() ? "" : fmt::format(" Replica {} did not confirm that.", listed(unconfirmed))));
   }
 
   void start_load(const ClusterDir& cluster, bool is_rush) {
     if (load_)
-      event_buffer_.note("The sale of voyage " + load_->voyage() + " ends here; its last outcomes are unknown.");
+      event_buffer_.note(
+          fmt::format("The sale of voyage {} ends here; its last outcomes are unknown.", load_->voyage()));
     load_.reset();
     load_ = std::make_unique<DemoLoad>(cluster, is_rush ? 4000 : 48, is_rush ? 0ms : 1000ms);
-    event_buffer_.note("Two desks race for each suite of voyage " + load_->voyage() + ".");
+    event_buffer_.note(fmt::format("Two desks race for each suite of voyage {}.", load_->voyage()));
   }
 
   void change(const ClusterDir& cluster, const FaultRequest& request) {
@@ -113,8 +117,7 @@ class ActionRunner {
       words.insert(words.end(), {"--add", cluster.config.replicas.begin()->second.host});
     if (kReplicaActions.contains(request.action))
       words.insert(words.end(), {"--" + request.action, std::to_string(request.replica.value)});
-    std::string line = "Running: breakwater";
-    for (const std::string& word : words) line += " " + word;
+    const std::string line = fmt::format("Running: breakwater {}", fmt::join(words, " "));
     words.insert(words.end(), {"--dir", cluster.dir.string()});
     change_.emplace(std::move(words));
     event_buffer_.note(line);
@@ -145,10 +148,9 @@ std::expected<FaultRequest, std::string> parse_fault_request(const std::string& 
   return request;
 }
 
-std::string strategies_json() {
-  return nlohmann::json({{"pbft", adversary::strategy_names(adversary::ProtocolKind::pbft)},
-                         {"raft", adversary::strategy_names(adversary::ProtocolKind::raft)}})
-      .dump();
+Json strategies_json() {
+  return {{"pbft", adversary::strategy_names(adversary::ProtocolKind::pbft)},
+          {"raft", adversary::strategy_names(adversary::ProtocolKind::raft)}};
 }
 
 FaultInjector::FaultInjector(ClusterDir cluster, EventBuffer& event_buffer)

@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "app/gateway/dashboard/event_buffer.hpp"
+#include "app/gateway/http/json.hpp"
 #include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater::gateway {
@@ -16,18 +17,18 @@ struct FaultRequest {
   ReplicaId replica;
   std::string strategy;
 };
-// Reads a hostile body. The error is a line that JSON need not escape.
+// Reads a hostile body. The error is one line.
 std::expected<FaultRequest, std::string> parse_fault_request(const std::string& body);
 
 // A JSON object with the strategies of each engine.
-std::string strategies_json();
+Json strategies_json();
 
-// It works on a thread of its own, and tells what happened as notes. `event buffer` must outlive it.
+// It works on a thread of its own, and reports what happened as "note" events. `event_buffer` must outlive it.
 class FaultInjector {
  public:
   FaultInjector(ClusterDir cluster, EventBuffer& event_buffer);
 
-  // Returns false if too many wishes wait. Any thread.
+  // Returns false if too many requests wait. Any thread.
   bool ask(FaultRequest request);
 
  private:

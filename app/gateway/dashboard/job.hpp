@@ -20,7 +20,7 @@ class Job {
   Job(const Job&) = delete;
   Job& operator=(const Job&) = delete;
 
-  void lower_priority() const;  // to the replicas, if they need the processors
+  void lower_priority() const;  // so that the replicas get the processors first
   struct End {
     int code;
     std::string last_line;  // of its output; with --json, the answer

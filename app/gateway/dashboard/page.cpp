@@ -1,6 +1,10 @@
 #include "app/gateway/dashboard/page.hpp"
 
-#include "app/feed/event_text.hpp"
+#include <fmt/format.h>
+
+#include <nlohmann/json.hpp>
+
+#include "app/gateway/http/json.hpp"
 #include "core/assert.hpp"
 #include "crypto/box.hpp"
 
@@ -43,35 +47,34 @@ std::string fill_template(std::string_view rest, const std::map<std::string_view
 
 std::string dashboard_page(const std::string& settings, const std::string& events) {
   const auto files = dashboard_files();
-  std::string modules;
+  Json modules = Json::object();
   for (const auto& [name, text] : files) {
-    if (!name.ends_with(".js") || name.starts_with("dygraph")) continue;
-    modules += std::string(modules.empty() ? "" : ",") + "\"dashboard/" + std::string(name) + "\":\"" +
-               as_data_url(text) + "\"";
+    if (name.ends_with(".js") && !name.starts_with("dygraph"))
+      modules[fmt::format("dashboard/{}", name)] = as_data_url(text);
   }
   const std::map<std::string_view, std::string> parts = {
       {"nonce", to_hex(random_bytes(16))},
-      {"style", std::string(files.at("dygraph.min.css")) + std::string(files.at("dashboard.css"))},
+      {"style", fmt::format("{}{}", files.at("dygraph.min.css"), files.at("dashboard.css"))},
       {"dygraphs", std::string(files.at("dygraph.min.js"))},
-      {"modules", "{\"imports\":{" + modules + "}}"},
+      {"modules", serialize(Json::object({{"imports", modules}}))},
       {"settings", for_script(settings)},
       {"events", for_script(events)}};
   return fill_template(files.at("index.html"), parts);
 }
 
 std::string receipt_page(const Chain& trusted) {
-  std::string entries = "[";
-  for (const ChainEntry& chain_entry : trusted.entries()) {
-    feed::JsonObject keys, json;
-    for (const auto& [id, member] : chain_entry.configuration.replicas)
-      keys.text(std::to_string(id.value), to_hex(member.key.view()));
-    json.text("name", to_hex(chain_entry.name.view()))
-        .number("number", chain_entry.configuration.number)
-        .text("base", std::to_string(chain_entry.base.value));
-    feed::add_item(entries, json.text("engine", chain_entry.configuration.engine).raw("keys", keys.close()).close());
+  Json configurations = Json::array();
+  for (const ChainEntry& entry : trusted.entries()) {
+    Json keys = Json::object();
+    for (const auto& [id, member] : entry.configuration.replicas)
+      keys[std::to_string(id.value)] = to_hex(member.key.view());
+    configurations.push_back({{"name", to_hex(entry.name.view())},
+                              {"number", entry.configuration.number},
+                              {"base", std::to_string(entry.base.value)},
+                              {"engine", entry.configuration.engine},
+                              {"keys", keys}});
   }
-  const std::string trust =
-      feed::JsonObject().number("settings", all_settings().size()).raw("eras", entries + "]").close();
+  const std::string trust = serialize({{"settings", all_settings().size()}, {"configurations", configurations}});
   return fill_template(dashboard_files().at("receipt.html"),
                        {{"nonce", to_hex(random_bytes(16))}, {"trust", for_script(trust)}});
 }

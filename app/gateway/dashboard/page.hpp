@@ -9,7 +9,7 @@
 
 namespace breakwater::gateway {
 
-// By name. app/gateway/embed.cmake writes the definition.
+// The embedded files, by name. scripts/cmake/embed.cmake writes the definition.
 std::map<std::string_view, std::string_view> dashboard_files();
 
 // `settings` is a JSON object for app/gateway/web/main.js. An exported page has its `events` inside, as lines.

@@ -1,5 +1,7 @@
 #include "app/gateway/dashboard/status_poller.hpp"
 
+#include <fmt/format.h>
+
 #include <iostream>
 #include <numeric>
 
@@ -28,8 +30,8 @@ class PollLoop {
         last_error_.clear();
       } catch (const std::runtime_error& error) {  // UserError, or a file; viewers must not learn the paths
         if (std::exchange(last_error_, error.what()) != error.what()) {
-          std::cerr << "breakwater: " + printable(error.what()) + "\n";
-          event_buffer_.note("The gateway cannot use its cluster; its log says why.");
+          std::cerr << fmt::format("breakwater: {}\n", printable(error.what()));
+          event_buffer_.note("The gateway cannot use its cluster directory; its log says why.");
         }
         idle();
       }
@@ -53,7 +55,8 @@ class PollLoop {
   // It reads cluster.toml each time, because the keys may have changed.
   void connect() {
     cluster_ = open_again(cluster_);
-    // The file may be older than what was told. The liars of an ended configuration must not be asked again.
+    // The file may be older than the configurations that were emitted. The liars of an ended configuration must not be
+    // asked again.
     if (known_ && known_->named(cluster_.config.chain().latest().name) != nullptr) cluster_.config.move_to(*known_);
     auto name = local_client_name(cluster_.dir, cluster_.config.clients, ClientRole::reader);
     if (!name) name = local_client_name(cluster_.dir, cluster_.config.clients, ClientRole::operator_role);

@@ -8,7 +8,7 @@
 
 namespace breakwater::gateway {
 
-// It has a thread of its own. `event buffer` must outlive it.
+// It has a thread of its own. `event_buffer` must outlive it.
 class StatusPoller {
  public:
   static constexpr std::chrono::milliseconds kPollInterval{500};

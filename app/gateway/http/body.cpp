@@ -1,5 +1,8 @@
 #include "app/gateway/http/body.hpp"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
@@ -22,9 +25,7 @@ Body::Body(const std::string& text, std::initializer_list<std::string_view> know
   if (!object.is_object()) throw BadRequest("the body must be a JSON object");
   for (const auto& [key, value] : object.items()) {
     if (std::ranges::find(known, key) == known.end()) {
-      std::string all;
-      for (const std::string_view name : known) all.append(all.empty() ? "" : ", ").append(name);
-      throw BadRequest("the body has an unknown member; it may have " + all);
+      throw BadRequest(fmt::format("the body has an unknown member; it may have {}", fmt::join(known, ", ")));
     }
     if (value.is_null()) continue;
     auto& member = members_[key];
@@ -43,7 +44,7 @@ template <class T>
 std::optional<T> Body::get(const std::string& key, const char* kind) const {
   const auto member = members_.find(key);
   if (member == members_.end()) return std::nullopt;
-  if (!std::holds_alternative<T>(member->second)) throw BadRequest(key + " must be " + kind);
+  if (!std::holds_alternative<T>(member->second)) throw BadRequest(fmt::format("{} must be {}", key, kind));
   return std::get<T>(member->second);
 }
 

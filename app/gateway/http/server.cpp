@@ -5,6 +5,7 @@
 #include <utility>
 // clang-format on
 
+#include <fmt/format.h>
 #include <sys/ioctl.h>
 #include <sys/resource.h>
 
@@ -17,9 +18,9 @@
 #include <boost/beast/http.hpp>
 #include <charconv>
 #include <list>
+#include <nlohmann/json.hpp>
 #include <optional>
 
-#include "app/feed/event_text.hpp"
 #include "sdk/config/user_error.hpp"
 
 namespace breakwater::gateway {
@@ -56,11 +57,15 @@ bool has_plain_lines(std::string_view header) {
 
 }  // namespace
 
-HttpResponse problem(unsigned status, const std::string& reason, const std::string& detail,
-                     const std::string& members) {
-  feed::JsonObject json;
-  json.text("type", "about:blank").text("title", title_of(status)).number("status", status).text("reason", reason);
-  return {status, "application/problem+json", json.raw("detail", feed::json_text(detail) + members).close() + "\n"};
+HttpResponse problem(unsigned status, const std::string& reason, const std::string& detail, const Json& members) {
+  Json json = {
+      {"type", "about:blank"}, {"title", title_of(status)}, {"status", status}, {"reason", reason}, {"detail", detail}};
+  json.update(members);
+  return {status, "application/problem+json", serialize(json) + "\n"};
+}
+
+HttpResponse problem(unsigned status, const std::string& reason, const std::string& detail) {
+  return problem(status, reason, detail, Json::object());
 }
 
 HttpResponse unavailable(const std::string& reason, const std::string& detail) {
@@ -174,7 +179,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
     if (waiting_entry_) server_.waiting.erase(*std::exchange(waiting_entry_, std::nullopt));
   }
 
-  // After a request that is not clear, nobody knows where the next one begins. So the connection ends.
+  // After a malformed request, the start of the next one is unknown. So the connection ends.
   void on_header(const Failure& unread, std::size_t size) {
     is_head_ = keeps_alive_ = false;
     if (unread == asio::error::not_found) return write(problem(431, "oversized", "the headers are too long"));
@@ -190,7 +195,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
     const http::request<http::string_body>& in = parser.get();
     if (failure || !is_plain || parsed != size || in.count(http::field::content_length) > 1 ||
         in.count(http::field::host) != 1 || in.count(http::field::origin) > 1)
-      return write(problem(400, "malformed", "this is no HTTP request with one Host"));
+      return write(problem(400, "malformed", "this is not an HTTP request with one Host"));
     if (in.count(http::field::transfer_encoding) > 0) return write(problem(411, "malformed", "send Content-Length"));
     is_head_ = in.method() == http::verb::head;
     keeps_alive_ = in.keep_alive();
@@ -259,11 +264,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
     const auto add = [&](std::string_view name, std::string_view value) {
       head.append(name).append(": ").append(value).append("\r\n");
     };
-    head.append("HTTP/1.1 ")
-        .append(std::to_string(response.status))
-        .append(" ")
-        .append(title_of(response.status))
-        .append("\r\n");
+    fmt::format_to(std::back_inserter(head), "HTTP/1.1 {} {}\r\n", response.status, title_of(response.status));
     add("Content-Type", response.type);
     add("Cache-Control", "no-store");
     add("X-Content-Type-Options", "nosniff");
@@ -276,10 +277,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
   }
 
   std::string as_chunk(const std::string& text) const {
-    if (!is_chunked_) return text;
-    std::array<char, 16> size{};
-    return std::string(size.data(), std::to_chars(size.begin(), size.end(), text.size(), 16).ptr) + "\r\n" + text +
-           "\r\n";
+    return is_chunked_ ? fmt::format("{:x}\r\n{}\r\n", text.size(), text) : text;
   }
 
   // The pending wait keeps the connection alive. A caller that has hung up is noticed at the next text.
@@ -335,8 +333,8 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
   bool is_head_ = false, keeps_alive_ = false;
   bool is_chunked_ = true;  // the caller speaks HTTP/1.1
   std::function<std::optional<std::string>()> more_;
-  std::optional<std::list<Connection*>::iterator> open_entry_, waiting_entry_,
-      stream_entry_;  // in `open`, `waiting` and `streams`
+  // Its positions in `open`, `waiting` and `streams`.
+  std::optional<std::list<Connection*>::iterator> open_entry_, waiting_entry_, stream_entry_;
   std::chrono::steady_clock::time_point until_;
 };
 
@@ -381,7 +379,7 @@ HttpServer::HttpServer(const std::string& listen, std::size_t own_files)
   Failure failure;
   const asio::ip::address address = asio::ip::make_address(host == "localhost" ? "127.0.0.1" : host, failure);
   if (failure || error != std::errc() || end != digits.data() + digits.size())
-    throw UserError("--listen " + listen + ": give an address and a port, such as 127.0.0.1:8080");
+    throw UserError(fmt::format("--listen {}: give an address and a port, such as 127.0.0.1:8080", listen));
   const Tcp::endpoint endpoint(address, port);
   try {
     inner_->acceptor = Tcp::acceptor(inner_->io, endpoint);  // it may reuse the address
@@ -390,7 +388,7 @@ HttpServer::HttpServer(const std::string& listen, std::size_t own_files)
     inner_->acceptor.set_option(Tcp::socket::receive_buffer_size(kKernelBufferBytes));
     inner_->acceptor.listen(kMaxConnections / 2);  // those that wait here have such buffers too
   } catch (const boost::system::system_error& refusal) {
-    throw UserError("--listen " + listen + ": " + refusal.code().message() + "; choose another address or port");
+    throw UserError(fmt::format("--listen {}: {}; choose another address or port", listen, refusal.code().message()));
   }
 }
 
@@ -399,7 +397,8 @@ HttpServer::~HttpServer() = default;
 std::string HttpServer::address() const {
   const Tcp::endpoint endpoint = inner_->acceptor.local_endpoint();
   const std::string host = endpoint.address().to_string();
-  return (endpoint.address().is_v6() ? "[" + host + "]" : host) + ":" + std::to_string(endpoint.port());
+  return endpoint.address().is_v6() ? fmt::format("[{}]:{}", host, endpoint.port())
+                                    : fmt::format("{}:{}", host, endpoint.port());
 }
 
 bool HttpServer::is_on_loopback() const { return inner_->acceptor.local_endpoint().address().is_loopback(); }

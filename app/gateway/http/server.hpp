@@ -1,4 +1,4 @@
-// An HTTP/1.1 server. Boost.Beast takes a minute to compile, so only http.cpp includes it.
+// An HTTP/1.1 server. Boost.Beast takes a minute to compile, so only server.cpp includes it.
 #pragma once
 
 #include <chrono>
@@ -7,6 +7,8 @@
 #include <memory>
 #include <optional>
 #include <string>
+
+#include "app/gateway/http/json.hpp"
 
 namespace breakwater::gateway {
 
@@ -21,7 +23,7 @@ struct HttpResponse {
   unsigned status = 200;
   std::string type, body;
   std::map<std::string, std::string> headers = {};
-  std::optional<std::uint64_t> slot = {};  // that it is true for; by default, the server's
+  std::optional<std::uint64_t> slot = {};  // the slot that it reflects; by default, the server's
   // Makes it a stream. The server calls it on its own thread, whenever the caller has taken all earlier text. It
   // returns the next text, which is empty if there is none yet, or nothing at the end.
   // It throws StreamAborted if it cannot reach its end, and the caller then sees a broken answer.
@@ -29,9 +31,9 @@ struct HttpResponse {
 };
 struct StreamAborted : std::exception {};
 
-// An error in the form of RFC 9457. `members` is more JSON for its object, beginning with a comma.
-HttpResponse problem(unsigned status, const std::string& reason, const std::string& detail,
-                     const std::string& members = "");
+// An error in the form of RFC 9457. `members` is an object with more members for it.
+HttpResponse problem(unsigned status, const std::string& reason, const std::string& detail);
+HttpResponse problem(unsigned status, const std::string& reason, const std::string& detail, const Json& members);
 // 503: nothing was sent to the group.
 HttpResponse unavailable(const std::string& reason, const std::string& detail);
 
@@ -58,7 +60,7 @@ class HttpServer {
 
   std::string address() const;  // ADDRESS:PORT
   bool is_on_loopback() const;
-  // Calls `should_stop` ten times a second, and returns when it says so.
+  // Calls `should_stop` ten times a second, and returns once it is true.
   void run(Handler handler, const std::function<bool()>& should_stop);
   // For any thread: runs `work` on the server's thread.
   void post(std::function<void()> work);

@@ -12,7 +12,7 @@ class SharedBodies {
  public:
   static constexpr std::size_t kMaxBytes = std::size_t{64} << 20, kPageBytes = std::size_t{16} * 1024;
   struct Text {
-    std::string bytes;  // empty if it had to make room; its readers then get less than Content-Length has promised
+    std::string bytes;  // empty if it was evicted; its readers then get less than Content-Length promised
     std::chrono::steady_clock::time_point last_page = {};
     std::shared_ptr<const bool> reading = std::make_shared<const bool>();  // each reader holds a copy
   };

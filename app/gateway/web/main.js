@@ -1,48 +1,48 @@
-// The board is a player of events (docs/dashboard.md). They flow from the gateway into the timeline, from there into a
-// world, and from there onto the page.
-import { drawCurves } from "dashboard/curves.js";
-import { drawDeck } from "dashboard/deck.js";
+// The dashboard replays events (docs/dashboard.md). They flow from the gateway into the timeline, from there into a
+// model, and from there onto the page.
+import { drawCharts } from "dashboard/charts.js";
+import { drawSuites } from "dashboard/suites.js";
 import { byId, clock, html, show } from "dashboard/dom.js";
-import { drawHeadline } from "dashboard/headline.js";
-import { drawLies } from "dashboard/lies.js";
+import { drawSummary } from "dashboard/summary.js";
+import { drawEvidence } from "dashboard/evidence.js";
 import { drawMessages } from "dashboard/messages.js";
-import { makePlay } from "dashboard/play.js";
+import { makeFaultControls } from "dashboard/fault_controls.js";
 import { drawReplicas } from "dashboard/replicas.js";
 import { drawSlots } from "dashboard/slots.js";
 import { Timeline } from "dashboard/timeline.js";
 
-const BETWEEN_QUESTIONS_MS = 500, PATIENCE_MS = 5000, FRESH_MS = 4000;
-const MUCH_BYTES = 100000;  // after such an answer, the gateway may have more
+const POLL_INTERVAL_MS = 500, TIMEOUT_MS = 5000, FRESH_MS = 4000;
+const LONG_ANSWER_BYTES = 100000;  // after such an answer, the gateway may have more
 const settings = JSON.parse(byId("settings").textContent);
 const inAddress = (name) => new URLSearchParams(location.hash.slice(1)).get(name);
 const timeline = new Timeline(settings.live);
 const say = (text) => show(byId("latest"), text);
-const offerChoices = settings.strategies && makePlay({ ...settings, token: settings.token ?? inAddress("token") }, say);
+const offerChoices = settings.strategies && makeFaultControls({ ...settings, token: settings.token ?? inAddress("token") }, say);
 let isRunning = settings.live, isLost = false, gatewayTime = 0, player = null, lastNews = null;
 
-function doubt() {
+function staleWarning() {
   if (!settings.live || !isRunning) return "";
   if (isLost) return "The gateway does not answer. The group may still work.";
-  return gatewayTime - timeline.world.askedAt > FRESH_MS ? "The gateway has no fresh news of the replicas yet." : "";
+  return gatewayTime - timeline.model.askedAt > FRESH_MS ? "The gateway has no fresh news of the replicas yet." : "";
 }
 
 function draw() {
-  const { world } = timeline;
-  if (!world.group) return show(byId("headline"), doubt());
-  const time = (ms) => (settings.live ? clock(ms) : `${((ms - world.begun) / 1000).toFixed(2)} s`);
+  const { model } = timeline;
+  if (!model.group) return show(byId("headline"), staleWarning());
+  const time = (ms) => (settings.live ? clock(ms) : `${((ms - model.begun) / 1000).toFixed(2)} s`);
   const isNow = settings.live && isRunning;
-  show(byId("when"), isNow && !doubt() ? "Breakwater · live" : `Breakwater · ${settings.live ? "not live: as it was at" : "a recording, at"} ${time(world.t)}`);
-  byId("when").className = settings.live && (doubt() || !isRunning) ? "bad" : "";
+  show(byId("when"), isNow && !staleWarning() ? "Breakwater · live" : `Breakwater · ${settings.live ? "not live: as it was at" : "a recording, at"} ${time(model.t)}`);
+  byId("when").className = settings.live && (staleWarning() || !isRunning) ? "bad" : "";
   document.body.className = isNow ? "running" : "";
-  drawHeadline(world, doubt());
-  for (const part of [drawReplicas, drawSlots, drawLies, drawDeck, drawCurves, drawMessages]) part(world);
-  show(byId("news"), world.news.map(({ n, t, text }) => html("li", { "data-n": n }, html("time", {}, time(t)), " ", text)));
-  const news = world.latest;
+  drawSummary(model, staleWarning());
+  for (const part of [drawReplicas, drawSlots, drawEvidence, drawSuites, drawCharts, drawMessages]) part(model);
+  show(byId("news"), model.news.map(({ n, t, text }) => html("li", { "data-n": n }, html("time", {}, time(t)), " ", text)));
+  const news = model.latest;
   if (news?.n !== lastNews) say(html("span", { "aria-hidden": "true" }, news?.text));  // the log reads it aloud
   lastNews = news?.n;
   show(byId("pause"), isRunning ? "Pause" : settings.live ? "Go live" : "Play");
   Object.assign(byId("moment"), { max: timeline.events.length, value: timeline.shown });
-  byId("moment").setAttribute("aria-valuetext", time(world.t));
+  byId("moment").setAttribute("aria-valuetext", time(model.t));
   byId("link").href = `#at=${timeline.moment}`;
   if (offerChoices) offerChoices([...timeline.groups.values()].at(-1));
 }
@@ -77,8 +77,8 @@ function followLink() {
 
 // Returns how many bytes came.
 async function ask() {
-  const answer = await fetch(`board/events?after=${timeline.last}`, { signal: AbortSignal.timeout(PATIENCE_MS) }).catch(() => null);
-  // Another run of the gateway may tell of another group, or begin in an earlier configuration.
+  const answer = await fetch(`board/events?after=${timeline.last}`, { signal: AbortSignal.timeout(TIMEOUT_MS) }).catch(() => null);
+  // Another run of the gateway may describe another group, or begin in an earlier configuration.
   const isOtherRun = answer?.ok && (answer.headers.get("Breakwater-Run") ?? settings.run) !== settings.run;
   if (isOtherRun) return new Promise(() => setTimeout(() => location.reload(), 500));
   const lines = answer?.ok ? await answer.text().catch(() => null) : null;
@@ -106,14 +106,14 @@ for (const failure of ["error", "unhandledrejection"]) {
 }
 
 if (settings.exported) await timeline.add(byId("events").textContent);
-else while ((await ask()) > (settings.live ? MUCH_BYTES : 0));
+else while ((await ask()) > (settings.live ? LONG_ANSWER_BYTES : 0));
 timeline.goTo(Infinity);
 draw();
 followLink();
 while (settings.live) {
-  const before = doubt(), bytes = await ask();
+  const before = staleWarning(), bytes = await ask();
   if (isRunning) timeline.goTo(Infinity);
-  if (bytes > 0 || doubt() !== before) draw();
-  if (doubt() !== before) say(doubt() || "The page is live again.");
-  await new Promise((wake) => setTimeout(wake, bytes > MUCH_BYTES ? 0 : BETWEEN_QUESTIONS_MS));
+  if (bytes > 0 || staleWarning() !== before) draw();
+  if (staleWarning() !== before) say(staleWarning() || "The page is live again.");
+  await new Promise((wake) => setTimeout(wake, bytes > LONG_ANSWER_BYTES ? 0 : POLL_INTERVAL_MS));
 }

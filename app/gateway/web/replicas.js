@@ -1,10 +1,10 @@
 // One card for each member.
 import { byId, colourOf, html, number, replicas, show } from "dashboard/dom.js";
 
-function tagsOf(world, { id, status, isDown }) {
-  const lie = world.convictions.find((other) => other.accused === id), said = lie?.event.proof.statements[0];
-  const isPresent = lie?.group === world.group, where = said?.kind.includes("view") ? `in view ${said.view}` : `in slot ${said?.slot}`;
-  const peers = (ids) => world.group.members.filter((member) => ids.includes(member));
+function tagsOf(model, { id, status, isDown }) {
+  const lie = model.convictions.find((other) => other.accused === id), said = lie?.event.proof.statements[0];
+  const isPresent = lie?.group === model.group, where = said?.kind.includes("view") ? `in view ${said.view}` : `in slot ${said?.slot}`;
+  const peers = (ids) => model.group.members.filter((member) => ids.includes(member));
   const quoted = (text) => `“${text.slice(0, 80)}”`;
   const notes = isDown || !status ? [] : [
     status.strategy && `Told to lie: ${quoted(status.strategy)}.`,
@@ -17,18 +17,18 @@ function tagsOf(world, { id, status, isDown }) {
   return [isPresent && html("span", { class: "bad" }, lie.isSure || lie.event.proof.areInConflict ? `Lied ${where}. Convicted. ` : `Accused of a lie ${where}. `), notes.filter(Boolean).join(" ")];
 }
 
-function card(world, member) {
-  const { id, status, isDown } = member, leads = world.leader === id && !isDown;
-  const role = isDown ? "down" : status?.role ?? (world.isLive ? "not heard yet" : "no report");
+function card(model, member) {
+  const { id, status, isDown } = member, leads = model.leader === id && !isDown;
+  const role = isDown ? "down" : status?.role ?? (model.isLive ? "not heard yet" : "no report");
   const figure = (name, field) => html("div", {}, html("dt", {}, name), html("dd", { class: field }, status ? number(status[field]) : "–"));
-  const looks = ["card replica", world.isLiar(id) && "liar", isDown && "down", leads && "leads"].filter(Boolean).join(" ");
-  return html("li", { class: looks, id: `replica-${id}`, style: colourOf(id, world.isLiar(id)) },
+  const looks = ["card replica", model.isLiar(id) && "liar", isDown && "down", leads && "leads"].filter(Boolean).join(" ");
+  return html("li", { class: looks, id: `replica-${id}`, style: colourOf(id, model.isLiar(id)) },
     html("header", {}, html("h3", {}, `Replica ${id}`), html("span", { class: "role" }, role.slice(0, 30))),
     html("dl", {}, figure("decided", "chosen"), figure("applied", "executed")),
-    html("p", { class: "tags" }, ...tagsOf(world, member)));
+    html("p", { class: "tags" }, ...tagsOf(model, member)));
 }
 
-export function drawReplicas(world) {
-  show(byId("replicas-hint"), `a slot is a place in the list · decided = ${world.group.quorum} agreed on it · applied = this replica has done it`);
-  show(byId("replicas"), world.members.map((member) => card(world, member)));
+export function drawReplicas(model) {
+  show(byId("replicas-hint"), `a slot is a place in the list · decided = ${model.group.quorum} agreed on it · applied = this replica has done it`);
+  show(byId("replicas"), model.members.map((member) => card(model, member)));
 }

@@ -1,15 +1,15 @@
 // The events that the page has, and the moment that it shows.
 import { check } from "dashboard/proof.js";
-import { World } from "dashboard/world.js";
+import { Model } from "dashboard/model.js";
 
-// What a live page keeps of each teller, in bytes. So a liar pushes out only its own events.
-const MOST_USUAL = 2 << 20, MOST_NOTABLE = 1 << 19, BETWEEN_TRIMS = 4 << 20;
+// What a live page keeps of each reporter, in bytes. So a liar pushes out only its own events.
+const MAX_USUAL = 2 << 20, MAX_NOTABLE = 1 << 19, TRIM_AFTER_BYTES = 4 << 20;
 const NOTABLE = ["convicted", "heard", "contrast"];
 const STEPS = ["proposed", "voted", "executed", "view_left", "convicted", "audited", "group", "note"];
 
 export class Timeline {
   constructor(isLive) {
-    Object.assign(this, { isLive, events: [], groups: new Map(), shown: 0, world: new World(isLive), untrimmed: 0 });
+    Object.assign(this, { isLive, events: [], groups: new Map(), shown: 0, model: new Model(isLive), untrimmed: 0 });
   }
 
   get last() { return this.events.at(-1)?.n ?? 0; }
@@ -24,14 +24,14 @@ export class Timeline {
       this.events.push(event);
     }
     this.untrimmed += lines.length;
-    if (this.isLive && this.untrimmed > BETWEEN_TRIMS) this.forgetOld();
+    if (this.isLive && this.untrimmed > TRIM_AFTER_BYTES) this.forgetOld();
   }
   forgetOld() {
     const { moment } = this, used = new Map();
     const fits = (event) => {
-      const isNotable = NOTABLE.includes(event.type), shelf = `${event.replica} ${isNotable}`;
-      used.set(shelf, (used.get(shelf) ?? 0) + event.bytes);
-      return event.type === "group" || used.get(shelf) <= (isNotable ? MOST_NOTABLE : MOST_USUAL);
+      const isNotable = NOTABLE.includes(event.type), bucket = `${event.replica} ${isNotable}`;
+      used.set(bucket, (used.get(bucket) ?? 0) + event.bytes);
+      return event.type === "group" || used.get(bucket) <= (isNotable ? MAX_NOTABLE : MAX_USUAL);
     };
     this.events = this.events.reverse().filter(fits).reverse();
     this.untrimmed = 0;
@@ -41,10 +41,10 @@ export class Timeline {
 
   // Shows the first `count` events. Before its group is known, there is nothing to show.
   goTo(count) {
-    const least = this.events.findIndex((event) => event.type === "group") + 1;
-    count = Math.max(least, Math.min(count, this.events.length));
-    if (count < this.shown) Object.assign(this, { shown: 0, world: new World(this.isLive) });
-    while (this.shown < count) this.world.apply(this.events[this.shown++]);
+    const min = this.events.findIndex((event) => event.type === "group") + 1;
+    count = Math.max(min, Math.min(count, this.events.length));
+    if (count < this.shown) Object.assign(this, { shown: 0, model: new Model(this.isLive) });
+    while (this.shown < count) this.model.apply(this.events[this.shown++]);
   }
   // A step is one thing that happened, with the reports that came after it.
   stepFrom(at) {

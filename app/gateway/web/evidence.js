@@ -1,4 +1,4 @@
-// The lie on the table, and what the same lie does to the other kind of group.
+// The evidence of a lie, and what the same lie does to the other kind of group.
 import { byId, clock, counted, html, number, replicas, show } from "dashboard/dom.js";
 
 const WHY = {
@@ -13,12 +13,12 @@ const CHECKED = {
   "no Ed25519": (who) => `Said to be signed by ${who}. Your browser cannot check that here: it needs Ed25519, and localhost or HTTPS. `,
 };
 
-// A signature covers only the digest. What is behind it is the word of those who got it.
-function heardOf(world, lie, statement) {
+// A signature covers only the digest. Its content comes from the reports of the replicas that received it.
+function heardOf(model, lie, statement) {
   const isIt = (heard) => heard.digest === statement.digest.slice(0, 12);
-  const hearers = [...world.tellers.values()].filter((teller) => teller.id !== lie.accused && teller.heard.some(isIt));
-  const contents = hearers.map((teller) => teller.heard.find(isIt)), agree = new Set(contents.map((c) => c.what.join())).size === 1;
-  return { ids: hearers.map((teller) => teller.id), content: agree ? contents[0] : undefined };
+  const hearers = [...model.reporters.values()].filter((reporter) => reporter.id !== lie.accused && reporter.heard.some(isIt));
+  const contents = hearers.map((reporter) => reporter.heard.find(isIt)), agree = new Set(contents.map((c) => c.what.join())).size === 1;
+  return { ids: hearers.map((reporter) => reporter.id), content: agree ? contents[0] : undefined };
 }
 
 // The words for each of two proposals, chosen so that they show a difference.
@@ -44,16 +44,16 @@ function statementCard(statement, ids, words) {
       CHECKED[statement.checked](`replica ${statement.signer}`), html("code", {}, statement.signature.slice(0, 8) + "…")));
 }
 
-function drawLie(world, lie) {
-  const { statements } = lie.event.proof, heard = statements.map((statement) => heardOf(world, lie, statement));
+function drawLie(model, lie) {
+  const { statements } = lie.event.proof, heard = statements.map((statement) => heardOf(model, lie, statement));
   const words = differenceOf(heard.map(({ content }) => content));
   const cards = statements.map((statement, at) => statementCard(statement, heard[at].ids, words[at]));
-  const { areInConflict, isProof } = lie.event.proof, finders = replicas(lie.tellers.map((report) => report.replica));
+  const { areInConflict, isProof } = lie.event.proof, finders = replicas(lie.matchingReports.map((report) => report.replica));
   const why = areInConflict
     ? "An honest replica never signs both" + (isProof ? `, and nobody else has the key of replica ${lie.accused}. So this is proof.` : ".")
     : `${WHY[lie.event.kind]} That is the word of ${finders}: your browser cannot check it. “breakwater audit” writes the whole proof.`;
   const between = areInConflict ? html("div", { class: "unequal", role: "img", "aria-label": "contradicts" }, "≠") : html("div");
-  const ended = lie.group !== world.group ? ` That was in configuration ${lie.group.configuration}; its keys may have been stolen since.` : "";
+  const ended = lie.group !== model.group ? ` That was in configuration ${lie.group.configuration}; its keys may have been stolen since.` : "";
   return [
     html("div", { class: cards[1] ? "lie" : "lie alone" }, cards[0],
       cards[1] && [between, cards[1]]),
@@ -66,8 +66,8 @@ function counter(id, title, count, words) {
     html("p", { class: count === null ? "big" : count > 0 ? "big bad" : "big good" }, count === null ? "–" : number(count)), html("p", {}, words));
 }
 
-function drawContrast(world) {
-  const { audit, contrast, isSigned } = world;
+function drawContrast(model) {
+  const { audit, contrast, isSigned } = model;
   if (!contrast && !(audit?.sold_twice > 0)) return [];
   const kind = (signs) => (signs ? "PBFT: made for liars" : "Raft: made for crashes only");
   const sold = (count, signs) => (count > 0 && !signs ? "suites sold twice, and nobody can prove who lied" : "suites sold twice");
@@ -81,11 +81,11 @@ function drawContrast(world) {
   ];
 }
 
-export function drawLies(world) {
-  const [first] = world.convictions, lies = world.convictions.filter((lie) => lie.group === first.group);
+export function drawEvidence(model) {
+  const [first] = model.convictions, lies = model.convictions.filter((lie) => lie.group === first.group);
   show(byId("lie-hint"), first && `what ${replicas(lies.map((lie) => lie.accused))} signed`);
-  const reported = world.reportedLiars.length > 0 && "The replicas report a lie, but the gateway has not got the proof. Start it with a reader's key.";
-  const nobody = world.isSigned ? reported || `Nobody has been caught in a lie${world.groups.size > 1 ? " in this configuration" : ""}.` : "Under Raft nothing is signed, so nobody can be caught in a lie.";
-  show(byId("lies"), first ? lies.flatMap((lie) => drawLie(world, lie)) : html("p", { class: "why" }, nobody));
-  show(byId("contrast"), drawContrast(world));
+  const reported = model.reportedLiars.length > 0 && "The replicas report a lie, but the gateway has not got the proof. Start it with a reader's key.";
+  const nobody = model.isSigned ? reported || `Nobody has been caught in a lie${model.groups.size > 1 ? " in this configuration" : ""}.` : "Under Raft nothing is signed, so nobody can be caught in a lie.";
+  show(byId("evidence"), first ? lies.flatMap((lie) => drawLie(model, lie)) : html("p", { class: "why" }, nobody));
+  show(byId("contrast"), drawContrast(model));
 }

@@ -1,46 +1,46 @@
 // What the events say up to one moment. Each replica's words are kept apart, so a liar can spoil only its own.
 import { capital, replicas } from "dashboard/dom.js";
 
-const MOST_SLOTS = 40, MOST_NEWS = 12, MOST_MESSAGES = 16, MOST_POINTS = 900, MOST_HEARD = 64;
+const MAX_SLOTS = 40, MAX_NEWS = 12, MAX_MESSAGES = 16, MAX_POINTS = 900, MAX_HEARD = 64;
 const WORKING = ["primary", "backup", "leader", "follower"];
 
-function keepLast(items, most) {
-  if (Array.isArray(items)) items.splice(0, items.length - most);
-  else if (items.size > most) items.delete(items.keys().next().value);
+function keepLast(items, max) {
+  if (Array.isArray(items)) items.splice(0, items.length - max);
+  else if (items.size > max) items.delete(items.keys().next().value);
 }
 const median = (values) => values.sort((a, b) => a - b)[Math.floor((values.length - 1) / 2)] ?? null;
 
 export const primaryOf = ({ members, first }, view) => members[(members.indexOf(first) + Number(view)) % members.length];
 
-export class World {
+export class Model {
   constructor(isLive) {
     Object.assign(this, { isLive, t: 0, begun: null, group: null, audit: null, contrast: null, newsView: 0, askedAt: 0 });
-    Object.assign(this, { groups: new Map(), tellers: new Map(), lies: new Map(), points: new Map(), news: [], messages: [] });
+    Object.assign(this, { groups: new Map(), reporters: new Map(), lies: new Map(), points: new Map(), news: [], messages: [] });
   }
 
   apply(event) {
     this.begun ??= event.t;
     this.t = Math.max(this.t, event.t);
-    this["on_" + event.type]?.(event, "replica" in event ? this.teller(event.replica) : null);
+    this["on_" + event.type]?.(event, "replica" in event ? this.reporter(event.replica) : null);
   }
-  teller(id) {
-    if (!this.tellers.has(id)) this.tellers.set(id, { id, status: null, isDown: false, slots: new Map(), decks: new Map(), heard: [] });
-    return this.tellers.get(id);
+  reporter(id) {
+    if (!this.reporters.has(id)) this.reporters.set(id, { id, status: null, isDown: false, slots: new Map(), inventories: new Map(), heard: [] });
+    return this.reporters.get(id);
   }
-  tell(event, text) {
+  addNews(event, text) {
     this.latest = { n: event.n, t: event.t, text };
     this.news = [...this.news, this.latest].sort((a, b) => a.t - b.t);
-    keepLast(this.news, MOST_NEWS);
+    keepLast(this.news, MAX_NEWS);
   }
 
   // --- what follows from the events
 
   get isSigned() { return this.group.engine !== "raft"; }
-  get members() { return this.group.members.map((id) => this.teller(id)); }
+  get members() { return this.group.members.map((id) => this.reporter(id)); }
   get up() { return this.members.filter((member) => member.status && !member.isDown); }
   // How many must say a thing, so that one of them is honest.
   get witnesses() { return this.isSigned && !this.logOwner ? this.group.faults + 1 : 1; }
-  get logOwner() { return [...this.tellers.values()].find((teller) => !this.isLive && teller.status?.role === "stored log"); }
+  get logOwner() { return [...this.reporters.values()].find((reporter) => !this.isLive && reporter.status?.role === "stored log"); }
   believed(field) {
     const present = field === "view" ? this.up : this.members.filter((member) => member.status);
     return present.map((member) => member.status[field]).sort((a, b) => b - a)[this.witnesses - 1] ?? 0;
@@ -67,98 +67,98 @@ export class World {
   on_group(event) {
     if (this.groups.has(event.name) || event.members.length === 0) return;
     this.groups.set(event.name, event);
-    if (this.group) this.tell(event, `Configuration ${event.configuration} begins: ${event.engine.toUpperCase()}, with ${replicas(event.members)}.`);
+    if (this.group) this.addNews(event, `Configuration ${event.configuration} begins: ${event.engine.toUpperCase()}, with ${replicas(event.members)}.`);
     this.group = event;
     this.newsView = 0;
-    for (const teller of this.tellers.values()) teller.slots.clear();  // the liars of two configurations must not add up
-    for (const { status, id } of this.tellers.values()) if (status) this.teller(id).status = { ...status, view: 0, suspects: [] };
+    for (const reporter of this.reporters.values()) reporter.slots.clear();  // the liars of two configurations must not add up
+    for (const { status, id } of this.reporters.values()) if (status) this.reporter(id).status = { ...status, view: 0, suspects: [] };
     for (const [key, lie] of this.lies) if (!lie.isBelieved) this.lies.delete(key);  // other replicas may lie from now on
   }
-  on_status(event, teller) {
-    if (teller.isDown) this.tell(event, `Replica ${teller.id} is back.`);
-    teller.isDown = false;
+  on_status(event, reporter) {
+    if (reporter.isDown) this.addNews(event, `Replica ${reporter.id} is back.`);
+    reporter.isDown = false;
     this.askedAt = event.t;
-    teller.status = event;
+    reporter.status = event;
     if (!this.group) return;
-    this.measure(event, teller);
+    this.measure(event, reporter);
     const view = this.believed("view");
     if (view <= this.newsView || this.leader === null) return;
     this.newsView = view;
-    this.tell(event, `Replica ${this.leader} leads now, in ${this.isSigned ? "view" : "term"} ${view}.`);
+    this.addNews(event, `Replica ${this.leader} leads now, in ${this.isSigned ? "view" : "term"} ${view}.`);
   }
-  on_down(event, teller) {
-    if (!teller.isDown) this.tell(event, `Replica ${teller.id} is down.`);
-    teller.isDown = true;
+  on_down(event, reporter) {
+    if (!reporter.isDown) this.addNews(event, `Replica ${reporter.id} is down.`);
+    reporter.isDown = true;
     this.askedAt = event.t;
   }
-  measure(event, teller) {
-    const window = this.isLive ? 1000 : 250, since = teller.measured, passed = event.t - since?.t;
+  measure(event, reporter) {
+    const window = this.isLive ? 1000 : 250, since = reporter.measured, passed = event.t - since?.t;
     if (passed < 0.9 * window) return;
-    teller.measured = event;
+    reporter.measured = event;
     if (!since || event.commands < since.commands || (this.isLive && passed > 5 * window)) return;
-    teller.rate = (1000 * (event.commands - since.commands)) / passed;
+    reporter.rate = (1000 * (event.commands - since.commands)) / passed;
     const measuring = this.up.filter((member) => member.rate !== undefined);
     if (measuring.length < Math.min(this.up.length, 2 * this.witnesses - 1)) return;
     const rate = median(measuring.map((member) => member.rate));
     const latency = median(measuring.map((member) => member.status.latency_us / 1000));
     this.points.set(Math.floor(event.t / window) * window, { rate, latency: rate > 0 && latency > 0 ? latency : null });
-    keepLast(this.points, MOST_POINTS);
+    keepLast(this.points, MAX_POINTS);
   }
 
-  deeds(event, teller) {
-    if (!teller.slots.has(event.slot)) teller.slots.set(event.slot, { votes: [] });
-    keepLast(teller.slots, MOST_SLOTS);
-    return teller.slots.get(event.slot);
+  slotRecord(event, reporter) {
+    if (!reporter.slots.has(event.slot)) reporter.slots.set(event.slot, { votes: [] });
+    keepLast(reporter.slots, MAX_SLOTS);
+    return reporter.slots.get(event.slot);
   }
-  on_voted(event, teller) {
-    const { votes } = this.deeds(event, teller);
+  on_voted(event, reporter) {
+    const { votes } = this.slotRecord(event, reporter);
     votes.push(event);
     keepLast(votes, 16);
   }
-  on_proposed(event, teller) {
-    this.deeds(event, teller).proposed = event;
-    this.on_voted({ ...event, phase: "proposal" }, teller);
+  on_proposed(event, reporter) {
+    this.slotRecord(event, reporter).proposed = event;
+    this.on_voted({ ...event, phase: "proposal" }, reporter);
   }
-  on_decided(event, teller) { this.deeds(event, teller).isDecided = true; }
-  on_executed(event, teller) { this.deeds(event, teller).executed = event; }
-  on_view_left(event, teller) {
-    if (!/^[a-z' ]{1,40}$/.test(event.why) || teller.left >= event.t - 1000 || !this.group) return;
-    teller.left = event.t;
-    this.tell(event, `Replica ${teller.id} leaves ${this.isSigned ? "view" : "term"} ${event.view}. Its reason: “${event.why}”.`);
+  on_decided(event, reporter) { this.slotRecord(event, reporter).isDecided = true; }
+  on_executed(event, reporter) { this.slotRecord(event, reporter).executed = event; }
+  on_view_left(event, reporter) {
+    if (!/^[a-z' ]{1,40}$/.test(event.why) || reporter.left >= event.t - 1000 || !this.group) return;
+    reporter.left = event.t;
+    this.addNews(event, `Replica ${reporter.id} leaves ${this.isSigned ? "view" : "term"} ${event.view}. Its reason: “${event.why}”.`);
   }
   on_sent(event) {
     if (event.what !== "status") this.messages.push(event);
-    keepLast(this.messages, MOST_MESSAGES);
+    keepLast(this.messages, MAX_MESSAGES);
   }
 
-  // A live replica sends a whole deck. A recording adds each class, and then each booking.
-  on_suites(event, teller) {
-    if (this.isLive) teller.decks.clear();
-    const deck = teller.decks.get(event.voyage) ?? { voyage: event.voyage, teller: teller.id, suites: new Map(), more: 0 };
-    event.suites.forEach((suite, at) => deck.suites.set(suite, { booking: event.bookings[at] ?? "", until: 0 }));
-    deck.more += event.more;
-    teller.decks.set(event.voyage, Object.assign(deck, { n: event.n }));
-    teller.deck = deck;
+  // A live replica sends all its suites. A recording adds each class, and then each booking.
+  on_suites(event, reporter) {
+    if (this.isLive) reporter.inventories.clear();
+    const inventory = reporter.inventories.get(event.voyage) ?? { voyage: event.voyage, reporter: reporter.id, suites: new Map(), more: 0 };
+    event.suites.forEach((suite, at) => inventory.suites.set(suite, { booking: event.bookings[at] ?? "", until: 0 }));
+    inventory.more += event.more;
+    reporter.inventories.set(event.voyage, Object.assign(inventory, { n: event.n }));
+    reporter.inventory = inventory;
   }
-  on_booked(event, teller) {
-    const deck = teller.decks.get(event.voyage);
-    if (this.isLive || !deck?.suites.has(event.suite)) return;
-    deck.suites.set(event.suite, { booking: event.state === "free" ? "" : event.booking, until: event.until });
-    teller.deck = deck;
+  on_booked(event, reporter) {
+    const inventory = reporter.inventories.get(event.voyage);
+    if (this.isLive || !inventory?.suites.has(event.suite)) return;
+    inventory.suites.set(event.suite, { booking: event.state === "free" ? "" : event.booking, until: event.until });
+    reporter.inventory = inventory;
   }
 
-  on_heard(event, teller) {
-    teller.heard.push(event);
-    keepLast(teller.heard, MOST_HEARD);
+  on_heard(event, reporter) {
+    reporter.heard.push(event);
+    keepLast(reporter.heard, MAX_HEARD);
   }
   // One replica's word convicts nobody. It takes a proof that this browser has checked, or enough witnesses. A liar
   // does not get to choose the evidence against itself.
-  on_convicted(event, teller) {
+  on_convicted(event, reporter) {
     const group = this.groups.get(event.proof?.statements[0].group), key = `${group?.name} ${event.accused}`;
-    if (!group || teller.id === event.accused) return;
+    if (!group || reporter.id === event.accused) return;
     if (!this.lies.has(key)) this.lies.set(key, { accused: event.accused, group, reports: [] });
     const lie = this.lies.get(key), like = (one) => lie.reports.filter((other) => other.proof.kind === one.proof.kind);
-    if (like(event).some((other) => other.replica === teller.id)) return;
+    if (like(event).some((other) => other.replica === reporter.id)) return;
     lie.reports.push(event);
     const needed = Math.max(group.faults, this.group.faults) + 1;
     const isMember = (id) => group.members.includes(id) && this.group.members.includes(id);
@@ -167,14 +167,14 @@ export class World {
     const best = lie.reports.reduce((one, other) => (rank(other) > rank(one) ? other : one));
     const isSure = best.proof.isProof || areEnough(lie.reports);
     if (!isSure && (this.isLive || lie.isSure)) return;
-    if (!lie.isBelieved) this.tell(event, `Replica ${teller.id} reports proof that replica ${event.accused} lied.`);
-    Object.assign(lie, { isBelieved: true, isSure, isWitnessed: areEnough(lie.reports), event: best, tellers: like(best) });
+    if (!lie.isBelieved) this.addNews(event, `Replica ${reporter.id} reports proof that replica ${event.accused} lied.`);
+    Object.assign(lie, { isBelieved: true, isSure, isWitnessed: areEnough(lie.reports), event: best, matchingReports: like(best) });
   }
 
   on_audited(event) {
-    if (event.verdict !== this.audit?.verdict) this.tell(event, `The audit's verdict: ${event.verdict}. ${event.detail}`);
+    if (event.verdict !== this.audit?.verdict) this.addNews(event, `The audit's verdict: ${event.verdict}. ${event.detail}`);
     this.audit = event;
   }
   on_contrast(event) { this.contrast = event; }
-  on_note(event) { this.tell(event, capital(event.text)); }
+  on_note(event) { this.addNews(event, capital(event.text)); }
 }

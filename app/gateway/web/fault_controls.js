@@ -8,8 +8,8 @@ const MORE = {
 };
 const HINTS = { equivocate: "tells each side another story", silent: "says nothing", forge: "invents bookings", slow: "leads slowly" };
 
-// `say` gets one sentence about each wish. Returns a function that keeps the choices up to date.
-export function makePlay({ strategies, token }, say) {
+// `say` gets one sentence about each request. Returns a function that keeps the choices up to date.
+export function makeFaultControls({ strategies, token }, say) {
   const replica = html("select", { id: "target" }), strategy = html("select", { id: "strategy", "aria-label": "Kind of lie" });
   const ask = async (action, name) => {
     const body = JSON.stringify({ action, replica: Number(replica.value), strategy: strategy.value });
@@ -28,7 +28,7 @@ export function makePlay({ strategies, token }, say) {
   const more = html("button", { id: "more", "aria-expanded": "false" }, "More");
   const rest = html("div", { class: "bar", hidden: "" }, Object.entries(MORE).map(button));
   more.addEventListener("click", () => more.setAttribute("aria-expanded", !rest.toggleAttribute("hidden")));
-  const panel = html("details", { id: "play" }, html("summary", {}, "Try it: all of this really happens"),
+  const panel = html("details", { id: "fault-controls" }, html("summary", {}, "Try it: all of this really happens"),
     html("div", { class: "bar" }, html("label", {}, "Try it on replica ", replica), strategy, Object.entries(FIRST).map(button), more), rest);
   const wide = matchMedia("(min-width: 1001px)"), fit = () => (panel.open = wide.matches);
   wide.addEventListener("change", fit);

@@ -1,0 +1,24 @@
+// The suites of the voyage that was booked last.
+import { byId, html, number, show } from "dashboard/dom.js";
+
+const MAX_SUITES = 240;
+
+// A live gateway asks one replica at a time. In a recording, all report their suites.
+function inventoryOf(model) {
+  const reporters = [...model.reporters.values()].filter((reporter) => reporter.inventory && !model.isLiar(reporter.id));
+  const rank = (reporter) => (model.isLive ? reporter.inventory.n : reporter.status?.executed ?? 0);
+  return reporters.sort((a, b) => rank(b) - rank(a) || a.id - b.id)[0]?.inventory;
+}
+
+export function drawSuites(model) {
+  const inventory = inventoryOf(model);
+  byId("suites-part").hidden = !inventory;
+  if (!inventory) return;
+  const suites = [...inventory.suites].slice(0, MAX_SUITES).map(([name, { booking, until }]) => [name, until > 0 && until <= model.t ? "" : booking]);
+  const more = inventory.more + inventory.suites.size - suites.length, taken = suites.filter(([, booking]) => booking).length;
+  show(byId("voyage"), `Voyage ${inventory.voyage.slice(0, 64)}`);
+  show(byId("suites-hint"), `${taken} of ${more > 0 ? "the first " : ""}${suites.length} suites taken, says replica ${inventory.reporter}`,
+    more > 0 && ` · ${number(more)} more are not drawn`);
+  show(byId("suites"), suites.map(([name, booking]) =>
+    html("li", { class: booking ? "suite taken" : "suite" }, html("b", {}, name.slice(0, 64)), " ", booking.slice(0, 20) || "free")));
+}
