@@ -5,7 +5,7 @@
 
 namespace breakwater {
 
-// The cluster's lock file for commands that make new replica keys.
+// The cluster directory's lock file for commands that make new replica keys.
 inline constexpr const char* kKeysLock = "change.lock";
 
 // A lock on `file`, which is created if missing. The lock is released when this object or its process ends.

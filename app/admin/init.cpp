@@ -1,6 +1,7 @@
 #include "app/admin/init.hpp"
 
 #include <arpa/inet.h>
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -10,11 +11,13 @@
 #include <random>
 
 #include "app/admin/interrupts.hpp"
+#include "app/admin/stores/supported_lmdb.hpp"
 #include "app/admin/temporary_directory.hpp"
 #include "app/node/os/ports.hpp"
 #include "app/node/program.hpp"
 #include "crypto/digest.hpp"
 #include "sdk/config/cluster_dir.hpp"
+#include "store/files/durable_file.hpp"
 
 namespace breakwater {
 
@@ -50,11 +53,11 @@ ClusterConfig make_config(const InitArguments& a, const std::filesystem::path& d
     const std::size_t port = std::size_t{2} * id;
     config.replicas[ReplicaId(id)] = {ReplicaId(id),   host_of(a, id), ports[port],
                                       ports[port + 1], keys.key,       keys.curve_key};
-    write_keys(dir / ("replica-" + std::to_string(id)), keys.secret);
+    write_keys(dir / fmt::format("replica-{}", id), keys.secret);
   }
   for (std::uint32_t id = 0; id <= a.desks.value_or(kDefaultDesks); ++id) {
     const NewKeys keys = new_keys();
-    const std::string name = id == 0 ? "operator" : "desk-" + std::to_string(id);
+    const std::string name = id == 0 ? "operator" : fmt::format("desk-{}", id);
     // `book` uses the first desk by default, so that desk may also lead background jobs.
     const ClientRole role = id == 0   ? ClientRole::operator_role
                             : id == 1 ? ClientRole::coordinator
@@ -68,21 +71,20 @@ ClusterConfig make_config(const InitArguments& a, const std::filesystem::path& d
 void check(const InitArguments& a, const EngineKind& kind) {
   const std::uint32_t replicas = *a.replicas;
   if (replicas < kind.min_replicas || replicas > kMaxReplicas) {
-    throw UserError("--replicas " + std::to_string(replicas) + ": a " + a.engine + " group has " +
-                    std::to_string(kind.min_replicas) + " to " + std::to_string(kMaxReplicas) + " replicas (" +
-                    std::string(kind.sizes) + ")");
+    throw UserError(fmt::format("--replicas {}: a {} group has {} to {} replicas ({})", replicas, a.engine,
+                                kind.min_replicas, kMaxReplicas, kind.sizes));
   }
   if (a.hosts.size() > 1 && a.hosts.size() != replicas) {
-    throw UserError("--hosts names " + std::to_string(a.hosts.size()) + " hosts for " + std::to_string(replicas) +
-                    " replicas; name one for all, or one for each");
+    throw UserError(fmt::format("--hosts names {} hosts for {} replicas; name one for all, or one for each",
+                                a.hosts.size(), replicas));
   }
   for (const std::string& host : a.hosts) {
     if (!is_host(host))
-      throw UserError("--hosts: '" + host + "' is not a host; give its name or address, without a port");
+      throw UserError(fmt::format("--hosts: '{}' is not a host; give its name or address, without a port", host));
   }
   if (a.base_port != 0 && a.base_port + 2 * replicas > 65536) {
-    throw UserError("--base-port " + std::to_string(a.base_port) + ": the group needs " + std::to_string(2 * replicas) +
-                    " ports from there on; choose a lower one");
+    throw UserError(fmt::format("--base-port {}: the group needs {} ports from there on; choose a lower one",
+                                a.base_port, 2 * replicas));
   }
 }
 
@@ -144,9 +146,10 @@ std::string conflicting_options(const InitArguments& a, const ClusterConfig& mad
 }
 
 ClusterConfig init_cluster(const std::filesystem::path& wanted, InitArguments a) {
+  expect_supported_lmdb();
   if (a.engine.empty()) a.engine = "pbft";
   const EngineKind* kind = engine_kind(a.engine);
-  if (kind == nullptr) throw UserError("--engine " + a.engine + ": it must be " + engine_names());
+  if (kind == nullptr) throw UserError(fmt::format("--engine {}: it must be {}", a.engine, engine_names()));
   if (!a.replicas) a.replicas = kind->default_replicas;
   check(a, *kind);
   expect_cluster_file_of(wanted);
@@ -159,11 +162,11 @@ ClusterConfig init_cluster(const std::filesystem::path& wanted, InitArguments a)
   std::filesystem::path dir = std::filesystem::weakly_canonical(std::filesystem::absolute(wanted));  // d/, or a link
   if (!dir.has_filename()) dir = dir.parent_path();
   if (dir == std::filesystem::current_path()) {
-    throw UserError("--dir " + wanted.string() + " is the current directory; leave it, or name another one");
+    throw UserError(fmt::format("--dir {} is the current directory; leave it, or name another one", wanted.string()));
   }
   // Build the cluster next to its destination, then rename it. A failure leaves no half-made cluster and no keys.
   catch_interrupts();
-  const std::filesystem::path fresh = dir.string() + ".new-" + std::to_string(::getpid());
+  const std::filesystem::path fresh = fmt::format("{}.new-{}", dir.string(), ::getpid());
   if (!std::filesystem::create_directories(fresh)) throw UserError(fresh.string() + " exists; run this again");
   const TemporaryDirectory unless_moved(fresh);
   std::filesystem::permissions(fresh, std::filesystem::perms::owner_all);
@@ -180,7 +183,7 @@ ClusterConfig init_cluster(const std::filesystem::path& wanted, InitArguments a)
     throw UserError(wanted.string() + " is a mount point; name a directory inside it");
   }
   if (taken) throw std::filesystem::filesystem_error("cannot rename", fresh, dir, taken);
-  sync_directory(dir.parent_path());
+  static_cast<void>(sync_directory(dir.parent_path()));
   return config;
 }
 

@@ -1,4 +1,4 @@
-// Making a cluster.
+// Creates a cluster directory.
 #pragma once
 
 #include "sdk/config/cluster_config.hpp"

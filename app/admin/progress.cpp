@@ -1,5 +1,6 @@
 #include "app/admin/progress.hpp"
 
+#include <fmt/format.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
 
@@ -20,11 +21,12 @@ std::string format_duration(double seconds) {
 
 std::string progress_text(std::uint64_t done, std::optional<std::uint64_t> total, const std::string& unit,
                           std::chrono::duration<double> elapsed) {
-  std::string text = std::to_string(done) + (total ? " of " + std::to_string(*total) : "") + " " + unit;
+  std::string text = fmt::format("{}{} {}", done, total ? fmt::format(" of {}", *total) : "", unit);
   if (done == 0 || elapsed.count() < 0.5) return text;
   const double rate = static_cast<double>(done) / elapsed.count();
-  text += ", " + (rate >= 2 ? std::to_string(std::llround(rate)) + " a second" : format_duration(1 / rate) + " each");
-  if (total && *total > done) text += ", " + format_duration(static_cast<double>(*total - done) / rate) + " left";
+  text += ", " + (rate >= 2 ? fmt::format("{} a second", std::llround(rate)) : format_duration(1 / rate) + " each");
+  if (total && *total > done)
+    text += fmt::format(", {} left", format_duration(static_cast<double>(*total - done) / rate));
   return text;
 }
 

@@ -1,4 +1,4 @@
-// Shows how far long work has come, how fast it goes, and how long it will still take.
+// Shows the progress of a long task, its rate, and the remaining time.
 #pragma once
 
 #include <chrono>
@@ -7,7 +7,7 @@
 
 namespace breakwater {
 
-// "1200 of 5000 commands, 400 a second, 10 s left". Without `total`, it has no time left.
+// "1200 of 5000 commands, 400 a second, 10 s left". Without `total`, the remaining time is omitted.
 std::string progress_text(std::uint64_t done, std::optional<std::uint64_t> total, const std::string& unit,
                           std::chrono::duration<double> elapsed);
 

@@ -1,5 +1,6 @@
 #include "app/admin/temporary_directory.hpp"
 
+#include <fmt/format.h>
 #include <stdlib.h>
 
 #include "sdk/config/user_error.hpp"
@@ -7,7 +8,7 @@
 namespace breakwater {
 
 std::filesystem::path make_temporary_directory(std::string_view name) {
-  const std::string pattern = "breakwater-" + std::string(name) + "-XXXXXX";
+  const std::string pattern = fmt::format("breakwater-{}-XXXXXX", name);
   std::string path = (std::filesystem::temp_directory_path() / pattern).string();
   if (::mkdtemp(path.data()) == nullptr) throw UserError(path + ": cannot be made; set TMPDIR to a writable place");
   return path;

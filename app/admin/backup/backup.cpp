@@ -1,5 +1,6 @@
 #include "app/admin/backup/backup.hpp"
 
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -38,7 +39,8 @@ std::unique_ptr<StoreFile> open_for_export(const ClusterDir& cluster, ReplicaId 
   if (runs) {
     if (const auto read = try_reading(directory); !read) throw UserError(read.error().message);
   } else if (const FileCheck found = check_offline(cluster, id); !found.sound()) {
-    throw UserError(directory.string() + " is damaged: " + found.problems().front() + "; export another replica's");
+    throw UserError(
+        fmt::format("{} is damaged: {}; export another replica's", directory.string(), found.problems().front()));
   }
   auto file = StoreFile::open(cluster, id);
   if (file == nullptr) throw UserError(directory.string() + " holds no store yet; export another replica's");
@@ -50,25 +52,26 @@ void expect_no_member_key(const ClusterDir& cluster, ReplicaId id, const Configu
   const Member* const member = latest.member(id);
   const auto keys = load_secret_keys(cluster.replica_dir(id) / "key");
   if (member == nullptr || !keys || keys->public_keys() != member->keys()) return;
-  const std::string number = std::to_string(id.value);
-  throw UserError("replica " + number + " has the key of a member, and must not vote with it on another store; " +
-                  "'breakwater group change --replace " + number + "' replaces a lost store, and " +
-                  "'breakwater group restore' restores the whole group");
+  throw UserError(fmt::format(
+      "replica {0} has the key of a member, and must not vote with it on another store; 'breakwater group change "
+      "--replace {0}' replaces a lost store, and 'breakwater group restore' restores the whole group",
+      id.value));
 }
 
 }  // namespace
 
 Bytes read_checkpoint_bytes(const std::string& path) {
   auto bytes = read_proof_file(path, audit::kMaxCheckpointBytes);
-  if (!bytes) throw UserError(path + ": " + bytes.error());
+  if (!bytes) throw UserError(fmt::format("{}: {}", path, bytes.error()));
   return std::move(*bytes);
 }
 
 CheckpointFile verified_checkpoint(const std::string& path, ByteView bytes, const ClusterDir& cluster) {
   expect_secure(cluster.config);
   auto file = audit::decode_checkpoint_file(bytes);
-  if (!file) throw UserError(path + ": " + file.error());
-  if (const auto refusal = audit::refusal_of(*file, cluster.config.chain())) throw UserError(path + ": " + *refusal);
+  if (!file) throw UserError(fmt::format("{}: {}", path, file.error()));
+  if (const auto refusal = audit::refusal_of(*file, cluster.config.chain()))
+    throw UserError(fmt::format("{}: {}", path, *refusal));
   audit::drop_unproven_restore(*file, cluster.config.chain());
   return std::move(*file);
 }
@@ -79,7 +82,7 @@ CheckpointFile read_verified_checkpoint(const std::string& path, const ClusterDi
 
 Clients clients_in(const CheckpointFile& file, const ClusterDir& cluster) {
   auto clients = audit::clients_in(file, cluster.config.clients);
-  if (!clients) throw UserError("checkpoint " + std::to_string(file.sequence.value) + ": " + clients.error());
+  if (!clients) throw UserError(fmt::format("checkpoint {}: {}", file.sequence.value, clients.error()));
   return std::move(*clients);
 }
 
@@ -115,8 +118,8 @@ std::string describe_restore_signers(const CheckpointFile& file, const ClusterDi
   const RestoreAuthority authority = restore_authority_of(file, cluster);
   std::string names;
   for (const auto& [id, client] : authority.operators)
-    names += (names.empty() ? "" : ", ") + client.name + " (fingerprint " + fingerprint(client.keys()) + ")";
-  return std::to_string(authority.signers) + " of these operators: " + names;
+    names += fmt::format("{}{} (fingerprint {})", names.empty() ? "" : ", ", client.name, fingerprint(client.keys()));
+  return fmt::format("{} of these operators: {}", authority.signers, names);
 }
 
 void warn_of_later_operators(const CheckpointFile& file, const ClusterDir& cluster, std::ostream& advice) {
@@ -135,14 +138,14 @@ void fill_store(const ClusterDir& cluster, ReplicaId id, const CheckpointFile& f
   const std::filesystem::path data_dir = cluster.replica_dir(id), directory = data_dir / "store";
   const std::filesystem::path aside =
       restores ? path_for_given_up_store(data_dir, file.sequence) : path_for_former_store(data_dir);
-  const std::string put_aside = "; put it aside: mv " + directory.string() + " " + aside.string();
+  const std::string put_aside = fmt::format("; put it aside: mv {} {}", directory.string(), aside.string());
   // The old store was put aside. An empty directory or a link may be a disk that is not mounted, so their mark stays.
   if (!std::filesystem::exists(std::filesystem::symlink_status(directory))) clear_write_failure(directory);
   const auto opened = open_checked(directory, put_aside, [] { return false; });
   if (!opened) throw UserError(opened.error().message);
   auto store = Store::open(*opened->disk, store_identity(cluster.config, id));
   if (!store) throw UserError(store.error().message);
-  if (!store->was_empty()) throw UserError(directory.string() + " holds a store already" + put_aside);
+  if (!store->was_empty()) throw UserError(fmt::format("{} holds a store already{}", directory.string(), put_aside));
   clear_old_copy_mark(directory);
   if (auto filled = audit::fill(*store, file, chain); !filled) throw UserError(filled.error().message);
 }
@@ -164,8 +167,8 @@ CheckpointFile export_checkpoint(const ClusterDir& cluster, std::uint32_t replic
   if (!file) throw UserError(file.error().message);
   // Write only a file that others will accept.
   if (const auto refusal = audit::refusal_of(*file, chain)) {
-    throw UserError(store->store().where() + ": its checkpoint is not valid: " + *refusal +
-                    "; export another replica's");
+    throw UserError(
+        fmt::format("{}: its checkpoint is not valid: {}; export another replica's", store->store().where(), *refusal));
   }
   if (auto written = write_new_file(path, audit::encode(*file), cluster.dir); !written)
     throw UserError(written.error());
@@ -183,8 +186,8 @@ CheckpointFile import_checkpoint(const std::filesystem::path& dir, std::uint32_t
   Bytes bytes = read_checkpoint_bytes(path);  // perhaps only root may read it
   const bool was_root = ::geteuid() == 0;
   if (const int error = become_owner_of(dir); error != 0) {
-    throw UserError("cannot act as the owner of " + dir.string() + ": " + std::strerror(error) +
-                    "; run this as that user, as with 'runuser -u'");
+    throw UserError(fmt::format("cannot act as the owner of {}: {}; run this as that user, as with 'runuser -u'",
+                                dir.string(), std::strerror(error)));
   }
   if (was_root && ::geteuid() != 0)
     advice << "breakwater: acting as the owner of " << dir.string() << ", not as root\n";
@@ -200,7 +203,7 @@ CheckpointFile import_checkpoint(const std::filesystem::path& dir, std::uint32_t
   const Chain chain = audit::chain_with(file, cluster.config.chain());
   expect_no_member_key(cluster, id, chain.latest().configuration);
   if (const auto refusal = audit::refusal_of_restore(file, chain, cluster.config.clients))
-    throw UserError(path + ": " + *refusal);
+    throw UserError(fmt::format("{}: {}", path, *refusal));
   if (const std::vector<Reconfiguration>& reconfigurations = chain.reconfigurations();
       !reconfigurations.empty() && reconfigurations.back().is_restore && reconfigurations.back().slot > file.sequence) {
     advice << "breakwater: the group was restored from the later checkpoint " << reconfigurations.back().slot.value

@@ -16,7 +16,8 @@ audit::CheckpointFile verified_checkpoint(const std::string& path, ByteView byte
 // Both steps at once.
 audit::CheckpointFile read_verified_checkpoint(const std::string& path, const ClusterDir& cluster);
 
-// These five take a file that is verified. Returns the clients in its state, with those that were revoked.
+// The functions up to fill_store() need a verified file.
+// Returns the clients in the file's state, including those that were revoked.
 Clients clients_in(const audit::CheckpointFile& file, const ClusterDir& cluster);
 struct RestoreAuthority {
   Clients operators;           // of the checkpoint
@@ -32,7 +33,8 @@ std::string fingerprint(const ClusterConfig& config);
 std::string describe_restore_signers(const audit::CheckpointFile& file, const ClusterDir& cluster);
 // Writes a line if cluster.toml knows of a change of operators that came after the checkpoint.
 void warn_of_later_operators(const audit::CheckpointFile& file, const ClusterDir& cluster, std::ostream& advice);
-// Makes the empty store of a stopped replica a learner's. It checks neither the replica's key nor a break's signatures.
+// Makes the empty store of a stopped replica a learner's. It checks neither the replica's key nor a restore's
+// signatures.
 // No store may be open in this process.
 void fill_store(const ClusterDir& cluster, ReplicaId id, const audit::CheckpointFile& file);
 

@@ -1,5 +1,7 @@
 #include "app/admin/backup/pre_restore_files.hpp"
 
+#include <fmt/format.h>
+
 #include "app/node/startup/former_stores.hpp"
 
 namespace breakwater {
@@ -7,7 +9,7 @@ namespace breakwater {
 namespace {
 
 std::string first_pre_restore_file(const ClusterDir& cluster, SequenceNumber checkpoint) {
-  return cluster.cluster_file().string() + ".given-up-at-" + std::to_string(checkpoint.value);
+  return fmt::format("{}.given-up-at-{}", cluster.cluster_file().string(), checkpoint.value);
 }
 
 }  // namespace
@@ -16,7 +18,7 @@ std::vector<ClusterConfig> pre_restore_files(const ClusterDir& cluster, Sequence
   const std::string first = first_pre_restore_file(cluster, checkpoint);
   std::vector<ClusterConfig> files;
   for (std::size_t i = 0; i < FormerStores::kLimit; ++i) {
-    auto file = load_cluster_config(i == 0 ? first : first + "-" + std::to_string(i));
+    auto file = load_cluster_config(i == 0 ? first : fmt::format("{}-{}", first, i));
     if (file && file->cluster == cluster.config.cluster) files.push_back(std::move(*file));
   }
   return files;

@@ -1,5 +1,7 @@
 #include "app/admin/backup/restore.hpp"
 
+#include <fmt/format.h>
+
 #include <utility>
 
 #include "app/admin/backup/backup.hpp"
@@ -13,6 +15,7 @@
 #include "app/node/os/process_table.hpp"
 #include "app/node/startup/former_stores.hpp"
 #include "sdk/config/key_files.hpp"
+#include "store/files/durable_file.hpp"
 
 namespace breakwater {
 
@@ -37,11 +40,11 @@ void move_successor_keys_in(const ClusterDir& cluster, ReplicaId id) {
   for (const auto& entry : std::filesystem::directory_iterator(waiting))
     std::filesystem::rename(entry.path(), data_dir / entry.path().filename());
   std::filesystem::remove(waiting);
-  sync_directory(data_dir);
+  static_cast<void>(sync_directory(data_dir));
 }
 
-// Strangers may crowd a guest out.
-bool answers_a_client(const ClusterDir& cluster, std::chrono::milliseconds timeout) {
+// Unauthenticated peers may crowd out an anonymous query, so this asks with a client's key.
+bool answers_client_query(const ClusterDir& cluster, std::chrono::milliseconds timeout) {
   const std::optional<std::string> name = local_client_name(cluster.dir, cluster.config.clients);
   if (!name) return false;
   const std::optional<SecretKeys> keys = KeyFiles(cluster.client_dir(*name)).current();
@@ -52,12 +55,12 @@ bool answers_a_client(const ClusterDir& cluster, std::chrono::milliseconds timeo
 void expect_group_stopped(const ClusterDir& cluster, bool only_here) {
   for (const ReplicaId id : cluster.data_dir_ids()) {
     if (!running_replica(cluster.dir, id.value)) continue;
-    throw UserError("replica " + std::to_string(id.value) +
-                    " runs; stop all replicas first: " + command_for(cluster.dir, "stop"));
+    throw UserError(
+        fmt::format("replica {} runs; stop all replicas first: {}", id.value, command_for(cluster.dir, "stop")));
   }
   constexpr std::chrono::seconds kTimeout{2};
   if (only_here || is_stopped(cluster) ||
-      (!answers_anonymous_query(cluster, kTimeout) && !answers_a_client(cluster, kTimeout)))
+      (!answers_anonymous_query(cluster, kTimeout) && !answers_client_query(cluster, kTimeout)))
     return;
   throw refused("replicas of the group still answer, and two groups would sell the same suites; stop them all first");
 }
@@ -77,14 +80,15 @@ void expect_unused_keys(const ClusterDir& cluster, const Configuration& next) {
     if (chain_entry == nullptr) continue;
     const bool is_done = chain_entry == &chain.latest() && !chain.reconfigurations().empty() &&
                          chain.reconfigurations().back().is_restore;
-    throw refused("the keys for replica " + std::to_string(id.value) + " are those of configuration " +
-                  std::to_string(chain_entry->configuration.number) +
-                  (is_done ? ", so cluster.toml says that this restore is done already" : "") +
-                  "; a new restore needs new requests, from 'breakwater group request --lost'");
+    throw refused(
+        fmt::format("the keys for replica {} are those of configuration {}{}; a new restore needs new requests, from "
+                    "'breakwater group request --lost'",
+                    id.value, chain_entry->configuration.number,
+                    is_done ? ", so cluster.toml says that this restore is done already" : ""));
   }
 }
 
-// Returns the break that these wishes lead to. It has keys only for the members that sent a request.
+// Returns the restore that these options describe. It has keys only for the members that sent a request.
 Reconfiguration draft_restore(const ClusterDir& cluster, const audit::CheckpointFile& file,
                               const ChangeOptions& options) {
   Configuration next = draft_of(cluster, options).next;
@@ -127,7 +131,7 @@ std::optional<std::string> difference(const Configuration& drafted, Configuratio
       member.curve_key = other->curve_key;
     }
     if (other == nullptr || other->is_vacant() || *other != member)
-      return "the address or the keys of replica " + std::to_string(id.value);
+      return fmt::format("the address or the keys of replica {}", id.value);
   }
   if (drafted != own) return "the configuration's number, engine, rules or members";
   return std::nullopt;
@@ -136,8 +140,9 @@ std::optional<std::string> difference(const Configuration& drafted, Configuratio
 void expect_matches_options(const ClusterDir& cluster, const ResumeFile& resume_file, const Reconfiguration& draft,
                             const Reconfiguration& own) {
   if (const auto what = difference(draft.next, own.next, cluster.config.protocol.lowest_request)) {
-    throw refused(resume_file.file().string() + " differs from what your options and your cluster.toml lead to, in " +
-                  *what + ". Nothing was signed. " + kStartOverHint);
+    throw refused(
+        fmt::format("{} differs from what your options and your cluster.toml lead to, in {}. Nothing was signed. {}",
+                    resume_file.file().string(), *what, kStartOverHint));
   }
   expect_unused_keys(cluster, draft.next);
 }
@@ -155,15 +160,16 @@ struct OperatorKey {
 OperatorKey operator_key_at(const ClusterDir& cluster, const audit::CheckpointFile& file, const std::string& as) {
   const RestoreAuthority authority = restore_authority_of(file, cluster);
   const auto refusal = [&](const std::string& why) {
-    return refused(why + "; a restore from checkpoint " + std::to_string(file.sequence.value) + " needs " +
-                   describe_restore_signers(file, cluster) + "; name one with --as");
+    return refused(fmt::format("{}; a restore from checkpoint {} needs {}; name one with --as", why,
+                               file.sequence.value, describe_restore_signers(file, cluster)));
   };
   const auto signer = client_named(authority.operators, as);
-  if (signer == authority.operators.end()) throw refusal(as + " was no operator at this checkpoint");
+  if (signer == authority.operators.end()) throw refusal(as + " was not an operator at this checkpoint");
   if (!authority.trusted.contains(signer->first) && authority.trusted.size() >= authority.signers)
     throw refusal(as + " was revoked since, and enough others can sign");
   const std::optional<SecretKeys> keys = KeyFiles(cluster.client_dir(as)).find(signer->second.keys());
-  if (!keys) throw refusal(cluster.client_dir(as).string() + " lacks the keys that " + as + " had at this checkpoint");
+  if (!keys)
+    throw refusal(fmt::format("{} lacks the keys that {} had at this checkpoint", cluster.client_dir(as).string(), as));
   return {signer->first.value, *keys};
 }
 
@@ -183,7 +189,7 @@ void drop_invalid_votes(Reconfiguration& reconfiguration, const RestoreAuthority
   reconfiguration.votes = std::move(counting);
 }
 
-// Whoever made the members' keys can run the group twice, and no signature shows who that was.
+// The maker of the members' keys can run the group twice, and no signature shows who made them.
 void expect_no_foreign_keys(const ClusterDir& cluster, const ResumeFile& resume_file, const Reconfiguration& draft,
                             const Reconfiguration& requested) {
   const auto is_sound = [&](const auto& entry) {
@@ -191,10 +197,10 @@ void expect_no_foreign_keys(const ClusterDir& cluster, const ResumeFile& resume_
     return !entry.second.is_vacant() || (drafted != nullptr && has_successor_keys(cluster, *drafted));
   };
   if (std::ranges::all_of(requested.next.replicas, is_sound)) return;
-  throw refused(resume_file.file().string() +
-                " has keys that another machine made. Nothing was signed; operators on several machines need a request "
-                "for each member. " +
-                kStartOverHint);
+  throw refused(
+      fmt::format("{} has keys that another machine made. Nothing was signed; operators on several machines need a "
+                  "request for each member. {}",
+                  resume_file.file().string(), kStartOverHint));
 }
 
 // A restore undoes the later changes of clients, so the files from before it count too.
@@ -225,11 +231,12 @@ struct RestoreFiles {
         finishing(cluster.dir / "restore.finishing", options) {}
 
   ResumeFile pending, complete;
-  ResumeFile own;        // the break that was signed on this machine. Until that is finished, no other is signed here.
+  ResumeFile own;  // the restore that was signed on this machine. Until that is finished, no other is signed here.
   ResumeFile finishing;  // the fingerprint of the cluster.toml that was made here
 };
 
-// Returns nothing only if there is no such file. To begin anew would erase the keys of a break that others have signed.
+// Returns nothing only if there is no such file. To begin anew would erase the keys of a restore that others have
+// signed.
 std::optional<Reconfiguration> read_restore(const ResumeFile& resume_file, const audit::CheckpointFile& checkpoint) {
   if (!std::filesystem::exists(resume_file.file())) return std::nullopt;
   const Bytes bytes = resume_file.read();
@@ -238,11 +245,11 @@ std::optional<Reconfiguration> read_restore(const ResumeFile& resume_file, const
   if (in.finished() && reconfiguration.is_restore && reconfiguration.slot == checkpoint.sequence &&
       reconfiguration.root == checkpoint.root)
     return reconfiguration;
-  throw refused(resume_file.file().string() +
-                " is about another restore; give the same snapshot and options, in the same order. " + kStartOverHint);
+  throw refused(fmt::format("{} is about another restore; give the same snapshot and options, in the same order. {}",
+                            resume_file.file().string(), kStartOverHint));
 }
 
-// The signer has taken the last signer's cluster.toml, which may hold anything. This returns only its break, and goes
+// The signer has taken the last signer's cluster.toml, which may hold anything. This returns only its restore, and goes
 // back to the signer's own file. It refuses once the group or its clients have changed, because that would be lost.
 Reconfiguration adopt_restore_only(ClusterDir& cluster, const audit::CheckpointFile& file,
                                    const RestoreFiles& restore_files, const Reconfiguration& signed_here) {
@@ -253,9 +260,9 @@ Reconfiguration adopt_restore_only(ClusterDir& cluster, const audit::CheckpointF
   Clients restored = is_at_restore ? clients_in(file, {cluster.dir, kept.back()}) : Clients();
   if (!is_at_restore || merge(restored, cluster.config.clients)) {
     throw refused(
-        "cluster.toml has changes from after the restore that was signed here, so that cannot be finished any more. If "
-        "the group works, leave it so, and remove " +
-        restore_files.own.file().string() + " and restore.pending");
+        fmt::format("cluster.toml has changes from after the restore that was signed here, so that cannot be finished "
+                    "any more. If the group works, leave it so, and remove {} and restore.pending",
+                    restore_files.own.file().string()));
   }
   cluster.config = kept.back();
   return chain.reconfigurations().back();
@@ -280,7 +287,7 @@ RestorePlan plan_of(const ClusterDir& cluster, const audit::CheckpointFile& file
   return plan;
 }
 
-// Whoever makes an unsigned snapshot can put any bookings and any operators into it.
+// The maker of an unsigned snapshot can put any bookings and any operators into it.
 void warn_if_unsigned(const ClusterDir& cluster, const audit::CheckpointFile& file, std::ostream& advice) {
   if (file.certificate || file.reconfiguration() != nullptr) return;
   advice << "breakwater: nobody has signed this snapshot, so take it only from a host that you trust\n";
@@ -328,7 +335,7 @@ ClusterConfig record(const ClusterDir& cluster, const audit::CheckpointFile& fil
   if (const auto added = chain.add(reconfiguration, Chain::RestorePolicy::trusted); !added)
     throw refused(added.error());
   if (const auto refusal = audit::refusal_of(file, chain))
-    throw refused("the hosts could not import this snapshot: " + *refusal + ". Nothing was changed");
+    throw refused(fmt::format("the hosts could not import this snapshot: {}. Nothing was changed", *refusal));
   save_pre_restore_file(cluster, file.sequence);
   Writer signed_so_far;
   encode(signed_so_far, reconfiguration);
@@ -337,9 +344,9 @@ ClusterConfig record(const ClusterDir& cluster, const audit::CheckpointFile& fil
   if (audit::refusal_of_restore(file, chain, cluster.config.clients)) {
     throw GroupCommandError(
         GroupCommandError::Reason::waits_for_operators,
-        "more operators must sign this restore; the next one runs the same command with their own --as. On "
-        "another machine, that needs a copy of " +
-            restore_files.pending.file().string() + ", and a request for each member");
+        fmt::format("more operators must sign this restore; the next one runs the same command with their own --as. On "
+                    "another machine, that needs a copy of {}, and a request for each member",
+                    restore_files.pending.file().string()));
   }
   ClusterConfig restored = cluster.config;
   restored.clients = clients_in(file, cluster);
@@ -391,8 +398,8 @@ std::optional<Reconfiguration> restore_group(const std::filesystem::path& dir, c
     if ((given || signed_here) && !has_signed)
       expect_matches_options(cluster, restore_files.pending, reconfiguration, requested);
     if (signed_here && !is_known)
-      throw refused(restore_files.pending.file().string() +
-                    " is not the restore that was signed on this machine; get that one back. " + kStartOverHint);
+      throw refused(fmt::format("{} is not the restore that was signed on this machine; get that one back. {}",
+                                restore_files.pending.file().string(), kStartOverHint));
     if (given || signed_here) expect_no_foreign_keys(cluster, restore_files.pending, reconfiguration, requested);
     if (!given && !signed_here && !is_dry_run) make_missing_keys(cluster, reconfiguration.next);
     drop_invalid_votes(reconfiguration, authority, advice);

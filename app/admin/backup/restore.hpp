@@ -16,10 +16,10 @@ struct RestorePlan {
   std::uint32_t signers;                // how many operators must sign
 };
 
-// Adds the signature of the operator `as`, but only to what these wishes lead to. With enough signatures, it gives up
-// the present configuration: it changes cluster.toml, and fills the stores of the members that sent no request. `shown`
-// gets the plan before it is signed. A dry run ends there, changes nothing and returns nothing. Throws
-// GroupCommandError or UserError; after that, the same command goes on. It takes the ClusterLock.
+// Adds the signature of the operator `as`, but only to the restore that `options` describe. With enough signatures, it
+// gives up the present configuration: it changes cluster.toml, and fills the stores of the members that sent no
+// request. `on_plan` gets the plan before it is signed. A dry run ends there, changes nothing and returns nothing.
+// Throws GroupCommandError or UserError; after that, the same command goes on. It takes the ClusterLock.
 std::optional<Reconfiguration> restore_group(const std::filesystem::path& dir, const std::string& checkpoint_file,
                                              const ChangeOptions& options, const std::string& as, bool is_dry_run,
                                              const std::function<void(const RestorePlan&)>& on_plan,

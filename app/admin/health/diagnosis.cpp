@@ -1,5 +1,7 @@
 #include "app/admin/health/diagnosis.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "app/admin/process/hosts.hpp"
@@ -8,12 +10,12 @@ namespace breakwater {
 
 namespace {
 
-std::string named(ReplicaId id) { return "replica " + std::to_string(id.value); }
+std::string named(ReplicaId id) { return fmt::format("replica {}", id.value); }
 
 // A replica's own words must not look like the doctor's, or like a command.
 std::string quoted_claim(std::string text) {
   std::erase_if(text, [](unsigned char c) { return std::isalnum(c) == 0 && c != ' ' && c != ','; });
-  return "'" + text + "'";
+  return fmt::format("'{}'", text);
 }
 
 class Diagnoser {
@@ -52,7 +54,7 @@ class Diagnoser {
       return {Verdict::stuck, {}, open_slot(), findings_};
     }
     if (health_check_.has_progressed) {
-      find("busy", {}, "the group decides, but did not answer " + health_check_.client + " in time",
+      find("busy", {}, fmt::format("the group decides, but did not answer {} in time", health_check_.client),
            "run this with a longer --timeout");
     }
     return {Verdict::cannot_tell, {}, {}, findings_};
@@ -78,11 +80,11 @@ class Diagnoser {
   }
   std::string log_of(const Member& member) const {
     if (is_here(member)) return "read " + (cluster_.replica_dir(member.id) / "log").string();
-    return "on " + member.host + ": journalctl -u breakwater-replica@" + std::to_string(member.id.value);
+    return fmt::format("on {}: journalctl -u breakwater-replica@{}", member.host, member.id.value);
   }
   std::string replacement_of(const Member& member) const {
-    if (is_here(member)) return command_for(cluster_.dir, "group change --replace " + std::to_string(member.id.value));
-    return "on " + member.host + ": breakwater " + lost_store_request(member.id);
+    if (is_here(member)) return command_for(cluster_.dir, fmt::format("group change --replace {}", member.id.value));
+    return fmt::format("on {}: breakwater {}", member.host, lost_store_request(member.id));
   }
 
   void check_this_machine() {
@@ -97,7 +99,8 @@ class Diagnoser {
            fix + "; see 'breakwater client list'");
     } else if (has_open_ports) {
       find("old_cluster_file", {},
-           "replicas listen, but none answers: this cluster.toml or the key of " + health_check_.client + " may be old",
+           fmt::format("replicas listen, but none answers: this cluster.toml or the key of {} may be old",
+                       health_check_.client),
            fix);
     }
   }
@@ -111,51 +114,49 @@ class Diagnoser {
       find("down", id, named(id) + " does not run", start_command(cluster_));
     } else if (process == ReplicaProcess::suspended) {
       find("suspended", id, named(id) + " is suspended",
-           "kill -CONT $(cat " + shell_word((cluster_.replica_dir(id) / "pid").string()) + ")");
+           fmt::format("kill -CONT $(cat {})", shell_word((cluster_.replica_dir(id) / "pid").string())));
     } else if (process == ReplicaProcess::runs) {
       find("no_answer", id, named(id) + " runs, but does not answer", log_of(member));
     } else if (is_missed(id)) {
       find("down", id, named(id) + " does not answer, and the others do not hear it",
-           log_of(member) + "; systemctl start breakwater-replica@" + std::to_string(id.value));
+           fmt::format("{}; systemctl start breakwater-replica@{}", log_of(member), id.value));
     } else {
       find("no_answer", id, named(id) + " does not answer this machine",
-           "check that " + member.host + " port " + std::to_string(member.client_port) +
-               " is open from here; there, run: breakwater health");
+           fmt::format("check that {} port {} is open from here; there, run: breakwater health", member.host,
+                       member.client_port));
     }
   }
 
   void check_report(const Member& member, const StatusReport& report) {
     const ReplicaId id = member.id;
-    const std::string host = "on " + member.host + ": ",
+    const std::string host = fmt::format("on {}: ", member.host),
                       waits = report.waiting_for.empty()
                                   ? ""
                                   : "; it says that it waits for " + quoted_claim(report.waiting_for);
     if (report.role == "paused") {
-      find("full_disk", id, "the disk of " + named(id) + " is full",
+      find("full_disk", id, fmt::format("the disk of {} is full", named(id)),
            host + "free space; the replica then goes on by itself");
     } else if (report.role == "quarantined") {
-      find("wrong_state", id, "the state of " + named(id) + " is wrong" + waits,
+      find("wrong_state", id, fmt::format("the state of {} is wrong{}", named(id), waits),
            "if that lasts, " + replacement_of(member));
     } else if (counter(report, "fetches_state") != 0) {
-      find("fetches_state", id, named(id) + " fetches the others' state" + waits,
+      find("fetches_state", id, fmt::format("{} fetches the others' state{}", named(id), waits),
            command_for(cluster_.dir, "status --wait"));
-    } else if (report.role == "joining" || report.role == "silent" || report.role == "learner" ||
-               report.role == "left") {
-      find("not_voting", id, named(id) + " does not vote (" + report.role + ")" + waits,
+    } else if (!votes(report) && report.role != "candidate") {  // an election is not a fault
+      find("not_voting", id, fmt::format("{} does not vote ({}){}", named(id), report.role, waits),
            "if that lasts, " + log_of(member));
     } else if (group_.behind(quorums_).contains(id)) {
-      find("behind", id, named(id) + " is far behind, at slot " + std::to_string(report.executed.value),
+      find("behind", id, fmt::format("{} is far behind, at slot {}", named(id), report.executed.value),
            command_for(cluster_.dir, "status --wait"));
     }
     if (const std::uint64_t ms = counter(report, "store_sync_lately_us") / 1000; ms >= kSlowSyncMs) {
-      find("slow_disk", id, "the disk of " + named(id) + " needs " + std::to_string(ms) + " ms for a write",
+      find("slow_disk", id, fmt::format("the disk of {} needs {} ms for a write", named(id), ms),
            host + "see what else uses it (iostat -x 1), or move the replica");
     }
-    if (const auto skewed_clocks = group_.skewed_clocks.find(id); skewed_clocks != group_.skewed_clocks.end()) {
-      const auto s = std::chrono::duration_cast<std::chrono::seconds>(skewed_clocks->second).count();
+    if (const auto skew = group_.skewed_clocks.find(id); skew != group_.skewed_clocks.end()) {
+      const auto s = std::chrono::duration_cast<std::chrono::seconds>(skew->second).count();
       find("clock", id,
-           "the clock of " + named(id) + " is " + std::to_string(std::abs(s)) + " s " +
-               (s > 0 ? "ahead of" : "behind") + " the others'",
+           fmt::format("the clock of {} is {} s {} the others'", named(id), std::abs(s), s > 0 ? "ahead of" : "behind"),
            host + "timedatectl set-ntp true");
     }
   }
@@ -164,19 +165,19 @@ class Diagnoser {
     const ReplicaId id = member.id;
     const std::size_t accusers = count([&](const StatusReport& report) { return report.suspects.contains(id); });
     const std::string audit = command_for(cluster_.dir, "audit");
-    if (accusers >= quorums_.weak) {
+    if (group_.proven_faulty(quorums_).contains(id)) {
       find("liar", id, named(id) + " was proved to lie",
            audit + " writes the proof; then move the replica to a host that you trust");
     } else if (accusers > 0) {
-      find("accusation", {}, "too few replicas to be sure say that " + named(id) + " lied", audit);
+      find("accusation", {}, fmt::format("too few replicas to be sure say that {} lied", named(id)), audit);
     }
     if (has_other_rules(id)) {
       find("old_cluster_file", id, named(id) + " has other rules than the group: its cluster.toml differs",
-           "on " + member.host + ": take the group's cluster.toml, and restart the replica");
+           fmt::format("on {}: take the group's cluster.toml, and restart the replica", member.host));
     }
   }
   bool has_other_rules(ReplicaId id) const {
-    const std::string name = "other_rules_at_" + std::to_string(id.value);
+    const std::string name = fmt::format("other_rules_at_{}", id.value);
     return count([&](const StatusReport& report) { return counter(report, name) != 0; }) >= quorums_.weak;
   }
 
@@ -187,9 +188,9 @@ class Diagnoser {
       if (is_missed(id)) {
         const bool leads = report.role == cluster_.config.kind().leading_role;
         find("silent", id,
-             named(id) + (leads ? ", which thinks that it leads," : "") +
-                 " answers here, but the others hear nothing from it",
-             "check that " + member.host + " can reach the others' replica ports; " + log_of(member));
+             fmt::format("{}{} answers here, but the others hear nothing from it", named(id),
+                         leads ? ", which thinks that it leads," : ""),
+             fmt::format("check that {} can reach the others' replica ports; {}", member.host, log_of(member)));
         continue;
       }
       for (const auto& [other, theirs] : group_.reports) {
@@ -197,10 +198,10 @@ class Diagnoser {
         if (!misses(theirs, id) || is_missed(other) || has_other_rules(other) || (is_mutual && other < id)) continue;
         const Member& to = cluster_.config.replicas.at(other);
         find(is_mutual ? "link" : "one_way_link", is_mutual ? std::nullopt : std::optional(other),
-             is_mutual ? named(id) + " and " + named(other) + " hear nothing from each other"
-                       : named(other) + " says that it hears nothing from " + named(id) + ", which hears it",
-             "check that " + member.host + " can reach " + to.host + " port " + std::to_string(to.replica_port) +
-                 (is_mutual ? ", and the way back" : ""));
+             is_mutual ? fmt::format("{} and {} hear nothing from each other", named(id), named(other))
+                       : fmt::format("{} says that it hears nothing from {}, which hears it", named(other), named(id)),
+             fmt::format("check that {} can reach {} port {}{}", member.host, to.host, to.replica_port,
+                         is_mutual ? ", and the way back" : ""));
       }
     }
   }
@@ -209,7 +210,7 @@ class Diagnoser {
     return std::ranges::any_of(findings_, [&](const Finding& finding) { return finding.replica == id; });
   }
 
-  // Both ends must say so.
+  // A fault counts only if both ends of the link report it.
   void check_injected_faults(std::set<ReplicaId> StatusReport::* peers, const std::string& cause,
                              const std::string& action) {
     std::set<ReplicaId> ends;
@@ -219,7 +220,7 @@ class Diagnoser {
       }
     }
     if (ends.size() < 2 || !cluster_.config.fault_injection) return;
-    find(cause, {}, "fault injection " + action + " links among replicas " + listed(ends),
+    find(cause, {}, fmt::format("fault injection {} links among replicas {}", action, listed(ends)),
          command_for(cluster_.dir, "links"));
   }
 
@@ -229,8 +230,9 @@ class Diagnoser {
     for (const ReplicaId id : health_check_.laggards) {
       if (has_finding(id)) continue;
       const Member& member = cluster_.config.replicas.at(id);
-      find("slow_link", id, named(id) + " learns of decisions more than a second after the others",
-           "check delay and loss between " + member.host + " and the others (ping), and the load on that host");
+      find(
+          "slow_link", id, named(id) + " learns of decisions more than a second after the others",
+          fmt::format("check delay and loss between {} and the others (ping), and the load on that host", member.host));
       ++count;
     }
     return count;
@@ -262,7 +264,7 @@ class Diagnoser {
     return are_all_known && (health_check_.probe == ProbeResult::unanswered || !group_.quorum_healthy);
   }
 
-  // A member is missing if a weak quorum of those that wait in this phase say so.
+  // A member is missing if a weak quorum of those that wait in this phase report it as missing.
   std::optional<OpenSlot> open_slot() const {
     std::optional<OpenSlot> oldest;
     for (const auto& [id, report] : group_.reports) {

@@ -19,7 +19,8 @@ struct Diagnosis {
 };
 
 // It believes what a replica says about itself, and what a weak quorum says about another. Any other claim is shown as
-// one replica's word. So a liar can make a working group look degraded, but never stuck, and never a stuck one well.
+// one replica's word. So a liar can make a working group look degraded, but never stuck, and it cannot make a stuck
+// group look healthy.
 Diagnosis diagnose(const HealthCheck& health_check);
 
 // A disk is slow if most of its last writes took this long.

@@ -1,5 +1,6 @@
 #include "app/admin/health/group_status.hpp"
 
+#include <fmt/format.h>
 #include <netdb.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -10,6 +11,7 @@
 #include "app/admin/interrupts.hpp"
 #include "app/admin/process/hosts.hpp"
 #include "app/node/os/process_table.hpp"
+#include "sdk/client/cluster_client.hpp"
 #include "sdk/config/key_files.hpp"
 
 namespace breakwater {
@@ -42,13 +44,6 @@ std::set<ReplicaId> unheard_by_leader(const EngineKind& kind, const GroupStatus&
   return {};
 }
 
-// Whether the replica votes, according to its own report.
-bool votes(const StatusReport& report) {
-  constexpr std::string_view kWithoutVote[] = {"joining",   "silent",  "quarantined", "paused",
-                                               "candidate", "learner", "left"};
-  return std::ranges::find(kWithoutVote, report.role) == std::end(kWithoutVote);
-}
-
 // A liar must not write lines of its own into a table, not even by making the terminal wrap a line.
 std::string on_one_line(std::string text) {
   constexpr std::size_t kLongest = 160;
@@ -65,9 +60,16 @@ std::chrono::milliseconds now_ms() {
 
 }  // namespace
 
+bool votes(const StatusReport& report) {
+  constexpr std::string_view kWithoutVote[] = {"joining",   "silent",  "quarantined", "paused",
+                                               "candidate", "learner", "left"};
+  return std::ranges::find(kWithoutVote, report.role) == std::end(kWithoutVote);
+}
+
 std::string asking_client(const ClusterDir& cluster) {
   if (const auto name = local_client_name(cluster.dir, cluster.config.clients)) return *name;
-  throw UserError("no client key under " + (cluster.dir / "clients").string() + "; copy one there to ask the group");
+  throw UserError(
+      fmt::format("no client key under {}; copy one there to ask the group", (cluster.dir / "clients").string()));
 }
 
 std::uint64_t counter(const StatusReport& report, std::string_view name) {
@@ -107,7 +109,7 @@ bool is_stopped(const ClusterDir& cluster) {
   });
 }
 
-// A clock is astray if it is far from more than f other clocks, because at least one of those is correct.
+// A clock is skewed if it is far from more than f other clocks, because at least one of those is correct.
 void GroupStatus::find_skewed_clocks(const Quorums& quorums, std::chrono::milliseconds max_skew) {
   std::vector<std::chrono::milliseconds> clocks;
   clocks.reserve(clocks_ahead.size());
@@ -218,7 +220,7 @@ std::set<ReplicaId> GroupStatus::joined() const {
 
 GroupStatus ask_group(const ClusterDir& cluster, std::chrono::milliseconds timeout, bool with_state_digest) {
   ClusterClient client(cluster, asking_client(cluster));
-  // Asks for silence: the desk's other processes need the answers to their requests.
+  // This connection asks for no replies: the client's other processes need the answers to their requests.
   const Bytes question = encode_frame(StatusQuery{with_state_digest, true});
   GroupStatus group;
   for (const auto& [id, replica] : cluster.config.replicas) {
@@ -259,6 +261,12 @@ GroupStatus ask_group(const ClusterDir& cluster, std::chrono::milliseconds timeo
   if (cluster.config.kind().needs_a_leader) group.unheard = unheard_by_leader(cluster.config.kind(), group);
   else group.find_disconnected(cluster.quorums());
   group.quorum_healthy = is_healthy(cluster, group);
+  return group;
+}
+
+GroupStatus ask_and_follow_group(ClusterDir& cluster, std::chrono::milliseconds timeout, bool with_state_digest) {
+  GroupStatus group = ask_group(cluster, timeout, with_state_digest);
+  if (group.later) cluster.config.move_to(*group.later);
   return group;
 }
 

@@ -6,6 +6,7 @@
 #include <set>
 #include <string_view>
 
+#include "net/codec/codec.hpp"
 #include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater {
@@ -25,6 +26,9 @@ bool is_stopped(const ClusterDir& cluster);
 // Returns 0 if the report does not have this counter.
 std::uint64_t counter(const StatusReport& report, std::string_view name);
 
+// Whether the replica votes, according to its own report.
+bool votes(const StatusReport& report);
+
 // Whether the replica expects to hear `peer`, and does not. Under Raft only the leader hears everybody.
 inline bool misses(const EngineKind& kind, const StatusReport& report, ReplicaId peer) {
   return report.unheard.contains(peer) && (!kind.needs_a_leader || report.role == kind.leading_role);
@@ -36,21 +40,21 @@ struct GroupStatus {
   std::set<ReplicaId> late;                   // may be running, but did not answer in time
   bool quorum_healthy = false;                // a quorum is up, in one view, neither changing it nor quarantined
   // `unheard`: replicas that answered and vote, but that more than f others, or Raft's leader, have not heard for some
-  // seconds. `deaf`: replicas that report that they have not heard more than f of those. `disconnected_peers`: pairs in
-  // which each replica reports that it does not hear the other. A liar cannot put a correct replica that hears it on
-  // any of these lists.
+  // seconds. `not_receiving`: replicas that report that they have not heard more than f of those. `disconnected_peers`:
+  // pairs in which each replica reports that it does not hear the other. A liar cannot put a correct replica that hears
+  // it on any of these lists.
   std::set<ReplicaId> unheard, not_receiving;
   std::map<ReplicaId, std::set<ReplicaId>> disconnected_peers;
-  // `clocks_ahead`: how far each replica's clock is ahead of this machine's. `astray`: replicas whose clocks are so far
-  // from most others that they cannot vote for a primary's proposal, or lead.
+  // `clocks_ahead`: how far each replica's clock is ahead of this machine's. `skewed_clocks`: replicas whose clocks are
+  // so far from most others that they cannot vote for a primary's proposal, or lead.
   std::map<ReplicaId, std::chrono::milliseconds> clocks_ahead;
   std::map<ReplicaId, std::chrono::milliseconds> skewed_clocks;  // how far ahead of most other clocks
-  bool follows_any_clock = false;                                // a replica that is astray votes, but does not lead
+  bool follows_any_clock = false;                                // a skewed replica votes, but does not lead
 
-  // Fills `astray` from `clocks_ahead`. Two clocks may differ by up to `most`.
+  // Fills `skewed_clocks` from `clocks_ahead`. Two clocks may differ by up to `max_skew`.
   void find_skewed_clocks(const Quorums& quorums, std::chrono::milliseconds max_skew);
 
-  // Fills `unheard`, `deaf` and `disconnected_peers`.
+  // Fills `unheard`, `not_receiving` and `disconnected_peers`.
   void find_disconnected(const Quorums& quorums);
   // Returns the largest subset of `ids` in which all hear each other, or less than a quorum if no such quorum exists.
   std::set<ReplicaId> largest_connected_subset(const std::set<ReplicaId>& ids, const Quorums& quorums) const;
@@ -58,7 +62,7 @@ struct GroupStatus {
   // Returns the replicas that answered and have finished asking whether the group has a history.
   std::set<ReplicaId> joined() const;
   // Returns the replicas that answered and vote. This excludes those that are quarantined, silent, unheard,
-  // deaf, astray, or out of disk space.
+  // not receiving or out of disk space, and those with a skewed clock.
   std::set<ReplicaId> voting() const;
   // How many of the group do not vote.
   std::uint32_t absent(const Quorums& quorums) const { return quorums.n - static_cast<std::uint32_t>(voting().size()); }
@@ -80,6 +84,9 @@ std::string asking_client(const ClusterDir& cluster);
 // Asks all replicas, and waits until all have answered or `timeout` has passed. Does not wait for a replica whose
 // process is known to be gone (local, no pid) or suspended.
 GroupStatus ask_group(const ClusterDir& cluster, std::chrono::milliseconds timeout, bool with_state_digest);
+
+// The same, and moves `cluster` to the group's latest configuration.
+GroupStatus ask_and_follow_group(ClusterDir& cluster, std::chrono::milliseconds timeout, bool with_state_digest);
 
 // Polls the group. Each poll connects again, which takes four round trips, so the wait grows after a poll that no
 // quorum answered. `cluster` must outlive this object.

@@ -4,7 +4,8 @@
 
 #include "app/admin/interrupts.hpp"
 #include "app/admin/process/hosts.hpp"
-#include "booking/commands.hpp"
+#include "breakwater/booking.hpp"
+#include "sdk/client/cluster_client.hpp"
 
 namespace breakwater {
 
@@ -20,7 +21,7 @@ ProbeResult send_probe(const ClusterDir& cluster, std::chrono::milliseconds time
   return outcome->status == ReplyStatus::executed ? ProbeResult::answered : ProbeResult::unanswered;
 }
 
-// Looks again until all that answer have this slot, or until their time is over. `group` is then the last look.
+// Polls until every replica that answers has executed `slot`, or until the timeout. Leaves the last poll in `group`.
 static std::set<ReplicaId> laggards_after(GroupStatus& group, SequenceNumber slot,
                                           const std::function<GroupStatus()>& poll) {
   constexpr std::chrono::milliseconds kTimeout{1500}, kPollInterval{100};
@@ -40,9 +41,7 @@ HealthCheck run_health_check(const std::filesystem::path& dir, std::chrono::mill
   ClusterDir cluster = open_cluster(dir);
   const std::uint32_t on_file = cluster.config.number;
   const auto poll = [&] {
-    GroupStatus group = ask_group(cluster, std::min<std::chrono::milliseconds>(timeout, std::chrono::seconds(3)), true);
-    if (group.later) cluster.config.move_to(*group.later);
-    return group;
+    return ask_and_follow_group(cluster, std::min<std::chrono::milliseconds>(timeout, std::chrono::seconds(3)), true);
   };
   const GroupStatus before = poll();
   const ProbeResult probe = send_probe(cluster, timeout);

@@ -35,7 +35,7 @@ std::set<std::string> addresses_of(const std::string& host) {
   return found;
 }
 
-bool is_of_an_interface(const std::string& host) {
+bool is_interface_address(const std::string& host) {
   const std::set<std::string> addresses = addresses_of(host);
   ifaddrs* all = nullptr;
   if (::getifaddrs(&all) != 0) return false;
@@ -53,7 +53,7 @@ std::shared_future<bool> lookup_of(const std::string& host) {
   static std::map<std::string, std::shared_future<bool>> lookups;
   std::shared_future<bool>& lookup = lookups[host];
   if (lookup.valid()) return lookup;
-  std::packaged_task<bool(const std::string&)> task(is_of_an_interface);
+  std::packaged_task<bool(const std::string&)> task(is_interface_address);
   lookup = task.get_future();
   std::thread(std::move(task), host).detach();
   lookup.wait_for(std::chrono::milliseconds(300));

@@ -1,4 +1,4 @@
-// Which hosts are this machine.
+// Finds out whether a host is this machine.
 #pragma once
 
 #include <string>

@@ -1,6 +1,9 @@
 #include "app/admin/process/link_faults.hpp"
 
+#include <fmt/format.h>
+
 #include "app/admin/health/group_status.hpp"
+#include "sdk/client/cluster_client.hpp"
 #include "sdk/config/key_files.hpp"
 
 namespace breakwater {
@@ -9,11 +12,13 @@ namespace {
 
 constexpr auto kPause = std::chrono::milliseconds(100);  // before a replica that has not answered is told again
 
-std::set<ReplicaId> send_link_faults(const ClusterDir& cluster, const std::map<ReplicaId, LinkOrder>& requests,
+std::set<ReplicaId> send_link_faults(const ClusterDir& cluster, const std::map<ReplicaId, SetLinkFaults>& requests,
                                      std::chrono::milliseconds timeout) {
   if (!cluster.config.fault_injection) {
-    throw UserError("changing links needs fault_injection = true in " + cluster.cluster_file().string() +
-                    "; make such a cluster with 'breakwater init --fault-injection'");
+    throw UserError(
+        fmt::format("changing links needs fault_injection = true in {}; make such a cluster with 'breakwater init "
+                    "--fault-injection'",
+                    cluster.cluster_file().string()));
   }
   ClusterClient client(
       cluster, local_client_name(cluster.dir, cluster.config.clients, ClientRole::operator_role).value_or("operator"));
@@ -29,7 +34,7 @@ std::set<ReplicaId> send_link_faults(const ClusterDir& cluster, const std::map<R
       for (const ReplicaId id : waiting) client.transport().send(id, encode_frame(requests.at(id)));
       next += kPause;
     }
-    // This connection asks nothing else, so a report confirms the order.
+    // This connection asks nothing else, so a report confirms the request.
     client.transport().poll(std::chrono::milliseconds(10), [&](ReplicaId from, ByteView frame) {
       const auto answer = decode_answer_frame(frame);
       if (answer && std::holds_alternative<StatusReport>(*answer)) waiting.erase(from);
@@ -42,7 +47,7 @@ std::set<ReplicaId> send_link_faults(const ClusterDir& cluster, const std::map<R
 
 std::set<ReplicaId> set_links(const ClusterDir& cluster, const std::set<ReplicaId>& one,
                               const std::set<ReplicaId>& other, LinkFault fault, std::chrono::milliseconds timeout) {
-  std::map<ReplicaId, LinkOrder> requests;
+  std::map<ReplicaId, SetLinkFaults> requests;
   for (const ReplicaId a : one) {
     for (const ReplicaId b : other) {
       if (a == b) continue;

@@ -3,6 +3,7 @@
 
 #include <set>
 
+#include "net/codec/codec.hpp"
 #include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater {

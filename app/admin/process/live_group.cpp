@@ -1,11 +1,14 @@
 #include "app/admin/process/live_group.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <csignal>
 #include <thread>
 
 #include "app/admin/interrupts.hpp"
 #include "app/admin/process/process.hpp"
+#include "sdk/client/client_proxy.hpp"
 
 namespace breakwater {
 
@@ -53,7 +56,7 @@ LiveGroup::LiveGroup(const ClusterDir& cluster, const std::map<ReplicaId, std::s
     for (const ReplicaId id : running()) {
       if (!has_ended(pids_.at(id))) continue;
       pids_.erase(id);
-      throw ExperimentFailed("replica " + std::to_string(id.value) + " ended: " + last_log_line(cluster_, id));
+      throw ExperimentFailed(fmt::format("replica {} ended: {}", id.value, last_log_line(cluster_, id)));
     }
     const GroupStatus now = status();
     return now.quorum_healthy && now.joined().size() == pids_.size();

@@ -1,6 +1,7 @@
 #include "app/admin/process/process.hpp"
 
 #include <fcntl.h>
+#include <fmt/format.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/resource.h>
@@ -97,7 +98,7 @@ std::vector<pid_t> stop_processes(std::vector<pid_t> pids, std::chrono::millisec
   using Clock = std::chrono::steady_clock;
   for (const pid_t pid : pids) {
     if (::kill(pid, SIGTERM) != 0 && errno == EPERM) {
-      throw UserError("process " + std::to_string(pid) + " is another user's; stop it as that user");
+      throw UserError(fmt::format("process {} is another user's; stop it as that user", pid));
     }
     ::kill(pid, SIGCONT);  // a suspended process could not stop cleanly
   }

@@ -21,7 +21,7 @@ pid_t spawn_replica(const ClusterDir& cluster, ReplicaId id, const std::string& 
 // True when the process has ended (a child is reaped).
 bool has_ended(pid_t pid);
 
-// Sends SIGTERM, then SIGKILL to the processes that still run after `patience`. Returns those that it had to kill.
+// Sends SIGTERM, then SIGKILL to the processes that still run after `timeout`. Returns those that it had to kill.
 std::vector<pid_t> stop_processes(std::vector<pid_t> pids, std::chrono::milliseconds timeout);
 
 // The last line of a replica's log; empty without one.

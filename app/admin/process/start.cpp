@@ -1,5 +1,7 @@
 #include "app/admin/process/start.hpp"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -57,10 +59,10 @@ StartedReplicas::StartedReplicas(const ClusterDir& cluster, const std::map<Repli
   }
   const std::set<ReplicaId> leavers = stopped_leavers(cluster);
   if (local_.empty() && leavers.empty()) {
-    std::string hosts;
-    for (const std::string& host : elsewhere) hosts += (hosts.empty() ? "" : ", ") + host;
-    throw UserError("no replica of " + cluster.dir.string() + " lives on this machine; they are on " + hosts +
-                    "; run 'breakwater replica --id N' there, or fix the hosts in cluster.toml");
+    throw UserError(
+        fmt::format("no replica of {} lives on this machine; they are on {}; run 'breakwater replica --id N' there, or "
+                    "fix the hosts in cluster.toml",
+                    cluster.dir.string(), fmt::join(elsewhere, ", ")));
   }
   std::set<ReplicaId> to_start;
   for (const ReplicaId id : local_) {
@@ -69,7 +71,7 @@ StartedReplicas::StartedReplicas(const ClusterDir& cluster, const std::map<Repli
     if (is_absent(process)) {
       to_start.insert(id);
     } else if (byzantine.contains(id)) {
-      throw UserError("replica " + std::to_string(id.value) + " is running already; stop it before it can lie");
+      throw UserError(fmt::format("replica {} is running already; stop it before it can lie", id.value));
     } else {
       ran_.insert(id);
     }
@@ -134,14 +136,16 @@ std::string StartedReplicas::describe_exit(ReplicaId id) const {
   if (::access(log.c_str(), W_OK) != 0) {
     line = log.string() + " cannot be written; the whole cluster must belong to the user who starts it";
   }
-  return "replica " + std::to_string(id.value) + " ended" + (line.empty() ? "" : ": " + line);
+  return fmt::format("replica {} ended{}", id.value, line.empty() ? "" : ": " + line);
 }
 
 std::string StartedReplicas::advice() const {
   if (hidden_) {
     const Member& replica = cluster_.config.replicas.at(*hidden_);
-    return "port " + std::to_string(replica.client_port) + " of replica " + std::to_string(hidden_->value) +
-           " is taken by a process outside this cluster; stop that process, or change the ports in cluster.toml";
+    return fmt::format(
+        "port {} of replica {} is taken by a process outside this cluster; stop that process, or change the ports in "
+        "cluster.toml",
+        replica.client_port, hidden_->value);
   }
   if (pids_.empty() && local_.empty()) return "start the members on their hosts";
   const ReplicaId id = pids_.empty() ? *local_.begin() : pids_.begin()->first;

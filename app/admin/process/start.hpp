@@ -34,7 +34,7 @@ class StartedReplicas {
   const ClusterDir& cluster_;
   std::set<ReplicaId> local_, ran_, failed_;
   std::map<ReplicaId, pid_t> pids_;
-  std::map<ReplicaId, pid_t> leavers_;  // they end by themselves, which is no fall
+  std::map<ReplicaId, pid_t> leavers_;  // they end by themselves, which is not a failure
   std::optional<ReplicaId> hidden_;     // an unknown process listens on this replica's port
 };
 
@@ -44,8 +44,8 @@ class StartedReplicas {
 void wait_for_remaining_replicas(const ClusterDir& cluster, StartedReplicas& started,
                                  std::vector<std::string>& exit_messages);
 
-// Waits until a quorum answers; returns false on timeout. Lists the replicas that cannot start in `falls`. If there are
-// too many, it stops everything that it started and throws UserError.
+// Waits until a quorum answers; returns false on timeout. Lists the replicas that cannot start in `exit_messages`. If
+// there are too many, it stops everything that it started and throws UserError.
 bool wait_for_quorum(const ClusterDir& cluster, StartedReplicas& started, std::chrono::milliseconds timeout,
                      std::vector<std::string>& exit_messages);
 

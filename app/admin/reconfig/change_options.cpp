@@ -1,5 +1,7 @@
 #include "app/admin/reconfig/change_options.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <charconv>
 
@@ -42,7 +44,7 @@ class DraftBuilder {
     for (const std::string& text : options.set) set(text);
     for (const std::uint32_t id : options.absent) {
       if (!next_.replicas.contains(ReplicaId(id)))
-        throw UserError("--absent " + std::to_string(id) + ": it will not be a member");
+        throw UserError(fmt::format("--absent {}: it will not be a member", id));
     }
     if (options.lead) next_.first = member("lead", *options.lead);
     else if (!next_.replicas.empty()) next_.first = next_.replicas.begin()->first;
@@ -59,12 +61,12 @@ class DraftBuilder {
   ReplicaId member(const std::string& option, std::uint64_t id) const {
     const ReplicaId named(static_cast<std::uint32_t>(std::min<std::uint64_t>(id, kMaxReplicas)));
     if (cluster_.config.member(named) != nullptr) return named;
-    throw UserError(option + " " + std::to_string(id) + ": this group has replicas " + ids_of(cluster_.config) +
-                    "; name one of them");
+    throw UserError(
+        fmt::format("{} {}: this group has replicas {}; name one of them", option, id, ids_of(cluster_.config)));
   }
   ReplicaId once(const std::string& option, std::uint64_t id) {
     if (!named_.insert(member(option, id)).second) {
-      throw UserError(option + " " + std::to_string(id) + ": this command names that replica twice");
+      throw UserError(fmt::format("{} {}: this command names that replica twice", option, id));
     }
     return member(option, id);
   }
@@ -72,13 +74,13 @@ class DraftBuilder {
   void take_request(const std::string& file) {
     const Member asking = read_member_request(file, cluster_);
     if (!named_.insert(asking.id).second)
-      throw UserError(file + ": this command names replica " + std::to_string(asking.id.value) + " twice");
+      throw UserError(fmt::format("{}: this command names replica {} twice", file, asking.id.value));
     next_.replicas[asking.id] = asking;
   }
 
   void replace(ReplicaId id) {
     if (!next_.replicas.contains(id))
-      throw UserError("--replace " + std::to_string(id.value) + ": this command removes that replica");
+      throw UserError(fmt::format("--replace {}: this command removes that replica", id.value));
     if (next_.replicas.at(id).is_vacant()) draft_.fresh.insert(id);  // otherwise its request brought the keys
   }
 
@@ -86,7 +88,7 @@ class DraftBuilder {
   void move(const std::string& text) {
     const std::size_t equals = text.find('=');
     const auto number = equals == std::string::npos ? std::nullopt : whole_number(text.substr(0, equals));
-    if (!number) throw UserError("--move '" + text + "': write it as ID=HOST[:PORT]");
+    if (!number) throw UserError(fmt::format("--move '{}': write it as ID=HOST[:PORT]", text));
     const ReplicaId id = once("--move", *number);
     const Member from = next_.replicas.at(id), to = address(id, text.substr(equals + 1), "--move");
     const bool stays = from.host == to.host || (is_local(from.host) && is_local(to.host));
@@ -120,12 +122,13 @@ class DraftBuilder {
         return id;
       if (!used_before) used_before = id;
     }
-    if (!used_before) throw refused("a group has at most " + std::to_string(kMaxReplicas) + " replicas");
+    if (!used_before) throw refused(fmt::format("a group has at most {} replicas", kMaxReplicas));
     return *used_before;
   }
 
   void change_engine(const std::string& engine) {
-    if (engine_kind(engine) == nullptr) throw UserError("--engine " + engine + ": it must be " + engine_names());
+    if (engine_kind(engine) == nullptr)
+      throw UserError(fmt::format("--engine {}: it must be {}", engine, engine_names()));
     next_.engine = engine;
     for (const Setting& setting : all_settings()) {
       if (!setting.is_for(engine)) setting.set(next_.protocol, setting.get({}));
@@ -139,12 +142,13 @@ class DraftBuilder {
     const auto setting = std::ranges::find(all_settings(), name, &Setting::name);
     if (equals == std::string::npos || setting == all_settings().end() || !may_be_set(*setting)) {
       std::string names;
-      for (const Setting& s : all_settings()) names += may_be_set(s) ? " " + std::string(s.name) : "";
-      throw UserError("--set '" + text + "': write NAME=VALUE; a " + next_.engine + " group has these names:" + names);
+      for (const Setting& s : all_settings()) names += may_be_set(s) ? fmt::format(" {}", s.name) : "";
+      throw UserError(
+          fmt::format("--set '{}': write NAME=VALUE; a {} group has these names:{}", text, next_.engine, names));
     }
     const auto value = whole_number(text.substr(equals + 1));
     if (!value || *value < setting->low || *value > setting->high)
-      throw UserError("--set " + name + " " + setting->range());
+      throw UserError(fmt::format("--set {} {}", name, setting->range()));
     setting->set(next_.protocol, *value);
   }
 
@@ -171,7 +175,7 @@ Digest ChangeOptions::digest() const {
     out.u64(ids->size());
     for (const std::uint32_t id : *ids) out.u32(id);
   }
-  return hash("wishes", out.text(engine).text(rules).u32(lead.value_or(kMaxReplicas)).take());
+  return hash("change options", out.text(engine).text(rules).u32(lead.value_or(kMaxReplicas)).take());
 }
 
 ConfigDraft draft_of(const ClusterDir& cluster, const ChangeOptions& options) {
@@ -184,7 +188,7 @@ Member address_of(const ClusterDir& cluster, ReplicaId id, const std::string& te
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
   const auto port = colon == std::string::npos ? std::nullopt : whole_number(text.substr(colon + 1));
   if (!is_host(host) || (colon != std::string::npos && (!port || *port == 0 || *port >= UINT16_MAX))) {
-    throw UserError(option + " '" + text + "': write HOST or HOST:PORT, with a port from 1 to 65534");
+    throw UserError(fmt::format("{} '{}': write HOST or HOST:PORT, with a port from 1 to 65534", option, text));
   }
   const auto at = [&](std::uint64_t first, std::uint64_t second) {
     return Member{id, host, static_cast<std::uint16_t>(first), static_cast<std::uint16_t>(second), {}, {}};
@@ -203,7 +207,7 @@ Member address_of(const ClusterDir& cluster, ReplicaId id, const std::string& te
   const bool shares_machine = is_local(host) && std::ranges::any_of(cluster.config.replicas, [](const auto& entry) {
                                 return is_local(entry.second.host);
                               });
-  const std::string taken = option + " " + text + ": that host has a replica already; write HOST:PORT";
+  const std::string taken = fmt::format("{} {}: that host has a replica already; write HOST:PORT", option, text);
   for (bool is_first = shares_machine; is_first || is_taken(member); is_first = false) {
     if (!is_local(host)) throw UserError(taken);
     const std::vector<std::uint16_t> ports = free_ports(2);

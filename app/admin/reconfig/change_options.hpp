@@ -1,4 +1,4 @@
-// Turns what an operator asks for into a sketch of the next configuration. It changes nothing.
+// Turns what an operator asks for into a draft of the next configuration. It changes nothing.
 #pragma once
 
 #include "sdk/config/cluster_dir.hpp"

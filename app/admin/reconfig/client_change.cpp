@@ -1,5 +1,7 @@
 #include "app/admin/reconfig/client_change.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "app/admin/health/group_status.hpp"
@@ -20,7 +22,7 @@ void catch_up(OperatorSession& session) {
 
 const Clients::value_type& known_client(const ClusterDir& cluster, const std::string& name) {
   const auto* const client = cluster.config.client_named(name);
-  if (client == nullptr) throw refused("the group has no client '" + name + "'; see 'breakwater client list'");
+  if (client == nullptr) throw refused(fmt::format("the group has no client '{}'; see 'breakwater client list'", name));
   return *client;
 }
 
@@ -60,8 +62,8 @@ ClientEntry rotated(ClientEntry client, const PublicKeys& keys) {
 
 void expect_client_name(const std::string& name) {
   if (!is_client_name(name)) {
-    throw UserError("'" + name + "' is no name for a client; use up to " + std::to_string(kMaxClientNameBytes) +
-                    " letters, digits, '-' and '_'");
+    throw UserError(fmt::format("'{}' is not a valid client name; use up to {} letters, digits, '-' and '_'", name,
+                                kMaxClientNameBytes));
   }
 }
 
@@ -105,7 +107,7 @@ Clients::value_type add_client(OperatorSession& session, const std::string& name
   const auto* const known = session.cluster().config.client_named(name);
   const KeyFiles files(session.cluster().client_dir(name));
   if (known != nullptr && request.empty() && (files.current() || files.spares().empty())) {
-    throw refused("a client has or had the name " + name + "; choose another");
+    throw refused(fmt::format("a client has or had the name {}; choose another", name));
   }
   // If the client is known already, its spare is from an interrupted attempt, which this one finishes.
   const PublicKeys keys = request.empty() ? next_keys_in(session.cluster(), session.cluster().client_dir(name))
@@ -116,7 +118,7 @@ Clients::value_type add_client(OperatorSession& session, const std::string& name
 Clients::value_type rotate_client(OperatorSession& session, const std::string& name, const std::string& request) {
   catch_up(session);
   const ClientEntry client = known_client(session.cluster(), name).second;
-  if (client.is_revoked) throw refused("the client " + name + " was revoked; add one with another name");
+  if (client.is_revoked) throw refused(fmt::format("the client {} was revoked; add one with another name", name));
   const PublicKeys keys =
       request.empty() ? unused_client_keys(session.cluster(), name) : requested_keys(session, name, request);
   if (keys == client.keys()) {

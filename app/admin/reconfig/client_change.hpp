@@ -19,8 +19,8 @@ Clients::value_type revoke_client(OperatorSession& session, const std::string& n
 // Approves a proposal about a client, which another operator has made.
 Clients::value_type approve_for_client(OperatorSession& session, const Proposal& proposal);
 
-// An operator who gave itself new keys may have missed the answer, and its old keys reach nobody. Returns true if the
-// group takes the new ones; cluster.toml then names them.
+// An operator who gave itself new keys may have missed the answer, and the replicas no longer accept its old keys.
+// Returns true if the group takes the new ones; cluster.toml then names them.
 bool finish_own_rotation(const ClusterDir& cluster, const std::string& name, std::ostream& progress);
 
 }  // namespace breakwater

@@ -1,21 +1,24 @@
 #include "app/admin/reconfig/data_dirs.hpp"
 
+#include <fmt/format.h>
+
 #include <cstring>
 
 #include "app/admin/ownership.hpp"
 #include "app/admin/process/process.hpp"
 #include "app/admin/reconfig/change_options.hpp"
 #include "app/admin/reconfig/operator_session.hpp"
+#include "app/admin/stores/supported_lmdb.hpp"
 #include "app/node/os/process_table.hpp"
 #include "app/node/startup/former_stores.hpp"
 #include "sdk/config/key_files.hpp"
+#include "store/files/durable_file.hpp"
 #include "store/lmdb/salvage.hpp"
 
 namespace breakwater {
 
 namespace {
-// A command may have waited long for its group. Meanwhile the cluster may have been moved, and another put in its
-// place.
+// A command may have waited long for its group. Meanwhile the cluster directory may have been replaced by another.
 KeyFiles keys_to_change(const ClusterDir& cluster, const std::filesystem::path& directory) {
   open_again(cluster);
   return KeyFiles(directory);
@@ -55,17 +58,18 @@ std::optional<std::filesystem::path> clear_data_dir(const ClusterDir& cluster, R
   std::error_code error;
   std::filesystem::rename(store, place, error);
   if (error)
-    throw UserError(store.string() + " cannot be put aside: " + error.message() + "; empty it, and run this again");
-  sync_directory(data_dir);
+    throw UserError(
+        fmt::format("{} cannot be put aside: {}; empty it, and run this again", store.string(), error.message()));
+  static_cast<void>(sync_directory(data_dir));
   clear_write_failure(store);
   return place;
 }
 
 Member prepare_request(const ClusterDir& cluster, ReplicaId id, const std::string& address, bool is_lost) {
-  const std::string name = "replica " + std::to_string(id.value);
+  const std::string name = fmt::format("replica {}", id.value);
   const Member* const present = cluster.config.member(id);
   if (address.empty() && present == nullptr)
-    throw UserError(name + " is no member yet; say where it will listen, with --host");
+    throw UserError(name + " is not a member yet; say where it will listen, with --host");
   Member member = address.empty() ? *present : address_of(cluster, id, address, "--host");
   if (is_lost) clear_data_dir(cluster, id);
   KeyFiles files(cluster.replica_dir(id));
@@ -91,10 +95,11 @@ Member prepare_request(const ClusterDir& cluster, ReplicaId id, const std::strin
 }
 
 ClusterLock::ClusterLock(const std::filesystem::path& dir) {
+  expect_supported_lmdb();
   open_cluster(dir);
   if (const int error = become_owner_of(dir); error != 0) {
-    throw UserError("cannot act as the owner of " + dir.string() + ": " + std::strerror(error) +
-                    "; run this as that user, as with 'runuser -u'");
+    throw UserError(fmt::format("cannot act as the owner of {}: {}; run this as that user, as with 'runuser -u'",
+                                dir.string(), std::strerror(error)));
   }
   if (!lock_.emplace(dir / kKeysLock).take()) {
     throw refused("another command is changing this cluster; see 'breakwater group show' when it has ended");

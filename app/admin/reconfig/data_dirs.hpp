@@ -8,7 +8,7 @@ namespace breakwater {
 
 // Returns keys that no configuration has used. Makes them as spares in the directory, unless it has some.
 PublicKeys next_keys_in(const ClusterDir& cluster, const std::filesystem::path& directory);
-// Makes them in any case.
+// Makes new spare keys, even if the directory has unused ones.
 PublicKeys new_keys_in(const ClusterDir& cluster, const std::filesystem::path& directory);
 
 // Stops the replica, erases its keys and puts its store aside, at `place` if that is given. Returns where the store is.

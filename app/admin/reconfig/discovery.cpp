@@ -1,5 +1,7 @@
 #include "app/admin/reconfig/discovery.hpp"
 
+#include <fmt/format.h>
+
 #include "app/admin/health/group_status.hpp"
 #include "net/discovery.hpp"
 #include "sdk/config/key_files.hpp"
@@ -34,8 +36,8 @@ std::optional<std::string> explain_no_answer(OperatorSession& session) {
   const std::string fact = "the group runs, but does not answer " + name;
   const bool is_operator = cluster.config.client_named(name)->second.role == ClientRole::operator_role;
   if (is_operator && !KeyFiles(cluster.client_dir(name)).spares().empty()) {
-    return fact + "; if its new keys were approved, finish that: " +
-           command_for(cluster.dir, "client rotate " + name + " --as " + name);
+    return fmt::format("{}; if its new keys were approved, finish that: {}", fact,
+                       command_for(cluster.dir, fmt::format("client rotate {} --as {}", name, name)));
   }
   return fact + ", which may have been revoked or given new keys; take the latest cluster.toml from an operator";
 }

@@ -1,6 +1,8 @@
-// The first half of a change: from an operator's wishes to an approved plan.
+// The first half of a change: from an operator's options to an approved plan.
 // app/admin/reconfig/reconfiguration_driver.cpp has the second half.
 #include "app/admin/reconfig/group_change.hpp"
+
+#include <fmt/format.h>
 
 #include <algorithm>
 
@@ -37,7 +39,7 @@ bool has_same_address(const Member* a, const Member* b) {
   return a == nullptr || b == nullptr ? a == b : a->host == b->host && a->replica_port == b->replica_port;
 }
 
-// Whether the configuration after the sketch's end is the one that it drew.
+// Whether the configuration that followed `draft.ends` matches the draft.
 bool has_happened(const ConfigDraft& draft, const ChangeOptions& options, const Chain& chain) {
   const std::span<const Reconfiguration> later = chain.after(draft.ends);
   if (later.empty()) return false;
@@ -52,7 +54,7 @@ bool has_happened(const ConfigDraft& draft, const ChangeOptions& options, const 
          (options.rules.empty() || began.rules > draft.next.rules);
 }
 
-// Whether a later change has undone some of what the sketch changed.
+// Whether a later change has undone some of what the draft changed.
 bool is_undone(const ConfigDraft& draft, const Chain& chain) {
   const Configuration &before = chain.named(draft.ends)->configuration, &drafted = draft.next;
   const Configuration& now = chain.latest().configuration;
@@ -64,8 +66,8 @@ bool is_undone(const ConfigDraft& draft, const Chain& chain) {
   return drafted.engine != before.engine && drafted.engine != now.engine;
 }
 
-// The note outlives a change that another operator finished, or whose command was killed at the very end. Later, the
-// same words may mean a new need: the disk is lost again, or the keys are stolen again.
+// The resume file outlives a change that another operator finished, or whose command was killed at the very end. Later,
+// the same options may mean a new need: the disk is lost again, or the keys are stolen again.
 bool is_needed_again(const OperatorSession& session, const ChangeOptions& options, const ResumeFile& resume_file,
                      const GroupReports& reports) {
   const ConfigDraft draft = read_draft(resume_file).value();
@@ -116,8 +118,10 @@ class Planner {
     if (!options_.rules.empty()) choose_rules();
     const std::uint32_t f = plan_.next.quorums().f;
     if (plan_.absent.size() > f) {
-      throw refused("the next configuration would lack " + replicas(plan_.absent) + ", and it may lack " +
-                    std::to_string(f) + "; start them, or name them with --replace or --remove. Nothing was changed");
+      throw refused(
+          fmt::format("the next configuration would lack {}, and it may lack {}; start them, or name them with "
+                      "--replace or --remove. Nothing was changed",
+                      replicas(plan_.absent), f));
     }
     choose_first(status);
     return plan_;
@@ -160,7 +164,6 @@ class Planner {
     for (const ReplicaId id : draft_.fresh) {
       const Member* const present = cluster_.config.member(id);
       if (present == nullptr || !has_local_data_dir(cluster_, *present) || !reports_.contains(id)) continue;
-      const std::string number = std::to_string(id.value);
       if (!is_local(draft_.next.member(id)->host)) {
         throw refused(replicas({id}) +
                       " works, and would have to stop before the change; run 'breakwater group request' on its new "
@@ -170,16 +173,18 @@ class Planner {
                                 (status.reports.contains(id) && !status.reports.at(id).byzantine.empty());
       const bool takes_part = !status.reports.contains(id) || status.voting().contains(id);
       if (!reports_.at(id).votes || !takes_part || is_byzantine || !cluster_.has_store(id)) continue;
-      throw refused(replicas({id}) + " works, and the group may need its vote; 'breakwater group change --rotate " +
-                    number + "' gives it new keys. If its store must go, stop it first. Nothing was changed");
+      throw refused(
+          fmt::format("{} works, and the group may need its vote; 'breakwater group change --rotate {}' gives it new "
+                      "keys. If its store must go, stop it first. Nothing was changed",
+                      replicas({id}), id.value));
     }
   }
 
   // Nobody can ask the old process of a moved id for the last slot.
   void expect_few_moves() const {
     if (moved_members(cluster_.config.present(), plan_.next).size() > cluster_.quorums().f) {
-      throw refused("one change may move " + std::to_string(cluster_.quorums().f) +
-                    " of these replicas; move the others afterwards");
+      throw refused(
+          fmt::format("one change may move {} of these replicas; move the others afterwards", cluster_.quorums().f));
     }
   }
 
@@ -201,10 +206,10 @@ class Planner {
     }
     const Quorums quorums = cluster_.quorums();
     if (quorums.n - missing.size() >= quorums.quorum) return;
-    throw GroupCommandError(GroupCommandError::Reason::no_quorum, "a change needs " + std::to_string(quorums.quorum) +
-                                                                      " replicas that vote, and it cannot count on " +
-                                                                      replicas(missing) +
-                                                                      "; see 'breakwater status'. Nothing was changed");
+    throw GroupCommandError(GroupCommandError::Reason::no_quorum,
+                            fmt::format("a change needs {} replicas that vote, and it cannot count on {}; see "
+                                        "'breakwater status'. Nothing was changed",
+                                        quorums.quorum, replicas(missing)));
   }
 
   // A liar may offer keys that it has used before, or shares with another liar. The group would refuse the whole plan
@@ -239,11 +244,10 @@ class Planner {
     std::optional<PublicKeys> keys = report == reports_.end() ? std::nullopt : report->second.next_keys;
     if (!keys) {
       if (is_out_of_reach(present) && !plan_.absent.contains(member.id)) {
-        const std::string id = std::to_string(member.id.value);
-        throw refused("replica " + id + " on " + present.host +
-                      " gives no keys for the next configuration; start it, or name it "
-                      "with --replace, --remove or --absent " +
-                      id + ". Nothing was changed");
+        throw refused(
+            fmt::format("replica {} on {} gives no keys for the next configuration; start it, or name it with "
+                        "--replace, --remove or --absent {}. Nothing was changed",
+                        member.id.value, present.host, member.id.value));
       }
       plan_.absent.insert(member.id);
       if (!has_local_data_dir(cluster_, present) || present.is_vacant()) return;
@@ -284,9 +288,9 @@ class Planner {
     }
     if (rules <= plan_.next.rules || rules == UINT32_MAX) {
       const std::string fix = plan_.absent.empty() ? "; upgrade " : "; start or upgrade ";
-      throw refused("the group runs rules " + std::to_string(plan_.next.rules) +
-                    ", and too few programs know later ones" +
-                    (behind.empty() ? "" : fix + replicas(behind) + " first") + ". Nothing was changed");
+      throw refused(fmt::format("the group runs rules {}, and too few programs know later ones{}. Nothing was changed",
+                                plan_.next.rules,
+                                behind.empty() ? "" : fmt::format("{}{} first", fix, replicas(behind))));
     }
     plan_.next.rules = rules;
     plan_.absent.merge(behind);
@@ -345,7 +349,7 @@ void expect_to_fit_in_a_command(PlannedChange plan) {
   throw refused("that configuration does not fit in one command; take fewer replicas, or shorter names of hosts");
 }
 
-// Returns nothing if `shown` says no.
+// Returns nothing if `on_plan` returns false.
 std::optional<ChangeResult> make_change(OperatorSession& session, const ChangeOptions& options, ConfigDraft draft,
                                         const ResumeFile& resume_file,
                                         const std::function<bool(const PlannedChange&)>& on_plan) {
@@ -389,7 +393,7 @@ std::optional<ChangeResult> change_group(OperatorSession& session, const ChangeO
                       resume_file, on_plan);
       if (!changed) return std::nullopt;
     } catch (const GroupCommandError& error) {
-      // The change that came first may be this one: the order of an earlier run took effect meanwhile.
+      // The change that came first may be this one: the request of an earlier run took effect meanwhile.
       saved = read_draft(resume_file);
       const bool is_this = saved && saved->ends == present && has_happened(*saved, options, session.chain());
       if (error.reason != GroupCommandError::Reason::refused || !is_this) throw;
@@ -397,7 +401,7 @@ std::optional<ChangeResult> change_group(OperatorSession& session, const ChangeO
   }
   if (!changed) {
     session.progress()
-        << "an earlier run of this command has ordered that already, or another operator has; for a second change, "
+        << "an earlier run of this command has requested that already, or another operator has; for a second change, "
            "run it once more"
         << std::endl;
     changed = wait_until_begun(session, saved->ends, std::nullopt);

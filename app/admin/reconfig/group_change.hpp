@@ -7,20 +7,20 @@
 namespace breakwater {
 
 struct ChangeResult {
-  ChainEntry chain_entry;      // that has begun
-  std::set<ReplicaId> voting;  // its members that said so
+  ChainEntry chain_entry;      // the configuration that has begun
+  std::set<ReplicaId> voting;  // its members that report that they vote
   std::vector<Member> left;    // their hosts may be switched off
-  std::chrono::milliseconds
-      took;  // from the order to the first decision of `configuration`; 0 if an earlier run gave the order
+  // From the request to the first decision of the new configuration; 0 if an earlier run sent the request.
+  std::chrono::milliseconds took;
 };
 
-// `shown` gets the plan before anything is changed, and returns whether to go on. The plan's keys are not final. The
-// caller holds the ClusterLock. Throws GroupCommandError or UserError; after that, the same wishes go on with the same
+// `on_plan` gets the plan before anything is changed, and returns whether to go on. The plan's keys are not final. The
+// caller holds the ClusterLock. Throws GroupCommandError or UserError; after that, the same options resume the same
 // change.
 std::optional<ChangeResult> change_group(OperatorSession& session, const ChangeOptions& options,
                                          const std::function<bool(const PlannedChange&)>& on_plan);
 
-// After this, the same wishes mean a new change.
+// After this, the same options mean a new change.
 void forget_change(const ClusterDir& cluster);
 
 // What only the maker of a plan knows about it.
@@ -30,7 +30,7 @@ struct PlanContext {
   bool names_leader = false;  // so the plan's first member must not be left out
 };
 
-// The second half of a change: it approves a plan, and takes it across the reconfiguration.
+// The second half of a change: it approves a plan, and carries out the reconfiguration.
 ChangeResult execute_plan(OperatorSession& session, PlannedChange plan, const PlanContext& context = {});
 // Waits until the configuration after the one named `ended` works.
 ChangeResult wait_until_begun(OperatorSession& session, const Digest& ended,

@@ -1,5 +1,7 @@
 #include "app/admin/reconfig/key_request.hpp"
 
+#include <fmt/format.h>
+
 #include <charconv>
 #include <sstream>
 
@@ -12,8 +14,9 @@ namespace {
 
 void write_lines(const std::filesystem::path& file, const ClusterDir& cluster, const std::string& who,
                  const PublicKeys& keys) {
-  const std::string text = "breakwater-request 1\ncluster " + to_hex(cluster.config.cluster.view()) + "\n" + who +
-                           "\nkey " + to_hex(keys.key.view()) + "\ncurve_key " + to_hex(keys.curve_key.view()) + "\n";
+  const std::string text =
+      fmt::format("breakwater-request 1\ncluster {}\n{}\nkey {}\ncurve_key {}\n", to_hex(cluster.config.cluster.view()),
+                  who, to_hex(keys.key.view()), to_hex(keys.curve_key.view()));
   if (const auto written = write_new_file(file, to_bytes(text)); !written) throw UserError(written.error());
 }
 
@@ -24,7 +27,7 @@ class RequestLines {
       : file_(file.string()), maker_(std::move(maker)) {
     constexpr std::size_t kLongest = 1024;
     const auto bytes = read_proof_file(file, kLongest);
-    if (!bytes) throw UserError(file_ + ": " + bytes.error());
+    if (!bytes) throw UserError(fmt::format("{}: {}", file_, bytes.error()));
     in_.str(std::string(bytes->begin(), bytes->end()));
     if (text("breakwater-request") != "1") fail();
     if (text("cluster") != to_hex(cluster.config.cluster.view())) {
@@ -57,7 +60,7 @@ class RequestLines {
 
  private:
   [[noreturn]] void fail() const {
-    throw UserError(file_ + " is not a file that 'breakwater " + maker_ + " request' made");
+    throw UserError(fmt::format("{} is not a file that 'breakwater {} request' made", file_, maker_));
   }
 
   std::string file_, maker_;
@@ -68,8 +71,8 @@ class RequestLines {
 
 void write_request(const std::filesystem::path& file, const ClusterDir& cluster, const Member& m) {
   write_lines(file, cluster,
-              "replica " + std::to_string(m.id.value) + "\nhost " + m.host + "\nreplica_port " +
-                  std::to_string(m.replica_port) + "\nclient_port " + std::to_string(m.client_port),
+              fmt::format("replica {}\nhost {}\nreplica_port {}\nclient_port {}", m.id.value, m.host, m.replica_port,
+                          m.client_port),
               m.keys());
 }
 
@@ -92,7 +95,8 @@ PublicKeys read_client_request(const std::filesystem::path& file, const ClusterD
                                const std::string& client) {
   RequestLines in(file, cluster, "client");
   const std::string name = in.text("client");
-  if (name != client) throw UserError(file.string() + " is a request for the client " + name + ", not for " + client);
+  if (name != client)
+    throw UserError(fmt::format("{} is a request for the client {}, not for {}", file.string(), name, client));
   return in.last_lines();
 }
 

@@ -1,5 +1,7 @@
 #include "app/admin/reconfig/operator_session.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "app/admin/health/group_status.hpp"
@@ -35,7 +37,7 @@ std::optional<PublicKeys> client_keys_in(const Proposal& proposal) {
 
 std::string describe_with_keys(const Proposal& proposal) {
   const std::optional<PublicKeys> keys = client_keys_in(proposal);
-  return describe(proposal) + (keys ? " (fingerprint " + fingerprint(*keys) + ")" : "");
+  return describe(proposal) + (keys ? fmt::format(" (fingerprint {})", fingerprint(*keys)) : "");
 }
 
 OperatorSession::OperatorSession(ClusterDir cluster, const std::string& client, std::chrono::milliseconds timeout,
@@ -68,7 +70,7 @@ OperatorSession::Ordered OperatorSession::request(const GroupCommand& command) {
 }
 
 void OperatorSession::approve(const Proposal& proposal) {
-  if (!approve_unless_ended(proposal)) throw refused(describe(proposal) + ": " + kSupersededMessage);
+  if (!approve_unless_ended(proposal)) throw refused(fmt::format("{}: {}", describe(proposal), kSupersededMessage));
 }
 
 bool OperatorSession::approve_unless_ended(const Proposal& proposal) {
@@ -76,12 +78,12 @@ bool OperatorSession::approve_unless_ended(const Proposal& proposal) {
   if (result.reason == GroupReason::none) return true;
   if (result.reason == GroupReason::configuration_ended) return false;
   if (result.reason != GroupReason::approvals_missing)
-    throw refused(describe(proposal) + ": " + reason_text(result.reason));
-  throw GroupCommandError(GroupCommandError::Reason::waits_for_operators,
-                          describe_with_keys(proposal) + ": " + std::to_string(result.approvals) + " of " +
-                              std::to_string(cluster_.config.protocol.operators_needed) +
-                              " operators have approved; the next one runs: " +
-                              command_for(cluster_.dir, "group approve " + short_name(proposal) + " --as NAME"));
+    throw refused(fmt::format("{}: {}", describe(proposal), reason_text(result.reason)));
+  throw GroupCommandError(
+      GroupCommandError::Reason::waits_for_operators,
+      fmt::format("{}: {} of {} operators have approved; the next one runs: {}", describe_with_keys(proposal),
+                  result.approvals, cluster_.config.protocol.operators_needed,
+                  command_for(cluster_.dir, fmt::format("group approve {} --as NAME", short_name(proposal)))));
 }
 
 void OperatorSession::send(ReplicaId to, const GroupQuery& question) {

@@ -1,9 +1,9 @@
-// An operator's connection to the group: it gives orders, and asks the members about the group's affairs.
+// An operator's connection to the group: it sends requests, and asks the members about pending changes.
 #pragma once
 
 #include <ostream>
 
-#include "sdk/config/cluster_dir.hpp"
+#include "sdk/client/cluster_client.hpp"
 
 namespace breakwater {
 
@@ -27,7 +27,7 @@ class OperatorSession {
   OperatorSession(ClusterDir cluster, const std::string& client, std::chrono::milliseconds timeout,
                   std::ostream& progress);
 
-  // Its configuration is the latest one that the console has heard of.
+  // Its configuration is the latest one that the session has heard of.
   const ClusterDir& cluster() const { return cluster_; }
   const Chain& chain() const { return client_.chain(); }
   const std::string& name() const { return client_.name(); }
@@ -45,16 +45,17 @@ class OperatorSession {
   bool approve_unless_ended(const Proposal& proposal);
 
   // Asks the members of the latest configuration. Returns when all that may be running have answered, or shortly after
-  // a quorum has, or after `patience`.
+  // a quorum has, or after `timeout`.
   GroupReports ask(const GroupQuery& question, std::chrono::milliseconds timeout);
-  // Returns the clients and the affairs that a weak quorum reports, and keeps the clients. Nothing if none agree.
+  // Returns the clients and the pending changes that a weak quorum reports, and keeps the clients. Nothing if none
+  // agree.
   std::optional<GroupReport> agreed_report(std::chrono::milliseconds timeout, GroupReports* all = nullptr);
   // Like ask(), but it does not wait. The answers come to `on_report` during wait().
   void send(ReplicaId to, const GroupQuery& question);
   std::function<void(ReplicaId, const GroupReport&)> on_report;
   void wait(std::chrono::milliseconds time);
 
-  // Writes to cluster.toml what the console has learned, and these clients.
+  // Writes to cluster.toml what the session has learned, and these clients.
   void save(const Clients& clients = {});
 
  private:

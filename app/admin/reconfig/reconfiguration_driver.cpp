@@ -1,4 +1,6 @@
-// The second half of a change: the newcomers catch up, all members say that they are ready, and the group crosses.
+// The second half of a change: the newcomers catch up, all members say that they are ready, and the group reconfigures.
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <thread>
 
@@ -21,7 +23,7 @@ bool is_local_newcomer(const ClusterDir& cluster, const Member& member) {
   return is_local(member.host) && !files.current() && files.has_spare(member.keys());
 }
 
-// A process of the present configuration that answers at its next address is no newcomer, whatever keys it names.
+// A process of the present configuration that answers at its next address is not a newcomer, whatever keys it names.
 std::set<ReplicaId> newcomers_of(OperatorSession& session, const PlannedChange& plan) {
   const GroupReports reports = session.ask({.with_next_keys = true}, session.timeout());
   const std::set<ReplicaId> moved = moved_members(session.cluster().config.present(), plan.next);
@@ -52,12 +54,11 @@ class ReconfigurationDriver {
     to_newcomers_ = std::move(*transport);
   }
 
-  // Returns when the order was given, or nothing if somebody else gave it.
+  // Returns when the request was sent, or nothing if another operator sent it.
   std::optional<Clock::time_point> run() {
     deadline_ = Clock::now() + session_.timeout();
     for (milliseconds timeout{200}; !has_ended(); timeout = std::min(2 * timeout, milliseconds(2000))) {
-      // A member that answers a roll call quickly is near the end of the log, so the pause at the reconfiguration is
-      // short.
+      // A member that answers a readiness check quickly is near the end of the log. That keeps the pause short.
       poll_until(Clock::now() + timeout,
                  [&] { return std::ranges::all_of(newcomers_, [&](ReplicaId id) { return reports_.contains(id); }); });
       const SequenceNumber check_slot = session_.request(ReadinessCheck{}).slot;
@@ -75,7 +76,7 @@ class ReconfigurationDriver {
       if (reason == GroupReason::configuration_ended || has_ended()) break;
       if (reason == GroupReason::superseded) abort_superseded();
       if (reason != GroupReason::stale || Clock::now() >= deadline_)
-        throw refused("the group refused the change: " + std::string(name_of(reason)));
+        throw refused(fmt::format("the group refused the change: {}", name_of(reason)));
     }
     return std::nullopt;
   }
@@ -162,35 +163,34 @@ class ReconfigurationDriver {
         constexpr std::size_t kLongest = 200;
         missing[id] = printable(why.substr(0, kLongest));
       } else {
-        missing[id] = "it is at slot " + std::to_string(report->second.executed.value) + " of " +
-                      std::to_string(check_slot.value);
+        missing[id] = fmt::format("it is at slot {} of {}", report->second.executed.value, check_slot.value);
       }
     }
     return missing;
   }
 
   void handle_unready(const std::map<ReplicaId, std::string>& missing) {
-    // An order without readiness changes nothing, but its refusal says whether the plan still stands.
+    // A request without readiness changes nothing, but its refusal says whether the plan still stands.
     const GroupReason reason = session_.request(Reconfigure{plan_.digest(), {}, {}, {}}).result.reason;
     if (reason == GroupReason::configuration_ended || has_ended()) return;
     if (reason == GroupReason::superseded) abort_superseded();
     std::string who;
     for (const auto& [id, why] : missing)
-      who += (who.empty() ? "replica " : ", replica ") + std::to_string(id.value) + " (" + why + ")";
+      who += fmt::format("{}{} ({})", who.empty() ? "replica " : ", replica ", id.value, why);
     for (const auto& [id, pid] : started_) {
       if (!breakwater::has_ended(pid)) continue;
       stop_newcomers(session_.cluster(), plan_);
-      throw refused("replica " + std::to_string(id.value) + " cannot start: " + last_log_line(session_.cluster(), id));
+      throw refused(fmt::format("replica {} cannot start: {}", id.value, last_log_line(session_.cluster(), id)));
     }
     if (Clock::now() >= next_progress_at_) {
       session_.progress() << "waiting for " << who << std::endl;
       next_progress_at_ = Clock::now() + std::chrono::seconds(3);
     }
     if (mark_absent(missing) || Clock::now() < deadline_) return;
-    throw refused("not ready: " + who +
-                  ". The present configuration goes on; fix that and run the same command again, or run 'breakwater "
-                  "group change' with --absent ID, "
-                  "or 'breakwater group cancel'");
+    throw refused(
+        fmt::format("not ready: {}. The present configuration goes on; fix that and run the same command again, or run "
+                    "'breakwater group change' with --absent ID, or 'breakwater group cancel'",
+                    who));
   }
 
   // A member that stays may lie, and must not hold up the change. It keeps its place, and comes when it can. But one
@@ -249,7 +249,7 @@ ChangeResult wait_until_begun(OperatorSession& session, const Digest& ended,
   const auto check_deadline = [&] {
     if (Clock::now() < deadline) return;
     throw GroupCommandError(GroupCommandError::Reason::no_quorum,
-                            "the change is ordered, but too few members have begun it yet; see 'breakwater status', "
+                            "the change is decided, but too few members have begun it yet; see 'breakwater status', "
                             "and switch nothing off until the same command succeeds");
   };
   for (; session.chain().after(ended).empty(); session.wait(milliseconds(2))) check_deadline();

@@ -1,7 +1,11 @@
 #include "app/admin/reconfig/resume_file.hpp"
 
+#include <fmt/format.h>
+#include <cstring>
+
 #include "app/admin/stores/proof_file.hpp"
 #include "sdk/config/cluster_dir.hpp"
+#include "store/files/durable_file.hpp"
 
 namespace breakwater {
 
@@ -15,11 +19,10 @@ Bytes ResumeFile::read() const {
 void ResumeFile::write(ByteView content) const {
   Bytes bytes(options_digest_.bytes.begin(), options_digest_.bytes.end());
   bytes.insert(bytes.end(), content.begin(), content.end());
-  const std::filesystem::path next = file_.string() + ".new";
-  std::filesystem::remove(next);
-  if (const auto written = write_new_file(next, bytes); !written) throw UserError(written.error());
-  std::filesystem::rename(next, file_);
-  sync_directory(file_.parent_path());
+  if (const auto written = write_durably(file_, bytes, {.replaces = true, .mode = 0644}); !written) {
+    throw UserError(fmt::format("{} cannot be written: {}; check the directory's permissions and free space",
+                                file_.string(), std::strerror(written.error())));
+  }
 }
 
 std::filesystem::file_time_type::duration ResumeFile::age() const {

@@ -10,17 +10,17 @@ namespace breakwater {
 
 class ResumeFile {
  public:
-  // `wishes` is the digest of what the command was asked to do.
+  // `options_digest` is the digest of what the command was asked to do.
   ResumeFile(std::filesystem::path file, const Digest& options_digest)
       : file_(std::move(file)), options_digest_(options_digest) {}
   const std::filesystem::path& file() const { return file_; }
 
-  // Empty if there is no note, or if it is about other wishes.
+  // Empty if there is no file, or if it was written for other options.
   Bytes read() const;
-  // Replaces the note in one step. Throws UserError.
+  // Replaces the file in one step. Throws UserError.
   void write(ByteView content) const;
   void remove() const { std::filesystem::remove(file_); }
-  // The caller guarantees that the note exists.
+  // The caller guarantees that the file exists.
   std::filesystem::file_time_type::duration age() const;
 
  private:

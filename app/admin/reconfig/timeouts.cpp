@@ -1,5 +1,7 @@
 #include "app/admin/reconfig/timeouts.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "app/admin/reconfig/operator_session.hpp"
@@ -28,7 +30,7 @@ void expect_timeouts_to_fit(const Configuration& present, const Configuration& n
     const StatusReport& report = status.reports.at(id);
     std::vector<std::uint64_t> trips_us, apart_ms;
     for (const ReplicaId peer : staying) {
-      trips_us.push_back(counter(report, "round_trip_us_to_" + std::to_string(peer.value)));
+      trips_us.push_back(counter(report, fmt::format("round_trip_us_to_{}", peer.value)));
       apart_ms.push_back(std::chrono::abs(status.clocks_ahead.at(peer) - status.clocks_ahead.at(id)).count());
     }
     // TCP sees only the way to the next proxy. An echo goes all the way.
@@ -44,10 +46,10 @@ void expect_timeouts_to_fit(const Configuration& present, const Configuration& n
                         minimum = kStepsInATimeout * step_ms + (is_skew ? skew_ms : 0);
     const bool is_known_to_work = setting.is_for(present.engine) && value >= setting.get(present.protocol);
     if (!setting.is_for(next.engine) || is_known_to_work || value >= minimum) continue;
-    throw refused(std::string(setting.name) + " = " + std::to_string(value) +
-                  " could stop the group: a write and a round trip take " + std::to_string(step_ms) + " ms here" +
-                  (is_skew ? ", and clocks differ by " + std::to_string(skew_ms) + " ms" : "") + "; give at least " +
-                  std::to_string(minimum) + ". Nothing was changed");
+    throw refused(fmt::format(
+        "{} = {} could stop the group: a write and a round trip take {} ms here{}; give at least {}. Nothing was "
+        "changed",
+        setting.name, value, step_ms, is_skew ? fmt::format(", and clocks differ by {} ms", skew_ms) : "", minimum));
   }
 }
 

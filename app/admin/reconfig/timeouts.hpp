@@ -6,8 +6,7 @@
 namespace breakwater {
 
 // A group whose limits are too short decides nothing, so it could not take the change back. Throws GroupCommandError if
-// `next` brings such a limit. It judges only limits that are new or lower, so a slow group can always be changed
-// otherwise.
+// `next` brings such a limit. It checks only new or lower limits, so a slow group can still make other changes.
 void expect_timeouts_to_fit(const Configuration& present, const Configuration& next, const GroupStatus& status);
 
 }  // namespace breakwater

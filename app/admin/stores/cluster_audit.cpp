@@ -1,5 +1,6 @@
 #include "app/admin/stores/cluster_audit.hpp"
 
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include "app/admin/backup/pre_restore_files.hpp"
@@ -50,7 +51,7 @@ void inspect_store(const ClusterDir& cluster, StoreLocation& location) {
   const std::filesystem::file_type type = std::filesystem::status(directory / "data.mdb", why).type();
   if (type == std::filesystem::file_type::not_found) return;
   if (type == std::filesystem::file_type::none) {
-    location.unread = directory.string() + " cannot be read: " + why.message() + "; run this as its owner";
+    location.unread = fmt::format("{} cannot be read: {}; run this as its owner", directory.string(), why.message());
     return;
   }
   if (!location.is_former && running_replica(cluster.dir, location.replica.value)) {
@@ -67,7 +68,8 @@ void inspect_store(const ClusterDir& cluster, StoreLocation& location) {
   const FileCheck& file = checked->check;
   if (!checked->exists || (file.content.empty && file.sound())) return;
   location.can_be_read = !file.fault;
-  for (const std::string& problem : file.problems()) location.problems.push_back(directory.string() + ": " + problem);
+  for (const std::string& problem : file.problems())
+    location.problems.push_back(fmt::format("{}: {}", directory.string(), problem));
 }
 
 void open_store(const ClusterDir& cluster, StoreLocation& location) {
@@ -102,13 +104,13 @@ void resolve_rules_mismatch(const ClusterDir& cluster, std::vector<StoreLocation
     } else if (is_disputed && !is_vouched_for && location.file != nullptr) {
       location.file.reset();
       location.unread =
-          location.directory.string() + " is not judged: too few stores show that cluster.toml has the right rules";
+          location.directory.string() + " is not audited: too few stores show that cluster.toml has the right rules";
     }
   }
 }
 
 // A restore renames only the stores that it finds. Any other store of the history that it gave up shows that by its
-// chain, which goes on differently where the group's has the break.
+// chain, which goes on differently where the group's has the restore.
 void detect_pre_restore_store(const Chain& chain, StoreLocation& location) {
   if (location.file == nullptr || location.abandoned_at != SequenceNumber(0)) return;
   for (const Reconfiguration& reconfiguration :
@@ -155,7 +157,7 @@ std::vector<Chain> chains_given_up_at(SequenceNumber checkpoint, const ClusterDi
   return chains;
 }
 
-// Judges the stores of a history that a restore gave up. Returns a report only if it proves a violation.
+// Audits the stores of a history that a restore gave up. Returns a report only if it proves a violation.
 std::optional<audit::Report> violation_in(const std::vector<audit::FormerStore>& abandoned, Chain chain,
                                           const ClusterDir& cluster, const audit::OnProgress& progress,
                                           const Program& program) {
@@ -187,7 +189,7 @@ std::optional<audit::Report> violation_at(SequenceNumber checkpoint, const std::
   return std::nullopt;
 }
 
-// Judges the stores by `chain` and by the reconfigurations that they add to it. Returns nothing if they show another
+// Audits the stores by `chain` and by the reconfigurations that they add to it. Returns nothing if they show another
 // reconfiguration afterwards: the group has changed meanwhile, so its newest slots looked like damage. `chain` has
 // grown then.
 std::optional<audit::Report> audit_once(const ClusterDir& cluster, Chain& chain, const audit::OnProgress& progress,
@@ -199,7 +201,7 @@ std::optional<audit::Report> audit_once(const ClusterDir& cluster, Chain& chain,
       try {
         step(cluster, location);
       } catch (const std::filesystem::filesystem_error& error) {  // a liar's directory may hold anything
-        location.unread = location.directory.string() + " cannot be read: " + error.code().message();
+        location.unread = fmt::format("{} cannot be read: {}", location.directory.string(), error.code().message());
       }
     }
   }
@@ -229,7 +231,7 @@ std::optional<audit::Report> audit_once(const ClusterDir& cluster, Chain& chain,
     }
   }
   if (present.empty() && abandoned.empty()) {
-    throw UserError("no replica of " + cluster.dir.string() + " has a store yet; start the group first");
+    throw UserError(fmt::format("no replica of {} has a store yet; start the group first", cluster.dir.string()));
   }
   audit::Report report = audit::run_audit(group, present, progress, former, unread);
   chain = latest_chain(std::move(chain), locations);
@@ -261,7 +263,8 @@ std::optional<audit::Report> audit_once(const ClusterDir& cluster, Chain& chain,
 
 audit::Report audit_stores(const ClusterDir& cluster, const audit::OnProgress& progress, const Program& program) {
   if (const std::string warning = cluster.config.bench.warning(); !warning.empty()) {
-    throw UserError(cluster.cluster_file().string() + " says " + warning + "; such a group cannot be audited");
+    throw UserError(
+        fmt::format("{} says {}; such a group cannot be audited", cluster.cluster_file().string(), warning));
   }
   for (Chain chain = cluster.config.chain();;) {
     if (auto report = audit_once(cluster, chain, progress, program)) return std::move(*report);
@@ -275,16 +278,15 @@ std::vector<EvidenceFile> write_evidence(const ClusterDir& cluster, const audit:
   if (std::filesystem::is_symlink(directory) && ::geteuid() == 0) {
     throw UserError(directory.string() + " is a link, which root does not follow; run this as the cluster's owner");
   }
-  // An audit takes long. If the cluster was moved meanwhile, this must not make its directory again.
+  // An audit takes long. If the cluster directory was moved meanwhile, this must not create it again.
   if (std::filesystem::create_directory(directory)) static_cast<void>(chown_like(cluster.dir, directory));
   for (const pbft::Evidence& evidence : report.evidence) {
     const Chain& chain = *report.chain_of(evidence);
     const Bytes bytes =
         with_reconfigurations(chain, *chain.named(evidence.first.statement.cluster), pbft::encode(evidence));
-    const std::string name = "replica-" + std::to_string(evidence.accused().value) + "-" +
-                             std::string(pbft::name_of(evidence.kind)) + "-v" + std::to_string(evidence.view().value) +
-                             "-s" + std::to_string(evidence.sequence().value) + "-" +
-                             to_hex(hash("evidence", bytes).view()).substr(0, 8) + ".bwe";
+    const std::string name = fmt::format("replica-{}-{}-v{}-s{}-{}.bwe", evidence.accused().value,
+                                         pbft::name_of(evidence.kind), evidence.view().value, evidence.sequence().value,
+                                         to_hex(hash("evidence", bytes).view()).substr(0, 8));
     const std::filesystem::path file = directory / name;
     std::filesystem::remove(file);
     if (const auto written = write_new_file(file, bytes, cluster.dir); !written) throw UserError(written.error());

@@ -1,5 +1,6 @@
 #include "app/admin/stores/isolated_read.hpp"
 
+#include <fmt/format.h>
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
@@ -11,6 +12,7 @@
 #include <array>
 #include <cerrno>
 
+#include "app/admin/stores/supported_lmdb.hpp"
 #include "core/assert.hpp"
 #include "sdk/config/user_error.hpp"
 
@@ -30,6 +32,7 @@ void become_reader(pid_t parent) {
 }  // namespace
 
 void continue_in_child_process() {
+  expect_supported_lmdb();
   const pid_t self = ::getpid();
   const pid_t child = ::fork();
   if (child < 0) throw UserError("cannot start another process; raise this user's process limit (ulimit -u)");
@@ -42,8 +45,10 @@ void continue_in_child_process() {
     ::signal(fatal_signal, SIG_DFL);
     ::raise(fatal_signal);
   }
-  throw UserError("a store changed while it was read, or its disk fails (signal " + std::to_string(fatal_signal) +
-                  "); copy the cluster, and run this again with --dir COPY");
+  throw UserError(
+      fmt::format("a store changed while it was read, or its disk fails (signal {}); copy the cluster directory, and "
+                  "run this again with --dir COPY",
+                  fatal_signal));
 }
 
 }  // namespace breakwater

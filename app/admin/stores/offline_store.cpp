@@ -1,5 +1,7 @@
 #include "app/admin/stores/offline_store.hpp"
 
+#include <fmt/format.h>
+
 #include "app/node/os/process_table.hpp"
 #include "store/lmdb/store_guard.hpp"
 
@@ -8,15 +10,13 @@ namespace breakwater {
 ReplicaId known_replica(const ClusterDir& cluster, std::uint32_t id) {
   const std::set<ReplicaId> ids = cluster.data_dir_ids();
   if (ids.contains(ReplicaId(id))) return ReplicaId(id);
-  std::string list;
-  for (const ReplicaId known : ids) list += (list.empty() ? "" : ", ") + std::to_string(known.value);
-  if (ids.rbegin()->value + 1 == ids.size()) list = "0 to " + std::to_string(ids.size() - 1);
-  throw UserError("--replica " + std::to_string(id) + ": this cluster has replicas " + list);
+  const std::string list = ids.rbegin()->value + 1 == ids.size() ? fmt::format("0 to {}", ids.size() - 1) : listed(ids);
+  throw UserError(fmt::format("--replica {}: this cluster has replicas {}", id, list));
 }
 
 void expect_stopped(const ClusterDir& cluster, ReplicaId id) {
   if (running_replica(cluster.dir, id.value)) {
-    throw UserError("replica " + std::to_string(id.value) + " runs; stop it first, because it changes its store");
+    throw UserError(fmt::format("replica {} runs; stop it first, because it changes its store", id.value));
   }
 }
 
@@ -30,8 +30,8 @@ FileCheck check_offline(const ClusterDir& cluster, ReplicaId id) {
   const auto verdict = check_in_child(cluster.replica_dir(id) / "store", [] { return false; });
   if (!verdict) throw UserError(verdict.error().message);
   if (!verdict->exists || (verdict->check.content.empty && verdict->check.sound())) {
-    throw UserError("replica " + std::to_string(id.value) + " has no store in " + cluster.replica_dir(id).string() +
-                    "; start it first, or run this on its host");
+    throw UserError(fmt::format("replica {} has no store in {}; start it first, or run this on its host", id.value,
+                                cluster.replica_dir(id).string()));
   }
   return verdict->check;
 }

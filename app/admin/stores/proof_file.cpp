@@ -1,13 +1,13 @@
 #include "app/admin/stores/proof_file.hpp"
 
-#include <fcntl.h>
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <cstring>
 #include <fstream>
 
-#include "app/admin/ownership.hpp"
+#include "store/files/durable_file.hpp"
 
 namespace breakwater {
 
@@ -19,36 +19,8 @@ std::filesystem::path directory_of(const std::filesystem::path& file) {
 
 std::unexpected<std::string> fault(const std::filesystem::path& file, int error) {
   if (error == EEXIST) return std::unexpected(file.string() + " exists already; name a new file, or remove that one");
-  return std::unexpected(file.string() + " cannot be written: " + std::strerror(error) +
-                         "; name a file in a directory that can be written");
-}
-
-bool write_all(int fd, ByteView bytes) {
-  while (!bytes.empty()) {
-    const ssize_t written = ::write(fd, bytes.data(), bytes.size());
-    if (written < 0 && errno == EINTR) continue;
-    if (written <= 0) return false;
-    bytes = bytes.subspan(static_cast<std::size_t>(written));
-  }
-  return true;
-}
-
-// Returns 0 or an errno.
-int write_synced(const std::filesystem::path& file, ByteView bytes,
-                 const std::optional<std::filesystem::path>& cluster) {
-  const int fd = ::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, cluster ? 0600 : 0644);
-  if (fd < 0) return errno;
-  int error = cluster ? chown_like(*cluster, file) : 0;
-  if (error == 0) error = write_all(fd, bytes) && ::fsync(fd) == 0 ? 0 : errno;
-  return ::close(fd) == 0 || error != 0 ? error : errno;
-}
-
-int error_of_syncing(const std::filesystem::path& directory) {
-  const int fd = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (fd < 0) return errno;
-  const int error = ::fsync(fd) == 0 ? 0 : errno;
-  ::close(fd);
-  return error;
+  return std::unexpected(fmt::format("{} cannot be written: {}; name a file in a directory that can be written",
+                                     file.string(), std::strerror(error)));
 }
 
 }  // namespace
@@ -79,13 +51,8 @@ std::expected<void, std::string> can_write_new_file(const std::filesystem::path&
 
 std::expected<void, std::string> write_new_file(const std::filesystem::path& file, ByteView bytes,
                                                 const std::optional<std::filesystem::path>& cluster) {
-  const std::filesystem::path part = directory_of(file) / (".part-" + std::to_string(::getpid()));
-  int error = write_synced(part, bytes, cluster);
-  // Link, then unlink: unlike a rename, this never replaces another file.
-  if (error == 0 && ::link(part.c_str(), file.c_str()) != 0) error = errno;
-  ::unlink(part.c_str());
-  if (error == 0) error = error_of_syncing(directory_of(file));
-  if (error != 0) return fault(file, error);
+  const auto written = write_durably(file, bytes, {.mode = cluster ? 0600u : 0644u, .owner_of = cluster});
+  if (!written) return fault(file, written.error());
   return {};
 }
 

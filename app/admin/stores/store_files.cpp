@@ -1,8 +1,10 @@
 #include "app/admin/stores/store_files.hpp"
 
+#include <fmt/format.h>
+
 #include "app/admin/ownership.hpp"
 #include "app/node/engines/engine_config.hpp"
-#include "app/node/program.hpp"
+#include "breakwater/server.hpp"
 
 namespace breakwater {
 
@@ -38,8 +40,9 @@ std::unique_ptr<StoreFile> StoreFile::open(const ClusterDir& cluster, ReplicaId 
 audit::AuditedGroup audit_group(Chain chain, const Clients& clients, const Program& program) {
   const Configuration& latest = chain.latest().configuration;
   if (latest.rules > program.latest_rules) {
-    throw UserError("configuration " + std::to_string(latest.number) + " runs rules " + std::to_string(latest.rules) +
-                    ", so this program would misjudge its slots; install the newer program");
+    throw UserError(fmt::format(
+        "configuration {} runs rules {}, so this program would replay its slots wrongly; install the newer program",
+        latest.number, latest.rules));
   }
   audit::AuditedGroup group(std::move(chain), clients);
   group.replay_with(program.make_service);

@@ -40,7 +40,7 @@ class StoreFile {
 // Returns a group whose slots `program` replays. Throws UserError if it lacks the rules of the latest configuration.
 audit::AuditedGroup audit_group(Chain chain, const Clients& clients, const Program& program);
 
-// Says how to read and judge `store`. The store may know later configurations than `config`.
+// Says how to read and audit `store`. The store may know later configurations than `config`.
 audit::AuditedGroup audit_group(const ClusterConfig& config, const Store& store,
                                 const Program& program = this_program());
 
