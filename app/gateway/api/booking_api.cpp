@@ -86,7 +86,8 @@ void BookingApi::open_clients(HttpServer& server, const Options& options) {
     throw UserError(fmt::format("--as {}: a reader cannot book; name a desk", writer));
   receipt_client_.emplace(ClientOptions{cluster.dir, writer, options.timeout, false, true, cluster.id(), log_error});
   if (!options.operator_client.empty()) {
-    operator_client_.emplace(ClientOptions{cluster.dir, options.operator_client, options.timeout, false, false, cluster.id(), log_error});
+    operator_client_.emplace(
+        ClientOptions{cluster.dir, options.operator_client, options.timeout, false, false, cluster.id(), log_error});
     if (cluster.config.client_named(options.operator_client)->second.role != ClientRole::operator_role)
       throw UserError(fmt::format("--operator {}: that client is not an operator; see 'breakwater client list'",
                                   options.operator_client));
@@ -101,7 +102,8 @@ HttpResponse BookingApi::readiness() {
   const auto until = std::chrono::steady_clock::now() + probe_timeout_;
   const Client::Answer answer = writer_->execute(booking::CheckFence{"breakwater-trial", 0}, probe_timeout_);
   if (answer.status != Client::Status::executed)
-    return unavailable(std::string(name_of(answer.error)), "a command of the gateway's desk was not answered; run 'breakwater doctor'");
+    return unavailable(std::string(name_of(answer.error)),
+                       "a command of the gateway's desk was not answered; run 'breakwater doctor'");
   for (;; std::this_thread::sleep_for(std::chrono::milliseconds(5))) {
     const feed::EmbeddedLearner::Progress now = read_replica_->learner().progress();
     if (now.has_caught_up && now.span.last >= answer.slot.value)

@@ -16,8 +16,9 @@ HttpResponse without_outcome(const Client::Answer& answer) {
   if (answer.status != Client::Status::not_sent)
     return problem(504, "unknown", "it may have happened, or may still happen; repeat the same request");
   const char* const why = answer.error == ErrorCode::overloaded ? "too many requests wait"
-                          : answer.error == ErrorCode::no_key   ? "the gateway's key or its cluster directory cannot be used"
-                                                     : "too few replicas answer";
+                          : answer.error == ErrorCode::no_key
+                              ? "the gateway's key or its cluster directory cannot be used"
+                              : "too few replicas answer";
   return unavailable(std::string(name_of(answer.error)), fmt::format("{}, so nothing was sent; try again", why));
 }
 
