@@ -57,7 +57,7 @@ BOOST_AUTO_TEST_CASE(checkpoints_count_in_proportion) {
   BOOST_TEST(counted.verifies == 16 + 8.0 / 128, boost::test_tools::tolerance(1e-9));
 }
 
-// Derives the three columns in docs/performance.md, "How the floor is computed", from the unit costs there.
+// Three examples of the counts in docs/performance.md, "How the floor is computed".
 BOOST_AUTO_TEST_CASE(the_floors_of_the_performance_page) {
   const UnitCosts unit{16.4, 47.6, 0};
   const auto cpu = [&](double requests_per_slot, std::uint32_t bundle) {
