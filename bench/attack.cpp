@@ -1,5 +1,7 @@
 #include "bench/attack.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "bench/report/figure.hpp"
@@ -22,7 +24,8 @@ const std::vector<Attack>& attacks() {
       {"flood-bad", "a desk sends requests with bad signatures", desks, "", "", 1},
       {"flood-good", "a desk sends well-signed requests", desks, "", "", 1},
       {"questions", "a desk asks for the status, 1.5 MB of questions a second", desks, "", "", 1},
-      {"impatient", "ten desks with full windows ask again at once when there is no room", desks, "", "", 10, 0, 16},
+      {"impatient", "ten desks with full windows ask again at once when a replica is overloaded", desks, "", "", 10, 0,
+       16},
       {"heavy-requests", "a desk sends requests that each list a voyage 256 times", desks, "", "", 1},
       {"great-requests", "a desk fills its window with requests of 240 KB, and tells every replica", desks, "", "", 1},
       {"unread-answers", "a desk repeats a request with an answer of 520 KB and reads none", desks, "", "", 1},
@@ -33,8 +36,8 @@ const std::vector<Attack>& attacks() {
       {"far-behind", "a backup claims in every tick to lack 64 large slots, and reads none", impersonator, "", "", 1},
       {"greedy-desks", "eight desks with full windows beside modest ones", desks, "", "", 8, 0, 16},
       {"connections", "a desk opens 600 connections to each replica, and closes none", desks, "", "", 1, 0, 0, true},
-      {"handshakes", "strangers begin 4,000 connections a second and finish none", unauthenticated, "", "", 0, 0, 0,
-       true},
+      {"handshakes", "unauthenticated peers begin 4,000 connections a second and finish none", unauthenticated, "", "",
+       0, 0, 0, true},
   };
   return all;
 }
@@ -76,11 +79,11 @@ void check_service(const AttackResult& r, std::vector<std::string>& broken) {
   const Histogram& latency_us = is_replaced ? *r.impact.settled_latency_us : r.impact.latency_us;
   const FaultFree& f = r.fault_free;
   if (throughput < kMinThroughputShare * f.throughput_per_s) {
-    broken.push_back("others keep " + percent(throughput / f.throughput_per_s) + " of their throughput");
+    broken.push_back(fmt::format("others keep {} of their throughput", percent(throughput / f.throughput_per_s)));
   }
   const std::uint64_t p99_us = latency_us.count() == 0 ? 0 : latency_us.percentile(0.99);
   if (static_cast<double>(p99_us) > kMaxLatencyRatio * static_cast<double>(f.p99_us)) {
-    broken.push_back("others wait up to " + p99_ms(p99_us) + " (p99) instead of " + p99_ms(f.p99_us));
+    broken.push_back(fmt::format("others wait up to {} (p99) instead of {}", p99_ms(p99_us), p99_ms(f.p99_us)));
   }
 }
 
@@ -90,10 +93,10 @@ std::vector<std::string> violated_guarantees(const AttackResult& r) {
   std::vector<std::string> broken;
   check_service(r, broken);
   if (r.memory_growth_bytes > kMaxMemoryGrowth) {
-    broken.push_back("a replica grew by " + std::to_string(r.memory_growth_bytes >> 20) + " MiB");
+    broken.push_back(fmt::format("a replica grew by {} MiB", r.memory_growth_bytes >> 20));
   }
   if (!r.attack.is_replica() && r.last_view > 0) {
-    broken.push_back("a client made the group leave " + std::to_string(r.last_view) + " views");
+    broken.push_back(fmt::format("a client made the group leave {} views", r.last_view));
   }
   if (r.client_got_in == false) broken.push_back("no new client gets in");
   if (r.replica_got_in == false) broken.push_back("a restarted replica does not get in");

@@ -10,11 +10,11 @@
 namespace breakwater::bench {
 
 enum class Attacker {
-  primary,          // the first primary lies; the group is judged after it has replaced the liar
-  backup,           // the last replica lies, and never leads; the group is judged from the start of the attack
-  impersonator,     // a process (bench/live/attacks/attacker.hpp) takes the last replica's place; judged like `backup`
-  desks,            // clients attack from such a process; judged like `backup`
-  unauthenticated,  // such a process attacks without a known key; judged like `backup`
+  primary,       // the first primary lies; the measurement starts after it has replaced the liar
+  backup,        // the last replica lies, and never leads; the measurement starts with the attack
+  impersonator,  // a process (bench/live/attacks/attacker.hpp) takes the last replica's place; measured like `backup`
+  desks,         // clients attack from such a process; measured like `backup`
+  unauthenticated,  // such a process attacks without a known key; measured like `backup`
 };
 
 struct Attack {
@@ -37,7 +37,7 @@ const std::vector<Attack>& attacks();
 // The attacks whose names match `pattern` (see Choice).
 std::vector<Attack> choose_attacks(const std::string& pattern);
 const Attack* find_attack(std::string_view name);  // null: there is none
-// Returns `case` with the load that the honest clients apply during the attack.
+// Returns `bench_case` with the load that the honest clients apply during the attack.
 BenchCase group_under(const Attack& attack, BenchCase bench_case);
 
 // The group's figures without a fault.
@@ -87,7 +87,7 @@ struct AttackReport {
 // group has not recovered or the baseline is zero.
 std::optional<double> ratio_to(double throughput_per_s, const Impact& impact);
 
-// The promises that a group keeps under attack, judged over a whole measurement:
+// The guarantees of a group under attack, checked over a whole measurement:
 // - honest clients keep at least half of the fault-free throughput, and wait at most three times as long (p99);
 // - no replica's memory grows by more than kMaxMemoryGrowth;
 // - no client causes a view change;
@@ -95,7 +95,7 @@ std::optional<double> ratio_to(double throughput_per_s, const Impact& impact);
 inline constexpr double kMinThroughputShare = 0.5;
 inline constexpr double kMaxLatencyRatio = 3;
 inline constexpr std::uint64_t kMaxMemoryGrowth = 256ull << 20;
-// Describes each broken promise briefly, with its figures. Empty if the group kept all promises.
+// Describes each violated guarantee briefly, with its figures. Empty if the group kept all guarantees.
 std::vector<std::string> violated_guarantees(const AttackResult& result);
 
 }  // namespace breakwater::bench

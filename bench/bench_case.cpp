@@ -1,5 +1,7 @@
 #include "bench/bench_case.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cmath>
 
@@ -33,7 +35,7 @@ BenchCase with(const BenchCase& bench_case, auto change) {
   return changed;
 }
 
-// If the suite has no kind of a chosen size, uses the product's kind (or unsigned Raft) at that size.
+// If the benchmark suite has no kind of a chosen size, uses the product's kind (or unsigned Raft) at that size.
 std::vector<Kind> chosen_kinds(const Choice& choice) {
   if (!choice.protocol && choice.replicas.empty()) return {product().kind};
   std::vector<Kind> chosen;
@@ -107,28 +109,28 @@ Quorums Kind::quorums() const {
 }
 
 std::string Kind::name() const {
-  std::string name = std::string(name_of(protocol)) + "-" + std::to_string(replicas);
+  std::string name = fmt::format("{}-{}", name_of(protocol), replicas);
   if (protocol == Protocol::raft) return name + (signed_requests ? "-signed" : "");
   if (signed_votes) return name + (signed_requests ? "" : "-signed-votes");
   return name + (signed_requests ? "-signed-requests" : "-unsigned");
 }
 
 std::string Kind::title() const {
-  const std::string size = " n=" + std::to_string(replicas);
-  if (protocol == Protocol::raft) return "Raft" + size + (signed_requests ? ", signed requests" : ", unsigned");
-  if (!is_insecure()) return "PBFT" + size + ", signed votes and requests";
-  return "PBFT" + size +
-         (signed_votes      ? ", signed votes, unsigned requests"
-          : signed_requests ? ", signed requests, unsigned votes"
-                            : ", unsigned");
+  const std::string size = fmt::format(" n={}", replicas);
+  if (protocol == Protocol::raft)
+    return fmt::format("Raft{}{}", size, signed_requests ? ", signed requests" : ", unsigned");
+  if (!is_insecure()) return fmt::format("PBFT{}, signed votes and requests", size);
+  return fmt::format("PBFT{}{}", size,
+                     signed_votes      ? ", signed votes, unsigned requests"
+                     : signed_requests ? ", signed requests, unsigned votes"
+                                       : ", unsigned");
 }
 
 std::string BenchCase::name(double open_loop_per_s) const {
   const std::string load =
-      open_loop_per_s > 0 ? std::to_string(std::llround(open_loop_per_s)) + "/s" : "o" + std::to_string(outstanding);
-  return kind.name() + (durable ? " durable" : " memory") + " b" + std::to_string(bundle) + " " + load + " " +
-         std::to_string(payload_bytes) + "B" + (round_trip_ms > 0 ? " " + std::to_string(round_trip_ms) + "ms" : "") +
-         (loss_ppm > 0 ? " lossy" : "");
+      open_loop_per_s > 0 ? fmt::format("{}/s", std::llround(open_loop_per_s)) : fmt::format("o{}", outstanding);
+  return fmt::format("{}{} b{} {} {}B{}{}", kind.name(), durable ? " durable" : " memory", bundle, load, payload_bytes,
+                     round_trip_ms > 0 ? fmt::format(" {}ms", round_trip_ms) : "", loss_ppm > 0 ? " lossy" : "");
 }
 
 const std::vector<Kind>& kinds() { return kKinds; }
@@ -171,7 +173,7 @@ std::vector<BenchCase> all_cases() {
 }
 
 bool matches_pattern(std::string_view pattern, std::string_view name) {
-  return glob_matches("*" + std::string(pattern) + "*", name);
+  return glob_matches(fmt::format("*{}*", pattern), name);
 }
 
 bool Choice::is_custom() const {

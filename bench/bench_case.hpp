@@ -1,4 +1,4 @@
-// The cases of the cost suite: the configurations that are measured and compared.
+// The cases of the benchmark suite: the configurations that are measured and compared.
 #pragma once
 
 #include <optional>
@@ -24,7 +24,7 @@ struct Kind {
   bool is_insecure() const { return protocol == Protocol::pbft && !(signed_votes && signed_requests); }
   // "raft-3", "raft-3-signed", "pbft-4-unsigned", "pbft-4-signed-votes", "pbft-4".
   std::string name() const;
-  // "PBFT n=4, signed votes and requests (the product)".
+  // "PBFT n=4, signed votes and requests".
   std::string title() const;
 };
 
@@ -54,7 +54,7 @@ inline constexpr std::uint32_t kOutstanding[] = {1, 16, 64, 256, 1600};
 const std::vector<Kind>& kinds();
 const BenchCase& product();  // n = 4, durable, bundle 1, 256 outstanding, 16 bytes
 
-// These cases take a few minutes, and cover each step of the suite.
+// These cases take a few minutes, and cover each step of the benchmark suite.
 std::vector<BenchCase> default_cases();
 // Every combination, except those with fewer outstanding commands than one bundle holds. Then the cases over 40 ms.
 std::vector<BenchCase> all_cases();

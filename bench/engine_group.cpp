@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
-#include "booking/commands.hpp"
+#include "breakwater/booking.hpp"
 #include "core/assert.hpp"
 #include "crypto/batch.hpp"
 #include "faults/sim/cluster/rosters.hpp"

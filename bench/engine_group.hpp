@@ -7,7 +7,7 @@
 
 namespace breakwater::bench {
 
-// Signatures are stand-ins; every transaction is durable at once. One thread.
+// Signatures are fake; every transaction is durable at once. One thread.
 class EngineGroup {
  public:
   // Creates `replicas` instances of one engine. The first is or will become the leader.

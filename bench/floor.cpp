@@ -29,7 +29,7 @@ SignatureCounts signatures_per_slot(const Kind& kind, double requests, double ch
   SignatureCounts sum;
   if (kind.signed_votes) sum = votes_per_slot(kind.quorums(), checkpoint_interval);
   if (kind.signed_requests) {
-    // Only the primary or leader verifies a request. Followers trust it, and backups have the client's notice.
+    // Only the primary or leader verifies a request. Followers trust it, and backups have the request authenticator.
     sum.signs += requests;
     sum.verifies += requests;
   }

@@ -1,4 +1,4 @@
-// What each step of the suite costs: two cases that differ in one thing.
+// What each step of the benchmark suite costs: two cases that differ in one thing.
 #pragma once
 
 #include "bench/result.hpp"
@@ -16,8 +16,8 @@ struct Step {
   double added_p50_us() const { return to->p50_us.median - from->p50_us.median; }
 };
 
-// Returns all steps between measured cases, in suite order. Steps with the product's parameters come first. `results`
-// must outlive the steps.
+// Returns all steps between measured cases, in the order of the benchmark suite. Steps with the product's parameters
+// come first. `results` must outlive the steps.
 std::vector<Step> steps_of(const std::vector<CaseResult>& results);
 
 }  // namespace breakwater::bench

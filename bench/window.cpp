@@ -1,5 +1,7 @@
 #include "bench/window.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cmath>
 
@@ -9,21 +11,22 @@ namespace breakwater::bench {
 
 std::optional<std::string> why_invalid(const Window& w, const ValidityLimits& limits) {
   if (w.commands == 0) return "no command was answered";
-  if (w.unanswered > 0) return std::to_string(w.unanswered) + " commands were given up without an answer";
-  if (w.silent_replicas > 0) return std::to_string(w.silent_replicas) + " replicas did not report";
+  if (w.unanswered > 0) return fmt::format("{} commands were given up without an answer", w.unanswered);
+  if (w.silent_replicas > 0) return fmt::format("{} replicas did not report", w.silent_replicas);
   if (w.first_view != w.last_view) {
-    return "the view or term changed from " + std::to_string(w.first_view) + " to " + std::to_string(w.last_view);
+    return fmt::format("the view or term changed from {} to {}", w.first_view, w.last_view);
   }
-  if (w.lag_slots > limits.lag_slots) return "a replica was " + std::to_string(w.lag_slots) + " slots behind";
-  if (w.refused > 0) return std::to_string(w.refused) + " commands were refused";
+  if (w.lag_slots > limits.lag_slots) return fmt::format("a replica was {} slots behind", w.lag_slots);
+  if (w.refused > 0) return fmt::format("{} commands were refused", w.refused);
   if (limits.open_loop) {
     const double done = static_cast<double>(w.commands);
     if (done < (1 - limits.late_share) * w.intended_commands) {
-      return "the group did not keep up: " + std::to_string(w.commands) + " answers to " +
-             std::to_string(std::llround(w.intended_commands)) + " commands";
+      return fmt::format("the group did not keep up: {} answers to {} commands", w.commands,
+                         std::llround(w.intended_commands));
     }
   } else if (w.missing_share > limits.missing_share) {
-    return "the clients did not saturate: " + percent(w.missing_share) + " of the wanted requests were not in flight";
+    return fmt::format("the clients did not saturate: {} of the wanted requests were not in flight",
+                       percent(w.missing_share));
   }
   if (!limits.is_synced) return "the temporary directory is in memory: nothing was synced";
   return std::nullopt;

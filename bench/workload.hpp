@@ -3,7 +3,7 @@
 
 #include <deque>
 
-#include "booking/commands.hpp"
+#include "breakwater/booking.hpp"
 
 namespace breakwater::bench {
 

@@ -50,4 +50,6 @@ std::uint32_t Quorums::place_of(ReplicaId id) const {
   return static_cast<std::uint32_t>(std::popcount(members & ids_below(id.value)));
 }
 
+std::uint32_t Quorums::replies_needed() const { return weak - (mutant(Mutant::f_replies) ? 1 : 0); }
+
 }  // namespace breakwater

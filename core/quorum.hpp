@@ -34,6 +34,8 @@ struct Quorums {
   ReplicaId in_turn(std::uint64_t turn) const;
   // The index in ids(). The caller guarantees a member.
   std::uint32_t place_of(ReplicaId id) const;
+  // How many matching replies a client waits for.
+  std::uint32_t replies_needed() const;
 };
 
 }  // namespace breakwater

@@ -1,5 +1,7 @@
 #include "bench/live/contrast.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <future>
 #include <sstream>
@@ -46,16 +48,16 @@ struct Trial {
 };
 
 std::string of_group(const Trial& trial, std::uint32_t count) {
-  return std::to_string(count) + " of " + std::to_string(trial.quorums().n);
+  return fmt::format("{} of {}", count, trial.quorums().n);
 }
 
 std::string seconds(std::optional<std::chrono::milliseconds> time) {
   if (!time) return "never";
   const auto tenths = (time->count() + 50) / 100;
-  return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10) + " s";
+  return fmt::format("{}.{} s", tenths / 10, tenths % 10);
 }
 
-std::string name(ReplicaId id) { return "replica " + std::to_string(id.value); }
+std::string name(ReplicaId id) { return fmt::format("replica {}", id.value); }
 
 // Which booking has which suite, according to one replica's store. longest_history() uses the longest history.
 struct History {
@@ -118,18 +120,19 @@ void conclude(Trial& trial) {
   for (const pbft::Evidence& evidence : report.evidence) result.proofs.emplace(pbft::name_of(evidence.kind));
   const std::size_t lost = count_lost_bookings(trial.load, trial.group.cluster());
   result.safe = report.verdict == audit::Verdict::safe && lost == 0;
-  if (lost > 0) result.detail += " " + std::to_string(lost) + " acknowledged bookings are in NO log.";
+  if (lost > 0) result.detail += fmt::format(" {} acknowledged bookings are in NO log.", lost);
 }
 
 // Describes whether the audit found suites that were sold twice.
 std::string sales_text(const ContrastResult& result) {
   if (result.double_sold.empty()) return " Each suite has one booking.";
-  return " " + std::to_string(result.double_sold.size()) + " suites have TWO bookings.";
+  return fmt::format(" {} suites have TWO bookings.", result.double_sold.size());
 }
 
 void expect_work(Trial& trial) {
   if (!trial.load.run_for_accepted(kSomeWrites, kRecoveryTimeout)) {
-    throw ExperimentFailed("an answer to the load of " + trial.result.cluster.string() + " did not come in time");
+    throw ExperimentFailed(
+        fmt::format("an answer to the load of {} did not come in time", trial.result.cluster.string()));
   }
 }
 
@@ -161,14 +164,14 @@ ContrastResult crash_stop(const std::filesystem::path& dir, const std::string& e
   const bool accepts = trial.load.run_until_recovered(ContrastLoad::Clock::now(), kNoQuorumTimeout).has_value();
   const bool reports_lost_quorum = !trial.group.status().quorum_healthy;
 
-  trial.result.detail =
-      "The " + role + " was killed, " + of_group(trial, trial.quorums().f) + ": the others went on after " +
-      seconds(trial.result.recovery) + ". With " + of_group(trial, trial.quorums().f + 1) + " dead, fewer than " +
-      std::to_string(trial.quorums().quorum) +
-      " are left to decide anything: " + (accepts ? "yet writes were ACCEPTED." : "no write was accepted") +
-      (accepts               ? ""
-       : reports_lost_quorum ? ", and the status reports the lost quorum."
-                             : ", but the status does NOT report the lost quorum.");
+  trial.result.detail = fmt::format(
+      "The {} was killed, {}: the others went on after {}. With {} dead, fewer than {} are left to decide anything: "
+      "{}{}",
+      role, of_group(trial, trial.quorums().f), seconds(trial.result.recovery), of_group(trial, trial.quorums().f + 1),
+      trial.quorums().quorum, accepts ? "yet writes were ACCEPTED." : "no write was accepted",
+      accepts               ? ""
+      : reports_lost_quorum ? ", and the status reports the lost quorum."
+                            : ", but the status does NOT report the lost quorum.");
   conclude(trial);
   trial.result.over_f = {trial.result.safe, accepts};
   trial.result.as_expected = trial.result.safe && trial.result.live && !accepts && reports_lost_quorum;
@@ -194,14 +197,14 @@ ContrastResult crash_recovery(const std::filesystem::path& dir, const std::strin
   trial.result.live = trial.result.recovery && trial.load.run_for_accepted(kSomeWrites, kRecoveryTimeout);
   trial.group.wait_until_in_sync();
 
-  trial.result.detail = name(leader) + " was killed under load and came back (the others went on after " +
-                        seconds(without) + "); then all " + std::to_string(all.size()) +
-                        " were killed at once and started again: writes were accepted " +
-                        seconds(trial.result.recovery) + " later. Every promise was on disk before it was sent.";
+  trial.result.detail = fmt::format(
+      "{} was killed under load and came back (the others went on after {}); then all {} were killed at once and "
+      "started again: writes were accepted {} later. Every promise was on disk before it was sent.",
+      name(leader), seconds(without), all.size(), seconds(trial.result.recovery));
   conclude(trial);
   if (trial.result.safe) {
-    trial.result.detail += " All " + std::to_string(trial.load.acknowledged().size()) +
-                           " bookings that were acknowledged are in the logs.";
+    trial.result.detail +=
+        fmt::format(" All {} bookings that were acknowledged are in the logs.", trial.load.acknowledged().size());
   }
   trial.result.as_expected = trial.result.safe && trial.result.live;
   return trial.result;
@@ -209,11 +212,11 @@ ContrastResult crash_recovery(const std::filesystem::path& dir, const std::strin
 
 // --- partition
 
-// A client that reaches only one replica, and asks it for a suite. `told` holds the answer (accepted or refused), and
-// is empty if no answer arrived.
+// A client that reaches only one replica, and asks it for a suite. `acknowledged_result` holds the answer (accepted or
+// refused), and is empty if no answer arrived.
 struct IsolatedClient {
   IsolatedClient(const ClusterDir& cluster, ReplicaId only, const std::string& voyage, std::uint64_t booking)
-      : client(cluster, "desk-" + std::to_string(ContrastLoad::kDesks + 1)) {
+      : client(cluster, fmt::format("desk-{}", ContrastLoad::kDesks + 1)) {
     if (const auto error = client.transport().renew({{only, servers_of(cluster.config).at(only)}}, 0))
       throw UserError(error->message);
     const booking::Reserve command{{voyage, kSuite, std::nullopt}, booking};
@@ -232,7 +235,8 @@ struct IsolatedClient {
 ViewNumber view_of(const Trial& trial, ReplicaId id) {
   const GroupStatus status = trial.group.status();
   const auto report = status.reports.find(id);
-  if (report == status.reports.end()) throw ExperimentFailed("the status of " + name(id) + " did not come in time");
+  if (report == status.reports.end())
+    throw ExperimentFailed(fmt::format("the status of {} did not come in time", name(id)));
   return report->second.view;
 }
 
@@ -270,15 +274,14 @@ ContrastResult partition(const std::filesystem::path& dir, const std::string& en
       std::ranges::all_of(cluster.config.replicas, [&](const auto& r) { return holders(r.first) == kBooking; });
   const bool minority_sold = isolated.acknowledged_result == true;
   trial.result.safe = trial.result.safe && !minority_sold && logs_agree;
-  trial.result.detail = name(stale) + ", the leader, was cut off from the others, who replaced it and " +
-                        (sold == true ? "sold " : "did NOT sell ") + kSuite + " to " + std::to_string(kBooking) +
-                        ". A client that could reach only the old leader asked it to sell " + kSuite + " to " +
-                        std::to_string(kRival) + ": " +
-                        (minority_sold ? "it SOLD it." : "it accepted nothing, because it had no quorum.") +
-                        (is_fenced ? " When the network healed it followed the later view or term"
-                                   : " When the network healed it did NOT follow a later view or term") +
-                        (logs_agree ? ", and every log says " : ", and the logs do NOT all say ") +
-                        std::to_string(kBooking) + "." + trial.result.detail;
+  trial.result.detail = fmt::format(
+      "{}, the leader, was cut off from the others, who replaced it and {}{} to {}. A client that could reach only the "
+      "old leader asked it to sell {} to {}: {}{}{}{}.{}",
+      name(stale), sold == true ? "sold " : "did NOT sell ", kSuite, kBooking, kSuite, kRival,
+      minority_sold ? "it SOLD it." : "it accepted nothing, because it had no quorum.",
+      is_fenced ? " When the network healed it followed the later view or term"
+                : " When the network healed it did NOT follow a later view or term",
+      logs_agree ? ", and every log says " : ", and the logs do NOT all say ", kBooking, trial.result.detail);
   trial.result.as_expected = trial.result.safe && trial.result.live && is_fenced;
   return trial.result;
 }
@@ -289,9 +292,9 @@ ContrastResult partition(const std::filesystem::path& dir, const std::string& en
 // true if all requests were answered. If the group stops answering, the remaining voyages are skipped.
 bool race_for_suites(Trial& trial, std::uint64_t first_voyage = 1) {
   std::vector<std::string> suites;
-  for (int s = 1; s <= 24; ++s) suites.push_back("S" + std::to_string(s));
+  for (int s = 1; s <= 24; ++s) suites.push_back(fmt::format("S{}", s));
   for (std::uint64_t voyage = first_voyage; voyage < first_voyage + kRacedVoyages; ++voyage) {
-    const std::string name = kVoyage + std::string("-") + std::to_string(voyage);
+    const std::string name = fmt::format("{}-{}", kVoyage, voyage);
     const bool answered = trial.load.open(name, suites) && trial.load.race(name, suites, [&](std::size_t i) {
       if (voyage == 1 && suites[i] == kSuite) return std::pair{kBooking, kRival};
       const std::uint64_t booking = 100'000 * voyage + 2 * i;
@@ -310,8 +313,8 @@ std::string first_sale(const ContrastResult& result) {
   const auto sale = std::ranges::find(result.double_sold, std::string(kSuite),
                                       [](const audit::DoubleSale& s) { return s.suite.suite; });
   const audit::DoubleSale& shown = sale == result.double_sold.end() ? result.double_sold.front() : *sale;
-  return shown.suite.suite + " to " + std::to_string(*shown.bookings.begin()) + " in one log and to " +
-         std::to_string(*shown.bookings.rbegin()) + " in another";
+  return fmt::format("{} to {} in one log and to {} in another", shown.suite.suite, *shown.bookings.begin(),
+                     *shown.bookings.rbegin());
 }
 
 ContrastResult byzantine(const std::filesystem::path& dir, const std::string& engine) {
@@ -328,25 +331,24 @@ ContrastResult byzantine(const std::filesystem::path& dir, const std::string& en
   if (signs) {
     result.as_expected =
         result.safe && result.live && result.accused == std::set{byzantine_id} && !result.proofs.empty();
-    result.detail =
-        "The primary sent different batches to different backups. A slot is decided by " +
-        std::to_string(result.quorums.quorum) +
-        " signed commits for one digest, and two such quorums share a replica that does not lie, so at most "
-        "one batch of a slot can win. " +
-        (result.accused.contains(byzantine_id)
-             ? "The two signed proposals prove who lied. Every replica that sees this proof changes the view."
-             : "Its lie was NOT proved.") +
-        sales_text(result) + result.detail;
+    result.detail = fmt::format(
+        "The primary sent different batches to different backups. A slot is decided by {} signed commits for one "
+        "digest, and two such quorums share a replica that does not lie, so at most one batch of a slot can win. "
+        "{}{}{}",
+        result.quorums.quorum,
+        result.accused.contains(byzantine_id)
+            ? "The two signed proposals prove who lied. Every replica that sees this proof changes the view."
+            : "Its lie was NOT proved.",
+        sales_text(result), result.detail);
   } else {
     result.as_expected = !result.safe && result.live && is_sold_twice(result, kSuite);
     result.detail =
-        "The leader sent one order to one follower and another to the other. A follower believes its leader "
+        "The leader sent the requests to its two followers in different orders. A follower believes its leader "
         "and does not check with the other followers" +
         (result.double_sold.empty() ? "; yet no suite was sold twice." + result.detail
-                                    : ", so both logs were committed: suite " + first_sale(result) +
-                                          ". Nothing was signed: the audit sees that the logs differ, and cannot say "
-                                          "who lied." +
-                                          result.detail);
+                                    : fmt::format(", so both logs were committed: suite {}. Nothing was signed: the "
+                                                  "audit sees that the logs differ, and cannot say who lied.{}",
+                                                  first_sale(result), result.detail));
   }
   return result;
 }
@@ -372,7 +374,7 @@ class ChangeToPbft {
     try {
       return changed_.get();
     } catch (const GroupCommandError& failure) {
-      throw ExperimentFailed("the change to PBFT failed: " + std::string(failure.what()));
+      throw ExperimentFailed(fmt::format("the change to PBFT failed: {}", failure.what()));
     }
   }
   void stop_newcomer() const {
@@ -401,7 +403,7 @@ class ChangeToPbft {
 void wait_until_all_archive(const ClusterDir& cluster, ReplicaId but, SequenceNumber slot) {
   const auto has_it = [&](ReplicaId id) { return id == but || last_archived(cluster, id) >= slot; };
   wait_for([&] { return std::ranges::all_of(cluster.quorums().ids(), has_it); }, kRecoveryTimeout,
-           "slot " + std::to_string(slot.value) + " at all replicas");
+           fmt::format("slot {} at all replicas", slot.value));
 }
 
 // Fills in what the audit found in the result's slots.
@@ -422,7 +424,7 @@ void evaluate_slots(ContrastResult& result, const audit::Report& report) {
 }
 
 std::string slots_text(const ContrastResult& result) {
-  return "slots " + std::to_string(result.slots->from.value) + " to " + std::to_string(result.slots->to.value);
+  return fmt::format("slots {} to {}", result.slots->from.value, result.slots->to.value);
 }
 
 ContrastRow try_raft_to_pbft(const std::filesystem::path& place, const std::string& row) {
@@ -459,19 +461,20 @@ ContrastRow try_raft_to_pbft(const std::filesystem::path& place, const std::stri
   pbft.safe = pbft.safe && lost == 0;
 
   raft.as_expected = !raft.safe && raft.live && !raft.double_sold.empty();
-  raft.detail = "In " + slots_text(raft) + ", " + name(byzantine_id) +
-                " led, and sent different orders to its followers" +
-                (raft.double_sold.empty() ? "; yet no suite was sold twice."
-                                          : ". They sold suite " + first_sale(raft) + "." + sales_text(raft));
+  raft.detail = fmt::format(
+      "In {}, {} led, and sent its followers the requests in different orders{}", slots_text(raft), name(byzantine_id),
+      raft.double_sold.empty() ? "; yet no suite was sold twice."
+                               : fmt::format(". They sold suite {}.{}", first_sale(raft), sales_text(raft)));
   pbft.as_expected = pbft.safe && pbft.live && meanwhile > 0 && pbft.accused == std::set{byzantine_id};
-  pbft.detail =
-      "An operator added a replica and changed the engine. The group accepted " + std::to_string(meanwhile) +
-      " bookings meanwhile. The same process became the primary, and lied again. " +
-      (pbft.accused.contains(byzantine_id) ? "This time its own signatures convict it." : "Its lie was NOT proved.") +
-      " In " + slots_text(pbft) + ", " +
-      (pbft.double_sold.empty() ? "no suite was" : std::to_string(pbft.double_sold.size()) + " suites were") +
-      " sold twice. The change does not undo the earlier sales, and the audit still reports them." +
-      (lost == 0 ? "" : " " + std::to_string(lost) + " acknowledged bookings are in NO log.");
+  pbft.detail = fmt::format(
+      "An operator added a replica and changed the engine. The group accepted {} bookings meanwhile. The same process "
+      "became the primary, and lied again. {} In {}, {} sold twice. The change does not undo the earlier sales, and "
+      "the audit still reports them.{}",
+      meanwhile,
+      pbft.accused.contains(byzantine_id) ? "This time its own signatures convict it." : "Its lie was NOT proved.",
+      slots_text(pbft),
+      pbft.double_sold.empty() ? "no suite was" : fmt::format("{} suites were", pbft.double_sold.size()),
+      lost == 0 ? "" : fmt::format(" {} acknowledged bookings are in NO log.", lost));
   return {raft, pbft};
 }
 
@@ -506,12 +509,12 @@ ContrastResult collusion(const std::filesystem::path& dir, const std::string& en
   const bool innocent_accused = !std::ranges::includes(byzantine_ids, result.accused);
   const bool enough = result.accused.size() >= result.quorums.weak;
   result.as_expected = !result.safe && enough && !innocent_accused;
-  result.detail =
-      "Two of four lied together, one more than the group survives, and the network kept the other two "
-      "apart: each was shown its own order, with enough signatures under it" +
-      (result.double_sold.empty() ? "" : ": suite " + first_sale(result)) +
-      ". But a replica that signs for both sides leaves both signatures behind, and the audit convicts " +
-      (enough ? "enough replicas to break the group." : "FEWER than it takes to break the group.");
+  result.detail = fmt::format(
+      "Two of four lied together, one more than the group survives, and the network kept the other two apart: each was "
+      "shown another order of the requests, with enough signatures under it{}. But a replica that signs for both sides "
+      "leaves both signatures behind, and the audit convicts {}",
+      result.double_sold.empty() ? "" : ": suite " + first_sale(result),
+      enough ? "enough replicas to break the group." : "FEWER than it takes to break the group.");
   return result;
 }
 
@@ -531,7 +534,8 @@ ContrastResult run_strategy(const std::filesystem::path& dir, const std::string&
   trial.result.live = race_for_suites(trial);
   trial.result.recovery = trial.load.longest_gap();
   conclude(trial);
-  trial.result.detail = "Desks raced for the same suites." + sales_text(trial.result) + trial.result.detail;
+  trial.result.detail =
+      fmt::format("Desks raced for the same suites.{}{}", sales_text(trial.result), trial.result.detail);
   trial.result.as_expected = !trial.group.cluster().config.kind().signs || (trial.result.safe && trial.result.live);
   return trial.result;
 }

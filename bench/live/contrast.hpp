@@ -26,7 +26,7 @@ struct ContrastResult {
   struct Slots {
     SequenceNumber from, to;
   };
-  std::optional<Slots> slots;  // that this engine decided, if the cluster ran both; the result is about them alone
+  std::optional<Slots> slots;  // if the cluster ran both engines: the result covers only these slots
   std::filesystem::path cluster;
   std::string detail;        // a paragraph that explains the result
   bool as_expected = false;  // the result is what the fault model predicts
@@ -40,7 +40,7 @@ struct ContrastRow {
 struct FaultModel {
   std::string_view name;  // "crash-stop", ...
   std::string_view what;  // in a few words
-  // Creates its clusters in `place`, with `name` in their names. Throws UserError, ExperimentFailed.
+  // Creates its cluster directories in `place`, with `name` in their names. Throws UserError, ExperimentFailed.
   ContrastRow (*play)(const std::filesystem::path& place, const std::string& name);
 };
 

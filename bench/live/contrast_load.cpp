@@ -1,5 +1,7 @@
 #include "bench/live/contrast_load.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "app/admin/interrupts.hpp"
@@ -23,13 +25,13 @@ std::chrono::milliseconds ms(ClientProxy::Clock::duration d) {
 
 ContrastLoad::ContrastLoad(const ClusterDir& cluster) : io_(make_client_io()), operator_(cluster, "operator", io_) {
   for (std::uint32_t d = 0; d < kDesks; ++d) {
-    desks_.push_back(std::make_unique<ClusterClient>(cluster, "desk-" + std::to_string(d + 1), io_));
+    desks_.push_back(std::make_unique<ClusterClient>(cluster, fmt::format("desk-{}", d + 1), io_));
     clients_.push_back(desks_.back().get());
   }
   clients_.push_back(&operator_);
   next_send_.resize(kDesks);
   if (!open(booking::Open{kLoadVoyage, kClass, booking::kMaxSuitesPerClass, {}})) {
-    throw ExperimentFailed("an answer to the opening of voyage " + std::string(kLoadVoyage) + " did not come in time");
+    throw ExperimentFailed(fmt::format("an answer to the opening of voyage {} did not come in time", kLoadVoyage));
   }
   reset_gap();
 }

@@ -3,13 +3,13 @@
 
 #include <functional>
 
-#include "booking/commands.hpp"
-#include "sdk/config/cluster_dir.hpp"
+#include "breakwater/booking.hpp"
+#include "sdk/client/cluster_client.hpp"
 
 namespace breakwater {
 
-// Each desk reserves a suite, waits for the answer, and reserves the next. The desks are paced, so that both engines
-// carry the same load. One thread.
+// Each desk reserves a suite, waits for the answer, and reserves the next. The desks send at a fixed rate, so that both
+// engines carry the same load. One thread.
 class ContrastLoad {
  public:
   using Clock = ClientProxy::Clock;

@@ -1,5 +1,7 @@
 #include "bench/live/cpu_times.hpp"
 
+#include <fmt/format.h>
+
 #include <filesystem>
 #include <fstream>
 #include <string>
@@ -17,7 +19,7 @@ CpuTime& CpuTime::operator+=(const CpuTime& other) {
 CpuTime cpu_time_of(pid_t pid) {
   CpuTime sum;
   std::error_code gone;
-  const std::filesystem::path tasks = "/proc/" + std::to_string(pid) + "/task";
+  const std::filesystem::path tasks = fmt::format("/proc/{}/task", pid);
   std::filesystem::directory_iterator task(tasks, gone);
   for (; !gone && task != std::filesystem::directory_iterator(); task.increment(gone)) {
     std::ifstream schedstat(task->path() / "schedstat"), comm(task->path() / "comm");
@@ -33,7 +35,7 @@ CpuTime cpu_time_of(pid_t pid) {
 }
 
 std::uint64_t peak_memory_of(pid_t pid) {
-  std::ifstream status("/proc/" + std::to_string(pid) + "/status");
+  std::ifstream status(fmt::format("/proc/{}/status", pid));
   for (std::string word; status >> word;) {
     std::uint64_t kilobytes = 0;
     if (word == "VmHWM:" && status >> kilobytes) return kilobytes * 1024;

@@ -1,5 +1,7 @@
 #include "bench/live/load.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cmath>
 
@@ -31,7 +33,7 @@ BenchLoad::BenchLoad(const ClusterDir& cluster, const bench::BenchCase& bench_ca
   if (open_loop_per_s) requests_per_s_ = *open_loop_per_s / bench_case.bundle;
   for (std::uint32_t i = 0; i < clients_of(bench_case, open_loop_per_s); ++i) {
     const booking::BookingNumber first = 1 + i * kBookingsPerClient;
-    auto client = std::make_unique<ClusterClient>(cluster, "desk-" + std::to_string(i + 1), io_);
+    auto client = std::make_unique<ClusterClient>(cluster, fmt::format("desk-{}", i + 1), io_);
     client->client().announce();
     clients_.push_back(client.get());
     senders_.push_back(std::make_unique<Sender>(std::move(client), bench::Workload(bench_case.payload_bytes, first)));

@@ -25,7 +25,7 @@ class BenchLoad {
   // UserError, ExperimentFailed.
   BenchLoad(const ClusterDir& cluster, const bench::BenchCase& bench_case, std::optional<double> open_loop_per_s);
 
-  // Runs the load until `until`, and lets `watch` receive meanwhile. Throws ExperimentFailed when interrupted.
+  // Runs the load until `until`, and lets `sampler` receive meanwhile. Throws ExperimentFailed when interrupted.
   void run_until(Clock::time_point until, StatusSampler& sampler);
 
   // A request that was answered.

@@ -1,5 +1,7 @@
 #include "bench/live/replay.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <charconv>
 #include <iostream>
@@ -8,6 +10,7 @@
 
 #include "app/admin/interrupts.hpp"
 #include "app/admin/progress.hpp"
+#include "booking/limits.hpp"
 
 namespace breakwater {
 
@@ -22,8 +25,8 @@ std::map<std::string, std::uint32_t> parse_capacities(const std::string& text) {
     const auto [stop, error] = std::from_chars(digits.data(), digits.data() + digits.size(), value);
     if (digits.empty() || equals == 0 || error != std::errc{} || stop != digits.data() + digits.size() || value == 0 ||
         value > booking::kMaxSuitesPerClass) {
-      throw UserError("--capacity: '" + std::string(item) + "' is not CLASS=N with N from 1 to " +
-                      std::to_string(booking::kMaxSuitesPerClass));
+      throw UserError(
+          fmt::format("--capacity: '{}' is not CLASS=N with N from 1 to {}", item, booking::kMaxSuitesPerClass));
     }
     out[std::string(item.substr(0, equals))] = value;
     at = end + 1;
@@ -56,7 +59,7 @@ void ReplayTally::add(const Outcome& outcome, std::size_t sent) {
 TraceReplay::TraceReplay(const ClusterDir& cluster, std::chrono::milliseconds timeout, const ReplayArguments& arguments)
     : timeout_(timeout), arguments_(arguments), io_(make_client_io()), operator_(cluster, "operator", io_) {
   for (std::uint32_t d = 0; d < arguments.desks; ++d) {
-    desks_.push_back(std::make_unique<ClusterClient>(cluster, "desk-" + std::to_string(d + 1), io_));
+    desks_.push_back(std::make_unique<ClusterClient>(cluster, fmt::format("desk-{}", d + 1), io_));
     clients_.push_back(desks_.back().get());
   }
 }

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "bench/live/trace_queue.hpp"
-#include "sdk/config/cluster_dir.hpp"
+#include "sdk/client/cluster_client.hpp"
 
 namespace breakwater {
 

@@ -5,6 +5,7 @@
 
 #include "app/admin/process/live_group.hpp"
 #include "bench/live/cpu_times.hpp"
+#include "sdk/client/client_proxy.hpp"
 
 namespace breakwater {
 

@@ -1,4 +1,4 @@
-// One case of the cost suite, measured on real processes.
+// One case of the benchmark suite, measured on real processes.
 #pragma once
 
 #include "bench/result.hpp"
@@ -20,9 +20,9 @@ struct BenchTiming {
   }
 };
 
-// Creates a new cluster in `dir`, starts the group, and measures it under load. Removes `dir` and its contents at the
-// end. If the group does not answer, the measurement has `failure` set. Throws UserError, and ExperimentFailed when
-// interrupted.
+// Creates a new cluster directory in `dir`, starts the group, and measures it under load. Removes `dir` and its
+// contents at the end. If the group does not answer, the measurement has `failure` set. Throws UserError, and
+// ExperimentFailed when interrupted.
 bench::Measurement measure_case(const bench::BenchCase& bench_case, const BenchTiming& timing,
                                 const std::filesystem::path& dir);
 

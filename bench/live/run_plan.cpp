@@ -1,5 +1,7 @@
 #include "bench/live/run_plan.hpp"
 
+#include <fmt/format.h>
+
 #include "app/admin/interrupts.hpp"
 #include "app/admin/process/live_group.hpp"
 #include "app/admin/progress.hpp"
@@ -34,7 +36,7 @@ class PlanRun {
   // A floor is the best that the machine can do. So this avoids the replicas' scheduling class, in which a finished
   // commit waits for other busy processes.
   bench::Calibration calibrated(int time) const {
-    progress_("calibrating, " + std::to_string(time) + " of 2 ...");
+    progress_(fmt::format("calibrating, {} of 2 ...", time));
     std::vector<std::uint32_t> sizes;
     sizes.reserve(plan_.cases.size() + 1);
     for (const bench::BenchCase& bench_case : plan_.cases) sizes.push_back(bench_case.kind.replicas);
@@ -49,8 +51,9 @@ class PlanRun {
   void measure_cases() {
     const auto begun = std::chrono::steady_clock::now();
     for (std::size_t i = 0; i < plan_.cases.size() && !was_interrupted(); ++i) {
-      progress_(progress_text(i, plan_.cases.size(), "cases", std::chrono::steady_clock::now() - begun) + "; " +
-                plan_.cases[i].name(timing_.open_loop_per_s.value_or(0)) + " ...");
+      progress_(fmt::format("{}; {} ...",
+                            progress_text(i, plan_.cases.size(), "cases", std::chrono::steady_clock::now() - begun),
+                            plan_.cases[i].name(timing_.open_loop_per_s.value_or(0))));
       measured_.push_back(measure_case(plan_.cases[i], timing_, place_.path() / std::to_string(i)));
     }
   }
@@ -63,8 +66,9 @@ class PlanRun {
       const bench::Attack& attack = plan_.attacks[i];
       const bench::BenchCase group = bench::group_under(attack, plan_.attacked);
       const std::string name(attack.name);
-      progress_(progress_text(i, plan_.attacks.size(), "attacks", std::chrono::steady_clock::now() - begun) + "; " +
-                name + " ...");
+      progress_(fmt::format("{}; {} ...",
+                            progress_text(i, plan_.attacks.size(), "attacks", std::chrono::steady_clock::now() - begun),
+                            name));
       // Each attack gets its own baseline, because the speed of a shared machine changes within minutes.
       const bench::FaultFree fault_free = measure_fault_free(group, timing_.at(group), place_.path() / "no-fault");
       findings_.attacks->results.push_back(
@@ -75,7 +79,7 @@ class PlanRun {
   const BenchPlan& plan_;
   const BenchTiming& timing_;
   const std::function<void(const std::string&)>& progress_;
-  const TemporaryDirectory place_{make_temporary_directory("bench")};  // holds the clusters, one at a time
+  const TemporaryDirectory place_{make_temporary_directory("bench")};  // holds the cluster directories
   std::vector<bench::Measurement> measured_;
   BenchFindings findings_;
 };

@@ -1,7 +1,7 @@
 // Collects status reports from the replicas of a measured group while the load runs.
 #pragma once
 
-#include "sdk/config/cluster_dir.hpp"
+#include "sdk/client/cluster_client.hpp"
 
 namespace breakwater {
 

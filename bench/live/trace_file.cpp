@@ -1,5 +1,7 @@
 #include "bench/live/trace_file.hpp"
 
+#include <fmt/format.h>
+
 #include <array>
 #include <charconv>
 #include <fstream>
@@ -37,20 +39,18 @@ std::vector<TraceEvent> read_trace(const std::filesystem::path& file) {
 std::vector<TraceEvent> read_trace(std::istream& in, const std::string& name) {
   std::vector<TraceEvent> events;
   std::size_t number = 0;
-  const auto fault = [&](const std::string& what) {
-    return UserError(name + ":" + std::to_string(number) + ": " + what);
-  };
+  const auto fault = [&](const std::string& what) { return UserError(fmt::format("{}:{}: {}", name, number, what)); };
   for (std::string line; std::getline(in, line);) {
     ++number;
     const bool unfinished = in.eof();  // no newline at its end: the file was cut, perhaps within a number
     if (!line.empty() && line.back() == '\r') line.pop_back();
     if (number == 1) {
       if (line.starts_with("\xEF\xBB\xBF")) line.erase(0, 3);  // spreadsheets write a UTF-8 byte order mark
-      if (line != kHeader) throw fault("the first line must be " + std::string(kHeader));
+      if (line != kHeader) throw fault(fmt::format("the first line must be {}", kHeader));
       continue;
     }
     std::array<std::string_view, 5> field;
-    if (!split(line, field)) throw fault("a line must have the five fields " + std::string(kHeader));
+    if (!split(line, field)) throw fault(fmt::format("a line must have the five fields {}", kHeader));
     if (unfinished) throw fault("the file ends within this line; it is truncated");
     TraceEvent event;
     event.voyage = field[2];
@@ -74,7 +74,7 @@ std::vector<TraceEvent> read_trace(std::istream& in, const std::string& name) {
     events.push_back(std::move(event));
   }
   if (in.bad()) throw UserError(name + ": cannot be read completely; copy it to a disk that works");
-  if (number == 0) throw UserError(name + ": is empty; a trace begins with " + std::string(kHeader));
+  if (number == 0) throw UserError(fmt::format("{}: is empty; a trace begins with {}", name, kHeader));
   return events;
 }
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "booking/commands.hpp"
+#include "breakwater/booking.hpp"
 
 namespace breakwater {
 

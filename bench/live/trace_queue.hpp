@@ -19,7 +19,7 @@ class TraceQueue {
   };
 
   void push(const TraceEvent& event) { waiting_.push_back({event.booking, booking::encode(event.command)}); }
-  // Returns up to `most` commands that may be sent now, in trace order. The bundle is empty if all must wait.
+  // Returns up to `limit` commands that may be sent now, in trace order. The bundle is empty if all must wait.
   Bundle take(std::size_t limit) {
     Bundle bundle;
     std::size_t skips_left = kLookAhead;

@@ -1,6 +1,7 @@
 // The cost of one checkpoint: encoding and hashing the state, and writing it to the disk of the temporary directory. A
 // replica does nothing else meanwhile.
 #include <benchmark/benchmark.h>
+#include <fmt/format.h>
 #include <time.h>
 
 #include "bench/micro/scratch.hpp"
@@ -131,7 +132,7 @@ BENCHMARK(checkpoint_of_bookings_that_go)->Unit(benchmark::kMillisecond)->UseRea
 void checkpoint_of_bookings_that_stay(benchmark::State& state) {
   constexpr std::uint32_t kRounds = 4, kVoyages = (1 + kRounds) * kCommands / booking::kMaxSuitesPerClass + 1;
   Checkpointer checkpointer;
-  const auto voyage = [](std::uint32_t i) { return "V" + std::to_string(i); };
+  const auto voyage = [](std::uint32_t i) { return fmt::format("V{}", i); };
   std::vector<Bytes> voyages;
   voyages.reserve(kVoyages);
   for (std::uint32_t i = 0; i < kVoyages; ++i) {

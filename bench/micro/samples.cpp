@@ -1,6 +1,6 @@
 #include "bench/micro/samples.hpp"
 
-#include "booking/commands.hpp"
+#include "breakwater/booking.hpp"
 #include "crypto/batch.hpp"
 
 namespace breakwater::bench {

@@ -1,5 +1,7 @@
 #include "bench/report/attack_section.hpp"
 
+#include <fmt/format.h>
+
 #include "bench/report/charts.hpp"
 #include "bench/report/figure.hpp"
 #include "bench/report/page.hpp"
@@ -19,11 +21,11 @@ std::string recovery_text(const Impact& impact) {
 std::string remarks(const AttackResult& r) {
   std::string text;
   const auto add = [&](const std::string& remark) { text += (text.empty() ? "" : "; ") + remark; };
-  for (const std::string& promise : violated_guarantees(r)) add(promise);
+  for (const std::string& violation : violated_guarantees(r)) add(violation);
   if (r.flood) add(whole(r.flood->requests_per_s) + " requests/s");
-  if (r.impact.relapses > 0) add(std::to_string(r.impact.relapses) + " later windows below half");
-  if (r.refused > 0) add(std::to_string(r.refused) + " commands refused");
-  if (r.unanswered > 0) add(std::to_string(r.unanswered) + " commands given up");
+  if (r.impact.relapses > 0) add(fmt::format("{} later windows below half", r.impact.relapses));
+  if (r.refused > 0) add(fmt::format("{} commands refused", r.refused));
+  if (r.unanswered > 0) add(fmt::format("{} commands given up", r.unanswered));
   return text;
 }
 
@@ -33,7 +35,7 @@ Cells row_of(const AttackResult& r) {
   if (r.failure) return {std::string(r.attack.name), "not measured: " + *r.failure};
   const Impact& impact = r.impact;
   const auto ratio = ratio_to(r.fault_free.throughput_per_s, impact), to_before = ratio_to(r.before_per_s, impact);
-  return {std::string(r.attack.name) + ": " + std::string(r.attack.what),
+  return {fmt::format("{}: {}", r.attack.name, r.attack.what),
           verdict(r),
           r.before_per_s > 0 ? whole(r.before_per_s) : "–",
           whole(impact.throughput_per_s),
@@ -78,7 +80,7 @@ std::string overview(const AttackReport& report) {
   std::vector<Cells> rows;
   for (const AttackResult& result : report.results) {
     const std::uint32_t load = result.attack.outstanding;
-    rows.push_back(row_of(result.fault_free, load == 0 ? "" : ", " + std::to_string(load) + " outstanding"));
+    rows.push_back(row_of(result.fault_free, load == 0 ? "" : fmt::format(", {} outstanding", load)));
     rows.push_back(row_of(result));
   }
   return table({"attack", "", "commands/s before", "under it", "once recovered", "of fault-free", "of before",
@@ -94,8 +96,8 @@ std::string chart_of(const AttackResult& r) {
   chart.level = r.fault_free.throughput_per_s;
   chart.marks = {{r.attacked_at, "attack"}};
   if (r.impact.fell_at) chart.dips = {{*r.impact.fell_at, r.impact.back_at.value_or(r.timeline.size())}};
-  return "<h3>" + escaped(r.attack.name) + "</h3>" +
-         timeline_chart("Commands per second over time under " + std::string(r.attack.name), chart);
+  return fmt::format("<h3>{}</h3>{}", escaped(r.attack.name),
+                     timeline_chart(fmt::format("Commands per second over time under {}", r.attack.name), chart));
 }
 
 }  // namespace
@@ -107,16 +109,17 @@ std::string attack_section(const AttackReport& report) {
   }
   return section(
       "Throughput under attack",
-      "Measured on " + escaped(report.bench_case.name(report.open_loop_per_s)) +
-          ". Each attack runs on a new group until the end of the run. Only the honest clients’ commands count. The "
-          "group has recovered at the start of the first window with half of the fault-free throughput. The “once "
-          "recovered” figures start one window later. The charts show each tenth of a second. The horizontal line is "
-          "the fault-free throughput, and the vertical line is the attack. Orange marks the time from a fall below "
-          "half until the recovery. CPUs are seconds of processor time per second, for all replicas together and for "
-          "the attacker alone. Memory is the largest rise in a correct replica’s peak. An attack is marked as failed "
-          "when honest clients lose more than half of the throughput or wait more than three times as long (p99), when "
-          "a replica grows by more than 256 MiB, or when a client causes a view change. Commands that are unanswered "
-          "at the end count in p99 with their wait so far.",
+      fmt::format(
+          "Measured on {}. Each attack runs on a new group until the end of the run. Only the honest clients’ commands "
+          "count. The group has recovered at the start of the first window with half of the fault-free throughput. The "
+          "“once recovered” figures start one window later. The charts show each tenth of a second. The horizontal "
+          "line is the fault-free throughput, and the vertical line is the attack. Orange marks the time from a fall "
+          "below half until the recovery. CPUs are seconds of processor time per second, for all replicas together and "
+          "for the attacker alone. Memory is the largest rise in a correct replica’s peak. An attack is marked as "
+          "failed when honest clients lose more than half of the throughput or wait more than three times as long "
+          "(p99), when a replica grows by more than 256 MiB, or when a client causes a view change. Commands that are "
+          "unanswered at the end count in p99 with their wait so far.",
+          escaped(report.bench_case.name(report.open_loop_per_s))),
       content);
 }
 

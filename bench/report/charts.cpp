@@ -1,5 +1,7 @@
 #include "bench/report/charts.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cmath>
 
@@ -113,7 +115,7 @@ std::string curve_chart(const std::string& title, const std::string& x_axis, con
   Svg svg(kWidth, kPlotTop + kPlotHeight + 44, title);
   draw_axes(svg, x, y, x_axis, y_axis);
   for (std::size_t i = 0; i < curves.size(); ++i) {
-    const std::string colour = "c" + std::to_string(i % kCurveColours);
+    const std::string colour = fmt::format("c{}", i % kCurveColours);
     const std::vector<Point>& points = curves[i].points;
     for (std::size_t p = 0; p < points.size(); ++p) {
       const double at_x = x.at(points[p].x), at_y = y.at(points[p].y);
@@ -139,7 +141,7 @@ std::string timeline_chart(const std::string& title, const TimelineChart& chart)
     const bool is_low = std::ranges::any_of(chart.dips, [&](const auto& d) { return d.first <= i && i < d.second; });
     const double y = y_at(chart.values[i]);
     svg.rect(x_at(static_cast<double>(i)), y, step, kBottom - y, is_low ? "c1" : "c0",
-             tick_text(static_cast<double>(i) * chart.step_s) + " s: " + tick_text(chart.values[i]) + "/s");
+             fmt::format("{} s: {}/s", tick_text(static_cast<double>(i) * chart.step_s), tick_text(chart.values[i])));
   }
   svg.line(kLeft, kBottom, kRight, kBottom, "grid");
   svg.line(kLeft, y_at(chart.level), kRight, y_at(chart.level), "mark");

@@ -1,5 +1,7 @@
 #include "bench/report/page.hpp"
 
+#include <fmt/format.h>
+
 #include <cmath>
 
 #include "bench/report/figure.hpp"
@@ -12,17 +14,17 @@ std::string ms(double us) { return figure(us / 1000); }
 
 std::string section(const std::string& heading, const std::string& text, const std::string& content) {
   if (content.empty()) return "";
-  return "<section><h2>" + escaped(heading) + "</h2><p>" + text + "</p>" + content + "</section>\n";
+  return fmt::format("<section><h2>{}</h2><p>{}</p>{}</section>\n", escaped(heading), text, content);
 }
 
 std::string table(const Cells& head, const std::vector<Cells>& rows) {
   if (rows.empty()) return "";
   std::string out = "<div class=\"wide\"><table><thead><tr>";
-  for (const std::string& cell : head) out += "<th>" + escaped(cell) + "</th>";
+  for (const std::string& cell : head) out += fmt::format("<th>{}</th>", escaped(cell));
   out += "</tr></thead><tbody>";
   for (const Cells& row : rows) {
     out += "<tr>";
-    for (const std::string& cell : row) out += "<td>" + escaped(cell) + "</td>";
+    for (const std::string& cell : row) out += fmt::format("<td>{}</td>", escaped(cell));
     out += "</tr>";
   }
   return out + "</tbody></table></div>";

@@ -1,5 +1,7 @@
 #include "bench/report/report.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cmath>
 
@@ -19,8 +21,8 @@ std::string signed_figure(double value) { return (value < 0 ? "" : "+") + figure
 
 bool is_measured(const CaseResult& r) { return r.throughput_per_s.median > 0; }
 
-// The suite consists of the cases that differ from the product only in the kind of group. If there are none, the first
-// measured case takes the product's place.
+// The benchmark suite consists of the cases that differ from the product only in the kind of group. If there are none,
+// the first measured case takes the product's place.
 std::vector<const CaseResult*> suite_cases(const std::vector<CaseResult>& results) {
   const auto with_figures_of = [&](const BenchCase& model) {
     std::vector<const CaseResult*> found;
@@ -50,8 +52,8 @@ std::string suite_chart(const std::vector<const CaseResult*>& cases) {
     const Spread& t = r->throughput_per_s;
     bars.push_back({r->bench_case.kind.title(),
                     {{t.median, r->bench_case.kind.protocol == Protocol::raft ? "c1" : "c0",
-                      whole(t.low) + " to " + whole(t.high) + " commands per second in the windows"}},
-                    whole(t.median) + "/s" + warning_label(*r),
+                      fmt::format("{} to {} commands per second in the windows", whole(t.low), whole(t.high))}},
+                    fmt::format("{}/s{}", whole(t.median), warning_label(*r)),
                     r->floor.throughput_per_s,
                     r->bench_case.kind.is_insecure() || r->invalid_reason()});
   }
@@ -61,10 +63,11 @@ std::string suite_chart(const std::vector<const CaseResult*>& cases) {
 std::string step_table(const std::vector<CaseResult>& results) {
   std::vector<Cells> rows;
   for (const Step& step : steps_of(results)) {
-    rows.push_back({step.what, step.from->name(), step.to->name(),
-                    whole(step.from->throughput_per_s.median) + " → " + whole(step.to->throughput_per_s.median),
-                    "× " + figure(step.throughput_ratio()), signed_figure(step.added_cpu_us()),
-                    signed_figure(step.added_p50_us() / 1000)});
+    rows.push_back(
+        {step.what, step.from->name(), step.to->name(),
+         fmt::format("{} → {}", whole(step.from->throughput_per_s.median), whole(step.to->throughput_per_s.median)),
+         "× " + figure(step.throughput_ratio()), signed_figure(step.added_cpu_us()),
+         signed_figure(step.added_p50_us() / 1000)});
   }
   return table({"step", "from", "to", "commands/s", "throughput", "CPU µs", "p50 ms"}, rows);
 }
@@ -79,18 +82,19 @@ std::vector<Curve> latency_curves(const std::vector<CaseResult>& results, bool i
     key.outstanding = 0;
     auto found = std::ranges::find(curves, key, &std::pair<BenchCase, Curve>::first);
     if (found == curves.end()) {
-      const std::string way = is_far ? ", " + std::to_string(key.round_trip_ms) + " ms" : "";
-      const std::string extra = way + (key.durable ? "" : ", memory") + std::string(", bundle ") +
-                                std::to_string(key.bundle) + ", " + std::to_string(key.payload_bytes) + " B";
+      const std::string way = is_far ? fmt::format(", {} ms", key.round_trip_ms) : "";
+      const std::string extra =
+          fmt::format("{}{}, bundle {}, {} B", way, key.durable ? "" : ", memory", key.bundle, key.payload_bytes);
       found = curves.insert(curves.end(), {key, {key.kind.name() + extra, {}}});
     }
-    found->second.points.push_back({r.throughput_per_s.median, is_far ? r.p50_in_round_trips() : r.p50_us.median / 1000,
-                                    r.name() + ": " + whole(r.throughput_per_s.median) + "/s, p50 " +
-                                        ms(r.p50_us.median) + " ms, p99 " + ms(r.p99_us.median) + " ms"});
+    found->second.points.push_back(
+        {r.throughput_per_s.median, is_far ? r.p50_in_round_trips() : r.p50_us.median / 1000,
+         fmt::format("{}: {}/s, p50 {} ms, p99 {} ms", r.name(), whole(r.throughput_per_s.median), ms(r.p50_us.median),
+                     ms(r.p99_us.median))});
     std::ranges::sort(found->second.points, {}, &Point::x);
   }
   std::vector<Curve> several;
-  for (const Protocol protocol : {Protocol::pbft, Protocol::raft}) {  // in the colours of the suite
+  for (const Protocol protocol : {Protocol::pbft, Protocol::raft}) {  // in the colours of the first chart
     for (const auto& [key, curve] : curves) {
       if (key.kind.protocol != protocol || curve.points.size() < (is_far ? 1 : 2) || several.size() == kCurveColours)
         continue;
@@ -112,21 +116,21 @@ std::string cpu_chart(const std::vector<const CaseResult*>& cases) {
   for (const CaseResult* r : cases) {
     Bar bar{r->bench_case.kind.title(),
             {},
-            figure(r->cpu_us_per_command.median) + " µs" + warning_label(*r),
+            fmt::format("{} µs{}", figure(r->cpu_us_per_command.median), warning_label(*r)),
             std::nullopt,
             false};
     for (std::size_t i = 0; i < std::size(kParts); ++i) {
       const double us = r->cpu.*kParts[i].value;
-      bar.parts.push_back({us, "c" + std::to_string(i), std::string(kParts[i].name) + ": " + figure(us) + " µs"});
+      bar.parts.push_back({us, fmt::format("c{}", i), fmt::format("{}: {} µs", kParts[i].name, figure(us))});
     }
     bars.push_back(std::move(bar));
   }
   if (bars.empty()) return "";
   std::string legend = "<p class=\"legend\">";
   for (std::size_t i = 0; i < std::size(kParts); ++i) {
-    legend += "<span class=\"c" + std::to_string(i) + "\"></span>" + kParts[i].name + " ";
+    legend += fmt::format("<span class=\"c{}\"></span>{} ", i, kParts[i].name);
   }
-  return bar_chart("Processor time of a command by where it goes", bars) + legend + "</p>";
+  return fmt::format("{}{}</p>", bar_chart("Processor time of a command by where it goes", bars), legend);
 }
 
 std::string scaling_chart(const std::vector<const CaseResult*>& cases) {
@@ -134,10 +138,10 @@ std::string scaling_chart(const std::vector<const CaseResult*>& cases) {
   for (const CaseResult* r : cases) {
     if (r->bench_case.kind.protocol != Protocol::pbft || r->bench_case.kind.is_insecure()) continue;
     const auto share = r->share_of_floor();
-    bars.push_back({"n=" + std::to_string(r->bench_case.kind.replicas) + ", " +
-                        std::to_string(r->bench_case.kind.quorums().f) + " may lie",
+    bars.push_back({fmt::format("n={}, {} may lie", r->bench_case.kind.replicas, r->bench_case.kind.quorums().f),
                     {{r->throughput_per_s.median, "c0", ""}},
-                    whole(r->throughput_per_s.median) + "/s" + (share ? ", " + percent(*share) + " of the floor" : ""),
+                    fmt::format("{}/s{}", whole(r->throughput_per_s.median),
+                                share ? fmt::format(", {} of the floor", percent(*share)) : ""),
                     r->floor.throughput_per_s,
                     r->invalid_reason().has_value()});
   }
@@ -155,12 +159,12 @@ std::string case_table(const std::vector<CaseResult>& results) {
     }
     const auto share = r.share_of_floor();
     rows.push_back({name, whole(r.throughput_per_s.median),
-                    whole(r.throughput_per_s.low) + "–" + whole(r.throughput_per_s.high), ms(r.p50_us.median),
-                    ms(r.p95_us.median), ms(r.p99_us.median), ms(r.max_us.high), ms(r.floor.latency_us),
-                    figure(r.cpu_us_per_command.median), figure(r.floor.cpu_us_per_command),
+                    fmt::format("{}–{}", whole(r.throughput_per_s.low), whole(r.throughput_per_s.high)),
+                    ms(r.p50_us.median), ms(r.p95_us.median), ms(r.p99_us.median), ms(r.max_us.high),
+                    ms(r.floor.latency_us), figure(r.cpu_us_per_command.median), figure(r.floor.cpu_us_per_command),
                     share ? percent(*share) : "–", figure(r.requests_per_slot.median), percent(r.idle_share),
-                    percent(r.stolen_share) + " / " + percent(r.others_share),
-                    std::to_string(r.valid_windows()) + "/" + std::to_string(r.windows.size()), reason.value_or("")});
+                    fmt::format("{} / {}", percent(r.stolen_share), percent(r.others_share)),
+                    fmt::format("{}/{}", r.valid_windows(), r.windows.size()), reason.value_or("")});
   }
   return table({"case", "commands/s", "spread", "p50 ms", "p95 ms", "p99 ms", "max ms", "latency floor ms", "CPU µs",
                 "signature floor µs", "of the floor", "batch", "idle", "stolen / others", "windows", "invalid because"},
@@ -175,8 +179,8 @@ std::string machine_table(const Calibration& c) {
       {"BLAKE2b-256", figure(c.hash_us) + " µs", figure(c.hash_kib_us) + " µs more per KiB"}};
   for (const auto& [writers, us] : c.commit_us) {
     rows.push_back({"synced transaction", figure(us) + " µs",
-                    writers == 1 ? "alone, " + figure(c.commit_cpu_us) + " µs of it processor time"
-                                 : "with " + std::to_string(writers) + " stores writing"});
+                    writers == 1 ? fmt::format("alone, {} µs of it processor time", figure(c.commit_cpu_us))
+                                 : fmt::format("with {} stores writing", writers)});
   }
   return table({"operation", "time", ""}, rows);
 }
@@ -207,19 +211,19 @@ constexpr const char* kNotesHtml =
 std::string report_page(const Calibration& calibration, const std::vector<CaseResult>& results,
                         const std::optional<AttackReport>& attacks, const std::string& made) {
   const std::vector<const CaseResult*> cases = suite_cases(results);
-  std::string page =
+  std::string page = fmt::format(
       "<!doctype html>\n<html lang=\"en\"><head><meta charset=\"utf-8\"><meta name=\"viewport\" "
-      "content=\"width=device-width, initial-scale=1\"><title>What distrust costs</title><style>" +
-      std::string(kReportStyle) + "</style></head><body><main>\n<h1>What distrust costs</h1><p class=\"made\">" +
-      escaped(made) + "</p>\n";
+      "content=\"width=device-width, initial-scale=1\"><title>What distrust "
+      "costs</title><style>{}</style></head><body><main>\n<h1>What distrust costs</h1><p class=\"made\">{}</p>\n",
+      kReportStyle, escaped(made));
   const std::string of =
       cases.empty() ? "" : cases.front()->name().substr(cases.front()->bench_case.kind.name().size() + 1);
   page += section(
-      "The suite",
-      "Commands per second. Each case adds one safeguard (" + escaped(of) +
-          "). PBFT is blue; with four replicas and everything signed it is the product. The line across a bar is "
-          "the limit that signatures set on all cores. The line is missing if nothing is signed or the limit is far "
-          "off the chart.",
+      "The benchmark suite",
+      fmt::format("Commands per second. Each case adds one safeguard ({}). PBFT is blue; with four replicas and "
+                  "everything signed it is the product. The line across a bar is the limit that signatures set on all "
+                  "cores. The line is missing if nothing is signed or the limit is far off the chart.",
+                  escaped(of)),
       suite_chart(cases));
   page += section("What each step costs", "Each row compares two cases that differ in one thing.", step_table(results));
   page += section("Where a command’s processor time goes",

@@ -1,21 +1,12 @@
 #include "bench/report/svg.hpp"
 
-#include <iomanip>
-#include <sstream>
+#include <fmt/format.h>
 
 namespace breakwater::bench {
 
 namespace {
 
-std::string number(double value) {
-  std::ostringstream out;
-  out << std::fixed << std::setprecision(1) << value;
-  return out.str();
-}
-
-std::string attribute(std::string_view name, double value) {
-  return " " + std::string(name) + "=\"" + number(value) + "\"";
-}
+std::string attribute(std::string_view name, double value) { return fmt::format(" {}=\"{:.1f}\"", name, value); }
 
 }  // namespace
 
@@ -34,17 +25,17 @@ std::string escaped(std::string_view text) {
 }
 
 Svg::Svg(double width, double height, std::string_view title) {
-  out_ = "<svg viewBox=\"0 0 " + number(width) + " " + number(height) + "\" role=\"img\" aria-label=\"" +
-         escaped(title) + "\">";
+  out_ =
+      fmt::format("<svg viewBox=\"0 0 {:.1f} {:.1f}\" role=\"img\" aria-label=\"{}\">", width, height, escaped(title));
 }
 
 void Svg::element(std::string_view name, const std::string& attributes, std::string_view css, std::string_view hint) {
-  out_ += "<" + std::string(name) + attributes + " class=\"" + std::string(css) + "\"";
+  out_ += fmt::format("<{}{} class=\"{}\"", name, attributes, css);
   if (hint.empty()) {
     out_ += "/>";
     return;
   }
-  out_ += "><title>" + escaped(hint) + "</title></" + std::string(name) + ">";
+  out_ += fmt::format("><title>{}</title></{}>", escaped(hint), name);
 }
 
 Svg& Svg::rect(double x, double y, double width, double height, std::string_view css, std::string_view hint) {
@@ -65,9 +56,8 @@ Svg& Svg::circle(double x, double y, double radius, std::string_view css, std::s
 
 Svg& Svg::text(double x, double y, std::string_view content, Anchor anchor, std::string_view css) {
   constexpr std::string_view kAnchors[] = {"start", "middle", "end"};
-  out_ += "<text" + attribute("x", x) + attribute("y", y) + " text-anchor=\"" +
-          std::string(kAnchors[static_cast<int>(anchor)]) + "\" class=\"" + std::string(css) + "\">" +
-          escaped(content) + "</text>";
+  out_ += fmt::format("<text{}{} text-anchor=\"{}\" class=\"{}\">{}</text>", attribute("x", x), attribute("y", y),
+                      kAnchors[static_cast<int>(anchor)], css, escaped(content));
   return *this;
 }
 

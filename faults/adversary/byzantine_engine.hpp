@@ -86,7 +86,7 @@ class ByzantineEngine : public Engine {
     std::erase(others, self_);
     return others;
   }
-  // The later half of the other replicas, including the one in the middle, gets the false story.
+  // The later half of the other replicas, including the one in the middle, gets the conflicting message.
   bool gets_conflicting_message(ReplicaId other) const {
     const std::uint32_t place = quorums_.place_of(other) - (other > self_ ? 1 : 0);
     return place >= (quorums_.n - 1) / 2;

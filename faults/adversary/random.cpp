@@ -38,7 +38,7 @@ class RandomAdversary final : public ByzantineEngine {
   }
 
  private:
-  // Half of the recipients get the original message. The others get `lie`, or nothing if `lie` is null.
+  // Half of the recipients get the original message. The others get `conflicting`, or nothing if it is null.
   void send_to_some(const Outbound& outbound, const MessagePtr& conflicting, std::vector<Outbound>& out) {
     for (const ReplicaId to : recipients(outbound)) {
       const MessagePtr sent = mutator_->random().percent(50) ? outbound.message : conflicting;

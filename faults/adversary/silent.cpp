@@ -1,4 +1,4 @@
-// A replica that hears everything and says nothing, to peers or clients (hazard 3).
+// A replica that receives everything, and sends nothing to peers or clients (hazard 3).
 #include "faults/adversary/pbft/adversary.hpp"
 #include "faults/adversary/raft/adversary.hpp"
 

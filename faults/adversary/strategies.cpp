@@ -1,5 +1,8 @@
 #include "faults/adversary/strategies.hpp"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <charconv>
 #include <limits>
@@ -156,7 +159,7 @@ bool take_option(Strategy& strategy, const Option& own, std::string_view option)
 
 std::string known_options(const Option& own) {
   if (own.key.empty()) return "its option is from=SEQUENCE";
-  return "its options are from=SEQUENCE and " + std::string(own.key) + "=" + std::string(own.form);
+  return fmt::format("its options are from=SEQUENCE and {}={}", own.key, own.form);
 }
 
 }  // namespace
@@ -175,13 +178,11 @@ std::expected<Strategy, std::string> parse_strategy(std::string_view text, Proto
   strategy.name = text.substr(0, text.find(':'));
   const Entry* entry = find(strategy.name);
   if (entry == nullptr || !is_known(*entry, group)) {
-    std::string line = "unknown strategy '" + strategy.name + "'";
+    std::string line = fmt::format("unknown strategy '{}'", strategy.name);
     if (entry != nullptr) {
-      line = "strategy '" + strategy.name + "' makes no sense in a raft group: " + std::string(entry->not_in_raft);
+      line = fmt::format("strategy '{}' makes no sense in a raft group: {}", strategy.name, entry->not_in_raft);
     }
-    line += "; known are";
-    for (const std::string_view name : strategy_names(group)) line.append(" ").append(name);
-    return std::unexpected(line);
+    return std::unexpected(fmt::format("{}; known are {}", line, fmt::join(strategy_names(group), " ")));
   }
   if (strategy.name.size() == text.size()) return strategy;
   std::string_view rest = text.substr(strategy.name.size() + 1);
@@ -191,8 +192,8 @@ std::expected<Strategy, std::string> parse_strategy(std::string_view text, Proto
     more = comma != std::string_view::npos;
     if (more) rest.remove_prefix(comma + 1);
     if (!take_option(strategy, entry->option, option)) {
-      return std::unexpected("strategy '" + strategy.name + "' does not take '" + std::string(option) + "'; " +
-                             known_options(entry->option));
+      return std::unexpected(
+          fmt::format("strategy '{}' does not take '{}'; {}", strategy.name, option, known_options(entry->option)));
     }
   }
   return strategy;

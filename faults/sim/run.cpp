@@ -1,5 +1,7 @@
 #include "faults/sim/run.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cmath>
 
@@ -82,11 +84,10 @@ class Run {
   // cost the group one view.
   void check_starvation() {
     if (world_.longest_wait_ms() <= kServedWithinMs) return;
-    std::string detail =
-        "a request waits for " + std::to_string(world_.longest_wait_ms()) + " ms\n" + describe_replicas();
+    std::string detail = fmt::format("a request waits for {} ms\n{}", world_.longest_wait_ms(), describe_replicas());
     for (const SearchAdversary::Finding& finding : world_.search_adversary()->findings()) {
-      detail += "  " + finding.what + ": " + std::to_string(std::lround(finding.ns_per_byte)) + " ns a byte, " +
-                std::to_string(finding.sent) + " times\n";
+      detail +=
+          fmt::format("  {}: {} ns a byte, {} times\n", finding.what, std::lround(finding.ns_per_byte), finding.sent);
     }
     found_ = Violation{"starvation", detail};
   }
@@ -131,8 +132,8 @@ class Run {
     const Operator& active_operator = world_.change(change);
     check_liveness();
     if (found_ || active_operator.has_succeeded()) return;
-    found_ = Violation{
-        "liveness", "the healed group cannot be changed: " + active_operator.last_error() + "\n" + describe_replicas()};
+    found_ = Violation{"liveness", fmt::format("the healed group cannot be changed: {}\n{}",
+                                               active_operator.last_error(), describe_replicas())};
   }
 
   void check_liveness() {
@@ -147,7 +148,8 @@ class Run {
     while (!world_.all_answered() && world_.now_ms() < end && advance(world_.now_ms() + Cluster::kTickMs)) {
     }
     if (!found_ && !world_.all_answered())
-      found_ = Violation{"liveness", "not every request is answered\n" + world_.unanswered() + describe_replicas()};
+      found_ = Violation{"liveness",
+                         fmt::format("not every request is answered\n{}{}", world_.unanswered(), describe_replicas())};
     while (!converged() && world_.now_ms() < end + limit_ms && advance(world_.now_ms() + 10 * Cluster::kTickMs)) {
     }
     if (!found_ && !converged())
@@ -190,7 +192,7 @@ class Run {
   std::string describe_replicas() {
     std::string out;
     for (std::uint32_t id = 0; id < plan_.options.hosts(); ++id) {
-      out += "  " + std::to_string(id) + ": ";
+      out += fmt::format("  {}: ", id);
       if (!world_.is_up(id)) {
         out += "down\n";
         continue;
@@ -199,14 +201,12 @@ class Run {
       if (plan_.options.may_change) {
         const Reconfigurator& at = world_.reconfigurator(id);
         const Configuration& latest = at.chain().latest().configuration;
-        out += "in configuration " + std::to_string(at.chain_entry().configuration.number) + " of " +
-               std::to_string(latest.number) + " (" + latest.engine + ", " + std::to_string(latest.replicas.size()) +
-               " members), ";
+        out += fmt::format("in configuration {} of {} ({}, {} members), ", at.chain_entry().configuration.number,
+                           latest.number, latest.engine, latest.replicas.size());
       }
-      out += s.role + ", view " + std::to_string(s.view.value) + ", chosen " + std::to_string(s.chosen.value) +
-             ", executed " + std::to_string(s.executed.value) + ", stable " +
-             std::to_string(s.stable_checkpoint.value) + (world_.is_byzantine(id) ? ", a liar" : "") +
-             (s.waiting_for.empty() ? "" : "; waits for " + s.waiting_for) + "\n";
+      out += fmt::format("{}, view {}, chosen {}, executed {}, stable {}{}{}\n", s.role, s.view.value, s.chosen.value,
+                         s.executed.value, s.stable_checkpoint.value, world_.is_byzantine(id) ? ", a liar" : "",
+                         s.waiting_for.empty() ? "" : "; waits for " + s.waiting_for);
     }
     return out;
   }

@@ -1,5 +1,6 @@
 #include "faults/sim/workers.hpp"
 
+#include <fmt/format.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/wait.h>
@@ -148,11 +149,11 @@ class Seeds {
     ::waitpid(worker.pid, &status, 0);
     if (worker.left == 0) return;
     if (WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL) {  // not the seed's fault, as far as we know
-      error_ = "the process of seed " + std::to_string(worker.next) + " was killed; if memory ran out, lower --jobs";
+      error_ = fmt::format("the process of seed {} was killed; if memory ran out, lower --jobs", worker.next);
       return;
     }
     ++totals_.seeds;
-    totals_.failures.push_back({worker.next, "crash", "the process ended with status " + std::to_string(status)});
+    totals_.failures.push_back({worker.next, "crash", fmt::format("the process ended with status {}", status)});
     if (worker.left > 1 && !exhausted_by_failure()) start(worker.next + 1, worker.left - 1);
   }
   bool exhausted_by_failure() const { return stop_at_first_ && !totals_.failures.empty(); }

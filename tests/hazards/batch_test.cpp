@@ -1,4 +1,4 @@
-// Batches that no honest primary proposes (rows 7 to 9).
+// Batches that no honest primary proposes (hazards 7 to 9).
 #include <boost/test/unit_test.hpp>
 
 #include "net/codec/codec.hpp"

@@ -1,4 +1,4 @@
-// Clients: their mistakes, and lies told to them (rows 35 to 38).
+// Clients: their mistakes, and lies told to them (hazards 35 to 38).
 #include <boost/test/unit_test.hpp>
 
 #include "tests/hazards/fixture.hpp"

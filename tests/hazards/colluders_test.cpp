@@ -1,5 +1,8 @@
 // More than f replicas collude, with the strategies that users can start. Agreement breaks, and the stores identify the
-// liars (row 20).
+// liars (hazard 20).
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
@@ -17,11 +20,9 @@ BOOST_AUTO_TEST_SUITE(colluders)
 static std::map<std::uint32_t, std::string> colluding(const Ids& ids) {
   std::map<std::uint32_t, std::string> out;
   for (const std::uint32_t id : ids) {
-    std::string with;
-    for (const std::uint32_t other : ids) {
-      if (other != id) with += (with.empty() ? "" : "+") + std::to_string(other);
-    }
-    out[id] = "collude:from=2" + (with.empty() ? "" : ",with=" + with);
+    Ids others = ids;
+    others.erase(id);
+    out[id] = others.empty() ? "collude:from=2" : fmt::format("collude:from=2,with={}", fmt::join(others, "+"));
   }
   return out;
 }
@@ -183,7 +184,7 @@ static void swarm_of_colluders(std::uint32_t replicas, std::uint64_t seeds, std:
     fixture.clear_rule();
     fixture.run_for(10'000);
     const audit::Report report = run_audit(fixture);
-    const std::string where = "seed " + std::to_string(seed) + " of " + std::to_string(replicas);
+    const std::string where = fmt::format("seed {} of {}", seed, replicas);
     for (const std::uint32_t id : accused(report)) BOOST_TEST(byzantine.contains(id), where << ": accuses " << id);
     for (const std::uint32_t id : fixture.accused()) BOOST_TEST(byzantine.contains(id), where << ": convicts " << id);
     const bool answers = report.conflicts.empty() || report.accountability == audit::Accountability::complete;

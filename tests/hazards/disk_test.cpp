@@ -1,5 +1,5 @@
-// A damaged disk (row 24). At its start, a replica finds any flipped bit in a stored value and any missing record. It
-// refuses to start, or drops data that it need not remember. It never ignores the damage and votes.
+// A damaged disk (hazard 24). At its start, a replica finds any flipped bit in a stored value and any missing record.
+// It refuses to start, or drops data that it need not remember. It never ignores the damage and votes.
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>

@@ -1,4 +1,4 @@
-// A replica killed at each boundary of persist and send (row 21).
+// A replica killed at each boundary of persist and send (hazard 21).
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>

@@ -1,5 +1,5 @@
 // One script of 200 commands includes a view change, checkpoints and a state transfer. For every k, a fault hits the
-// k-th disk or network call of one replica (rows 21 to 23, 25 and 27). All oracles must hold, every client must be
+// k-th disk or network call of one replica (hazards 21 to 23, 25 and 27). All oracles must hold, every client must be
 // answered, and all replicas must reach the same state. CI tries a sample. To try every k:
 //   BREAKWATER_EVERY_K=1 build/release/tests/test_hazards --run_test=every_k
 #include <algorithm>
@@ -19,7 +19,7 @@ namespace {
 
 constexpr std::size_t kCommands = 200;
 constexpr std::uint64_t kScriptMs = 9'000;
-constexpr std::uint64_t kFixMs = 700;  // at this interval, dead replicas restart and full disks get room
+constexpr std::uint64_t kFixMs = 700;  // at this interval, dead replicas restart and full disks get space
 
 // The replica whose calls are counted. There are three: the first primary (in Raft, usually a follower), a replica that
 // stays a backup, and the replica that is away until it must fetch the state (in Raft, replica 2).

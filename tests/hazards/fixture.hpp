@@ -1,4 +1,4 @@
-// A group of replicas in which the test plays the liars, and the oracles that the hazards are judged by. One thread.
+// A group of replicas in which the test plays the liars, and the oracles that check the hazards. One thread.
 #pragma once
 
 #include <functional>
@@ -16,7 +16,7 @@ using Ids = std::set<std::uint32_t>;
 
 // A liar that the test plays. The replica behind it never lies by itself, but the oracles do not count it as correct.
 inline const std::string kScripted = "silent:from=1000000000";
-// A puppet that falls silent once slot 1 is decided. After that, only the test speaks for it.
+// A scripted liar that falls silent once slot 1 is decided. After that, only the test speaks for it.
 inline const std::string kScriptedAfterOpening = "silent:from=2";
 
 class Fixture : public sim::Cluster {

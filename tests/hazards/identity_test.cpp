@@ -1,4 +1,4 @@
-// Who says what, and when: signatures out of place, clocks, borrowed names (rows 31 to 33).
+// Signatures in the wrong context, wrong clocks, and false sender names (hazards 31 to 33).
 #include <boost/test/unit_test.hpp>
 
 #include "net/codec/codec.hpp"
@@ -10,7 +10,7 @@ using namespace breakwater::pbft;
 
 BOOST_AUTO_TEST_SUITE(identity)
 
-// Replays an honest statement of replica 1 in the wrong context. `ask` returns replica 2's verdict on a message.
+// Replays an honest statement of replica 1 in the wrong context. `refused` checks that replica 2 rejects a message.
 BOOST_AUTO_TEST_CASE(hazard_31_signature_of_another_cluster_kind_or_view) {
   Fixture fixture(group_of(4, {{3, kScripted}}));
   fixture.open();

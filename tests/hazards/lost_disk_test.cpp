@@ -1,4 +1,4 @@
-// A replica loses its disk (row 19), or checks after a restart whether it did.
+// A replica loses its disk (hazard 19), or checks after a restart whether it did.
 #include <boost/test/unit_test.hpp>
 
 #include "tests/hazards/fixture.hpp"

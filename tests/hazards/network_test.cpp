@@ -1,4 +1,4 @@
-// Faults of the network alone (rows 28 to 30, 39, 40).
+// Faults of the network alone (hazards 28 to 30, 39, 40).
 #include <boost/test/unit_test.hpp>
 
 #include "tests/hazards/fixture.hpp"
@@ -32,7 +32,7 @@ BOOST_AUTO_TEST_CASE(hazard_28_bites_when_half_is_a_quorum) {
   BOOST_TEST(fixture.double_sale().find("sold 2 times") != std::string::npos);
 }
 
-// Everybody hears the deaf ones; they hear nobody.
+// The replicas in `unreachable` can send, but receive nothing.
 static bool serves_with_one_way_links(Fixture& fixture, const Ids& unreachable) {
   fixture.open(64);
   fixture.rule([&](ReplicaId, ReplicaId to, const Message&) { return !unreachable.contains(to.value); });
@@ -47,7 +47,7 @@ static bool serves_with_one_way_links(Fixture& fixture, const Ids& unreachable) 
 BOOST_AUTO_TEST_CASE(hazard_29_one_way_link) {
   Fixture fixture(group_of(4));
   BOOST_TEST(serves_with_one_way_links(fixture, {3}));
-  for (const std::uint32_t id : {0u, 1u, 2u, 3u}) BOOST_TEST(fixture.status(id).view.value == 0u);  // it doubts alone
+  for (const std::uint32_t id : {0u, 1u, 2u, 3u}) BOOST_TEST(fixture.status(id).view.value == 0u);
   BOOST_TEST(fixture.heals_and_converges());
   // That replica still votes when the group needs it.
   fixture.crash(0);

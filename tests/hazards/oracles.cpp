@@ -1,4 +1,6 @@
-// What must hold whatever the liars do, judged from stores and from what was seen on the network.
+// What must hold whatever the liars do, checked from stores and from what was seen on the network.
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "tests/hazards/fixture.hpp"
@@ -92,7 +94,7 @@ std::string Fixture::double_sale() {
     for (const auto& taken : machine.occupied()) buyers[{taken.voyage, taken.suite}].insert(taken.booking);
   }
   for (const auto& [suite, bookings] : buyers) {
-    if (bookings.size() > 1) return "suite " + suite.second + " was sold " + std::to_string(bookings.size()) + " times";
+    if (bookings.size() > 1) return fmt::format("suite {} was sold {} times", suite.second, bookings.size());
   }
   return {};
 }
@@ -103,7 +105,7 @@ std::string Fixture::forged_execution() {
       if (slot.batch == nullptr) continue;
       for (const RequestPtr& request : slot.batch->requests) {
         if (!crypto().verifies({request_statement(roster().cluster(), *request), request->signature})) {
-          return "replica " + std::to_string(id) + " executed a request that its client never signed";
+          return fmt::format("replica {} executed a request that its client never signed", id);
         }
       }
     }
@@ -116,7 +118,7 @@ std::string Fixture::time_running_back() {
     AgreedTime last(0);
     for (const ArchivedSlot& slot : archive(id)) {
       if (slot.batch == nullptr) continue;
-      if (slot.batch->time < last) return "replica " + std::to_string(id) + " decided a batch from the past";
+      if (slot.batch->time < last) return fmt::format("replica {} decided a batch from the past", id);
       last = slot.batch->time;
     }
   }

@@ -1,4 +1,4 @@
-// Primaries that lie, stay silent, delay or censor (rows 1 to 6 of the table in docs/testing.md).
+// Primaries that lie, stay silent, delay or censor (hazards 1 to 6 of the table in docs/testing.md).
 #include <boost/test/unit_test.hpp>
 
 #include "pbft/messages.hpp"
@@ -81,8 +81,8 @@ BOOST_AUTO_TEST_CASE(hazard_03_bites_when_one_more_is_silent) {
   BOOST_TEST(fixture.violation() == "");
 }
 
-// Fifteen clients each keep one request in flight, and send it to all replicas in `told`. Returns how many requests
-// replica 1 executes in `ms`.
+// Fifteen clients each keep one request in flight, and send it to all replicas in `recipients`. Returns how many
+// requests replica 1 executes in `ms`.
 static std::uint64_t served_in(Fixture& fixture, const Ids& recipients, std::uint64_t ms) {
   std::uint64_t served = 0;
   for (const std::uint64_t end = fixture.now_ms() + ms; fixture.now_ms() < end;) {

@@ -164,7 +164,7 @@ BOOST_AUTO_TEST_CASE(a_raft_member_with_another_state_takes_the_right_one_into_p
       (given_up.back().chain_entry == chain.group() && given_up.back().root != chain.reconfigurations().front().root));
 }
 
-// Whoever kept the signatures could order that plan later, and nobody would have its keys.
+// Anyone who kept the signatures could carry out that plan later. Its keys must still exist then.
 BOOST_AUTO_TEST_CASE(a_key_that_has_signed_readiness_outlives_its_plan) {
   ReconfigCluster world(changing(Engines::pbft));
   const Reconfigure reconfigure = world.prepare({});
@@ -223,7 +223,7 @@ BOOST_AUTO_TEST_CASE(a_refused_client_takes_no_key_that_was_only_proposed) {
   BOOST_TEST(key_version_of(world.call(sale).request->body).value == 1u);
 }
 
-// Two backups hear a badly signed request from its desk, and the primary proposes it to them. If they prepared it, the
+// Two backups get a badly signed request from its desk, and the primary proposes it to them. If they prepared it, the
 // next view would need the third backup to take a body whose signature it cannot accept.
 BOOST_AUTO_TEST_CASE(a_badly_signed_request_at_two_backups_does_not_stop_the_next_view) {
   ReconfigCluster world(changing(Engines::pbft, 0));
@@ -294,7 +294,7 @@ BOOST_AUTO_TEST_CASE(at_most_f_members_move_under_their_ids) {
   BOOST_TEST((world.ask_group(Approve{plan})->reason == GroupReason::cannot_start));
 }
 
-// The liar gives its end vote to member 1 only, whose farewell is lost. The other two still reach a quorum.
+// The liar gives its end vote to member 1 only, whose announcement is lost. The other two still reach a quorum.
 BOOST_AUTO_TEST_CASE(members_that_lack_an_end_vote_ask_for_the_chain) {
   ReconfigCluster world(changing(Engines::pbft, 0));
   const Reconfigure reconfigure = world.prepare({});

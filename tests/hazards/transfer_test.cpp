@@ -1,4 +1,4 @@
-// Donors of state that lie, are old, or say nothing (row 17).
+// Donors of state that lie, are old, or say nothing (hazard 17).
 #include <boost/test/unit_test.hpp>
 
 #include "replica/leaf_keys.hpp"
@@ -120,7 +120,7 @@ BOOST_AUTO_TEST_CASE(a_replica_whose_state_is_wrong_fixes_it) {
   BOOST_TEST(fixture.answered());
 }
 
-// Row 27: after its return, the replica dies at each of its first transactions, in mid transfer. It loses nothing.
+// Hazard 27: after its return, the replica dies at each of its first transactions, in mid transfer. It loses nothing.
 BOOST_AUTO_TEST_CASE(hazard_27_crash_in_mid_transfer) {
   for (std::uint64_t k = 0; k < 12; ++k) {
     Fixture fixture(group_of(4));

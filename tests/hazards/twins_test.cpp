@@ -1,4 +1,4 @@
-// Two processes with one key, each honest by itself (row 18).
+// Two processes with one key, each honest by itself (hazard 18).
 #include <boost/test/unit_test.hpp>
 
 #include "pbft/factory.hpp"

@@ -1,4 +1,4 @@
-// Lies about views (rows 11 to 13, 15).
+// Lies about views (hazards 11 to 13, 15).
 #include <boost/test/unit_test.hpp>
 
 #include "tests/hazards/fixture.hpp"

@@ -1,4 +1,4 @@
-// Backups that vote too often, twice, or for states that nobody has (rows 10, 14, 16, 20).
+// Backups that vote too often, twice, or for states that nobody has (hazards 10, 14, 16, 20).
 #include <boost/test/unit_test.hpp>
 
 #include "tests/hazards/fixture.hpp"

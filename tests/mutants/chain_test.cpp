@@ -86,7 +86,7 @@ BOOST_AUTO_TEST_CASE(unready_counted) {
   world.check_safe_and_live();
 }
 
-// The order comes long after the roll call, and the newcomers are gone.
+// The reconfigure command comes long after the readiness check, and the newcomers are gone.
 BOOST_AUTO_TEST_CASE(readiness_lasts) {
   ReconfigCluster world(changing(Engines::pbft));
   const Reconfigure reconfigure = world.prepare({.add = {4, 5}, .remove = {2, 3}});

@@ -1,4 +1,4 @@
-// Directed scenarios for notices, and for proposals that leave before their transaction.
+// Directed scenarios for request authenticators, and for proposals that leave before their transaction.
 #include <boost/test/unit_test.hpp>
 
 #include "crypto/batch.hpp"
@@ -74,7 +74,7 @@ BOOST_AUTO_TEST_CASE(notice_of_any_body) {
     propose(fixture, std::make_shared<const Request>(std::move(other)), {1, 2, 3});
     fixture.cluster.run_for(100);
     if (has_voted_on_slot_2(fixture, 1))
-      BOOST_ERROR("violated: a backup prepared what the client neither said nor signed");
+      BOOST_ERROR("violated: a backup prepared what the client neither authenticated nor signed");
   }
 }
 
@@ -84,9 +84,9 @@ BOOST_AUTO_TEST_CASE(notice_of_any_key) {
       make_request(ClientId(1), RequestNumber(1), encode_commands({to_bytes("book")}, 1, KeyVersion(1)), {});
   RequestAuthTable request_auths;
   request_auths.add(request.client, KeyVersion(0), request_auth_of(request));
-  if (request_auths.name(request)) BOOST_ERROR("violated: the channel of an old key vouches for a new one");
+  if (request_auths.covers(request)) BOOST_ERROR("violated: the channel of an old key vouches for a new one");
   request_auths.add(request.client, KeyVersion(1), request_auth_of(request));
-  BOOST_TEST(request_auths.name(request));
+  BOOST_TEST(request_auths.covers(request));
 }
 
 BOOST_AUTO_TEST_CASE(never_checked_later) {
@@ -96,13 +96,14 @@ BOOST_AUTO_TEST_CASE(never_checked_later) {
   send_request_auths(fixture, *request, {1, 2, 3});
   propose(fixture, request, {1, 2, 3});
   if (!all_suspect_the_primary(fixture))
-    BOOST_ERROR("violated: a primary proposed a bad signature, and nobody says so");
+    BOOST_ERROR("violated: a primary proposed a bad signature, and is not suspected");
   BOOST_TEST(has_voted_on_slot_2(fixture, 1));
   fixture.reserve(1, 101);
   fixture.check_safe_and_live();
 }
 
-// Row 11. Replicas 1 and 2 prepare on hearsay. Replica 3 has no notice, and the next view needs its vote.
+// Replicas 1 and 2 prepare before they verify. Replica 3 has no request authenticator, and the next view needs its
+// vote.
 BOOST_AUTO_TEST_CASE(repeated_body_judged) {
   ClusterOptions options = with_scripted_primary();
   options.min_delay_ms = options.max_delay_ms = 1;  // they are prepared before their next tick
@@ -115,14 +116,14 @@ BOOST_AUTO_TEST_CASE(repeated_body_judged) {
       [](ReplicaId, ReplicaId to, const Message& m) { return to != ReplicaId(3) || m.name() != "pre-prepare"; });
   propose(fixture, request, {1, 2});
   fixture.reserve(1, 101);
-  if (!fixture.settles()) BOOST_ERROR("violated: a batch that was prepared on hearsay stops the group");
+  if (!fixture.settles()) BOOST_ERROR("violated: a batch that was prepared before its verification stops the group");
   const auto view_change = fixture.last_sent<ViewChange>(1, 1);
   BOOST_REQUIRE(view_change != nullptr);
   BOOST_TEST(view_change->body.prepared.size() == 2u);
   fixture.check_safe_and_live();
 }
 
-// Row 10.
+// A client that authenticates a badly signed request must not get a correct primary replaced.
 BOOST_AUTO_TEST_CASE(a_bad_signature_with_authenticators_for_all_replaces_no_primary) {
   Fixture fixture({});
   open(fixture);
@@ -136,7 +137,7 @@ BOOST_AUTO_TEST_CASE(a_bad_signature_with_authenticators_for_all_replaces_no_pri
   }
 }
 
-// The backup without a notice leaves the view at once. The others must not go on without it.
+// The backup without a request authenticator leaves the view at once. The others must not go on without it.
 BOOST_AUTO_TEST_CASE(a_backup_that_finds_a_bad_signature_is_not_left_alone) {
   Fixture fixture(with_scripted_primary());
   open(fixture);
@@ -196,7 +197,8 @@ BOOST_AUTO_TEST_CASE(a_backup_that_was_cut_off_skips_no_view_after_a_late_resign
   BOOST_TEST(world.status(2).view.value == 1u);
 }
 
-// The same as a_backup_that_finds_a_bad_signature_is_not_left_alone, when the others have forgotten what they let pass.
+// The same as a_backup_that_finds_a_bad_signature_is_not_left_alone, when the others have forgotten what they have not
+// verified.
 BOOST_AUTO_TEST_CASE(a_proposal_is_verified_again_after_a_restart) {
   ClusterOptions options = with_scripted_primary();
   options.min_delay_ms = options.max_delay_ms = 1;

@@ -1,4 +1,4 @@
-// A cluster on which a test plays the liars itself, and oracles that share nothing with what a mutant may have changed.
+// A cluster in which a test plays the liars itself, and oracles that share nothing with what a mutant may have changed.
 #pragma once
 
 #include <functional>
@@ -23,7 +23,7 @@ class Fixture {
   explicit Fixture(ClusterOptions options);
 
   Cluster cluster;
-  std::vector<Request> vouched;  // their clients sent notices of these, whatever their signatures
+  std::vector<Request> vouched;  // their clients sent authenticators, so any signature is acceptable
 
   // Chooses which messages the network carries. Every sent message is recorded, whether it is carried or not.
   void set_filter(Cluster::Filter filter) { filter_ = std::move(filter); }

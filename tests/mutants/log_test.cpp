@@ -1,6 +1,7 @@
 // Directed scenarios for mutants of the log, of clients and of sessions.
 #include <boost/test/unit_test.hpp>
 
+#include "booking/results.hpp"
 #include "tests/mutants/fixture.hpp"
 
 namespace breakwater::testing::log_test {

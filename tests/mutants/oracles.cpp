@@ -1,5 +1,7 @@
 // The checks that Fixture adds to the oracles of faults/sim/. They work from first principles, not with the engine's
 // own rules.
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "store/layout.hpp"
@@ -24,8 +26,7 @@ std::string Fixture::decisions() {
     if (!is_correct(id)) continue;
     (void)cluster.disk(id).scan(Table::archive, {}, [&](ByteView key, ByteView sealed) {
       const auto slot = decode_archived(unseal_value(Table::archive, key, sealed).value()).value();
-      const std::string where =
-          "replica " + std::to_string(id) + ", slot " + std::to_string(slot.commits.statement.sequence.value);
+      const std::string where = fmt::format("replica {}, slot {}", id, slot.commits.statement.sequence.value);
       std::set<ReplicaId> signers;
       for (const auto& entry : slot.commits.entries) signers.insert(entry.signer);
       for (const auto& entry : slot.commits.entries) {
@@ -53,8 +54,7 @@ std::string Fixture::suspicions() {
     if (!is_correct(id) || !cluster.is_up(id)) continue;
     for (const ReplicaId suspect : cluster.status(id).suspects) {
       if (is_correct(suspect.value)) {
-        return "accusation of the innocent: replica " + std::to_string(id) + " suspects " +
-               std::to_string(suspect.value);
+        return fmt::format("accusation of the innocent: replica {} suspects {}", id, suspect.value);
       }
     }
   }
@@ -73,8 +73,8 @@ std::string Fixture::contradictions() const {
                             : left != nullptr  ? left->encoded_body
                                                : ByteView{};
       if (const auto found = contradiction(sent_[i]->header, sent_[j]->header, body)) {
-        return "contradictory statements: replica " + std::to_string(found->accused().value) + " signed " +
-               std::string(name_of(found->kind));
+        return fmt::format("contradictory statements: replica {} signed {}", found->accused().value,
+                           name_of(found->kind));
       }
     }
   }
@@ -87,7 +87,7 @@ std::string Fixture::journals() {
   const std::size_t f = (replicas_ - 1) / 3;
   for (std::uint32_t id = 0; id < replicas_; ++id) {
     if (!is_correct(id)) continue;
-    const std::string who = "replica " + std::to_string(id);
+    const std::string who = fmt::format("replica {}", id);
     std::uint64_t stable = 0, highest = 0;
     std::string problem;
     (void)cluster.disk(id).scan(Table::journal, {}, [&](ByteView key, ByteView sealed) {
@@ -96,8 +96,8 @@ std::string Fixture::journals() {
         const Certificate certificate = decode_certificate(in);
         stable = certificate.statement.sequence.value;
         if (certificate.entries.size() < (replicas_ + f + 2) / 2) {
-          problem = "certificate soundness: " + who + " takes checkpoint " + std::to_string(stable) +
-                    " as stable, signed by too few";
+          problem =
+              fmt::format("certificate soundness: {} takes checkpoint {} as stable, signed by too few", who, stable);
         }
       }
       if (key[0] == 's') highest = std::max(highest, Reader(key.subspan(1)).ordered_u64());
@@ -105,7 +105,7 @@ std::string Fixture::journals() {
     });
     if (!problem.empty()) return problem;
     if (highest > stable + log_window_) {
-      return "bounded memory: " + who + " keeps slot " + std::to_string(highest) + " beyond its log window";
+      return fmt::format("bounded memory: {} keeps slot {} beyond its log window", who, highest);
     }
   }
   return {};
@@ -135,8 +135,8 @@ std::string Fixture::answers() const {
     const auto entry = expected.find({call.client, call.number});
     if (call.sequence.value == 0 || entry == expected.end()) continue;  // not answered, or not archived yet
     if (call.sequence != entry->second.first || call.result != entry->second.second) {
-      return "exactly once: client " + std::to_string(call.client.value) + " was told something else than slot " +
-             std::to_string(entry->second.first.value) + " says";
+      return fmt::format("exactly once: client {} was told something else than slot {} says", call.client.value,
+                         entry->second.first.value);
     }
   }
   return {};

@@ -28,7 +28,8 @@ BOOST_AUTO_TEST_CASE(archive_unbounded) {
     std::ranges::copy(expired.value(), std::back_inserter(records));
     BOOST_REQUIRE(store.commit(records));
   }
-  if (store.bytes_in(Table::archive) > 3 * kLimit) BOOST_ERROR("violated: bounded disk: the archive outgrows its room");
+  if (store.bytes_in(Table::archive) > 3 * kLimit)
+    BOOST_ERROR("violated: bounded disk: the archive outgrows its quota");
 }
 
 // Replica 1 stops voting and asks the two others, all the time, for parts of the state that do not exist. The group
@@ -74,7 +75,7 @@ BOOST_AUTO_TEST_CASE(unread_not_counted) {
     }
   }
   if (all->bytes > kMaxUnreadByClients) BOOST_ERROR("violated: bounded memory for what is not read");
-  if (!Receiver(all).has_capacity(kAnswer)) BOOST_ERROR("violated: an answer for who reads");
+  if (!Receiver(all).has_capacity(kAnswer)) BOOST_ERROR("violated: a client that reads gets its answer");
 }
 
 BOOST_AUTO_TEST_CASE(connections_unbounded) {

@@ -42,7 +42,7 @@ BOOST_AUTO_TEST_CASE(audit_last_owner) {
   if (sales(cluster.run_audit().double_sold) != "V/C-1: 11 12;") BOOST_ERROR("violated: a double sale is not shown");
 }
 
-// Colluders tell two stories. When the halves meet, the replica on the wrong side takes over the other's state.
+// Colluders fork the log. When the halves meet, the replica on the wrong side takes over the other's state.
 BOOST_AUTO_TEST_CASE(install_erases) {
   sim::PlanOptions options;
   options.profile = sim::Profile::colluders;

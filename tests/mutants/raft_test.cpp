@@ -1,6 +1,8 @@
 // Directed scenarios for the mutants of Raft. Each case is named after its mutant. It passes without a mutant. With its
 // mutant, an oracle of the simulator (faults/sim/oracles/raft_oracles.hpp) objects. The engines are real, but the test
 // drives every step: a tick, or the messages of one link.
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
 #include <deque>
@@ -180,7 +182,7 @@ class RaftGroup {
         oracles_.executed(ReplicaId(id), slot, {});
         // The others' clocks are right here.
         if (slot.batch != nullptr && slot.batch->time.value > now_us_ + config_.max_clock_skew_us) {
-          complaint_ = "agreed-time: slot " + std::to_string(slot.sequence.value) + " has a time that is far ahead";
+          complaint_ = fmt::format("agreed-time: slot {} has a time that is far ahead", slot.sequence.value);
         }
         Execution execution;
         if (slot.checkpoint_due) execution.state = kNullDigest;

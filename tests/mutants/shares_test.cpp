@@ -79,7 +79,7 @@ BOOST_AUTO_TEST_CASE(any_turn_excuses) {
   require(!rig.sent_of<ViewChange>().empty(), "liveness: a request is left out for as long as its client is served");
 }
 
-// Whether a backup leaves a primary that keeps an even pace, but never has `left_out` in a slot.
+// Whether a backup leaves a primary that proposes at a steady rate, but never has `left_out` in a slot.
 bool is_left_for(const RequestPtr& left_out) {
   LoadedGroup group;
   const std::uint64_t timeout = group.rig.config.view_change_timeout_ticks;
@@ -105,7 +105,7 @@ BOOST_AUTO_TEST_CASE(timer_reset_by_any) {
   require(is_left_for(large), "liveness: a request waits as long as others execute");
 }
 
-// The backups get a request that the primary has no room for, because the desk fills its window with lower numbers.
+// The backups get a request that the primary has no capacity for, because the desk fills its window with lower numbers.
 BOOST_AUTO_TEST_CASE(given_up_is_timed) {
   EngineRig rig(1);
   rig.submit(rig.request(7, 1000));
@@ -133,7 +133,7 @@ bool is_slow_one_left(bool others_suspect) {
 }
 
 BOOST_AUTO_TEST_CASE(slow_ways_unseen) {
-  require(is_slow_one_left(true), "liveness: a slow primary stays though all doubt it");
+  require(is_slow_one_left(true), "liveness: a slow primary stays though all suspect it");
 }
 
 // The next primary would have to get all slots behind a gap executed, however long that takes.

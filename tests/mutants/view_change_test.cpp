@@ -126,8 +126,8 @@ BOOST_AUTO_TEST_CASE(gaps_not_filled) {
   fixture.check_safe_and_live();
 }
 
-// Only replica 2 asks for view 1, because a liar makes it believe that others doubt the primary too. Then the prepares
-// of view 0 arrive late. A commit from replica 2 would now be hidden from the new view.
+// Only replica 2 asks for view 1, because a liar makes it believe that others suspect the primary too. Then the
+// prepares of view 0 arrive late. A commit from replica 2 would now be hidden from the new view.
 BOOST_AUTO_TEST_CASE(votes_after_asking) {
   Fixture fixture({});
   fixture.set_filter([](ReplicaId, ReplicaId to, const Message& m) {
@@ -186,7 +186,7 @@ BOOST_AUTO_TEST_CASE(no_join) {
 }
 
 // The primary is gone for good, so that the others need each other. Replica 3 was down while two left the view, and
-// hears of it before it speaks again. It has no request that would make it doubt by itself.
+// hears of it before it speaks again. It has no request that would make it suspect the primary.
 BOOST_AUTO_TEST_CASE(left_while_silent) {
   ClusterOptions options;
   options.rollback_detection_ticks = 30;

@@ -1,5 +1,7 @@
 #include "tests/scenarios/scenario.hpp"
 
+#include <fmt/format.h>
+
 #include <fstream>
 #include <functional>
 #include <map>
@@ -30,7 +32,7 @@ class ScenarioRunner {
       line_ = line;
       if (set_world(verb, words)) continue;
       start();
-      if (!act(verb, words)) throw std::runtime_error("unknown line in a story: " + line);
+      if (!act(verb, words)) throw std::runtime_error("unknown line in a scenario: " + line);
       show();
       const std::string violation = cluster_->violation();
       if (!violation.empty()) problem(violation);
@@ -172,7 +174,7 @@ class ScenarioRunner {
     if (what == "view") {
       found = cluster_->status(static_cast<std::uint32_t>(wanted)).view.value;
       words >> wanted;
-      if (found != wanted) problem("the view is " + std::to_string(found));
+      if (found != wanted) problem(fmt::format("the view is {}", found));
       return;
     }
     if (what == "accused" || what == "nobody-accused") return expect_accused(what, wanted);
@@ -182,7 +184,7 @@ class ScenarioRunner {
       if (what == "accepted") found += call.result && call.result->accepted;
       if (what == "refused") found += call.result && name_of(call.result->reason) == reason;
     }
-    if (found != wanted) problem("found " + std::to_string(found));
+    if (found != wanted) problem(fmt::format("found {}", found));
   }
 
   // Expects that every correct, running replica holds convicting evidence against `replica` (or none against anybody).
@@ -192,8 +194,7 @@ class ScenarioRunner {
       std::set<std::uint32_t> accused;
       for (const auto& conviction : cluster_->convictions(id)) accused.insert(conviction.accused.value);
       const bool right = what == "accused" ? accused.contains(static_cast<std::uint32_t>(replica)) : accused.empty();
-      if (!right)
-        problem("replica " + std::to_string(id) + " holds evidence against " + std::to_string(accused.size()));
+      if (!right) problem(fmt::format("replica {} holds evidence against {}", id, accused.size()));
     }
   }
 
@@ -205,20 +206,18 @@ class ScenarioRunner {
       messages_.clear();
     }
     for (std::uint32_t id = 0; id < options_.replicas; ++id) {
-      std::ostringstream now;
-      if (!cluster_->is_up(id)) {
-        now << "down";
-      } else {
+      std::string now = "down";
+      if (cluster_->is_up(id)) {
         const EngineStatus s = cluster_->status(id);
-        now << s.role << " view " << s.view.value << " executed " << s.executed.value << " stable "
-            << s.stable_checkpoint.value << (s.suspects.empty() ? "" : " suspects someone");
+        now = fmt::format("{} view {} executed {} stable {}{}", s.role, s.view.value, s.executed.value,
+                          s.stable_checkpoint.value, s.suspects.empty() ? "" : " suspects someone");
       }
-      if (now.str() != shown_[id]) out_ << "  " << id << ": " << now.str() << "\n";
-      shown_[id] = now.str();
+      if (now != shown_[id]) out_ << "  " << id << ": " << now << "\n";
+      shown_[id] = now;
     }
   }
 
-  void problem(const std::string& what) { problems_.push_back("at \"" + line_ + "\": " + what); }
+  void problem(const std::string& what) { problems_.push_back(fmt::format("at \"{}\": {}", line_, what)); }
 
   ClusterOptions options_;
   std::unique_ptr<Cluster> cluster_;

@@ -1,4 +1,4 @@
-// Runs a story: a text file that describes a world and its events, followed by the golden trace.
+// Runs a scenario: a text file that describes a world and its events, followed by the golden trace.
 //
 //   # comment
 //   replicas 4 | seed 1 | delay 1 4 | byzantine 0 equivocate     (first: the world)

@@ -1,4 +1,5 @@
-// Every story of this folder holds, and its trace is the golden one. `test_scenarios -- --rewrite` updates the traces.
+// Every scenario of this folder holds, and its trace is the golden one. `test_scenarios -- --rewrite` updates the
+// traces.
 #include <algorithm>
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>
@@ -43,7 +44,7 @@ BOOST_DATA_TEST_CASE(scenario_holds, boost::unit_test::data::make(scenario_files
   }
 }
 
-// This story must fail. It shows that the story runner and its oracles detect errors.
+// This scenario must fail. It shows that the scenario runner and its oracles detect errors.
 BOOST_AUTO_TEST_CASE(a_false_expectation_is_noticed) {
   const ScenarioResult result = run_scenario({{"replicas 4", "open V A 1", "answered 5000", "expect accepted 2"}, ""});
   BOOST_TEST(result.problems.size() == 1u);

@@ -328,8 +328,7 @@ BOOST_AUTO_TEST_CASE(a_leader_whose_clock_stands_still_steps_down) {
   expect_time_goes_on(group, 700);
 }
 
-// Before this rule, a leader with a bad clock could drive the agreed time ahead. That time never runs back, so it
-// waits.
+// Clocks that are all wrong drive the agreed time ahead. That time never runs back, so it waits for the clocks.
 BOOST_AUTO_TEST_CASE(a_group_whose_time_was_driven_ahead_goes_on) {
   Group group;
   group.sell(3);

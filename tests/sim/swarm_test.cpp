@@ -1,5 +1,7 @@
 // Seeded worlds. A failing seed is printed with the one command that reruns it; more of them:
 //   breakwater sim --seeds A..B --replicas mixed
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
@@ -16,7 +18,7 @@ struct Crypto {
 };
 
 std::string rerun(std::uint64_t seed, const std::string& more) {
-  return "\nrerun: breakwater sim --seed " + std::to_string(seed) + " " + more;
+  return fmt::format("\nrerun: breakwater sim --seed {} {}", seed, more);
 }
 
 PlanOptions mixed(Profile profile = Profile::mixed) {
@@ -192,7 +194,7 @@ BOOST_AUTO_TEST_CASE(real_signatures_are_used_on_one_seed_in_sixteen) {
   BOOST_TEST(real == 10u);
 }
 
-// A signature that is absent or forged is refused, by the stand-in and by Ed25519.
+// A signature that is absent or forged is refused, by the fake signatures and by Ed25519.
 BOOST_DATA_TEST_CASE(nobody_signs_for_another, boost::unit_test::data::make({false, true}), real) {
   const Digest cluster = hash("a world", {});
   const FakeCrypto crypto(cluster, real);

@@ -1,12 +1,13 @@
 #include "bench/live/attacks/attacker.hpp"
 
+#include <fmt/format.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
-#include <sstream>
 
 #include <array>
 #include <fstream>
+#include <sstream>
 
 #include "app/admin/process/live_group.hpp"
 #include "app/admin/process/process.hpp"
@@ -90,7 +91,7 @@ std::unique_ptr<LiveAttack> make_attack(const ClusterDir& cluster, const bench::
   // The last desks attack. The other desks carry the honest load.
   DeskNames names;
   const std::size_t desks = cluster.config.clients.size() - 1;
-  for (std::size_t i = desks - attack.desks + 1; i <= desks; ++i) names.push_back("desk-" + std::to_string(i));
+  for (std::size_t i = desks - attack.desks + 1; i <= desks; ++i) names.push_back(fmt::format("desk-{}", i));
   if (attack.name == "flood-bad") return make_flood(cluster, names, false);
   if (attack.name == "flood-good") return make_flood(cluster, names, true);
   if (attack.name == "questions") return make_status_flood(cluster, names);
@@ -112,7 +113,7 @@ std::unique_ptr<LiveAttack> make_attack(const ClusterDir& cluster, const bench::
   if (attack.name == "handshakes") return make_handshakes(cluster);
   if (attack.name == "far-behind") return make_far_behind(cluster, names);
   if (attack.name == "stuffed-view-changes") return make_stuffed_view_changes(cluster);
-  throw UserError("there is no attacker process for " + std::string(attack.name));
+  throw UserError(fmt::format("there is no attacker process for {}", attack.name));
 }
 
 }  // namespace
@@ -120,7 +121,7 @@ std::unique_ptr<LiveAttack> make_attack(const ClusterDir& cluster, const bench::
 void run_attacker(const ClusterDir& cluster, const std::string& name) {
   const bench::Attack* attack = bench::find_attack(name);
   if (attack == nullptr || cluster.config.clients.size() <= attack->desks) {
-    throw UserError("--attacker " + name + ": no such attack, or too few desks; use 'bench --attack' instead");
+    throw UserError(fmt::format("--attacker {}: no such attack, or too few desks; use 'bench --attack' instead", name));
   }
   const std::unique_ptr<LiveAttack> live_attack = make_attack(cluster, *attack);
   write_text(STDIN_FILENO, std::string_view(&kReady, 1));
@@ -129,8 +130,7 @@ void run_attacker(const ClusterDir& cluster, const std::string& name) {
   const auto begun = ClientProxy::Clock::now();
   while (!has_input(STDIN_FILENO, std::chrono::milliseconds(0))) live_attack->attack_step();
   const double seconds = std::chrono::duration<double>(ClientProxy::Clock::now() - begun).count();
-  write_text(STDIN_FILENO, std::to_string(live_attack->requests()) + " " + std::to_string(live_attack->bytes()) + " " +
-                               std::to_string(seconds));
+  write_text(STDIN_FILENO, fmt::format("{} {} {:f}", live_attack->requests(), live_attack->bytes(), seconds));
   ::shutdown(STDIN_FILENO, SHUT_WR);  // disconnecting from the group may take longer
 }
 

@@ -1,8 +1,10 @@
 #include "bench/live/attacks/attacks.hpp"
 
+#include <fmt/format.h>
+
 #include <thread>
 
-#include "booking/commands.hpp"
+#include "breakwater/booking.hpp"
 #include "crypto/batch.hpp"
 
 namespace breakwater {
@@ -44,7 +46,7 @@ std::uint64_t FixedRate::await() {
 
 ClientIdentity identity_of(const ClusterDir& cluster, const std::string& name) {
   const auto* entry = cluster.config.client_named(name);
-  if (entry == nullptr) throw UserError("no client '" + name + "' in " + cluster.cluster_file().string());
+  if (entry == nullptr) throw UserError(fmt::format("no client '{}' in {}", name, cluster.cluster_file().string()));
   return {entry->first, cluster.config.cluster};
 }
 

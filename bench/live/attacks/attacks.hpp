@@ -6,7 +6,7 @@
 
 #include "bench/attack.hpp"
 #include "core/sessions.hpp"
-#include "sdk/config/cluster_dir.hpp"
+#include "sdk/client/cluster_client.hpp"
 
 namespace breakwater {
 
@@ -62,7 +62,7 @@ ClientIdentity identity_of(const ClusterDir& cluster, const std::string& name);
 
 // The body of a request that is ordered and executed like any other, and refused: it changes nothing.
 Bytes refused_commands();
-// Returns a cluster whose clients buffer almost no input. Unread messages stay with the sender.
+// Returns `cluster` with limits under which its clients buffer almost no input. Unread messages stay with the sender.
 ClusterDir with_tiny_buffers(ClusterDir cluster);
 
 // The factories below take the names of the attacking desks. They may use the operator to prepare the state. They throw
@@ -74,7 +74,7 @@ std::unique_ptr<LiveAttack> make_status_flood(const ClusterDir&, const DeskNames
 struct FullWindow {
   Bytes body = refused_commands();
   std::size_t requests = kSessionWindow;       // in flight per desk
-  std::chrono::milliseconds pause{100};        // before repeating a request that found no room; unused if broadcasts
+  std::chrono::milliseconds pause{100};        // before repeating a request refused as overloaded; unused if broadcasts
   std::chrono::milliseconds repetition{1000};  // between repetitions of all unanswered requests
   bool broadcasts = false;                     // send to all replicas, not only to the primary
   std::chrono::milliseconds gap{0};            // between two requests

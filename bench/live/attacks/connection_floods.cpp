@@ -1,4 +1,4 @@
-// Connection floods, from one client with an admitted key or from strangers without a key.
+// Connection floods, from one client with an admitted key or from unauthenticated peers.
 #include <arpa/inet.h>
 #include <sys/socket.h>
 #include <unistd.h>

@@ -1,4 +1,6 @@
 // Attackers that take a replica's place and use its keys.
+#include <fmt/format.h>
+
 #include <set>
 
 #include "app/node/engines/engine_config.hpp"
@@ -51,7 +53,7 @@ class Impersonator : public LiveAttack {
 
  private:
   static std::string endpoint(const std::string& host, std::uint16_t port) {
-    return "tcp://" + host + ":" + std::to_string(port);
+    return fmt::format("tcp://{}:{}", host, port);
   }
   static SecretKeys keys_of(const ClusterDir& cluster) {
     const auto keys = load_secret_keys(cluster.replica_dir(cluster.config.replicas.rbegin()->first) / "key");

@@ -1,7 +1,7 @@
 // Desks whose requests are small and whose answers are large.
 #include "app/admin/process/live_group.hpp"
 #include "bench/live/attacks/attacks.hpp"
-#include "booking/commands.hpp"
+#include "breakwater/booking.hpp"
 
 namespace breakwater {
 

@@ -106,7 +106,7 @@ class FullWindows final : public LiveAttack {
     const auto* reply = answer ? std::get_if<Reply>(&*answer) : nullptr;
     if (reply == nullptr) return;
     if (reply->status == ReplyStatus::overloaded) {
-      if (window_.broadcasts) return;  // another replica may have room
+      if (window_.broadcasts) return;  // another replica may have capacity
       waiting_.push_back({ClientProxy::Clock::now() + window_.pause, &desk, reply->number});
     } else {
       desk.asked.erase(reply->number);

@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "bench/live/attacks/attacks.hpp"
-#include "booking/commands.hpp"
+#include "breakwater/booking.hpp"
 #include "crypto/batch.hpp"
 
 namespace breakwater {
@@ -15,8 +15,8 @@ constexpr std::uint32_t kRound = 64;                       // requests
 constexpr std::uint32_t kMaxOwed = 16;
 
 // Each request is new and goes to all replicas. It has a valid signature, or the signature of another request, which
-// takes a full verification to reject. To set the pace, the desk asks every replica for its status after each round of
-// requests. A replica may owe answers for at most kMaxOwed rounds, which is enough to keep it busy. So, except for
+// takes a full verification to reject. To limit its rate, the desk asks every replica for its status after each round
+// of requests. A replica may owe answers for at most kMaxOwed rounds, which is enough to keep it busy. So, except for
 // these rounds, even the slowest replica has read every request that is counted as sent.
 class Flood final : public LiveAttack {
  public:

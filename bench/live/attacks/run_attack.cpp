@@ -1,5 +1,7 @@
 #include "bench/live/attacks/run_attack.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cmath>
 
@@ -32,7 +34,7 @@ constexpr std::size_t kFewFiles = 640;
 // A group under load, and what its clients see from the warm-up on.
 class LoadRun {
  public:
-  // `liars` gives the strategy of each lying replica.
+  // `strategies` gives the strategy of each lying replica.
   LoadRun(const ClusterDir& cluster, const bench::BenchCase& bench_case, const BenchTiming& timing,
           const std::map<ReplicaId, std::string>& strategies = {}, std::size_t max_files = 0)
       : case_(bench_case),
@@ -132,12 +134,12 @@ SequenceNumber first_attacked_slot(const BenchTiming& timing, const bench::Fault
 
 std::string strategy_text(const bench::Attack& attack, SequenceNumber from, const ClusterConfig& config) {
   if (attack.strategy.empty()) return "";
-  std::string text = std::string(attack.strategy) + ":from=" + std::to_string(from.value);
-  if (!attack.options.empty()) text += "," + std::string(attack.options);
+  std::string text = fmt::format("{}:from={}", attack.strategy, from.value);
+  if (!attack.options.empty()) text += fmt::format(",{}", attack.options);
   if (attack.delay_share > 0) {
-    text += ",delay_ms=" + std::to_string(std::lround(attack.delay_share * config.protocol.view_change_timeout_ms));
+    text += fmt::format(",delay_ms={}", std::lround(attack.delay_share * config.protocol.view_change_timeout_ms));
   }
-  if (attack.desks > 0) text += ",client=desk-" + std::to_string(config.clients.size() - 1);  // the last one
+  if (attack.desks > 0) text += fmt::format(",client=desk-{}", config.clients.size() - 1);  // the last one
   return text;
 }
 
@@ -230,8 +232,8 @@ void attack_under_load(bench::AttackResult& result, LoadRun& load_run, const Clu
   if (first_lead < result.attacked_at) {
     result.before_per_s = result.timeline.throughput_per_s(first_lead, result.attacked_at);
   }
-  // Clients must wait once to notice a lying primary. A long wait is a fall and does not count; so neither does a short
-  // one.
+  // Clients must wait once before a lying primary is detected. The settled figures leave out a long wait, because it is
+  // a fall. So they leave out a short wait too.
   const std::size_t window = bench::Timeline::buckets_in(timing.window);
   result.impact = impact_of(result.timeline, result.attacked_at, result.fault_free.throughput_per_s, window, waiting_us,
                             result.attack.attacker == bench::Attacker::primary ? window : 0);

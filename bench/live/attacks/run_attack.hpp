@@ -6,8 +6,8 @@
 
 namespace breakwater {
 
-// Both functions create a new cluster in `dir`, and remove `dir` and its contents at the end. Both throw UserError, and
-// ExperimentFailed when interrupted.
+// Both functions create a new cluster directory in `dir`, and remove `dir` and its contents at the end. Both throw
+// UserError, and ExperimentFailed when interrupted.
 
 // Measures the fault-free group for the windows of `timing`. Also throws ExperimentFailed if the group does not answer.
 bench::FaultFree measure_fault_free(const bench::BenchCase& bench_case, const BenchTiming& timing,

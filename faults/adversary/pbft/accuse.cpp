@@ -1,4 +1,4 @@
-// A backup that doubts every primary and sends its signed messages to all replicas except the primary. To the others,
+// A backup that suspects every primary and sends its signed messages to all replicas except the primary. To the others,
 // only the primary's vote seems to be missing. But the primary cannot vote if another backup is slow.
 #include "faults/adversary/pbft/adversary.hpp"
 

@@ -1,5 +1,5 @@
 // A replica that sends votes and proofs with invalid signatures. The receiver needs a full verification to reject each
-// of them (protocol-rules, row 43).
+// of them.
 #include "crypto/digest.hpp"
 #include "faults/adversary/options.hpp"
 #include "faults/adversary/pbft/adversary.hpp"

@@ -9,7 +9,7 @@
 
 namespace breakwater::adversary {
 
-// The constructor's two arguments must outlive the pen. One thread.
+// The constructor's two arguments must outlive this object. One thread.
 class ByzantineSigner {
  public:
   ByzantineSigner(const pbft::Config& config, Signer& signer) : config_(config), signer_(signer) {}

@@ -14,9 +14,9 @@ namespace {
 // With f+1 liars in total, each half decides its own batch if the network holds back the messages between the halves.
 // With fewer liars, the attack is only a clumsy equivocation.
 //
-// A slot has two "stories": a batch, and the same batch in reverse. So a liar that knows one story knows both. The
-// order of the two digests tells all liars which half gets which story. The correct engine inside each liar follows the
-// story that arrives first. It never sees messages of the other story, or proofs against an accomplice.
+// A slot has two branches: a batch, and the same batch in reverse. So a liar that knows one branch knows both. The
+// order of the two digests tells all liars which half gets which branch. The correct engine inside each liar follows
+// the branch that arrives first. It never sees messages of the other branch, or proofs against an accomplice.
 class Colluder final : public PbftAdversary {
  public:
   Colluder(std::unique_ptr<Engine> correct, const Strategy& strategy, const pbft::Config& config, Signer& signer)
@@ -78,7 +78,7 @@ class Colluder final : public PbftAdversary {
   struct Fork {
     ViewNumber view;
     Branch branches[2];  // by digest
-    Digest followed;     // the story that the correct engine follows
+    Digest followed;     // the branch that the correct engine follows
   };
   struct Waiting {
     Verified<RequestPtr> request;
@@ -101,7 +101,7 @@ class Colluder final : public PbftAdversary {
     const auto slot_fork = forks_.find(n);
     return slot_fork == forks_.end() || slot_fork->second.view != view ? nullptr : &slot_fork->second;
   }
-  // The earlier half of the victims hears the story of the lower digest.
+  // The earlier half of the victims gets the branch with the lower digest.
   const Branch& branch_for(ReplicaId victim, const Fork& slot_fork) const {
     const auto place = static_cast<std::size_t>(std::ranges::find(victims_, victim) - victims_.begin());
     return slot_fork.branches[place < victims_.size() / 2 ? 0 : 1];
@@ -132,7 +132,7 @@ class Colluder final : public PbftAdversary {
     return slot_fork;
   }
 
-  // Sends everything that `victim` needs from this replica to decide its story.
+  // Sends everything that `victim` needs from this replica to decide its branch.
   void send_to_victim(ReplicaId victim, ViewNumber view, SequenceNumber n, const Fork& slot_fork,
                       std::optional<PersistToken> after, std::vector<Outbound>& out) const {
     const Branch& branch = branch_for(victim, slot_fork);
@@ -150,7 +150,7 @@ class Colluder final : public PbftAdversary {
                    after});
   }
 
-  // Sends both proposals, and votes for both. The accomplice keeps only the story that its own engine follows.
+  // Sends both proposals, and votes for both. The accomplice keeps only the branch that its own engine follows.
   void send_to_accomplice(ReplicaId to, const pbft::StatementMessage& m, const Fork& slot_fork,
                           const Outbound& outbound, std::vector<Outbound>& out) const {
     for (const Branch& branch : slot_fork.branches) {

@@ -1,5 +1,5 @@
 // A replica that votes with the others, but claims in every tick that it has decided nothing yet. This small message
-// makes each peer read and send dozens of old slots (protocol-rules, row 45).
+// makes each peer read and send dozens of old slots.
 #include <utility>
 
 #include "faults/adversary/pbft/adversary.hpp"

@@ -1,5 +1,5 @@
 // A replica that asks for one view after another. Each view-change is valid and holds as many old prepared certificates
-// as fit. The certificates are genuine, and checking them takes thousands of verifications (protocol-rules, row 44).
+// as fit. The certificates are genuine, and checking them takes thousands of verifications.
 #include <algorithm>
 
 #include "faults/adversary/options.hpp"

@@ -21,7 +21,7 @@ class RaftAdversary : public ByzantineEngine {
   static bool is_own(const raft::AppendEntries& m, const raft::Entry& entry) {
     return entry.batch != nullptr && entry.term == m.term;
   }
-  // Returns a copy of the append, with `lie` applied to each entry that this replica lies about.
+  // Returns a copy of the append, with `alter` applied to each entry that this replica lies about.
   MessagePtr with_altered_entries(const raft::AppendEntries& m,
                                   const std::function<raft::Entry(SequenceNumber, const raft::Entry&)>& alter) const {
     std::vector<raft::Entry> entries;

@@ -1,15 +1,12 @@
 // The clients of a simulated world. Each holds a chain of its own, and talks to the latest configuration in it.
+#include <fmt/format.h>
+
 #include <algorithm>
 
-#include "core/mutant.hpp"
 #include "crypto/batch.hpp"
 #include "faults/sim/cluster/cluster.hpp"
 
 namespace breakwater::sim {
-
-namespace {
-std::size_t replies_needed(const Quorums& quorums) { return quorums.weak - (mutant(Mutant::f_replies) ? 1 : 0); }
-}  // namespace
 
 Cluster::Client& Cluster::client_of(ClientId id) {
   const auto known = clients_.find(id);
@@ -174,7 +171,7 @@ void Cluster::on_reply(const Node& from, const Reply& reply) {
   for (const auto& [replica, other] : call.replies) {
     agreeing += other.status == reply.status && other.sequence == reply.sequence && other.results == reply.results;
   }
-  const std::size_t needed = replies_needed(protocol_of(chain_entry).quorums());
+  const std::size_t needed = protocol_of(chain_entry).quorums().replies_needed();
   if (agreeing < needed) return;
   if (reply.status == ReplyStatus::number_reused) return ask_again(call, RequestNumber(++next_number_[call.client]));
   if (reply.status == ReplyStatus::key_refused) {
@@ -212,9 +209,9 @@ bool Cluster::all_answered() const { return open_calls_.empty(); }
 std::string Cluster::unanswered() const {
   std::string text;
   for (const auto& [key, call] : open_calls_) {
-    text += "  " + client_name(call->client) + ": request " + std::to_string(call->number.value) + " with key " +
-            std::to_string(key_version_of(call->request->body).value) + ", sent at " +
-            std::to_string(call->submitted_ms) + " ms, has " + std::to_string(call->replies.size()) + " replies\n";
+    text += fmt::format("  {}: request {} with key {}, sent at {} ms, has {} replies\n", client_name(call->client),
+                        call->number.value, key_version_of(call->request->body).value, call->submitted_ms,
+                        call->replies.size());
   }
   return text;
 }

@@ -1,5 +1,7 @@
 #include "faults/sim/cluster/cluster.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cstdio>
 
@@ -38,8 +40,7 @@ class Cluster::NodeSender final : public MessageSender {
       world_.observer_->sent_message(node.id, to, *message);
     }
     if (world_.trace) {
-      world_.note("  " + std::to_string(place_) + " -> " + (to ? std::to_string(to->value) : "all") + " " +
-                  std::string(message->name()));
+      world_.note(fmt::format("  {} -> {} {}", place_, to ? std::to_string(to->value) : "all", message->name()));
     }
     if (node.processor) world_.charge(costs::kByte * message_bytes(*message));
     for (std::uint32_t other = 0; other < world_.nodes_.size(); ++other) {
@@ -105,7 +106,7 @@ class Cluster::NodeDisk final : public Disk {
   std::uint64_t bytes_in(Table table) const override { return inner().bytes_in(table); }
   bool is_low_on_space() const override { return inner().is_low_on_space(); }
   std::expected<std::unique_ptr<FrozenTable>, StoreError> freeze(Table table) override { return inner().freeze(table); }
-  std::string where() const override { return "replica " + std::to_string(id_); }
+  std::string where() const override { return fmt::format("replica {}", id_); }
 
  private:
   void inject_commit_fault(Node& node, std::span<const Record> records) {
@@ -457,7 +458,7 @@ void Cluster::set_loss(std::uint32_t drop_percent, std::uint32_t duplicate_perce
 }
 
 void Cluster::crash(std::uint32_t id) {
-  note("crash " + std::to_string(id));
+  note(fmt::format("crash {}", id));
   Node& node = nodes_[id];
   node.replica = nullptr;
   node.reconfigurator = nullptr;
@@ -471,7 +472,7 @@ void Cluster::crash(std::uint32_t id) {
 void Cluster::restart(std::uint32_t id) { BW_ASSERT(try_restart(id)); }
 
 bool Cluster::try_restart(std::uint32_t id) {
-  note("restart " + std::to_string(id));
+  note(fmt::format("restart {}", id));
   BW_ASSERT(nodes_[id].replica == nullptr);
   return start(nodes_[id]);
 }

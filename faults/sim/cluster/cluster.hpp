@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "booking/booking_machine.hpp"
-#include "booking/commands.hpp"
+#include "breakwater/booking.hpp"
 #include "faults/adversary/strategies.hpp"
 #include "faults/sim/cluster/network.hpp"
 #include "faults/sim/cluster/observer.hpp"
@@ -75,7 +75,7 @@ class Cluster {
   // Sends any request as it is, to one replica, now, over the channel of `from`.
   void send_request(RequestPtr request, ReplicaId to, ClientId from, const OnCost& on_cost = nullptr);
   void send_request(RequestPtr request, ReplicaId to) { send_request(request, to, request->client); }
-  // Sends a notice of any request, over its client's channel.
+  // Sends the request authenticator of any request, over its client's channel.
   void send_request_auth(const Request& request, ReplicaId to);
   RequestPtr make_signed_request(std::uint32_t client, std::uint64_t number, const booking::Command& command) {
     return make_signed_request(client, number, booking::encode(command));
@@ -96,12 +96,12 @@ class Cluster {
   KeyVersion key_of(std::uint32_t client) { return client_of(ClientId(client)).key; }
 
   // --- configurations; only if ClusterOptions::may_change. A replica's id is also the number of its host.
-  // An operator sets to work on it. The result lives as long as the cluster.
+  // Each starts an operator that works on the change. The result lives as long as the cluster.
   const Operator& change(Change change);
   const Operator& propose(std::uint32_t client, Proposal proposal);
   bool are_operators_done() const;
   const Chain& chain_of(std::uint32_t client) { return client_of(ClientId(client)).chain; }
-  void ask_for_chain(std::uint32_t client);  // asks the next host in turn, as a guest
+  void ask_for_chain(std::uint32_t client);  // asks the next host in turn, as an anonymous peer
   // Returns nothing unless the host runs, and has the client's latest configuration.
   std::optional<GroupReport> ask(std::uint32_t client, std::uint32_t host, const GroupQuery& question);
   // Whether the host is unused, was switched off, or lost its store.
@@ -261,7 +261,7 @@ class Cluster {
     std::unique_ptr<Reconfigurator> reconfigurator;
     Replica* replica = nullptr;  // of the reconfigurator; null while it is down
     Channel channel;
-    std::uint32_t questions = 0;  // that it asked as a guest
+    std::uint32_t questions = 0;  // that it asked as an anonymous peer
     std::string refusal;          // why it last did not start
     bool is_off = false;          // it was never started, or has left
     std::optional<adversary::Strategy> strategy;
@@ -269,7 +269,7 @@ class Cluster {
     FaultKind commit_fault = FaultKind::crash_at_commit;  // what happens when commits_left runs out
     std::uint64_t commits = 0, sends = 0;
     bool dying = false;
-    bool has_input = false;                // not settled yet
+    bool has_input = false;                // run_effects() is due
     std::unique_ptr<Processor> processor;  // null: nothing takes time
     bool is_serve_scheduled = false;       // input will be served when the processor is free
     bool tick_is_due = false;              // the processor was busy
@@ -290,7 +290,7 @@ class Cluster {
   void revive(Node& node);  // starts it if it is down, unless it is lost or switched off
   void start_observing(Node& node);
   void attach_observer(Node& node);
-  // cluster_chain.cpp
+  // reconfiguration.cpp
   Chain make_genesis_chain();
   const Protocol& protocol_of(const ChainEntry& chain_entry);
   std::unique_ptr<ReplicaHost> make_host(Node& node);
@@ -303,13 +303,13 @@ class Cluster {
   void stop(Node& node, const std::string& why);
   bool is_within_budget(const Configuration& configuration, std::set<ReplicaId> faulty) const;
   bool may_lose(const Node& node) const;
-  // cluster_chain_lies.cpp
+  // reconfiguration_attacks.cpp
   MessagePtr falsify(const Node& byzantine, const MessagePtr& message);
   MessagePtr falsify(const Node& byzantine, CatchUpResponse answer);
   ChainResponse falsify(const Node& byzantine, ChainResponse answer);
   Reconfiguration forge_reconfiguration(const ChainEntry& chain_entry, const std::vector<SecretKeys>& keys) const;
   void leak_keys();
-  // cluster_clients.cpp
+  // clients.cpp
   Client& client_of(ClientId id);
   bool connects(ClientId client, const Node& node);
   void deliver_chain_to_client(ClientId id, const ChainResponse& answer);

@@ -1,4 +1,6 @@
 // Applies the faults of a plan to a simulated world.
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "core/assert.hpp"
@@ -15,9 +17,9 @@ std::uint32_t operator_of(const FaultEvent& fault) { return fault.other % 2 == 0
 
 std::string describe(const FaultEvent& event) {
   const std::string_view name = kFaultNames[static_cast<std::size_t>(event.kind)];
-  std::string text = std::to_string(event.at_ms) + " ms: " + std::string(name) + " " + std::to_string(event.place);
-  if (event.kind == FaultKind::one_way || event.kind == FaultKind::clog) text += " -> " + std::to_string(event.other);
-  if (event.value != 0) text += " (" + std::to_string(event.value) + ")";
+  std::string text = fmt::format("{} ms: {} {}", event.at_ms, name, event.place);
+  if (event.kind == FaultKind::one_way || event.kind == FaultKind::clog) text += fmt::format(" -> {}", event.other);
+  if (event.value != 0) text += fmt::format(" ({})", event.value);
   return text;
 }
 
@@ -155,7 +157,7 @@ void Cluster::flip_bit(Node& node, std::uint64_t which) {
   ++counts_[node.lost ? "damage-refused" : "damage-repaired"];
   const auto check = check_content(*node.disk);
   if (!node.lost && (!check || !check->sound()))
-    recorded_violation_ = "replica " + std::to_string(node.place) + " runs on a damaged store";
+    recorded_violation_ = fmt::format("replica {} runs on a damaged store", node.place);
 }
 
 void Cluster::split(std::uint64_t sides) {
@@ -180,8 +182,7 @@ void Cluster::swizzle(std::uint32_t place, std::uint64_t within_ms) {
 void Cluster::replay_old(std::uint64_t how_many) {
   for (std::size_t i = 0; i < std::min<std::size_t>(how_many, old_.size()); ++i) {
     Sent sent = old_[i];
-    if (is_byzantine(sent.from))
-      sent.channel = nodes_[sent.from].channel;  // a liar takes them across a reconfiguration
+    if (is_byzantine(sent.from)) sent.channel = nodes_[sent.from].channel;  // a liar replays on its new channel
     schedule(sent, now_ms_ + 1 + i % 5);
     took_effect(FaultKind::replay_old);
   }
@@ -219,7 +220,7 @@ void Cluster::act_as_byzantine_client(std::uint64_t how) {
       }
       case 6:
       case 7:
-      case 8: {  // a bad signature, which a lying primary takes; notices of it for all, for some, or of another request
+      case 8: {  // a bad signature; its authenticator goes to all, to some, or is for another request
         Request bad = *reserve(number, 960'000 + number);
         bad.signature.bytes[0] ^= 1;
         const bool gets_request_auth = how % 9 == 6 || (how / 9 >> id % 10 & 1) != 0;

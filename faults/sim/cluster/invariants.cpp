@@ -1,4 +1,6 @@
 // Checks the invariants of a cluster's correct replicas by reading their stores.
+#include <fmt/format.h>
+
 #include <map>
 #include <set>
 
@@ -15,7 +17,7 @@ std::string Cluster::check_archive(const Node& node, std::map<SequenceNumber, Di
   if (const auto store = Store::open_any(*node.disk))
     taken_over_here = installed_checkpoints(*store).value_or(taken_over_here);
   (void)node.disk->scan(Table::archive, {}, [&](ByteView key, ByteView sealed) {
-    const std::string who = "replica " + std::to_string(node.place) + ", archive key " + to_hex(key) + ": ";
+    const std::string who = fmt::format("replica {}, archive key {}: ", node.place, to_hex(key));
     const auto value = unseal_value(Table::archive, key, sealed);
     if (!value) {
       problem = who + "damaged";
@@ -52,13 +54,13 @@ std::string Cluster::violation() const {
       if (!value) return true;
       const auto [it, added] = roots.emplace(Bytes(key.begin(), key.end()), Bytes(value->begin(), value->end()));
       if (!added && !std::ranges::equal(it->second, *value)) {
-        problem = "replica " + std::to_string(id) + ": state digest differs at checkpoint " + to_hex(key);
+        problem = fmt::format("replica {}: state digest differs at checkpoint {}", id, to_hex(key));
       }
       return true;
     });
     if (!problem.empty()) return problem;
     if (nodes_[id].replica != nullptr && nodes_[id].replica->status().role == "quarantined") {
-      return "correct replica " + std::to_string(id) + " is quarantined: " + nodes_[id].replica->status().waiting_for;
+      return fmt::format("correct replica {} is quarantined: {}", id, nodes_[id].replica->status().waiting_for);
     }
     if (nodes_[id].store != nullptr && (options_.engine == Engines::pbft || options_.may_change)) {
       for (const pbft::Conviction& conviction : convictions(id)) {

@@ -1,5 +1,7 @@
 #include "faults/sim/cluster/operator.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "faults/sim/cluster/cluster.hpp"
@@ -65,7 +67,7 @@ void Operator::act() {
     case Step::reconfigure:
       if (const auto result = result_of(reconfigure(), change_.by)) {
         if (result->reason == GroupReason::none) return go_to(Step::reconfiguration);
-        fail("the order is refused: " + std::string(name_of(result->reason)));
+        fail(fmt::format("the reconfigure command is refused: {}", name_of(result->reason)));
       }
       return;
     case Step::reconfiguration:
@@ -150,7 +152,7 @@ void Operator::approve() {
   if (result->reason == GroupReason::approvals_missing && !std::exchange(needs_other_operator_, true))
     return go_to(Step::approval);
   if (result->reason != GroupReason::none)
-    return fail("the approval is refused: " + std::string(name_of(result->reason)));
+    return fail(fmt::format("the approval is refused: {}", name_of(result->reason)));
   if (changes_group()) return go_to(Step::readiness_check);
   use_changed_client();
   has_succeeded_ = true;
@@ -255,7 +257,7 @@ Proposal draw_proposal(Cluster& world, std::uint64_t seed) {
   const Bytes name = Writer().u64(seed).take();
   const PublicKeys keys{{hash("simulated client key", name).bytes}, {hash("simulated client channel", name).bytes}};
   const auto writer = static_cast<std::uint32_t>(random.between(1, Cluster::kDesks));
-  if (random.percent(25)) return AddClient{"added-" + std::to_string(seed), ClientRole::writer, keys};
+  if (random.percent(25)) return AddClient{fmt::format("added-{}", seed), ClientRole::writer, keys};
   if (writer > kLastRotated) return RevokeClient{client_name(ClientId(writer))};
   return RotateClient{client_name(ClientId(writer)), world.key_of(writer), keys};
 }

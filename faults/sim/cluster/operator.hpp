@@ -1,4 +1,4 @@
-// An operator in a simulated world, at work on one change of the group or of its clients.
+// An operator in a simulated world that makes one change of the group or of its clients.
 #pragma once
 
 #include "replica/reconfig/messages.hpp"
@@ -35,7 +35,7 @@ class Operator {
   const std::string& last_error() const { return last_error_; }  // why its last attempt failed
   // The latest plan. The caller guarantees that there is one.
   const PlannedChange& plan() const { return std::get<PlannedChange>(*proposal_); }
-  // The order that the readiness so far makes, even if that is not complete.
+  // The reconfigure command with the readiness signatures so far, even if some are missing.
   Reconfigure reconfigure() const;
 
  private:
@@ -69,7 +69,7 @@ class Operator {
   std::string last_error_;
 };
 
-// These make up what an operator wants, from a seed.
+// These draw an operator's change from a seed.
 Change draw_change(Cluster& world, std::uint32_t client, std::uint64_t seed);
 Proposal draw_proposal(Cluster& world, std::uint64_t seed);
 

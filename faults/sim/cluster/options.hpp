@@ -8,7 +8,7 @@
 #include <set>
 #include <string>
 
-#include "core/state_machine.hpp"
+#include "breakwater/state_machine.hpp"
 
 namespace breakwater::sim {
 
@@ -38,11 +38,11 @@ struct ClusterOptions {
   // Gives each replica one processor and bounded input memory. Every message costs processor time
   // (faults/sim/cluster/costs.hpp).
   bool has_processor = false;
-  bool real_crypto = false;                        // Ed25519 instead of the stand-in
+  bool real_crypto = false;                        // Ed25519 instead of fake signatures
   bool checks_all_invariants = true;               // off for benchmarks, as in the real program
   std::map<std::uint32_t, std::string> byzantine;  // replica to strategy
   std::set<std::uint32_t> twins;                   // replicas that run twice, with one key and a store each
-  ServiceRules service;
+  ServiceSettings service;
   OwnService own_service;
   // This replica, which is otherwise correct, and one client search for the costliest attack
   // (faults/sim/cluster/search_adversary.hpp).

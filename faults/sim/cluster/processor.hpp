@@ -35,7 +35,7 @@ class Processor {
     }
   }
 
-  // Work that nobody pays for, such as a tick.
+  // Work that is charged to no principal, such as a tick.
   void spend(std::uint64_t now_ns, std::uint64_t cost) { busy_until_ns_ = std::max(busy_until_ns_, now_ns) + cost; }
 
   // Whether the processor is busy for the whole millisecond that begins at `now_ns`.

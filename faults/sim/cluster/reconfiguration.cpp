@@ -1,4 +1,7 @@
-// What a simulated world does around each Reconfigurator: the equipment, the transport's rules, and the fault budget.
+// What a simulated world does around each Reconfigurator: the engine parts, the transport's rules, and the fault
+// budget.
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "core/assert.hpp"
@@ -67,9 +70,8 @@ EngineParts Cluster::make_parts(Node& node, const Assignment& assignment) {
     if (observer_ != nullptr) observer_->entered_configuration(node.id, assignment, node.keys->signing_keys());
   }
   if (node.replica != nullptr) {
-    note("  " + std::to_string(node.place) + " moves: configuration " +
-         std::to_string(assignment.chain_entry.configuration.number) + " of " +
-         std::to_string(latest.configuration.number));
+    note(fmt::format("  {} moves: configuration {} of {}", node.place, assignment.chain_entry.configuration.number,
+                     latest.configuration.number));
     if (node.channel.latest != latest.name) announce_reconfiguration(node, assignment.chain, node.channel.latest);
   }
   const CurvePublicKey key = curve_public_key(assignment.keys.curve);
@@ -97,7 +99,7 @@ EngineParts Cluster::make_parts(Node& node, const Assignment& assignment) {
   return engine_parts;
 }
 
-// The last words on the connections of a configuration. They may be lost like any others.
+// Sends the last message on the connections of an ended configuration. It may be lost like any other.
 void Cluster::announce_reconfiguration(const Node& node, const Chain& chain, const Digest& ended) {
   if (node.dying) return;
   const ChainResponse announcement = answer_from(chain, ended);
@@ -153,8 +155,8 @@ bool Cluster::reaches_quorum(const Node& node) const {
   return std::ranges::count_if(nodes_, is_reached) >= protocols_.at(node.channel.latest)->quorums().quorum;
 }
 
-// Reaching a quorum is not enough at a reconfiguration. A liar may give its end vote to one member only, whose farewell
-// is lost.
+// Reaching a quorum is not enough at a reconfiguration. A liar may give its end vote to one member only, whose
+// announcement is lost.
 void Cluster::poll_for_chain(Node& node) {
   if (now_ms_ % kChainPollMs != 0) return;
   if (!node.channel.leaves && !node.replica->group().end() && reaches_quorum(node)) return;
@@ -165,10 +167,10 @@ void Cluster::poll_for_chain(Node& node) {
 
 // The process ends by itself, and nobody starts it again.
 void Cluster::stop(Node& node, const std::string& why) {
-  note("  " + std::to_string(node.place) + " stops: " + why);
+  note(fmt::format("  {} stops: {}", node.place, why));
   const Member* const member = history_.latest().configuration.member(node.id);
   if (member != nullptr && !is_faulty(*member))
-    recorded_violation_ = "member " + std::to_string(node.place) + " stops: " + why;
+    recorded_violation_ = fmt::format("member {} stops: {}", node.place, why);
   ++counts_["switched-off"];
   crash(node.place);
   node.is_off = true;
@@ -201,7 +203,7 @@ std::optional<GroupReport> Cluster::ask(std::uint32_t client, std::uint32_t host
 
 void Cluster::add_newcomer(std::uint32_t client, std::uint32_t host) {
   BW_ASSERT(is_free(host));
-  note("newcomer " + std::to_string(host));
+  note(fmt::format("newcomer {}", host));
   Node& node = nodes_[host];
   node.disk->wipe();
   node.disk->set_full(false);

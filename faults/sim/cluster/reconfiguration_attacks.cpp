@@ -75,7 +75,7 @@ MessagePtr Cluster::falsify(const Node& byzantine, CatchUpResponse answer) {
 
 ChainResponse Cluster::falsify(const Node& byzantine, ChainResponse answer) {
   if (!options_.falsifies_chain || !is_byzantine(byzantine.id.value)) return answer;
-  if ((options_.seed + byzantine.place) % 3 == 0) return {};  // this liar never helps anybody across a reconfiguration
+  if ((options_.seed + byzantine.place) % 3 == 0) return {};  // this liar never reports a reconfiguration
   if (random_.percent(40)) return answer;
   ++counts_["false-chain"];
   answer.votes_in = history_.latest().configuration.number;
@@ -93,7 +93,7 @@ ChainResponse Cluster::falsify(const Node& byzantine, ChainResponse answer) {
   return answer;
 }
 
-// Another end of `configuration`, with the votes of all its members whose keys are among `keys`.
+// Forges another end of `chain_entry`, with the votes of all its members whose keys are among `keys`.
 Reconfiguration Cluster::forge_reconfiguration(const ChainEntry& chain_entry,
                                                const std::vector<SecretKeys>& keys) const {
   Reconfiguration reconfiguration{chain_entry.name, chain_entry.base.next(), hash("another state", {}),
@@ -110,7 +110,8 @@ Reconfiguration Cluster::forge_reconfiguration(const ChainEntry& chain_entry,
   return reconfiguration;
 }
 
-// The thief has all that liars ever had, and breaks into every host that runs and knows that a configuration has ended.
+// The thief has every key that a liar ever had, and breaks into every host that runs and knows that a configuration has
+// ended.
 void Cluster::leak_keys() {
   for (const Reconfiguration& genuine : history_.reconfigurations()) {
     std::vector<SecretKeys> stolen_keys;

@@ -1,5 +1,7 @@
 #include "faults/sim/cluster/rosters.hpp"
 
+#include <fmt/format.h>
+
 #include "crypto/digest.hpp"
 
 namespace breakwater::sim {
@@ -9,7 +11,7 @@ ClientRole role_of(ClientId client) {
   return client.value <= kCoordinators ? ClientRole::coordinator : ClientRole::writer;
 }
 
-std::string client_name(ClientId client) { return "client-" + std::to_string(client.value); }
+std::string client_name(ClientId client) { return fmt::format("client-{}", client.value); }
 
 Roster make_roster(const Digest& cluster, std::uint32_t replicas, std::uint32_t desks) {
   Roster roster(cluster);
@@ -26,7 +28,7 @@ SecretKeys keys_of_host(const Digest& cluster, std::uint32_t host, std::uint64_t
 }
 
 Member member_at(ReplicaId id, const PublicKeys& keys) {
-  return {id, "host-" + std::to_string(id.value), 7000, 7001, keys.key, keys.curve_key};
+  return {id, fmt::format("host-{}", id.value), 7000, 7001, keys.key, keys.curve_key};
 }
 
 Configuration first_configuration(const ClusterOptions& options) {

@@ -1,8 +1,10 @@
 #include "faults/sim/cluster/search_adversary.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
-#include "booking/commands.hpp"
+#include "breakwater/booking.hpp"
 #include "crypto/batch.hpp"
 #include "faults/sim/cluster/cluster.hpp"
 #include "faults/sim/cluster/message_bytes.hpp"
@@ -207,10 +209,9 @@ std::vector<SearchAdversary::Finding> SearchAdversary::findings() const {
   std::vector<Finding> out;
   for (const Arm& arm : arms_) {
     if (arm.cost_ns == 0) continue;
-    std::string what = arm.is_command
-                           ? "command " + std::to_string(arm.kind)
-                           : "message " + std::to_string(arm.kind) + (arm.signed_well ? "" : ", badly signed");
-    out.push_back({what + ", size " + std::to_string(arm.size), arm.cost_per_byte(), arm.sent});
+    std::string what = arm.is_command ? fmt::format("command {}", arm.kind)
+                                      : fmt::format("message {}{}", arm.kind, arm.signed_well ? "" : ", badly signed");
+    out.push_back({fmt::format("{}, size {}", what, arm.size), arm.cost_per_byte(), arm.sent});
   }
   std::ranges::sort(out, std::greater{}, &Finding::ns_per_byte);
   return out;

@@ -1,5 +1,7 @@
 #include "faults/sim/oracles/audit_oracle.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <deque>
 
@@ -22,12 +24,11 @@ std::optional<Violation> AuditOracle::run() {
   const std::uint32_t id = std::next(disks.begin(), static_cast<std::ptrdiff_t>(random_.below(disks.size())))->first;
   const std::string what = alter(disks.at(id), id, disks);
   problem = find_error(run_audit(disks), id);
-  if (!problem.empty())
-    return Violation{"proofs", "the store of replica " + std::to_string(id) + " " + what + ": " + problem};
+  if (!problem.empty()) return Violation{"proofs", fmt::format("the store of replica {} {}: {}", id, what, problem)};
   return std::nullopt;
 }
 
-// Audits the stores as they are. The hosts that are no members of the latest configuration give former stores.
+// Audits the stores as they are. The hosts that are not members of the latest configuration give former stores.
 std::optional<Violation> AuditOracle::run_across_reconfigurations() const {
   const Chain& chain = world_.history();
   std::deque<Store> stores;
@@ -58,7 +59,7 @@ std::optional<Violation> AuditOracle::run_across_reconfigurations() const {
     std::erase_if(report.uncertainties,
                   [](const std::string& uncertainty) { return uncertainty.contains("no slot in common"); });
   if (problem.empty() && report.missing.empty() && !report.uncertainties.empty())
-    problem = "the audit doubts a sound group: " + report.uncertainties.front();
+    problem = "the audit is uncertain about a sound group: " + report.uncertainties.front();
   return problem.empty() ? std::nullopt : std::optional(Violation{"proofs", problem});
 }
 
@@ -87,7 +88,7 @@ audit::Report AuditOracle::run_audit(Disks& disks) const {
 
 std::string AuditOracle::find_error(const audit::Report& report, std::optional<std::uint32_t> altered) const {
   for (const ReplicaId id : report.accused) {
-    if (!world_.is_byzantine(id.value)) return "the audit accuses replica " + std::to_string(id.value);
+    if (!world_.is_byzantine(id.value)) return fmt::format("the audit accuses replica {}", id.value);
   }
   for (const audit::Damage& damage : report.damage) {
     const std::uint32_t id = damage.replica.value;
@@ -95,8 +96,7 @@ std::string AuditOracle::find_error(const audit::Report& report, std::optional<s
   }
   if (!decided_twice_.empty()) {
     if (!altered && !report.violated()) {
-      return "slot " + std::to_string(decided_twice_.begin()->value) +
-             " was decided twice, but the audit does not report it";
+      return fmt::format("slot {} was decided twice, but the audit does not report it", decided_twice_.begin()->value);
     }
     return report.verdict == audit::Verdict::safe ? "the audit says safe, though a slot was decided twice" : "";
   }

@@ -1,5 +1,7 @@
 #include "faults/sim/oracles/oracles.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "faults/sim/cluster/rosters.hpp"
@@ -36,14 +38,15 @@ bool Oracles::is_executed(SequenceNumber sequence) const {
 void Oracles::started(ReplicaId id, SequenceNumber executed) { executed_[id] = executed; }
 
 void Oracles::installed(ReplicaId id, SequenceNumber sequence) {
-  if (sequence <= executed_[id]) violated("integrity", text_of(id) + " went back to " + text_of(sequence));
+  if (sequence <= executed_[id])
+    violated("integrity", fmt::format("{} went back to {}", text_of(id), text_of(sequence)));
   executed_[id] = sequence;
 }
 
 void Oracles::agree(ReplicaId id, SequenceNumber sequence, const Digest& digest) {
   const auto [held, is_new] = decided_.try_emplace(sequence, digest);
   if (!is_new && held->second != digest) {
-    violated("agreement", text_of(id) + " disagrees with others on the batch of " + text_of(sequence));
+    violated("agreement", fmt::format("{} disagrees with others on the batch of {}", text_of(id), text_of(sequence)));
   }
 }
 
@@ -54,7 +57,7 @@ void Oracles::kept(SequenceNumber sequence, const Digest& digest) {
 void Oracles::executed(ReplicaId id, const Committed& slot, const std::vector<Application::Answer>& answers) {
   SequenceNumber& last = executed_[id];
   if (slot.sequence != last.next()) {
-    violated("integrity", text_of(id) + " executed " + text_of(slot.sequence) + " after " + text_of(last));
+    violated("integrity", fmt::format("{} executed {} after {}", text_of(id), text_of(slot.sequence), text_of(last)));
   }
   last = slot.sequence;
   note_execution(id, slot, answers);
@@ -71,7 +74,8 @@ void Oracles::note_execution(ReplicaId id, const Committed& slot, const std::vec
   if (is_first) {
     if (sees_all_) note_first_execution(slot, answers);
   } else if (held->second != digest_of(answers)) {
-    violated("agreement", text_of(id) + " disagrees with others on the results of " + text_of(slot.sequence));
+    violated("agreement",
+             fmt::format("{} disagrees with others on the results of {}", text_of(id), text_of(slot.sequence)));
   }
 }
 
@@ -87,14 +91,14 @@ void Oracles::note_first_execution(const Committed& slot, const std::vector<Appl
   for (std::size_t i = 0; i < answers.size(); ++i) {
     const Application::Answer& a = answers[i];
     const ClientKey key{a.request->client, a.request->number};
-    const std::string what =
-        "client " + std::to_string(key.first.value) + "'s request " + std::to_string(key.second.value);
+    const std::string what = fmt::format("client {}'s request {}", key.first.value, key.second.value);
     if (!submitted_.contains({key, a.request->digest})) {
-      violated("validity", what + " in " + text_of(slot.sequence) + " was signed by nobody");
+      violated("validity", fmt::format("{} in {} was signed by nobody", what, text_of(slot.sequence)));
     }
     if (a.verdict != SessionVerdict::fresh) continue;
     const auto [held, is_new] = once_.try_emplace(key, Executed{{slot.sequence, i}, a.results});
-    if (!is_new) violated("exactly-once", what + " executed in " + text_of(held->second.place.sequence) + " and again");
+    if (!is_new)
+      violated("exactly-once", fmt::format("{} executed in {} and again", what, text_of(held->second.place.sequence)));
     const auto commands = decode_commands(a.request->body);
     const bool is_operators = role_of(key.first) == ClientRole::operator_role;
     for (std::size_t c = 0; commands && c < commands->size() && c < a.results.size(); ++c) {
@@ -104,20 +108,20 @@ void Oracles::note_first_execution(const Committed& slot, const std::vector<Appl
       const auto* const voyage = std::get_if<booking::VoyageView>(&result->view);
       if (voyage != nullptr && !is_operators) listed[key.first] += voyage->suites.size();
       if (const auto twice = occupancy_.note(*command, *result)) {
-        violated("no-double-sale", "suite " + twice->suite.suite + " in " + text_of(slot.sequence));
+        violated("no-double-sale", fmt::format("suite {} in {}", twice->suite.suite, text_of(slot.sequence)));
       }
       if (const auto stale = fencing_.note(*command, *result)) {
-        violated("no-deposed-writer", *stale + ", in " + text_of(slot.sequence));
+        violated("no-deposed-writer", fmt::format("{}, in {}", *stale, text_of(slot.sequence)));
       }
       if (const auto wrong = rights_.note({key.first, role_of(key.first)}, *command, *result)) {
-        violated("rights", *wrong + ", in " + text_of(slot.sequence));
+        violated("rights", fmt::format("{}, in {}", *wrong, text_of(slot.sequence)));
       }
     }
   }
   for (const auto& [client, suites] : listed) {
     if (suites <= booking::kMaxSuitesPerVoyage) continue;
-    violated("bounded-work", "client " + std::to_string(client.value) + " had " + std::to_string(suites) +
-                                 " suites listed in " + text_of(slot.sequence));
+    violated("bounded-work",
+             fmt::format("client {} had {} suites listed in {}", client.value, suites, text_of(slot.sequence)));
   }
 }
 
@@ -125,13 +129,14 @@ void Oracles::ticked(ReplicaId id, const Replica& replica) {
   const EngineStatus status = replica.status();
   if (!replica.is_paused()) {  // a paused replica has not yet stored or announced what it knows
     if (status.view < views_[id])
-      violated("views-grow", text_of(id) + " went back to view " + std::to_string(status.view.value));
+      violated("views-grow", fmt::format("{} went back to view {}", text_of(id), status.view.value));
     views_[id] = status.view;
   }
-  if (status.quarantined) violated("checkpoint-digests", text_of(id) + " is quarantined: " + status.waiting_for);
+  if (status.quarantined)
+    violated("checkpoint-digests", fmt::format("{} is quarantined: {}", text_of(id), status.waiting_for));
   for (const Held& held : replica.held()) {
     if (held.count <= held.bound) continue;
-    violated("bounded-memory", text_of(id) + " holds " + std::to_string(held.count) + " " + std::string(held.what));
+    violated("bounded-memory", fmt::format("{} holds {} {}", text_of(id), held.count, held.what));
   }
 }
 
@@ -155,8 +160,7 @@ void Oracles::note_answer(const Place& place) {
 
 Oracles::Place Oracles::check_answer(const Request& request, SequenceNumber sequence, ByteView result,
                                      std::size_t asked_after) {
-  const std::string what =
-      "client " + std::to_string(request.client.value) + "'s request " + std::to_string(request.number.value);
+  const std::string what = fmt::format("client {}'s request {}", request.client.value, request.number.value);
   const auto executed = once_.find({request.client, request.number});
   const auto read = reads_.find({request.client, request.number});
   const bool is_read = read != reads_.end() && read->second.contains({sequence, Bytes(result.begin(), result.end())});
@@ -168,7 +172,8 @@ Oracles::Place Oracles::check_answer(const Request& request, SequenceNumber sequ
   } else {
     if (!is_read) place = executed->second.place;
     if (asked_after > 0 && place < latest_answered_[asked_after - 1]) {
-      violated("linearizability", what + " was sent after an answer, but is ordered before it in " + text_of(sequence));
+      violated("linearizability",
+               fmt::format("{} was sent after an answer, but is ordered before it in {}", what, text_of(sequence)));
     }
   }
   return place;

@@ -29,8 +29,8 @@ inline std::string text_of(ReplicaId id) { return "replica " + std::to_string(id
 class Oracles : public Observer {
  public:
   // Call this before the first slot if the replicas do not use the default service rules.
-  void expect(const ServiceRules& service) { rights_ = audit::PermissionModel(service); }
-  // Call this if the oracle sees only some slots. It then does not judge requests and their results.
+  void expect(const ServiceSettings& service) { rights_ = audit::PermissionModel(service); }
+  // Call this if the oracle sees only some slots. It then does not check requests and their results.
   void sees_only_part() { sees_all_ = false; }
   const std::optional<Violation>& violation() const { return violation_; }
   // The names of all violated properties, including those that followed from the first violation.

@@ -1,5 +1,7 @@
 #include "faults/sim/oracles/pbft_oracles.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "pbft/messages.hpp"
@@ -33,11 +35,11 @@ void PbftOracles::has_signed(ReplicaId id, const Statement& s) {
   const bool is_vote =
       s.kind == StatementKind::pre_prepare || s.kind == StatementKind::prepare || s.kind == StatementKind::commit;
   const bool per_slot = is_vote || s.kind == StatementKind::checkpoint || s.kind == StatementKind::reply;
-  const std::string what = text_of(id) + " signed a " + std::string(name_of(s.kind)) + " for view " +
-                           std::to_string(s.view.value) + ", " + text_of(s.sequence);
+  const std::string what =
+      fmt::format("{} signed a {} for view {}, {}", text_of(id), name_of(s.kind), s.view.value, text_of(s.sequence));
   ViewNumber& asked_for = asked_for_[s.signer];
   if (is_vote && s.view < asked_for) {
-    violated("no-contradiction", what + " after it had asked for view " + std::to_string(asked_for.value));
+    violated("no-contradiction", fmt::format("{} after it had asked for view {}", what, asked_for.value));
   }
   if (s.kind == StatementKind::view_change) asked_for = std::max(asked_for, s.view);
   const auto once = [&](StatementKind kind, const Digest& digest) {
@@ -57,7 +59,8 @@ void PbftOracles::has_signed(ReplicaId id, const Statement& s) {
   if (s.kind == StatementKind::checkpoint) {
     const auto [held, is_new] = checkpoints_.try_emplace(s.sequence, s.digest);
     if (!is_new && held->second != s.digest) {
-      violated("checkpoint-digests", text_of(id) + " disagrees with others on the state after " + text_of(s.sequence));
+      violated("checkpoint-digests",
+               fmt::format("{} disagrees with others on the state after {}", text_of(id), text_of(s.sequence)));
     }
   }
 }
@@ -66,7 +69,7 @@ void PbftOracles::executed(ReplicaId id, const Committed& slot, const std::vecto
   Oracles::executed(id, slot, answers);
   constexpr std::uint64_t kSkewUs = 5'000'000;
   if (slot.batch != nullptr && latest_clock_ != AgreedTime(0) && slot.batch->time > latest_clock_.plus(kSkewUs)) {
-    violated("agreed-time", "the time of " + text_of(slot.sequence) + " is far ahead of every correct clock");
+    violated("agreed-time", fmt::format("the time of {} is far ahead of every correct clock", text_of(slot.sequence)));
   }
 }
 
@@ -80,8 +83,8 @@ void PbftOracles::check_certificate(ReplicaId id, const Certificate& commits) {
   const bool sound =
       statement.kind == StatementKind::commit && statement.cluster == cluster_ && signers.size() >= quorum_;
   if (!sound) {
-    violated("certificate-soundness", text_of(id) + " decided " + text_of(statement.sequence) + " by " +
-                                          std::to_string(signers.size()) + " good commits of distinct replicas");
+    violated("certificate-soundness", fmt::format("{} decided {} by {} good commits of distinct replicas", text_of(id),
+                                                  text_of(statement.sequence), signers.size()));
   }
 }
 
@@ -99,7 +102,7 @@ void PbftOracles::archived(ReplicaId id, ByteView record) {
 
 void PbftOracles::convicted(ReplicaId id, const pbft::Conviction& conviction) {
   if (is_byzantine_(conviction.accused)) return;
-  violated("no-innocent-convicted", text_of(id) + " holds proof: " + conviction.why);
+  violated("no-innocent-convicted", fmt::format("{} holds proof: {}", text_of(id), conviction.why));
 }
 
 }  // namespace breakwater::sim

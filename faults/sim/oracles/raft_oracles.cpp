@@ -1,5 +1,7 @@
 #include "faults/sim/oracles/raft_oracles.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "raft/messages.hpp"
@@ -8,7 +10,7 @@ namespace breakwater::sim {
 
 namespace {
 
-std::string text_of(ViewNumber term) { return "term " + std::to_string(term.value); }
+std::string text_of(ViewNumber term) { return fmt::format("term {}", term.value); }
 
 }  // namespace
 
@@ -47,7 +49,8 @@ void RaftOracles::answered(const Request& request, SequenceNumber sequence, Byte
 void RaftOracles::leads(ReplicaId id, ViewNumber term) {
   const auto [held, is_new] = leaders_.try_emplace(term, id);
   if (!is_new && held->second != id)
-    violated("election-safety", text_of(id) + " and " + text_of(held->second) + " both lead in " + text_of(term));
+    violated("election-safety",
+             fmt::format("{} and {} both lead in {}", text_of(id), text_of(held->second), text_of(term)));
 }
 
 // Election safety: a term has one leader. Leader completeness: the leader has every entry committed in earlier terms.
@@ -61,8 +64,8 @@ void RaftOracles::check_leader(ReplicaId id, ViewNumber term) {
     if (by == committed_by_.end() || by->second >= term) continue;
     const auto own = log.find(committed->first);
     if (own == log.end() || own->second.digest != committed->second) {
-      violated("leader-completeness", text_of(id) + " leads in " + text_of(term) + " without the committed entry of " +
-                                          text_of(committed->first));
+      violated("leader-completeness", fmt::format("{} leads in {} without the committed entry of {}", text_of(id),
+                                                  text_of(term), text_of(committed->first)));
     }
   }
 }
@@ -85,8 +88,9 @@ void RaftOracles::wrote(ReplicaId id, const Record& record) {
   // Only a leader of this entry's term can have made it, and that leader must have known what was committed before.
   const auto by = committed_by_.find(n);
   if (by != committed_by_.end() && entry->term > by->second) {
-    violated("leader-completeness", text_of(id) + " took another entry for " + text_of(n) + " from the leader of " +
-                                        text_of(entry->term) + ", which lacks the committed one");
+    violated("leader-completeness",
+             fmt::format("{} took another entry for {} from the leader of {}, which lacks the committed one",
+                         text_of(id), text_of(n), text_of(entry->term)));
   }
   check_entry(id, n, {entry->term, digest_of(*entry)});
 }
@@ -108,8 +112,8 @@ void RaftOracles::ticked(ReplicaId id, const Replica& replica) {
     const SequenceNumber n = lost->second;
     const auto own = logs_[id].find(n);
     if (n <= executed_by(id) || (own != logs_[id].end() && own->second.term == committed_terms_[n])) continue;
-    violated("leader-completeness", text_of(id) + " gave up the committed entry of " + text_of(n) + " in " +
-                                        text_of(terms_[id]) + ", whose leader lacks it");
+    violated("leader-completeness", fmt::format("{} gave up the committed entry of {} in {}, whose leader lacks it",
+                                                text_of(id), text_of(n), text_of(terms_[id])));
   }
   given_up_.erase(first, last);
 }
@@ -120,14 +124,14 @@ void RaftOracles::check_entry(ReplicaId id, SequenceNumber n, const Held& entry)
   log[n] = entry;
   const auto [same, is_new] = entries_.try_emplace({n, entry.term}, entry.digest);
   if (!is_new && same->second != entry.digest) {
-    violated("log-matching",
-             text_of(id) + " disagrees with others on the entry for " + text_of(n) + " in " + text_of(entry.term));
+    violated("log-matching", fmt::format("{} disagrees with others on the entry for {} in {}", text_of(id), text_of(n),
+                                         text_of(entry.term)));
   }
   const auto previous = n.value > 1 ? log.find(SequenceNumber(n.value - 1)) : log.end();
   if (previous == log.end()) return;
   const auto [before, first_seen] = before_.try_emplace({n, entry.term}, previous->second.term);
   if (!first_seen && before->second != previous->second.term) {
-    violated("log-matching", text_of(id) + " disagrees with others on the entry before " + text_of(n));
+    violated("log-matching", fmt::format("{} disagrees with others on the entry before {}", text_of(id), text_of(n)));
   }
 }
 

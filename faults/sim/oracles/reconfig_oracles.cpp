@@ -1,5 +1,7 @@
 #include "faults/sim/oracles/reconfig_oracles.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "faults/sim/oracles/pbft_oracles.hpp"
@@ -44,7 +46,7 @@ void ReconfigOracles::notify_engine_oracles(ReplicaId id, const Event& event) {
   if (engine.violation()) violated(engine.violation()->property, engine.violation()->detail);
 }
 
-// A configuration has one successor: the one that was ordered, at the slot of the order.
+// A configuration has one successor: the one that the reconfigure command names, at the slot of that command.
 void ReconfigOracles::check_chain(const std::string& who, const Chain& chain) {
   for (const Reconfiguration& reconfiguration : chain.reconfigurations()) {
     ConfigurationState& state = state_of(*chain.named(reconfiguration.previous));
@@ -52,8 +54,8 @@ void ReconfigOracles::check_chain(const std::string& who, const Chain& chain) {
     if (state.successor == reconfiguration.name() && state.end == reconfiguration.slot &&
         state.next == reconfiguration.next)
       continue;
-    violated("one-successor", who + " believes in a configuration " + std::to_string(reconfiguration.next.number) +
-                                  " that was not ordered");
+    violated("one-successor",
+             fmt::format("{} believes in a configuration {} that was not ordered", who, reconfiguration.next.number));
   }
 }
 
@@ -65,7 +67,7 @@ void ReconfigOracles::entered_configuration(ReplicaId id, const Assignment& assi
     if (&chain_entry == &assignment.chain.latest() || self == nullptr || std::ranges::count(keys, self->key) == 0)
       continue;
     violated("keys-erased",
-             text_of(id) + " can still sign for configuration " + std::to_string(chain_entry.configuration.number));
+             fmt::format("{} can still sign for configuration {}", text_of(id), chain_entry.configuration.number));
   }
   state_of(assignment.chain_entry);
   const Position position{assignment.chain_entry.name, assignment.member_role == MemberRole::votes};
@@ -75,7 +77,7 @@ void ReconfigOracles::entered_configuration(ReplicaId id, const Assignment& assi
 }
 
 void ReconfigOracles::client_follows(ClientId id, const Chain& chain) {
-  check_chain("client " + std::to_string(id.value), chain);
+  check_chain(fmt::format("client {}", id.value), chain);
 }
 
 void ReconfigOracles::started(ReplicaId id, SequenceNumber executed) {
@@ -131,8 +133,8 @@ void ReconfigOracles::ticked(ReplicaId id, const Replica& replica) {
 void ReconfigOracles::check_not_void(ReplicaId id, SequenceNumber n, std::string_view did) {
   const std::optional<SequenceNumber>& end = states_.at(positions_.at(id).chain_entry).end;
   if (!end || n <= *end) return;
-  violated("nothing-void", text_of(id) + " " + std::string(did) + " " + text_of(n) +
-                               " of a configuration that ended with " + text_of(*end));
+  violated("nothing-void",
+           fmt::format("{} {} {} of a configuration that ended with {}", text_of(id), did, text_of(n), text_of(*end)));
 }
 
 void ReconfigOracles::note_slot(ReplicaId id, const Committed& slot, const std::vector<Application::Answer>& answers) {
@@ -143,8 +145,8 @@ void ReconfigOracles::note_slot(ReplicaId id, const Committed& slot, const std::
     if (a.verdict != SessionVerdict::fresh) continue;
     const ClientId client = a.request->client;
     if (const auto key = keys_.find(client); key == keys_.end() || key->second != key_version_of(a.request->body)) {
-      violated("no-stale-key", "client " + std::to_string(client.value) + " used a key that does not count, in " +
-                                   text_of(slot.sequence));
+      violated("no-stale-key",
+               fmt::format("client {} used a key that does not count, in {}", client.value, text_of(slot.sequence)));
     }
     const std::vector<ByteView> commands = decode_commands(a.request->body).value();
     for (std::size_t i = 0; i < commands.size(); ++i) {
@@ -161,7 +163,8 @@ void ReconfigOracles::note_command(ConfigurationState& state, ClientId by, Seque
   if (const auto* reconfigure = std::get_if<Reconfigure>(&command);
       reconfigure != nullptr && reason == GroupReason::none) {
     const auto plan = plans_.find(reconfigure->plan);
-    if (state.end || plan == plans_.end()) return violated("one-successor", "a wrong order counted in " + text_of(n));
+    if (state.end || plan == plans_.end())
+      return violated("one-successor", "an invalid reconfigure command took effect in " + text_of(n));
     state.end = n;
     state.next = plan->second.next;
   }
@@ -172,7 +175,7 @@ void ReconfigOracles::note_command(ConfigurationState& state, ClientId by, Seque
   approvers_[digest].insert(by);
   if (reason != GroupReason::none || !carried_out_.insert(digest).second) return;
   if (approvers_[digest].size() < state.operators_needed) {
-    violated("authority", "too few operators approved '" + describe(proposal) + "' in " + text_of(n));
+    violated("authority", fmt::format("too few operators approved '{}' in {}", describe(proposal), text_of(n)));
   }
   if (const auto* plan = std::get_if<PlannedChange>(&proposal)) plans_.emplace(plan->digest(), *plan);
   if (const auto* rotate = std::get_if<RotateClient>(&proposal))

@@ -8,8 +8,8 @@
 
 namespace breakwater::sim {
 
-// Judges the whole history as Oracles does, and each configuration with the oracles of its engine. It reads group
-// commands and their results, and keeps its own account of them. `world` must outlive it. One thread.
+// Checks the whole history as Oracles does, and each configuration with the oracles of its engine. It reads group
+// commands and their results, and keeps its own record of them. `world` must outlive it. One thread.
 class ReconfigOracles final : public Oracles {
  public:
   explicit ReconfigOracles(const Cluster& world);
@@ -55,12 +55,12 @@ class ReconfigOracles final : public Oracles {
   std::map<Digest, ConfigurationState> states_;
   std::map<ReplicaId, Position> positions_;
   AgreedTime latest_clock_;
-  SequenceNumber noted_;  // the group commands up to here are in the accounts
+  SequenceNumber noted_;  // the group commands up to here are recorded
   std::map<Digest, PlannedChange> plans_;
   std::map<Digest, std::set<ClientId>> approvers_;
   std::set<Digest> carried_out_;
   std::map<std::string, ClientId> names_;
-  std::map<ClientId, std::optional<KeyVersion>> keys_;  // that count now; nothing if the client was revoked
+  std::map<ClientId, std::optional<KeyVersion>> keys_;  // valid now; nothing if the client was revoked
 };
 
 }  // namespace breakwater::sim

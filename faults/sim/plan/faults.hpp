@@ -30,10 +30,10 @@ enum class FaultKind : std::uint8_t {
   replay_old,        // the network replays `value` old messages, the oldest first
   skew_clock,        // its wall clock is off by `value` us (two's complement) from now
   freeze_clock,      // its wall clock stands still
-  byzantine_client,  // a client signs two bodies under one number, skips ahead, signs wrongly, or sends false notices
+  byzantine_client,  // a client reuses or skips numbers, signs wrongly, or sends false request authenticators
   impersonate,       // a liar sends messages in the names of others, without their signatures
   // This kind is not drawn at random. It follows disk_full.
-  disk_freed,  // there is room on its disk again
+  disk_freed,  // its disk has free space again
   // Only in worlds that may change. `other` chooses one of two operators, and `value` seeds what it wants.
   change_group,   // an operator begins to change the configuration
   change_client,  // an operator adds, rotates or revokes a client that has requests in flight

@@ -1,5 +1,8 @@
 #include "faults/sim/plan/plan.hpp"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <array>
 #include <map>
@@ -48,7 +51,7 @@ class Planner {
     plan_.options.view_change_timeout_cap_ticks = kTimeoutCapTicks;
     plan_.options.whole_rounds = random_.percent(50);
     plan_.options.real_crypto = seed % 16 == 3;
-    plan_.options.service = {kLongestHoldSeconds - 1, 1};  // so that both limits are reached
+    plan_.options.service = booking::hold_settings(kLongestHoldSeconds - 1, 1);  // so that both limits are reached
     const bool raft = given_.engine == Engines::raft;
     budget_ = (raft ? Quorums::crash(plan_.options.replicas) : Quorums::byzantine(plan_.options.replicas)).f;
     plan_.faults_end_ms = kFaultPhaseMs;
@@ -118,8 +121,7 @@ class Planner {
     for (std::uint64_t i = 0; i < count; ++i) {
       std::string strategy(names[random_.below(names.size())]);
       std::string options = options_of(strategy);
-      if (random_.percent(30))
-        options += (options.empty() ? "from=" : ",from=") + std::to_string(random_.between(1, 20));
+      if (random_.percent(30)) options += fmt::format("{}from={}", options.empty() ? "" : ",", random_.between(1, 20));
       if (!options.empty()) strategy += ":" + options;
       // A lie does the most harm when one of the first primaries tells it.
       const std::uint64_t among = random_.percent(60) ? 2 : plan_.options.replicas;
@@ -129,12 +131,12 @@ class Planner {
   }
 
   std::string options_of(std::string_view strategy) {
-    if (strategy == "random") return "seed=" + std::to_string(random_.below(1'000'000));
-    if (strategy == "slow") return "delay_ms=" + std::to_string(random_.between(10, 1500));
+    if (strategy == "random") return fmt::format("seed={}", random_.below(1'000'000));
+    if (strategy == "slow") return fmt::format("delay_ms={}", random_.between(10, 1500));
     if (strategy == "censor" || strategy == "favour") {
-      return "client=" + std::to_string(random_.between(1, Cluster::kDesks));
+      return fmt::format("client={}", random_.between(1, Cluster::kDesks));
     }
-    if (strategy == "leave-out") return "every=" + std::to_string(random_.between(2, 9));
+    if (strategy == "leave-out") return fmt::format("every={}", random_.between(2, 9));
     return {};
   }
 
@@ -194,7 +196,7 @@ class Planner {
     plan_.faults.push_back({fault.at_ms + random_.between(soonest_ms, latest_ms), end, fault.place, 0, 0});
   }
 
-  // Now and then the correct replicas are partitioned, so that each half sees only its own story. When the partition
+  // Now and then the correct replicas are partitioned, so that each half sees only its own branch. When the partition
   // ends, a replica on the wrong side takes over the state of the right side.
   void collude() {
     ClusterOptions& o = plan_.options;
@@ -203,11 +205,9 @@ class Planner {
     std::set<std::uint32_t> faulty_replicas{static_cast<std::uint32_t>(random_.below(2))};  // one of them leads early
     while (faulty_replicas.size() < budget_ + 1) faulty_replicas.insert(any());
     for (const std::uint32_t id : faulty_replicas) {
-      std::string with;
-      for (const std::uint32_t other : faulty_replicas) {
-        if (other != id) with += (with.empty() ? "" : "+") + std::to_string(other);
-      }
-      o.byzantine[id] = "collude:from=" + std::to_string(random_.between(2, 10)) + ",with=" + with;
+      std::set<std::uint32_t> others = faulty_replicas;
+      others.erase(id);
+      o.byzantine[id] = fmt::format("collude:from={},with={}", random_.between(2, 10), fmt::join(others, "+"));
     }
     std::vector<std::uint32_t> victims;
     for (std::uint32_t id = 0; id < o.replicas; ++id) {
@@ -305,7 +305,7 @@ class Planner {
       case 3: return booking::CheckFence{name, token(job)};
       case 4:
       case 5: return booking::BumpEpoch{epoch()};
-      case 6: return booking::AssignShard{"H" + std::to_string(random_.below(2)), candidate(), epoch()};
+      case 6: return booking::AssignShard{fmt::format("H{}", random_.below(2)), candidate(), epoch()};
       case 7: return booking::ShowJob{name};
       default: return acquire(job);
     }
@@ -324,8 +324,8 @@ class Planner {
     const booking::Token expected = leases_[job].token;
     return random_.percent(60) ? expected : random_.between(0, expected + 1);
   }
-  static std::string name_of_job(std::size_t job) { return "J" + std::to_string(job); }
-  std::string candidate() { return "candidate-" + std::to_string(random_.below(3)); }
+  static std::string name_of_job(std::size_t job) { return fmt::format("J{}", job); }
+  std::string candidate() { return fmt::format("candidate-{}", random_.below(3)); }
   booking::Epoch epoch() { return random_.below(3); }
 
   booking::Guard guard() {
@@ -341,7 +341,7 @@ class Planner {
   booking::Command booking_command() {
     const booking::BookingNumber number = random_.between(1, 60);
     booking::Target target{"V", std::nullopt, "A"};
-    if (random_.percent(40)) target = {"V", "A-" + std::to_string(random_.between(1, 22)), std::nullopt};
+    if (random_.percent(40)) target = {"V", fmt::format("A-{}", random_.between(1, 22)), std::nullopt};
     switch (random_.below(8)) {
       case 0: return booking::Confirm{number, guard()};
       case 1:

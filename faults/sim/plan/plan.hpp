@@ -21,7 +21,7 @@ struct ReconfigurationSchedule {
   std::uint32_t byzantine_id = 0;
   std::uint32_t gets_commits = 0;         // of the last slot; the others do not get the decided slot either
   std::uint32_t gets_byzantine_vote = 0;  // its end vote
-  std::uint32_t vote_delivered_from = 0;  // whose end vote and farewell reach the other correct members
+  std::uint32_t vote_delivered_from = 0;  // whose end vote and announcement reach the other correct members
   std::optional<FaultEvent> crash;        // applied when the last slot is proposed
 };
 
@@ -29,7 +29,7 @@ struct Plan {
   ClusterOptions options;
   std::vector<FaultEvent> faults;        // in order of time
   std::vector<PlannedCommand> commands;  // in order of time
-  std::uint64_t faults_end_ms = 0;       // then everything heals, and liveness is judged
+  std::uint64_t faults_end_ms = 0;       // then everything heals, and liveness is checked
   // More than f replicas lie. The only remaining promise is that the proofs are true, so only the proofs are checked.
   bool is_beyond_budget = false;
   std::optional<ReconfigurationSchedule> reconfiguration;
@@ -43,9 +43,8 @@ struct Plan {
 //   partitions of four views, for each of four replicas. Later seeds are random.
 // - costly: processor time and memory can run out, and a liar searches for the costliest attack.
 // - changes: like mixed, but operators change the configuration and the clients. One mixed seed in eight does this too.
-// - reconfiguration: a member of four is exchanged. Seeds 1 to 16,384 enumerate all ReconfigurationSchedules. Later
-// seeds repeat them with
-//   other delays.
+// - reconfig: one member of four is replaced. Seeds 1 to 16,384 enumerate all ReconfigurationSchedules. Later seeds
+//   repeat them with other delays.
 enum class Profile { mixed, calm, brutal, colluders, twins, costly, changes, reconfig };
 std::optional<Profile> profile_named(std::string_view name);
 

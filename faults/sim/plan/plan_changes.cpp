@@ -1,5 +1,7 @@
 #include "faults/sim/plan/plan_changes.hpp"
 
+#include <fmt/format.h>
+
 #include "pbft/messages.hpp"
 
 namespace breakwater::sim {
@@ -115,12 +117,13 @@ void apply_reconfiguration_schedule(Cluster& world, const ReconfigurationSchedul
 std::string describe(const ReconfigurationSchedule& schedule) {
   const auto list = [](std::uint32_t set) {
     std::string ids;
-    for (std::uint32_t id = 0; id < kNewcomer; ++id) ids += (set >> id & 1) != 0 ? " " + std::to_string(id) : "";
+    for (std::uint32_t id = 0; id < kNewcomer; ++id) ids += (set >> id & 1) != 0 ? fmt::format(" {}", id) : "";
     return ids.empty() ? " nobody" : ids;
   };
-  return "at the reconfiguration: commits reach" + list(schedule.gets_commits) + "; the liar's end vote reaches" +
-         list(schedule.gets_byzantine_vote) + "; heard are" + list(schedule.vote_delivered_from) +
-         (schedule.crash ? "; then " + describe(*schedule.crash) : "");
+  return fmt::format(
+      "at the reconfiguration: commits reach{}; the liar's end vote reaches{}; end votes arrive from{}{}",
+      list(schedule.gets_commits), list(schedule.gets_byzantine_vote), list(schedule.vote_delivered_from),
+      schedule.crash ? "; then " + describe(*schedule.crash) : "");
 }
 
 }  // namespace breakwater::sim

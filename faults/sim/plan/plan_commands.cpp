@@ -1,5 +1,7 @@
 #include "faults/sim/plan/plan_commands.hpp"
 
+#include <fmt/format.h>
+
 namespace breakwater::sim {
 
 namespace {
@@ -8,7 +10,7 @@ PlannedCommand site_command(const PlannedCommand& usual, Random& random) {
   using namespace booking;
   const BookingNumber number = random.between(1, 24);
   const auto desk = static_cast<std::uint32_t>(1 + number % Cluster::kDesks);
-  const std::string voyage = random.percent(75) ? "V" : "W", suite = "A-" + std::to_string(random.between(1, 6));
+  const std::string voyage = random.percent(75) ? "V" : "W", suite = fmt::format("A-{}", random.between(1, 6));
   const std::optional<std::uint64_t> ttl = random.percent(50) ? std::optional(random.between(1, 3)) : std::nullopt;
   const auto by = [&](std::uint32_t client, Command command) {
     return PlannedCommand{usual.at_ms, random.percent(10) ? usual.client : client, std::move(command)};

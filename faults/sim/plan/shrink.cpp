@@ -1,4 +1,6 @@
 // Shrinks a failing plan to the parts that cause the failure.
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "faults/sim/plan/plan_changes.hpp"
@@ -71,19 +73,16 @@ Plan shrink(Plan plan, const std::string& property, std::size_t attempts) {
 std::vector<std::string> describe(const Plan& plan) {
   const ClusterOptions& o = plan.options;
   std::vector<std::string> lines;
-  lines.push_back(std::to_string(o.replicas) + " replicas, delays " + std::to_string(o.min_delay_ms) + " to " +
-                  std::to_string(o.max_delay_ms) + " ms, " + std::to_string(o.drop_percent) + " % lost, " +
-                  std::to_string(o.duplicate_percent) + " % repeated, " + std::to_string(o.tail_percent) + " % late" +
-                  (o.real_crypto ? ", Ed25519" : "") + (o.whole_rounds ? ", whole rounds" : ""));
+  lines.push_back(fmt::format("{} replicas, delays {} to {} ms, {} % lost, {} % repeated, {} % late{}{}", o.replicas,
+                              o.min_delay_ms, o.max_delay_ms, o.drop_percent, o.duplicate_percent, o.tail_percent,
+                              o.real_crypto ? ", Ed25519" : "", o.whole_rounds ? ", whole rounds" : ""));
   if (o.quorum_delay_ms > 0)
-    lines.push_back("each vote that completes a quorum: " + std::to_string(o.quorum_delay_ms) + " ms later");
-  for (const auto& [id, strategy] : o.byzantine)
-    lines.push_back("replica " + std::to_string(id) + " plays " + strategy);
-  for (const std::uint32_t id : o.twins) lines.push_back("replica " + std::to_string(id) + " runs twice");
+    lines.push_back(fmt::format("each vote that completes a quorum: {} ms later", o.quorum_delay_ms));
+  for (const auto& [id, strategy] : o.byzantine) lines.push_back(fmt::format("replica {} plays {}", id, strategy));
+  for (const std::uint32_t id : o.twins) lines.push_back(fmt::format("replica {} runs twice", id));
   if (plan.reconfiguration) lines.push_back(describe(*plan.reconfiguration));
   for (const FaultEvent& fault : plan.faults) lines.push_back(describe(fault));
-  lines.push_back(std::to_string(plan.commands.size()) + " commands; all faults end at " +
-                  std::to_string(plan.faults_end_ms) + " ms");
+  lines.push_back(fmt::format("{} commands; all faults end at {} ms", plan.commands.size(), plan.faults_end_ms));
   return lines;
 }
 

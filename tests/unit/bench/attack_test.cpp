@@ -1,4 +1,4 @@
-// Which promises a group has broken under attack.
+// Which guarantees a group violates under attack.
 #include "bench/attack.hpp"
 
 #include <boost/test/data/monomorphic.hpp>
@@ -19,7 +19,7 @@ struct Example {
   std::uint64_t p99_us;     // under attack
   std::optional<double> settled_per_s;
   std::uint64_t memory_growth_bytes, last_view;
-  std::vector<const char*> broken;  // one word from each broken promise, in order
+  std::vector<const char*> broken;  // one word from each violated guarantee, in order
 };
 std::ostream& operator<<(std::ostream& out, const Example& example) { return out << example.name; }
 

@@ -56,7 +56,7 @@ const Example kExamples[] = {
     {"a burst is not a recovery", {{12, kFullBucket}, {9, 0}, {1, 200}, {9, 0}, {10, kFullBucket}}, 12, 31, 1000},
     {"never back", {{12, kFullBucket}, {30, 0}}, 12, {}, {}},
     {"never back above half", {{12, kFullBucket}, {30, 49}}, 12, {}, {}},
-    {"bursts at intervals are no recovery",
+    {"bursts at intervals are not a recovery",
      {{10, kFullBucket}, {9, 0}, {1, 240}, {9, 0}, {1, 240}, {9, 0}, {1, 240}},
      10,
      {},

@@ -1,4 +1,6 @@
 // Each strategy takes effect in a simulated group. Its lies are seen and refused, and the group stays safe and answers.
+#include <fmt/format.h>
+
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
@@ -309,7 +311,7 @@ BOOST_AUTO_TEST_CASE(false_requests_are_answered_with_nothing) {
 }
 
 BOOST_DATA_TEST_CASE(random_lies_of_every_kind_are_tolerated, boost::unit_test::data::make({1, 2, 3, 4, 5, 6}), seed) {
-  Group group(0, "random:seed=" + std::to_string(seed), static_cast<std::uint64_t>(seed));
+  Group group(0, fmt::format("random:seed={}", seed), static_cast<std::uint64_t>(seed));
   std::set<std::string> kinds;
   group.on_send = [&](const Message& message) { kinds.insert(std::string(message.name())); };
   group.serve(60);
