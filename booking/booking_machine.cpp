@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+#include "booking/command_kind.hpp"
+#include "booking/results.hpp"
 #include "core/assert.hpp"
 #include "core/mutant.hpp"
 #include "core/request.hpp"
@@ -42,7 +45,7 @@ std::vector<std::string> BookingMachine::names_of(const std::string& suite_class
                                                   const std::vector<std::string>& names) {
   std::vector<std::string> all = names;
   if (suites > kMaxSuitesPerClass || (suites > 0 && !names.empty())) return {};
-  for (std::uint32_t i = 1; i <= suites; ++i) all.push_back(suite_class + "-" + std::to_string(i));
+  for (std::uint32_t i = 1; i <= suites; ++i) all.push_back(fmt::format("{}-{}", suite_class, i));
   if (suites > 0 && !is_name(all.back())) return {};  // the number made it too long
   std::ranges::sort(all, NaturalLess{});
   if (std::ranges::adjacent_find(all) != all.end()) all.clear();
@@ -63,7 +66,7 @@ Result BookingMachine::no_such_voyage(std::string_view name) const {
 }
 
 void BookingMachine::clear() {
-  BookingMachine empty(secret_);
+  BookingMachine empty(hash_key_);
   empty.on_event = std::move(on_event);
   *this = std::move(empty);
 }
@@ -172,13 +175,13 @@ Result BookingMachine::on(const Open& open, const CommandContext& context) {
   if (names.empty()) return refused(Reason::malformed);
   if (inventory_.closed().contains(open.voyage)) return refused(Reason::voyage_closed);
   if (const Voyage* const voyage = inventory_.find_voyage(open.voyage)) {
-    const auto own = voyage->classes().find(open.suite_class);
+    const std::optional<std::uint32_t> own = voyage->find_class(open.suite_class);
     const bool clash = std::ranges::any_of(names, [&](const std::string& name) {
       const std::optional<SuiteIndex> suite = voyage->find_suite(name);
-      return suite && (own == voyage->classes().end() || voyage->suite(*suite).suite_class != own->second);
+      return suite && voyage->suite(*suite).suite_class != own;
     });
     if (clash) return refused(Reason::malformed);
-    if (own != voyage->classes().end()) return refused(Reason::voyage_exists);
+    if (own) return refused(Reason::voyage_exists);
     if (voyage->size() + names.size() > kMaxSuitesPerVoyage) return refused(Reason::malformed);
   }
   const bool added = inventory_.voyage(inventory_.find_or_add(open.voyage)).add_class(open.suite_class, names);
@@ -194,7 +197,8 @@ Result BookingMachine::on(const Reserve& reserve, const CommandContext& context)
 }
 
 Result BookingMachine::on(const Hold& hold, const CommandContext& context) {
-  if (hold.ttl_seconds == 0 || hold.ttl_seconds > context.rules.max_hold_seconds) return refused(Reason::malformed);
+  if (hold.ttl_seconds == 0 || hold.ttl_seconds > context.settings.get(kMaxHoldSeconds))
+    return refused(Reason::malformed);
   return take(hold.target, hold.booking, hold.guard, hold.ttl_seconds, context);
 }
 
@@ -216,10 +220,10 @@ std::expected<BookingMachine::Choice, Result> BookingMachine::choose(const Targe
     if (!index) return std::unexpected(unknown_suite(voyage));
     return Choice{*at, voyage.suite(*index).suite_class, index};
   }
-  const auto found = voyage.classes().find(*target.suite_class);
-  if (found == voyage.classes().end()) return std::unexpected(unknown_suite(voyage));
-  const SuiteClass& all = voyage.suite_class(found->second);
-  return Choice{*at, found->second, all.free.empty() ? std::nullopt : std::optional(all.suites[all.free.lowest()])};
+  const std::optional<std::uint32_t> position = voyage.find_class(*target.suite_class);
+  if (!position) return std::unexpected(unknown_suite(voyage));
+  const SuiteClass& all = voyage.suite_class(*position);
+  return Choice{*at, *position, all.free.empty() ? std::nullopt : std::optional(all.suites[all.free.lowest()])};
 }
 
 Reason BookingMachine::check_suite(const Choice& choice) const {
@@ -235,7 +239,7 @@ Reason BookingMachine::check_new_bookings(std::span<const BookingNumber> numbers
   if (are_held && limits_holds()) {
     const auto held = holds_of_.find(context.client);
     const std::uint64_t holds = held == holds_of_.end() ? 0 : held->second;
-    if (holds + numbers.size() > context.rules.max_holds_per_client) return Reason::too_many_holds;
+    if (holds + numbers.size() > context.settings.get(kMaxHoldsPerClient)) return Reason::too_many_holds;
   }
   const auto has_capacity = [&](BookingNumber number) {
     return bucket_quota_.has_capacity(context.client, bucket_of(number));
@@ -250,11 +254,15 @@ bool BookingMachine::exists(BookingNumber number) const {
 
 // Replaces an expired hold of that number.
 BookingMachine::Booking& BookingMachine::create(BookingNumber number, VoyageIndex voyage, ClientId owner) {
-  if (bookings_.contains(number)) forget(number);
-  Booking& booking = bookings_[number] = {.voyage = voyage, .owner = owner, .bucket = bucket_of(number)};
-  bucket_quota_.add(owner, booking.bucket);
-  note_creation(number, booking);
-  return booking;
+  const auto [booking, is_new] =
+      bookings_.insert(number, {.voyage = voyage, .owner = owner, .bucket = bucket_of(number)});
+  if (!is_new) {
+    forget(number);
+    return create(number, voyage, owner);
+  }
+  bucket_quota_.add(owner, booking->bucket);
+  note_creation(number, *booking);
+  return *booking;
 }
 
 // The caller has made all checks.
@@ -368,13 +376,12 @@ SuiteView BookingMachine::line_of(const Voyage& voyage, const Suite& suite, Agre
 // Removes the record of a booking whose suite is already free. A booking that was created and removed between two
 // checkpoints does not count as a change.
 void BookingMachine::forget(BookingNumber number) {
-  const Booking& booking = *bookings_.find(number);
+  const Booking booking = bookings_.extract(number);
   if (booking.state == BookingState::held) end_hold(number, booking);
   expired_.erase({booking.expires_us, number});
   if (booking.change != Change::none) --changes_;
   if (booking.change != Change::created) gone_.insert(number);
   bucket_quota_.remove(booking.owner, booking.bucket);
-  bookings_.erase(number);
 }
 
 void BookingMachine::note_change(BookingNumber number, Booking& booking) {

@@ -9,13 +9,13 @@
 #include <vector>
 
 #include "booking/bucket_quota.hpp"
-#include "booking/commands.hpp"
 #include "booking/control_plane.hpp"
 #include "booking/event.hpp"
 #include "booking/inventory.hpp"
 #include "booking/names.hpp"
-#include "core/hash_map.hpp"
-#include "core/state_machine.hpp"
+#include "breakwater/booking.hpp"
+#include "breakwater/state_machine.hpp"
+#include "crypto/hash_map.hpp"
 
 namespace breakwater::booking {
 
@@ -28,7 +28,7 @@ inline constexpr std::size_t kExpiredHoldsKept = 10000;
 //   number may reserve or hold again.
 // - Only operators may `open`. Only operators and coordinators may send commands that can block other writers.
 // - A booking belongs to the client that made it. Only that client or an operator may confirm or cancel it.
-// - A client has a limited number of holds at a time, each of limited length (ServiceRules).
+// - A client has a limited number of holds at a time, each of limited length (ServiceSettings).
 // - Opening a class that the voyage already has gives `voyage_exists`. A suite name that is given twice, or that
 //   another class of the voyage uses, gives `malformed`.
 // - Asking for a class that the voyage does not have gives `unknown_suite`.
@@ -40,8 +40,9 @@ inline constexpr std::size_t kExpiredHoldsKept = 10000;
 // One thread. booking/leaves.cpp describes the leaves.
 class BookingMachine final : public StateMachine {
  public:
-  // `secret` is any number that clients do not know (SecretHash). It may differ between replicas.
-  explicit BookingMachine(std::uint64_t secret = 0) : secret_(secret), bookings_(SecretHash{secret}) {}
+  // `seed` is any number that clients do not know. It keys the hash tables and affects no result, so it may differ
+  // between replicas. The default is only for input that the caller makes itself, as in tests and simulations.
+  explicit BookingMachine(std::uint64_t seed = 0) : BookingMachine(hash_key_from(seed)) {}
   // Copying 400,000 bookings takes 160 ms, so no answer may depend on a copy.
   BookingMachine(const BookingMachine&) = delete;
   BookingMachine(BookingMachine&&) = default;
@@ -62,9 +63,10 @@ class BookingMachine final : public StateMachine {
 
   // Called with each change, in order. It stays after clear().
   std::function<void(Event)> on_event;
-  // Tells the present state, as events that would lead to it.
+  // Reports the present state, as events that would lead to it.
   void replay_state(const std::function<void(Event)>& emit) const;
-  // Like `show`, but a hold counts until a command has ended it. So the result agrees with the events so far.
+  // Like the command `show`, but a hold counts until a command has ended it. So the result agrees with the events so
+  // far.
   Result show(const Show& query) const { return on(query, CommandContext{}); }
   const Inventory& inventory() const { return inventory_; }
   std::optional<AgreedTime> next_expiry() const;
@@ -79,7 +81,7 @@ class BookingMachine final : public StateMachine {
   };
   // Every suite that is not free, by voyage and suite.
   std::vector<Occupied> occupied() const;
-  // The first `most` suites of a voyage, and how many it has. An unknown name stands for the voyage that this machine
+  // The first `limit` suites of a voyage, and how many it has. An unknown name stands for the voyage that this machine
   // added last. Returns nothing if there is no voyage.
   struct VoyageSummary {
     VoyageView first;
@@ -88,6 +90,8 @@ class BookingMachine final : public StateMachine {
   std::optional<VoyageSummary> summarize_voyage(std::string_view name, std::size_t limit, AgreedTime now) const;
 
  private:
+  explicit BookingMachine(const HashKey& key) : hash_key_(key), inventory_(key), bookings_(key) {}
+
   enum class BookingState : std::uint8_t { held = 1, reserved = 2, confirmed = 3, expired = 4, waiting = 5 };
   enum class Change : std::uint8_t { none, created, changed };  // since the last take_changed()
   struct Booking {
@@ -172,9 +176,9 @@ class BookingMachine final : public StateMachine {
   bool load_class(ByteView key, ByteView value);
   bool load_booking(ByteView key, ByteView value);
 
-  std::uint64_t secret_;
+  HashKey hash_key_;
   Inventory inventory_;
-  HashMap<BookingNumber, Booking, SecretHash> bookings_;
+  HashMap<BookingNumber, Booking> bookings_;
   ByExpiry holds_;                              // current holds
   std::map<ClientId, std::uint64_t> holds_of_;  // the number of current holds per owner; never zero
   ByExpiry expired_;                            // at most kExpiredHoldsKept

@@ -12,7 +12,7 @@ namespace breakwater::booking {
 // A client chooses its booking numbers, so it can search for numbers that share a bucket. A bucket is hashed, read and
 // sent as a whole, so a huge bucket would stop state transfer. Therefore a client may have 64 bookings in one bucket,
 // plus twice its average. Ordinary numbers reach that limit with a probability below 10^-20, and no client can use up
-// the room of another. The counts are derived from the bookings, and need no leaves. One thread.
+// the quota of another. The counts are derived from the bookings, and need no leaves. One thread.
 class BucketQuota {
  public:
   static constexpr std::uint64_t kMinQuota = 64;

@@ -2,8 +2,9 @@
 //
 // A guard comes before its command, and has its own kind byte. Then follow a bit mask of its conditions (1: fence, 2:
 // epoch), the fence's job and token, and the epoch. Because the guard comes first, a truncated guarded command never
-// decodes as an unguarded one. Unguarded commands also keep the encoding that they had before guards existed.
-#include "booking/commands.hpp"
+// decodes as an unguarded one.
+#include "booking/command_kind.hpp"
+#include "breakwater/booking.hpp"
 
 #include "booking/fields.hpp"
 
@@ -43,7 +44,7 @@ void get_field(Reader& in, std::vector<T>& items) {
 }
 template <class T>
 void get_field(Reader& in, std::optional<T>& value) {
-  if (get_flag(in)) get_field(in, value.emplace());
+  if (in.flag()) get_field(in, value.emplace());
 }
 
 Guard get_guard(Reader& in) {

@@ -2,7 +2,10 @@
 
 #include <utility>
 
+#include "booking/limits.hpp"
 #include "booking/names.hpp"
+#include "booking/results.hpp"
+#include "core/bytes.hpp"
 #include "core/mutant.hpp"
 
 namespace breakwater::booking {

@@ -7,12 +7,12 @@
 #include <set>
 #include <string>
 
-#include "booking/commands.hpp"
+#include "breakwater/booking.hpp"
 #include "core/ids.hpp"
 
 namespace breakwater::booking {
 
-// Part of the booking machine's state, under the same rules of determinism (core/state_machine.hpp). The rules
+// Part of the booking machine's state, under the same rules of determinism (breakwater/state_machine.hpp). The rules
 // (docs/booking.md explains them):
 // - A token is valid while its lease runs. The lease ends at `release`, or when agreed time reaches its expiry, even if
 //   nobody else has acquired the job. Any other token gives `stale_token`, including one that was never granted.

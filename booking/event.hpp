@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "booking/limits.hpp"
+#include "breakwater/booking_results.hpp"
 #include "core/ids.hpp"
 
 namespace breakwater::booking {

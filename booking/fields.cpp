@@ -2,6 +2,7 @@
 
 #include "booking/limits.hpp"
 #include "booking/names.hpp"
+#include "breakwater/booking.hpp"
 
 namespace breakwater::booking {
 
@@ -21,18 +22,10 @@ std::string get_name(Reader& in) {
   return name;
 }
 
-bool get_flag(Reader& in) {
-  const std::uint8_t flag = in.u8();
-  if (flag > 1) in.fail();
-  return flag == 1;
-}
-
 std::optional<std::string> get_optional_name(Reader& in) {
-  return get_flag(in) ? std::optional(get_name(in)) : std::nullopt;
+  return in.flag() ? std::optional(get_name(in)) : std::nullopt;
 }
 
-std::optional<std::uint64_t> get_optional_u64(Reader& in) {
-  return get_flag(in) ? std::optional(in.u64()) : std::nullopt;
-}
+std::optional<std::uint64_t> get_optional_u64(Reader& in) { return in.flag() ? std::optional(in.u64()) : std::nullopt; }
 
 }  // namespace breakwater::booking

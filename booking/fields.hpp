@@ -19,7 +19,6 @@ void put_optional(Writer& out, const std::optional<std::string>& text);
 void put_optional(Writer& out, const std::optional<std::uint64_t>& value);
 
 std::string get_name(Reader& in);  // fails on an invalid name (booking/names.hpp)
-bool get_flag(Reader& in);
 std::optional<std::string> get_optional_name(Reader& in);
 std::optional<std::uint64_t> get_optional_u64(Reader& in);
 

@@ -7,9 +7,9 @@
 
 namespace breakwater::booking {
 
-const SuiteClass* Voyage::find_class(std::string_view name) const {
+std::optional<std::uint32_t> Voyage::find_class(std::string_view name) const {
   const auto found = class_at_.find(name);
-  return found == class_at_.end() ? nullptr : &classes_[found->second];
+  return found == class_at_.end() ? std::nullopt : std::optional(found->second);
 }
 
 std::optional<SuiteIndex> Voyage::find_suite(std::string_view name) const {
@@ -49,11 +49,9 @@ std::uint32_t Voyage::find_or_add_class(const std::string& name) {
 }
 
 SuiteIndex Voyage::find_or_add_suite(const std::string& name) {
-  if (const SuiteIndex* const known = suite_at_.find(name)) return *known;
-  const auto index = static_cast<SuiteIndex>(suites_.size());
-  suites_.emplace_back().name = name;
-  suite_at_[name] = index;
-  return index;
+  const auto [index, is_new] = suite_at_.insert(name, static_cast<SuiteIndex>(suites_.size()));
+  if (is_new) suites_.emplace_back().name = name;
+  return *index;
 }
 
 void Voyage::occupy(SuiteIndex index, BookingNumber booking) {
@@ -115,11 +113,11 @@ VoyageIndex Inventory::find_or_add(const std::string& name) {
   if (const std::optional<VoyageIndex> known = find(name)) return *known;
   if (unused_.empty()) {
     unused_.push_back(static_cast<VoyageIndex>(voyages_.size()));
-    voyages_.emplace_back("");
+    voyages_.emplace_back("", hash_key_);
   }
   const VoyageIndex index = unused_.back();
   unused_.pop_back();
-  voyages_[index] = Voyage(name);
+  voyages_[index] = Voyage(name, hash_key_);
   latest_ = name;
   return voyage_at_[name] = index;
 }
@@ -133,7 +131,7 @@ void Inventory::close(const std::string& name) {
   const std::optional<VoyageIndex> index = find(name);
   if (!index) return;
   voyage_at_.erase(name);
-  voyages_[*index] = Voyage("");
+  voyages_[*index] = Voyage("", hash_key_);
   unused_.push_back(*index);
 }
 

@@ -10,7 +10,8 @@
 
 #include "booking/free_suites.hpp"
 #include "booking/limits.hpp"
-#include "core/hash_map.hpp"
+#include "breakwater/booking_results.hpp"
+#include "crypto/hash_map.hpp"
 
 namespace breakwater::booking {
 
@@ -43,13 +44,13 @@ struct SuiteClass {
 // One thread. References and pointers into it are valid until the next change.
 class Voyage {
  public:
-  explicit Voyage(std::string name) : name_(std::move(name)) {}
+  Voyage(std::string name, const HashKey& hash_key) : name_(std::move(name)), suite_at_(hash_key) {}
 
   const std::string& name() const { return name_; }
   const std::map<std::string, std::uint32_t, std::less<>>& classes() const { return class_at_; }  // positions
   const SuiteClass& suite_class(std::uint32_t position) const { return classes_[position]; }
-  std::size_t size() const { return size_; }  // suites of all classes
-  const SuiteClass* find_class(std::string_view name) const;
+  std::size_t size() const { return size_; }                             // suites of all classes
+  std::optional<std::uint32_t> find_class(std::string_view name) const;  // its position
   const Suite& suite(SuiteIndex index) const { return suites_[index]; }
   // Returns nothing if no class has a suite with this name.
   std::optional<SuiteIndex> find_suite(std::string_view name) const;
@@ -80,7 +81,7 @@ class Voyage {
   std::string name_;
   std::map<std::string, std::uint32_t, std::less<>> class_at_;
   std::vector<SuiteClass> classes_;
-  TextHashMap<SuiteIndex> suite_at_;
+  HashMap<std::string, SuiteIndex> suite_at_;
   std::vector<Suite> suites_;
   std::size_t size_ = 0, waiting_ = 0;
 };
@@ -88,6 +89,9 @@ class Voyage {
 // One thread. References and pointers into it are valid until the next voyage is added.
 class Inventory {
  public:
+  // `hash_key` keys the tables of suite names, which operators choose.
+  explicit Inventory(const HashKey& hash_key) : hash_key_(hash_key) {}
+
   // By name.
   const std::map<std::string, VoyageIndex, std::less<>>& voyages() const { return voyage_at_; }
   Voyage& voyage(VoyageIndex index) { return voyages_[index]; }
@@ -103,6 +107,7 @@ class Inventory {
   const std::set<std::string, std::less<>>& closed() const { return closed_; }
 
  private:
+  HashKey hash_key_;
   std::map<std::string, VoyageIndex, std::less<>> voyage_at_;
   std::vector<Voyage> voyages_;
   std::vector<VoyageIndex> unused_;

@@ -7,6 +7,7 @@
 //   "bv" voyage          the byte 1: this voyage is closed
 #include <algorithm>
 
+#include <utility>
 #include "booking/booking_machine.hpp"
 
 namespace breakwater::booking {
@@ -39,11 +40,12 @@ std::uint16_t BookingMachine::bucket_of(BookingNumber number) {
 
 std::vector<Bytes> BookingMachine::take_changed() {
   changed_.merge(control_.take_changed());
-  compact_dirty();
   std::vector<Bytes> keys(changed_.begin(), changed_.end());
-  keys.reserve(changed_.size() + dirty_.size() + gone_.size());
+  keys.reserve(changed_.size() + changes());
+  std::ranges::sort(dirty_);  // neighbouring numbers lie in neighbouring buckets
   for (const BookingNumber number : dirty_) {
-    bookings_.find(number)->change = Change::none;
+    Booking* const booking = bookings_.find(number);
+    if (booking == nullptr || std::exchange(booking->change, Change::none) == Change::none) continue;
     keys.push_back(booking_key(number));
   }
   for (const BookingNumber number : gone_) keys.push_back(booking_key(number));
@@ -75,10 +77,11 @@ std::optional<Bytes> BookingMachine::leaf(ByteView key) const {
     const Voyage* const voyage = inventory_.find_voyage(in.text(kMaxNameBytes));
     const std::string class_name = in.text(kMaxNameBytes);
     if (!in.finished() || voyage == nullptr) return std::nullopt;
-    const SuiteClass* const suite_class = voyage->find_class(class_name);
-    if (suite_class == nullptr) return std::nullopt;
-    out.u32(static_cast<std::uint32_t>(suite_class->suites.size()));
-    for (const SuiteIndex index : suite_class->suites) out.text(voyage->suite(index).name);
+    const std::optional<std::uint32_t> position = voyage->find_class(class_name);
+    if (!position) return std::nullopt;
+    const std::vector<SuiteIndex>& suites = voyage->suite_class(*position).suites;
+    out.u32(static_cast<std::uint32_t>(suites.size()));
+    for (const SuiteIndex index : suites) out.text(voyage->suite(index).name);
     return out.take();
   }
   const Booking* const booking = bookings_.find(in.ordered_u64());
@@ -145,7 +148,7 @@ bool BookingMachine::load_booking(ByteView key, ByteView value) {
   booking.state = static_cast<BookingState>(state);
   booking.expires_us = in.u64();
   booking.owner = ClientId(in.u32());
-  if (!at.finished() || !in.finished() || state < 1 || state > 5 || bookings_.contains(number)) return false;
+  if (!at.finished() || !in.finished() || state < 1 || state > 5 || bookings_.find(number) != nullptr) return false;
   if (!is_name(voyage_name) || !is_name(suite_name)) return false;
   booking.voyage = inventory_.find_or_add(voyage_name);
   Voyage& voyage = inventory_.voyage(booking.voyage);
@@ -162,7 +165,7 @@ bool BookingMachine::load_booking(ByteView key, ByteView value) {
   }
   booking.bucket = bucket_of(number);
   bucket_quota_.add(booking.owner, booking.bucket);
-  bookings_[number] = booking;
+  bookings_.insert(number, booking);
   return true;
 }
 

@@ -3,7 +3,8 @@
 
 #include <array>
 
-#include "booking/commands.hpp"
+#include "booking/results.hpp"
+#include "breakwater/booking.hpp"
 
 namespace breakwater::booking {
 

@@ -3,6 +3,7 @@
 #include "booking/results.hpp"
 
 #include "booking/fields.hpp"
+#include "breakwater/booking.hpp"
 
 namespace breakwater::booking {
 
@@ -90,7 +91,7 @@ BookingView get_booking_view(Reader& in) {
   view.booking = in.u64();
   view.voyage = get_name(in);
   view.suite = get_name(in);
-  if (get_flag(in)) view.state = get_enum<SuiteState>(in, kSuiteStateCount);
+  if (in.flag()) view.state = get_enum<SuiteState>(in, kSuiteStateCount);
   view.hold_expires_us = get_optional_u64(in);
   return view;
 }
@@ -130,7 +131,7 @@ JobView get_job_view(Reader& in) {
   JobView view;
   view.job = get_name(in);
   view.token = in.u64();
-  if (get_flag(in)) {
+  if (in.flag()) {
     view.lease.emplace();
     view.lease->candidate = get_name(in);
     view.lease->expires_us = in.u64();
@@ -163,7 +164,7 @@ Bytes encode(const Result& result) {
 std::optional<Result> decode_result(ByteView bytes) {
   Reader in(bytes);
   Result result;
-  result.accepted = get_flag(in);
+  result.accepted = in.flag();
   result.reason = get_enum<Reason>(in, kReasonCount);
   switch (static_cast<View>(in.u8())) {
     case View::none: break;

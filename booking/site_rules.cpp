@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "booking/booking_machine.hpp"
+#include "booking/results.hpp"
 #include "core/assert.hpp"
 
 namespace breakwater::booking {
@@ -42,7 +43,7 @@ Result BookingMachine::on(const ChangeSuite& change, const CommandContext& conte
 // Every check comes before the first sale, so nothing has to be undone.
 Result BookingMachine::on(const Party& party, const CommandContext& context) {
   const std::optional<std::uint64_t> ttl = party.ttl_seconds;
-  if (ttl && (*ttl == 0 || *ttl > context.rules.max_hold_seconds)) return refused(Reason::malformed);
+  if (ttl && (*ttl == 0 || *ttl > context.settings.get(kMaxHoldSeconds))) return refused(Reason::malformed);
   const std::size_t size = party.bookings.size();
   const auto choose_for = [&](std::size_t i) {
     return choose({party.voyage, party.suite_class ? std::nullopt : std::optional(party.suites[i]), party.suite_class});
@@ -103,7 +104,7 @@ void BookingMachine::serve_waitlist(VoyageIndex at, std::uint32_t position) {
   voyage.drop_first_waiters(position, served);
 }
 
-// A read cannot serve a waitlist. It looks at a few holds only: a slot is never wrong.
+// A read cannot serve a waitlist. This inspects only a few holds, because asking for a slot is always safe.
 bool BookingMachine::is_overdue(AgreedTime now) const {
   constexpr int kMaxInspected = 16;
   int inspected = 0;

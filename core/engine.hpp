@@ -1,5 +1,9 @@
 // core/ holds what both engines share. This file is their contract: inputs go in, effects come out.
 // replica/ joins an engine to a store and an application. app/node/ runs that as a process, with sockets and clocks.
+//
+// "OSDI '99" is Castro & Liskov, "Practical Byzantine Fault Tolerance". "Dissertation" is Ongaro, "Consensus: Bridging
+// Theory and Practice" (2014). A Raft term is a ViewNumber, and a Raft index is a SequenceNumber.
+// The structs in this file are plain values. A Message is immutable once it is shared, so any thread may read it.
 #pragma once
 
 #include <cstdint>
@@ -22,6 +26,7 @@ namespace breakwater {
 
 // What a message means for a slot, in words that fit every engine. Only metrics use it.
 struct Step {
+  // proposal: a pre-prepare, or an append with entries. last_vote: a commit, or the acceptance of an append.
   enum class Kind : std::uint8_t { proposal, last_vote } kind;
   SequenceNumber slot;  // the highest, if the message is about several
 };
@@ -30,11 +35,14 @@ struct Step {
 class Message {
  public:
   virtual ~Message() = default;
+  // The kind, as traces and metrics print it: "prepare", "append-entries". The text lives as long as the program.
   virtual std::string_view name() const = 0;
+  // The replica that the message names as its author. This is only a claim until the message is Verified.
   virtual ReplicaId sender() const = 0;
   // If this message only relays a client's request, returns that request. A request that has already executed need not
   // reach the engine.
   virtual RequestPtr relayed_client_request() const { return nullptr; }
+  // Returns nothing unless the message is a proposal or a last vote.
   virtual std::optional<Step> step() const { return std::nullopt; }
 };
 using MessagePtr = std::shared_ptr<const Message>;
@@ -42,16 +50,17 @@ using MessagePtr = std::shared_ptr<const Message>;
 // A message with a valid outer signature and an invalid signature inside the signed body. Its sender signed something
 // that no correct replica signs.
 struct ProvableFault {
-  MessagePtr message;
+  MessagePtr message;  // never null
 };
 
 // A message that came over its sender's authenticated channel, but whose signature or signed digest is wrong. The
 // receiver knows that the channel's owner is faulty, but cannot prove that to others.
 struct UnprovableFault {
-  MessagePtr message;
+  MessagePtr message;  // never null
 };
 
-// Durable tables. The store lays them out; keys order as bytes.
+// Durable tables. The store lays them out, and orders keys as bytes. An engine writes only four of them: `journal` (its
+// promises), `archive` (decided slots, by big-endian sequence number), `evidence` and `transcripts` (new-views).
 enum class Table : std::uint8_t { meta, journal, archive, leaves, roots, evidence, transcripts, staging };
 inline constexpr std::size_t kTableCount = 8;
 
@@ -70,10 +79,11 @@ struct Outbound {
   std::optional<PersistToken> after;
 };
 
-// A decided slot, ready to be applied. `batch` is null for a null request.
+// A decided slot, ready to be applied. `batch` is null for a null request (OSDI '99, section 4.4), and for the entry
+// that begins a Raft term (dissertation 6.4).
 struct Committed {
   SequenceNumber sequence;
-  ViewNumber view;
+  ViewNumber view;  // in which this replica saw it decided; it may differ between replicas
   BatchPtr batch;
   bool checkpoint_due;  // the execution must report the state's root
 };
@@ -93,18 +103,18 @@ struct Execution {
   std::vector<Fresh> fresh;
 };
 
-// Decided slots that a peer asked for; the world reads them from the archive and sends them.
+// Decided slots that a peer asked for; the EffectHandler reads them from the archive and sends them.
 struct ArchiveRead {
   ReplicaId to;
   SequenceNumber first;
-  SequenceNumber last;
+  SequenceNumber last;  // inclusive
 };
 
-// The last checkpoint of this replica.
+// Names a checkpoint, without its state (OSDI '99, section 4.3; dissertation, chapter 5).
 struct Snapshot {
   SequenceNumber sequence;
-  Bytes slot;  // the archive's record of slot `sequence`; empty when it is past its retention
-  Digest root;
+  Bytes slot;   // the archive's record of slot `sequence`; empty when it is past its retention
+  Digest root;  // the Merkle root of the state after that slot
 };
 using SnapshotPtr = std::shared_ptr<const Snapshot>;
 
@@ -127,15 +137,16 @@ struct Install {
 // A contradiction proved by signatures: canonical bytes that `evidence verify` convicts from.
 struct EvidenceFound {
   ReplicaId accused;
-  std::string kind;
-  Bytes key;    // where it is kept in Table::evidence; one bounded set per accused
-  Bytes bytes;  // also in `persist`
+  std::string kind;  // for example "conflicting_prepares"
+  Bytes key;         // where it is kept in Table::evidence; one bounded set per accused
+  Bytes bytes;       // also in `persist`
 };
 
+// An input that the engine ignored.
 struct Rejected {
   RejectReason reason;
-  std::string_view message;  // the kind of the input
-  std::optional<ReplicaId> sender;
+  std::string_view message;         // the kind of the input; the text lives as long as the program
+  std::optional<ReplicaId> sender;  // absent if the engine knows no replica that sent it
 };
 
 // All effects since the last call; core/loop.hpp performs them. One Ready may hold effects of every kind,
@@ -146,23 +157,25 @@ struct Rejected {
 // - Until installed() is called, the engine hands out no further slot and asks for no other fetch. The next slot
 //   follows the installed state or, if nothing was installed, the slots in `execute`.
 // - The store may have written a newer checkpoint of this replica since the fetch completed. So before it commits, the
-//   world checks that the state hashes to the root. If it does not, nothing changes, and the engine may ask for the
+// EffectHandler checks that the state hashes to the root. If it does not, nothing changes, and the engine may ask for
+// the
 //   same state again.
 struct Ready {
-  PersistToken token;              // names `persist`, or the last transaction if there is nothing to persist;
-                                   // Engine::persisted reports it back
-  std::vector<Record> persist;     // one synced transaction
-  std::vector<Outbound> send;      // each waits for the token it names, if it names one
-  std::vector<Committed> execute;  // strictly increasing sequence numbers, each once; after `persist`, since a
-                                   // decision may count this replica's own vote
-  std::vector<ArchiveRead> serve;  // promises nothing, waits for nothing
-  std::vector<RequestPtr> answer;  // reads, to be answered from the state after `execute`
-  bool load_snapshot = false;      // answered with Engine::snapshot_loaded
-  std::optional<Fetch> fetch;      // asynchronous; replaces an earlier fetch; answered with Engine::fetched
-  std::optional<Install> install;  // after `execute`; answered with Engine::installed
-  std::vector<EvidenceFound> evidence;
-  std::vector<Rejected> rejected;  // counted, traced, tested
+  PersistToken token;                   // names `persist`, or the last transaction if there is nothing to persist;
+                                        // Engine::persisted reports it back
+  std::vector<Record> persist;          // one synced transaction
+  std::vector<Outbound> send;           // each waits for the token it names, if it names one
+  std::vector<Committed> execute;       // strictly increasing sequence numbers, each once; after `persist`, since a
+                                        // decision may count this replica's own vote
+  std::vector<ArchiveRead> serve;       // promises nothing, waits for nothing
+  std::vector<RequestPtr> answer;       // reads, to be answered from the state after `execute`
+  bool load_snapshot = false;           // answered with Engine::snapshot_loaded
+  std::optional<Fetch> fetch;           // asynchronous; replaces an earlier fetch; answered with Engine::fetched
+  std::optional<Install> install;       // after `execute`; answered with Engine::installed
+  std::vector<EvidenceFound> evidence;  // reported at once, before `persist`
+  std::vector<Rejected> rejected;       // counted, traced, tested
 
+  // Whether there is no effect. `token` alone is not an effect.
   bool empty() const {
     return persist.empty() && send.empty() && execute.empty() && serve.empty() && answer.empty() && !load_snapshot &&
            !fetch && !install && evidence.empty() && rejected.empty();
@@ -175,15 +188,15 @@ struct EngineStatus {
   bool quarantined = false;  // its state is known to be wrong: it must not sign that state or answer from it
   bool old_copy = false;     // the store was restored from a copy: it lacks signed statements that peers hold
   bool silent = false;       // it waits to hear that its store is not an old copy: nothing is signed or answered
-  ViewNumber view;
-  SequenceNumber chosen;  // highest sequence number known decided by a quorum
-  SequenceNumber executed;
-  SequenceNumber stable_checkpoint;
+  ViewNumber view;           // the view or term that it is in, or is changing to
+  SequenceNumber chosen;     // highest sequence number known decided by a quorum
+  SequenceNumber executed;   // every slot up to here is applied
+  SequenceNumber stable_checkpoint;     // PBFT: the low watermark. Raft: its last checkpoint.
   std::vector<ReplicaId> suspects;      // proved or believed faulty
   bool answers = true;                  // this replica sends results to clients; if false, another replica does
   std::string waiting_for;              // one line, empty when idle
   std::string_view view_change_reason;  // why this replica asked for its view; empty if it only followed. A literal.
-  bool fetches_state = false;
+  bool fetches_state = false;           // a state transfer is under way; the replica sets this, not the engine
 };
 
 // The oldest slot that is not decided, though a request waits or somebody has voted on it.
@@ -197,100 +210,147 @@ struct OpenSlot {
 
 // How many items of one kind an engine holds, and the limit that applies whatever peers and clients send.
 struct Held {
-  std::string_view what;
+  std::string_view what;  // a literal that also gives the unit: "slots", "bytes of unchecked proposals"
   std::size_t count;
   std::size_t bound;
 };
 
-// A consensus engine. One thread; no call blocks. Same inputs, same effects, byte for byte.
+// A consensus engine: a state machine without I/O, clock or randomness. The same inputs give the same effects, byte for
+// byte. One thread makes all calls, and no call blocks.
+//
+// The caller works in rounds. It admits and authenticates inputs, and passes them to step(), submit() and tick(). Then
+// EffectLoop (core/loop.hpp) takes the effects with finish_round(), performs them, and reports back.
+//
+// Errors: no content of a message or request makes a call throw or stop the process. The engine reports an input that
+// it ignores in Ready::rejected. A caller that breaks a guarantee stated here may fail an assertion. Pointers that are
+// passed in are never null, unless a method allows it.
 class Engine {
  public:
   virtual ~Engine() = default;
 
-  // Cheap checks that run before any signature check. They return the reason to drop the input, or nothing.
+  // --- before authentication
+
+  // Cheap checks that run before any signature check: sender, view, watermarks, duplicates and capacity (OSDI '99,
+  // section 4.2). They return the reason to drop the input, or nothing. step() and submit() check again.
   virtual std::optional<RejectReason> admit(const Message& message) const = 0;
   virtual std::optional<RejectReason> admit(const RequestHead& request) const = 0;
-  // Returns the part of a message that is worth a signature check now: the whole message, or a short form of it. Call
-  // it before admit().
+  // Returns the part of a message that is worth a signature check now: the whole message, or a short form of it. Never
+  // null. Call it before admit().
   virtual MessagePtr part_to_verify(MessagePtr message) const { return message; }
+
+  // --- deferred verification (not in the papers; see docs/protocol.md)
+
   // For an admitted message that came over its sender's own channel. Returns it without the client signatures that
-  // need no check now, because their clients have sent notices.
+  // need no check now, because their clients have sent request authenticators. Never null.
   virtual MessagePtr defer_verification(MessagePtr message) const { return message; }
-  // Returns a message with signatures that were spared earlier, to be checked now; or null. Call it at each tick. The
-  // engine wants to hear only of a lie.
+  // Returns a message with deferred signatures that are to be checked now, or null. Call it at each tick. Report only
+  // a failed check, with convict() or on_unprovable_fault().
   virtual MessagePtr next_deferred_verification() { return nullptr; }
-  // `key` is the version of the key whose channel the notice came over. Returns false if the notice is waste.
+  // Records a request authenticator that came over the client's own channel. `key` is the version of that channel's
+  // key. Returns false if the caller should penalize the client.
   virtual bool add_request_auth(ClientId, KeyVersion /*key*/, const RequestAuth&) { return false; }
-  // Asked after step(). True if the sender cannot repeat such messages without limit.
-  // Otherwise the message counts as waste (core/admission/penalty_meter.hpp).
+
+  // --- penalties (core/admission/penalty_meter.hpp)
+
+  // Call it after step(). Returns true if the sender cannot repeat such messages without limit. Otherwise the caller
+  // penalizes the sender.
   virtual bool is_single_use(const Message&) const { return true; }
-  // Asked after submit(). True if the request counts as waste, in place of earlier ones that its client made useless.
+  // Call it after submit(). Returns true if the caller should penalize the client for this request, in place of
+  // earlier requests that the client made useless.
   virtual bool pay_debt(const Request&) { return false; }
 
-  virtual void step(Verified<MessagePtr> message) = 0;  // never throws on content
+  // --- inputs
+
+  // Handles one message of another replica (OSDI '99, sections 4.2 to 4.4; dissertation, figure 3.1).
+  virtual void step(Verified<MessagePtr> message) = 0;
+  // Handles a message that convicts its signer. The engine reports the rejection. PBFT also keeps the evidence, passes
+  // it on, and leaves the view of a convicted primary.
   virtual void convict(Verified<ProvableFault> provable_fault) = 0;
-  // The caller counts the rejection.
+  // Lets the engine suspect the sender. The caller counts the rejection.
   virtual void on_unprovable_fault(Verified<UnprovableFault>) {}
-  // Hands a client's request to a primary or a backup. `relayed` means that another replica passed the request on, so
-  // this replica does not pass it on again.
+  // Queues a client's request for a slot (OSDI '99, section 4.1; dissertation 6.2). `relayed` means that another
+  // replica passed the request on, so this replica does not pass it on again.
   virtual void submit(Verified<RequestPtr> request, bool relayed) = 0;
-  // Timers advance only here. A primary proposes `wall_clock` as agreed time, and a backup checks proposals
-  // against it. After a pause, the caller drains its input and ticks once.
+  // Advances all timers by one tick; they advance only here. Call it every Config::tick_us microseconds. `wall_clock`
+  // is in microseconds since the Unix epoch. A primary proposes it as agreed time, and a backup checks proposals
+  // against it (OSDI '99, section 4.6). After a pause, the caller drains its input and ticks once.
   virtual void tick(AgreedTime wall_clock) = 0;
-  // Optional. The caller repeats it before each round's effects.
+  // Passes the host's latest measurements, in microseconds. Optional. The caller repeats it before each round's
+  // effects.
   virtual void set_timing(const Timing&) {}
-  virtual void persisted(PersistToken token) = 0;
-  // The slot was applied.
-  virtual void executed(const Committed& slot, const Execution& execution) = 0;
   // No slot after `last` may be proposed, handed out, archived or read from any more. `last` is executing or has
   // executed. The engine still votes and answers, and its next effects archive all slots up to `last`. It hands out no
   // slot after one that may_end_configuration() until that one has executed, so this call never comes too late.
   virtual void end_at(SequenceNumber last) = 0;
-  // The world dropped the archived slots below the given one because it ran out of room.
+  // Reports that the store dropped the archived slots below the given one because it ran out of space.
   virtual void set_archive_start(SequenceNumber) {}
-  // Whether read() ever takes a request. The world asks this before it checks whether a request is read-only.
+
+  // --- reads without a slot (dissertation 6.4)
+
+  // Whether read() ever takes a request. The caller asks this before it checks whether a request is read-only.
   virtual bool serves_reads() const { return false; }
-  // Offers a read-only request. Returns true if the engine will answer it without a slot. Otherwise the caller proposes
-  // the request.
+  // Offers a read-only request. Returns true if the engine takes it: it then appears in Ready::answer, unless this
+  // replica stops leading or the configuration ends first. Otherwise the caller submits the request.
   virtual bool read(const Verified<RequestPtr>&) { return false; }
-  // Delivers the snapshot of the last checkpoint, or null if there is none.
-  virtual void snapshot_loaded(SnapshotPtr) {}
-  // True: the checkpoint's complete state is stored beside the replica's own, ready for an Install. False: no peer
-  // holds that checkpoint any more. The next fetch can reuse the parts that arrived.
-  virtual void fetched(SequenceNumber, bool) {}
-  // False means that the fetched state no longer exists, and nothing has changed.
-  virtual void installed(bool) {}
-  // Ends a round of inputs and hands out all effects. A primary proposes here, so that a burst of requests forms one
-  // batch.
+
+  // --- effects, and their completions
+
+  // Ends a round of inputs and hands out all effects since the last call, each once. A primary proposes here, so that a
+  // burst of requests forms one batch. Completions may cause more effects, so call it until the result is empty.
   virtual Ready finish_round() = 0;
+  // Reports that Ready::persist is synced; `token` is that Ready's. No input comes between finish_round() and this
+  // call.
+  virtual void persisted(PersistToken token) = 0;
+  // Reports that a slot of Ready::execute was applied. The caller guarantees the same order, each slot once, and a
+  // root in `execution` exactly if a checkpoint was due (OSDI '99, section 4.3).
+  virtual void executed(const Committed& slot, const Execution& execution) = 0;
+  // Completes Ready::load_snapshot with the last checkpoint, or with null if there is none (dissertation 5.1).
+  virtual void snapshot_loaded(SnapshotPtr) {}
+  // Completes Ready::fetch, in any later round; the engine ignores a fetch that it no longer wants. True: the
+  // checkpoint's complete state is stored beside the replica's own, ready for an Install. False: no peer holds that
+  // checkpoint any more. The next fetch can reuse the parts that arrived.
+  virtual void fetched(SequenceNumber, bool) {}
+  // Completes Ready::install, exactly once. False means that the fetched state no longer exists, and nothing has
+  // changed.
+  virtual void installed(bool) {}
+
+  // --- queries
+
+  // Describes the engine as it is now. It allocates, so do not call it for each message.
   virtual EngineStatus status() const = 0;
+  // Returns the slot that the group waits for. Returns nothing if no slot waits, or if this replica cannot tell.
   virtual std::optional<OpenSlot> open_slot() const { return std::nullopt; }
-  // Returns the replica that orders requests now, if that is another replica and this one does not relay to it.
+  // Returns the replica that orders requests now, if it is known and this engine does not relay requests to it. The
+  // caller names it to a client whose request was refused as `not_leader` (dissertation 6.2).
   virtual std::optional<ReplicaId> redirect() const { return std::nullopt; }
-  virtual std::vector<Held> held() const { return {}; }  // every collection that others can grow
+  // Returns every collection that others can grow, so that tests can check its bound.
+  virtual std::vector<Held> held() const { return {}; }
 };
 
 // What the store held when the process started. Every slot from `archived_from` to `delivered` is in the archive;
 // all up to `delivered` were applied.
 struct Recovered {
   std::vector<std::pair<Bytes, Bytes>> journal;  // Table::journal, key and value, in key order
-  SequenceNumber delivered;
-  SequenceNumber archived_from;    // the first slot in the archive; 0 when it is empty
-  SequenceNumber oldest_archived;  // the same, with the slots from before a state transfer
-  std::vector<Bytes> evidence;     // values of Table::evidence
+  SequenceNumber delivered;                      // the engine hands out the slot after this one next
+  SequenceNumber archived_from;                  // the first slot in the archive; 0 when it is empty
+  SequenceNumber oldest_archived;                // the same, with the slots from before a state transfer
+  std::vector<Bytes> evidence;                   // values of Table::evidence
   // Set if the journal is empty: the replica may have joined its configuration at this checkpoint.
   SnapshotPtr checkpoint = nullptr;
   bool keys_are_new = false;  // this process knows that its keys have never voted
 };
 
-// Makes an engine and reads the records it left in the archive. One per process; any thread may read.
+// Makes the engine of one configuration, and decodes the records that it left in the archive. Any thread may call the
+// const methods.
 class EngineFactory {
  public:
   virtual ~EngineFactory() = default;
-  // The error names the journal record that does not decode. After an error, do not trust the store.
+  // Makes an engine that keeps every promise in `recovered`, and copies what it needs from there. The engine is never
+  // null, and may have effects before its first input. The error is one line that names the journal record that does
+  // not decode. After an error, do not trust the store.
   virtual std::expected<std::unique_ptr<Engine>, std::string> create(const Recovered& recovered) = 0;
-  // These turn an archive record into a slot to apply, or into a message for a peer that lacks the slot. They return
-  // nothing or null if the record does not decode.
+  // These turn a value of Table::archive into a slot to apply, or into a message for a peer that lacks the slot. They
+  // check no signature, and return nothing or null if the record does not decode.
   virtual std::optional<Committed> read_archived(ByteView record) const = 0;
   virtual MessagePtr slot_message(ByteView record) const = 0;
 };

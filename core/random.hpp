@@ -1,4 +1,4 @@
-// The only source of randomness: a seeded generator, for simulated worlds and for replicas that lie at random. An
+// The only source of randomness: a seeded generator, for simulations and for replicas that lie at random. An
 // engine uses it only as a hash, seeded from its state each time (raft/election.cpp), and so stays deterministic.
 #pragma once
 

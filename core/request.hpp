@@ -44,7 +44,8 @@ std::optional<std::vector<ByteView>> decode_commands(ByteView body);
 std::uint64_t nonce_of(ByteView body);  // `body` must be valid; returns 0 if it has no nonce
 KeyVersion key_version_of(ByteView body);
 
-// A client's word to a backup that it has sent this request to the primary. crypto/batch.hpp makes it.
+// A request authenticator. With it, a client tells a backup that it has sent this request to the primary.
+// crypto/batch.hpp makes it.
 struct RequestAuth {
   RequestNumber number;
   Digest fingerprint;  // of the request's digest and signature
@@ -77,7 +78,7 @@ inline constexpr Digest kNullDigest{};
 inline constexpr std::uint64_t kMinRequestWork = 4096;
 inline std::uint64_t work_of(const Request& request) { return kMinRequestWork + request.body.size(); }
 
-// Enough of a request to decide whether there is room for it, before any work is spent on its body.
+// Enough of a request to decide whether there is capacity for it, before any work is spent on its body.
 struct RequestHead {
   ClientId client;
   RequestNumber number;

@@ -11,8 +11,8 @@
 namespace breakwater {
 
 // A replica or a client sends echoes, and replicas return them. Each replica counts with its shortest recent time,
-// because a queue is no distance. The result leaves out the f slowest. So it lies between the times of two correct
-// replicas, whatever f liars return. Times are microseconds on a steady clock. One thread.
+// because longer times include queueing. The result leaves out the f slowest. So it lies between the times of two
+// correct replicas, whatever f liars return. Times are microseconds on a steady clock. One thread.
 class RoundTripEstimator {
  public:
   static constexpr std::uint64_t kLongest = 1'000'000;  // the result is never more

@@ -85,9 +85,9 @@ void SessionTable::discount(const RequestId& place, Session& session, const Cach
   session.cached_bytes -= cached.bytes;
 }
 
-// Halves each client's share until half of the room is free. It frees that much because it visits all sessions, which
-// is too slow to do for each result. It depends only on the state, so a replica that loads the state later drops the
-// same results.
+// Halves each client's share until half of kMaxLongBytes is free. It frees that much because it visits all sessions,
+// which is too slow to do for each result. It depends only on the state, so a replica that loads the state later drops
+// the same results.
 void SessionTable::limit_state_bytes() {
   if (long_bytes_ <= kMaxLongBytes) return;
   for (std::size_t share = kMaxCachedBytesPerClient / 2; long_bytes_ > kMaxLongBytes / 2; share /= 2) {
@@ -172,7 +172,7 @@ void SessionTable::remember(ClientId client, RequestNumber number, const CachedR
   limit_state_bytes();
 }
 
-// Drops results that only this replica holds, until the client has at most `most` bytes (including its results in the
+// Drops results that only this replica holds, until the client has at most `limit` bytes (including its results in the
 // state) or only `kept` such results remain. A number may have left the window before its results are dropped.
 void SessionTable::evict_local(Session& session, std::size_t limit, std::size_t kept) {
   while (session.cached_bytes + session.local_bytes > limit && session.local_results.size() > kept) {

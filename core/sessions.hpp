@@ -22,13 +22,13 @@ inline constexpr std::uint64_t kSessionWindow = 256;
 // repetition of those requests is answered as expired. The results of the newest number stay.
 inline constexpr std::size_t kMaxCachedBytesPerClient = 4 * 1024 * 1024;
 // Results longer than this get their own leaf, which is encoded, hashed and written once. All other results share the
-// session's leaf, which changes with each request of its client. This limit keeps that leaf within 80 KiB; most results
-// are for single bookings and have 40 bytes. Long results of read-only requests are not part of the state. Otherwise
-// every checkpoint would write 4 MiB for each desk that lists voyages. A replica keeps them only while it runs, and the
-// state treats them as dropped.
+// session's leaf, which changes with each request of its client. This limit keeps that leaf within 80 KiB; a usual
+// result has 40 bytes. Long results of read-only requests are not part of the state. Otherwise every checkpoint would
+// write 4 MiB for each client that reads long lists. A replica keeps them only while it runs, and the state treats them
+// as dropped.
 inline constexpr std::size_t kMaxSharedResultBytes = 256;
 // Limits the long results of all clients in the state. A replica may keep the same amount again outside the state. The
-// clients with most lose results first. Without this limit, a hundred desks that list voyages would take 400 MiB.
+// clients with most lose results first. Without this limit, a hundred clients that read long lists would take 400 MiB.
 inline constexpr std::size_t kMaxLongBytes = 32 * 1024 * 1024;
 
 // It must be equal on all replicas. So it omits the view: replicas may decide one slot in different views.
@@ -41,10 +41,10 @@ struct CachedResult {
 // The session table never says `key_refused`; the application does, for a fresh request.
 enum class SessionVerdict { fresh, duplicate, number_reused, expired, key_refused };
 
-// A request is judged when it is applied, so all replicas reach the same verdict, whatever they knew when they voted.
-// The table is part of the checkpoint. Leaf "s" + client id (u32, little-endian): floor u64 | count u32 | per cached
-// number, ascending: number u64, request digest 32, sequence u64, length u32 of its results (0: dropped), and these
-// unless they are long. Leaf "s" + client id + number (u64, big-endian): long results. Results: count u32, each a blob.
+// Requests are classified when they are applied, so all replicas agree, whatever they knew when they voted. The table
+// is part of the checkpoint. Leaf "s" + client id (u32, little-endian): floor u64 | count u32 | per cached number,
+// ascending: number u64, request digest 32, sequence u64, length u32 of its results (0: dropped), and these unless they
+// are long. Leaf "s" + client id + number (u64, big-endian): long results. Results: count u32, each a blob.
 class SessionTable {
  public:
   SessionVerdict classify(ClientId client, RequestNumber number, const Digest& request) const;
@@ -55,13 +55,13 @@ class SessionTable {
   RequestNumber floor(ClientId client) const;
   // The highest number of the client that executed; 0 when none did.
   RequestNumber highest(ClientId client) const;
-  // The caller guarantees judge(...) == fresh.
+  // The caller guarantees classify(...) == fresh.
   void remember(ClientId client, RequestNumber number, const CachedResult& result);
   // For long results of a read-only request. They stay outside the state, because losing them does no harm.
   void remember_locally(ClientId client, RequestNumber number, const CachedResult& result);
   static bool are_long(const Results& results);
 
-  // As in StateMachine (core/state_machine.hpp). A loaded leaf does not count as changed. A second load of one
+  // As in StateMachine (breakwater/state_machine.hpp). A loaded leaf does not count as changed. A second load of one
   // leaf is refused, and so are long results that their session does not name.
   std::vector<Bytes> take_changed();
   std::optional<Bytes> leaf(ByteView key) const;

@@ -27,7 +27,7 @@ class SlotLatencyEstimator {
     ++current_.slots;
     current_.shortest_wait = std::min(current_.shortest_wait, wait);
     current_.ticks += took;
-    if (wait > 1) current_.waited += wait;  // any slot may cross one tick
+    if (wait > 1) current_.waited += wait;  // any slot may span one tick
     timed_.reset();
   }
   void tick() {

@@ -1,4 +1,5 @@
-// What a replica's host has measured. An engine sets its pace and its patience by this. Safety never depends on it.
+// What a replica's host has measured. An engine derives its rate of proposals and its timeouts from this. Safety never
+// depends on it.
 #pragma once
 
 #include <algorithm>

@@ -84,7 +84,7 @@ Authenticated SignatureAuthenticator::authenticate(MessagePtr message, ReplicaId
       unproven = dropped(RejectReason::bad_carried_signature);
     } else if (!has_outer) {  // only the channel identifies the sender, and that proves nothing to others
       unproven = dropped(RejectReason::bad_nested_signature);
-    } else if (message->sender() != channel_sender) {  // a correct replica may have had the client's notice
+    } else if (message->sender() != channel_sender) {  // a correct replica may have had its request authenticator
       unproven = dropped(RejectReason::not_permitted);
     } else {  // more than f liars could tell a correct replica another key of that version, so this convicts nobody
       unproven = unprovable_fault(RejectReason::bad_nested_signature);

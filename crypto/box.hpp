@@ -33,7 +33,7 @@ class BoxKey {
   // A key that only somebody with both keys can compute. It reveals neither of them.
   BoxKey joined_with(const BoxKey& other) const;
 
-  // `box` has room for the tag, followed by the text.
+  // `box` has space for the tag, followed by the text.
   void seal_in_place(const Nonce& nonce, std::span<std::uint8_t> box) const;
   Bytes seal(const Nonce& nonce, ByteView text) const;
   // `text` is kTagBytes shorter than `box`. False when the box is not genuine.

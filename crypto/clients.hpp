@@ -6,12 +6,13 @@
 #include <string>
 #include <vector>
 
-#include "core/state_machine.hpp"
+#include "breakwater/state_machine.hpp"
+#include "core/ids.hpp"
 #include "crypto/box.hpp"
 
 namespace breakwater {
 
-inline constexpr ClientId kLastClient{0xFFFE'FFFF};  // the transport gives higher ids to learners and guests
+inline constexpr ClientId kLastClient{0xFFFE'FFFF};  // the transport gives higher ids to learners and anonymous peers
 inline constexpr std::size_t kMaxEarlierKeys = 1000;
 
 // The public keys of a client or a replica: one to sign with, and one for its connections.
@@ -27,7 +28,7 @@ std::string_view name_of(ClientRole role);
 std::optional<ClientRole> role_named(std::string_view name);
 ClientRole decode_role(Reader& in);
 
-// The clients that a group was made with are its founders. Only their first keys have version 0.
+// The initial clients are those that the group was created with. Only their first keys have version 0.
 struct ClientEntry {
   PublicKey key;
   ClientRole role;
@@ -47,9 +48,9 @@ ClientEntry decode_client(Reader& in);
 
 using Clients = std::map<ClientId, ClientEntry>;
 Clients::const_iterator client_named(const Clients& clients, std::string_view name);
-// Returns the founders as they were at the beginning.
+// Returns the initial clients as they were at the beginning.
 Clients initial_clients_of(const Clients& clients);
-// Takes from `later` what is new. Clients never go back, so an old report undoes nothing. Returns whether it took any.
+// Takes the new entries from `later`. An older entry never replaces a newer one. Returns whether it took any.
 bool merge(Clients& clients, const Clients& later);
 
 }  // namespace breakwater

@@ -1,4 +1,4 @@
-// Lets one thread do each costly calculation on a curve only once. The members of a simulated world all check the same
+// Lets one thread do each costly calculation on a curve only once. The members of a simulation all check the same
 // reconfigurations, and derive the same public keys again and again.
 #pragma once
 

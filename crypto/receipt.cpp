@@ -1,5 +1,6 @@
 #include "crypto/receipt.hpp"
 
+#include <fmt/format.h>
 #include "core/quorum.hpp"
 #include "crypto/batch.hpp"
 
@@ -71,13 +72,13 @@ std::expected<void, std::string> verify(const Receipt& receipt, const Roster& ro
   }
   // Require exactly f+1 signers, to keep the form canonical. More signers would prove nothing more.
   if (receipt.replies.entries.size() != quorums.weak || !receipt.replies.has_distinct_signers(quorums.weak, quorums)) {
-    return std::unexpected("it is not signed by exactly " + std::to_string(quorums.weak) +
-                           " distinct replicas of this roster, in order");
+    return std::unexpected(
+        fmt::format("it is not signed by exactly {} distinct replicas of this roster, in order", quorums.weak));
   }
   for (const Certificate::Entry& entry : receipt.replies.entries) {
     if (!checker.verifies(receipt.replies.signed_by(entry))) {
-      return std::unexpected("the signature of replica " + std::to_string(entry.signer.value) +
-                             " does not hold under this roster");
+      return std::unexpected(
+          fmt::format("the signature of replica {} does not hold under this roster", entry.signer.value));
     }
   }
   return {};

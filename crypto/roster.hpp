@@ -29,7 +29,7 @@ class Roster {
   const Digest& group() const { return group_; }      // what clients sign
   std::uint32_t replicas() const { return static_cast<std::uint32_t>(replicas_.size()); }
   std::set<ReplicaId> replica_ids() const;
-  // Null for a stranger. The pointer is valid as long as the roster exists.
+  // Null for an unknown signer. The pointer is valid as long as the roster exists.
   const PublicKey* key_of(const Signatory& signer) const;
   // As given to add_client(). Null for any other client.
   const ClientEntry* client(ClientId id) const;

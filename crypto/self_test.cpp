@@ -2,6 +2,7 @@
 // certificate, so the verifier must be the strict one, whatever library the system installed.
 #include <sodium.h>
 
+#include <fmt/format.h>
 #include "crypto/digest.hpp"
 #include "crypto/keys.hpp"
 
@@ -104,7 +105,7 @@ std::optional<std::string> crypto_init() {
   }
   if (!failure) failure = check_refused_keys();
   if (!failure) return std::nullopt;
-  return "libsodium fails a known-answer test: " + *failure + std::string(kFix);
+  return fmt::format("libsodium fails a known-answer test: {}{}", *failure, kFix);
 }
 
 }  // namespace breakwater

@@ -154,7 +154,7 @@ MessagePtr PbftEngine::part_to_verify(MessagePtr message) const {
   return std::make_shared<ViewChangeHeader>(m->header);
 }
 
-// A prepared certificate vouches for the body of a repeated proposal. Any other body is judged as its proposal, which
+// A prepared certificate vouches for the body of a repeated proposal. Any other body is checked as its proposal, which
 // this replica knows from a vote. Returns null for the first kind, and for a body that nobody wants.
 MessagePtr PbftEngine::as_proposal(const BatchBody& m) const {
   MessagePtr proposal;

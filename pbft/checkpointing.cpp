@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <set>
 
+#include <fmt/format.h>
 #include "core/assert.hpp"
 #include "pbft/engine.hpp"
 
@@ -43,7 +44,7 @@ void PbftEngine::executed(const Committed& slot, const Execution& execution) {
   }
   const SignedStatement& vote = own_checkpoints_[sequence];
   if (vote.statement.digest != *state) {
-    return quarantine("executing slot " + std::to_string(sequence.value) + " again gave another state", sequence);
+    return quarantine(fmt::format("executing slot {} again gave another state", sequence.value), sequence);
   }
   count_own_vote(vote);
 }
@@ -108,7 +109,7 @@ void PbftEngine::on_checkpoint(const Checkpoint& m) {
 
 void PbftEngine::on_stable_checkpoint(const StableCheckpoint& m) {
   Certificate certificate = m.votes;
-  certificate.entries.resize(config_.quorums.quorum);  // a view-change has no room for more
+  certificate.entries.resize(config_.quorums.quorum);  // a view-change has no space for more
   make_stable(certificate);
   const Slot::Votes held = checkpoint_votes_[stable_];
   for (const Certificate::Entry& entry : certificate.entries) {
@@ -160,7 +161,7 @@ void PbftEngine::compare_with_certified(SequenceNumber n) {
   const auto own = own_checkpoints_.find(n);
   if (own == own_checkpoints_.end() || !stable_certificate_ || stable_certificate_->statement.sequence != n) return;
   if (own->second.statement.digest != stable_certificate_->statement.digest) {
-    quarantine("its state at checkpoint " + std::to_string(n.value) + " differs from the certified one", n);
+    quarantine(fmt::format("its state at checkpoint {} differs from the certified one", n.value), n);
   }
   while (own_checkpoints_.begin()->first < n) {
     forget_own_checkpoint(own_checkpoints_.begin()->first);

@@ -1,4 +1,5 @@
-// What clients told a backup themselves, and what it let pass for that reason. docs/protocol.md, "Hearsay".
+// Deferred verification: a backup postpones the signature check of a request whose client sent it a request
+// authenticator (docs/protocol.md).
 #pragma once
 
 #include <map>
@@ -10,11 +11,11 @@
 
 namespace breakwater::pbft {
 
-// The latest notices of each client. A notice starts no timer and is never relayed. One thread.
+// The latest request authenticators of each client. An authenticator starts no timer and is never relayed. One thread.
 class RequestAuthTable {
  public:
-  // `key` is the version of the key whose channel the notice came over. Returns false if the client sends far more
-  // notices than it has requests executed.
+  // `key` is the version of the key whose channel the authenticator came over. Returns false if the client sends far
+  // more authenticators than it has requests executed.
   bool add(ClientId client, KeyVersion key, const RequestAuth& request_auth);
   void executed(ClientId client);
   // Whether its client named exactly this request, signature included, over the channel of the key that it names.
@@ -42,8 +43,8 @@ class DeferredVerificationQueue {
   void add(const PrePrepare& proposal, std::shared_ptr<const NewView> new_view);
   bool contains(const SignedStatement& proposal) const { return at(proposal) != nullptr; }
   void forget(const SignedStatement& proposal);
-  // Returns the newest proposal, with all but `most` of its unchecked requests spared, or null. These then count as
-  // checked.
+  // Returns the newest proposal, or null. At most `limit` of its deferred signatures are no longer marked as deferred
+  // in the result. Those count as checked from now on.
   std::shared_ptr<const PrePrepare> take(std::size_t limit);
   // For a proposal that is here, or that take() returned last. Returns nothing for any other.
   std::optional<std::shared_ptr<const NewView>> new_view_of(const SignedStatement& proposal) const;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
 #include "core/assert.hpp"
 #include "core/mutant.hpp"
 #include "pbft/limits.hpp"
@@ -134,17 +135,16 @@ EngineStatus PbftEngine::status() const {
   status.stable_checkpoint = stable_;
   for (const Signatory& accused : evidence_.convicted()) status.suspects.emplace_back(accused.id);
   if (quarantined_) {
-    status.waiting_for = "a repair, because " + quarantine_reason_;
+    status.waiting_for = fmt::format("a repair, because {}", quarantine_reason_);
   } else if (is_silent()) {
     status.waiting_for = "the other replicas to confirm that this store is not an old copy";
   } else if (view_changing_) {
-    status.waiting_for = "a new-view for view " + std::to_string(view_.value) + " from replica " +
-                         std::to_string(config_.primary_of(view_).value) +
-                         " (left the last view: " + std::string(view_change_reason_) + ")";
+    status.waiting_for = fmt::format("a new-view for view {} from replica {} (left the last view: {})", view_.value,
+                                     config_.primary_of(view_).value, view_change_reason_);
   } else if (delivered_ < highest_decided()) {
-    status.waiting_for = "decided slot " + std::to_string(delivered_.value + 1);
+    status.waiting_for = fmt::format("decided slot {}", delivered_.value + 1);
   } else if (requests_.size() > 0) {
-    status.waiting_for = std::to_string(requests_.size()) + " requests to execute";
+    status.waiting_for = fmt::format("{} requests to execute", requests_.size());
   }
   return status;
 }

@@ -150,7 +150,7 @@ class PbftEngine final : public Engine {
   Statement checkpoint_to_fetch() const;
   void resume_slots();
 
-  // --- doubt.cpp
+  // --- liveness/suspicion.cpp
   void tick_view(std::uint64_t passed_ticks);
   bool is_next_in_flight() const;
   void monitor_proposals();
@@ -203,7 +203,7 @@ class PbftEngine final : public Engine {
   bool busy() const;
   bool is_withheld(SequenceNumber n, const Slot& slot) const;
 
-  // --- recollection.cpp
+  // --- rollback_detection.cpp
   // A silent replica does not vote, ask for views or answer.
   bool is_silent() const { return detecting_rollback_; }
   bool may_ask_for_views() const { return !quarantined_ && !is_silent(); }
@@ -215,7 +215,7 @@ class PbftEngine final : public Engine {
   void return_peer_statements(const Status& m);
   void tick_rollback_detection();
 
-  // --- conviction.cpp
+  // --- evidence/conviction.cpp
   void on_proof(const Proof& m);
   void check_contradiction(const SignedStatement& a, const SignedStatement& b, ByteView view_change_body = {});
   void check_hidden_prepared(const ViewChange& m);
@@ -281,7 +281,7 @@ class PbftEngine final : public Engine {
   std::map<ReplicaId, SignedStatement> asked_;  // per signer, the view-change to its highest view, without the body
   std::map<ReplicaId, ViewChangePtr> view_changes_;  // those whose body was checked as well
   std::optional<std::uint64_t> new_view_deadline_;   // set once a quorum asked for view_
-  // Who leads must be durable before a proposal leaves. The view's record says it.
+  // Who leads must be durable before a proposal leaves. The view's record stores that.
   enum class ViewRecord : std::uint8_t { none, unsaved, saved } view_record_ = ViewRecord::none;
   bool must_resign_ = false;  // it led view_ before a restart, and may have lost proposals
   bool has_decided_ = false;  // a slot was decided in this view

@@ -31,8 +31,8 @@ inline constexpr std::size_t kMaxBytesAhead = 6 * 1024 * 1024;
 inline constexpr std::size_t kMaxRelayedBytes = 16 * 1024;
 // How long a backup waits for a proposal after another backup's vote on it, before it asks the others for the proposal.
 inline constexpr std::uint64_t kProposalTicks = 5;
-inline constexpr std::uint64_t kIdleTicks = 10;  // without a proposal; a replica then checks what it has spared
-// A replica that lacks more than this many decided slots is served at once, and does not judge the primary.
+inline constexpr std::uint64_t kIdleTicks = 10;  // without a proposal; a replica then checks deferred signatures
+// A replica that lacks more than this many decided slots is served at once, and does not monitor the primary.
 inline constexpr std::uint64_t kFarBehindSlots = 32;
 inline constexpr std::size_t kMaxCatchUpSlots = 4096;  // decided slots buffered above a gap
 

@@ -232,7 +232,7 @@ struct ArchivedSlot {
 };
 std::optional<ArchivedSlot> decode_archived(ByteView bytes);
 
-// The certificate of the sender's stable checkpoint. It is judged as a whole: single votes could be shut out by other
+// The certificate of the sender's stable checkpoint. It is checked as a whole: single votes could be shut out by other
 // votes of the same signers.
 class StableCheckpoint final : public ChannelMessage {
  public:

@@ -1,6 +1,7 @@
 // The normal case: pre-prepare, prepare, commit, delivery. OSDI '99, section 4.2.
 #include <algorithm>
 
+#include <fmt/format.h>
 #include "core/assert.hpp"
 #include "core/mutant.hpp"
 #include "pbft/engine.hpp"
@@ -79,7 +80,8 @@ bool PbftEngine::may_vote_on(SequenceNumber n) const {
   return in_window(n) && (n <= delivered_.plus(max_open()) || mutant(Mutant::votes_far_ahead));
 }
 
-// A lying primary must not fill the backups' memory either. A backup asks again for a proposal that it had no room for.
+// A lying primary must not fill the backups' memory either. A backup asks again for a proposal that it had no capacity
+// for.
 bool PbftEngine::has_capacity_ahead(const PrePrepare& m) const {
   if (may_vote_on(m.sequence())) return true;
   std::size_t bytes = m.batch->encoded.size();
@@ -256,7 +258,7 @@ void PbftEngine::decide(Certificate commits, BatchPtr batch) {
   const SequenceNumber n = commits.statement.sequence;
   if (Slot* slot = in_window(n) ? &log_[n] : nullptr) {
     if (slot->decided && *slot->decided != commits.statement.digest) {
-      return quarantine("slot " + std::to_string(n.value) + " has two certified decisions: more than f replicas lie");
+      return quarantine(fmt::format("slot {} has two certified decisions: more than f replicas lie", n.value));
     }
     slot->decided = commits.statement.digest;
     slot->decided_in = commits.statement.view;

@@ -11,6 +11,7 @@
 // The records of one slot are adjacent, so that a transaction touches few pages.
 #include <algorithm>
 
+#include <fmt/format.h>
 #include "core/mutant.hpp"
 #include "core/retention.hpp"
 #include "pbft/engine.hpp"
@@ -181,7 +182,7 @@ std::optional<std::string> PbftEngine::recover(const Recovered& recovered) {
   }
   for (auto& [n, slot] : log_) {
     if (slot.prepared && slot.prepared_batch == nullptr && slot.prepared->digest() != kNullDigest) {
-      return "the body of prepared slot " + std::to_string(n.value) + " is missing from the journal";
+      return fmt::format("the body of prepared slot {} is missing from the journal", n.value);
     }
   }
   // The group may still need this replica's vote on the checkpoint at which it joins.
@@ -194,7 +195,7 @@ std::optional<std::string> PbftEngine::recover(const Recovered& recovered) {
   const auto own = own_checkpoints_.find(stable_);
   if (own != own_checkpoints_.end() && stable_certificate_ &&
       own->second.statement.digest != stable_certificate_->statement.digest) {
-    quarantine("its state at checkpoint " + std::to_string(stable_.value) + " differs from the certified one", stable_);
+    quarantine(fmt::format("its state at checkpoint {} differs from the certified one", stable_.value), stable_);
   }
   next_sequence_ = std::max(stable_, delivered_).next();
   for (const auto& [n, slot] : log_) {
@@ -225,8 +226,9 @@ std::optional<std::string> PbftEngine::recover_record(ByteView key, ByteView val
     view_record_ = ViewRecord::saved;
     must_resign_ = !view_changing_ && is_primary() && !mutant(Mutant::leads_again);
   } else if (kind == 'S') {
-    stable_certificate_ = decode_certificate(in);
-    stable_ = stable_certificate_->statement.sequence;
+    stable_certificate_ = read_stable_record(in.raw(in.remaining()));
+    if (stable_certificate_) stable_ = stable_certificate_->statement.sequence;
+    else in.fail();
   } else if (kind == 'a') {
     const SignedStatement pre_prepare = decode_signed_statement(in);
     std::optional<SignedStatement> own;
@@ -264,7 +266,7 @@ std::optional<std::string> PbftEngine::recover_record(ByteView key, ByteView val
   } else {
     in.fail();
   }
-  if (!in.finished()) return "the journal's record '" + to_hex(key) + "' does not decode";
+  if (!in.finished()) return fmt::format("the journal's record '{}' does not decode", to_hex(key));
   return std::nullopt;
 }
 

@@ -3,6 +3,7 @@
 // cases that it misses.
 #include <algorithm>
 
+#include <fmt/format.h>
 #include "pbft/engine.hpp"
 
 namespace breakwater::pbft {
@@ -42,8 +43,8 @@ bool PbftEngine::is_missing_from_store(const StatementMessage& m) const {
 
 void PbftEngine::on_own_statement(const StatementMessage& m) {
   old_copy_ = true;
-  quarantine("a peer holds its " + std::string(m.name()) + " for view " + std::to_string(m.view().value) + ", slot " +
-             std::to_string(m.sequence().value) + ", which its store lacks: the store is an old copy");
+  quarantine(fmt::format("a peer holds its {} for view {}, slot {}, which its store lacks: the store is an old copy",
+                         m.name(), m.view().value, m.sequence().value));
 }
 
 // Sends a peer those of its own statements that its status does not account for. This happens on every status, not only
@@ -86,8 +87,8 @@ void PbftEngine::finish_rollback_detection() {
   if (quarantined_) return;
   sign_missing_checkpoints();
   if (view_changing_) return;  // the new view brings the rest
-  // The silent replica could not judge the primary, so waiting requests get a full timeout. Otherwise a replica that
-  // has just restarted would doubt the primary.
+  // The silent replica could not monitor the primary, so waiting requests get a full timeout. Otherwise a replica that
+  // has just restarted would suspect the primary.
   requests_.disarm_all();
   requests_.arm_all(request_clock_.now());
   resume_slots();

@@ -20,8 +20,8 @@ struct Slot {
   std::optional<SignedStatement> pre_prepare;       // accepted in the current view
   std::optional<SignedStatement> claimed;           // first proposal seen signed by the current view's primary
   std::uint64_t claimed_at = 0;                     // the tick, if `claimed` came with another backup's vote
-  std::uint64_t accepted_at = 0, committed_at = 0;  // the ticks at which this replica sent its words
-  bool is_unchecked = false;                        // notices may have spared some of its client signatures
+  std::uint64_t accepted_at = 0, committed_at = 0;  // the ticks at which this replica sent its votes
+  bool is_unchecked = false;                        // some of its client signatures may be deferred
   bool is_untimely = false;                         // its time was refused here: this replica does not vote for it
   BatchPtr batch;  // body of `pre_prepare`; null for a null request or while it is fetched
   Votes prepares;

@@ -8,7 +8,7 @@
 namespace breakwater::pbft {
 
 // A pre-prepare of the view's primary and quorum-1 matching prepares of distinct backups. Deviation: the paper's 2f
-// prepares, generalised to n != 3f+1. Signatures are the authenticator's business.
+// prepares, generalised to n != 3f+1. The authenticator checks the signatures.
 bool is_valid(const PreparedCertificate& certificate, const Config& config);
 
 // A quorum of distinct commits for one (view, sequence, digest).
@@ -40,7 +40,7 @@ std::vector<Statement> pre_prepares_of(const NewViewPlan& plan, ViewNumber view,
 bool is_valid(const NewView& new_view, const Config& config);
 
 // Whether a correct replica could have signed this body. It ignores signatures, so an authenticator can call it before
-// checking them. True for messages without a body to judge.
+// checking them. True for messages without a body to check.
 bool is_sound(const Message& message, const Config& config);
 
 }  // namespace breakwater::pbft

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/format.h>
 #include "core/assert.hpp"
 #include "core/mutant.hpp"
 #include "pbft/engine.hpp"
@@ -263,8 +264,8 @@ void PbftEngine::adopt_proposal(const SignedStatement& pre_prepare) {
     // A decision binds only later views. This replica may have heard of it before an older new-view arrived, or a lying
     // primary may have made two new-views. The slot needs no vote then.
     if (slot.decided_in >= pre_prepare.statement.view) return;
-    return quarantine("a new view proposes another batch for decided slot " +
-                      std::to_string(pre_prepare.statement.sequence.value) + ": more than f replicas lie");
+    return quarantine(fmt::format("a new view proposes another batch for decided slot {}: more than f replicas lie",
+                                  pre_prepare.statement.sequence.value));
   }
   accept_pre_prepare(slot, pre_prepare, slot.find_body(digest));
 }

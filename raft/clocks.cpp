@@ -3,7 +3,7 @@
 // A leader proposes its clock's reading as agreed time. The state adopts that time, but never goes back. Holds and
 // leases expire by it, so one clock that is a year ahead would end all of them permanently. Therefore a member leads
 // only while its clock is within max_clock_skew_us of the clocks of a majority, itself included. In PBFT the backups
-// check each proposal (pbft/normal_case.cpp, time_is_acceptable). A Raft leader is trusted, so it checks itself.
+// check each proposal (pbft/normal_case.cpp, is_timely). A Raft leader is trusted, so it checks itself.
 //
 // - Every answer to a leader or a candidate carries its sender's clock reading. The receiver keeps the difference from
 //   its own clock until the next answer. A follower read its clock at some moment between the question and the
@@ -19,6 +19,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include <fmt/format.h>
 #include "core/mutant.hpp"
 #include "raft/engine.hpp"
 
@@ -79,9 +80,8 @@ std::string RaftEngine::clock_skew_warning() const {
       std::ranges::find_if(clock_offsets_, [&](const auto& clock) { return exceeds_max_skew(clock.second); });
   if (skewed == clock_offsets_.end() || agrees_with_majority()) return "";
   const auto& [other, its] = *skewed;
-  return "clocks that agree: this one is " + std::to_string(std::abs(its) / 1'000'000) + " s " +
-         (its < 0 ? "ahead of" : "behind") + " that of replica " + std::to_string(other.value) +
-         "; fix the wrong clock";
+  return fmt::format("clocks that agree: this one is {} s {} that of replica {}; fix the wrong clock",
+                     std::abs(its) / 1'000'000, its < 0 ? "ahead of" : "behind", other.value);
 }
 
 }  // namespace breakwater::raft

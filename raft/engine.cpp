@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
 #include "core/assert.hpp"
 #include "core/mutant.hpp"
 
@@ -192,12 +193,12 @@ EngineStatus RaftEngine::status() const {
   } else if (role_ == Role::candidate || role_ == Role::pre_candidate) {
     const std::size_t missing = votes_needed() - std::min(votes_needed(), votes_.size());
     const bool is_new = votes_needed() > config_.quorums.quorum;
-    status.waiting_for = is_new ? "all members of this new group: " + std::to_string(missing) + " missing"
-                                : std::to_string(missing) + " more votes to lead";
+    status.waiting_for = is_new ? fmt::format("all members of this new group: {} missing", missing)
+                                : fmt::format("{} more votes to lead", missing);
   } else if (!leader_) {
     status.waiting_for = "a leader";
   } else if (role_ == Role::leader && requests_.size() > 0) {
-    status.waiting_for = std::to_string(requests_.size()) + " requests to execute";
+    status.waiting_for = fmt::format("{} requests to execute", requests_.size());
   }
   return status;
 }

@@ -1,5 +1,5 @@
 // The crash-fault engine: Raft with pre-vote, check-quorum, read-index and snapshots (Ongaro, "Consensus: bridging
-// theory and practice", 2014). It trusts its members: whatever a member says is believed.
+// theory and practice", 2014). It trusts every message of a member.
 #pragma once
 
 #include <algorithm>

@@ -4,6 +4,7 @@
 //   'v'           term u64, voted u8, for whom u32 (absent: in no term yet; then the term is that of the base)
 //   'b'           the base of the log: sequence u64, term u64 (absent: the base of the configuration, 0)
 //   'e' sequence  an entry
+#include <fmt/format.h>
 #include "core/mutant.hpp"
 #include "raft/engine.hpp"
 
@@ -40,7 +41,7 @@ std::optional<std::string> RaftEngine::recover(const Recovered& recovered) {
   log_ = Log(config_.base, ViewNumber(0));
   if (const SnapshotPtr& joined = recovered.checkpoint; joined && joined->sequence > config_.base) {
     const std::optional<ArchivedEntry> slot = decode_archived(joined->slot);
-    if (!slot) return "the term of checkpoint " + std::to_string(joined->sequence.value) + " is not known";
+    if (!slot) return fmt::format("the term of checkpoint {} is not known", joined->sequence.value);
     term_ = slot->entry.term;
     log_ = Log(joined->sequence, term_);
     outbox_.persist(base_record(joined->sequence, term_));
@@ -50,15 +51,15 @@ std::optional<std::string> RaftEngine::recover(const Recovered& recovered) {
       const char first = key.empty() ? '\0' : static_cast<char>(key[0]);
       const bool is_known = first == 'b' || first == 'v' || first == 'e';
       if ((is_known ? first : '\0') != kind) continue;
-      if (!recover_record(key, value)) return "the journal's record '" + to_hex(key) + "' does not decode";
+      if (!recover_record(key, value)) return fmt::format("the journal's record '{}' does not decode", to_hex(key));
     }
   }
   commit_ = delivered_ = executed_ = archived_ = recovered.delivered;
   archived_from_ = recovered.archived_from;
   oldest_archived_ = recovered.oldest_archived;
   if (log_.base() > delivered_ || log_.last() < delivered_) {
-    return "the journal holds entries " + std::to_string(log_.base().value + 1) + " to " +
-           std::to_string(log_.last().value) + ", but slot " + std::to_string(delivered_.value) + " was executed";
+    return fmt::format("the journal holds entries {} to {}, but slot {} was executed", log_.base().value + 1,
+                       log_.last().value, delivered_.value);
   }
   checkpoint_ =
       std::max(log_.base(), SequenceNumber(delivered_.value - delivered_.value % config_.checkpoint_interval));

@@ -5,7 +5,8 @@
 namespace breakwater {
 
 namespace {
-// Over distance, a greedy client uses time that nobody else wants. But an overloaded host looks a little far, too.
+// Over distance, a greedy client uses time that nobody else wants. The margin is for overloaded hosts, whose round
+// trips are a little longer too.
 bool holds_back(const Timing& timing) { return timing.round_trip < 3 * Timing::kHighRoundTripUs; }
 }  // namespace
 
@@ -23,7 +24,7 @@ bool Batcher::has_gap_passed(const Timing& timing) const {
   return timing.is_high_latency() && timing.now >= last_opened_ + gap;
 }
 
-// Over distance, slots open at a steady pace, so that no request waits for a round trip.
+// Over distance, slots open at a steady rate, so that no request waits for a round trip.
 //
 // Otherwise, while slots are open, a further slot opens only for a batch that is large enough to be worth a quorum of
 // votes. While small clients compete, no further slot opens, because an open slot delays every request behind it.
@@ -50,8 +51,8 @@ bool Batcher::is_next_slot_due(const RequestQueue& requests, const Observation& 
 // While small clients compete, slots are short and the small clients get the first half of each. So they wait about
 // twice as long as they would without the other clients.
 //
-// Otherwise a greedy client does not get the places that the others leave empty. If it sends no notices, each of its
-// requests costs the group as much as three of theirs.
+// Otherwise a greedy client does not get the places that the others leave empty. If it sends no request authenticators,
+// each of its requests costs the group as much as three of theirs.
 std::vector<RequestPtr> Batcher::next_requests(SequenceNumber n, RequestQueue& requests,
                                                const Observation& observation) {
   if (!is_next_slot_due(requests, observation)) return {};

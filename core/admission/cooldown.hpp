@@ -12,8 +12,8 @@ namespace breakwater {
 
 // A slot with large requests or long commands is always slow. An equal time after it, the cooldown, belongs to the
 // other clients. Otherwise a client that keeps sending such requests would take all the time. During a cooldown, as
-// long as other clients are active, the primary proposes nothing from the line for large requests (RequestQueue). So it
-// may have nothing to propose, and its backups know that. A Raft leader does the same.
+// long as other clients are active, the primary proposes nothing from the queue for large requests (RequestQueue). So
+// it may have nothing to propose, and its backups know that. A Raft leader does the same.
 //
 // A cooldown lasts as long as the slot took or, if that is longer, as long as the work of its commands takes: their
 // answers are sent after the slot. One thread. Bounded by the number of open slots.
@@ -21,7 +21,7 @@ class Cooldown {
  public:
   struct Content {
     bool large;   // the batch has large requests
-    bool others;  // the batch has requests from another line
+    bool others;  // the batch has requests from another queue
   };
   static Content content_of(const Batch& batch, const RequestQueue& requests) {
     return {std::ranges::any_of(batch.requests, [](const auto& r) { return RequestQueue::is_large(*r); }),
@@ -53,7 +53,7 @@ class Cooldown {
   }
 
  private:
-  static constexpr std::uint64_t kWorkPerTick = 100 * kMinRequestWork;  // 20,000 suites listed
+  static constexpr std::uint64_t kWorkPerTick = 100 * kMinRequestWork;  // in units of work_of()
   static constexpr std::uint64_t kLongest = 20;                         // ticks; a liar must not stretch a cooldown
   static constexpr std::uint64_t kActiveTicks = 20;                     // ticks that others count as active
 

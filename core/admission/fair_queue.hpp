@@ -13,7 +13,7 @@
 namespace breakwater {
 
 // The items of one key keep their order, and FairScheduler chooses between keys. When the queue is full, the key that
-// holds most loses an item, so a modest key always gets in. One thread. Bounded by its room and the number of keys.
+// holds most loses an item, so a modest key always gets in. One thread. Bounded by its capacity and the number of keys.
 template <class Key, class Item>
 class FairQueue {
  public:
@@ -28,8 +28,8 @@ class FairQueue {
     std::size_t bytes;
   };
 
-  // Appends the item to the line of `key`. Returns the item that was dropped to make room, if any. That is the last
-  // item of the key that holds most, and may be the new item. An empty queue accepts any item.
+  // Appends the item to the queue of `key`. Returns the item that was dropped to free capacity, if any. That is the
+  // last item of the key that holds most, and may be the new item. An empty queue accepts any item.
   std::optional<Entry> push(const Key& key, Item item, std::size_t bytes) {
     SubQueue& queue = queues_[key];
     queue.items.emplace_back(std::move(item), bytes);
@@ -84,7 +84,7 @@ class FairQueue {
   };
   using SubQueues = std::map<Key, SubQueue>;
 
-  // Returns the line that takes the largest share of the room, in bytes or in items.
+  // Returns the queue that takes the largest share of the capacity, in bytes or in items.
   typename SubQueues::iterator largest_queue() {
     const auto share = [&](const SubQueue& queue) {
       return std::max(queue.bytes * capacity_.items, queue.items.size() * capacity_.bytes);

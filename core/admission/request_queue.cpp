@@ -15,7 +15,7 @@ bool forgets_given_up_requests() { return !mutant(Mutant::given_up_is_timed); }
 std::uint64_t checks_of(const Request& request) { return 1 + request.body.size() / (32 * 1024); }
 }  // namespace
 
-// --- room
+// --- capacity
 
 // A proposed request is never replaced, because it will be decided soon.
 bool RequestQueue::is_replaced_by(const Waiting& held, const RequestHead& request) const {
@@ -40,10 +40,10 @@ bool RequestQueue::has_capacity_for(const RequestHead& request) const {
   return !is_window_full(request) && waiting_.size() < kMaxWaitingRequests && work_ + request.work <= kMaxWaitingWork;
 }
 
-// Chooses the request to drop when there is no room for `request`. If the window of its client and kind is full, that
-// is the highest number in the window. Otherwise it is the highest number of the client that would hold most, large
-// requests first. Returns nothing if the choice is `request` itself, or if all candidates are proposed. `is_admitted`
-// means that `request` has already won a place: a large request may displace several others.
+// Chooses the request to drop when there is no capacity for `request`. If the window of its client and kind is full,
+// that is the highest number in the window. Otherwise it is the highest number of the client that would hold most,
+// large requests first. Returns nothing if the choice is `request` itself, or if all candidates are proposed.
+// `is_admitted` means that `request` has already won a place: a large request may displace several others.
 std::optional<RequestQueue::Key> RequestQueue::eviction_candidate_for(const RequestHead& request,
                                                                       bool is_admitted) const {
   const bool large = is_large(request);
@@ -194,8 +194,8 @@ void RequestQueue::relay_again(std::uint64_t now_ticks, std::uint64_t ticks) {
 
 // --- late requests
 
-// Calls `look` for the next unproposed request of each client and kind, if its timer runs. The arguments are the
-// request, the start of its wait, and whether it is in the line for large requests.
+// Calls `visit` for the next unproposed request of each client and kind, if its timer runs. The arguments are the
+// request, the start of its wait, and whether it is in the queue for large requests.
 template <class Visit>
 void RequestQueue::for_each_next_request(const Visit& visit) const {
   for (const auto& [client, held] : per_client_) {
@@ -276,7 +276,7 @@ RequestQueue::Sums RequestQueue::sums_of(ClientId client, const ClientState& hel
   return sums;
 }
 
-// Applies the change, then puts the client into the lines where it belongs.
+// Applies the change, then puts the client into the queues where it belongs.
 template <class Change>
 void RequestQueue::change(ClientId client, const Change& make) {
   ClientState& held = per_client_[client];
@@ -298,7 +298,7 @@ void RequestQueue::change(ClientId client, const Change& make) {
 }
 
 // A client whose commands took long is expected to do so again. The estimate falls a little with each slot in which
-// they do not. When the client leaves the line for large requests, that line's last turn counts as its own.
+// they do not. When the client leaves the queue for large requests, that queue's last turn counts as its own.
 void RequestQueue::took(ClientId client, std::uint64_t extra_work) {
   const auto known = expected_work_.find(client);
   const std::uint64_t before = known == expected_work_.end() ? 0 : known->second;
@@ -319,7 +319,7 @@ std::uint64_t RequestQueue::took(const Execution& execution) {
   std::uint64_t in_all = 0;
   for (const auto& [client, work] : extra_work) {
     took(client, work);
-    if (work >= kLong) in_all += work;  // the other clients are in the line that the cooldown serves
+    if (work >= kLong) in_all += work;  // the other clients are in the queue that the cooldown serves
   }
   return in_all;
 }
@@ -365,11 +365,11 @@ std::vector<RequestPtr> RequestQueue::take_batch(const BatchLimits& limits) {
   const bool takes_large = !limits.is_cooldown && large_.waiting() > 0 && !is_others_turn;
   large_had_last_turn_ = takes_large;
   std::vector<RequestPtr> batch;
-  // Takes the next request of `line` if it fits. Returns its work, or nothing.
+  // Takes the next request of `queue` if it fits. Returns its work, or nothing.
   const auto take = [&](FairScheduler<ClientId>& queue, std::size_t& bytes) -> std::optional<std::uint64_t> {
     const ClientId client = *queue.next();
     const ClientState& held = per_client_.at(client);
-    // The small requests of a client that takes long stand in the same line as its large ones. The lower number goes
+    // The small requests of a client that takes long wait in the same queue as its large ones. The lower number goes
     // first.
     const std::set<RequestNumber>& small = held.usual.to_propose;
     const std::set<RequestNumber>& large = held.large.to_propose;
@@ -401,7 +401,7 @@ std::vector<RequestPtr> RequestQueue::take_batch(const BatchLimits& limits) {
     if (!limits.holds_back || !is_greedy(per_client_.at(client))) continue;
     if (++of_greedy[client] >= equal_part_of(limits.requests) && batch.size() >= kMinFullBatch) order_.leave(client);
   }
-  for (const auto& [client, taken] : of_greedy) change(client, [](ClientState&) {});  // back into its line
+  for (const auto& [client, taken] : of_greedy) change(client, [](ClientState&) {});  // back into its queue
   while (takes_large && large_.waiting() > 0 && batch.size() < limits.requests && take(large_, large_bytes)) {
   }
   return batch;
@@ -474,8 +474,8 @@ void RequestQueue::note_turn(const Key& key, bool was_large, std::uint64_t tick)
 }
 
 // A correct client never has two outstanding numbers that are a window apart. A faulty client could send a high number
-// to the backups and keep its window at the primary full of lower numbers. A correct primary would have no room for the
-// high number, and the backups would replace that primary.
+// to the backups and keep its window at the primary full of lower numbers. A correct primary would have no capacity for
+// the high number, and the backups would replace that primary.
 void RequestQueue::drop_abandoned(const Key& served) {
   if (served.second.value > UINT64_MAX - kSessionWindow || !forgets_given_up_requests()) return;
   auto it = waiting_.lower_bound({served.first, RequestNumber(served.second.value + kSessionWindow)});

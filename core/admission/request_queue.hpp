@@ -33,15 +33,15 @@ inline constexpr std::uint64_t kMaxWaitingWork = std::uint64_t{32} << 20,
 // large requests more time.
 //
 // A client may send different requests to different replicas, so that the backups blame a correct primary for a request
-// that it never had room for. To prevent this, large requests do not take the places of small ones: each kind has its
-// own turns and its own window. And if two bodies have the same number, a small body replaces a large one.
+// that it never had capacity for. To prevent this, large requests do not take the places of small ones: each kind has
+// its own turns and its own window. And if two bodies have the same number, a small body replaces a large one.
 //
 // One thread. The total is bounded by kMaxWaitingRequests and kMaxWaitingWork. The window of each client and kind is
 // bounded by kSessionWindow requests and by kMaxWaitingWorkPerClient.
 class RequestQueue {
  public:
   using Key = RequestKey;
-  // Amounts of waiting work. A client with at most kSmallClientWork is small ("has few"): it waits for answers before
+  // Amounts of waiting work. A client with at most kSmallClientWork is small: it waits for answers before
   // it sends more. The other clients may delay it once they have kBusyClientsWork together. A client that had more than
   // kSmallClientWork does not count as small for the next few batches: its whole window may be answered at once and
   // then refill one request at a time.
@@ -51,7 +51,7 @@ class RequestQueue {
   std::optional<RejectReason> refusal(const RequestHead& request) const;
   bool is_window_full(const RequestHead& request) const;  // the window of its client and kind
   bool would_be_next(const RequestHead& request) const;   // in that window
-  // The caller guarantees that refusal() returned nothing. Returns the requests that were dropped to make room.
+  // The caller guarantees that refusal() returned nothing. Returns the requests that were dropped to free capacity.
   std::vector<RequestPtr> add(RequestPtr request);
 
   void arm(const Key& key, std::uint64_t now_ticks);  // no effect when armed: a retransmission does not arm again
@@ -75,21 +75,21 @@ class RequestQueue {
   // Returns when the longest wait for a turn began. A wait begins when the request's timer starts, and again when a
   // lower number of its client is served.
   std::optional<std::uint64_t> longest_without_turn() const;
-  // Returns the clients in the chosen line whose timer started at or before `tick`.
+  // Returns the clients in the chosen queue whose timer started at or before `tick`.
   std::vector<ClientId> waiting_since(std::uint64_t tick, bool with_large) const;
   // Whether the timer of any request, proposed or not, started at or before `tick`.
   bool has_waited_since(std::uint64_t tick) const { return !armed_.empty() && armed_.begin()->first <= tick; }
   // Whether a request's timer has run this long, and no lower number of its client was served in that time.
   bool is_late(std::uint64_t now_ticks, std::uint64_t timeout_ticks) const;
 
-  // Whether the request is large: its bytes alone take the time of a slot. Large requests wait in their own line.
+  // Whether the request is large: its bytes alone take the time of a slot. Large requests wait in their own queue.
   static bool is_large(const RequestHead& request) { return request.work > kMinRequestWork + kLargeRequest; }
 
   struct BatchLimits {
     std::size_t requests;
     std::size_t bytes;  // for large and small requests separately; one of each kind always fits
     std::size_t reserved_for_small_clients = 0;  // places for small clients; using one does not cost a normal turn
-    bool is_cooldown = false;                    // take nothing from the line for large requests
+    bool is_cooldown = false;                    // take nothing from the queue for large requests
     bool holds_back = false;                     // a greedy client gets only its equal part of `requests`
   };
   // Returns a primary's next batch of requests not yet proposed in this view, and marks them as proposed. Large
@@ -99,7 +99,7 @@ class RequestQueue {
   bool is_small_client(ClientId client) const;
   bool has_busy_clients() const { return sums_.work_of_busy >= kBusyClientsWork; }  // all clients but the small ones
   std::size_t unproposed() const { return sums_.unproposed; }
-  std::size_t unproposed_large() const { return sums_.unproposed_large; }  // all in the line for large requests
+  std::size_t unproposed_large() const { return sums_.unproposed_large; }  // all in the queue for large requests
   std::size_t unproposed_of_small_clients() const {
     return sums_.unproposed_of_small_clients;
   }  // small requests of small clients
@@ -116,7 +116,8 @@ class RequestQueue {
   void decided(const Key& key);
   void executed(const Key& key);
   // A request executed for the first time. This counts as a turn for its client and, if the request was large, for the
-  // line of large requests. The client has given up its requests a window or more above this one, so their timers stop.
+  // queue of large requests. The client has given up its requests a window or more above this one, so their timers
+  // stop.
   void served(const Key& key, bool was_large, std::uint64_t now_ticks);
   // The client's numbers up to `last` will never execute: no primary or leader accepts them.
   void spent(ClientId client, RequestNumber last);
@@ -127,7 +128,7 @@ class RequestQueue {
   void took(ClientId client, std::uint64_t extra_work);
   // Does the same for every client in the slot. Returns the total extra work of the clients that took long.
   std::uint64_t took(const Execution& execution);
-  // Whether the request is in the line for large requests, because of its size or because its client takes long.
+  // Whether the request is in the queue for large requests, because of its size or because its client takes long.
   bool is_in_large_queue(const Request& request) const {
     return is_large(request) || has_slow_commands(request.client);
   }
@@ -175,7 +176,7 @@ class RequestQueue {
   static constexpr std::size_t kLargeRequest = 8 * 1024;
   // Limits the small requests of all clients that are relayed and not yet proposed. Each client may always have one.
   static constexpr std::size_t kMaxRelayed = 256;
-  static constexpr std::uint64_t kLong = 8 * kMinRequestWork;  // extra work in one slot: 1,600 suites listed
+  static constexpr std::uint64_t kLong = 8 * kMinRequestWork;  // extra work in one slot, in units of work_of()
 
   bool is_small_client(ClientId client, std::uint64_t work) const;
   void expire_recently_busy();
@@ -209,7 +210,7 @@ class RequestQueue {
   FairScheduler<ClientId> order_;                  // clients with a small request to propose, unless they take long
   FairScheduler<ClientId> small_client_order_;     // the small clients among those
   FairScheduler<ClientId> large_;                  // clients that have a large request or take long
-  std::optional<std::uint64_t> large_served_;      // when a request from that line last executed
+  std::optional<std::uint64_t> large_served_;      // when a request from that queue last executed
   FairScheduler<ClientId> relays_, large_relays_;  // clients with a request to relay
   Sums sums_;
   std::map<ClientId, std::uint64_t>

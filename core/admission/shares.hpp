@@ -56,20 +56,22 @@ class FairScheduler<Principal> {
 
 // --- input that orders nothing (core/admission/penalty_meter.hpp)
 
-// Taking turns is not enough: a flood would still use all idle time, and make every round of the loop long. So a peer
-// may waste only one part in 20 of the processor's time, and so may all clients together.
+// Taking turns is not enough: a flood would still use all idle time, and make every round of the loop long. So the
+// useless input of a peer may take only one part in 20 of the processor's time, and so may that of all clients
+// together.
 inline constexpr std::uint64_t kPenaltyShare = 20;
-// Nanoseconds that a sender may waste in one burst: enough to repeat a full window of requests twice.
+// Nanoseconds of penalty that a sender may incur in one burst: enough to repeat a full window of requests twice.
 inline constexpr std::uint64_t kPenaltyBurst = 50'000'000;
-// A client that was silenced has only a small burst for a while. Otherwise each pause in a flood would earn it a whole
+// A client that was banned has only a small burst for a while. Otherwise each pause in a flood would earn it a whole
 // burst at every replica, and the other clients would wait for all of these together.
 inline constexpr std::uint64_t kSmallPenaltyBurst = kPenaltyBurst / 4, kSmallBurstDurationNs = 5'000'000'000;
-// A request beyond a full window is refused unchecked, but counts as this much waste. That cuts a flood short: the
-// replicas keep different parts of it, and would go on to check many requests that never execute. A correct client can
-// be a whole window ahead of a far replica. That must fit into the small burst, or one silence would cause the next.
+// A request beyond a full window is refused unchecked, but incurs this penalty, in nanoseconds. That cuts a flood
+// short: the replicas keep different parts of it, and would go on to check many requests that never execute. A correct
+// client can be a whole window ahead of a far replica. That must fit into the small burst, or one ban would cause the
+// next.
 inline constexpr std::uint64_t kOverflowPenalty = 40'000;
-// Useful work brings some waste with it: a late copy of each request, and a vote on each checkpoint. A replica that
-// catches up also gets each batch from each peer.
+// Useful work brings some useless input with it: a late copy of each request, and a vote on each checkpoint. A replica
+// that catches up also gets each batch from each peer.
 inline constexpr std::uint64_t kPenaltyRefundPerRequest = 100'000, kPenaltyRefundPerCheckpoint = 1'000'000,
                                kPenaltyRefundPerBatchByte = 10;
 
@@ -103,7 +105,7 @@ inline constexpr std::size_t kMaxCopiedBytes = 4 * 1024;
 // An answer up to this size is sent again at once: that costs no more than to check its request.
 inline constexpr std::size_t kShortAnswerBytes = 4 * 1024;
 // Bytes of longer answers, for all clients together in a tick of 10 ms. An honest client repeats a request only when
-// the answer is late or lost, and then gets the list of the largest voyage within 40 ms.
+// the answer is late or lost, and then gets an answer of 256 KiB within 40 ms.
 inline constexpr std::size_t kRepeatedAnswersPerTick = 64 * 1024;
 // The full windows of four clients. When more requests wait, the client with the most loses one and asks again.
 inline constexpr std::size_t kMaxRepeatedRequests = 1024;
@@ -128,7 +130,7 @@ inline constexpr std::size_t kMaxUnreadByPeer = std::size_t{40} << 20;
 
 // Whether `bytes` more may wait for one receiver. A receiver never holds more than remains free for the others
 // (Choudhury & Hahne, "Dynamic queue length thresholds for shared-memory packet switches", 1998). One receiver that
-// never reads gets half of the room, and two get a third each. So receivers that do read always find room.
+// never reads gets half of the capacity, and two get a third each. So receivers that do read always find capacity.
 constexpr bool fits_send_budget(std::size_t capacity, std::size_t bytes, std::size_t waiting_for_it,
                                 std::size_t waiting_in_all) {
   const std::size_t taken = waiting_in_all + bytes;
@@ -154,25 +156,26 @@ inline constexpr std::uint64_t kReadOfClientPerS = std::uint64_t{32} << 20;
 inline constexpr std::uint64_t kReadOfClientsPerS = std::uint64_t{64} << 20;
 // A read of fewer bytes counts as this many: its system calls cost as much.
 inline constexpr std::size_t kMinReadBytes = 2048;
-// A network delivers a message in full packets, apart from its two ends. More short reads than that count as waste.
+// A network delivers a message in full packets, apart from its two ends. More short reads than that incur a penalty.
 inline constexpr std::size_t kShortReadBytes = 512, kShortReadsPerMessage = 4;
 // The burst that all clients together may send above that rate. A single client gets half of it, which is a window of
 // the largest requests.
 inline constexpr std::uint64_t kReadBurstBytes = std::uint64_t{128} << 20;
-// How many wasted (refused or repeated) frames one client may send per second, and in a burst. An honest client repeats
-// a full window of requests a few times per second. There is no total limit, so a client never pays for the waste of
-// others.
+// How many penalized (refused or repeated) frames one client may send per second, and in a burst. An honest client
+// repeats a full window of requests a few times per second. There is no total limit, so a client never pays for the
+// frames of others.
 inline constexpr std::uint64_t kPenalizedFramesPerS = 2048, kPenalizedFramesBurst = 4096;
 
-// --- guests (net/transport/listener.hpp)
+// --- anonymous peers (net/transport/listener.hpp)
 
-// Everybody has the guests' key. If guests shared a limit, one stranger could use it up for all, and late members and
-// clients would never learn the chain. So each connection has small limits of its own.
-inline constexpr std::size_t kMaxAnonymousMessageBytes = 2048;  // the questions that a guest queues while it connects
+// The key for anonymous peers is public. If they shared a limit, one of them could use it up for all, and late members
+// and clients would never learn the chain. So each connection has small limits of its own.
+inline constexpr std::size_t kMaxAnonymousMessageBytes = 2048;               // the questions queued while it connects
 inline constexpr std::size_t kMaxUnreadByAnonymous = std::size_t{64} << 10;  // one answer
-// A guest asks four times a second. What comes sooner than this is dropped, and too much of that ends the connection.
+// An anonymous peer asks four times a second. What comes sooner than this is dropped, and too much of that ends the
+// connection.
 inline constexpr int kAnonymousMessageIntervalMs = 100, kMaxEarlyAnonymousMessages = 20;
-// One address may hold only half of the guests' connections, so it cannot push the others out.
+// One address may hold only half of the anonymous connections, so it cannot push the others out.
 inline constexpr std::size_t kMaxAnonymousPerAddress = 128;
 
 // --- what a client reads (net/transport/reply_rate_limiter.hpp)
@@ -189,7 +192,7 @@ struct ConnectionLimits {
   std::size_t all;
   std::size_t unauthenticated;      // those whose handshake is not done
   std::size_t per_key;              // per key
-  std::size_t anonymous_total = 0;  // for all guests together
+  std::size_t anonymous_total = 0;  // for all anonymous peers together
   std::size_t per_learner = 0;      // per key of a member or newcomer
 };
 // A client's processes share its key. A connection takes some 50 KB.
@@ -198,14 +201,15 @@ inline constexpr ConnectionLimits kClientConnectionLimits{2048, 1024, 64, 256, 4
 inline constexpr ConnectionLimits kReplicaConnectionLimits{256, 64, 4};
 // Handshake steps per second at one port (net/transport/handshake_queue.hpp). A client needs two steps.
 inline constexpr int kHandshakeStepsPerS = 2000;
-// A step takes 0.05 to 0.5 ms, depending on the machine and its load. So the steps of strangers also get only one part
-// in this many of the replica's time.
+// A step takes 0.05 to 0.5 ms, depending on the machine and its load. So the steps of unauthenticated peers also get
+// only one part in this many of the replica's time.
 inline constexpr int kHandshakeShare = 16;
 // A handshake arrives in about six reads. One that is sent byte by byte would cost a thousand.
 inline constexpr int kMaxReadsOfHandshake = 16;
 // All clients of one process together make about this many connections a second to a replica that keeps hanging up.
 inline constexpr int kReconnectsPerS = 100;
-// The same just after a new configuration began, when a replica may be about to switch: 64 desks each try every 16 ms.
+// The same just after a new configuration began, when a replica may be about to switch. With 64 clients, each tries
+// every 16 ms.
 inline constexpr int kFastReconnectsPerS = 4000;
 // Bytes that wait for one peer of a new configuration until its link opens: a pipeline of usual slots.
 inline constexpr std::size_t kMaxUnsentToNewPeer = std::size_t{4} << 20;

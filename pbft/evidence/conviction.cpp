@@ -29,7 +29,7 @@ void PbftEngine::check_hidden_prepared(const ViewChange& m) {
   }
 }
 
-// Returns true if the evidence was new and there was room for it.
+// Returns true if the evidence was new and there was capacity for it.
 bool PbftEngine::keep_evidence(const Evidence& evidence) {
   if (evidence.accused() == config_.self) return false;  // a correct replica has nothing to convict itself of
   if (!evidence_.add(evidence)) return false;
@@ -42,7 +42,7 @@ bool PbftEngine::keep_evidence(const Evidence& evidence) {
 }
 
 // Proof that the current primary lies ends its view at once, without a timer, because all replicas get the proof. A lie
-// that cannot be proved to others counts as an ordinary doubt.
+// that cannot be proved to others counts as an ordinary suspicion.
 void PbftEngine::leave_view_of(ReplicaId accused, ViewNumber view, bool evidence_was_sent) {
   if (view != view_ || view_changing_ || config_.primary_of(view_) != accused || accused == config_.self) return;
   if (evidence_was_sent) return leave_view_unless_silent(view_.next(), "its primary lies");

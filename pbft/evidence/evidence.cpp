@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
 #include "core/mutant.hpp"
 #include "pbft/limits.hpp"
 #include "pbft/validation.hpp"
@@ -80,31 +81,27 @@ std::optional<EvidenceKind> conflict_kind(const Statement& a, const Statement& b
   return std::nullopt;
 }
 
-std::string place(const Statement& s) {
-  return "view " + std::to_string(s.view.value) + ", sequence " + std::to_string(s.sequence.value);
-}
-
 std::string why_of(const Evidence& evidence) {
   const Statement& first = evidence.first.statement;
-  const std::string who = "replica " + std::to_string(first.signer.id);
+  const std::uint32_t id = first.signer.id;
+  const std::string at = fmt::format("view {}, sequence {}", first.view.value, first.sequence.value);
   switch (evidence.kind) {
     case EvidenceKind::hidden_prepared:
-      return who + " committed at " + place(first) + " and asked for view " +
-             std::to_string(evidence.second->statement.view.value) + " without that slot's prepared certificate";
+      return fmt::format("replica {} committed at {} and asked for view {} without that slot's prepared certificate",
+                         id, at, evidence.second->statement.view.value);
     case EvidenceKind::conflicting_prepare_commit:
-      return who + " prepared one digest and committed another at " + place(first);
+      return fmt::format("replica {} prepared one digest and committed another at {}", id, at);
     case EvidenceKind::conflicting_pre_prepare_commit:
-      return who + " proposed one digest and committed another at " + place(first);
+      return fmt::format("replica {} proposed one digest and committed another at {}", id, at);
     case EvidenceKind::forged_request:
-      return who + " proposed at " + place(first) + " a batch with a request that its client never signed";
+      return fmt::format("replica {} proposed at {} a batch with a request that its client never signed", id, at);
     case EvidenceKind::bad_view_change:
-      return who + " signed a view-change to view " + std::to_string(first.view.value) +
-             " whose certificates do not hold";
+      return fmt::format("replica {} signed a view-change to view {} whose certificates do not hold", id,
+                         first.view.value);
     case EvidenceKind::bad_new_view:
-      return who + " signed a new-view for view " + std::to_string(first.view.value) +
-             " that does not follow from its view-changes";
-    default:
-      return who + " signed two different " + std::string(name_of(first.kind)) + " statements for " + place(first);
+      return fmt::format("replica {} signed a new-view for view {} that does not follow from its view-changes", id,
+                         first.view.value);
+    default: return fmt::format("replica {} signed two different {} statements for {}", id, name_of(first.kind), at);
   }
 }
 
@@ -141,7 +138,7 @@ bool body_convicts(const Evidence& evidence, const SignatureChecker& checker, co
     }
     std::vector<CarriedSignature> carried;
     PrePrepare(header, batch).list_carried(carried, config.signed_by_clients());
-    // More than f liars could tell a correct replica other keys than the roster's. Only the founders' keys are certain.
+    // More than f liars could tell a correct replica other keys than the roster's. Only keys of version 0 are certain.
     std::erase_if(carried, [](const CarriedSignature& c) {
       return c.signed_statement.statement.signer.version != KeyVersion(0);
     });
@@ -168,9 +165,8 @@ bool only_members_convict() { return !mutant(Mutant::anybody_convicts); }
 // Returns nothing if `signer` is a member of the group.
 std::optional<std::string> why_no_member(const Signatory& signer, const Config& config) {
   if (!only_members_convict() || config.knows(signer)) return std::nullopt;
-  const std::string id = std::to_string(signer.id);
-  if (signer.role != SignerRole::replica) return "client " + id + " signed it, which says nothing about replica " + id;
-  return "this roster has no replica " + id;
+  if (signer.role == SignerRole::replica) return fmt::format("this roster has no replica {}", signer.id);
+  return fmt::format("client {0} signed it, which says nothing about replica {0}", signer.id);
 }
 
 }  // namespace

@@ -17,8 +17,8 @@ enum class EvidenceKind : std::uint8_t {
   conflicting_commits = 3,
   conflicting_prepare_commit = 4,  // a prepare and a commit of one (view, sequence) whose digests differ
   conflicting_checkpoints = 5,     // one sequence, two roots
-  // 6 was for replies, but a reply is not a promise. A replica that crashes before it writes the slot's record forgets
-  // its reply, and with more than f liars another batch may be decided for that slot.
+  // 6 is unused. Replies are not evidence, because a reply is not a promise. A replica that crashes before it writes
+  // the slot's record forgets its reply, and with more than f liars another batch may be decided for that slot.
   conflicting_view_changes = 7,  // one view, two bodies
   conflicting_new_views = 8,
   hidden_prepared = 9,   // a commit (v, n), and a view-change to a later view from below n without that certificate
@@ -58,7 +58,8 @@ std::optional<Evidence> contradiction(const SignedStatement& a, const SignedStat
 // Canonical file layout: "breakwater-evidence/1\n", kind u8, first, u8 has-second, second, body blob.
 Bytes encode(const Evidence& evidence);
 std::optional<Evidence> decode_evidence(ByteView bytes);
-// The key in the store: accused, four zero bytes, kind, view, sequence. One piece of each kind per slot is enough.
+// The key in the store: accused, the first four bytes of the configuration's name, kind, view, sequence. One piece of
+// each kind per slot is enough.
 Bytes evidence_key(const Evidence& evidence);
 
 struct Conviction {
@@ -66,9 +67,9 @@ struct Conviction {
   std::string kind;
   std::string why;  // one line in words
 };
-// Judges from signatures and contents alone. The error says why the evidence convicts nobody. Only a member's statement
-// convicts a member: clients are numbered like replicas, but sign with their own keys. `config` supplies the group
-// (cluster, members, K, L).
+// Decides from signatures and contents alone. The error says why the evidence convicts nobody. Only a member's
+// statement convicts a member: clients are numbered like replicas, but sign with their own keys. `config` supplies the
+// group (cluster, members, K, L).
 std::expected<Conviction, std::string> verify(const Evidence& evidence, const SignatureChecker& checker,
                                               const Config& config);
 

@@ -16,7 +16,7 @@ class EvidencePool {
  public:
   explicit EvidencePool(const Config& config);
 
-  // Returns false if the evidence is known, or there is no room for it.
+  // Returns false if the evidence is known, or there is no capacity for it.
   bool add(const Evidence& evidence);
   // For evidence that the store already holds.
   void restore(const Evidence& evidence);

@@ -23,7 +23,7 @@ class StarvationTracker {
   Work since_turn_;
 };
 
-// One backup's judgement, based on Aardvark's fairness rule (Clement et al., NSDI '09). A primary that serves only its
+// One backup's check, based on Aardvark's fairness rule (Clement et al., NSDI '09). A primary that serves only its
 // accomplices looks as busy as a correct one. But a correct primary takes waiting requests in turns until a slot is
 // full. So if a slot leaves out a client whose request the primary must know by now, all of these must hold:
 // - The slot is full.
@@ -37,10 +37,10 @@ class FairnessMonitor {
  public:
   explicit FairnessMonitor(std::uint32_t max_batch_requests) : max_batch_requests_(max_batch_requests) {}
 
-  // Judges the primary's next slot. `left_out` lists the clients that have waited longer than their requests need to
+  // Checks the primary's next slot. `left_out` lists the clients that have waited longer than their requests need to
   // reach the primary.
   void proposed(const Batch& batch, std::span<const ClientId> left_out);
-  // Skips the next slot without judging it.
+  // Skips the next slot without checking it.
   void pass_over() { is_unfair_ = false; }
   // Others were served first in the last slot.
   bool is_unfair() const { return is_unfair_; }

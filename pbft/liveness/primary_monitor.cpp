@@ -8,8 +8,8 @@
 
 namespace breakwater::pbft {
 
-// A client changes lines when its commands start or stop taking long. The primary notices that a little earlier or
-// later than this backup. So a client that has just changed lines does not count as left out in either line.
+// A client changes queues when its commands start or stop taking long. The primary notices that a little earlier or
+// later than this backup. So a client that has just changed queues does not count as left out in either queue.
 bool PrimaryMonitor::has_changed_queues(ClientId client, const RequestQueue& requests, Time time) {
   const bool has_slow_commands = requests.has_slow_commands(client);
   QueueMembership& membership = memberships_.try_emplace(client, QueueMembership{has_slow_commands, 0}).first->second;
@@ -34,7 +34,7 @@ void PrimaryMonitor::proposed(const Batch& batch, const RequestQueue& requests, 
   check_large_fairness(batch, requests, before);
 }
 
-// From the line for large requests, a correct primary takes the client that was served least.
+// From the queue for large requests, a correct primary takes the client that was served least.
 void PrimaryMonitor::check_large_fairness(const Batch& batch, const RequestQueue& requests, Time before) {
   std::vector<ClientId> clients = waiting(requests, before, true);
   for (const ClientId client : clients) large_.enter(client);

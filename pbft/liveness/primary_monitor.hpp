@@ -1,4 +1,4 @@
-// How a backup judges its primary.
+// How a backup monitors its primary.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,7 @@
 namespace breakwater::pbft {
 
 // A primary may keep clients waiting and yet never miss a timeout. So a backup keeps one total of all behaviour that no
-// correct primary shows, and doubts the primary when the total is too high (docs/protocol.md, "View change"). One
+// correct primary shows, and suspects the primary when the total is too high (docs/protocol.md, "View change"). One
 // thread.
 class PrimaryMonitor {
  public:
@@ -32,7 +32,7 @@ class PrimaryMonitor {
     std::uint64_t passed;            // ticks since the last call; more than one if this backup was too busy to tick
     bool counts;                     // the request clock is running
     bool follows;                    // this backup is not catching up
-    bool may_propose;                // the window has room
+    bool may_propose;                // the window is not full
     bool in_flight;                  // the next slot is in progress
     bool awaits_primary;             // the next slot lacks only a message from the primary
     bool cooldown;                   // the primary may be idle or slower
@@ -53,11 +53,11 @@ class PrimaryMonitor {
   // Whether the primary has led long enough. This does not mean that it did anything wrong.
   bool is_term_over() const;
   // Whether another replica should lead, provided that f others agree. They may not agree at the same moment, so a
-  // doubt lasts for one timeout. After a lie, it lasts for the whole view.
+  // suspicion lasts for one timeout. After a lie, it lasts for the whole view.
   bool suspects_primary() const { return blames() || is_term_over(); }
   bool blames() const { return suspicion_ticks_ > 0 || misbehaved_; }
   std::string_view why() const { return blames() ? why_ : term_.why(); }
-  // Resets the judgement for the next view.
+  // Resets the monitor for the next view.
   void left_view();
 
  private:
@@ -74,17 +74,17 @@ class PrimaryMonitor {
 
   struct QueueMembership {
     bool has_slow_commands;
-    std::uint64_t since;  // 0 if this backup never saw the client change lines
+    std::uint64_t since;  // 0 if this backup never saw the client change queues
   };
 
   FairnessMonitor fairness_;
   PrimaryTerm term_;
   std::map<ClientId, QueueMembership> memberships_;  // for the clients that sent requests in this view
-  // The accounts that a correct primary must have for the clients in the line for large requests (RequestQueue).
+  // The accounts that a correct primary must have for the clients in the queue for large requests (RequestQueue).
   FairScheduler<ClientId> large_;
   std::vector<ClientId> large_waiting_;
   bool is_large_unfair_ = false;
-  std::uint64_t large_idle_ticks_ = 0;  // for how long that line had no turn
+  std::uint64_t large_idle_ticks_ = 0;  // for how long that queue had no turn
   std::uint64_t faults_ = 0;
   std::string_view last_fault_;
   std::uint64_t awaiting_primary_ticks_ = 0,
@@ -92,7 +92,7 @@ class PrimaryMonitor {
   std::uint64_t pauses_ = 0;            // ticks in which it did either, minus the other ticks
   std::uint64_t last_proposal_ = 0;     // when it arrived
   std::uint64_t overloaded_until_ = 0;  // crowded: far more requests wait than many slots can hold
-  std::string_view why_;                // the reason for the doubt, which lasts suspicion_ticks_ more
+  std::string_view why_;                // the reason for the suspicion, which lasts suspicion_ticks_ more
   std::uint64_t suspicion_ticks_ = 0;
   bool misbehaved_ = false;
 };

@@ -51,7 +51,7 @@ class PrimaryTerm {
     std::uint64_t at, of_requests;  // one moment, on clock_ and on the request clock
   };
 
-  // Judges by a sliding window of the last eight timeouts.
+  // Evaluates a sliding window of the last eight timeouts.
   void evaluate() {
     Interval lately;
     std::size_t counted = 0;

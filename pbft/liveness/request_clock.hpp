@@ -1,4 +1,4 @@
-// The clock by which a backup times requests and judges its primary.
+// The clock by which a backup times requests and monitors its primary.
 #pragma once
 
 #include <algorithm>

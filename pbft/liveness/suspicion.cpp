@@ -1,4 +1,5 @@
-// When a replica leaves its view. Deviation from OSDI '99, section 4.4: a backup leaves only if f others doubt too.
+// When a replica leaves its view. Deviation from OSDI '99, section 4.4: a backup leaves only if f others suspect the
+// primary too.
 #include <algorithm>
 
 #include "core/mutant.hpp"
@@ -28,7 +29,7 @@ void PbftEngine::tick_view(std::uint64_t passed_ticks) {
     const bool suspected = monitor_.suspects_primary();
     monitor_.tick(observe_primary(passed_ticks), requests_, monitor_time());
     if (monitor_.suspects_primary() && !suspected)
-      next_status_tick_ = ticks_;  // the others are waiting to hear of this doubt
+      next_status_tick_ = ticks_;  // the others are waiting to hear of this suspicion
     leave_if_others_suspect();
   }
   if (active()) back_off_.tick_in_view(requests_, request_clock_.now());
@@ -41,7 +42,7 @@ bool PbftEngine::is_next_in_flight() const {
   return next != nullptr && (next->claimed || next->pre_prepare || next->decided);
 }
 
-// Judges slots in sequence, not in order of arrival: a request that seems left out may be in a slot still on its way.
+// Monitors slots in sequence, not in order of arrival: a request that seems left out may be in a slot still on its way.
 void PbftEngine::monitor_proposals() {
   for (last_monitored_ = std::max(last_monitored_, stable_);; last_monitored_ = last_monitored_.next()) {
     const Slot* const slot = find_slot(last_monitored_.next());
@@ -104,8 +105,9 @@ PrimaryMonitor::Observation PbftEngine::observe_primary(std::uint64_t passed_tic
           .has_replica_in_later_view = has_decided_ && is_one_ahead};
 }
 
-// Whether f others doubt the primary too, or have left the view. The primary does not count. Clients or its own machine
-// sometimes mislead a single backup. If that backup left alone, it would stay away until enough others were misled too.
+// Whether f others suspect the primary too, or have left the view. The primary does not count. Clients or its own
+// machine sometimes mislead a single backup. If that backup left alone, it would stay away until enough others were
+// misled too.
 bool PbftEngine::is_suspicion_shared() const {
   std::set<ReplicaId> others;
   for (const Signatory& other : others_ahead()) others.insert(ReplicaId(other.id));

@@ -1,4 +1,4 @@
-// What a replica refuses before it checks a signature, and which messages count as waste.
+// What a replica refuses before it checks a signature, and which messages incur a penalty.
 #include <boost/test/unit_test.hpp>
 
 #include "pbft/limits.hpp"
@@ -22,7 +22,7 @@ BOOST_AUTO_TEST_CASE(needless_messages_are_refused_by_name) {
 }
 
 // A lying primary signs the proposal, and a lying backup shows it in a vote. The body must not wait in memory.
-BOOST_AUTO_TEST_CASE(a_vote_opens_no_room_for_a_body_far_ahead) {
+BOOST_AUTO_TEST_CASE(a_vote_does_not_admit_a_body_far_ahead) {
   EngineRig rig(1, 7);
   for (const std::uint64_t n : {rig.config.pipeline, rig.config.pipeline + 1}) {
     const BatchPtr b = rig.batch(n);
@@ -32,7 +32,7 @@ BOOST_AUTO_TEST_CASE(a_vote_opens_no_room_for_a_body_far_ahead) {
   }
 }
 
-BOOST_AUTO_TEST_CASE(the_messages_of_the_normal_case_are_no_waste) {
+BOOST_AUTO_TEST_CASE(the_messages_of_the_normal_case_incur_no_penalty) {
   EngineRig rig(1);
   const BatchPtr b = rig.batch(1);
   const MessagePtr messages[] = {rig.pre_prepare(0, 1, b), rig.prepare(2, 0, 1, b->digest),
@@ -46,7 +46,7 @@ BOOST_AUTO_TEST_CASE(the_messages_of_the_normal_case_are_no_waste) {
 }
 
 // Its signatures hold, and it leaves no trace. So a lying primary can make a backup check it again and again.
-BOOST_AUTO_TEST_CASE(a_refused_proposal_is_waste) {
+BOOST_AUTO_TEST_CASE(a_refused_proposal_incurs_a_penalty) {
   EngineRig rig(1);
   const auto twice = rig.pre_prepare(0, 1, make_batch(AgreedTime(rig.now_us), {rig.request(1, 1), rig.request(1, 1)}));
   rig.step(twice);
@@ -54,7 +54,7 @@ BOOST_AUTO_TEST_CASE(a_refused_proposal_is_waste) {
   BOOST_TEST(!rig.engine->is_single_use(*twice));
 }
 
-BOOST_AUTO_TEST_CASE(messages_that_a_liar_can_vary_without_end_are_waste) {
+BOOST_AUTO_TEST_CASE(messages_that_a_liar_can_vary_without_end_incur_a_penalty) {
   EngineRig rig(1);
   const MessagePtr messages[] = {rig.checkpoint(2, 800, kNullDigest),
                                  std::make_shared<ViewChangeHeader>(rig.view_change(2, 9)->header)};

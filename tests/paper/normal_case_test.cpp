@@ -177,9 +177,9 @@ BOOST_AUTO_TEST_CASE(what_a_primary_has_under_way_is_bounded_in_bytes) {
     taken += rig.was_rejected(RejectReason::throttled) ? 0 : 1;
   }
   const std::uint64_t capacity = pbft::kMaxBytesAhead / kMaxRequestBodyBytes;
-  BOOST_TEST((taken >= capacity - 1 && taken <= capacity + 1), taken << " slots in the room of " << capacity);
+  BOOST_TEST((taken >= capacity - 1 && taken <= capacity + 1), taken << " slots with a capacity of " << capacity);
   rig.rejected.clear();
-  rig.step(rig.pre_prepare(0, 2, large(2, 1)));  // there is always room for the next slots
+  rig.step(rig.pre_prepare(0, 2, large(2, 1)));  // there is always capacity for the next slots
   BOOST_TEST(rig.rejected.empty());
 }
 
@@ -286,7 +286,7 @@ BOOST_AUTO_TEST_CASE(what_waits_while_a_slot_is_outstanding_goes_into_one_batch)
 }
 
 // Small clients wait for each answer before they ask again. A large client always has more requests.
-BOOST_AUTO_TEST_CASE(a_slot_waits_for_small_clients_and_leaves_them_room) {
+BOOST_AUTO_TEST_CASE(a_slot_waits_for_small_clients_and_reserves_places_for_them) {
   EngineRig rig(0);
   rig.config.pipeline = 1;
   rig.restart();

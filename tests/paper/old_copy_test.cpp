@@ -57,7 +57,7 @@ BOOST_AUTO_TEST_CASE(what_it_signed_and_forgot_comes_back_and_stops_it) {
   BOOST_TEST(rig.engine->status().quarantined);
 }
 
-BOOST_AUTO_TEST_CASE(forged_words_stop_nobody) {
+BOOST_AUTO_TEST_CASE(forged_statements_stop_no_replica) {
   EngineRig rig(1);
   listen(rig);
   const SignedStatement other = rig.sign(StatementKind::checkpoint, 3, 0, 8, rig.root_of(SequenceNumber(8)));

@@ -53,7 +53,7 @@ BOOST_AUTO_TEST_CASE(a_view_change_asked_for_in_its_round_waits_for_its_transact
 }
 
 // A liar may send its vote to every replica except that peer.
-BOOST_AUTO_TEST_CASE(what_others_signed_is_passed_on_to_who_lacks_it) {
+BOOST_AUTO_TEST_CASE(votes_of_others_are_passed_on_to_a_peer_that_lacks_them) {
   const auto speakers = [](const auto& messages) {
     std::set<std::uint32_t> ids;
     for (const auto& message : messages) ids.insert(message->sender().value);
@@ -189,7 +189,7 @@ BOOST_AUTO_TEST_CASE(a_backup_displaces_one_request_of_a_window_in_a_tick) {
 }
 
 // A lying primary sends a proposal to only some backups. Their votes carry its signature, and they have the batch.
-BOOST_AUTO_TEST_CASE(a_proposal_that_does_not_come_is_had_from_others) {
+BOOST_AUTO_TEST_CASE(a_missing_proposal_is_fetched_from_other_backups) {
   EngineRig rig(1);
   const BatchPtr withheld = rig.batch(1);
   const std::uint64_t pause = rig.config.status_interval_ticks;
@@ -289,7 +289,7 @@ BOOST_AUTO_TEST_CASE(a_stable_certificate_counts_whatever_else_its_signers_said)
   BOOST_TEST(stable_after({0, 2, 3}) == 64u);
 }
 
-BOOST_AUTO_TEST_CASE(a_checkpoint_that_is_not_stable_is_fetched_on_the_word_of_a_weak_quorum) {
+BOOST_AUTO_TEST_CASE(a_checkpoint_that_is_not_stable_is_fetched_if_a_weak_quorum_signed_it) {
   for (const bool second_agrees : {false, true}) {
     EngineRig rig(1);
     const SequenceNumber stable(64), later(72);

@@ -49,7 +49,7 @@ BOOST_AUTO_TEST_CASE(a_proposal_far_ahead_hides_no_idle_primary) {
 }
 
 // The primary serves all clients in turn, a few per slot. Its rests between slots are short but fill most of the time.
-BOOST_AUTO_TEST_CASE(a_primary_that_is_idle_for_max_of_the_time_is_left) {
+BOOST_AUTO_TEST_CASE(a_primary_that_is_idle_for_most_of_the_time_is_left) {
   for (const std::uint64_t rest : {3u, 9u}) {
     LoadedGroup group;
     EngineRig& rig = group.rig;
@@ -68,7 +68,7 @@ BOOST_AUTO_TEST_CASE(a_primary_that_is_idle_for_max_of_the_time_is_left) {
 }
 
 // The primary orders executed requests over and over, to look busy.
-BOOST_AUTO_TEST_CASE(repetitions_are_no_work) {
+BOOST_AUTO_TEST_CASE(repetitions_do_not_count_as_work) {
   LoadedGroup group;
   group.rig.submit(group.rig.request(7, 1));
   const std::uint64_t ticks = group.ticks_until_view_change(400, [&](std::uint64_t tick) {
@@ -151,7 +151,7 @@ BOOST_AUTO_TEST_CASE(a_primary_that_holds_back_its_votes_is_left) {
 }
 
 // The primary is also replaced if no single vote is late enough to count as a fault.
-BOOST_AUTO_TEST_CASE(votes_that_are_late_for_max_of_the_time_add_up) {
+BOOST_AUTO_TEST_CASE(votes_that_are_late_for_most_of_the_time_add_up) {
   for (const std::uint32_t silent : {0u, 2u}) {
     EngineRig rig(1);
     for (std::uint64_t n = 1; n <= 25 && rig.sent_of<ViewChange>().empty(); ++n) {
@@ -225,7 +225,7 @@ BOOST_AUTO_TEST_CASE(what_waits_behind_a_gap_is_not_proposed) {
 }
 
 // The primary sends this backup a proposal at once, with a time that only the others accept, much later.
-BOOST_AUTO_TEST_CASE(a_proposal_whose_time_is_refused_is_none) {
+BOOST_AUTO_TEST_CASE(a_proposal_whose_time_is_refused_counts_as_missing) {
   for (const bool is_refused : {false, true}) {
     EngineRig rig(1);
     const std::uint64_t timeout = rig.config.view_change_timeout_ticks;
@@ -241,7 +241,7 @@ BOOST_AUTO_TEST_CASE(a_proposal_whose_time_is_refused_is_none) {
 }
 
 // The proposals come in pairs, the later one first.
-BOOST_AUTO_TEST_CASE(a_primary_that_swaps_its_proposals_is_judged_all_the_same) {
+BOOST_AUTO_TEST_CASE(a_primary_that_swaps_its_proposals_is_still_monitored) {
   LoadedGroup group;
   EngineRig& rig = group.rig;
   rig.submit(rig.request(7, 1));

@@ -253,7 +253,7 @@ BOOST_AUTO_TEST_CASE(a_view_change_with_a_bogus_certificate_is_dropped_and_the_v
   }
 }
 
-BOOST_AUTO_TEST_CASE(a_certificate_with_a_forged_vote_convicts_who_signed_over_it) {
+BOOST_AUTO_TEST_CASE(a_certificate_with_a_forged_vote_convicts_the_outer_signer) {
   EngineRig rig(1);
   PreparedCertificate forged = rig.prepared(0, 1, rig.batch(1)->digest, {2, 3});
   forged.prepares.entries[1].signature.bytes[0] ^= 1;
@@ -338,7 +338,7 @@ BOOST_AUTO_TEST_CASE(what_convinces_nobody_else_moves_nobody_alone) {
 }
 
 // Otherwise the primary could make one backup leave, whose vote the others may need.
-BOOST_AUTO_TEST_CASE(a_primary_cannot_doubt_itself) {
+BOOST_AUTO_TEST_CASE(a_primary_cannot_suspect_itself) {
   EngineRig rig(1);
   rig.others_suspect = false;
   rig.submit(rig.request(7, 1));

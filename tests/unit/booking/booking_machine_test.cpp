@@ -35,7 +35,7 @@ std::string describe(const Result& result) {
 struct Group {
   BookingMachine machine;
   std::uint64_t now_us = 1000 * kSecond;
-  ServiceRules rules;
+  ServiceSettings rules;
 
   Result ask(const Command& command, ClientRole role = ClientRole::writer) {
     const CommandContext context{ClientId(1), role, AgreedTime(now_us), kMaxExtraWork, rules};
@@ -222,7 +222,7 @@ BOOST_AUTO_TEST_CASE(the_longest_hold_is_a_leap_year) {
   Group group;
   group.open(opening("C", 1));
   BOOST_TEST(group.execute(Hold{any_of("C"), 1, kMaxTtlSeconds}) == "malformed");  // the default limit is a week
-  group.rules.max_hold_seconds = kMaxTtlSeconds;
+  group.rules.set(kMaxHoldSeconds, kMaxTtlSeconds);
   BOOST_TEST(group.execute(Hold{any_of("C"), 1, kMaxTtlSeconds}) == "accepted C-1");
   group.now_us += kMaxTtlSeconds * kSecond - 1;
   BOOST_TEST(group.execute(Hold{any_of("C"), 2, 1}) == "sold_out");
@@ -338,7 +338,7 @@ class Traffic {
     now_us_ += pick(4) == 0 ? pick(3) * kSecond : 0;
     const ClientId client(pick(3));
     const ClientRole role = client.value == 0 && pick(2) == 0 ? kDesk : kOperator;
-    return {encode(command()), {client, role, AgreedTime(now_us_), kMaxExtraWork, {4, 1}}};
+    return {encode(command()), {client, role, AgreedTime(now_us_), kMaxExtraWork, hold_settings(4, 1)}};
   }
   std::uint32_t pick(std::uint32_t below) { return static_cast<std::uint32_t>(random_() % below); }
   std::mt19937& random() { return random_; }
@@ -469,20 +469,21 @@ BOOST_AUTO_TEST_CASE(a_restored_machine_forgets_expired_holds_like_the_original)
   }
 }
 
+// The key of the hash tables differs between the machines, as it does between replicas.
 BOOST_DATA_TEST_CASE(the_same_commands_give_the_same_results_and_leaves, kSeeds, seed) {
-  const auto run = [](std::uint32_t s, std::vector<Bytes>& results) {
+  const auto run = [](std::uint32_t s, std::uint64_t hash_seed, std::vector<Bytes>& results) {
     Traffic traffic(s);
-    BookingMachine machine;
+    BookingMachine machine(hash_seed);
     Leaves leaves;
     for (int i = 0; i < 300; ++i) results.push_back(answer(machine, traffic.next()));
     refresh(leaves, machine);
     return leaves;
   };
   std::vector<Bytes> first, second, other;
-  const Leaves leaves = run(seed, first);
-  BOOST_TEST((run(seed, second) == leaves));
+  const Leaves leaves = run(seed, 1, first);
+  BOOST_TEST((run(seed, 2, second) == leaves));
   BOOST_TEST((first == second));
-  run(seed + 1000, other);
+  run(seed + 1000, 1, other);
   BOOST_TEST((first != other));
 }
 

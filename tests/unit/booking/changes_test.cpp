@@ -14,7 +14,7 @@ Bytes key(BookingNumber number) { return Writer().u8('b').u8('b').ordered_u64(nu
 BOOST_AUTO_TEST_SUITE(booking_changes)
 
 // A booking that comes and goes is never reported. A booking that was known before is reported after any change.
-BOOST_AUTO_TEST_CASE(bookings_that_come_and_go_are_no_change) {
+BOOST_AUTO_TEST_CASE(bookings_that_come_and_go_are_not_reported) {
   BookingMachine machine;
   const auto does = [&](const Command& command) { return machine.apply_command(command, kOperator).accepted; };
   BOOST_REQUIRE(does(Open{"V", "C", 3, {}}));

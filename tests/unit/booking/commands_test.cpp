@@ -1,5 +1,4 @@
 // Commands and results as canonical bytes. Each has one encoding, and all other bytes are refused.
-#include "booking/commands.hpp"
 
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>
@@ -7,7 +6,11 @@
 #include <limits>
 #include <set>
 
+#include "booking/command_kind.hpp"
 #include "booking/names.hpp"
+#include "booking/results.hpp"
+#include "breakwater/booking.hpp"
+#include "core/bytes.hpp"
 
 namespace breakwater::booking::booking_commands_test {
 namespace {

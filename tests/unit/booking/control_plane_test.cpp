@@ -6,6 +6,7 @@
 #include <boost/test/unit_test.hpp>
 #include <random>
 
+#include <fmt/format.h>
 #include "booking/booking_machine.hpp"
 #include "replica/audit/models/fencing.hpp"
 
@@ -19,11 +20,11 @@ constexpr std::uint64_t kStart = 1000 * kSecond;
 std::string describe(const Result& result) {
   if (!result.accepted) return std::string(name_of(result.reason));
   if (const auto* v = std::get_if<ShardView>(&result.view)) {
-    return v->shard + " " + v->owner.value_or("nobody") + " " + std::to_string(v->epoch);
+    return fmt::format("{} {} {}", v->shard, v->owner.value_or("nobody"), v->epoch);
   }
   if (const auto* v = std::get_if<JobView>(&result.view)) {
-    const std::string job = v->job + " " + std::to_string(v->token) + " ";
-    return job + (v->lease ? v->lease->candidate + " until " + std::to_string((v->lease->expires_us - kStart) / kSecond)
+    const std::string job = fmt::format("{} {} ", v->job, v->token);
+    return job + (v->lease ? fmt::format("{} until {}", v->lease->candidate, (v->lease->expires_us - kStart) / kSecond)
                            : "free");
   }
   if (const auto* v = std::get_if<EpochView>(&result.view)) return "epoch " + std::to_string(v->epoch);
@@ -79,7 +80,7 @@ BOOST_AUTO_TEST_CASE(a_shard_has_one_owner_by_its_own_epoch) {
   BOOST_TEST(group.execute(ShowEpoch{}) == "epoch 0");  // the cluster's epoch is separate
 }
 
-BOOST_AUTO_TEST_CASE(the_epoch_is_bumped_by_who_knows_it) {
+BOOST_AUTO_TEST_CASE(the_epoch_is_bumped_by_a_client_that_knows_it) {
   Group group;
   BOOST_TEST(group.execute(ShowEpoch{}) == "epoch 0");
   BOOST_TEST(group.execute(BumpEpoch{1}) == "stale_epoch");

@@ -36,26 +36,25 @@ BOOST_DATA_TEST_CASE(free_places_are_a_set_with_a_lowest, boost::unit_test::data
 
 // Leaves come in any order: a booking's suite may be known before its class.
 BOOST_AUTO_TEST_CASE(a_suite_of_no_class_is_not_to_be_found) {
-  Voyage voyage("V");
+  Voyage voyage("V", HashKey{});
   const SuiteIndex early = voyage.find_or_add_suite("C-2");
   BOOST_TEST(voyage.find_or_add_suite("C-2") == early);
   BOOST_TEST(!voyage.find_suite("C-2"));
   voyage.occupy(early, 7);
   BOOST_TEST(voyage.add_class("C", {"C-1", "C-2", "C-3"}));
   BOOST_TEST((voyage.find_suite("C-2") == early));
-  const SuiteClass* const suites = voyage.find_class("C");
-  BOOST_REQUIRE(suites != nullptr);
-  BOOST_TEST(suites->suites.size() == 3u);
-  BOOST_TEST(suites->free.lowest() == 0u);
-  voyage.occupy(suites->suites[0], 8);
-  BOOST_TEST(voyage.find_class("C")->free.lowest() == 2u);  // the second is taken
+  const SuiteClass& suites = voyage.suite_class(voyage.find_class("C").value());
+  BOOST_TEST(suites.suites.size() == 3u);
+  BOOST_TEST(suites.free.lowest() == 0u);
+  voyage.occupy(suites.suites[0], 8);
+  BOOST_TEST(suites.free.lowest() == 2u);  // the second is taken
   voyage.vacate(early);
-  BOOST_TEST(voyage.find_class("C")->free.lowest() == 1u);
+  BOOST_TEST(suites.free.lowest() == 1u);
   BOOST_TEST(!voyage.suite(early).booking.has_value());
 }
 
 BOOST_AUTO_TEST_CASE(a_name_belongs_to_one_class) {
-  Voyage voyage("V");
+  Voyage voyage("V", HashKey{});
   BOOST_TEST(voyage.add_class("C", {"A1", "A2"}));
   Voyage again = voyage, other = voyage;
   BOOST_TEST(!again.add_class("C", {"A3"}));
@@ -64,7 +63,7 @@ BOOST_AUTO_TEST_CASE(a_name_belongs_to_one_class) {
 
 // Positions stay valid in a copy of the inventory.
 BOOST_AUTO_TEST_CASE(positions_hold_in_a_copy) {
-  Inventory inventory;
+  Inventory inventory(HashKey{});
   const VoyageIndex second = inventory.find_or_add("W"), first = inventory.find_or_add("V");
   BOOST_TEST(inventory.find_or_add("W") == second);
   BOOST_TEST(inventory.voyage(second).add_class("C", {"C-1"}));

@@ -39,7 +39,7 @@ struct Group {
 
   BookingMachine machine;
   std::uint64_t now_us = 1000 * kSecond;
-  ServiceRules rules;
+  ServiceSettings rules;
 };
 
 BOOST_AUTO_TEST_SUITE(booking_rights)
@@ -92,7 +92,7 @@ BOOST_AUTO_TEST_CASE(an_owner_survives_a_checkpoint) {
   for (const Bytes& key : group.machine.take_changed()) {
     BOOST_REQUIRE(restored.machine.load_leaf(key, group.machine.leaf(key).value()));
   }
-  restored.rules.max_holds_per_client = 1;
+  restored.rules.set(kMaxHoldsPerClient, 1);
   BOOST_TEST(restored.execute(kOwner, Hold{Group::any(), 4, 10}) == "too_many_holds");
   BOOST_TEST(restored.execute(kOther, Cancel{3}) == "not_permitted");
   BOOST_TEST(restored.execute(kOwner, Cancel{3}) == "accepted");
@@ -124,7 +124,7 @@ BOOST_AUTO_TEST_CASE(a_client_cannot_crowd_one_bucket_of_the_state) {
 
 BOOST_AUTO_TEST_CASE(a_client_has_so_many_holds_at_a_time) {
   Group group;
-  group.rules.max_holds_per_client = 2;
+  group.rules.set(kMaxHoldsPerClient, 2);
   BOOST_TEST(group.execute(kOwner, Hold{Group::any(), 4, 10}) == "accepted");
   BOOST_TEST(group.execute(kOwner, Hold{Group::any(), 5, 10}) == "too_many_holds");
   BOOST_TEST(group.execute(kOwner, Reserve{Group::any(), 5}) == "accepted");  // a reservation is not a hold
@@ -142,7 +142,7 @@ BOOST_AUTO_TEST_CASE(a_client_has_so_many_holds_at_a_time) {
 
 BOOST_AUTO_TEST_CASE(a_hold_lasts_no_longer_than_the_group_allows) {
   Group group;
-  group.rules.max_hold_seconds = 60;
+  group.rules.set(kMaxHoldSeconds, 60);
   BOOST_TEST(group.execute(kOwner, Hold{Group::any(), 4, 61}) == "malformed");
   BOOST_TEST(group.execute(kOwner, Hold{Group::any(), 4, 60}) == "accepted");
 }

@@ -2,6 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "booking/booking_machine.hpp"
+#include "booking/results.hpp"
 #include "faults/sim/plan/plan_commands.hpp"
 #include "replica/audit/models/occupancy.hpp"
 #include "replica/audit/models/permissions.hpp"

@@ -2,6 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "booking/booking_machine.hpp"
+#include "booking/results.hpp"
 #include "crypto/batch.hpp"
 #include "replica/application.hpp"
 

@@ -1,9 +1,10 @@
-// The loop that performs an engine's effects: persist before send, and what waits while the disk has no room.
+// The loop that performs an engine's effects: persist before send, and what waits while the disk is full.
 #include "core/loop.hpp"
 
 #include <boost/test/unit_test.hpp>
 #include <deque>
 
+#include <fmt/format.h>
 #include "tests/support/idle_engine.hpp"
 
 namespace breakwater::loop_test {
@@ -35,14 +36,14 @@ class ScriptedEngine final : public testing::IdleEngine {
     script.pop_front();
     return next;
   }
-  void persisted(PersistToken token) override { recorded += "persisted " + std::to_string(token.value) + "; "; }
+  void persisted(PersistToken token) override { recorded += fmt::format("persisted {}; ", token.value); }
   void executed(const Committed& slot, const Execution&) override {
-    recorded += "executed " + std::to_string(slot.sequence.value) + "; ";
+    recorded += fmt::format("executed {}; ", slot.sequence.value);
   }
   void installed(bool done) override { recorded += done ? "installed; " : "not installed; "; }
 };
 
-// What reached the world, in order.
+// What reached the handler, in order.
 class RecordingHandler final : public EffectHandler {
  public:
   std::string done;
@@ -50,12 +51,12 @@ class RecordingHandler final : public EffectHandler {
 
   std::expected<void, PersistError> persist(std::span<const Record> records) override {
     if (obstacle) return std::unexpected(*obstacle);
-    done += "persist " + std::to_string(records.size()) + "; ";
+    done += fmt::format("persist {}; ", records.size());
     return {};
   }
   void send(const Outbound& outbound) override { done += "send " + std::string(outbound.message->name()) + "; "; }
   Execution execute(const Committed& slot) override {
-    done += "execute " + std::to_string(slot.sequence.value) + "; ";
+    done += fmt::format("execute {}; ", slot.sequence.value);
     return {};
   }
   void serve(const ArchiveRead&) override { done += "serve; "; }
@@ -94,7 +95,7 @@ struct Fixture {
     handler.done.clear();
     engine.recorded.clear();
     const auto done = loop.run(engine, handler);
-    return done ? "done" : done.error() == PersistError::no_space ? "no room" : "failed";
+    return done ? "done" : done.error() == PersistError::no_space ? "no space" : "failed";
   }
 };
 
@@ -108,14 +109,14 @@ BOOST_AUTO_TEST_CASE(what_promises_leaves_when_its_transaction_is_durable) {
   BOOST_TEST(engine.recorded == "persisted 7; executed 1; installed; ");
 }
 
-BOOST_AUTO_TEST_CASE(without_room_everything_that_depends_on_the_transaction_waits_for_it) {
+BOOST_AUTO_TEST_CASE(without_space_everything_that_depends_on_the_transaction_waits_for_it) {
   engine.script = {everything(7), everything(8)};
   handler.obstacle = PersistError::no_space;
-  BOOST_TEST(run() == "no room");
+  BOOST_TEST(run() == "no space");
   BOOST_TEST(handler.done == "rejected; send question; ");
   BOOST_TEST(engine.recorded == "");
   for (int i = 0; i < 3; ++i) {
-    BOOST_TEST(run() == "no room");
+    BOOST_TEST(run() == "no space");
     BOOST_TEST(handler.done == "");  // nothing is sent twice
   }
   BOOST_TEST(engine.script.size() == 1u);  // nothing new is started
@@ -127,12 +128,12 @@ BOOST_AUTO_TEST_CASE(without_room_everything_that_depends_on_the_transaction_wai
   BOOST_TEST(engine.recorded == "persisted 7; executed 1; installed; persisted 8; executed 1; installed; ");
 }
 
-BOOST_AUTO_TEST_CASE(without_room_for_a_snapshot_the_slots_before_it_are_not_executed_again) {
+BOOST_AUTO_TEST_CASE(without_space_for_a_snapshot_the_slots_before_it_are_not_executed_again) {
   engine.script = {everything()};
   handler.install_obstacle = PersistError::no_space;
-  BOOST_TEST(run() == "no room");
+  BOOST_TEST(run() == "no space");
   BOOST_TEST(handler.done == "rejected; send question; persist 1; send vote; execute 1; ");
-  BOOST_TEST(run() == "no room");
+  BOOST_TEST(run() == "no space");
   BOOST_TEST(handler.done == "");
   handler.install_obstacle.reset();
   BOOST_TEST(run() == "done");

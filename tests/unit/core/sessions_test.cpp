@@ -110,7 +110,7 @@ BOOST_AUTO_TEST_CASE(what_is_cached_is_bounded_by_the_window) {
   BOOST_TEST(in.u32() == kSessionWindow);
 }
 
-// A desk that asks for long listings must not fill every replica's memory, and must not lose its requests in flight.
+// A client that asks for long listings must not fill every replica's memory, and must not lose its requests in flight.
 BOOST_AUTO_TEST_CASE(what_is_cached_is_bounded_in_bytes) {
   SessionTable table;
   const CachedResult large{kBody, SequenceNumber(1), {Bytes(kMaxCachedBytesPerClient / 4 - 8, 7)}};
@@ -299,8 +299,8 @@ BOOST_AUTO_TEST_CASE(long_results_are_restored_in_any_order) {
   } while (std::ranges::next_permutation(keys).found);
 }
 
-// A hundred desks with 4 MiB each must not fill the memory either. A client with few results keeps them. A replica that
-// loaded the state drops the same results as the others.
+// A hundred clients with 4 MiB each must not fill the memory either. A client with few results keeps them. A replica
+// that loaded the state drops the same results as the others.
 BOOST_AUTO_TEST_CASE(long_results_of_all_clients_are_bounded) {
   SessionTable table, restored;
   table.remember(ClientId(500), RequestNumber(1), long_result(100000));
@@ -340,8 +340,8 @@ BOOST_AUTO_TEST_CASE(long_results_of_all_clients_are_bounded) {
   BOOST_TEST((kept > 0 && kept <= kMaxLongBytes / 1000000));
 }
 
-// A replica keeps a listing locally as long as there is room, and does not share it with other replicas.
-BOOST_AUTO_TEST_CASE(listings_are_no_part_of_the_state) {
+// A replica keeps a listing locally as long as there is capacity, and does not share it with other replicas.
+BOOST_AUTO_TEST_CASE(listings_are_not_part_of_the_state) {
   SessionTable table = table_with({1});
   for (std::uint64_t n = 2; n <= 6; ++n) {
     table.remember_locally(kClient, RequestNumber(n), long_result(kMaxCachedBytesPerClient / 4 - 100));

@@ -15,7 +15,7 @@ void decide_one_that_takes(SlotLatencyEstimator& times, std::uint64_t ticks, std
 }
 
 // A busy machine makes some slots slow, but the network delay to the others stays the same.
-BOOST_AUTO_TEST_CASE(one_stall_is_no_way) {
+BOOST_AUTO_TEST_CASE(one_stall_is_not_latency) {
   SlotLatencyEstimator times(8);
   for (int i = 0; i < 50; ++i) decide_one_that_takes(times, 2, 32);
   decide_one_that_takes(times, 150, 32);
@@ -23,7 +23,7 @@ BOOST_AUTO_TEST_CASE(one_stall_is_no_way) {
 }
 
 // A liar votes at once now and then. Otherwise the group waits for a distant replica.
-BOOST_AUTO_TEST_CASE(a_few_quick_slots_do_not_make_the_way_short) {
+BOOST_AUTO_TEST_CASE(a_few_quick_slots_do_not_hide_high_latency) {
   SlotLatencyEstimator times(8);
   for (int i = 0; i < 20; ++i) decide_one_that_takes(times, 1, 32);
   for (int i = 0; i < 20; ++i) decide_one_that_takes(times, 11, 32);
@@ -39,7 +39,7 @@ BOOST_AUTO_TEST_CASE(a_slow_slot_may_be_chance) {
   BOOST_TEST(times.is_latency_high());
 }
 
-BOOST_AUTO_TEST_CASE(what_many_requests_cost_is_no_way) {
+BOOST_AUTO_TEST_CASE(the_cost_of_many_requests_is_not_latency) {
   SlotLatencyEstimator times(8);
   decide_one_that_takes(times, 9, 32);
   BOOST_TEST(times.is_latency_high());

@@ -148,7 +148,7 @@ BOOST_FIXTURE_TEST_CASE(a_bad_signature_that_is_merely_attached_drops_the_messag
 }
 
 // The sender may have heard of that signer earlier than this replica did.
-BOOST_FIXTURE_TEST_CASE(an_unknown_signer_is_not_held_against_who_passes_its_words_on, Group) {
+BOOST_FIXTURE_TEST_CASE(an_unknown_signer_is_not_held_against_the_relaying_replica, Group) {
   SignedStatement later = replica(2);
   later.statement.signer.id = 7;
   BOOST_TEST(outcome(*this, 1, 1, {{kBeside, later}}) == "unknown_sender");

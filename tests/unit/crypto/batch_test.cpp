@@ -56,7 +56,7 @@ BOOST_AUTO_TEST_CASE(golden_bytes_and_digests) {
 }
 
 // In the crash fault model clients sign nothing. So a batch does not waste 64 bytes on each request.
-BOOST_AUTO_TEST_CASE(a_batch_that_nobody_signed_has_no_room_for_signatures) {
+BOOST_AUTO_TEST_CASE(an_unsigned_batch_omits_the_signatures) {
   const BatchPtr batch = make_batch(AgreedTime(0x1122334455667788), {unsigned_request()});
   BOOST_TEST(to_hex(batch->encoded) ==
              "8877665544332211"  // time
@@ -70,7 +70,7 @@ BOOST_AUTO_TEST_CASE(a_batch_that_nobody_signed_has_no_room_for_signatures) {
   BOOST_TEST((*decoded->requests[0] == *unsigned_request()));
   BOOST_TEST((decoded->encoded == batch->encoded));
 
-  // If one request is signed, every request has room for a signature.
+  // If one request is signed, every request has space for a signature.
   const BatchPtr mixed = make_batch(AgreedTime(1), {unsigned_request(), request_of(8, 1, {Bytes{}})});
   const BatchPtr again = decode_batch(mixed->encoded);
   BOOST_REQUIRE(again != nullptr);

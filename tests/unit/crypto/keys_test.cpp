@@ -1,4 +1,4 @@
-// Keys, the roster, and the checker with its memo.
+// Keys, the roster, and the checker with its cache.
 #include <atomic>
 #include <boost/test/unit_test.hpp>
 #include <thread>
@@ -191,7 +191,7 @@ BOOST_AUTO_TEST_CASE(many_threads_may_check) {
   BOOST_TEST(checker.verifications() <= 80u);
 }
 
-BOOST_AUTO_TEST_CASE(the_memo_keeps_one_digest_a_place) {
+BOOST_AUTO_TEST_CASE(the_cache_keeps_one_digest_in_each_place) {
   DigestCache cache(3);
   const auto key = [](int n) { return Digest{{static_cast<std::uint8_t>(n)}}; };
   BOOST_TEST(!cache.contains(Digest{}));  // an empty place holds nothing

@@ -164,7 +164,7 @@ BOOST_AUTO_TEST_CASE(paths_of_absurd_shape_are_refused_at_once) {
 }
 
 // An interior node offered as a leaf must not lead to the root.
-BOOST_AUTO_TEST_CASE(a_node_is_no_leaf) {
+BOOST_AUTO_TEST_CASE(a_node_does_not_pass_for_a_leaf) {
   const std::vector<Digest> leaves = results(4);
   const Digest right = MerkleTree(leaves).path(0).siblings[1];  // the node over leaves 2 and 3
   const Digest left = MerkleTree(leaves).path(2).siblings[1];

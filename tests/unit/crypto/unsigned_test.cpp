@@ -47,7 +47,7 @@ BOOST_DATA_TEST_CASE(what_is_waived_passes_and_nothing_else, boost::unit_test::d
   BOOST_TEST(WaivingChecker(checker, {false, true}).verifies(of(kind)) == is_request);
 }
 
-BOOST_AUTO_TEST_CASE(strangers_stay_strangers) {
+BOOST_AUTO_TEST_CASE(unknown_signers_stay_unknown) {
   const Refusing checker;
   const WaivingChecker waiving(checker, {true, true});
   BOOST_TEST(waiving.knows(kReplica));

@@ -62,6 +62,16 @@ Evidence hidden(const Author& first, const Author& second) {
   return {EvidenceKind::hidden_prepared, sign(first, StatementKind::commit, 0, 5, Digest{{1}}),
           sign(second, StatementKind::view_change, 1, 0, view_change_body_digest(body)), body};
 }
+// A certificate for checkpoint 128.
+Certificate checkpoint_signed_by(std::initializer_list<std::uint32_t> ids) {
+  Certificate certificate{{StatementKind::checkpoint, kCluster, {}, ViewNumber(0), SequenceNumber(128), {}}, {}};
+  for (const std::uint32_t id : ids) {
+    const Author voter{"", {SignerRole::replica, id}, kCluster, true};
+    certificate.entries.push_back({ReplicaId(id), sign(voter, StatementKind::checkpoint, 0, 128, {}).signature});
+  }
+  return certificate;
+}
+
 // A new-view for view 1 that repeats the slots from 1 to `last`.
 Bytes new_view_by(const Author& author, std::uint64_t last) {
   NewView::Body body;
@@ -183,14 +193,7 @@ BOOST_AUTO_TEST_CASE(a_roster_that_fits_badly_makes_nobody_guilty) {
   const BatchPtr batch = make_batch(AgreedTime(1), {std::make_shared<const Request>(request)});
   const Evidence proposal{EvidenceKind::forged_request, sign(honest, StatementKind::pre_prepare, 1, 5, batch->digest),
                           std::nullopt, batch->encoded, new_view_by(honest, 4)};
-  ViewChange::Body body;
-  body.stable_checkpoint =
-      Certificate{{StatementKind::checkpoint, kCluster, {}, ViewNumber(0), SequenceNumber(128), {}}, {}};
-  for (const std::uint32_t id : {0u, 2u, 3u}) {
-    const Author voter{"", {SignerRole::replica, id}, kCluster, true};
-    const SignedStatement vote = sign(voter, StatementKind::checkpoint, 0, 128, {});
-    body.stable_checkpoint->entries.push_back({ReplicaId(id), vote.signature});
-  }
+  const ViewChange::Body body{checkpoint_signed_by({0, 2, 3}), {}};
   const Bytes encoded = encode_body(body);
   const Evidence view_change{EvidenceKind::bad_view_change,
                              sign(honest, StatementKind::view_change, 3, 128, view_change_body_digest(encoded)),
@@ -225,15 +228,8 @@ BOOST_AUTO_TEST_CASE(a_roster_that_fits_badly_makes_nobody_guilty) {
 BOOST_AUTO_TEST_CASE(a_bad_signature_convicts_the_replica_that_carries_it) {
   const Group group;
   const Author carrier{"a replica", {SignerRole::replica, 2}, kCluster, true};
-  ViewChange::Body body;
-  body.stable_checkpoint =
-      Certificate{{StatementKind::checkpoint, kCluster, {}, ViewNumber(0), SequenceNumber(128), {}}, {}};
-  body.stable_checkpoint->entries.push_back({ReplicaId(1), Signature{{1}}});
-  for (const std::uint32_t id : {2u, 3u}) {
-    const Author voter{"", {SignerRole::replica, id}, kCluster, true};
-    const SignedStatement vote = sign(voter, StatementKind::checkpoint, 0, 128, {});
-    body.stable_checkpoint->entries.push_back({ReplicaId(id), vote.signature});
-  }
+  ViewChange::Body body{checkpoint_signed_by({1, 2, 3}), {}};
+  body.stable_checkpoint->entries.front().signature = Signature{{1}};
   const Bytes encoded = encode_body(body);
   const Evidence evidence{EvidenceKind::bad_view_change,
                           sign(carrier, StatementKind::view_change, 3, 128, view_change_body_digest(encoded)),

@@ -11,7 +11,7 @@ class Slots {
  public:
   explicit Slots(std::uint32_t places = 64) : turns_(places) {}
 
-  // Judges a slot with the given number of requests from each client, while the clients in `left_out` wait.
+  // Checks a slot with the given number of requests from each client, while the clients in `left_out` wait.
   bool is_fair(const std::map<std::uint32_t, int>& requests, const std::vector<ClientId>& left_out,
                std::size_t bytes = 10) {
     std::vector<RequestPtr> all;
@@ -24,7 +24,7 @@ class Slots {
     turns_.proposed(*make_batch(AgreedTime(1), std::move(all)), left_out);
     return !turns_.is_unfair();
   }
-  // Judges many such slots, and counts the unfair ones.
+  // Checks many such slots, and counts the unfair ones.
   int unfair(const std::map<std::uint32_t, int>& requests, const std::vector<ClientId>& left_out,
              std::size_t bytes = 10) {
     int unfair = 0;
@@ -63,7 +63,7 @@ BOOST_AUTO_TEST_CASE(a_slot_that_leaves_somebody_out_is_full) {
 }
 
 // Accomplices fill all slots.
-BOOST_AUTO_TEST_CASE(who_is_left_out_has_a_quarter_of_an_even_share) {
+BOOST_AUTO_TEST_CASE(a_client_that_is_left_out_has_a_quarter_of_an_even_share) {
   BOOST_TEST(Slots().unfair({{1, 60}, {2, 4}}, {ClientId(2)}) > 90);
   BOOST_TEST(Slots().unfair({{1, 56}, {2, 8}}, {ClientId(2)}) == 0);
   BOOST_TEST(Slots().unfair({{1, 56}, {2, 8}}, {ClientId(1)}) == 0);  // it has more than fits
@@ -115,7 +115,7 @@ BOOST_AUTO_TEST_CASE(clients_that_wait_only_at_the_primary_take_turns_too) {
 }
 
 // Half of a short slot is for clients with few requests, and the others share the rest.
-BOOST_AUTO_TEST_CASE(clients_that_have_few_may_go_first) {
+BOOST_AUTO_TEST_CASE(small_clients_may_go_first) {
   Slots slots;
   for (std::uint32_t slot = 0; slot < 200; ++slot) {
     std::map<std::uint32_t, int> requests = {{1, 16}};

@@ -1,4 +1,4 @@
-// How a backup judges a primary that skips clients in the line for large requests.
+// How a backup monitors a primary that skips clients in the queue for large requests.
 #include "pbft/liveness/primary_monitor.hpp"
 
 #include <boost/test/unit_test.hpp>
@@ -19,7 +19,7 @@ using Slot = std::vector<std::uint32_t>;  // the clients whose requests are in t
 
 constexpr std::uint64_t kWindow = 8 * kTimeout;  // then the primary's turn ends, since a request always waits
 
-// A group in which some desks list a large voyage again and again, as one backup sees it. A slot takes five ticks.
+// A group in which some clients list a large voyage again and again, as one backup sees it. A slot takes five ticks.
 class Listings {
  public:
   Listings() {
@@ -32,7 +32,7 @@ class Listings {
   void listed(std::uint32_t client, bool long_one) {
     queue_.took(ClientId(client), long_one ? 10 * kMinRequestWork : 0);
   }
-  // The ticks until the primary is doubted, at most `most`. `next` says who is in a slot.
+  // The ticks until the primary is suspected, up to a limit. `next` says who is in a slot.
   template <class Next>
   std::uint64_t until_left(std::uint64_t limit, const Next& next, std::uint64_t passed = 1) {
     for (std::uint64_t tick = 1; tick <= limit; ++tick) {
@@ -83,15 +83,15 @@ class Listings {
 
 BOOST_AUTO_TEST_SUITE(primary_monitor)
 
-BOOST_AUTO_TEST_CASE(those_who_take_long_have_turns) {
+BOOST_AUTO_TEST_CASE(clients_with_slow_commands_have_turns) {
   const auto in_turn = [](std::uint64_t slot) { return Slot{kAccomplice + static_cast<std::uint32_t>(slot % 5)}; };
   BOOST_TEST(Listings().until_left(2000, in_turn) == kWindow);
   // A backup that is busy with the listings cannot handle every tick.
   BOOST_TEST(Listings().until_left(2000, in_turn, 10) == kWindow / 10);
 }
 
-// The client is in the line for small requests half of the time, and the primary takes its requests from there.
-BOOST_AUTO_TEST_CASE(who_changes_lines_is_missed_in_neither) {
+// The client is in the queue for small requests half of the time, and the primary takes its requests from there.
+BOOST_AUTO_TEST_CASE(a_client_that_changes_queues_is_missed_in_neither) {
   Listings group;
   const auto one_more = [&](std::uint64_t slot) {
     group.listed(kOther, slot % 2 == 0);
@@ -100,7 +100,7 @@ BOOST_AUTO_TEST_CASE(who_changes_lines_is_missed_in_neither) {
   BOOST_TEST(group.until_left(2000, one_more) == kWindow);
 }
 
-// No timer detects this as long as some client in the line for large requests is served.
+// No timer detects this as long as some client in the queue for large requests is served.
 BOOST_AUTO_TEST_CASE(a_primary_that_serves_one_of_them_first_is_left) {
   const auto one_first = [](std::uint64_t slot) {
     return Slot{slot % 20 == 0 ? kFirst + static_cast<std::uint32_t>(slot / 20 % 4) : kAccomplice};
@@ -108,7 +108,7 @@ BOOST_AUTO_TEST_CASE(a_primary_that_serves_one_of_them_first_is_left) {
   BOOST_TEST(Listings().until_left(2000, one_first) < 2 * kTimeout);
 }
 
-BOOST_AUTO_TEST_CASE(a_primary_that_leaves_out_their_line_is_left) {
+BOOST_AUTO_TEST_CASE(a_primary_that_leaves_out_their_queue_is_left) {
   const auto others_first = [](std::uint64_t slot) {
     return Slot{slot % 30 == 0 ? kFirst + static_cast<std::uint32_t>(slot / 30 % 4) : kOther};
   };

@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::uint64_t kTimeout = 160, kWay = kTimeout / 16;
 
-// Ticks until the turn is over, at most `most`. One request waits for `wait` ticks out of `every`.
+// Ticks until the turn is over, up to a limit. One request waits for `wait` ticks out of `every`.
 std::uint64_t turn(std::uint64_t limit, std::uint64_t wait, std::uint64_t every, bool follows = true) {
   PrimaryTerm lead(kTimeout);
   RequestQueue requests;
@@ -53,7 +53,7 @@ BOOST_AUTO_TEST_CASE(the_last_eight_timeouts_count) {
 }
 
 // A request that arrives and is answered between two ticks has waited, too.
-BOOST_AUTO_TEST_CASE(it_ends_as_early_for_who_has_no_time_for_each_tick) {
+BOOST_AUTO_TEST_CASE(it_ends_as_early_on_a_backup_that_misses_ticks) {
   PrimaryTerm lead(kTimeout);
   RequestQueue requests;
   std::uint64_t tick = 0;

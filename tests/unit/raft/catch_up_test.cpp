@@ -126,7 +126,7 @@ BOOST_AUTO_TEST_CASE(a_heartbeat_names_no_entry_that_is_forgotten) {
 }
 
 // Answers wait longer and longer at a busy leader, until the delay exceeds the allowed clock skew.
-BOOST_AUTO_TEST_CASE(a_late_answer_is_no_clock_astray) {
+BOOST_AUTO_TEST_CASE(a_late_answer_is_not_clock_skew) {
   Leader leader;
   std::deque<std::shared_ptr<const AppendEntriesResult>> waiting;
   const std::uint64_t ticks = 4 * config_of(0).max_clock_skew_us / 10'000;
@@ -166,7 +166,7 @@ static std::uint64_t ticks_led(std::uint64_t ticks, std::uint64_t drifting, std:
   return tick;
 }
 
-BOOST_AUTO_TEST_CASE(a_clock_astray_is_seen_over_a_slow_network) {
+BOOST_AUTO_TEST_CASE(clock_skew_is_seen_over_a_slow_network) {
   const std::uint64_t skew = config_of(0).max_clock_skew_us / 10'000, timeout = config_of(0).election_timeout_ticks;
   for (const std::uint64_t delay : {std::uint64_t{1}, timeout / 4, 2 * timeout / 3}) {
     const std::uint64_t led = ticks_led(4 * skew, 4 * skew, delay);

@@ -62,7 +62,7 @@ BOOST_AUTO_TEST_CASE(time_is_shared_and_not_turns) {
   BOOST_TEST(served.at(client(1)) <= 6);
 }
 
-BOOST_AUTO_TEST_CASE(who_fills_the_room_is_refused) {
+BOOST_AUTO_TEST_CASE(the_sender_that_fills_the_queue_is_refused) {
   AdmissionQueue<int> admission_queue({100, 1000});
   for (int i = 0; i < 100; ++i) BOOST_TEST(!admission_queue.push(client(1), 1, 1, 0));
   BOOST_TEST((admission_queue.push(client(2), 1, 1, 0) == RejectReason::overloaded));

@@ -56,7 +56,7 @@ BOOST_AUTO_TEST_CASE(work_of_less_than_a_tick_adds_up) {
   BOOST_TEST((rested >= 45 && rested <= 55), rested);
 }
 
-BOOST_AUTO_TEST_CASE(nobody_rests_for_nobody) {
+BOOST_AUTO_TEST_CASE(there_is_no_cooldown_without_other_clients) {
   Cooldown cooldown;
   cooldown.proposed(SequenceNumber(1), 0, kOthers);
   BOOST_TEST(!cooldown.lasts(0));

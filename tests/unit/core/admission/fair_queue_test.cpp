@@ -1,4 +1,4 @@
-// Whose turn it is, and who is refused when there is no room.
+// Whose turn it is, and who is refused when the queue is full.
 #include "core/admission/fair_queue.hpp"
 
 #include <boost/test/unit_test.hpp>
@@ -43,7 +43,7 @@ BOOST_AUTO_TEST_CASE(keys_share_the_work_and_not_the_items) {
   BOOST_TEST(served.at('b') == 100);
 }
 
-BOOST_AUTO_TEST_CASE(who_comes_now_and_then_goes_first) {
+BOOST_AUTO_TEST_CASE(an_occasional_key_goes_first) {
   Queue queue(kAmple);
   for (int i = 0; i < 100; ++i) queue.push('f', i, 1);
   for (int i = 0; i < 30; ++i) {
@@ -56,7 +56,7 @@ BOOST_AUTO_TEST_CASE(who_comes_now_and_then_goes_first) {
 }
 
 // A key with one item at a time has always left the queue when it is charged.
-BOOST_AUTO_TEST_CASE(who_leaves_before_it_is_charged_owes_all_the_same) {
+BOOST_AUTO_TEST_CASE(a_key_that_leaves_before_it_is_charged_still_owes) {
   Queue queue(kAmple);
   for (int i = 0; i < 500; ++i) queue.push('a', i, 1);
   int heavy = 0;
@@ -82,7 +82,7 @@ BOOST_AUTO_TEST_CASE(debts_end_when_nobody_waits) {
   BOOST_TEST(served.at('a') == 1);
 }
 
-BOOST_AUTO_TEST_CASE(who_holds_max_is_refused) {
+BOOST_AUTO_TEST_CASE(the_key_that_holds_most_is_refused) {
   Queue queue({10, 1000});
   for (int i = 0; i < 10; ++i) BOOST_TEST(!queue.push('g', i, 1));
   const auto refused = queue.push('m', 0, 1);
@@ -93,7 +93,7 @@ BOOST_AUTO_TEST_CASE(who_holds_max_is_refused) {
   BOOST_TEST(queue.size() == 10u);
 }
 
-BOOST_AUTO_TEST_CASE(bytes_are_room_as_well) {
+BOOST_AUTO_TEST_CASE(bytes_count_against_the_capacity_too) {
   Queue queue({1000, 100});
   for (int i = 0; i < 50; ++i) queue.push('m', i, 1);
   BOOST_TEST(!queue.push('g', 0, 50));
@@ -103,7 +103,7 @@ BOOST_AUTO_TEST_CASE(bytes_are_room_as_well) {
   BOOST_TEST(!empty.push('g', 0, 5000));  // a single item always fits
 }
 
-BOOST_AUTO_TEST_CASE(what_is_dropped_makes_room) {
+BOOST_AUTO_TEST_CASE(dropped_items_free_capacity) {
   Queue queue({10, 1000});
   for (int i = 0; i < 10; ++i) queue.push(i % 2 == 0 ? 'a' : 'b', i, 1);
   BOOST_TEST(queue.drop('a') == 5u);

@@ -1,6 +1,7 @@
 // Which request is proposed next, which is evicted from a full queue, and from when a primary's delay is counted.
 #include "core/admission/request_queue.hpp"
 
+#include <fmt/format.h>
 #include <boost/test/unit_test.hpp>
 
 namespace breakwater::request_queue_test {
@@ -26,8 +27,7 @@ void fill_windows(RequestQueue& queue, std::uint32_t clients) {
 }
 std::string order_of(const std::vector<RequestPtr>& batch) {
   std::string order;
-  for (const RequestPtr& r : batch)
-    order += std::to_string(r->client.value) + "/" + std::to_string(r->number.value) + " ";
+  for (const RequestPtr& r : batch) order += fmt::format("{}/{} ", r->client.value, r->number.value);
   return order;
 }
 
@@ -46,7 +46,7 @@ BOOST_AUTO_TEST_CASE(clients_take_turns_with_their_lowest_numbers) {
   BOOST_TEST(queue.unproposed() == 12u);
 }
 
-BOOST_AUTO_TEST_CASE(a_batch_has_room_for_one_request_at_min) {
+BOOST_AUTO_TEST_CASE(a_batch_takes_at_least_one_request) {
   RequestQueue queue;
   offer(queue, request(1, 1, 1000));
   offer(queue, request(2, 1, 1000));
@@ -67,7 +67,7 @@ BOOST_AUTO_TEST_CASE(work_is_shared_and_not_requests) {
   BOOST_TEST(large == 17);
 }
 
-BOOST_AUTO_TEST_CASE(who_has_few_requests_may_be_first_and_loses_no_turn_by_it) {
+BOOST_AUTO_TEST_CASE(a_small_client_may_be_first_and_loses_no_turn_by_it) {
   constexpr std::uint64_t kBusyClientsWork = 64, kSmallClientWork = 19;  // small ones
   RequestQueue queue;
   for (std::uint64_t n = 1; n <= kBusyClientsWork; ++n) {
@@ -94,7 +94,7 @@ BOOST_AUTO_TEST_CASE(who_has_few_requests_may_be_first_and_loses_no_turn_by_it) 
 }
 
 // Eight clients have one small request each. That leaves 24 of 32 places, or the work of 24 small requests.
-BOOST_AUTO_TEST_CASE(beside_clients_that_have_few_larger_requests_pay_for_their_bytes) {
+BOOST_AUTO_TEST_CASE(beside_small_clients_larger_requests_pay_for_their_bytes) {
   RequestQueue queue;
   for (std::uint64_t n = 1; n <= 100; ++n) offer(queue, request(1, n, 8'000));
   const RequestQueue::BatchLimits limits{.requests = 32, .bytes = kMaxBatchBytes, .reserved_for_small_clients = 16};
@@ -125,8 +125,8 @@ BOOST_AUTO_TEST_CASE(large_requests_have_turns_of_their_own) {
   BOOST_TEST(one_at_a_time == "3/11 2/2 3/12 2/3 ");
 }
 
-// A request's cost is not known in advance. So a costly client stays in that line until it has been cheap for a while.
-BOOST_AUTO_TEST_CASE(who_takes_long_stands_in_line_with_large_requests) {
+// A request's cost is not known in advance. So a costly client stays in that queue until it has been cheap for a while.
+BOOST_AUTO_TEST_CASE(a_client_with_slow_commands_is_queued_with_large_requests) {
   constexpr std::uint64_t kListing = 50 * kMinRequestWork;
   RequestQueue queue;
   queue.took(ClientId(1), kListing);
@@ -156,8 +156,9 @@ BOOST_AUTO_TEST_CASE(who_takes_long_stands_in_line_with_large_requests) {
   BOOST_TEST(order_of(queue.take_batch(limits)) == "2/2 2/3 2/4 2/5 ");
 }
 
-// The line of costly clients rests after a costly slot. Slots full of cheap requests must not keep it resting for ever.
-BOOST_AUTO_TEST_CASE(many_who_take_a_little_are_no_reason_for_a_cooldown) {
+// The queue of costly clients rests after a costly slot. Slots full of cheap requests must not keep it resting for
+// ever.
+BOOST_AUTO_TEST_CASE(many_cheap_commands_cause_no_cooldown) {
   constexpr std::uint64_t kALittle = 7 * kMinRequestWork, kListing = 50 * kMinRequestWork;
   Execution execution;
   for (std::uint32_t client = 1; client <= 20; ++client) {
@@ -184,7 +185,7 @@ BOOST_AUTO_TEST_CASE(large_requests_hold_up_no_others_of_their_client) {
   BOOST_TEST(queue.longest_without_turn().value() == 1u);  // that turn was not for the large requests
 }
 
-// A desk fills its window at the primary with large requests, and sends small ones to the backups. Those must get in.
+// A client fills its window at the primary with large requests, and sends small ones to the backups. Those must get in.
 BOOST_AUTO_TEST_CASE(large_requests_take_no_place_of_small_ones) {
   RequestQueue queue;
   std::uint64_t number = 0;
@@ -204,7 +205,7 @@ BOOST_AUTO_TEST_CASE(large_requests_take_no_place_of_small_ones) {
   BOOST_TEST(queue.work() <= kMaxWaitingWork);
 }
 
-// A desk sends a large request to the primary, and a small one with the same number to the backups.
+// A client sends a large request to the primary, and a small one with the same number to the backups.
 BOOST_AUTO_TEST_CASE(a_small_request_takes_the_place_of_a_large_one_with_its_number) {
   RequestQueue queue;
   offer(queue, request(1, 1, 250'000));
@@ -242,8 +243,8 @@ BOOST_AUTO_TEST_CASE(large_requests_wait_as_long_as_any_is_served) {
   BOOST_TEST(own.is_late(31 * kTimeout, kTimeout));
 }
 
-// A listing client's small request waits in the line for large requests. That line is served; then the listings stop.
-BOOST_AUTO_TEST_CASE(who_changes_lines_is_late_in_neither) {
+// A listing client's small request waits in the queue for large requests. That queue is served; then the listings stop.
+BOOST_AUTO_TEST_CASE(a_client_that_changes_queues_is_late_in_neither) {
   RequestQueue queue;
   queue.took(ClientId(1), 100 * kMinRequestWork);
   offer(queue, request(1, 1, 10));
@@ -255,7 +256,7 @@ BOOST_AUTO_TEST_CASE(who_changes_lines_is_late_in_neither) {
   BOOST_TEST(queue.is_late(4 * kTimeout, kTimeout));
 }
 
-BOOST_AUTO_TEST_CASE(who_holds_max_loses_its_place) {
+BOOST_AUTO_TEST_CASE(the_client_that_holds_most_loses_a_place) {
   RequestQueue queue;
   const auto greedy = static_cast<std::uint32_t>(kMaxWaitingRequests / kSessionWindow);
   fill_windows(queue, greedy);
@@ -271,7 +272,7 @@ BOOST_AUTO_TEST_CASE(who_holds_max_loses_its_place) {
   BOOST_TEST((queue.refusal(*request(robbed + 1, kSessionWindow + 1)) == RejectReason::client_window_full));
 }
 
-BOOST_AUTO_TEST_CASE(large_requests_have_as_much_room_as_one_window_of_them) {
+BOOST_AUTO_TEST_CASE(large_requests_have_the_capacity_of_one_window) {
   RequestQueue queue;
   const auto fits = [&] { return queue.work() <= kMaxWaitingWork; };
   // Start with many small requests with high numbers, which later requests can evict.
@@ -371,7 +372,7 @@ BOOST_AUTO_TEST_CASE(clients_take_turns_at_being_relayed_and_timers_start_then) 
   BOOST_TEST(!queue.take_relay(false, 6));
 }
 
-// Otherwise forty desks could make each small request wait for one large request from every desk.
+// Otherwise forty clients could make each small request wait for one large request from every client.
 BOOST_AUTO_TEST_CASE(large_requests_and_others_are_relayed_apart) {
   RequestQueue queue;
   for (const std::uint32_t client : {1u, 2u}) offer(queue, request(client, 1, 100'000));
@@ -411,7 +412,7 @@ BOOST_AUTO_TEST_CASE(a_primary_is_told_of_more_when_it_has_proposed_something) {
 }
 
 // One client with many requests must not keep the others from being heard.
-BOOST_AUTO_TEST_CASE(the_primary_is_told_of_one_request_of_each_client_at_min) {
+BOOST_AUTO_TEST_CASE(the_primary_is_told_of_at_least_one_request_of_each_client) {
   RequestQueue queue;
   fill_windows(queue, 1);
   queue.relay_all();

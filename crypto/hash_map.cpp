@@ -1,0 +1,27 @@
+#include "crypto/hash_map.hpp"
+
+#include <sodium.h>
+
+#include "crypto/digest.hpp"
+
+namespace breakwater {
+
+static_assert(HashKey::kSize == crypto_shorthash_KEYBYTES && sizeof(std::uint64_t) == crypto_shorthash_BYTES);
+
+HashKey hash_key_from(std::uint64_t seed) {
+  const Digest digest = hash("hash key", Writer().u64(seed).bytes());
+  return Reader(digest.view()).fixed<HashKey>();
+}
+
+std::size_t KeyedHash::operator()(std::string_view text) const {
+  std::uint64_t out = 0;
+  crypto_shorthash(reinterpret_cast<unsigned char*>(&out), as_bytes(text).data(), text.size(), key.bytes.data());
+  return out;
+}
+
+std::size_t KeyedHash::operator()(std::uint64_t number) const {
+  const std::uint64_t run = number / kRun;
+  return (*this)(std::string_view(reinterpret_cast<const char*>(&run), sizeof run)) + number % kRun;
+}
+
+}  // namespace breakwater

@@ -1,0 +1,122 @@
+// The mutants of all folders: bugs that tests must catch. Only core/mutant.hpp includes this file.
+#pragma once
+
+// Each row gives a name and the bug. In the environment, spell the name with '-' for '_': BW_MUTANT=commit-at-2f.
+// docs/protocol.md has the protocol's rules. docs/testing.md explains how to run the mutants.
+#define BREAKWATER_MUTANT_LIST(X)                                                       \
+  /* quorums */                                                                         \
+  X(commit_at_2f, "a slot is decided one commit short of a quorum")                     \
+  X(prepared_early, "a slot is prepared one prepare short")                             \
+  X(primary_prepare_counted, "the primary's prepare counts beside its pre-prepare")     \
+  X(quorum_2f_plus_1, "a quorum is 2f+1 whatever n is")                                 \
+  X(duplicate_signers, "votes are counted, not voters")                                 \
+  X(match_ignores_view, "votes of other views count")                                   \
+  X(match_ignores_digest, "votes for other batches count")                              \
+  /* authentication */                                                                  \
+  X(pre_prepare_unsigned, "a pre-prepare's signature is not checked")                   \
+  X(view_change_unsigned, "a view-change's signature is not checked")                   \
+  X(no_domain_tag, "a prepare's signature serves as a commit's")                        \
+  X(client_unsigned, "backups do not check client signatures")                          \
+  X(any_time, "backups prepare a batch whatever its time")                              \
+  /* deferred verification */                                                           \
+  X(notice_of_any_body, "an authenticator vouches for any request with its number")     \
+  X(notice_of_any_key, "an authenticator vouches for the client's other keys")          \
+  X(never_checked_later, "a deferred signature is never checked")                       \
+  X(repeated_body_judged, "the body of a repeated proposal needs good signatures")      \
+  /* view change */                                                                     \
+  X(new_view_skips_certificates, "a new-view's view-changes are taken as valid")        \
+  X(o_unchecked, "a new-view's O set is taken as it is")                                \
+  X(lowest_view_wins, "of two prepared certificates the one of the lower view wins")    \
+  X(drop_p, "view-changes carry no prepared certificate")                               \
+  X(min_s_unproven, "a view-change's low watermark needs no proof")                     \
+  X(gaps_not_filled, "a new view leaves gaps instead of null requests")                 \
+  X(votes_after_asking, "still votes in v after asking for v+1")                        \
+  X(no_join, "f+1 view-changes move nobody")                                            \
+  X(left_while_silent, "a replica forgets who left while it was silent")                \
+  X(no_back_off, "the view-change timeout never grows")                                 \
+  X(bodies_unasked, "the certificates in every view-change are checked")                \
+  X(timer_reset_by_any, "any execution resets every request's timer")                   \
+  X(given_up_is_timed, "a timer runs for what its client has given up")                 \
+  /* log */                                                                             \
+  X(no_high_watermark, "proposals and votes of any sequence number are kept")           \
+  X(stable_at_f_plus_1, "f+1 checkpoints make one stable")                              \
+  X(out_of_order, "a decided slot does not wait for the one before it")                 \
+  X(sessions_outside_digest, "checkpoints leave out the client sessions")               \
+  /* durability */                                                                      \
+  X(archive_unbounded, "decided slots are kept whatever space they take")               \
+  X(send_before_sync, "messages leave before their transaction")                        \
+  X(leads_again, "a primary that restarts goes on proposing in its view")               \
+  X(lead_unsaved, "a first proposal leaves before the store says who leads")            \
+  X(forget_view, "a restart loses the view and P")                                      \
+  X(forget_votes, "a restart loses what was proposed and prepared, and signs again")    \
+  X(failed_write_condemns, "one failed write of a meta page condemns the store")        \
+  X(dead_readers_stay, "the space that a dead reader held is never used again")         \
+  /* beginning */                                                                       \
+  X(begins_among_strangers, "a replica begins among others that have not joined")       \
+  /* transfer */                                                                        \
+  X(one_donor_trusted, "fetched state is not checked against the certified root")       \
+  X(installs_unverified, "a fetched state is committed before its root is checked")     \
+  /* shares */                                                                          \
+  X(askers_not_charged, "what a peer asks for costs it nothing")                        \
+  X(unread_not_counted, "answers wait for a client however much it leaves unread")      \
+  X(connections_unbounded, "a key may have any number of connections")                  \
+  X(pace_not_kept, "clients are read as fast as they send")                             \
+  /* configurations */                                                                  \
+  X(void_slot_delivered, "slots after the last one of a configuration execute")         \
+  X(begins_uncertified, "one end vote begins the next configuration")                   \
+  X(end_vote_unnamed, "an end vote does not name the next configuration")               \
+  X(old_keys_kept, "a replica without a vote keeps the keys of an ended configuration") \
+  X(sessions_end_too, "a new configuration forgets which requests have executed")       \
+  X(journal_crosses, "the journal of one configuration is used in the next")            \
+  X(unready_counted, "f members need neither be ready nor be named as absent")          \
+  X(readiness_lasts, "readiness never goes stale")                                      \
+  X(ready_for_any_rules, "a member is ready for rules that its program lacks")          \
+  X(plans_after_the_end, "group commands still work in the rest of the last slot")      \
+  X(one_operator_enough, "one operator's approval is always enough")                    \
+  X(old_client_key_counts, "a request under a replaced or revoked key executes")        \
+  X(learner_believes, "a learner believes one member")                                  \
+  X(leaves_at_once, "a member that leaves does not wait for the next to begin")         \
+  X(reads_after_the_end, "a leader answers reads after its configuration has ended")    \
+  /* proofs */                                                                          \
+  X(anybody_convicts, "a client's signature convicts the replica of its number")        \
+  X(repeating_convicts, "a new primary is blamed for proposals that it repeats")        \
+  X(install_erases, "taking over a state erases the certificates held before")          \
+  X(audit_uncertified, "an audit applies slots that nobody decided")                    \
+  X(audit_skips_gap, "an audit passes over what is missing from a store")               \
+  X(audit_last_owner, "an audit compares who has a suite at the end, not each sale")    \
+  /* clients */                                                                         \
+  X(f_replies, "clients believe f replies")                                             \
+  X(re_execute, "an equal request number executes again")                               \
+  X(results_spend_numbers, "long results spend the numbers below")                      \
+  X(request_without_nonce, "equal commands under one number are one request")           \
+  /* shares */                                                                          \
+  X(work_is_free, "nobody is charged for the work that it causes")                      \
+  X(latecomer_refused, "the latest client is refused, not the greediest")               \
+  X(faults_forgiven, "bad signatures are not held against their channel")               \
+  X(turns_forgotten, "a request is late though its client had its turns")               \
+  X(any_turn_excuses, "a client that is served may have one request left out")          \
+  X(others_first, "a primary may serve whom it likes")                                  \
+  X(withheld_stays_so, "backups do not pass on a proposal that some of them lack")      \
+  X(words_kept, "nobody passes on what a liar hid from the primary")                    \
+  X(votes_far_ahead, "backups vote on a whole window behind a gap")                     \
+  X(blames_from_memory, "a backup that is far behind blames the primary")               \
+  X(slow_ways_unseen, "a primary may be slow in ways that no rule names")               \
+  X(leaves_alone, "one backup leaves a view by itself")                                 \
+  /* booking */                                                                         \
+  X(fence_unchecked, "a client that lost the lease may still write")                    \
+  X(token_reset, "a lease that follows another begins at token 1 again")                \
+  X(bookings_for_all, "any desk may confirm and cancel any booking")                    \
+  X(any_desk_bars, "any desk may take leases and shards, and bump the epoch")           \
+  X(holds_uncounted, "a client may hold as many suites as it likes")                    \
+  X(work_uncharged, "what a request lists is not counted against its budget")           \
+  X(work_per_request, "each request of a slot has a budget of its own")                 \
+  /* environment */                                                                     \
+  X(unordered_apply, "a batch is applied in an order that differs between replicas")    \
+  X(no_retransmission, "what was dropped is not sent again")                            \
+  /* raft */                                                                            \
+  X(raft_commits_prior_term, "entries of earlier terms are committed by counting")      \
+  X(raft_vote_cleared, "a candidate that steps down within its term votes again")       \
+  X(raft_vote_not_persisted, "a restart loses the vote")                                \
+  X(raft_any_clock_leads, "a leader's clock need not agree with those of others")       \
+  X(raft_begins_early, "a majority begins a new group without the others")              \
+  X(raft_needless_snapshot, "a follower that has not answered yet counts as empty")
