@@ -78,8 +78,8 @@ BookingApi::BookingApi(HttpServer& server, const Options& options) : probe_timeo
 void BookingApi::open_clients(HttpServer& server, const Options& options) {
   const ClusterDir& cluster = options.cluster;
   const std::string writer = options.writer.empty() ? default_writer(cluster) : options.writer;
-  const auto log_error = [](const std::string& error) {
-    std::cerr << fmt::format("breakwater: {}\n", printable(error));
+  const auto log_error = [](const Error& error) {
+    std::cerr << fmt::format("breakwater: {}\n", printable(error.what()));
   };
   writer_.emplace(ClientOptions{cluster.dir, writer, options.timeout, true, false, cluster.id(), log_error});
   if (cluster.config.client_named(writer)->second.role == ClientRole::reader)
