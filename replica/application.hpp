@@ -1,14 +1,14 @@
-// The replicated state of one replica: client sessions, the service, the group's own affairs and agreed time, under one
+// The replicated state of one replica: client sessions, the service, the group's state and agreed time, under one
 // Merkle root.
 #pragma once
 
 #include <map>
 #include <optional>
 
+#include "breakwater/state_machine.hpp"
 #include "core/engine.hpp"
 #include "core/reply.hpp"
 #include "core/sessions.hpp"
-#include "core/state_machine.hpp"
 #include "crypto/merkle.hpp"
 #include "crypto/roster.hpp"
 #include "replica/reconfig/group_state.hpp"
@@ -37,7 +37,7 @@ class Application {
     SessionVerdict verdict;
     SequenceNumber sequence;  // the slot that executed it
     Results results;
-    std::uint64_t work = 0;  // the work done just now, in the units of core/state_machine.hpp
+    std::uint64_t work = 0;  // the work done just now, in the units of breakwater/state_machine.hpp
   };
   // The caller guarantees that slots come in order, each once.
   std::vector<Answer> apply(const Committed& slot);
@@ -97,7 +97,7 @@ class Application {
 
   StateMachine& machine_;
   GroupState group_;
-  ServiceRules rules_;
+  ServiceSettings rules_;
   std::uint32_t rules_version_;
   SessionTable sessions_;
   StateTree tree_;

@@ -1,5 +1,6 @@
 #include "replica/learner.hpp"
 
+#include <fmt/format.h>
 #include <algorithm>
 
 #include "core/mutant.hpp"
@@ -11,8 +12,8 @@ namespace breakwater {
 namespace {
 
 constexpr std::size_t kCheckpointsPerSource = 4;
-// A liar may be the only one that has the old slots, and give one a second. So a replica that the group waits for takes
-// a checkpoint unless it gets this many in kStuckTicks.
+// A liar may be the only replica that has the old slots, and send one slot per second. So a replica that the group
+// waits for fetches a checkpoint unless it gets this many slots in kStuckTicks.
 constexpr std::uint64_t kMinSlots = 128;
 constexpr std::uint64_t kFetchPauseTicks = 20;  // after a fetch that found no donor
 // Each answer costs a member a turn, and the learner a synced write. So a reader of a busy group asks less often.
@@ -75,7 +76,7 @@ void Learner::step(Verified<MessagePtr> verified) {
   consider_fetch();
 }
 
-// A checkpoint costs a follower its history for good. So it waits until n-f members lack the slots.
+// A reader that installs a checkpoint loses the slots before it for good. So it waits until n-f members lack the slots.
 void Learner::record_missing_slot(Source& source) {
   source.lacks_next_slot = !source.has_left;
   const Quorums quorums = parts_.chain.latest().configuration.quorums();
@@ -176,8 +177,8 @@ void Learner::ask_for_slots() {
   }
 }
 
-// Members take turns, so that a liar cannot hold the learner back. Where one member's word counts, it is the leader's:
-// clients got their answers from it.
+// Members take turns, so that a liar cannot hold the learner back. If one member is enough (Raft), the learner prefers
+// the leader, because clients got their answers from it.
 std::optional<ReplicaId> Learner::next_source() const {
   std::vector<ReplicaId> responsive;
   for (const auto& [id, source] : sources_) {
@@ -186,7 +187,7 @@ std::optional<ReplicaId> Learner::next_source() const {
     responsive.push_back(id);
   }
   if (responsive.empty()) return std::nullopt;
-  // A liar may answer the polls, and no question for slots. It must not cost a wait in every turn.
+  // A liar may answer the polls but ignore requests for slots. It must not cause a timeout in every turn.
   const auto was_silent = [&](ReplicaId id) { return sources_.at(id).skipped_until > ticks_; };
   if (!std::ranges::all_of(responsive, was_silent) && ticks_ - progress_at_ < 2 * kReplyTimeoutTicks)
     std::erase_if(responsive, was_silent);
@@ -289,7 +290,7 @@ EngineStatus Learner::status() const {
   } else if (std::ranges::none_of(sources_, [](const auto& source) { return source.second.heard.has_value(); })) {
     status.waiting_for = "the members to admit this learner and answer";
   } else if (executed_ < status.chosen) {
-    status.waiting_for = "decided slot " + std::to_string(executed_.value + 1);
+    status.waiting_for = fmt::format("decided slot {}", executed_.value + 1);
   }
   return status;
 }

@@ -27,7 +27,7 @@ class Learner final : public Engine {
     ReplicaId self;
     const Chain& chain;
     MembershipRecord membership;
-    const EngineFactory& archive;                 // of the seat's configuration
+    const EngineFactory& archive;                 // of the configuration in `membership`
     std::function<bool(ByteView record)> proves;  // checks a slot's certificate; empty if that configuration has none
     std::vector<ReplicaId> sources;               // members, and those who just left; empty if this replica has left
     bool joins_latest;  // it will vote in the latest configuration, so it must not execute that configuration's slots

@@ -1,7 +1,10 @@
 // Starts a replica from its store: checkpoint, archive and journal.
+#include <fmt/format.h>
+
 #include "replica/leaf_keys.hpp"
 #include "replica/replica.hpp"
 #include "replica/superseded_history.hpp"
+#include "store/repair.hpp"
 
 namespace breakwater {
 
@@ -16,7 +19,7 @@ std::expected<void, StoreError> Replica::create_engine() {
   const std::expected<Recovered, StoreError> journal = read_journal();
   if (!journal) return std::unexpected(journal.error());
   auto engine = parts_->factory.create(*journal);
-  if (!engine) return std::unexpected(StoreError{parts_->store.where() + ": " + engine.error()});
+  if (!engine) return std::unexpected(StoreError{fmt::format("{}: {}", parts_->store.where(), engine.error())});
   engine_ = parts_->decorate ? parts_->decorate(std::move(*engine)) : std::move(*engine);
   if (group().end()) engine_->end_at(executed_);
   return {};
@@ -24,17 +27,17 @@ std::expected<void, StoreError> Replica::create_engine() {
 
 // Loads the leaves of the last checkpoint, then applies every later archived slot in order.
 std::expected<void, StoreError> Replica::restore() {
-  const auto meta = parts_->store.get(Table::meta, to_bytes("checkpoint"));
-  if (!meta) return std::unexpected(meta.error());
-  if (*meta) executed_ = SequenceNumber(Reader(**meta).u64());
+  const auto checkpoint = checkpoint_of(parts_->store);
+  if (!checkpoint) return std::unexpected(checkpoint.error());
+  executed_ = *checkpoint;
   if (auto loaded = load_leaves(); !loaded) return loaded;
   if (executed_.value != 0) {
     const auto root = parts_->store.get(Table::roots, sequence_key(executed_));
     if (!root) return std::unexpected(root.error());
     const Digest loaded = application_.root();
     if (!*root || Digest::from(**root) != loaded) {
-      return std::unexpected(StoreError{parts_->store.where() + ": the leaves of checkpoint " +
-                                        std::to_string(executed_.value) + " do not hash to its root"});
+      return std::unexpected(StoreError{fmt::format("{}: the leaves of checkpoint {} do not hash to its root",
+                                                    parts_->store.where(), executed_.value)});
     }
     if (auto held = transfer_.hold(executed_, application_.nodes()); !held) return held;
   }
@@ -43,7 +46,7 @@ std::expected<void, StoreError> Replica::restore() {
       parts_->store.scan(Table::archive, sequence_key(executed_.next()), [&](ByteView key, ByteView value) {
         const std::optional<Committed> slot = parts_->factory.read_archived(value);
         if (!slot || sequence_key(slot->sequence) != Bytes(key.begin(), key.end())) {
-          damage = StoreError{parts_->store.where() + ": archived slot " + to_hex(key) + " does not decode"};
+          damage = StoreError{fmt::format("{}: archived slot {} does not decode", parts_->store.where(), to_hex(key))};
           return false;
         }
         if (slot->sequence != executed_.next()) return false;  // no slot after a gap was delivered
@@ -63,7 +66,7 @@ std::expected<void, StoreError> Replica::load_leaves() {
   std::optional<StoreError> damage;
   const auto leaves = parts_->store.scan(Table::leaves, {}, [&](ByteView stored, ByteView value) {
     if (application_.load(leaf_key(stored), value)) return true;
-    damage = StoreError{parts_->store.where() + ": checkpoint leaf " + to_hex(stored) + " does not decode"};
+    damage = StoreError{fmt::format("{}: checkpoint leaf {} does not decode", parts_->store.where(), to_hex(stored))};
     return false;
   });
   if (!leaves) return leaves;

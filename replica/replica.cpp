@@ -1,5 +1,6 @@
 #include "replica/replica.hpp"
 
+#include <fmt/format.h>
 #include <algorithm>
 
 #include "core/assert.hpp"
@@ -7,6 +8,7 @@
 #include "crypto/receipt.hpp"
 #include "replica/membership/past_memberships.hpp"
 #include "replica/superseded_history.hpp"
+#include "store/repair.hpp"
 
 namespace breakwater {
 
@@ -15,7 +17,6 @@ namespace {
 bool executes_in_order() { return !mutant(Mutant::out_of_order); }
 bool keeps_order_of_batch() { return !mutant(Mutant::unordered_apply); }
 bool keeps_past_history() { return !mutant(Mutant::install_erases); }
-bool checks_installed_state() { return !mutant(Mutant::one_donor_trusted) && !mutant(Mutant::installs_unverified); }
 
 // We measured half a microsecond for a unit of execution work, and a tenth of a millisecond to order a small request.
 constexpr std::uint64_t kOrderingPerUnit = kMinRequestWork / 200;
@@ -25,7 +26,6 @@ constexpr std::uint64_t kOrderingPerCommand = kMinRequestWork / 100;
 constexpr std::size_t kUsualCommands = 16;
 
 constexpr std::size_t kProofsKept = 512;
-const Bytes kCheckpointKey = to_bytes("checkpoint");  // in Table::meta: the sequence number of Table::leaves
 
 std::vector<ReplicaId> donors_in(const Roster& roster) {
   const std::set<ReplicaId> ids = roster.replica_ids();
@@ -228,7 +228,7 @@ void Replica::serve(const ArchiveRead& read) {
   if (!service_->ask(read)) count_rejected(RejectReason::throttled);
 }
 
-// Runs last, because votes have priority over the questions of peers.
+// Runs last, because votes have priority over the requests of peers.
 void Replica::serve_peers() {
   while (!failure_ && !is_paused()) {
     std::optional<PeerService::Turn> turn = service_->next();
@@ -270,7 +270,7 @@ std::size_t Replica::serve_slot(const ArchiveRead& read) {
   return 2 * (*record)->size();  // read and sent
 }
 
-// If the disk has no room for fetched data, the replica pauses, as it does for a transaction of its engine.
+// If the disk has no space for fetched data, the replica pauses, as it does for a transaction of its engine.
 void Replica::run_transfer() {
   const auto outcome = transfer_.run();
   if (!outcome && !outcome.error().no_space) {
@@ -290,7 +290,7 @@ EngineStatus Replica::status() const {
   if (status.fetches_state) status.waiting_for = progress;
   if (!out_of_space_) return status;
   status.role = "paused";
-  status.waiting_for = "room on the disk: " + out_of_space_->message;
+  status.waiting_for = fmt::format("room on the disk: {}", out_of_space_->message);
   status.answers = false;
   return status;
 }
@@ -369,7 +369,7 @@ Digest Replica::checkpoint(SequenceNumber sequence) {
   const Digest root = application_.root();
   const Bytes bytes(root.bytes.begin(), root.bytes.end());
   with_next_transaction_.push_back(sealed({Table::roots, sequence_key(sequence), bytes}));
-  with_next_transaction_.push_back(sealed({Table::meta, kCheckpointKey, Writer().u64(sequence.value).take()}));
+  with_next_transaction_.push_back(sealed(checkpoint_record(sequence)));
   unsaved_checkpoint_ = UnsavedCheckpoint{sequence, application_.nodes()};
   return root;
 }
@@ -441,10 +441,11 @@ SnapshotPtr Replica::load_snapshot() {
     failure_ = value.error();
     return std::nullopt;
   };
-  const std::optional<Bytes> checkpoint = read(Table::meta, kCheckpointKey);
-  if (!checkpoint) return nullptr;
+  const auto checkpoint = checkpoint_of(parts_->store);
+  if (!checkpoint) failure_ = checkpoint.error();
+  if (!checkpoint || checkpoint->value == 0) return nullptr;
   auto snapshot = std::make_shared<Snapshot>();
-  snapshot->sequence = SequenceNumber(Reader(*checkpoint).u64());
+  snapshot->sequence = *checkpoint;
   const std::optional<Bytes> root = read(Table::roots, sequence_key(snapshot->sequence));
   if (!root) return nullptr;
   snapshot->root = Digest::from(*root).value_or(Digest{});
@@ -525,7 +526,7 @@ std::expected<bool, PersistError> Replica::install(const Install& install) {
   std::ranges::move(**leaves, std::back_inserter(records));
   records.push_back(
       {Table::roots, sequence_key(snapshot.sequence), Bytes(snapshot.root.bytes.begin(), snapshot.root.bytes.end())});
-  records.push_back({Table::meta, kCheckpointKey, Writer().u64(snapshot.sequence.value).take()});
+  records.push_back(checkpoint_record(snapshot.sequence));
   if (!snapshot.slot.empty()) records.push_back({Table::archive, sequence_key(snapshot.sequence), snapshot.slot});
   with_next_transaction_.clear();  // these records belong to an earlier checkpoint
   unsaved_checkpoint_.reset();
@@ -538,9 +539,9 @@ std::expected<bool, PersistError> Replica::install(const Install& install) {
 std::expected<bool, PersistError> Replica::reload(const Snapshot& snapshot) {
   application_.clear();
   std::expected<void, StoreError> loaded = load_leaves();
-  if (loaded && application_.root() != snapshot.root && checks_installed_state()) {
-    loaded = std::unexpected(StoreError{parts_->store.where() + ": the leaves of checkpoint " +
-                                        std::to_string(snapshot.sequence.value) + " do not hash to its root"});
+  if (loaded && application_.root() != snapshot.root && checks_whole_state()) {
+    loaded = std::unexpected(StoreError{fmt::format("{}: the leaves of checkpoint {} do not hash to its root",
+                                                    parts_->store.where(), snapshot.sequence.value)});
   }
   if (loaded) loaded = transfer_.hold(snapshot.sequence, application_.nodes());
   if (!loaded) {

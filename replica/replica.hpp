@@ -88,9 +88,9 @@ class Replica final : private EffectHandler {
   // Answers from the session table, passes the request to the engine, or redirects the client.
   // Returns whether it was useful (core/admission/penalty_meter.hpp).
   bool request(Verified<RequestPtr> request);
-  // `key` is the version of the key whose channel the notice came over. Returns whether the notice was useful.
+  // `key` is the version of the key whose channel the authenticator came over. Returns whether it was useful.
   bool add_request_auth(ClientId client, KeyVersion key, const RequestAuth& request_auth);
-  // Checks some signatures that notices have spared. Call it at each tick.
+  // Checks some of the signatures whose verification was deferred. Call it at each tick.
   void verify_deferred(const GateAuthenticator& gate);
   void tick(AgreedTime wall_clock);
   void set_timing(const Timing& timing) { engine_->set_timing(timing); }
@@ -99,7 +99,7 @@ class Replica final : private EffectHandler {
 
   // Performs all effects. An error is a durability failure, and the caller must stop the replica. A full disk is not an
   // error: it pauses the replica. A paused replica neither votes nor answers. Every kRetryTicks, it retries its
-  // transaction if there is more room. Once the transaction is durable, it continues as if the disk had been slow.
+  // transaction if there is more space. Once the transaction is durable, it continues as if the disk had been slow.
   std::expected<void, StoreError> run();
   // A change of the engine takes three calls (replica/membership/reconfigurator.hpp). The replica must not be paused.
   // After close(), run() saves what the engine has executed, together with `records`. Once that is done, leave()
@@ -108,7 +108,7 @@ class Replica final : private EffectHandler {
   void leave() { engine_.reset(); }
   std::expected<void, StoreError> enter(const ReplicaParts& parts);
   const GroupState& group() const { return application_.group(); }
-  // The slot and root of the latest roll call, if this process has executed it.
+  // The slot and root of the latest readiness check, if this process has executed it.
   const std::optional<Fetch>& state_at_readiness_check() const { return at_readiness_check_; }
 
   bool is_paused() const { return out_of_space_.has_value(); }
@@ -186,7 +186,7 @@ class Replica final : private EffectHandler {
   Application application_;
   std::unique_ptr<Engine> engine_;
   EffectLoop effects_;
-  std::optional<StoreError> out_of_space_;  // the "no room" error of the pending transaction
+  std::optional<StoreError> out_of_space_;  // the no_space error of the pending transaction
   bool transfer_needs_space_ = false;       // that transaction belongs to state transfer
   std::uint64_t ticks_since_retry_ = 0;
   AgreedTime wall_clock_;  // at the last tick

@@ -1,5 +1,5 @@
-// What a replica does for the chain of configurations: it notes roll calls and ends, changes its engine, and serves
-// learners.
+// What a replica does for the chain of configurations: it records readiness checks and the end of a
+// configuration, changes its engine, and serves learners.
 #include <algorithm>
 
 #include "core/assert.hpp"

@@ -55,7 +55,7 @@ inline Record installed_states_record(const InstalledStates& states) {
   return {Table::meta, installed_states_key(), value.take()};
 }
 
-// In Table::transcripts: the slot, big-endian, and a digest of its record, since one slot may be given up twice.
+// In Table::transcripts: the slot, big-endian, and a digest of its record, since one slot may be superseded twice.
 inline Bytes superseded_slot_key(SequenceNumber sequence, ByteView record) {
   return Writer().ordered_u64(sequence.value).fixed(hash("past slot", record)).take();
 }

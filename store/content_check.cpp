@@ -1,5 +1,6 @@
 #include "store/content_check.hpp"
 
+#include <fmt/format.h>
 #include <algorithm>
 
 #include "store/layout.hpp"
@@ -38,14 +39,12 @@ std::vector<std::string> ContentCheck::problems() const {
     const std::string name(name_of(static_cast<Table>(t)));
     const TableCheck& table = tables[t];
     for (const Bytes& key : table.damaged_keys)
-      lines.push_back("the value of " + name + "/" + to_hex(key) + " is damaged");
+      lines.push_back(fmt::format("the value of {}/{} is damaged", name, to_hex(key)));
     if (table.damaged > table.damaged_keys.size()) {
-      lines.push_back(std::to_string(table.damaged - table.damaged_keys.size()) + " more values of " + name +
-                      " are damaged");
+      lines.push_back(fmt::format("{} more values of {} are damaged", table.damaged - table.damaged_keys.size(), name));
     }
     if (!table.complete) {
-      lines.push_back("table " + name + " holds " + std::to_string(table.records) +
-                      " records that do not match the store's head");
+      lines.push_back(fmt::format("table {} holds {} records that do not match the store's head", name, table.records));
     }
   }
   return lines;

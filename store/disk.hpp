@@ -19,7 +19,7 @@ struct StoreError {
   // A commit found the disk full, or the store at its maximum size. Nothing was changed or synced. The caller may retry
   // the same transaction, but must not try a different one first.
   bool no_space = false;
-  bool store_is_sound = false;  // something else keeps the replica from going on
+  bool store_is_sound = false;  // the error has another cause
 
   static StoreError not_of_the_store(std::string line) { return {std::move(line), false, true}; }
   bool is_overtaken = false;  // a running replica dropped the records that a reader had reached
@@ -39,10 +39,10 @@ class FrozenTable {
 class Disk {
  public:
   virtual ~Disk() = default;
-  // Atomic, and synced when it returns. A lack of room is detected before anything is written. After any other error,
+  // Atomic, and synced when it returns. A lack of space is detected before anything is written. After any other error,
   // the caller must commit nothing more (fail-stop).
   virtual std::expected<void, StoreError> commit(std::span<const Record> records) = 0;
-  // Returns false after a commit found no room, for as long as a retry would fail too. The cost does not depend on the
+  // Returns false after a commit found no space, for as long as a retry would fail too. The cost does not depend on the
   // size of that commit.
   virtual bool may_have_space() { return true; }
   virtual std::expected<std::optional<Bytes>, StoreError> get(Table table, ByteView key) const = 0;

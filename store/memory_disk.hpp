@@ -29,7 +29,7 @@ class MemoryDisk final : public Disk {
 
   // Makes the k-th commit from now (0 is the next) and all later commits fail.
   void fail_commit(std::uint64_t k) { commits_left_ = k; }
-  // While it is full, commits find no room.
+  // While it is full, commits find no space.
   void set_full(bool full) { full_ = full; }
   bool is_full() const { return full_; }
   void set_low_on_space(bool is_low_on_space) { low_on_space_ = is_low_on_space; }
@@ -37,7 +37,7 @@ class MemoryDisk final : public Disk {
   bool damage(Table table, ByteView key, std::size_t byte_index, std::uint8_t mask);
   // Makes a stored record disappear.
   void lose(Table table, ByteView key) { rows(table).erase(Bytes(key.begin(), key.end())); }
-  void wipe();  // acts like a new, empty disk that has room
+  void wipe();  // acts like a new, empty disk that has space
   // Returns the key of the k-th stored value, counted across the tables in order. Returns nothing if k is too large.
   std::optional<std::pair<Table, Bytes>> key_at(std::size_t k) const;
   std::size_t size() const;

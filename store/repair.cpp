@@ -6,7 +6,8 @@ namespace breakwater {
 
 namespace {
 constexpr std::size_t kDroppedPerTransaction = 1000;
-}
+constexpr std::string_view kCheckpointKey = "checkpoint";  // in Table::meta
+}  // namespace
 
 std::optional<SequenceNumber> droppable_archive(const ContentCheck& check, SequenceNumber checkpoint) {
   if (!check.head) return std::nullopt;
@@ -40,9 +41,13 @@ std::expected<void, StoreError> drop_archive(Store& store, SequenceNumber last) 
 }
 
 std::expected<SequenceNumber, StoreError> checkpoint_of(const Store& store) {
-  const auto value = store.get(Table::meta, to_bytes("checkpoint"));
+  const auto value = store.get(Table::meta, as_bytes(kCheckpointKey));
   if (!value) return std::unexpected(value.error());
   return SequenceNumber(*value ? Reader(**value).u64() : 0);
+}
+
+Record checkpoint_record(SequenceNumber checkpoint) {
+  return {Table::meta, to_bytes(kCheckpointKey), Writer().u64(checkpoint.value).take()};
 }
 
 }  // namespace breakwater

@@ -19,5 +19,7 @@ std::expected<void, StoreError> drop_archive(Store& store, SequenceNumber last);
 
 // The checkpoint whose leaves the store holds; 0 when there is none yet.
 std::expected<SequenceNumber, StoreError> checkpoint_of(const Store& store);
+// The record that checkpoint_of() reads.
+Record checkpoint_record(SequenceNumber checkpoint);
 
 }  // namespace breakwater

@@ -9,7 +9,7 @@ namespace breakwater {
 enum class StartPhase : std::uint8_t {
   asks,    // the store is empty
   joined,  // the other replicas allowed it to join
-  begun,   // the question does not come up again
+  begun,   // it has started, and never asks again
 };
 std::expected<StartPhase, StoreError> start_phase_of(const Store& store);
 // Claims an empty store.

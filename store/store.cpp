@@ -1,5 +1,7 @@
 #include "store/store.hpp"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <algorithm>
 #include <array>
 #include <utility>
@@ -14,8 +16,9 @@ constexpr std::size_t kMaxRuleBytes = 256;
 const Bytes kIdentityKey = to_bytes("identity");  // format u32, cluster 32, replica u32, service, rules: name, value
 
 StoreError damaged(const std::string& where, Table table, ByteView key) {
-  return {where + ": the value of " + std::string(name_of(table)) + "/" + to_hex(key) +
-          " is damaged; run 'breakwater store check', and never put back an older copy of the store"};
+  return {fmt::format(
+      "{}: the value of {}/{} is damaged; run 'breakwater store check', and never put back an older copy of the store",
+      where, name_of(table), to_hex(key))};
 }
 
 // Unseals each value and passes it on. Stops at the first damaged value.
@@ -51,8 +54,7 @@ void put_in_order(std::vector<Record>& records) {
 }
 
 std::string describe(const StoreIdentity& identity) {
-  return "replica " + std::to_string(identity.replica.value) + " of cluster " +
-         to_hex(identity.cluster.view()).substr(0, 16);
+  return fmt::format("replica {} of cluster {}", identity.replica.value, to_hex(identity.cluster.view()).substr(0, 16));
 }
 
 // Lists the first few rules in which `kept` and `given` differ.
@@ -61,14 +63,13 @@ std::string difference(const Rules& kept, const Rules& given) {
   std::vector<std::string> parts;
   for (const auto& [name, rule] : kept) {
     const auto other = given.find(name);
-    if (other == given.end() || other->second != rule) parts.push_back(printable((name + " = ").append(rule)));
+    if (other == given.end() || other->second != rule) parts.push_back(printable(fmt::format("{} = {}", name, rule)));
   }
   for (const auto& [name, rule] : given) {
-    if (!kept.contains(name)) parts.push_back("no " + name);
+    if (!kept.contains(name)) parts.push_back(fmt::format("no {}", name));
   }
-  std::string text;
-  for (std::size_t i = 0; i < std::min(parts.size(), kShown); ++i) text += (i == 0 ? "" : ", ") + parts[i];
-  return parts.size() <= kShown ? text : text + " and " + std::to_string(parts.size() - kShown) + " more";
+  if (parts.size() <= kShown) return fmt::format("{}", fmt::join(parts, ", "));
+  return fmt::format("{} and {} more", fmt::join(std::span(parts).first(kShown), ", "), parts.size() - kShown);
 }
 
 }  // namespace
@@ -78,14 +79,14 @@ std::expected<Store, StoreError> Store::open_any(Disk& disk) {
   const auto value = store.get(Table::meta, kIdentityKey);
   if (!value) return std::unexpected(value.error());
   if (!*value) {
-    return std::unexpected(StoreError{disk.where() + " holds no store yet; start its replica first"});
+    return std::unexpected(StoreError{fmt::format("{} holds no store yet; start its replica first", disk.where())});
   }
   Reader in(**value);
   const std::uint32_t format = in.u32();
   if (format != kStoreFormat) {
-    return std::unexpected(StoreError{disk.where() + " has store format " + std::to_string(format) +
-                                      ", this program knows format " + std::to_string(kStoreFormat) +
-                                      "; use the program that wrote it"});
+    return std::unexpected(
+        StoreError{fmt::format("{} has store format {}, this program knows format {}; use the program that wrote it",
+                               disk.where(), format, kStoreFormat)});
   }
   store.identity_.cluster = in.fixed<Digest>();
   store.identity_.replica = ReplicaId(in.u32());
@@ -111,9 +112,10 @@ std::expected<Store, StoreError> Store::open(Disk& disk, const StoreIdentity& id
       const auto last = disk.last_key(static_cast<Table>(t));
       if (!last) return std::unexpected(last.error());
       if (*last) {
-        return std::unexpected(StoreError{disk.where() +
-                                          " holds data but no identity: an import into it was cut short, or it is "
-                                          "foreign; move it away, and repeat the command that was filling it"});
+        return std::unexpected(
+            StoreError{fmt::format("{} holds data but no identity: an import into it was cut short, or it is foreign; "
+                                   "move it away, and repeat the command that was filling it",
+                                   disk.where())});
       }
     }
     Store store(disk);
@@ -125,18 +127,19 @@ std::expected<Store, StoreError> Store::open(Disk& disk, const StoreIdentity& id
   if (!store) return store;
   const StoreIdentity& kept = store->identity_;
   if (kept.cluster != identity.cluster || kept.replica != identity.replica) {
-    return std::unexpected(StoreError{disk.where() + " belongs to " + describe(kept) + ", not to " +
-                                      describe(identity) + "; give each replica its own store"});
+    return std::unexpected(StoreError{fmt::format("{} belongs to {}, not to {}; give each replica its own store",
+                                                  disk.where(), describe(kept), describe(identity))});
   }
   if (!kept.service.empty() && kept.service != identity.service) {
-    return std::unexpected(StoreError{disk.where() + " belongs to the service '" + printable(kept.service) +
-                                      "', not to '" + identity.service +
-                                      "'; set service back in cluster.toml, and use the program that made it"});
+    return std::unexpected(
+        StoreError{fmt::format("{} belongs to the service '{}', not to '{}'; set service back in cluster.toml, and use "
+                               "the program that made it",
+                               disk.where(), printable(kept.service), identity.service)});
   }
   if (!kept.rules.empty() && kept.rules != identity.rules) {
-    return std::unexpected(
-        StoreError{disk.where() + " was made under other rules, by which its slots must be " +
-                   "executed again; set back in cluster.toml: " + difference(kept.rules, identity.rules)});
+    return std::unexpected(StoreError{fmt::format(
+        "{} was made under other rules, by which its slots must be executed again; set back in cluster.toml: {}",
+        disk.where(), difference(kept.rules, identity.rules))});
   }
   return store;
 }
@@ -145,7 +148,8 @@ std::expected<void, StoreError> Store::claim(std::vector<Record> extra_records) 
   const auto present = disk_->get(Table::meta, kIdentityKey);
   if (!present) return std::unexpected(present.error());
   if (*present)
-    return std::unexpected(StoreError{where() + " was claimed by another process meanwhile; stop that process"});
+    return std::unexpected(
+        StoreError{fmt::format("{} was claimed by another process meanwhile; stop that process", where())});
   identity_.rules.clear();
   return write_identity(std::move(extra_records));
 }

@@ -52,7 +52,7 @@ class Store {
   const StoreHead& head() const { return head_; }
   bool was_empty() const { return was_empty_; }
   // Writes the identity into an empty store, without the rules. A replica calls this once it knows that it may start
-  // empty. `besides` is written in the same transaction. The errors are those of commit().
+  // empty. `extra_records` are written in the same transaction. The errors are those of commit().
   std::expected<void, StoreError> claim(std::vector<Record> extra_records = {});
   // Saves the rules, once the group is known to use the same ones. Does nothing if the store already has rules.
   std::expected<void, StoreError> keep_rules(const Rules& rules);

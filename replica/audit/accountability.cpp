@@ -1,5 +1,6 @@
 #include "replica/audit/accountability.hpp"
 
+#include <fmt/format.h>
 #include <algorithm>
 
 #include "replica/audit/blame.hpp"
@@ -27,9 +28,8 @@ void account_for_conflicts(const AuditedGroup& group, Report& report) {
   }
   report.accountability = Accountability::indeterminate;
   if (!unexplained->signatures && group.has_changed()) {
-    report.indeterminate_because = "the members of configuration " +
-                                   std::to_string(unexplained->chain_entry->configuration.number) +
-                                   " sign nothing, so there is no proof";
+    report.indeterminate_because = fmt::format("the members of configuration {} sign nothing, so there is no proof",
+                                               unexplained->chain_entry->configuration.number);
   } else if (!unexplained->signatures) {
     report.indeterminate_because = "the members of this group sign nothing, so there is no proof";
   } else if (report.transcripts == 0) {

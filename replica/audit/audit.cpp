@@ -1,5 +1,6 @@
 #include "replica/audit/audit.hpp"
 
+#include <fmt/format.h>
 #include <algorithm>
 #include <list>
 
@@ -111,8 +112,8 @@ class Auditor {
       progress_(id, {++slots_read, last.value - std::min(last, slot.sequence).value});
       summary->read_to = std::max(summary->read_to.value_or(slot.sequence), slot.sequence);
       if (history.validity == SlotValidity::unproven) {
-        summary->findings.add(store->where() + ": the certificate of slot " + std::to_string(slot.sequence.value) +
-                              " does not hold");
+        summary->findings.add(
+            fmt::format("{}: the certificate of slot {} does not hold", store->where(), slot.sequence.value));
         if (!is_former) report_.invalid_in.insert(id);
         return true;
       }
@@ -155,7 +156,7 @@ class Auditor {
         summaries_[id].findings.add(end.error().message);
         continue;
       }
-      // It keeps no slots. A liar may claim the highest number, which has no next one.
+      // The store keeps no slots. A liar may claim the highest number, so next() may overflow.
       if (!summaries_[id].first && end->decided.value > 0)
         summaries_[id].first = std::max(end->decided, end->decided.next());
       const Reconfiguration* const ahead = reconfiguration_ahead_of(group_, *audited.store);
@@ -186,9 +187,9 @@ class Auditor {
                                 ? decision.from_non_members.count(digest) == decision.from_non_members.size()
                                 : decision.stores.contains(digest);
         if (agrees || !disputed_.insert(store).second) continue;
-        report_.uncertainties.push_back(store->where() + " differs from another store in slot " +
-                                        std::to_string(sequence.value) +
-                                        ", which nobody signed; its replica was no member then");
+        report_.uncertainties.push_back(
+            fmt::format("{} differs from another store in slot {}, which nobody signed; its replica was no member then",
+                        store->where(), sequence.value));
       }
       if (decision.stores.size() > 1) report_.conflicts.push_back({sequence, decision.stores, decision.views, {}});
     }
@@ -252,7 +253,7 @@ class Auditor {
       if (period.end == nullptr) continue;
       if (period.signatures) certified[period.end->slot].insert(period.end->root);
       states_.note(period.end->slot, period.end->root,
-                   "the beginning of configuration " + std::to_string(period.end->next.number), !period.signatures);
+                   fmt::format("the beginning of configuration {}", period.end->next.number), !period.signatures);
     }
     for (const Source& source : sources_) {
       if (!group_.ever_signs()) break;
@@ -296,8 +297,8 @@ class Auditor {
         // A former store may have been put aside because of such damage.
         if (!is_refuted || !source.is_former) note_state(*sequence, *root, source);
         if (!is_refuted) return true;
-        summary.findings.add(source.store->where() + ": its state after checkpoint " + std::to_string(sequence->value) +
-                             " is not the one that its slots lead to");
+        summary.findings.add(fmt::format("{}: its state after checkpoint {} is not the one that its slots lead to",
+                                         source.store->where(), sequence->value));
         return true;
       });
     }
@@ -313,12 +314,11 @@ class Auditor {
       const auto installed = installed_states(*source.store);
       if (!installed) source.summary->findings.add(installed.error().message);
       if (installed && *installed != source.summary->installed_before) {
-        report_.uncertainties.push_back("replica " + std::to_string(source.replica.value) +
-                                        " fetched a state during the audit; audit again");
+        report_.uncertainties.push_back(
+            fmt::format("replica {} fetched a state during the audit; audit again", source.replica.value));
       }
-      source.summary->installed =
-          installed_checkpoints(*source.store).value_or(std::set<SequenceNumber>{});  // of older programs
-      // What a store took over beyond a break belongs to the history that was given up.
+      source.summary->installed = installed_checkpoints(*source.store).value_or(std::set<SequenceNumber>{});
+      // A state that a store installed beyond a restore belongs to the abandoned history.
       const Reconfiguration* const ahead = reconfiguration_ahead_of(group_, *source.store);
       const auto is_void = [&](SequenceNumber n) { return ahead != nullptr && ahead->is_restore && n > ahead->slot; };
       std::erase_if(source.summary->installed, is_void);
@@ -377,9 +377,9 @@ class Auditor {
       report_.from = std::max(report_.from, last.next());
     } else if (last > SequenceNumber(0) && report_.from <= report_.to) {
       report_.uncertainties.push_back(
-          "replica " + std::to_string(source.replica.value) +
-          " gave up a state that no replay confirms; audit again when every replica has executed a slot after " +
-          std::to_string(std::max(last.value, report_.slots)));
+          fmt::format("replica {} gave up a state that no replay confirms; audit again when every replica has executed "
+                      "a slot after {}",
+                      source.replica.value, std::max(last.value, report_.slots)));
     }
   }
 
@@ -491,21 +491,22 @@ class Auditor {
     for (auto& [suite, sale] : double_sold_) report_.double_sold.push_back(std::move(sale));
     // The audit needs the decisions of every member that may be honest.
     for (const ReplicaId member : group_.members()) {
-      const std::string name = "replica " + std::to_string(member.value);
+      const std::string name = fmt::format("replica {}", member.value);
       if (report_.accused.contains(member)) continue;
       if (report_.missing.contains(member)) {
-        report_.uncertainties.push_back(name + " has no store here, so what it decided is not known");
+        report_.uncertainties.push_back(fmt::format("{} has no store here, so what it decided is not known", name));
       } else if (stores_.at(member).store == nullptr) {
-        report_.uncertainties.push_back("the store of " + name + " cannot be read, so what it decided is not known");
+        report_.uncertainties.push_back(
+            fmt::format("the store of {} cannot be read, so what it decided is not known", name));
       } else if (std::ranges::count(report_.damage, member, &Damage::replica) > 0) {
-        report_.uncertainties.push_back("the store of " + name + " is damaged or was altered");
+        report_.uncertainties.push_back(fmt::format("the store of {} is damaged or was altered", name));
       }
     }
     for (const LaggingStore& store : report_.lagging_stores) {
       if (report_.accused.contains(store.replica)) continue;
       if (store.voted.value > report_.slots) {  // otherwise this is only an older copy than the others
-        report_.uncertainties.push_back("replica " + std::to_string(store.replica.value) +
-                                        " decided more than any store here holds");
+        report_.uncertainties.push_back(
+            fmt::format("replica {} decided more than any store here holds", store.replica.value));
       }
     }
     find_range();
@@ -515,20 +516,20 @@ class Auditor {
     exclude_coverage_gaps();
     if (report_.slots > 0 && report_.to < report_.from && !(stores_overlap && has_just_begun())) {
       report_.uncertainties.push_back(
-          "these stores have no slot in common that can be compared; audit again when every replica has executed "
-          "slot " +
-          std::to_string(report_.from.value));
+          fmt::format("these stores have no slot in common that can be compared; audit again when every replica has "
+                      "executed slot {}",
+                      report_.from.value));
     }
     if (exceeds_fault_bound_) {
       report_.uncertainties.emplace_back("more replicas are proven liars than the group can tolerate");
     }
     report_.states_differ_at = states_.differ_at();
     if (report_.states_differ_at) {
-      report_.uncertainties.push_back("the stores hold different states of one checkpoint: see " +
-                                      states_.differing_places());
+      report_.uncertainties.push_back(
+          fmt::format("the stores hold different states of one checkpoint: see {}", states_.differing_places()));
     }
     const bool states_violate = !report_.checkpoints_in_conflict.empty() || states_.proofs_differ();
-    // Backups take a client's word in place of its signature. No store shows whether the client gave it.
+    // Backups accept a client's request authenticator in place of its signature. No store shows whether it sent one.
     const bool has_unsigned = report_.signatures.requests_forged != 0;
     if (has_unsigned) {
       report_.uncertainties.emplace_back(
@@ -561,7 +562,7 @@ class Auditor {
   std::map<SequenceNumber, Decision> decided_;
   std::map<ReplicaId, SequenceNumber> last_votes_;  // from valid certificates
   std::map<SuiteId, DoubleSale> double_sold_;
-  std::set<const Store*> disputed_;  // their hearsay differs from another store
+  std::set<const Store*> disputed_;  // non-members' stores whose unsigned slots differ from another store
   StateComparator states_;
   SequenceNumber last_unconfirmed_;      // the last slot of a state that was given up, and cannot be compared
   std::set<SequenceNumber> recomputed_;  // the checkpoints that the replay of any store reached

@@ -30,8 +30,9 @@ struct Conflict {
 };
 
 // A member's earlier store, or the store of a replica that is not a member. It can prove a violation, or show a
-// doubtful state or slots that a current store lacks. Such a store was often set aside because of damage, so its damage
-// is reported separately. It raises no doubt, but the verdict may then begin later (replica/audit/coverage.hpp).
+// suspect state or slots that a current store lacks. Such a store was often set aside because of damage, so its damage
+// is reported separately. That damage does not make the verdict indeterminate, but the verdict may then begin later
+// (replica/audit/coverage.hpp).
 struct FormerStore {
   ReplicaId replica;  // the store's owner
   const Store* store;
@@ -96,7 +97,7 @@ struct Report {
   std::uint64_t transcripts = 0;                    // kept new-views that were read; only when there is a conflict
   Accountability accountability = Accountability::no_conflict;
   std::string indeterminate_because;     // a line; empty unless indeterminate
-  std::optional<Chain> chain;            // the configurations that the stores were judged by
+  std::optional<Chain> chain;            // the configurations that the stores were checked against
   std::optional<Chain> abandoned_chain;  // those of the history that was given up at `abandoned_at`
 
   bool violated() const { return verdict == Verdict::violated; }
@@ -118,14 +119,14 @@ using OnProgress = std::function<void(ReplicaId owner, Progress)>;
 // rest of it. If replicas sign, only certificates count: a slot without one decides nothing, and changes no state.
 // If they do not sign, a slot counts as decided once any replica has applied it. Two stores that differ in a
 // slot are then in conflict, and nothing shows which is right. That holds only for the members of the slot's
-// configuration. Any other store that differs there raises a doubt.
+// configuration. Any other store that differs there makes the verdict indeterminate.
 //
 // The verdict is "safe" if there is no contradiction, and every member that is not a proven liar has an intact store
 // here. Such a store would show any different decision by its member. A member with a missing or damaged store may be
 // the one that the liars deceived. With more than f proven liars, nothing is guaranteed.
 //
-// Each slot is judged by the configuration that decided it. The members above are those of the latest one. After a
-// change, their stores may have no slot in common. It is then enough that one intact store replays from slot 1, and
+// Each slot is checked against the configuration that decided it. The members above are those of the latest one. After
+// a change, their stores may have no slot in common. It is then enough that one intact store replays from slot 1, and
 // confirms the slots and states that the others hold.
 //
 // An ended configuration must meet the same conditions. If it does not, the verdict begins after its reconfiguration,

@@ -1,5 +1,6 @@
 #include "replica/audit/audited_group.hpp"
 
+#include <fmt/format.h>
 #include <algorithm>
 #include <deque>
 
@@ -7,6 +8,7 @@
 #include "crypto/box.hpp"
 #include "crypto/keys.hpp"
 #include "replica/membership/membership_record.hpp"
+#include "sdk/verify/verification_config.hpp"
 
 namespace breakwater::audit {
 
@@ -74,19 +76,6 @@ std::unique_ptr<StateMachine> AuditedGroup::make_service() const {
   return make_service_ != nullptr ? make_service_(secret) : std::make_unique<booking::BookingMachine>(secret);
 }
 
-pbft::Config verification_config(const Digest& group, const ChainEntry& chain_entry) {
-  const ProtocolSettings& protocol = chain_entry.configuration.protocol;
-  pbft::Config config;
-  config.quorums = chain_entry.configuration.quorums();
-  config.cluster = chain_entry.name;
-  config.group = group;
-  config.base = chain_entry.base;
-  config.checkpoint_interval = protocol.checkpoint_interval;
-  config.log_window = protocol.log_window;
-  config.max_batch_requests = protocol.max_batch_requests;
-  return config;
-}
-
 void follow_reconfigurations_in(const Store& store, Chain& chain) {
   static_cast<void>(chain.follow(reconfigurations_of(store).value_or(
       std::vector<Reconfiguration>{})));  // the reconfigurations before a false one stay
@@ -94,15 +83,15 @@ void follow_reconfigurations_in(const Store& store, Chain& chain) {
 
 void note_foreign_reconfigurations(const AuditedGroup& group, const Store& store, Findings& findings) {
   if (group.chain() == nullptr) return;
-  const auto membership = membership_of(store);  // read it first, because a running replica may cross a reconfiguration
+  const auto membership = membership_of(store);  // read it first, because a running replica may reconfigure meanwhile
   const auto reconfigurations = reconfigurations_of(store);
   if (!membership || !reconfigurations)
     return findings.add(membership ? reconfigurations.error().message : membership.error().message);
   Chain chain = *group.chain();
   if (const auto followed = chain.follow(*reconfigurations); !followed) {
-    findings.add(store.where() + ": its " + followed.error());
+    findings.add(fmt::format("{}: its {}", store.where(), followed.error()));
   } else if (chain.named(membership->chain_entry) == nullptr) {
-    findings.add(store.where() + " names a configuration that is not in the group's chain");
+    findings.add(fmt::format("{} names a configuration that is not in the group's chain", store.where()));
   }
 }
 

@@ -37,7 +37,7 @@ struct Period {
   const Digest& name() const { return replay.roster.cluster(); }
   SequenceNumber base() const { return chain_entry == nullptr ? SequenceNumber(0) : chain_entry->base; }
   bool ends_before(SequenceNumber n) const { return end != nullptr && end->slot < n; }
-  // True if nothing is signed here, and that replica was no member. Its store then proves nothing about these slots.
+  // True if nothing is signed here, and that replica was not a member. Its store then proves nothing about these slots.
   bool is_unproven_for(ReplicaId id) const;
 };
 
@@ -76,14 +76,11 @@ class AuditedGroup {
   MakeService make_service_ = nullptr;
 };
 
-// Returns the settings that certificates and evidence of this configuration are judged by. `group` is the group's id.
-pbft::Config verification_config(const Digest& group, const ChainEntry& chain_entry);
-
-// Adds the valid reconfigurations of `store` to `chain`. A store cannot prove a break.
+// Adds the valid reconfigurations of `store` to `chain`. A store cannot prove a restore.
 void follow_reconfigurations_in(const Store& store, Chain& chain);
-// Reports a reconfiguration or a seat of `store` that is not in the group's chain.
+// Reports a reconfiguration or a membership record of `store` that is not in the group's chain.
 void note_foreign_reconfigurations(const AuditedGroup& group, const Store& store, Findings& findings);
-// Returns the reconfiguration that the store has not crossed yet, or null. Whatever it holds beyond that
+// Returns the reconfiguration that the store has not applied yet, or null. Whatever it holds beyond that
 // reconfiguration is void.
 const Reconfiguration* reconfiguration_ahead_of(const AuditedGroup& group, const Store& store);
 

@@ -1,5 +1,6 @@
 #include "replica/audit/checkpoint_file.hpp"
 
+#include <fmt/format.h>
 #include <algorithm>
 
 #include "crypto/digest.hpp"
@@ -23,7 +24,7 @@ constexpr std::size_t kRecordsPerTransaction = 1000;
 
 Digest sum_of(ByteView bytes) { return hash("checkpoint file", bytes); }
 
-std::string at(SequenceNumber n) { return "checkpoint " + std::to_string(n.value); }
+std::string at(SequenceNumber n) { return fmt::format("checkpoint {}", n.value); }
 
 const Reconfiguration* reconfiguration_at(SequenceNumber n, const Chain& chain) {
   const Reconfiguration* const end = chain.end_of(chain.of_slot(n));
@@ -44,20 +45,19 @@ std::expected<Chain, std::string> carried_chain(const CheckpointFile& file, cons
         reconfiguration.votes.empty() && (trusted.named(reconfiguration.name()) != nullptr || is_restored_again);
     const auto added =
         carried.add(reconfiguration, is_confirmed ? Chain::RestorePolicy::trusted : Chain::RestorePolicy::refused);
-    if (!added) return std::unexpected("its " + added.error());
+    if (!added) return std::unexpected(fmt::format("its {}", added.error()));
   }
   // A restore from a checkpoint at a reconfiguration takes the place of that reconfiguration. So only the root must be
   // the same there.
   const Chain known = chain_with(file, trusted);
   if (known.of_slot(file.sequence).name != carried.of_slot(file.sequence).name) {
-    return std::unexpected("its configuration had ended before " + at(file.sequence) +
-                           ", or a restore has given it up");
+    return std::unexpected(
+        fmt::format("its configuration had ended before {}, or a restore has given it up", at(file.sequence)));
   }
   for (const Reconfiguration* const reconfiguration :
        {file.reconfiguration(), reconfiguration_at(file.sequence, known)}) {
     if (reconfiguration == nullptr || reconfiguration->root == file.root) continue;
-    return std::unexpected("configuration " + std::to_string(reconfiguration->next.number) +
-                           " began with another state");
+    return std::unexpected(fmt::format("configuration {} began with another state", reconfiguration->next.number));
   }
   // Leaked keys of an ended configuration can sign another end of it.
   for (const Reconfiguration& reconfiguration : file.reconfigurations) {
@@ -65,8 +65,10 @@ std::expected<Chain, std::string> carried_chain(const CheckpointFile& file, cons
     const Reconfiguration* const real = ending == nullptr ? nullptr : trusted.end_of(*ending);
     if (real == nullptr || real->name() == reconfiguration.name()) continue;
     if (real->is_restore && real->slot == reconfiguration.slot && reconfiguration.slot == file.sequence) continue;
-    return std::unexpected("it carries another end of configuration " + std::to_string(ending->configuration.number) +
-                           " than cluster.toml: a restore has given it up, or old keys have forged it");
+    return std::unexpected(
+        fmt::format("it carries another end of configuration {} than cluster.toml: a restore has given it up, or old "
+                    "keys have forged it",
+                    ending->configuration.number));
   }
   return carried;
 }
@@ -94,7 +96,7 @@ std::optional<std::string> refusal_of_proof(const CheckpointFile& file, const Pe
 
 // Leaves change only together with the checkpoint. So if that is still the file's, the frozen leaves belong to it.
 std::expected<void, StoreError> read_leaves(Store& store, CheckpointFile& file) {
-  const StoreError moved_on{store.where() + ": its replica made another checkpoint meanwhile; try again"};
+  const StoreError moved_on{fmt::format("{}: its replica made another checkpoint meanwhile; try again", store.where())};
   const auto frozen = store.freeze(Table::leaves);
   if (!frozen) return std::unexpected(frozen.error());
   const auto sequence = checkpoint_of(store);
@@ -129,8 +131,9 @@ std::expected<CheckpointFile, std::string> decode_checkpoint_file(ByteView bytes
   if (as_text(in.raw(kMagic.size())) != kMagic) return std::unexpected("it is not a Breakwater checkpoint");
   const std::uint32_t format = in.u32();
   if (!in.failed() && format != 1 && format != 2) {
-    return std::unexpected("it has checkpoint format " + std::to_string(format) +
-                           ", this program knows format 1 and format 2; use the program that wrote it");
+    return std::unexpected(fmt::format(
+        "it has checkpoint format {}, this program knows format 1 and format 2; use the program that wrote it",
+        format));
   }
   if (in.remaining() < Digest::kSize ||
       sum_of(bytes.first(bytes.size() - Digest::kSize)) != Digest::from(bytes.last(Digest::kSize))) {
@@ -159,13 +162,13 @@ std::expected<CheckpointFile, std::string> decode_checkpoint_file(ByteView bytes
 std::optional<std::string> refusal_of(const CheckpointFile& file, const Chain& trusted) {
   const Digest& cluster = trusted.group();
   if (file.cluster != cluster) {
-    return "it belongs to cluster " + to_hex(file.cluster.view()).substr(0, 16) + ", this cluster is cluster " +
-           to_hex(cluster.view()).substr(0, 16);
+    return fmt::format("it belongs to cluster {}, but this is cluster {}", to_hex(file.cluster.view()).substr(0, 16),
+                       to_hex(cluster.view()).substr(0, 16));
   }
   const auto carried = carried_chain(file, trusted);
   if (!carried) return carried.error();
   const std::string& engine = carried->of_slot(file.sequence).configuration.engine;
-  if (file.engine != engine) return "it is for engine " + file.engine + ", this cluster's is " + engine;
+  if (file.engine != engine) return fmt::format("it is for engine {}, this cluster's is {}", file.engine, engine);
   StateTree tree;
   const Bytes* before = nullptr;
   for (const auto& [key, value] : file.leaves) {
@@ -181,7 +184,8 @@ std::expected<CheckpointFile, StoreError> read_checkpoint(Store& store, Chain tr
   const auto sequence = checkpoint_of(store);
   if (!sequence) return std::unexpected(sequence.error());
   if (sequence->value == 0) {
-    return std::unexpected(StoreError{store.where() + " holds no checkpoint yet; run the group until it makes one"});
+    return std::unexpected(
+        StoreError{fmt::format("{} holds no checkpoint yet; run the group until it makes one", store.where())});
   }
   follow_reconfigurations_in(store, trusted);
   const Configuration& configuration = trusted.of_slot(*sequence).configuration;
@@ -191,7 +195,7 @@ std::expected<CheckpointFile, StoreError> read_checkpoint(Store& store, Chain tr
     if (reconfiguration.slot > *sequence) break;
     file.reconfigurations.push_back(reconfiguration);
     if (reconfiguration.is_restore)
-      file.reconfigurations.back().votes.clear();  // only the reader's own chain can confirm a break
+      file.reconfigurations.back().votes.clear();  // only the reader's own chain can confirm a restore
   }
   if (file.reconfiguration() == nullptr) {  // the next configuration needs nothing but the state
     const auto slot = store.get(Table::archive, sequence_key(*sequence));
@@ -205,12 +209,14 @@ std::expected<CheckpointFile, StoreError> read_checkpoint(Store& store, Chain tr
     const std::string certified = *certificate ? at((*certificate)->statement.sequence) : "none";
     if (!*certificate || (*certificate)->statement.sequence != *sequence) {
       if (const auto membership = membership_of(store); membership && !membership->votes) {
-        return std::unexpected(StoreError{store.where() + " is a learner's, and holds no certificate for " +
-                                          at(*sequence) + "; export the store of a member that votes"});
+        return std::unexpected(StoreError{
+            fmt::format("{} is a learner's, and holds no certificate for {}; export the store of a member that votes",
+                        store.where(), at(*sequence))});
       }
-      return std::unexpected(StoreError{store.where() + ": its state is at " + at(*sequence) +
-                                        ", the last certified is " + certified +
-                                        "; run the replica until they match, or use another replica's store"});
+      return std::unexpected(
+          StoreError{fmt::format("{}: its state is at {}, the last certified is {}; run the replica until they match, "
+                                 "or use another replica's store",
+                                 store.where(), at(*sequence), certified)});
     }
     file.certificate = **certificate;
   }
@@ -265,14 +271,13 @@ std::optional<std::string> refusal_of_restore(const CheckpointFile& file, const 
   });
   const std::uint32_t needed = operators_needed_at(file, trusted);
   if (signers >= needed) return std::nullopt;
-  return "cluster.toml restores the group from it, but " + std::to_string(signers) +
-         " of its operators signed that, and " + std::to_string(needed) + " must";
+  return fmt::format("cluster.toml restores the group from it, but {} of its operators signed that, and {} must",
+                     signers, needed);
 }
 
 std::expected<void, StoreError> fill(Store& empty, const CheckpointFile& file, const Chain& trusted) {
   const Chain chain = chain_with(file, trusted);
-  const Bytes number = Writer().u64(file.sequence.value).take();
-  std::vector<Record> records{{Table::meta, to_bytes("checkpoint"), number}};
+  std::vector<Record> records{checkpoint_record(file.sequence)};
   records.push_back({Table::roots, sequence_key(file.sequence), Bytes(file.root.bytes.begin(), file.root.bytes.end())});
   records.push_back(installed_states_record({{file.sequence, file.root}}));
   records.push_back(membership_record({chain.of_slot(file.sequence.next()).name, false, SequenceNumber(0)}));

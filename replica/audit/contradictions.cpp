@@ -1,5 +1,6 @@
 #include "replica/audit/contradictions.hpp"
 
+#include <fmt/format.h>
 #include <algorithm>
 
 #include "crypto/digest.hpp"
@@ -32,9 +33,7 @@ void ContradictionFinder::read(const Store& store, Findings& findings) {
     const auto record = store.get(Table::archive, sequence_key(n));
     if (record && *record) read_slot(**record);  // damage was found when the archive was read
   }
-  if (const auto stable = stable_certificate(store); stable && *stable && certifies_checkpoint(group_, **stable)) {
-    add(**stable);
-  }
+  if (const auto stable = verified_stable_certificate(store, group_)) add(*stable);
   std::size_t new_views = 0;
   read_records(store, Table::transcripts, findings, [&](ByteView key, ByteView value) {
     if (is_superseded_slot(key)) {
@@ -42,7 +41,7 @@ void ContradictionFinder::read(const Store& store, Findings& findings) {
       return true;
     }
     if (new_views++ == pbft::kTranscriptsKept) {
-      findings.add(store.where() + " holds more new-views than a replica keeps; the rest was not read");
+      findings.add(fmt::format("{} holds more new-views than a replica keeps; the rest was not read", store.where()));
       return false;
     }
     if (const auto new_view = pbft::decode_transcript(value)) add(new_view);

@@ -28,7 +28,7 @@ class ContradictionFinder {
   // The number of distinct new-views that were read.
   std::uint64_t transcripts() const { return new_views_.size(); }
   // Returns each contradiction between two statements of one signer, and each new-view or view-change that convicts its
-  // signer on its own. There is at most one per signer, kind, view and slot, in order. The caller must judge them.
+  // signer on its own. There is at most one per signer, kind, view and slot, in order. The caller must verify them.
   std::vector<pbft::Evidence> contradictions() const;
 
  private:

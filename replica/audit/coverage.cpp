@@ -42,7 +42,7 @@ Coverage coverage_of_ended(const AuditedGroup& group, std::span<const StoreCover
     }
     if (period.end->is_restore) coverage_gaps.clear();  // those stores were given up, so bringing them would not help
   }
-  for (const auto& [id, decisions] : coverage_gaps) coverage.coverage_gaps.push_back(decisions);
+  for (const auto& [id, gap] : coverage_gaps) coverage.coverage_gaps.push_back(gap);
   return coverage;
 }
 

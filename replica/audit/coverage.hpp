@@ -23,10 +23,10 @@ struct StoreCoverage {
 
 // What a member of an ended configuration decided up to a slot is not known here.
 struct CoverageGap {
-  enum class Why : std::uint8_t { missing, damaged, ends_early };  // said of the store that it used there
+  enum class Why : std::uint8_t { missing, damaged, ends_early };  // what is wrong with its store of that time
 
   ReplicaId replica;
-  std::uint32_t configuration;  // the latest one for which that is so
+  std::uint32_t configuration;  // the latest configuration with such a gap
   SequenceNumber to;            // the last slot of that configuration
   Why why;
 };

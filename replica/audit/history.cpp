@@ -1,5 +1,6 @@
 #include "replica/audit/history.hpp"
 
+#include <fmt/format.h>
 #include <algorithm>
 #include <map>
 #include <utility>
@@ -83,8 +84,8 @@ class HistoryWalker {
     const bool is_at_its_end = reconfiguration_ahead_ != nullptr && report_.last >= reconfiguration_ahead_->slot;
     if (report_.first && is_whole_ && !is_over_ && !is_at_its_end && checkpoint &&
         std::max(report_.last, state) < *checkpoint) {
-      findings_.add(store_.where() + ": the archive ends at slot " + std::to_string(report_.last.value) +
-                    ", before checkpoint " + std::to_string(checkpoint->value));
+      findings_.add(fmt::format("{}: the archive ends at slot {}, before checkpoint {}", store_.where(),
+                                report_.last.value, checkpoint->value));
     }
     return report_;
   }
@@ -96,8 +97,8 @@ class HistoryWalker {
   void forget_impossible_states() {
     const auto checkpoint = checkpoint_of(store_);
     if (!checkpoint || installed_checkpoints_.empty() || *installed_checkpoints_.rbegin() <= *checkpoint) return;
-    findings_.add(store_.where() + ": it names a state that was taken over at slot " +
-                  std::to_string(installed_checkpoints_.rbegin()->value) + ", after its last checkpoint");
+    findings_.add(fmt::format("{}: it names a state that was taken over at slot {}, after its last checkpoint",
+                              store_.where(), installed_checkpoints_.rbegin()->value));
     installed_checkpoints_.erase(installed_checkpoints_.upper_bound(*checkpoint), installed_checkpoints_.end());
   }
 
@@ -106,9 +107,8 @@ class HistoryWalker {
   SequenceNumber proven_part(SequenceNumber state) const {
     const Period& period = group_.of_slot(state);
     if (!period.signatures || period.end != nullptr) return state;
-    const auto stable = stable_certificate(store_);
-    if (!stable || !*stable || !certifies_checkpoint(*period.signatures, **stable)) return period.base();
-    return std::min(state, (*stable)->statement.sequence);
+    const auto stable = verified_stable_certificate(store_, *period.signatures);
+    return stable ? std::min(state, stable->statement.sequence) : period.base();
   }
 
   // A Raft learner installs a state together with its last slot, and keeps its own older slots.
@@ -119,8 +119,8 @@ class HistoryWalker {
 
   // True if a state was installed between the previous slot and this one.
   bool begins_another_history(SequenceNumber n) const {
-    const auto reconfiguration = installed_checkpoints_.lower_bound(archived_);
-    return reconfiguration != installed_checkpoints_.end() && *reconfiguration < n;
+    const auto installed = installed_checkpoints_.lower_bound(archived_);
+    return installed != installed_checkpoints_.end() && *installed < n;
   }
 
   // The last slots of an abandoned history are stored separately if they come after the installed checkpoint.
@@ -168,7 +168,7 @@ class HistoryWalker {
     const Period& period = group_.of_slot(n);
     const std::optional<DecidedSlot> slot = period.replay.decode(record);
     if (!slot || slot->sequence != n) {
-      findings_.add(store_.where() + ": archived slot " + std::to_string(n.value) + " does not decode");
+      findings_.add(fmt::format("{}: archived slot {} does not decode", store_.where(), n.value));
       is_whole_ = can_apply_ = false;
       return;
     }
@@ -214,11 +214,9 @@ class HistoryWalker {
       is_over_ = true;
       return;
     }
-    const std::string last = std::to_string(n.value - 1);
-    const std::string first = std::to_string(previous_.value + 1);
-    findings_.add(
-        store_.where() + ": " +
-        (first == last ? "slot " + first + " is missing" : "slots " + first + " to " + last + " are missing"));
+    const std::uint64_t first = previous_.value + 1, last = n.value - 1;
+    findings_.add(first == last ? fmt::format("{}: slot {} is missing", store_.where(), first)
+                                : fmt::format("{}: slots {} to {} are missing", store_.where(), first, last));
   }
 
   const Store& store_;

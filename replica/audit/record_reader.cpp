@@ -1,5 +1,7 @@
 #include "replica/audit/record_reader.hpp"
 
+#include <fmt/format.h>
+
 namespace breakwater::audit {
 
 namespace {
@@ -32,7 +34,7 @@ void Findings::add(std::string line) {
 
 std::vector<std::string> Findings::lines() const {
   std::vector<std::string> lines = lines_;
-  if (more_ != 0) lines.push_back("and " + std::to_string(more_) + " more findings in this store");
+  if (more_ != 0) lines.push_back(fmt::format("and {} more findings in this store", more_));
   return lines;
 }
 

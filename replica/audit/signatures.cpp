@@ -1,5 +1,6 @@
 #include "replica/audit/signatures.hpp"
 
+#include <fmt/format.h>
 #include <algorithm>
 #include <utility>
 
@@ -59,7 +60,7 @@ void Signatures::read_evidence(const AuditedGroup& group, const Store& store, Fi
   }
   read_records(store, Table::evidence, findings, [&](ByteView, ByteView value) {
     if (left-- == 0) {
-      findings.add(store.where() + " holds more evidence than a replica keeps; the rest was not read");
+      findings.add(fmt::format("{} holds more evidence than a replica keeps; the rest was not read", store.where()));
       return false;
     }
     if (!verified_evidence_.insert(hash("evidence", value)).second) return true;

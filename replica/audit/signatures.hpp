@@ -48,7 +48,7 @@ class Signatures {
 
   Counts counts_;
   std::map<Digest, Checked> batches_;
-  std::set<Digest> verified_evidence_;        // evidence
+  std::set<Digest> verified_evidence_;        // digests of the stored evidence that was checked
   std::map<Bytes, pbft::Evidence> evidence_;  // by canonical bytes
 };
 

@@ -1,5 +1,6 @@
 #include "replica/audit/store_report.hpp"
 
+#include <fmt/format.h>
 #include <algorithm>
 
 #include "crypto/merkle.hpp"
@@ -56,7 +57,7 @@ class StoreInspector {
     report_.root = tree.root();
     const auto root = taken(store_.get(Table::roots, sequence_key(*checkpoint)));
     if (root && (!*root || Digest::from(**root) != report_.root)) {
-      problem("the leaves of checkpoint " + std::to_string(checkpoint->value) + " do not hash to its root");
+      problem(fmt::format("the leaves of checkpoint {} do not hash to its root", checkpoint->value));
     }
   }
 
@@ -66,12 +67,12 @@ class StoreInspector {
     const Statement& stable = (*certificate)->statement;
     report_.stable_checkpoint = stable.sequence;
     if (!certifies_checkpoint(group_, **certificate)) {
-      return problem("the certificate of checkpoint " + std::to_string(stable.sequence.value) + " does not hold");
+      return problem(fmt::format("the certificate of checkpoint {} does not hold", stable.sequence.value));
     }
     report_.checkpoint_is_certified = report_.checkpoint == stable.sequence && report_.root == stable.digest;
     if (report_.checkpoint == stable.sequence && !report_.checkpoint_is_certified) {
-      problem("this replica's state at checkpoint " + std::to_string(stable.sequence.value) +
-              " is not the one that its group certified");
+      problem(fmt::format("this replica's state at checkpoint {} is not the one that its group certified",
+                          stable.sequence.value));
     }
   }
 
@@ -80,14 +81,14 @@ class StoreInspector {
     if (end == nullptr || end->slot != report_.checkpoint) return;
     report_.checkpoint_is_certified = report_.root == end->root;
     if (report_.checkpoint_is_certified) return;
-    problem("this replica's state at slot " + std::to_string(end->slot.value) + " is not the one that configuration " +
-            std::to_string(end->next.number) + " began with");
+    problem(fmt::format("this replica's state at slot {} is not the one that configuration {} began with",
+                        end->slot.value, end->next.number));
   }
 
   void read_archive() {
     const auto visit = [&](const HistorySlot& slot) {
       if (slot.validity == SlotValidity::unproven) {
-        problem("the certificate of slot " + std::to_string(slot.slot.sequence.value) + " does not hold");
+        problem(fmt::format("the certificate of slot {} does not hold", slot.slot.sequence.value));
       }
       return true;
     };
@@ -100,7 +101,7 @@ class StoreInspector {
     signatures_.read_evidence(group_, store_, findings_);
     report_.evidence = signatures_.evidence().size();
     if (signatures_.counts().evidence_rejected != 0) {
-      problem(std::to_string(signatures_.counts().evidence_rejected) + " pieces of evidence convict nobody");
+      problem(fmt::format("{} pieces of evidence convict nobody", signatures_.counts().evidence_rejected));
     }
   }
 
@@ -121,9 +122,16 @@ std::expected<std::optional<Certificate>, StoreError> stable_certificate(const S
   if (!*value) return std::optional<Certificate>{};
   std::optional<Certificate> certificate = pbft::read_stable_record(**value);
   if (!certificate) {
-    return std::unexpected(StoreError{store.where() + ": the stable checkpoint's certificate does not decode"});
+    return std::unexpected(
+        StoreError{fmt::format("{}: the stable checkpoint's certificate does not decode", store.where())});
   }
   return certificate;
+}
+
+std::optional<Certificate> verified_stable_certificate(const Store& store, const SignedGroup& group) {
+  std::optional<Certificate> stable = stable_certificate(store).value_or(std::nullopt);
+  if (stable && !certifies_checkpoint(group, *stable)) stable.reset();
+  return stable;
 }
 
 std::expected<StoreEnd, StoreError> end_of(const Store& store) {

@@ -24,6 +24,9 @@ StoreReport read_store(const AuditedGroup& group, const Store& store);
 // The certificate of the latest stable checkpoint that a PBFT replica's journal holds; unverified.
 std::expected<std::optional<Certificate>, StoreError> stable_certificate(const Store& store);
 
+// Like stable_certificate(), but returns nothing unless a quorum of `group` has signed it.
+std::optional<Certificate> verified_stable_certificate(const Store& store, const SignedGroup& group);
+
 struct StoreEnd {
   SequenceNumber decided;  // the last slot whose outcome the store holds
   SequenceNumber known;    // the last slot for which it holds any record, such as a vote

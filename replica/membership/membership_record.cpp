@@ -1,8 +1,11 @@
 #include "replica/membership/membership_record.hpp"
 
+#include <fmt/format.h>
+
 namespace breakwater {
 
 namespace {
+// These keys are part of the store format.
 constexpr std::string_view kMembershipKey = "seat",
                            kReconfigurationKey = "reconfiguration ";  // and the number of what follows
 }
@@ -18,7 +21,8 @@ std::expected<MembershipRecord, StoreError> membership_of(const Store& store) {
   if (!*value) return MembershipRecord{store.identity().cluster, true, SequenceNumber(1)};
   Reader in(**value);
   const MembershipRecord membership{in.fixed<Digest>(), in.flag(), SequenceNumber(in.u64())};
-  if (!in.finished()) return std::unexpected(StoreError{store.where() + ": its configuration does not decode"});
+  if (!in.finished())
+    return std::unexpected(StoreError{fmt::format("{}: its configuration does not decode", store.where())});
   return membership;
 }
 
@@ -40,7 +44,8 @@ std::expected<std::vector<Reconfiguration>, StoreError> reconfigurations_of(cons
     return decodes;
   });
   if (!read) return std::unexpected(read.error());
-  if (!decodes) return std::unexpected(StoreError{store.where() + ": its chain of configurations does not decode"});
+  if (!decodes)
+    return std::unexpected(StoreError{fmt::format("{}: its chain of configurations does not decode", store.where())});
   return reconfigurations;
 }
 

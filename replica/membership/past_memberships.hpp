@@ -15,7 +15,7 @@ inline Record voted_in_record(const Digest& chain_entry) {
 }
 
 // Returns the names of the configurations in which the replica voted with this store. In between, its id may have voted
-// on another host. Older programs kept no list, so their stores show only the first and the present configuration.
+// on another host.
 inline std::expected<std::set<Digest>, StoreError> voted_in(const Store& store, const MembershipRecord& membership,
                                                             const Chain& chain) {
   std::set<Digest> entries;
@@ -33,7 +33,7 @@ inline std::expected<std::set<Digest>, StoreError> voted_in(const Store& store, 
 // A state that the replica computed itself, and gave up for another. Under Raft, clients believed its answers from that
 // state. Its slots do not show if the state was wrong, and an installation erases its roots.
 struct AbandonedState {
-  Digest chain_entry;  // the configuration that the replica took itself to be in
+  Digest chain_entry;  // the configuration in which the replica computed it
   SequenceNumber slot;
   Digest root;
 };

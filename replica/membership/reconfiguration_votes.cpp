@@ -1,5 +1,6 @@
 // What a replica signs about a reconfiguration: that it is ready for the next configuration, and that its own has
 // ended.
+#include <fmt/format.h>
 #include <algorithm>
 #include <utility>
 
@@ -126,7 +127,7 @@ void Reconfigurator::report_readiness(GroupReport& report) {
   if (keys == spares.end()) {
     report.why_not_ready = "it does not have the keys that the plan names";
   } else if (plan->next.rules > report.latest_rules && !mutant(Mutant::ready_for_any_rules)) {
-    report.why_not_ready = "its program knows only rules up to " + std::to_string(report.latest_rules);
+    report.why_not_ready = fmt::format("its program knows only rules up to {}", report.latest_rules);
   } else if (replica_->status().quarantined) {
     report.why_not_ready = "its state is wrong";
   } else {

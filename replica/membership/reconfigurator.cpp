@@ -2,6 +2,7 @@
 // and the readiness.
 #include "replica/membership/reconfigurator.hpp"
 
+#include <fmt/format.h>
 #include <algorithm>
 
 #include "core/mutant.hpp"
@@ -16,10 +17,10 @@ std::unexpected<StoreError> fatal_error(std::string line) {
   return std::unexpected(StoreError::not_of_the_store(std::move(line)));
 }
 std::string name_of(const ChainEntry& chain_entry) {
-  return "configuration " + std::to_string(chain_entry.configuration.number);
+  return fmt::format("configuration {}", chain_entry.configuration.number);
 }
 
-// The caller guarantees a reconfiguration. After a break, the earlier members are gone.
+// The caller guarantees a reconfiguration. After a restore, the earlier members are gone.
 std::vector<Member> last_leavers(const Chain& chain) {
   const Reconfiguration& reconfiguration = chain.reconfigurations().back();
   std::vector<Member> leavers;
@@ -65,8 +66,10 @@ std::expected<std::unique_ptr<Reconfigurator>, StoreError> Reconfigurator::recov
   self->replica_ = std::move(*replica);
   const Reconfiguration* const end = self->chain_.end_of(self->chain_entry());
   if (end != nullptr && end->is_restore && self->replica_->executed() > end->slot) {
-    return fatal_error(store.where() + " holds slots after checkpoint " + std::to_string(end->slot.value) +
-                       ", from which the group was restored; put it aside, and import that checkpoint");
+    return fatal_error(
+        fmt::format("{} holds slots after checkpoint {}, from which the group was restored; put it aside, and import "
+                    "that checkpoint",
+                    store.where(), end->slot.value));
   }
   return self;
 }
@@ -79,8 +82,10 @@ std::expected<void, StoreError> Reconfigurator::read_store() {
   if (!reconfigurations) return std::unexpected(reconfigurations.error());
   if (!learned_chain_.follow(*reconfigurations, Chain::RestorePolicy::trusted) ||
       learned_chain_.named(membership->chain_entry) == nullptr) {
-    return fatal_error(store.where() + " and cluster.toml have different chains of configurations: a restore has " +
-                       "given one of them up; take the latest cluster.toml, or put this store aside");
+    return fatal_error(
+        fmt::format("{} and cluster.toml have different chains of configurations: a restore has given one of them up; "
+                    "take the latest cluster.toml, or put this store aside",
+                    store.where()));
   }
   chain_ = learned_chain_;
   saved_reconfigurations_ = reconfigurations->size();
@@ -88,10 +93,10 @@ std::expected<void, StoreError> Reconfigurator::read_store() {
   return {};
 }
 
-// `seat` says in which configuration the state lies.
+// `membership` names the configuration of the replica's state.
 std::expected<Reconfigurator::Transition, StoreError> Reconfigurator::choose(MembershipRecord membership) const {
   const ChainEntry& latest = learned_chain_.latest();
-  const std::string who = "replica " + std::to_string(parts_.self.value);
+  const std::string who = fmt::format("replica {}", parts_.self.value);
   const bool has_voted = membership.votes && membership.chain_entry == latest.name;
   const Member* const member = latest.configuration.member(parts_.self);
   const auto is_members = [&](const SecretKeys& keys) {
@@ -106,14 +111,14 @@ std::expected<Reconfigurator::Transition, StoreError> Reconfigurator::choose(Mem
   const MembershipRecord without_vote{membership.chain_entry, false, membership.votes_from};
 
   if (!leaves && latest.configuration.rules > parts_.host.latest_rules()) {
-    return fatal_error(name_of(latest) + " runs rules " + std::to_string(latest.configuration.rules) +
-                       ", and this program knows only rules up to " + std::to_string(parts_.host.latest_rules()) +
-                       "; install the newer program, and start " + who + " again");
+    return fatal_error(fmt::format(
+        "{} runs rules {}, and this program knows only rules up to {}; install the newer program, and start {} again",
+        name_of(latest), latest.configuration.rules, parts_.host.latest_rules(), who));
   }
   if (current && is_members(*current)) {
     if (has_voted) return Transition{membership, MemberRole::votes, *current};
-    return fatal_error(parts_.store.where() + " lacks what " + who + " did in " + name_of(latest) +
-                       ": a replica that lost its store must not vote again; " + parts_.lost_store_advice);
+    return fatal_error(fmt::format("{} lacks what {} did in {}: a replica that lost its store must not vote again; {}",
+                                   parts_.store.where(), who, name_of(latest), parts_.lost_store_advice));
   }
   if (spare != spares.end()) {
     if (has_voted)
@@ -125,15 +130,18 @@ std::expected<Reconfigurator::Transition, StoreError> Reconfigurator::choose(Mem
   }
   if (leaves) return Transition{without_vote, MemberRole::leaves, *current};
   if (current) {
-    return fatal_error(parts_.keys.where() + " is not the key that cluster.toml names for " + who +
-                       "; take the latest cluster.toml, or restore the right key");
+    return fatal_error(fmt::format(
+        "{} is not the key that cluster.toml names for {}; take the latest cluster.toml, or restore the right key",
+        parts_.keys.where(), who));
   }
   const std::optional<SecretKeys> own = parts_.reader ? parts_.reader : parts_.keys.next(learned_chain_);
   if (own && (!has_voted || parts_.store.was_empty())) return Transition{without_vote, MemberRole::learns, *own};
   if (member == nullptr) {
-    return fatal_error(who + " is not a member of " + name_of(latest) + "; 'breakwater group change --add' makes one");
+    return fatal_error(
+        fmt::format("{} is not a member of {}; 'breakwater group change --add' makes one", who, name_of(latest)));
   }
-  return fatal_error(parts_.keys.where() + ": the key is missing; restore it, or " + parts_.lost_store_advice);
+  return fatal_error(
+      fmt::format("{}: the key is missing; restore it, or {}", parts_.keys.where(), parts_.lost_store_advice));
 }
 
 // A state that is exactly the one at a reconfiguration lies in the configuration after that reconfiguration.
@@ -167,8 +175,8 @@ std::expected<void, StoreError> Reconfigurator::run() {
   }
 }
 
-// One transaction holds the reconfigurations, the slots that the engine had not archived yet, the seat and an empty
-// journal.
+// One transaction holds the reconfigurations, the slots that the engine had not archived yet, the membership
+// record and an empty journal.
 std::expected<void, StoreError> Reconfigurator::begin_transition() {
   const auto transition = choose(current_membership());
   if (!transition) return std::unexpected(transition.error());
@@ -209,7 +217,7 @@ std::expected<void, StoreError> Reconfigurator::finish_transition() {
   return {};
 }
 
-// Their plans can no longer be made. An operator reaches a member only under the keys of the plan's configuration.
+// No plan can use these keys any more. An operator reaches a member only under the keys of the plan's configuration.
 std::expected<void, StoreError> Reconfigurator::erase_unused_offers() {
   for (const auto& [challenge, keys, made] : std::exchange(offers_, {})) {
     if (learned_chain_.entry_with_key(keys.public_keys().curve_key) != nullptr) continue;
@@ -218,8 +226,8 @@ std::expected<void, StoreError> Reconfigurator::erase_unused_offers() {
   return {};
 }
 
-// Nobody may sign for a configuration that has ended, whoever gets hold of this host later. A replica that leaves needs
-// only the key of its connections.
+// Nobody may sign for a configuration that has ended, even if this host is compromised later. A replica that leaves
+// needs only the key of its connections.
 std::expected<void, StoreError> Reconfigurator::retire_keys(const Transition& transition) {
   if (parts_.reader) return {};
   KeyRing& key_ring = parts_.keys;
@@ -309,7 +317,7 @@ void Reconfigurator::tick(AgreedTime wall_clock) {
   replica_->tick(wall_clock);
 }
 
-// Of n-f members that say that they have begun, enough are correct to serve all others.
+// If n-f members report that they have begun, enough of them are correct to serve all others.
 std::expected<void, StoreError> Reconfigurator::release() {
   if (member_role_ != MemberRole::leaves || is_released_) return {};
   const Quorums quorums = chain_.latest().configuration.quorums();

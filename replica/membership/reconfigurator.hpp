@@ -15,7 +15,7 @@ enum class MemberRole : std::uint8_t {
   leaves,  // it only serves what it has, until the latest configuration has begun
 };
 
-// What a replica is now.
+// A replica's current configuration, role and keys.
 struct Assignment {
   const Chain& chain;
   const ChainEntry& chain_entry;  // decides the slot after its state; the latest configuration if it votes
@@ -27,7 +27,7 @@ struct Assignment {
   std::vector<Member> leavers = {};
 };
 
-// The parts of a replica that depend on its station.
+// The parts of a replica that depend on its assignment.
 struct EngineParts {
   const Roster& roster;
   EngineFactory& factory;                       // the configuration's engine; for a learner, it only reads the archive
@@ -40,8 +40,8 @@ struct EngineParts {
 class ReplicaHost {
  public:
   virtual ~ReplicaHost() = default;
-  // Called at the start and whenever the station changes. Nothing refers to the earlier equipment any more. From now
-  // on, the host must deliver only what was sent to the station's keys, by the keys of the latest configuration.
+  // Called at the start and whenever the assignment changes. Nothing refers to the earlier parts any more. From now
+  // on, the host must deliver only what was sent to the assignment's keys, by the keys of the latest configuration.
   virtual std::expected<EngineParts, std::string> make_parts(const Assignment& assignment) = 0;
   // The highest version of the rules that this program can run.
   virtual std::uint32_t latest_rules() const = 0;
@@ -70,7 +70,8 @@ class Reconfigurator {
   // founding member: the caller must then find out whether the group is new. An error is one line.
   static std::expected<std::unique_ptr<Reconfigurator>, StoreError> recover(Parts parts, Chain known);
 
-  // The same object in every configuration. Give it all input but that below, and call tick() and run() here instead.
+  // The same object in every configuration. It takes all input except the messages below. Call tick() and run() on the
+  // reconfigurator, not on the replica.
   Replica& replica() { return *replica_; }
   const Replica& replica() const { return *replica_; }
   const Chain& chain() const { return chain_; }

@@ -1,5 +1,6 @@
 #include "replica/reconfig/chain.hpp"
 
+#include <fmt/format.h>
 #include <algorithm>
 
 #include "core/mutant.hpp"
@@ -130,21 +131,22 @@ const ChainEntry* Chain::entry_with_key(const CurvePublicKey& key) const {
 
 std::expected<void, std::string> Chain::add(const Reconfiguration& reconfiguration, RestorePolicy restore_policy) {
   const ChainEntry& ending = latest();
-  const std::string name = "configuration " + std::to_string(reconfiguration.next.number);
+  const std::string name = fmt::format("configuration {}", reconfiguration.next.number);
   const std::uint32_t before = ending.configuration.number;
   // A restore may give up some configurations. Their numbers are not used again.
   const bool is_next =
       reconfiguration.is_restore ? reconfiguration.next.number > before : reconfiguration.next.number == before + 1;
   if (reconfiguration.previous != ending.name || reconfiguration.slot <= ending.base || !is_next) {
-    return std::unexpected(name + " does not follow configuration " + std::to_string(before));
+    return std::unexpected(fmt::format("{} does not follow configuration {}", name, before));
   }
   if (const auto fault = validation_error(reconfiguration.next))
-    return std::unexpected(name + " is not valid: " + *fault);
+    return std::unexpected(fmt::format("{} is not valid: {}", name, *fault));
   if (reconfiguration.is_restore && restore_policy == RestorePolicy::refused) {
-    return std::unexpected(name + " comes from a restore, which only an operator's cluster.toml can confirm");
+    return std::unexpected(
+        fmt::format("{} comes from a restore, which only an operator's cluster.toml can confirm", name));
   }
   if (!reconfiguration.is_restore && !is_end_certificate(reconfiguration, ending.configuration)) {
-    return std::unexpected(name + " lacks a valid end certificate of configuration " + std::to_string(before));
+    return std::unexpected(fmt::format("{} lacks a valid end certificate of configuration {}", name, before));
   }
   entries_.push_back({reconfiguration.next, reconfiguration.name(), reconfiguration.slot});
   reconfigurations_.push_back(reconfiguration);

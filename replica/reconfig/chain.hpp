@@ -25,11 +25,11 @@ struct Reconfiguration {
   Configuration next;
   // After a disaster, operators begin `next` from a checkpoint. The members of `previous` did not agree to that.
   bool is_restore = false;
-  Signatures votes = {};  // the end certificate; for a break, the operators' signatures
+  Signatures votes = {};  // the end certificate; for a restore, the operators' signatures
 
   // The name of `next`. It covers everything but the votes.
   Digest name() const;
-  // What a member of the ending configuration signs. For a break, `signer` is an operator.
+  // What a member of the ending configuration signs. For a restore, `signer` is an operator.
   Statement statement(std::uint32_t signer) const;
 };
 void encode(Writer& out, const Reconfiguration& reconfiguration);
@@ -72,7 +72,7 @@ class Chain {
   // Returns the latest configuration in which a member has this key, or null.
   const ChainEntry* entry_with_key(const CurvePublicKey& key) const;
 
-  // Who says that a break happened? Nobody who is heard over the network can prove one.
+  // No peer can prove a restore. So trust one only if it comes from cluster.toml or from the replica's own store.
   enum class RestorePolicy : std::uint8_t { refused, trusted };
   // Checks a reconfiguration and appends it. The error is a few words about the reconfiguration.
   std::expected<void, std::string> add(const Reconfiguration& reconfiguration, RestorePolicy restore_policy);

@@ -1,5 +1,6 @@
 #include "replica/reconfig/commands.hpp"
 
+#include <fmt/format.h>
 #include <algorithm>
 #include <array>
 
@@ -93,14 +94,14 @@ Digest digest_of(const Proposal& proposal) {
 
 std::string describe(const Proposal& proposal) {
   if (const auto* plan = std::get_if<PlannedChange>(&proposal)) {
-    return "configuration " + std::to_string(plan->next.number) + ": " + plan->next.engine + " with " +
-           std::to_string(plan->next.replicas.size()) + " replicas";
+    return fmt::format("configuration {}: {} with {} replicas", plan->next.number, plan->next.engine,
+                       plan->next.replicas.size());
   }
   if (const auto* add = std::get_if<AddClient>(&proposal)) {
-    return "add " + std::string(name_of(add->role)) + " " + add->name;
+    return fmt::format("add {} {}", name_of(add->role), add->name);
   }
-  if (const auto* rotate = std::get_if<RotateClient>(&proposal)) return "new keys for " + rotate->name;
-  if (const auto* revoke = std::get_if<RevokeClient>(&proposal)) return "revoke " + revoke->name;
+  if (const auto* rotate = std::get_if<RotateClient>(&proposal)) return fmt::format("new keys for {}", rotate->name);
+  if (const auto* revoke = std::get_if<RevokeClient>(&proposal)) return fmt::format("revoke {}", revoke->name);
   return "drop the planned change";
 }
 

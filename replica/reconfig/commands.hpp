@@ -65,12 +65,12 @@ struct ReadinessCheck {};
 struct Reconfigure {
   Digest plan;
   SequenceNumber readiness_check;
-  Digest root;       // after the slot of the roll call
+  Digest root;       // after the slot of the readiness check
   Signatures ready;  // on ready_statement(), under each member's next key
 };
 using GroupCommand = std::variant<Approve, ReadinessCheck, Reconfigure>;
 
-// With this, a member says: I have my next keys, I can run the plan, and I hold this state.
+// A member signs this to state that it has its next keys, can run the plan, and holds this state.
 Statement ready_statement(const PlannedChange& plan, ReplicaId member, SequenceNumber readiness_check,
                           const Digest& root);
 
@@ -87,7 +87,7 @@ enum class GroupReason : std::uint8_t {
   too_many_clients,
   too_few_operators,
   superseded,  // another proposal took effect first
-  stale,       // the roll call is not the latest, or is too old
+  stale,       // the readiness check is not the latest, or is too old
   not_ready,
 };
 std::string_view name_of(GroupReason reason);

@@ -1,5 +1,7 @@
 #include "replica/reconfig/configuration.hpp"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <algorithm>
 #include <set>
 
@@ -17,18 +19,18 @@ std::optional<std::string> members_error(const std::map<ReplicaId, Member>& memb
   std::set<PublicKey> keys;
   std::set<CurvePublicKey> curve_keys;
   for (const auto& [id, member] : members) {
-    const std::string name = "replica " + std::to_string(id.value);
-    if (id.value >= kMaxReplicas) return name + " must have an id below " + std::to_string(kMaxReplicas);
-    if (!is_plain_host(member.host)) return name + " needs the name or the address of a host";
+    const std::string name = fmt::format("replica {}", id.value);
+    if (id.value >= kMaxReplicas) return fmt::format("{} must have an id below {}", name, kMaxReplicas);
+    if (!is_plain_host(member.host)) return fmt::format("{} needs the name or the address of a host", name);
     for (const std::uint16_t port : {member.replica_port, member.client_port}) {
       if (port == 0 || !addresses.emplace(member.host, port).second) {
-        return name + " cannot have port " + std::to_string(port) + " on " + member.host + "; choose another";
+        return fmt::format("{} cannot have port {} on {}; choose another", name, port, member.host);
       }
     }
     if (member.keys() == PublicKeys{}) continue;
     if (member.key.is_zero() || member.curve_key.is_zero() || !keys.insert(member.key).second ||
         !curve_keys.insert(member.curve_key).second) {
-      return name + " needs keys of its own";
+      return fmt::format("{} needs keys of its own", name);
     }
   }
   return std::nullopt;
@@ -48,34 +50,34 @@ const Member* Configuration::member(ReplicaId id) const {
 }
 
 std::string listed(const std::set<ReplicaId>& ids) {
-  std::string text;
-  for (const ReplicaId id : ids) text += (text.empty() ? "" : ", ") + std::to_string(id.value);
-  return text;
+  std::vector<std::uint32_t> values;
+  values.reserve(ids.size());
+  for (const ReplicaId id : ids) values.push_back(id.value);
+  return fmt::format("{}", fmt::join(values, ", "));
 }
 
 std::string ids_of(const Configuration& configuration) {
   const std::vector<ReplicaId> ids = configuration.quorums().ids();
   const bool has_no_gap = ids.back().value - ids.front().value + 1 == ids.size();
-  if (has_no_gap) return std::to_string(ids.front().value) + " to " + std::to_string(ids.back().value);
+  if (has_no_gap) return fmt::format("{} to {}", ids.front().value, ids.back().value);
   return listed({ids.begin(), ids.end()});
 }
 
 std::optional<std::string> rules_version_error(std::uint32_t rules) {
   if (rules >= kOldestRules) return std::nullopt;
-  return "the cluster has rules " + std::to_string(rules) + ", and this program runs only rules " +
-         std::to_string(kOldestRules) +
-         " and later; use the program that made it, or make a new one with 'breakwater init'";
+  return fmt::format(
+      "the cluster has rules {}, and this program runs only rules {} and later; use the program that made it, or make "
+      "a new one with 'breakwater init'",
+      rules, kOldestRules);
 }
 
 std::optional<std::string> validation_error(const Configuration& c) {
-  if (engine_kind(c.engine) == nullptr) return "the engine must be " + engine_names();
+  if (engine_kind(c.engine) == nullptr) return fmt::format("the engine must be {}", engine_names());
   if (c.replicas.size() < c.kind().min_replicas) {
-    return "a " + c.engine + " group needs at least " + std::to_string(c.kind().min_replicas) + " replicas (" +
-           std::string(c.kind().sizes) + ")";
+    return fmt::format("a {} group needs at least {} replicas ({})", c.engine, c.kind().min_replicas, c.kind().sizes);
   }
   if (auto fault = rules_version_error(c.rules)) return fault;
-  if (!c.replicas.contains(c.first))
-    return "replica " + std::to_string(c.first.value) + " is not a member, so it cannot lead";
+  if (!c.replicas.contains(c.first)) return fmt::format("replica {} is not a member, so it cannot lead", c.first.value);
   if (auto fault = members_error(c.replicas)) return fault;
   return validation_error(c.protocol, c.engine);
 }

@@ -1,5 +1,5 @@
 // replica/reconfig/ describes a group as a chain of configurations (docs/protocol.md, "Configurations"). It has no I/O.
-// This file: one configuration. Nothing in it changes while it lasts.
+// This file defines one configuration, which never changes.
 #pragma once
 
 #include <map>
@@ -59,7 +59,8 @@ void encode(Writer& out, const Configuration& configuration);
 // Fails the reader unless the bytes are canonical. The result may still be invalid.
 Configuration decode_configuration(Reader& in);
 
-// A member that moves leaves its old process behind, and nobody can ask that one for the last slot: its id is taken.
+// A member that moves leaves its old process behind, and nobody can ask that process for the last slot, because the
+// new one has its id.
 std::set<ReplicaId> moved_members(const Configuration& from, const Configuration& to);
 
 }  // namespace breakwater

@@ -55,7 +55,7 @@ const ClientEntry* GroupState::client(ClientId id) const {
   return found == clients_.end() ? nullptr : &found->second;
 }
 
-// A stranger's request can be in a slot only if the group's fault model is broken. It has the rights of a desk.
+// An unknown client's request can be in a slot only if the group's fault model is broken. It has a writer's rights.
 bool GroupState::accepts(ClientId id, KeyVersion version) const {
   const ClientEntry* const entry = client(id);
   if (entry == nullptr) return version == KeyVersion(0);
@@ -250,7 +250,7 @@ void GroupState::invalidate_client(ClientId id) {
   pending_changes_.plan.reset();
 }
 
-// By a member of this configuration, or by any client at any time.
+// True if a member of this configuration has one of these keys, or any client ever had one.
 bool GroupState::is_taken(const PublicKeys& keys) const {
   if (keys.key.is_zero() || keys.curve_key.is_zero() || has_key(chain_entry_.configuration, keys)) return true;
   const auto is_it = [&](const PublicKeys& other) { return share_a_key(other, keys); };

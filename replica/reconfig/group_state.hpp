@@ -11,7 +11,7 @@ inline constexpr std::size_t kMaxClients = 10'000;  // with those that were revo
 // Readiness goes stale: a member that was ready long ago may be gone.
 inline constexpr std::uint64_t kReadinessLifetimeUs = 30'000'000;
 
-// What is under way, for people to see.
+// The changes that were proposed or approved, but have not happened yet.
 struct PendingChanges {
   std::map<ClientId, Proposal> approvals;  // each operator's open approval
   std::optional<PlannedChange> plan;       // approved
@@ -40,9 +40,9 @@ class GroupState {
   const ClientEntry* client(ClientId id) const;
   // Whether a request under this key may execute now.
   bool accepts(ClientId id, KeyVersion version) const;
-  // Whether it never will.
+  // Whether a request under this key can never execute again.
   bool is_outdated(ClientId id, KeyVersion version) const;
-  // Without what was meant for an earlier configuration.
+  // Leaves out the changes that were meant for an earlier configuration.
   PendingChanges pending_changes() const;
   // Null unless a change of this configuration was approved.
   const PlannedChange* plan() const;
@@ -51,7 +51,7 @@ class GroupState {
   std::optional<SequenceNumber> end() const;
   // Returns the clients whose keys stopped counting since the last call.
   std::vector<ClientId> take_invalidated_clients() { return std::exchange(invalidated_clients_, {}); }
-  // Grows whenever the clients or the affairs may have changed.
+  // Grows whenever the clients or the pending changes may have changed.
   std::uint64_t changes() const { return changes_; }
 
   // As in StateMachine. Leaf "gc" and a client's id: a client that was added or changed. Leaf "ga": everything else.

@@ -19,7 +19,7 @@ class KeyRing {
   virtual std::optional<SecretKeys> current() const = 0;
   virtual std::vector<SecretKeys> spares() const = 0;  // always in the same order
   virtual std::expected<SecretKeys, std::string> make_spare() = 0;
-  // Erases the current keys. If `keys` were a spare, they are none afterwards.
+  // Replaces the current keys, and erases the old ones. If `keys` were a spare, they stop being one.
   virtual Changed make_current(const SecretKeys& keys) = 0;
   virtual Changed erase(const SecretKeys& keys) = 0;
   // Names the current keys in messages.

@@ -1,4 +1,5 @@
-// The messages about configurations, for every engine. They pass between members, learners, clients and guests.
+// The messages about configurations, for every engine. They pass between members, learners, clients and anonymous
+// peers.
 #pragma once
 
 #include <variant>
@@ -11,7 +12,7 @@ namespace breakwater {
 inline constexpr std::size_t kMaxReconfigurationsPerAnswer = 32;
 inline constexpr std::size_t kMaxSlotsPerAnswer = 256;
 
-// Member to member: I executed the last slot, and this is the name of what follows.
+// Member to member. The sender has executed the last slot, and names the next configuration.
 struct EndVote {
   SequenceNumber slot;
   Digest next;

@@ -9,7 +9,7 @@ namespace breakwater {
 inline constexpr std::size_t kMaxEnvelopeBytes = 8 * 1024 * 1024;  // of the reconfigurations
 
 // Returns the file's content. A proof from the first configuration needs no reconfigurations, and stays as it is.
-// Otherwise: "breakwater-chain/1\n" | the reconfigurations from the first configuration to `configuration` | the proof.
+// Otherwise: "breakwater-chain/1\n" | the reconfigurations from the first configuration to `chain_entry` | the proof.
 Bytes with_reconfigurations(const Chain& chain, const ChainEntry& chain_entry, ByteView proof);
 
 struct ProofEnvelope {

@@ -1,4 +1,4 @@
-// How a member shows an operator that it has the secret halves of the keys that it offers. Public keys are no secret,
+// How a member shows an operator that it has the secret halves of the keys that it offers. Everybody knows public keys,
 // so a liar can offer those of a correct member.
 #pragma once
 

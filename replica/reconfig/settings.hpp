@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "core/state_machine.hpp"
+#include "breakwater/state_machine.hpp"
 
 namespace breakwater {
 
@@ -34,7 +34,7 @@ struct ProtocolSettings {
   std::uint32_t election_timeout_ms = 1000;
   std::uint32_t heartbeat_ms = 100;
   // Both engines: the rules that decide the results of bookings.
-  ServiceRules service;
+  ServiceSettings service;
 
   // Converts milliseconds to ticks, rounding up to at least one.
   std::uint64_t ticks(std::uint64_t ms) const { return ms <= tick_ms ? 1 : (ms + tick_ms - 1) / tick_ms; }
@@ -61,7 +61,7 @@ std::optional<std::string> validation_error(const ProtocolSettings& settings, st
 // The group settings that the replicated state depends on.
 struct GroupRules {
   std::uint64_t checkpoint_interval = 1;  // K, slots
-  ServiceRules service = {};
+  ServiceSettings service = {};
   std::uint32_t version = kOldestRules;  // until a configuration is entered
 };
 

@@ -1,5 +1,6 @@
 #include "replica/transfer/state_fetcher.hpp"
 
+#include <fmt/format.h>
 #include <algorithm>
 
 #include "core/assert.hpp"
@@ -18,7 +19,6 @@ constexpr std::uint32_t kMiddle = kStateNodesPerWant;  // the level between the 
 static_assert(kMiddle * kStateNodesPerWant == StateTree::kBuckets);
 
 bool checks_each_part() { return !mutant(Mutant::one_donor_trusted); }
-bool checks_whole_state() { return checks_each_part() && !mutant(Mutant::installs_unverified); }
 
 constexpr std::uint32_t node_of_bucket(std::uint32_t bucket) { return StateTree::kBuckets + bucket; }
 
@@ -28,6 +28,8 @@ const StateRequest::Want* want_of(const std::vector<StateRequest::Want>& wants, 
 }
 
 }  // namespace
+
+bool checks_whole_state() { return checks_each_part() && !mutant(Mutant::installs_unverified); }
 
 StateFetcher::StateFetcher(ReplicaId self, const std::vector<ReplicaId>& donors) : self_(self) {
   for (const ReplicaId id : donors) {
@@ -103,8 +105,8 @@ void StateFetcher::release(const SentRequest& asked) {
   }
 }
 
-// A late answer is as good as a prompt one, since the root proves it. So a slow network needs no longer patience, and a
-// slow liar keeps no part from the other donors.
+// A late answer is as good as a prompt one, since the root proves it. So a slow network needs no longer timeout, and a
+// slow liar cannot keep the other donors from sending a part.
 std::optional<RejectReason> StateFetcher::admit(const StateAnswer& answer) const {
   const auto asked = asked_.find(answer.id);
   const bool is_wanted = target_ && asked != asked_.end() && asked->second.donor == answer.sender() &&
@@ -401,7 +403,7 @@ bool StateFetcher::is_usable(const Donor& donor) const {
 }
 
 // Picks the donor that was silent least often, then the least busy one; ties take turns. The next level may depend on a
-// single part, so a donor that owes an answer does not get that part while another donor has room.
+// single part, so a donor that owes an answer does not get that part while another donor has capacity.
 std::optional<ReplicaId> StateFetcher::choose_donor() {
   std::optional<ReplicaId> chosen;
   std::pair<std::uint32_t, std::size_t> minimum(kMaxTimeouts, kWindow);
@@ -481,11 +483,11 @@ std::string StateFetcher::progress() const {
   }
   std::string donors;
   for (const auto& [id, donor] : donors_) {
-    if (is_usable(donor)) donors += " " + std::to_string(id.value);
+    if (is_usable(donor)) donors += fmt::format(" {}", id.value);
   }
-  return "the state of checkpoint " + std::to_string(target_->sequence.value) + ": " +
-         std::to_string(leaves - missing) + " of " + std::to_string(leaves) + " leaves that differ, " +
-         std::to_string(bytes_ / 1024) + " KiB fetched, donors" + (donors.empty() ? " none" : donors);
+  return fmt::format("the state of checkpoint {}: {} of {} leaves that differ, {} KiB fetched, donors{}",
+                     target_->sequence.value, leaves - missing, leaves, bytes_ / 1024,
+                     donors.empty() ? " none" : donors);
 }
 
 }  // namespace breakwater

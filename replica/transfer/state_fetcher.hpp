@@ -1,5 +1,5 @@
 // Fetches the state of one checkpoint from several donors, any of which may lie. It walks down the Merkle tree, and
-// fetches only what differs from the local checkpoint ("home"). It checks each part against the root before using it.
+// fetches only what differs from the local checkpoint. It checks each part against the root before using it.
 #pragma once
 
 #include <map>
@@ -12,6 +12,9 @@
 #include "replica/transfer/state_source.hpp"
 
 namespace breakwater {
+
+// True, except in the mutants that install a fetched state without comparing it with its root.
+bool checks_whole_state();
 
 // One thread. Fetched data is kept in Table::staging, so it is not fetched again after a crash or a newer checkpoint.
 class StateFetcher {
@@ -29,7 +32,7 @@ class StateFetcher {
   const std::optional<Fetch>& target() const { return target_; }
   void start(const Fetch& target);
   void stop();
-  // Stops. A learner may have the id of one of its donors: it is to take that member's place.
+  // Stops the fetch. A learner may have the same id as a donor, if it replaces that member.
   void change_donors(const std::vector<ReplicaId>& donors);
 
   std::optional<RejectReason> admit(const StateAnswer& answer) const;
@@ -38,7 +41,7 @@ class StateFetcher {
   void tick();
 
   enum class State : std::uint8_t { working, complete, no_donor };
-  // Takes the next step: looks for the wanted parts locally, and requests the rest. `home` is this replica's last
+  // Takes the next step: looks for the wanted parts locally, and requests the rest. `local` is this replica's last
   // checkpoint, or null.
   std::expected<State, StoreError> advance(const FrozenCheckpoint* local, const Store& store);
   struct Outgoing {
@@ -51,7 +54,7 @@ class StateFetcher {
   // Takes back the records that could not be written yet.
   void put_back(std::vector<Record> staged) { staged_ = std::move(staged); }
 
-  // Call this after `complete`. Returns the writes that change Table::leaves from `home` to the target, and empty the
+  // Call this after `complete`. Returns the writes that change Table::leaves from `local` to the target, and empty the
   // staging table. Returns nothing if the result would not hash to the target's root. In that case the replica has made
   // a newer checkpoint since the last advance(). The same target can be started again, and no fetched data is lost.
   std::expected<std::optional<std::vector<Record>>, StoreError> installation(const FrozenCheckpoint* local,
@@ -66,7 +69,7 @@ class StateFetcher {
   struct Bucket {
     std::vector<Digest> leaves;  // in key order
     std::vector<LeafStatus> places;
-    std::size_t missing = 0;  // places that are neither staged nor at home
+    std::size_t missing = 0;  // places that are neither staged nor local
   };
   struct Donor {
     std::size_t in_flight = 0;

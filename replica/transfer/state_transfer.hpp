@@ -36,7 +36,7 @@ class StateTransfer {
     SequenceNumber sequence;
     bool whole;
   };
-  // Saves the parts that arrived, and asks for more. Returns the outcome of the fetch only once. After a "no room"
+  // Saves the parts that arrived, and asks for more. Returns the outcome of the fetch only once. After a no_space
   // error nothing is lost, and the caller may try again.
   std::expected<std::optional<Outcome>, StoreError> run();
   // Call this after the state with this root was fetched completely. See StateFetcher::installation.

@@ -1,5 +1,6 @@
 #include "store/lmdb/lmdb_check.hpp"
 
+#include <fmt/format.h>
 #include <algorithm>
 
 #include "core/mutant.hpp"
@@ -65,18 +66,18 @@ class TreeWalker {
   std::optional<Fault> walk(const Tree& tree, const std::string& name, Keys keys, const Visit& visit) {
     const bool is_known =
         keys == kNumbers ? (tree.flags | kMadeAsFile) == (kFreeListFlags | kMadeAsFile) : tree.flags == 0;
-    if (!is_known) return "the tree of " + name + " is of an unknown kind";
-    if (tree.pad != 0 && &tree != &meta_.free) return "the tree of " + name + " is of an unknown kind";
+    if (!is_known || (tree.pad != 0 && &tree != &meta_.free))
+      return fmt::format("the tree of {} is of an unknown kind", name);
     Counted counted;
     if (tree.root != kNoPage) {
-      if (tree.depth == 0 || tree.depth > kMaxDepth) return "the tree of " + name + " has an impossible depth";
+      if (tree.depth == 0 || tree.depth > kMaxDepth) return fmt::format("the tree of {} has an impossible depth", name);
       if (auto fault = descend(tree.root, tree.depth, keys, {}, counted, visit)) return fault;
     } else if (tree.depth != 0) {
-      return "the tree of " + name + " has a depth and no root";
+      return fmt::format("the tree of {} has a depth and no root", name);
     }
     if (counted.branches != tree.branch_pages || counted.leaves != tree.leaf_pages ||
         counted.overflow != tree.overflow_pages || counted.entries != tree.entries) {
-      return "the tree of " + name + " does not have the recorded number of pages and entries";
+      return fmt::format("the tree of {} does not have the recorded number of pages and entries", name);
     }
     return std::nullopt;
   }
@@ -137,11 +138,11 @@ class TreeWalker {
     const std::string name(as_text(node.key));
     const std::optional<Table> table = table_of(name);
     if (node.flags != Node::kIsTree || node.data.size() != Tree::kSize || !table) {
-      return "the file has a table '" + to_hex(node.key) + "', which this program does not use";
+      return fmt::format("the file has a table '{}', which this program does not use", to_hex(node.key));
     }
     Reader in(node.data);
     return walk(read_tree(in), name, kFlat, [&](const Node& record) -> std::optional<Fault> {
-      if ((record.flags & Node::kIsTree) != 0) return "a record of " + name + " is a tree";
+      if ((record.flags & Node::kIsTree) != 0) return fmt::format("a record of {} is a tree", name);
       const auto value = file_.value(meta_, record);
       if (!value) return value.error();
       content_.add(*table, record.key, *value);
@@ -156,13 +157,12 @@ class TreeWalker {
     const std::uint64_t transaction = Reader(node.key).u64(), count = in.u64();
     if (node.flags > Node::kInOverflow || transaction > meta_.transaction || in.failed() ||
         in.remaining() % sizeof(std::uint64_t) != 0 || count > in.remaining() / sizeof(std::uint64_t)) {
-      return "the free list's record of transaction " + std::to_string(transaction) + " makes no sense";
+      return fmt::format("the free list's record of transaction {} makes no sense", transaction);
     }
     std::uint64_t before = kNoPage;
     for (std::uint64_t i = 0; i < count; ++i) {
       const std::uint64_t number = in.u64();
-      if (number >= before)
-        return "the free list's record of transaction " + std::to_string(transaction) + " is out of order";
+      if (number >= before) return fmt::format("the free list's record of transaction {} is out of order", transaction);
       if (auto fault = use(number, 1)) return fault;
       before = number;
       ++check_.free_pages;
@@ -203,21 +203,22 @@ std::optional<Fault> check_meta_pages(const PageFile& file, const ContentCheck& 
   const Meta& older = file.older();
   if (newest.transaction == 0 && older.transaction == 0) return std::nullopt;  // a new, empty LMDB file
   if (newest.transaction != older.transaction + 1) {
-    return "the meta pages belong to transactions " + std::to_string(newest.transaction) + " and " +
-           std::to_string(older.transaction) + ", which do not follow each other";
+    return fmt::format("the meta pages belong to transactions {} and {}, which do not follow each other",
+                       newest.transaction, older.transaction);
   }
   if (last_good && newest.transaction < *last_good) {
-    return "it ends with transaction " + std::to_string(newest.transaction) + ", but had " + std::to_string(*last_good);
+    return fmt::format("it ends with transaction {}, but had {}", newest.transaction, *last_good);
   }
   if (newest.transaction == last_good && excuses_a_failed_write()) return std::nullopt;
   const auto before = head_of(file, older);
-  if (!before) return "the state before the last transaction: " + before.error();
+  if (!before) return fmt::format("the state before the last transaction: {}", before.error());
   if (!content.head) return *before ? std::optional<Fault>("the last transaction left no head") : std::nullopt;
   // The heads are equal after an internal transaction that changed no record (store/lmdb/lmdb_disk.cpp).
   const std::uint64_t earlier = *before ? (*before)->transactions : 0;
   if (content.head->transactions != earlier + 1 && content.head != *before) {
-    return "the newest meta page has transaction " + std::to_string(content.head->transactions) +
-           " of this store, the other one " + std::to_string(earlier) + ": it is not known which is the last";
+    return fmt::format(
+        "the newest meta page has transaction {} of this store, the other one {}: it is not known which is the last",
+        content.head->transactions, earlier);
   }
   return std::nullopt;
 }

@@ -6,14 +6,17 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include <fmt/format.h>
 #include <algorithm>
 #include <array>
 #include <set>
 #include <utility>
 
 #include "core/mutant.hpp"
+#include "store/files/durable_file.hpp"
 #include "store/layout.hpp"
 #include "store/lmdb/lmdb_handles.hpp"
+#include "store/lmdb/lmdb_version.hpp"
 #include "store/lmdb/mapped_pages.hpp"
 #include "store/lmdb/preallocator.hpp"
 #include "store/lmdb/sparse_file.hpp"
@@ -53,13 +56,9 @@ int make_file(const std::filesystem::path& directory) {
   if (status == 0) status = mdb_env_sync(env, 1);
   mdb_env_close(env);
   if (status != 0) return status;
-  if (::rename(fresh.c_str(), (directory / "data.mdb").c_str()) != 0) return errno;
-  for (const std::filesystem::path& names : {directory, std::filesystem::absolute(directory).parent_path()}) {
-    const int entry = ::open(names.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (entry < 0 || ::fsync(entry) != 0) status = errno;
-    if (entry >= 0) ::close(entry);
-  }
-  return status;
+  auto synced = rename_durably(fresh, directory / "data.mdb");
+  if (synced) synced = sync_directory(std::filesystem::absolute(directory).parent_path());  // the directory may be new
+  return synced ? 0 : synced.error();
 }
 
 std::uint64_t last_transaction(MDB_env* env) {
@@ -91,7 +90,7 @@ struct LmdbDisk::Environment {
   Preallocator preallocator;     // for data.mdb: LMDB's pages and the space reserved after them
   bool is_disk_full = false;     // the disk is full: the map ends where the file does
   std::size_t wanted = 0;        // the most bytes that the last commit could need
-  bool is_out_of_space = false;  // the last commit found no room, and none was freed since
+  bool is_out_of_space = false;  // the last commit found no space, and none was freed since
   bool failed = false;           // a commit failed: nothing more may be written
   std::optional<Salvaged> salvaged;
   bool is_marked = false;    // nothing could be written since it was salvaged
@@ -132,12 +131,12 @@ struct LmdbDisk::Environment {
     if (status == MDB_INVALID || status == MDB_VERSION_MISMATCH || status == MDB_CORRUPTED) {
       fix = "it is not a store of this program, or it is damaged";
     }
-    return {(directory / "data.mdb").string() + ": " + doing + ": " + mdb_strerror(status) + "; " + fix};
+    return {fmt::format("{}: {}: {}; {}", (directory / "data.mdb").string(), doing, mdb_strerror(status), fix)};
   }
   StoreError no_space() const {
-    if (is_disk_full) return {directory.string() + ": the disk is full; free space on it", true};
-    return {directory.string() + ": the store has reached its greatest size of " +
-                std::to_string(size.max_map_bytes >> 20) + " MiB",
+    if (is_disk_full) return {fmt::format("{}: the disk is full; free space on it", directory.string()), true};
+    return {fmt::format("{}: the store has reached its greatest size of {} MiB", directory.string(),
+                        size.max_map_bytes >> 20),
             true};
   }
 };
@@ -328,32 +327,36 @@ const std::optional<Salvaged>& LmdbDisk::salvaged() const { return environment_-
 std::expected<std::unique_ptr<LmdbDisk>, StoreError> LmdbDisk::open(const std::filesystem::path& directory,
                                                                     OpenMode mode, StoreSize size,
                                                                     const FileVerifier& verify) {
+  if (auto error = lmdb_version_error()) return std::unexpected(std::move(*error));
   auto e = std::make_unique<Environment>();
   e->directory = directory;
   e->size = size;
   const bool writes = mode == OpenMode::read_write;
   std::error_code failure;
   const bool has_file = std::filesystem::exists(directory / "data.mdb", failure);
-  // A new store must not inherit the mark, which would excuse the loss of one of its transactions.
+  // A new store must not inherit the mark, because the check would then accept the loss of a transaction.
   if (writes && !has_file && !failure && std::filesystem::exists(write_failure_marker(directory), failure)) {
-    return std::unexpected(StoreError{write_failure_marker(directory).string() +
-                                      " marks a store that is not there; mount " +
-                                      "its disk, or remove this mark if that store is gone for good"});
+    return std::unexpected(StoreError{fmt::format(
+        "{} marks a store that is not there; mount its disk, or remove this mark if that store is gone for good",
+        write_failure_marker(directory).string())});
   }
   if (writes && !std::filesystem::exists(directory, failure)) {
     std::filesystem::create_directories(directory, failure);
     if (!failure) std::filesystem::permissions(directory, std::filesystem::perms::owner_all, failure);
-    if (failure) return std::unexpected(StoreError{directory.string() + ": cannot create: " + failure.message()});
+    if (failure)
+      return std::unexpected(StoreError{fmt::format("{}: cannot create: {}", directory.string(), failure.message())});
   }
   if (!writes && !has_file) {
-    return std::unexpected(StoreError{directory.string() + " holds no store yet; start its replica first"});
+    return std::unexpected(
+        StoreError{fmt::format("{} holds no store yet; start its replica first", directory.string())});
   }
   if (!writes) {
     if (auto error = sparse_file_error(directory / "data.mdb")) return std::unexpected(std::move(*error));
   }
   if (writes) {
     if (!e->lock_directory(e->lock_fd, LOCK_EX)) {
-      return std::unexpected(StoreError{directory.string() + " is in use by another process; stop that replica first"});
+      return std::unexpected(
+          StoreError{fmt::format("{} is in use by another process; stop that replica first", directory.string())});
     }
     auto salvaged = salvage_if_marked(directory);
     if (!salvaged) return std::unexpected(std::move(salvaged.error()));
@@ -430,7 +433,7 @@ std::expected<void, StoreError> LmdbDisk::Environment::open_tables(bool writes) 
     const int status = mdb_dbi_open(txn.get(), name.c_str(), writes ? MDB_CREATE : 0u, &tables[t]);
     present[t] = status == 0;
     if (status != 0 && !(status == MDB_NOTFOUND && !writes)) {
-      return std::unexpected(error("cannot open table " + name, status));
+      return std::unexpected(error(fmt::format("cannot open table {}", name), status));
     }
   }
   const std::uint64_t last_good = last_transaction(env);
@@ -442,7 +445,9 @@ std::expected<void, StoreError> LmdbDisk::Environment::open_tables(bool writes) 
 
 std::expected<void, StoreError> LmdbDisk::commit(std::span<const Record> records) {
   Environment& e = *environment_;
-  if (e.failed) return std::unexpected(StoreError{where() + ": an earlier transaction failed; this replica must stop"});
+  if (e.failed)
+    return std::unexpected(
+        StoreError{fmt::format("{}: an earlier transaction failed; this replica must stop", where())});
   if (!may_have_space()) return std::unexpected(e.no_space());
   const auto begun = std::chrono::steady_clock::now();
   const std::uint64_t last_good = last_transaction(e.env);
@@ -461,7 +466,7 @@ std::expected<void, StoreError> LmdbDisk::commit(std::span<const Record> records
   }
   e.is_out_of_space = status == MDB_MAP_FULL;
   if (status == 0) {
-    // The mark excuses the loss of this transaction, so it must be gone before anybody relies on this one.
+    // While the mark exists, the check accepts the loss of this transaction. So remove it before anybody relies on it.
     if (std::exchange(e.is_marked, false)) clear_write_failure(e.directory);
     if (++e.commits % kCommitsBetweenCleanups == 0) e.clean_up();
     if (on_commit) on_commit(std::chrono::steady_clock::now() - begun);
@@ -472,9 +477,9 @@ std::expected<void, StoreError> LmdbDisk::commit(std::span<const Record> records
   StoreError failure = e.error("a transaction failed", status);
   if (e.lock_fd >= 0 &&
       !mark_write_failure(e.directory, last_good)) {  // a reader's commit was refused, and wrote nothing
-    failure.message +=
-        "; " + write_failure_marker(e.directory).string() +
-        " cannot be written: restart this machine before this replica, or it may trust what is not on disk";
+    failure.message += fmt::format(
+        "; {} cannot be written: restart this machine before this replica, or it may trust what is not on disk",
+        write_failure_marker(e.directory).string());
   }
   return std::unexpected(std::move(failure));
 }
@@ -516,9 +521,10 @@ std::expected<void, StoreError> LmdbDisk::scan(Table table, ByteView from,
     });
     if (!read) return read;
     if (!goes_on) {
-      return std::unexpected(StoreError{where() + ": its replica has dropped " + std::string(name_of(table)) + "/" +
-                                            to_hex(*last) + " before the next records could be read; try again",
-                                        false, true});
+      return std::unexpected(
+          StoreError{fmt::format("{}: its replica has dropped {}/{} before the next records could be read; try again",
+                                 where(), name_of(table), to_hex(*last)),
+                     false, true});
     }
     for (const auto& [key, value] : piece) {
       if (!visit(key, value)) return {};
@@ -552,8 +558,8 @@ std::expected<void, StoreError> LmdbDisk::Environment::scan(
     const ByteView previous = bytes_of(key);
     status = cursor.move(key, value, MDB_NEXT);
     if (status == 0 && !std::ranges::lexicographical_compare(previous, bytes_of(key))) {  // keys must rise
-      return std::unexpected(StoreError{directory.string() + " is damaged: the keys of " + std::string(name_of(table)) +
-                                        " are out of order"});
+      return std::unexpected(StoreError{
+          fmt::format("{} is damaged: the keys of {} are out of order", directory.string(), name_of(table))});
     }
   }
   if (status != 0 && status != MDB_NOTFOUND) return std::unexpected(error("cannot read", status));

@@ -27,8 +27,8 @@ struct StoreSize {
 // its maximum. Pages that were read are released periodically, so that a process does not grow with its store.
 //
 // Before each transaction, we reserve as much disk space as it can need. On a full disk, the map shrinks to the size of
-// the file. LMDB then refuses a transaction that does not fit before it writes anything, and the commit reports no
-// room. Any other failure of a commit marks the store as doubtful (store/lmdb/salvage.hpp).
+// the file. LMDB then refuses a transaction that does not fit before it writes anything, and the commit reports a lack
+// of space. Any other failure of a commit marks the store for salvage (store/lmdb/salvage.hpp).
 //
 // LMDB cannot reuse pages that a reader in another process holds. So a read-only disk reads piece by piece, and ends
 // each transaction before the caller sees the data. A writer also looks for readers that have died.

@@ -1,5 +1,6 @@
 #include "store/lmdb/lmdb_pages.hpp"
 
+#include <fmt/format.h>
 #include <algorithm>
 
 namespace breakwater::lmdb {
@@ -74,7 +75,7 @@ std::optional<Fault> check_node_layout(const std::vector<std::uint16_t>& size_at
 
 }  // namespace
 
-Fault fault_at(std::uint64_t page, const std::string& what) { return "page " + std::to_string(page) + ": " + what; }
+Fault fault_at(std::uint64_t page, const std::string& what) { return fmt::format("page {}: {}", page, what); }
 
 Tree read_tree(Reader& in) {
   Tree tree;
@@ -114,8 +115,7 @@ std::expected<PageFile, Fault> PageFile::open(ByteView file) {
 
 std::expected<ByteView, Fault> PageFile::bytes_of(const Meta& meta, std::uint64_t number, std::uint64_t pages) const {
   if (number < 2 || number > meta.last_page || pages == 0 || pages > meta.last_page + 1 - number) {
-    return std::unexpected(
-        fault_at(number, "it is outside the file's " + std::to_string(meta.last_page + 1) + " pages"));
+    return std::unexpected(fault_at(number, fmt::format("it is outside the file's {} pages", meta.last_page + 1)));
   }
   const std::uint64_t at = number * meta.page_bytes;
   if (at + pages * meta.page_bytes > file_.size()) return std::unexpected(fault_at(number, "the file ends before it"));

@@ -4,11 +4,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <fmt/format.h>
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
 #include <memory>
 #include <tuple>
+
+#include "store/files/descriptor.hpp"
+#include "store/files/durable_file.hpp"
 
 namespace breakwater {
 
@@ -18,68 +22,52 @@ namespace fs = std::filesystem;
 constexpr std::size_t kBlock = std::size_t{1} << 20;
 constexpr std::size_t kAlignment = 4096;
 
-class File {
- public:
-  File(const fs::path& path, int flags) : fd_(::open(path.c_str(), flags | O_CLOEXEC, 0600)) {}
-  ~File() {
-    if (fd_ >= 0) ::close(fd_);
-  }
-  File(const File&) = delete;
-  File& operator=(const File&) = delete;
-  int fd() const { return fd_; }
-  bool good() const { return fd_ >= 0; }
-
- private:
-  int fd_;
-};
-
-StoreError failure(const fs::path& path, const std::string& doing, int error) {
-  return {path.string() + ": " + doing + ": " + std::strerror(error) + "; check the disk"};
+Descriptor open_file(const fs::path& path, int flags) {
+  return Descriptor(::open(path.c_str(), flags | O_CLOEXEC, 0600));
 }
 
-bool sync_directory(const fs::path& path) {
-  const File directory(path, O_RDONLY | O_DIRECTORY);
-  return directory.good() && ::fsync(directory.fd()) == 0;
+StoreError failure(const fs::path& path, const std::string& doing, int error) {
+  return {fmt::format("{}: {}: {}; check the disk", path.string(), doing, std::strerror(error))};
 }
 
 // Bypasses the page cache if the file system supports that. Otherwise it asks the cache to drop the file, which works
 // for pages that no process has mapped.
-std::unique_ptr<File> open_past_cache(const fs::path& path) {
-  auto direct = std::make_unique<File>(path, O_RDONLY | O_DIRECT);
-  if (direct->good()) return direct;
-  auto file = std::make_unique<File>(path, O_RDONLY);
-  if (file->good()) (void)::posix_fadvise(file->fd(), 0, 0, POSIX_FADV_DONTNEED);
+Descriptor open_past_cache(const fs::path& path) {
+  auto direct = open_file(path, O_RDONLY | O_DIRECT);
+  if (direct.is_open()) return direct;
+  auto file = open_file(path, O_RDONLY);
+  if (file.is_open()) (void)::posix_fadvise(file.get(), 0, 0, POSIX_FADV_DONTNEED);
   return file;
 }
 
 std::expected<std::size_t, StoreError> copy_file_past_cache(const fs::path& from, const fs::path& to) {
-  const std::unique_ptr<File> in = open_past_cache(from);
-  if (!in->good()) return std::unexpected(failure(from, "cannot be read", errno));
-  const File out(to, O_WRONLY | O_CREAT | O_TRUNC);
-  if (!out.good()) return std::unexpected(failure(to, "cannot be made", errno));
+  const Descriptor in = open_past_cache(from);
+  if (!in.is_open()) return std::unexpected(failure(from, "cannot be read", errno));
+  const Descriptor out = open_file(to, O_WRONLY | O_CREAT | O_TRUNC);
+  if (!out.is_open()) return std::unexpected(failure(to, "cannot be made", errno));
   const std::unique_ptr<void, decltype(&std::free)> block(std::aligned_alloc(kAlignment, kBlock), &std::free);
   std::size_t done = 0;
   for (;;) {
-    const ssize_t got = ::pread(in->fd(), block.get(), kBlock, static_cast<off_t>(done));
+    const ssize_t got = ::pread(in.get(), block.get(), kBlock, static_cast<off_t>(done));
     if (got < 0) return std::unexpected(failure(from, "cannot be read", errno));
     if (got == 0) break;
-    const ssize_t written = ::pwrite(out.fd(), block.get(), static_cast<std::size_t>(got), static_cast<off_t>(done));
+    const ssize_t written = ::pwrite(out.get(), block.get(), static_cast<std::size_t>(got), static_cast<off_t>(done));
     if (written < 0 && errno != ENOSPC && errno != EDQUOT)
       return std::unexpected(failure(to, "cannot be written", errno));
     if (written != got) {
       return std::unexpected(
-          StoreError{to.string() + ": no room for a sound copy of the store; free " + "space on this disk"});
+          StoreError{fmt::format("{}: no space for a sound copy of the store; free space on this disk", to.string())});
     }
     done += static_cast<std::size_t>(got);
   }
-  if (::fsync(out.fd()) != 0) return std::unexpected(failure(to, "cannot be synced", errno));
+  if (::fsync(out.get()) != 0) return std::unexpected(failure(to, "cannot be synced", errno));
   return done;
 }
 
 // Returns false if a write by any process has failed, and this process is the first to learn of it.
 bool syncs(const fs::path& path) {
-  const File file(path, O_RDWR);
-  return !file.good() || ::fdatasync(file.fd()) == 0;
+  const Descriptor file = open_file(path, O_RDWR);
+  return !file.is_open() || ::fdatasync(file.get()) == 0;
 }
 
 }  // namespace
@@ -89,21 +77,24 @@ fs::path write_failure_marker(const fs::path& directory) {
   return whole.string() + ".doubtful";
 }
 
+// The disk is failing, and the mark must appear even if it cannot be written or synced. So this cannot use
+// write_durably().
 bool mark_write_failure(const fs::path& directory, std::optional<std::uint64_t> last_good) {
   const fs::path mark = write_failure_marker(directory);
-  const File file(mark, O_WRONLY | O_CREAT | O_NOFOLLOW);
-  if (!file.good()) return false;
+  const Descriptor file = open_file(mark, O_WRONLY | O_CREAT | O_NOFOLLOW);
+  if (!file.is_open()) return false;
   // If this write fails, the mark names no transaction. That only makes the check stricter.
-  if (last_good) std::ignore = ::write(file.fd(), &*last_good, sizeof *last_good);
-  (void)::fsync(file.fd());
+  if (last_good) std::ignore = ::write(file.get(), &*last_good, sizeof *last_good);
+  (void)::fsync(file.get());
   (void)sync_directory(mark.parent_path());
   return true;
 }
 
 std::optional<std::uint64_t> last_good_transaction(const fs::path& directory) {
-  const File file(write_failure_marker(directory), O_RDONLY | O_NONBLOCK);  // a foreign store's mark may be a pipe
+  const Descriptor file =
+      open_file(write_failure_marker(directory), O_RDONLY | O_NONBLOCK);  // a foreign store's mark may be a pipe
   std::uint64_t number = 0;
-  if (!file.good() || ::read(file.fd(), &number, sizeof number) != sizeof number) return std::nullopt;
+  if (!file.is_open() || ::read(file.get(), &number, sizeof number) != sizeof number) return std::nullopt;
   return number;
 }
 
@@ -119,11 +110,11 @@ std::expected<std::optional<Salvaged>, StoreError> salvage_if_marked(const fs::p
   }
   const auto bytes = copy_file_past_cache(data, fresh);
   if (!bytes) {
-    fs::remove(fresh, ignored);  // others may need the room
+    fs::remove(fresh, ignored);  // others may need the space
     return std::unexpected(bytes.error());
   }
-  if (::rename(fresh.c_str(), data.c_str()) != 0) return std::unexpected(failure(data, "cannot be replaced", errno));
-  if (!sync_directory(directory)) return std::unexpected(failure(directory, "cannot be synced", errno));
+  if (const auto renamed = rename_durably(fresh, data); !renamed)
+    return std::unexpected(failure(data, "cannot be replaced", renamed.error()));
   return Salvaged{*bytes};
 }
 

@@ -1,5 +1,6 @@
 #include "store/lmdb/sparse_file.hpp"
 
+#include <fmt/format.h>
 #include <sys/stat.h>
 
 namespace breakwater {
@@ -12,8 +13,8 @@ std::optional<StoreError> sparse_file_error(const std::filesystem::path& data_fi
   const std::uint64_t length = static_cast<std::uint64_t>(file.st_size);
   const std::uint64_t taken = static_cast<std::uint64_t>(file.st_blocks) * 512;
   if (length <= kMaxPacked * taken + kNotCountedYet) return std::nullopt;
-  return StoreError{data_file.string() + " is " + std::to_string(length >> 20) + " MiB long, but only " +
-                    std::to_string(taken >> 10) + " KiB of it are on disk: no replica writes such a file"};
+  return StoreError{fmt::format("{} is {} MiB long, but only {} KiB of it are on disk: no replica writes such a file",
+                                data_file.string(), length >> 20, taken >> 10)};
 }
 
 }  // namespace breakwater

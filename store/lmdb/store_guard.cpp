@@ -11,10 +11,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <fmt/format.h>
 #include <array>
 #include <cerrno>
 #include <cstring>
 
+#include "store/files/descriptor.hpp"
 #include "store/lmdb/sparse_file.hpp"
 #include "store/repair.hpp"
 
@@ -24,22 +26,6 @@ namespace {
 
 constexpr int kPollMs = 50;
 constexpr std::uint8_t kVerdict = 1, kError = 2;
-
-class Descriptor {
- public:
-  explicit Descriptor(int fd) : fd_(fd) {}
-  ~Descriptor() { close(); }
-  Descriptor(const Descriptor&) = delete;
-  Descriptor& operator=(const Descriptor&) = delete;
-  int get() const { return fd_; }
-  void close() {
-    if (fd_ >= 0) ::close(fd_);
-    fd_ = -1;
-  }
-
- private:
-  int fd_;
-};
 
 // Maps a file, so that its bytes are read on demand.
 class Mapped {
@@ -74,8 +60,8 @@ std::expected<GuardVerdict, StoreError> check_locked(const std::filesystem::path
   if (seen ? status.st_size == 0 : errno == ENOENT) return verdict;
   verdict.exists = true;
   const auto cannot = [&](const char* what) {
-    return std::unexpected(StoreError{path.string() + ": cannot " + what + ": " + std::strerror(errno) +
-                                      "; check the disk and its permissions"});
+    return std::unexpected(StoreError{fmt::format("{}: cannot {}: {}; check the disk and its permissions",
+                                                  path.string(), what, std::strerror(errno))});
   };
   const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (file.get() < 0) return cannot("open");
@@ -122,7 +108,8 @@ std::optional<std::expected<GuardVerdict, StoreError>> read_answer(ByteView byte
   try {
     answer = answer_of(check(directory));
   } catch (const std::exception& error) {
-    answer = answer_of(std::unexpected(StoreError{directory.string() + " cannot be checked: " + error.what()}));
+    answer = answer_of(
+        std::unexpected(StoreError{fmt::format("{} cannot be checked: {}", directory.string(), error.what())}));
   }
   for (std::size_t at = 0; at < answer.size();) {
     const ssize_t n = ::write(to, answer.data() + at, answer.size() - at);
@@ -167,19 +154,19 @@ std::expected<GuardVerdict, StoreError> run_in_child(Check check, const std::fil
   int ended = 0;
   while (::waitpid(child, &ended, 0) < 0 && errno == EINTR) {
   }
-  if (!has_finished) return std::unexpected(StoreError{directory.string() + ": the check of the store was called off"});
+  if (!has_finished)
+    return std::unexpected(StoreError{fmt::format("{}: the check of the store was called off", directory.string())});
   if (WIFEXITED(ended) && WEXITSTATUS(ended) == 0) {
     if (auto answer = read_answer(output)) return *answer;
   }
   if (WIFSIGNALED(ended) && WTERMSIG(ended) == SIGKILL) {  // which says nothing about the store
-    return std::unexpected(
-        StoreError{directory.string() + ": the process that checked it was killed; free memory and try again"});
+    return std::unexpected(StoreError{
+        fmt::format("{}: the process that checked it was killed; free memory and try again", directory.string())});
   }
   GuardVerdict verdict;
   verdict.exists = true;
-  verdict.check.fault = WIFSIGNALED(ended)
-                            ? "the process that read it died of signal " + std::to_string(WTERMSIG(ended))
-                            : "the process that read it failed";
+  verdict.check.fault = WIFSIGNALED(ended) ? fmt::format("the process that read it died of signal {}", WTERMSIG(ended))
+                                           : "the process that read it failed";
   return verdict;
 }
 
@@ -195,13 +182,13 @@ std::expected<GuardVerdict, StoreError> read_as_a_reader(const std::filesystem::
 
 constexpr const char* kMayNotVote =
     "; this replica must not vote on it: 'breakwater store check' lists the damage. 'breakwater rejoin' brings it "
-    "back, "
-    "or 'breakwater group request --lost' on a host without an operator's key; see docs/operations.md, A lost disk";
+    "back, or 'breakwater group request --lost' on a host without an operator's key; see docs/operations.md, A lost "
+    "disk";
 
 std::string damage_report(const std::filesystem::path& directory, const FileCheck& check) {
   const std::vector<std::string> problems = check.problems();
-  std::string line = directory.string() + " is damaged: " + problems.front();
-  if (problems.size() > 1) line += " (and " + std::to_string(problems.size() - 1) + " more)";
+  std::string line = fmt::format("{} is damaged: {}", directory.string(), problems.front());
+  if (problems.size() > 1) line += fmt::format(" (and {} more)", problems.size() - 1);
   return line;
 }
 
@@ -213,9 +200,10 @@ std::expected<std::string, StoreError> repair(Store& store, const FileCheck& che
   const auto last = droppable_archive(check.content, *checkpoint);
   if (!last) return std::unexpected(StoreError{damage + kMayNotVote});
   if (auto dropped = drop_archive(store, *last); !dropped) return std::unexpected(dropped.error());
-  return damage + "; slots 1 to " + std::to_string(last->value) + " were dropped from its archive: the checkpoint at " +
-         std::to_string(checkpoint->value) +
-         " holds their outcome, and the other replicas have them. Replace this disk";
+  return fmt::format(
+      "{}; slots 1 to {} were dropped from its archive: the checkpoint at {} holds their outcome, and the other "
+      "replicas have them. Replace this disk",
+      damage, last->value, checkpoint->value);
 }
 
 }  // namespace
@@ -223,7 +211,8 @@ std::expected<std::string, StoreError> repair(Store& store, const FileCheck& che
 std::expected<GuardVerdict, StoreError> check_in_process(const std::filesystem::path& directory) {
   const Descriptor lock(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (lock.get() >= 0 && ::flock(lock.get(), LOCK_SH | LOCK_NB) != 0) {
-    return std::unexpected(StoreError{directory.string() + " is in use by another process; stop that replica first"});
+    return std::unexpected(
+        StoreError{fmt::format("{} is in use by another process; stop that replica first", directory.string())});
   }
   if (const auto error = sparse_file_error(directory / "data.mdb")) {
     GuardVerdict verdict{{}, true};
@@ -242,8 +231,9 @@ std::expected<void, StoreError> try_reading(const std::filesystem::path& directo
   const auto read = run_in_child(read_as_a_reader, directory, [] { return false; });
   if (!read) return std::unexpected(read.error());
   if (!read->check.fault) return {};
-  return std::unexpected(StoreError{directory.string() + " is damaged: " + *read->check.fault +
-                                    "; stop its replica, then 'breakwater store check' lists the damage"});
+  return std::unexpected(
+      StoreError{fmt::format("{} is damaged: {}; stop its replica, then 'breakwater store check' lists the damage",
+                             directory.string(), *read->check.fault)});
 }
 
 std::expected<CheckedDisk, StoreError> open_checked(const std::filesystem::path& directory, const std::string& advice,
@@ -271,8 +261,8 @@ std::expected<TrustedStore, StoreError> open_trusted(const std::filesystem::path
   TrustedStore trusted{std::move(disk), *store, {}};
   if (const auto& salvaged = trusted.disk->salvaged()) {
     trusted.fixed.push_back(
-        "an earlier write or sync of the store failed: copied what the disk holds to a fresh file (" +
-        std::to_string(salvaged->bytes >> 20) + " MiB)");
+        fmt::format("an earlier write or sync of the store failed: copied what the disk holds to a fresh file ({} MiB)",
+                    salvaged->bytes >> 20));
   }
   if (found.sound()) return trusted;
   auto fixed = repair(trusted.store, found);

@@ -117,7 +117,7 @@ BOOST_AUTO_TEST_CASE(hazard_23_io_error_at_a_meta_page) {
   }
 }
 
-// During preallocation, a full disk is reported as "no room", or has no effect. In one of LMDB's own writes or syncs, a
+// During preallocation, a full disk is reported as no_space, or has no effect. In one of LMDB's own writes or syncs, a
 // full disk is a failure like any other.
 BOOST_DATA_TEST_CASE(hazard_25_no_space_at_every_call, boost::unit_test::data::make({ENOSPC, EDQUOT}), error) {
   Scratch scratch;
@@ -195,7 +195,7 @@ BOOST_AUTO_TEST_CASE(space_is_taken_before_it_is_needed) {
 }
 
 // From some moment on, every allocation fails. The replica uses up its preallocated space and then pauses. No LMDB call
-// goes beyond the end of the file. The replica continues when there is room again.
+// goes beyond the end of the file. The replica continues when there is space again.
 BOOST_AUTO_TEST_CASE(hazard_25_a_disk_that_stays_full_never_fails_a_write) {
   Scratch scratch;
   const std::unique_ptr<LmdbDisk> disk = open_sound(scratch);
@@ -238,7 +238,7 @@ BOOST_AUTO_TEST_CASE(hazard_25_a_disk_that_stays_full_never_fails_a_write) {
 }
 
 // A full map at its maximum size behaves like a full disk.
-BOOST_AUTO_TEST_CASE(hazard_25_a_store_at_its_greatest_size_finds_no_room) {
+BOOST_AUTO_TEST_CASE(hazard_25_a_store_at_its_greatest_size_finds_no_space) {
   Scratch scratch;
   {
     auto disk = LmdbDisk::open(scratch.store(), OpenMode::read_write,

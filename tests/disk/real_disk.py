@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
-"""Real processes on a disk that is full, and on one whose sync fails.
+"""Real processes on a disk that is full, whose sync fails, or that cannot be read.
 
     real_disk.py full PROGRAM            mounts a small tmpfs under one replica's store; needs the right to mount
     real_disk.py inodes PROGRAM          the same, but no inode is left when the replica restarts
     real_disk.py sync PROGRAM SHIM.so    the shim fails one fdatasync of one replica
+    real_disk.py reader PROGRAM SHIM.so  the shim kills the child that tries to read a running replica's store
 
 If the machine does not allow the test, prints the reason on stdout and exits with code 77.
 """
@@ -33,9 +34,9 @@ class Cluster:
             text = "\n".join(f"{name} = {value}" if line.startswith(f"{name} =") else line for line in text.split("\n"))
         config.write_text(text)
 
-    def run(self, *words, expect=0):
+    def run(self, *words, expect=0, **environment):
         done = subprocess.run([self.program, *words, "--dir", self.dir], capture_output=True, text=True,
-                              timeout=TIMEOUT_S)
+                              timeout=TIMEOUT_S, env={**os.environ, **environment})
         assert expect is None or done.returncode == expect, f"{words}: {done.returncode}\n{done.stdout}\n{done.stderr}"
         return done
 
@@ -138,9 +139,9 @@ def full_disk(cluster):
     cluster.running[VICTIM].wait()
     cluster.start(VICTIM)
     wait_until(lambda: cluster.replica(VICTIM)["up"], "it starts on a full disk")
-    seed = cluster.load_until_paused(seed + 2)  # the replica first uses the room that is left in its file
+    seed = cluster.load_until_paused(seed + 2)  # the replica first uses the space that is left in its file
     (store / "filler").unlink()
-    wait_until(lambda: cluster.replica(VICTIM)["role"] != "paused", "it resumes when there is room")
+    wait_until(lambda: cluster.replica(VICTIM)["role"] != "paused", "it resumes when there is space")
     cluster.load(seed + 3)
     expect_safe(cluster)
     log = cluster.log(VICTIM)
@@ -200,6 +201,21 @@ def failed_sync(cluster, shim):
     expect_safe(cluster)
 
 
+def dying_reader(cluster, shim):
+    """`log` and `audit` first read a running replica's store in a child, and report its death as damage."""
+    for number in range(4):
+        cluster.start(number)
+    wait_until(cluster.agrees, "the group starts")
+    cluster.load(1)
+    damage = f"replica-{VICTIM}/store is damaged: the process that read it died of signal {signal.SIGBUS.value}"
+    log = cluster.run("log", "--replica", str(VICTIM), expect=2, LD_PRELOAD=shim)
+    assert damage in log.stderr and log.stdout == "", log
+    audit = cluster.run("audit", "--json", expect=None, LD_PRELOAD=shim)
+    assert damage in audit.stdout and json.loads(audit.stdout)["verdict"] == "indeterminate", audit
+    cluster.run("log", "--replica", str(VICTIM))
+    expect_safe(cluster)
+
+
 def main():
     case, program, *more = sys.argv[1:]
     mounts = case in ("full", "inodes")
@@ -219,6 +235,8 @@ def main():
             full_disk(cluster)
         elif case == "inodes":
             no_inode(cluster)
+        elif case == "reader":
+            dying_reader(cluster, *more)
         else:
             failed_sync(cluster, *more)
         print("safe")

@@ -139,7 +139,7 @@ struct ReplicaStore {
 
 inline booking::Reserve reserve_of_class(std::uint64_t number) { return {{"V", std::nullopt, "C"}, number}; }
 
-// A group with a ledger per replica. Slot 1 of every history opens suites C-1 and C-2 of voyage V.
+// A group with a store per replica. Slot 1 of every history opens suites C-1 and C-2 of voyage V.
 struct AuditRig {
   AuditRig() {
     for (std::uint32_t id = 0; id < kReplicas; ++id) replica_stores.push_back(std::make_unique<ReplicaStore>(keys, id));

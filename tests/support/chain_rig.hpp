@@ -50,7 +50,7 @@ inline pbft::Evidence contradiction_in(const ChainEntry& chain_entry, std::uint3
   return pbft::contradiction(prepare(1), prepare(2), {}).value();
 }
 
-// Returns the archive's record of a slot that `configuration` decided, even beyond its end.
+// Returns the archive's record of a slot that `chain_entry` decided, even beyond its end.
 inline Bytes archived_in(const ChainEntry& chain_entry, SequenceNumber n, const BatchPtr& batch,
                          const std::vector<std::uint32_t>& signers = kQuorum) {
   if (!chain_entry.configuration.kind().signs) return raft::encode_archived({n, {ViewNumber(1), batch}});
@@ -58,7 +58,7 @@ inline Bytes archived_in(const ChainEntry& chain_entry, SequenceNumber n, const 
   return pbft::encode_archived(certified_in(chain_entry, StatementKind::commit, n, digest, signers), batch);
 }
 
-// Slot 1 opens suites C-1 and C-2 of voyage V. Each ledger's own application is the state of that replica.
+// Slot 1 opens suites C-1 and C-2 of voyage V. Each store's own application is the state of that replica.
 struct ChangingGroup {
   explicit ChangingGroup(const std::string& engine) : first(keys.cluster, configuration_of(1, engine)), chain(first) {
     for (std::uint32_t id = 0; id < kReplicas; ++id) {

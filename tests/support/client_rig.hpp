@@ -40,7 +40,8 @@ class FakeTransport final : public ClientTransport {
   std::size_t links = SIZE_MAX;                                // all are open
 };
 
-// A client whose clock the test controls. It talks to a PBFT group of `replicas`, or to the group that its guide knows.
+// A client whose clock the test controls. It talks to a PBFT group of `replicas`, or to the group of its routing
+// policy.
 struct ClientRig {
   explicit ClientRig(std::uint32_t replicas = 4) : ClientRig(pbft_routing_policy(Quorums::byzantine(replicas))) {}
   explicit ClientRig(std::unique_ptr<RoutingPolicy> routing_policy)

@@ -45,7 +45,7 @@ class EngineRig {
   std::vector<ArchiveRead> served;
   std::map<Table, std::map<Bytes, Bytes>> disk;
   bool answer_executions = true;
-  bool others_suspect = true;                             // the others doubt the primary whenever this replica does
+  bool others_suspect = true;                             // the others suspect the primary whenever this replica does
   std::vector<std::pair<ClientId, RequestNumber>> spent;  // reported by each execution
   bool one_round = false;  // effects wait for perform(), as in a loop that takes many messages at once
 
@@ -259,7 +259,7 @@ class EngineRig {
     for (MessagePtr& message : echoed) step(std::move(message));
   }
 
-  // The statuses of f other backups that share this doubt.
+  // The statuses of f other backups that share this suspicion.
   std::vector<MessagePtr> shared(const Status& suspicion) const {
     std::vector<MessagePtr> out;
     for (const ReplicaId id : config.quorums.ids()) {

@@ -1,4 +1,4 @@
-// A busy group, for tests of how a backup judges its primary.
+// A busy group, for tests of how a backup monitors its primary.
 #pragma once
 
 #include <boost/test/unit_test.hpp>
@@ -48,7 +48,7 @@ class LoadedGroup {
     }
   }
   bool has_started_view_change() const { return !rig.sent_of<ViewChange>().empty(); }
-  // Ticks until the backup leaves its primary, at most `most` times, and returns the count. Calls `step` before each
+  // Ticks until the backup leaves its primary, at most `limit` times, and returns the count. Calls `step` before each
   // tick.
   template <class Step>
   std::uint64_t ticks_until_view_change(std::uint64_t limit, const Step& step) {

@@ -8,7 +8,7 @@
 
 namespace breakwater::testing {
 
-// Four spare hosts follow the founders. A `puppet` counts as a liar, but lies only when the test speaks for it.
+// Four spare hosts follow the founders. Replica `scripted_id` counts as a liar, but only the test sends its lies.
 inline sim::ClusterOptions changing(sim::Engines engine, std::optional<std::uint32_t> scripted_id = {}) {
   sim::ClusterOptions options;
   options.engine = engine;
@@ -59,7 +59,7 @@ class ReconfigCluster : public sim::Cluster {
   bool changes(const sim::Change& wanted) {
     return work_on(wanted).has_succeeded() && soon([&] { return has_begun(); });
   }
-  // Does all but give the order, and returns that.
+  // Prepares the change, and returns the final command without sending it.
   Reconfigure prepare(sim::Change wanted) {
     wanted.stops_before = sim::Change::Step::reconfigure;
     return work_on(wanted).reconfigure();

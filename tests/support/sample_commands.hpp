@@ -1,7 +1,8 @@
 // One valid command of each kind, made from its list of fields.
 #pragma once
 
-#include "booking/commands.hpp"
+#include "booking/command_kind.hpp"
+#include "breakwater/booking.hpp"
 
 namespace breakwater::booking {
 

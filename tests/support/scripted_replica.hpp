@@ -5,7 +5,7 @@
 #include <deque>
 
 #include "booking/booking_machine.hpp"
-#include "booking/commands.hpp"
+#include "breakwater/booking.hpp"
 #include "crypto/authenticator.hpp"
 #include "crypto/batch.hpp"
 #include "replica/replica.hpp"

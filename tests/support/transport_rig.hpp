@@ -78,7 +78,7 @@ class TcpSocket {
 
 inline std::string endpoint(int port) { return "tcp://127.0.0.1:" + std::to_string(port); }
 
-// Ports that were free a moment ago. Another program may take one before us: open_group tries again.
+// Ports that were free a moment ago. Another program may take one before us: Group tries again.
 inline std::vector<int> free_ports(std::size_t count) {
   std::vector<TcpSocket> held(count);
   std::vector<int> ports;
@@ -252,7 +252,7 @@ class RawDealer {
     return zero.from_clients.front().route;
   }
   void connect(int port) { BOOST_REQUIRE(zmq_connect(socket_, endpoint(port).c_str()) == 0); }
-  // Sends one message of `times` equal parts, without copying them.
+  // Sends one message with these parts.
   void send(std::initializer_list<std::string_view> parts) {
     for (const std::string_view& part : parts) {
       const int more = &part + 1 == parts.end() ? 0 : ZMQ_SNDMORE;

@@ -1,5 +1,6 @@
 #include "replica/audit/models/fencing.hpp"
 
+#include <fmt/format.h>
 #include <algorithm>
 
 namespace breakwater::audit {
@@ -28,12 +29,12 @@ FencingModel::Violation FencingModel::of(const booking::Acquire& acquire, const 
   Job& job = jobs_[acquire.job];
   const booking::Token before = job.highest;
   const bool free = job.over_us <= now_.value;
-  const std::string what = "job " + acquire.job + ": token " + std::to_string(granted == nullptr ? 0 : granted->token);
+  const std::string what = fmt::format("job {}: token {}", acquire.job, granted == nullptr ? 0 : granted->token);
   if (granted == nullptr || granted->token <= before) {
-    return what + " granted after " + std::to_string(before);
+    return fmt::format("{} granted after {}", what, before);
   }
   note_lease(result);
-  if (!free) return what + " granted while the lease of token " + std::to_string(before) + " ran";
+  if (!free) return fmt::format("{} granted while the lease of token {} ran", what, before);
   return std::nullopt;
 }
 
@@ -57,8 +58,7 @@ FencingModel::Violation FencingModel::of(const booking::AssignShard& assign, con
   const auto* assigned = std::get_if<booking::ShardView>(&result.view);
   booking::Epoch& epoch = shards_[assign.shard];
   if (assign.expect_epoch != epoch || assigned == nullptr || assigned->epoch != epoch + 1) {
-    return "shard " + assign.shard + " assigned at epoch " + std::to_string(assign.expect_epoch) + ", not " +
-           std::to_string(epoch);
+    return fmt::format("shard {} assigned at epoch {}, not {}", assign.shard, assign.expect_epoch, epoch);
   }
   ++epoch;
   return std::nullopt;
@@ -68,22 +68,22 @@ FencingModel::Violation FencingModel::of(const booking::BumpEpoch& bump, const b
   if (const Violation wrong = at_epoch(bump.expect)) return wrong;
   const auto* reached = std::get_if<booking::EpochView>(&result.view);
   ++epoch_;
-  if (reached == nullptr || reached->epoch != epoch_) return "epoch " + std::to_string(epoch_) + " was skipped";
+  if (reached == nullptr || reached->epoch != epoch_) return fmt::format("epoch {} was skipped", epoch_);
   return std::nullopt;
 }
 
 FencingModel::Violation FencingModel::under_token(const std::string& name, booking::Token token) const {
   const auto known = jobs_.find(name);
   const Job job = known == jobs_.end() ? Job{} : known->second;
-  const std::string what = "job " + name + ": accepted under token " + std::to_string(token);
-  if (token != job.highest || token == 0) return what + " where the highest is " + std::to_string(job.highest);
-  if (job.over_us <= now_.value) return what + " whose lease is over";
+  const std::string what = fmt::format("job {}: accepted under token {}", name, token);
+  if (token != job.highest || token == 0) return fmt::format("{} where the highest is {}", what, job.highest);
+  if (job.over_us <= now_.value) return fmt::format("{} whose lease is over", what);
   return std::nullopt;
 }
 
 FencingModel::Violation FencingModel::at_epoch(booking::Epoch claimed) const {
   if (claimed == epoch_) return std::nullopt;
-  return "accepted at epoch " + std::to_string(claimed) + " in epoch " + std::to_string(epoch_);
+  return fmt::format("accepted at epoch {} in epoch {}", claimed, epoch_);
 }
 
 void FencingModel::note_lease(const booking::Result& result) {

@@ -6,7 +6,8 @@
 #include <optional>
 #include <string>
 
-#include "booking/commands.hpp"
+#include "booking/command_kind.hpp"
+#include "breakwater/booking.hpp"
 #include "core/ids.hpp"
 
 namespace breakwater::audit {

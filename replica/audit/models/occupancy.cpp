@@ -1,5 +1,6 @@
 #include "replica/audit/models/occupancy.hpp"
 
+#include <fmt/format.h>
 #include <algorithm>
 
 #include "booking/names.hpp"
@@ -49,7 +50,7 @@ void OccupancyModel::offer(const SuiteId& suite) {
 }
 
 void OccupancyModel::add_suites(const ClassId& suite_class, std::uint32_t count, std::vector<std::string> names) {
-  for (std::uint32_t i = 1; i <= count; ++i) names.push_back(suite_class.second + "-" + std::to_string(i));
+  for (std::uint32_t i = 1; i <= count; ++i) names.push_back(fmt::format("{}-{}", suite_class.second, i));
   std::ranges::sort(names, booking::NaturalLess{});
   for (const std::string& name : names) {
     if (class_of_.emplace(SuiteId{suite_class.first, name}, suite_class.second).second)

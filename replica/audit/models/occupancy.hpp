@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "booking/commands.hpp"
+#include "breakwater/booking.hpp"
 #include "core/ids.hpp"
 
 namespace breakwater::audit {
@@ -23,7 +23,7 @@ struct SuiteId {
 struct DoubleSale {
   SuiteId suite;
   std::set<booking::BookingNumber> bookings;
-  SequenceNumber sequence = {};  // the last slot that made one of these sales; Occupancy does not know it
+  SequenceNumber sequence = {};  // the last slot that made one of these sales; OccupancyModel does not know it
   bool operator==(const DoubleSale&) const = default;
 };
 

@@ -1,6 +1,10 @@
 #include "replica/audit/models/permissions.hpp"
 
+#include <fmt/format.h>
 #include <algorithm>
+
+#include "booking/command_kind.hpp"
+#include "booking/limits.hpp"
 
 namespace breakwater::audit {
 
@@ -15,7 +19,7 @@ std::uint64_t PermissionModel::holds_of(ClientId client) const {
 std::optional<std::string> PermissionModel::note(const Caller& caller, const booking::Command& command,
                                                  const booking::Result& result) {
   if (!result.accepted) return std::nullopt;
-  const std::string who = "client " + std::to_string(caller.client.value);
+  const std::string who = fmt::format("client {}", caller.client.value);
   const std::string_view kind = kind_of(command);
   const bool bars_others = std::holds_alternative<booking::JobView>(result.view) ||
                            std::holds_alternative<booking::ShardView>(result.view) ||
@@ -23,10 +27,11 @@ std::optional<std::string> PermissionModel::note(const Caller& caller, const boo
   if (bars_others) {
     const bool only_asks = kind == "show" || kind == "check-fence";
     if (only_asks || caller.role != ClientRole::writer) return std::nullopt;
-    return who + ", a desk, was allowed to " + std::string(kind);
+    return fmt::format("{}, a desk, was allowed to {}", who, kind);
   }
   const bool is_for_operators = kind == "open" || kind == "extend" || kind.contains("close") || kind == "reopen-suite";
-  if (is_for_operators && caller.role != ClientRole::operator_role) return who + " was allowed to " + std::string(kind);
+  if (is_for_operators && caller.role != ClientRole::operator_role)
+    return fmt::format("{} was allowed to {}", who, kind);
   if (const auto* close = std::get_if<booking::CloseSuite>(&command)) closed_.emplace(close->voyage, close->suite);
   if (const auto* reopen = std::get_if<booking::ReopenSuite>(&command)) closed_.erase({reopen->voyage, reopen->suite});
   if (const auto* end = std::get_if<booking::CloseVoyage>(&command)) {
@@ -41,11 +46,11 @@ std::optional<std::string> PermissionModel::note(const Caller& caller, const boo
     views = {{waits->booking, waits->voyage, "", {}, {}}};
   if (const auto* party = std::get_if<booking::Party>(&command);
       party != nullptr && party->bookings.size() != views.size())
-    return who + " got only a part of a party";
+    return fmt::format("{} got only a part of a party", who);
   const bool makes = kind == "reserve" || kind == "hold" || kind == "party" || kind == "wait";
   for (const booking::BookingView& view : views) {
     if (const auto wrong = makes ? note_new(caller, view) : note_change(caller, kind, view))
-      return who + *wrong + " booking " + std::to_string(view.booking);
+      return fmt::format("{}{} booking {}", who, *wrong, view.booking);
   }
   return std::nullopt;
 }
@@ -55,8 +60,9 @@ std::optional<std::string> PermissionModel::note_new(const Caller& caller, const
   if (closed_.contains({view.voyage, view.suite}) || closed_.contains({view.voyage, ""}))
     return " got a closed suite for";
   if (!view.hold_expires_us) return std::nullopt;
-  if (*view.hold_expires_us > now_.value + rules_.max_hold_seconds * 1'000'000) return " got too long a hold for";
-  if (holds_of(caller.client) > rules_.max_holds_per_client) return " holds too many suites with";
+  if (*view.hold_expires_us > now_.value + rules_.get(booking::kMaxHoldSeconds) * 1'000'000)
+    return " got too long a hold for";
+  if (holds_of(caller.client) > rules_.get(booking::kMaxHoldsPerClient)) return " holds too many suites with";
   return std::nullopt;
 }
 
@@ -68,7 +74,7 @@ std::optional<std::string> PermissionModel::note_change(const Caller& caller, st
   if (kind == "confirm" && known != bookings_.end()) known->second.held_until_us = 0;
   if (kind == "cancel") bookings_.erase(view.booking);
   if (is_own || caller.role == ClientRole::operator_role) return std::nullopt;
-  return " was allowed to " + std::string(kind) + " another client's";
+  return fmt::format(" was allowed to {} another client's", kind);
 }
 
 }  // namespace breakwater::audit

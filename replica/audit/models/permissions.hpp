@@ -7,8 +7,8 @@
 #include <set>
 #include <string>
 
-#include "booking/commands.hpp"
-#include "core/state_machine.hpp"
+#include "breakwater/booking.hpp"
+#include "breakwater/state_machine.hpp"
 
 namespace breakwater::audit {
 
@@ -20,7 +20,7 @@ namespace breakwater::audit {
 // A refusal is never a violation. One thread.
 class PermissionModel {
  public:
-  explicit PermissionModel(const ServiceRules& rules = {}) : rules_(rules) {}
+  explicit PermissionModel(const ServiceSettings& rules = {}) : rules_(rules) {}
 
   // Sets the agreed time of the next slot.
   void at_time(AgreedTime now) { now_ = now; }
@@ -41,7 +41,7 @@ class PermissionModel {
   std::optional<std::string> note_new(const Caller& caller, const booking::BookingView& view);
   std::optional<std::string> note_change(const Caller& caller, std::string_view kind, const booking::BookingView& view);
 
-  ServiceRules rules_;
+  ServiceSettings rules_;
   AgreedTime now_;
   std::map<booking::BookingNumber, Booking> bookings_;
   std::set<std::pair<std::string, std::string>> closed_;  // voyage and suite; no suite for a whole voyage

@@ -1,4 +1,4 @@
-// The archive shrinks to keep its bound in bytes, and to leave room for the journal when the disk is nearly full.
+// The archive shrinks to keep its bound in bytes, and to leave space for the journal when the disk is nearly full.
 #include "replica/archive_quota.hpp"
 
 #include <boost/test/unit_test.hpp>
@@ -64,7 +64,7 @@ BOOST_AUTO_TEST_CASE(without_a_bound_nothing_goes) {
   BOOST_TEST(rig.kept().size() == 300u);
 }
 
-BOOST_AUTO_TEST_CASE(it_makes_room_for_others_on_a_disk_that_runs_short) {
+BOOST_AUTO_TEST_CASE(it_frees_space_on_a_nearly_full_disk) {
   Rig rig(1'000'000'000);
   rig.save_checkpoint(10'000);
   rig.archive(1, 500);

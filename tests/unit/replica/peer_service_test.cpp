@@ -34,8 +34,8 @@ BOOST_AUTO_TEST_CASE(a_tick_has_a_budget) {
   BOOST_TEST(served >= (kTicks - 1) * kServicePerTick);
 }
 
-// Row 47: a transfer has two requests in flight. A liar keeps sending the costliest requests, which return nothing.
-BOOST_AUTO_TEST_CASE(who_asks_for_nothing_takes_nothing_from_others) {
+// A transfer has two requests in flight. A liar keeps sending the costliest requests, which return nothing.
+BOOST_AUTO_TEST_CASE(requests_that_return_nothing_do_not_starve_other_peers) {
   PeerService service;
   std::size_t honest_bytes = 0, in_flight = 0;
   constexpr int kTicks = 1000;

@@ -72,7 +72,7 @@ BOOST_AUTO_TEST_CASE(a_relay_of_what_has_executed_goes_no_further) {
 }
 
 // A paused replica sends only its status, because it cannot write its promises to disk.
-BOOST_AUTO_TEST_CASE(a_replica_without_room_is_paused_until_there_is_room) {
+BOOST_AUTO_TEST_CASE(a_replica_on_a_full_disk_is_paused_until_there_is_space) {
   sim::Cluster cluster({});
   cluster.submit(0, booking::Open{"V", "C", 30, {}});
   BOOST_REQUIRE(cluster.run_until([&] { return cluster.all_answered(); }, 10'000));

@@ -73,8 +73,8 @@ struct Group {
   bool round(const Tamper& tamper = nullptr) {
     auto records = fetcher.take_staged();
     leaves_fetched += records.size();
-    BOOST_REQUIRE(data_dir_ids[0].store->commit(records));
-    const auto state = fetcher.advance(data_dir_ids[0].source.latest(), *data_dir_ids[0].store);
+    BOOST_REQUIRE(peers[0].store->commit(records));
+    const auto state = fetcher.advance(peers[0].source.latest(), *peers[0].store);
     BOOST_REQUIRE(state.has_value());
     last = *state;
     if (last != StateFetcher::State::working) return false;
@@ -82,14 +82,14 @@ struct Group {
       const auto request = std::dynamic_pointer_cast<const StateRequest>(outgoing.request);
       BOOST_REQUIRE(!StateSource::admit(*request));
       ++asked[outgoing.to];
-      const auto given = data_dir_ids[outgoing.to.value].source.answer(*request);
+      const auto given = peers[outgoing.to.value].source.answer(*request);
       BOOST_REQUIRE(given.has_value());
       auto answer = std::make_shared<StateAnswer>(dynamic_cast<const StateAnswer&>(*given->message));
       if (tamper) answer = tamper(outgoing.to, answer);
       if (answer == nullptr) continue;
       if (const auto reason = fetcher.take(*answer)) ++rejected[*reason];
     }
-    for (Peer& local : data_dir_ids) local.source.tick();
+    for (Peer& peer : peers) peer.source.tick();
     fetcher.tick();
     return true;
   }
@@ -100,15 +100,15 @@ struct Group {
     BOOST_FAIL("no end: " + fetcher.progress());
   }
   void install() {
-    const auto records = fetcher.installation(data_dir_ids[0].source.latest(), *data_dir_ids[0].store);
+    const auto records = fetcher.installation(peers[0].source.latest(), *peers[0].store);
     BOOST_REQUIRE((records && *records));
-    BOOST_REQUIRE(data_dir_ids[0].store->commit(**records));
+    BOOST_REQUIRE(peers[0].store->commit(**records));
   }
   void donors_hold(std::uint64_t sequence, const State& state) {
-    for (std::size_t id = 1; id < 4; ++id) data_dir_ids[id].save(sequence, state);
+    for (std::size_t id = 1; id < 4; ++id) peers[id].save(sequence, state);
   }
 
-  std::array<Peer, 4> data_dir_ids{Peer(ReplicaId(0)), Peer(ReplicaId(1)), Peer(ReplicaId(2)), Peer(ReplicaId(3))};
+  std::array<Peer, 4> peers{Peer(ReplicaId(0)), Peer(ReplicaId(1)), Peer(ReplicaId(2)), Peer(ReplicaId(3))};
   StateFetcher fetcher{ReplicaId(0), Quorums::byzantine(4).ids()};
   StateFetcher::State last = StateFetcher::State::working;
   std::map<ReplicaId, int> asked;
@@ -122,12 +122,12 @@ BOOST_AUTO_TEST_CASE(an_empty_replica_gets_everything_from_all_donors) {
   Group group;
   const State state = some_state(20'000);
   group.donors_hold(128, state);
-  group.fetcher.start(group.data_dir_ids[1].checkpoint());
+  group.fetcher.start(group.peers[1].checkpoint());
   group.fetch();
   BOOST_TEST((group.last == StateFetcher::State::complete));
   group.install();
-  BOOST_TEST((group.data_dir_ids[0].stored() == state));
-  BOOST_TEST(group.data_dir_ids[0].rows(Table::staging) == 0u);
+  BOOST_TEST((group.peers[0].stored() == state));
+  BOOST_TEST(group.peers[0].rows(Table::staging) == 0u);
   for (std::uint32_t id = 1; id < 4; ++id) BOOST_TEST(group.asked[ReplicaId(id)] > 5);
   BOOST_TEST(group.rejected.empty());
 }
@@ -135,37 +135,37 @@ BOOST_AUTO_TEST_CASE(an_empty_replica_gets_everything_from_all_donors) {
 BOOST_AUTO_TEST_CASE(only_what_differs_is_fetched) {
   Group group;
   State state = some_state(20'000);
-  group.data_dir_ids[0].save(128, state);
+  group.peers[0].save(128, state);
   state.erase("key-7");
   state["key-8"] = "another";
   state["new"] = "leaf";
   group.donors_hold(256, state);
-  group.fetcher.start(group.data_dir_ids[1].checkpoint());
+  group.fetcher.start(group.peers[1].checkpoint());
   group.fetch();
   group.install();
-  BOOST_TEST((group.data_dir_ids[0].stored() == state));
+  BOOST_TEST((group.peers[0].stored() == state));
   BOOST_TEST(group.leaves_fetched == 2u);
   BOOST_TEST(group.fetcher.bytes() < 20'000u);
 }
 
 BOOST_AUTO_TEST_CASE(an_empty_state_and_an_equal_one_need_nothing_or_little) {
   Group group;
-  group.data_dir_ids[0].save(128, some_state(10));
+  group.peers[0].save(128, some_state(10));
   group.donors_hold(256, {});
-  group.fetcher.start(group.data_dir_ids[1].checkpoint());
+  group.fetcher.start(group.peers[1].checkpoint());
   group.fetch();
   group.install();
-  BOOST_TEST(group.data_dir_ids[0].stored().empty());
+  BOOST_TEST(group.peers[0].stored().empty());
 
   Group equal;
-  equal.data_dir_ids[0].save(128, some_state(10));
+  equal.peers[0].save(128, some_state(10));
   equal.donors_hold(256, some_state(10));
-  equal.fetcher.start(equal.data_dir_ids[1].checkpoint());
+  equal.fetcher.start(equal.peers[1].checkpoint());
   equal.fetch();
   BOOST_TEST((equal.last == StateFetcher::State::complete));
   BOOST_TEST(equal.asked.empty());
   equal.install();
-  BOOST_TEST((equal.data_dir_ids[0].stored() == some_state(10)));
+  BOOST_TEST((equal.peers[0].stored() == some_state(10)));
 }
 
 // One donor tells each kind of lie. No lie is accepted, and the other donors complete the transfer.
@@ -198,13 +198,13 @@ BOOST_AUTO_TEST_CASE(a_liar_is_found_out_and_set_aside) {
   for (const auto& forgery : forgeries) {
     Group group;
     group.donors_hold(128, state);
-    group.fetcher.start(group.data_dir_ids[1].checkpoint());
+    group.fetcher.start(group.peers[1].checkpoint());
     group.fetch([&](ReplicaId from, std::shared_ptr<StateAnswer> answer) {
       if (from == ReplicaId(2)) forgery(*answer);
       return answer;
     });
     group.install();
-    BOOST_TEST((group.data_dir_ids[0].stored() == state));
+    BOOST_TEST((group.peers[0].stored() == state));
     BOOST_TEST(group.rejected[RejectReason::bad_chunk] >= 1);
     BOOST_TEST(group.rejected[RejectReason::bad_chunk] <= static_cast<int>(StateFetcher::kWindow));
   }
@@ -213,13 +213,13 @@ BOOST_AUTO_TEST_CASE(a_liar_is_found_out_and_set_aside) {
 BOOST_AUTO_TEST_CASE(silent_and_stale_donors_are_rotated_out) {
   Group group;
   const State state = some_state(20'000);
-  group.data_dir_ids[1].save(128, some_state(5));  // has another checkpoint only
-  for (const std::size_t id : {2u, 3u}) group.data_dir_ids[id].save(256, state);
-  group.fetcher.start(group.data_dir_ids[2].checkpoint());
+  group.peers[1].save(128, some_state(5));  // has another checkpoint only
+  for (const std::size_t id : {2u, 3u}) group.peers[id].save(256, state);
+  group.fetcher.start(group.peers[2].checkpoint());
   group.fetch(
       [&](ReplicaId from, std::shared_ptr<StateAnswer> answer) { return from == ReplicaId(2) ? nullptr : answer; });
   group.install();
-  BOOST_TEST((group.data_dir_ids[0].stored() == state));
+  BOOST_TEST((group.peers[0].stored() == state));
   BOOST_TEST(group.asked[ReplicaId(1)] <= 2);
   BOOST_TEST(group.asked[ReplicaId(2)] <= 2 * static_cast<int>(StateFetcher::kMaxTimeouts) + 2);
 }
@@ -228,7 +228,7 @@ BOOST_AUTO_TEST_CASE(silent_and_stale_donors_are_rotated_out) {
 BOOST_AUTO_TEST_CASE(a_dead_donor_holds_a_small_state_up_once) {
   Group group;
   group.donors_hold(128, some_state(40));
-  group.fetcher.start(group.data_dir_ids[1].checkpoint());
+  group.fetcher.start(group.peers[1].checkpoint());
   std::uint64_t rounds = 0;
   while (group.round([](ReplicaId from, auto answer) { return from == ReplicaId(3) ? answer : nullptr; })) ++rounds;
   BOOST_TEST((group.last == StateFetcher::State::complete));
@@ -240,10 +240,10 @@ BOOST_AUTO_TEST_CASE(a_newer_checkpoint_comes_before_a_silent_donor) {
   Group group;
   State state = some_state(40);
   group.donors_hold(128, state);
-  const Fetch old = group.data_dir_ids[1].checkpoint();
+  const Fetch old = group.peers[1].checkpoint();
   state["key-3"] = "moved on";
-  for (const std::size_t id : {1u, 2u}) group.data_dir_ids[id].source.clear();
-  for (const std::size_t id : {1u, 2u}) group.data_dir_ids[id].save(256, state);
+  for (const std::size_t id : {1u, 2u}) group.peers[id].source.clear();
+  for (const std::size_t id : {1u, 2u}) group.peers[id].save(256, state);
   const auto third_is_silent = [](ReplicaId from, auto answer) { return from == ReplicaId(3) ? nullptr : answer; };
   group.fetcher.start(old);
   std::uint64_t rounds = 0;
@@ -254,7 +254,7 @@ BOOST_AUTO_TEST_CASE(a_newer_checkpoint_comes_before_a_silent_donor) {
   for (rounds = 0; group.round(third_is_silent);) ++rounds;
   BOOST_TEST((group.last == StateFetcher::State::no_donor));
   BOOST_TEST(rounds > StateFetcher::kTimeoutTicks);
-  group.fetcher.start(group.data_dir_ids[1].checkpoint());
+  group.fetcher.start(group.peers[1].checkpoint());
   for (rounds = 0; group.round(third_is_silent);) ++rounds;
   BOOST_TEST((group.last == StateFetcher::State::complete));
   BOOST_TEST(rounds <= 20u);
@@ -262,9 +262,9 @@ BOOST_AUTO_TEST_CASE(a_newer_checkpoint_comes_before_a_silent_donor) {
 
 BOOST_AUTO_TEST_CASE(a_target_that_comes_round_again_is_fetched_from_its_only_holder) {
   Group group;
-  group.data_dir_ids[1].save(256, some_state(2000));
+  group.peers[1].save(256, some_state(2000));
   for (int cycle = 0; cycle < 2; ++cycle) {
-    for (const Fetch& target : {Fetch{SequenceNumber(128), Digest{{1}}}, group.data_dir_ids[1].checkpoint()}) {
+    for (const Fetch& target : {Fetch{SequenceNumber(128), Digest{{1}}}, group.peers[1].checkpoint()}) {
       group.fetcher.start(target);
       group.fetch();
     }
@@ -276,15 +276,15 @@ BOOST_AUTO_TEST_CASE(digests_survive_a_change_of_target) {
   Group group;
   State state = some_state(20'000);
   group.donors_hold(128, state);
-  group.fetcher.start(group.data_dir_ids[1].checkpoint());
+  group.fetcher.start(group.peers[1].checkpoint());
   group.fetch();
   const std::uint64_t before = group.fetcher.bytes();
   state["key-3"] = "moved on";
   group.donors_hold(256, state);
-  group.fetcher.start(group.data_dir_ids[1].checkpoint());
+  group.fetcher.start(group.peers[1].checkpoint());
   group.fetch();
   group.install();
-  BOOST_TEST((group.data_dir_ids[0].stored() == state));
+  BOOST_TEST((group.peers[0].stored() == state));
   BOOST_TEST(group.fetcher.bytes() - before < state.size() * Digest::kSize / 2);
 }
 
@@ -293,14 +293,14 @@ BOOST_AUTO_TEST_CASE(unchanged_buckets_are_not_read_again_for_a_new_target) {
   Group group;
   State state = some_state(2000);
   group.donors_hold(128, state);
-  group.fetcher.start(group.data_dir_ids[1].checkpoint());
+  group.fetcher.start(group.peers[1].checkpoint());
   group.fetch();
   std::vector<Record> erased;
   for (const auto& [key, value] : state) erased.push_back({Table::staging, stored_leaf_key(as_bytes(key)), {}});
-  BOOST_REQUIRE(group.data_dir_ids[0].store->commit(erased));
+  BOOST_REQUIRE(group.peers[0].store->commit(erased));
   state["key-3"] = "moved on";
   group.donors_hold(256, state);
-  group.fetcher.start(group.data_dir_ids[1].checkpoint());
+  group.fetcher.start(group.peers[1].checkpoint());
   group.fetch();
   BOOST_TEST(group.leaves_fetched < state.size() + 10);
 }
@@ -309,21 +309,21 @@ BOOST_AUTO_TEST_CASE(a_leaf_that_another_target_overwrote_is_fetched_again) {
   Group group;
   const State first = some_state(200), second = some_state(200, "other");
   group.donors_hold(128, first);
-  const Fetch earlier = group.data_dir_ids[1].checkpoint();
+  const Fetch earlier = group.peers[1].checkpoint();
   group.donors_hold(256, second);
-  for (const Fetch& target : {earlier, group.data_dir_ids[1].checkpoint(), earlier}) {
+  for (const Fetch& target : {earlier, group.peers[1].checkpoint(), earlier}) {
     group.fetcher.start(target);
     group.fetch();
   }
   group.install();
-  BOOST_TEST((group.data_dir_ids[0].stored() == first));
+  BOOST_TEST((group.peers[0].stored() == first));
 }
 
 BOOST_AUTO_TEST_CASE(late_answers_count) {
   Group group;
   const State state = some_state(40);
   group.donors_hold(128, state);
-  group.fetcher.start(group.data_dir_ids[1].checkpoint());
+  group.fetcher.start(group.peers[1].checkpoint());
   std::multimap<int, std::shared_ptr<StateAnswer>> on_their_way;
   for (int now = 0; now < 10'000 && group.last != StateFetcher::State::complete; ++now) {
     while (const auto arrived = on_their_way.extract(now)) BOOST_TEST(!group.fetcher.take(*arrived.mapped()));
@@ -332,10 +332,10 @@ BOOST_AUTO_TEST_CASE(late_answers_count) {
       on_their_way.emplace(now + 700, answer);
       return nullptr;
     });
-    if (group.last == StateFetcher::State::no_donor) group.fetcher.start(group.data_dir_ids[1].checkpoint());
+    if (group.last == StateFetcher::State::no_donor) group.fetcher.start(group.peers[1].checkpoint());
   }
   group.install();
-  BOOST_TEST((group.data_dir_ids[0].stored() == state));
+  BOOST_TEST((group.peers[0].stored() == state));
 }
 
 // The third donor may be a liar that sends a leaf now and then, so that it never counts as silent.
@@ -343,8 +343,8 @@ BOOST_AUTO_TEST_CASE(a_newer_checkpoint_comes_before_a_lone_slow_donor) {
   Group group;
   State state = some_state(20'000);
   group.donors_hold(128, state);
-  const Fetch old = group.data_dir_ids[1].checkpoint();
-  for (const std::size_t id : {1u, 2u}) group.data_dir_ids[id].source.clear();
+  const Fetch old = group.peers[1].checkpoint();
+  for (const std::size_t id : {1u, 2u}) group.peers[id].source.clear();
   group.fetcher.start(old);
   for (int i = 0; i < 10 && group.round(); ++i) {
   }
@@ -354,22 +354,22 @@ BOOST_AUTO_TEST_CASE(a_newer_checkpoint_comes_before_a_lone_slow_donor) {
   BOOST_TEST((group.last == StateFetcher::State::complete));
 }
 
-BOOST_AUTO_TEST_CASE(without_any_donor_it_says_so_and_a_newer_checkpoint_goes_on_from_what_came) {
+BOOST_AUTO_TEST_CASE(a_fetch_without_donors_ends_and_a_newer_checkpoint_reuses_its_data) {
   Group group;
   State state = some_state(20'000);
   group.donors_hold(128, state);
-  group.fetcher.start(group.data_dir_ids[1].checkpoint());
+  group.fetcher.start(group.peers[1].checkpoint());
   while (group.leaves_fetched < 500) BOOST_REQUIRE(group.round());
   state["key-3"] = "moved on";
-  for (std::size_t id = 1; id < 4; ++id) group.data_dir_ids[id].source.clear();
+  for (std::size_t id = 1; id < 4; ++id) group.peers[id].source.clear();
   group.fetch();
   BOOST_TEST((group.last == StateFetcher::State::no_donor));
 
   group.donors_hold(256, state);
-  group.fetcher.start(group.data_dir_ids[1].checkpoint());
+  group.fetcher.start(group.peers[1].checkpoint());
   group.fetch();
   group.install();
-  BOOST_TEST((group.data_dir_ids[0].stored() == state));
+  BOOST_TEST((group.peers[0].stored() == state));
   BOOST_TEST(group.leaves_fetched <= 20'000u + 64);
 }
 
@@ -377,41 +377,41 @@ BOOST_AUTO_TEST_CASE(a_crash_in_mid_transfer_costs_nothing_again) {
   Group group;
   const State state = some_state(20'000);
   group.donors_hold(128, state);
-  group.fetcher.start(group.data_dir_ids[1].checkpoint());
+  group.fetcher.start(group.peers[1].checkpoint());
   while (group.leaves_fetched < 500) BOOST_REQUIRE(group.round());
-  const std::size_t staged = group.data_dir_ids[0].rows(Table::staging);
+  const std::size_t staged = group.peers[0].rows(Table::staging);
   BOOST_REQUIRE((staged >= 500 && staged < 19'000));
-  BOOST_TEST(group.data_dir_ids[0].stored().empty());  // no partial state
+  BOOST_TEST(group.peers[0].stored().empty());  // no partial state
 
   Group resumed;
   resumed.donors_hold(128, state);
   std::vector<Record> kept;
-  BOOST_REQUIRE(group.data_dir_ids[0].store->scan(Table::staging, {}, [&](ByteView key, ByteView value) {
+  BOOST_REQUIRE(group.peers[0].store->scan(Table::staging, {}, [&](ByteView key, ByteView value) {
     kept.push_back({Table::staging, Bytes(key.begin(), key.end()), Bytes(value.begin(), value.end())});
     return true;
   }));
-  BOOST_REQUIRE(resumed.data_dir_ids[0].store->commit(kept));
-  resumed.fetcher.start(resumed.data_dir_ids[1].checkpoint());
+  BOOST_REQUIRE(resumed.peers[0].store->commit(kept));
+  resumed.fetcher.start(resumed.peers[1].checkpoint());
   resumed.fetch();
   resumed.install();
-  BOOST_TEST((resumed.data_dir_ids[0].stored() == state));
+  BOOST_TEST((resumed.peers[0].stored() == state));
   BOOST_TEST(resumed.leaves_fetched == state.size() - staged);
 }
 
 // The replica's own checkpoint advances during the fetch, and removes leaves that the fetcher relied on.
-BOOST_AUTO_TEST_CASE(what_was_at_home_may_go) {
+BOOST_AUTO_TEST_CASE(local_leaves_may_vanish_during_a_fetch) {
   Group group;
   const State state = some_state(20'000);
   State half = some_state(10'000);
-  group.data_dir_ids[0].save(128, half);
+  group.peers[0].save(128, half);
   group.donors_hold(512, state);
-  group.fetcher.start(group.data_dir_ids[1].checkpoint());
+  group.fetcher.start(group.peers[1].checkpoint());
   while (group.leaves_fetched < 500) BOOST_REQUIRE(group.round());
-  group.data_dir_ids[0].save(256, some_state(300, "others"));
+  group.peers[0].save(256, some_state(300, "others"));
   group.fetch();
   BOOST_TEST((group.last == StateFetcher::State::complete));
   group.install();
-  BOOST_TEST((group.data_dir_ids[0].stored() == state));
+  BOOST_TEST((group.peers[0].stored() == state));
 }
 
 BOOST_AUTO_TEST_CASE(a_state_with_leaves_larger_than_a_chunk) {
@@ -419,10 +419,10 @@ BOOST_AUTO_TEST_CASE(a_state_with_leaves_larger_than_a_chunk) {
   State state = some_state(100);
   for (const char* key : {"large-1", "large-2"}) state[key] = std::string(3 * kStateChunkBytes, 'x');
   group.donors_hold(128, state);
-  group.fetcher.start(group.data_dir_ids[1].checkpoint());
+  group.fetcher.start(group.peers[1].checkpoint());
   group.fetch();
   group.install();
-  BOOST_TEST((group.data_dir_ids[0].stored() == state));
+  BOOST_TEST((group.peers[0].stored() == state));
 }
 
 BOOST_AUTO_TEST_CASE(an_answer_that_nobody_asked_for_changes_nothing) {
@@ -430,8 +430,8 @@ BOOST_AUTO_TEST_CASE(an_answer_that_nobody_asked_for_changes_nothing) {
   group.donors_hold(128, some_state(10));
   const StateAnswer unasked(ReplicaId(1), 1, SequenceNumber(128), StatePart::nodes, true);
   BOOST_TEST((group.fetcher.admit(unasked) == RejectReason::unwanted_chunk));
-  group.fetcher.start(group.data_dir_ids[1].checkpoint());
-  BOOST_REQUIRE(group.fetcher.advance(nullptr, *group.data_dir_ids[0].store).has_value());
+  group.fetcher.start(group.peers[1].checkpoint());
+  BOOST_REQUIRE(group.fetcher.advance(nullptr, *group.peers[0].store).has_value());
   const auto requests = group.fetcher.take_requests();
   BOOST_REQUIRE(!requests.empty());
   const auto request = std::dynamic_pointer_cast<const StateRequest>(requests[0].request);
@@ -453,8 +453,8 @@ StateRequest request(std::uint32_t from, std::uint64_t checkpoint, StatePart par
 }
 
 BOOST_AUTO_TEST_CASE(hostile_requests_are_refused) {
-  Peer local(ReplicaId(0));
-  local.save(128, some_state(10));
+  Peer donor(ReplicaId(0));
+  donor.save(128, some_state(10));
   for (const StateRequest& bad :
        {request(1, 128, StatePart::nodes, {2, {}}), request(1, 128, StatePart::nodes, {128, {}}),
         request(1, 128, StatePart::nodes, {1, {0}}), request(1, 128, StatePart::bucket, {4096, {}}),
@@ -467,37 +467,37 @@ BOOST_AUTO_TEST_CASE(hostile_requests_are_refused) {
 }
 
 BOOST_AUTO_TEST_CASE(what_is_fetched_stays_for_a_while_and_no_longer) {
-  Peer local(ReplicaId(0));
+  Peer donor(ReplicaId(0));
   const auto is_held = [&](std::uint64_t checkpoint) {
-    const auto answer = local.source.answer(request(1, checkpoint, StatePart::nodes, {1, {}}));
+    const auto answer = donor.source.answer(request(1, checkpoint, StatePart::nodes, {1, {}}));
     BOOST_REQUIRE(answer.has_value());
     return dynamic_cast<const StateAnswer&>(*answer->message).held;
   };
-  for (std::uint64_t n = 1; n <= 3; ++n) local.save(n, some_state(static_cast<int>(n)));
+  for (std::uint64_t n = 1; n <= 3; ++n) donor.save(n, some_state(static_cast<int>(n)));
   BOOST_TEST(is_held(1));
-  for (std::uint64_t n = 4; n <= 8; ++n) local.save(n, some_state(static_cast<int>(n)));
+  for (std::uint64_t n = 4; n <= 8; ++n) donor.save(n, some_state(static_cast<int>(n)));
   BOOST_TEST(is_held(1));                       // since it was asked for
   for (const std::uint64_t n : {6u, 7u, 8u}) {  // others ask for other ones
-    BOOST_REQUIRE(local.source.answer(request(2, n, StatePart::nodes, {1, {}})).has_value());
+    BOOST_REQUIRE(donor.source.answer(request(2, n, StatePart::nodes, {1, {}})).has_value());
   }
-  local.save(9, some_state(9));
+  donor.save(9, some_state(9));
   BOOST_TEST(is_held(1));
   BOOST_TEST(!is_held(2));
   BOOST_TEST(is_held(9));
   std::uint64_t kept = 0;
-  for (; kept < 2 * StateSource::kMaxPinTicks && is_held(1); ++kept) local.source.tick();
+  for (; kept < 2 * StateSource::kMaxPinTicks && is_held(1); ++kept) donor.source.tick();
   BOOST_TEST(kept <= StateSource::kMaxPinTicks + 1);
   BOOST_TEST(kept > StateSource::kPinTicks);
 }
 
 // A request names up to 256 buckets, and leaves that may not exist. The search still reads each bucket.
 BOOST_AUTO_TEST_CASE(parts_that_do_not_exist_cost_what_was_read_for_them) {
-  Peer local(ReplicaId(0));
-  local.save(128, some_state(20'000, std::string(2'000, 'v')));  // buckets of about 10 KB
+  Peer donor(ReplicaId(0));
+  donor.save(128, some_state(20'000, std::string(2'000, 'v')));  // buckets of about 10 KB
   StateRequest nothing = request(1, 128, StatePart::leaves, {0, {4'000'000'000}});
   for (std::uint32_t bucket = 1; bucket < kMaxStateWants; ++bucket) nothing.wants.push_back({bucket, {4'000'000'000}});
   BOOST_REQUIRE(!StateSource::admit(nothing));
-  const auto answer = local.source.answer(nothing);
+  const auto answer = donor.source.answer(nothing);
   BOOST_REQUIRE(answer.has_value());
   BOOST_TEST(answer->cost > StateSource::kMaxBytesRead);          // the last bucket is read to its end, and paid for
   BOOST_TEST(answer->cost < StateSource::kMaxBytesRead * 5 / 4);  // only the last bucket may exceed the limit
@@ -507,7 +507,7 @@ BOOST_AUTO_TEST_CASE(parts_that_do_not_exist_cost_what_was_read_for_them) {
 BOOST_AUTO_TEST_CASE(donors_that_were_silent_are_asked_again_beside_a_slow_one) {
   Group group;
   group.donors_hold(128, some_state(20'000));
-  group.fetcher.start(group.data_dir_ids[1].checkpoint());
+  group.fetcher.start(group.peers[1].checkpoint());
   int round = 0;
   const auto tamper = [&](ReplicaId from, std::shared_ptr<StateAnswer> answer) {
     if (from != ReplicaId(3)) return round < 900 ? nullptr : answer;

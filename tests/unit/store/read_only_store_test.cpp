@@ -127,7 +127,7 @@ BOOST_AUTO_TEST_CASE(nothing_is_written_through_a_link_in_a_store) {
   BOOST_TEST(!fs::exists(elsewhere.path() / "none"));
 }
 
-BOOST_AUTO_TEST_CASE(a_file_of_holes_is_no_store) {
+BOOST_AUTO_TEST_CASE(a_file_of_holes_is_refused) {
   const testing::Scratch scratch;
   const Record record{Table::meta, to_bytes("a"), to_bytes("1")};
   BOOST_REQUIRE(LmdbDisk::open(scratch.path(), OpenMode::read_write).value()->commit({&record, 1}).has_value());

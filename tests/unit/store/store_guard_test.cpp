@@ -48,7 +48,7 @@ std::vector<std::uint64_t> archived(const Store& store) {
 
 BOOST_AUTO_TEST_SUITE(store_guard)
 
-BOOST_AUTO_TEST_CASE(a_sound_store_passes_and_none_is_no_fault) {
+BOOST_AUTO_TEST_CASE(a_sound_or_missing_store_passes) {
   Scratch scratch;
   BOOST_TEST(!check_in_child(scratch.path() / "none", never).value().exists);
   BOOST_TEST(!check_in_child(scratch.path(), never).value().exists);

@@ -381,12 +381,12 @@ BOOST_DATA_TEST_CASE(a_failed_commit_of_lmdb_leaves_nothing_and_ends_writing,
 
 bool is_copied_at_opening(const fs::path& path) { return open_lmdb(path)->salvaged().has_value(); }
 
-// The next start repeats an interrupted copy, whatever it left behind. It copies only while the store is doubtful.
-BOOST_AUTO_TEST_CASE(a_doubtful_store_is_copied_whenever_the_copy_was_interrupted) {
+// The next start repeats an interrupted copy, whatever it left behind. It copies only while the store is marked.
+BOOST_AUTO_TEST_CASE(a_marked_store_is_copied_whenever_the_copy_was_interrupted) {
   Scratch scratch;
   const fs::path store = scratch.path() / "store";
   BOOST_REQUIRE(commit(*open_lmdb(store), {put(Table::journal, "a", "1"), put(Table::archive, "b", "2")}));
-  BOOST_TEST(!is_copied_at_opening(store));  // no doubt, no copy
+  BOOST_TEST(!is_copied_at_opening(store));  // without a mark, nothing is copied
   BOOST_TEST(mark_write_failure(store));
   std::ofstream(store / "data.mdb.fresh") << "half a copy";
   BOOST_TEST(is_copied_at_opening(store));
@@ -400,7 +400,7 @@ BOOST_AUTO_TEST_CASE(a_doubtful_store_is_copied_whenever_the_copy_was_interrupte
 }
 
 // The store's disk may be unmounted, or its directory may be unreadable.
-BOOST_AUTO_TEST_CASE(a_doubt_outlives_a_store_that_is_out_of_sight) {
+BOOST_AUTO_TEST_CASE(the_mark_stays_while_the_store_is_inaccessible) {
   Scratch scratch;
   const fs::path store = scratch.path() / "store", away = scratch.path() / "away";
   BOOST_REQUIRE(commit(*open_lmdb(store), {put(Table::journal, "a", "1")}));
@@ -502,7 +502,7 @@ BOOST_AUTO_TEST_CASE(a_reader_needs_a_store_and_makes_none) {
   BOOST_TEST(!fs::exists(scratch.path() / "none"));
 }
 
-BOOST_AUTO_TEST_CASE(a_file_that_is_no_store_is_refused) {
+BOOST_AUTO_TEST_CASE(a_file_that_is_not_a_store_is_refused) {
   Scratch scratch;
   std::ofstream(scratch.path() / "data.mdb") << std::string(9000, 'x');
   for (const OpenMode mode : {OpenMode::read_write, OpenMode::read_only}) {
@@ -525,7 +525,7 @@ class WriterProcess {
     ::close(answers_[1]);
   }
   ~WriterProcess() {
-    ::close(commands_[1]);  // the writer exits when its orders end
+    ::close(commands_[1]);  // the writer exits when its input ends
     ::close(answers_[0]);
     ::waitpid(pid_, nullptr, 0);
   }

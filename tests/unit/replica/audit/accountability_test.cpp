@@ -75,7 +75,7 @@ BOOST_AUTO_TEST_CASE(without_transcripts_two_views_are_indeterminate) {
 }
 
 // Replicas 0 and 1 committed in view 0, but left it as if they had prepared nothing. Replica 3 really prepared nothing.
-BOOST_AUTO_TEST_CASE(who_hides_a_commit_on_leaving_a_view_is_named) {
+BOOST_AUTO_TEST_CASE(a_replica_that_hides_a_commit_on_leaving_a_view_is_named) {
   TwoViews cluster;
   cluster.keep(3, cluster.new_view(1, {cluster.view_change(0, 1, {}), cluster.view_change(1, 1, {}),
                                        cluster.view_change(3, 1, {})}));

@@ -123,7 +123,7 @@ BOOST_AUTO_TEST_CASE(a_store_cannot_extend_the_chain_by_its_own_word) {
   }
 }
 
-BOOST_AUTO_TEST_CASE(the_replay_crosses_a_break_that_the_reader_trusts) {
+BOOST_AUTO_TEST_CASE(the_replay_continues_after_a_restore_that_the_reader_trusts) {
   ChangingGroup group("pbft");
   group.decide_up_to(4);
   Reconfiguration restore = group.reconfiguration_to("pbft");
@@ -184,9 +184,8 @@ BOOST_AUTO_TEST_CASE(the_verdict_begins_after_what_a_lost_store_could_contradict
         const Report report = group.run_audit();
         BOOST_TEST((report.verdict == Verdict::safe && report.from.value == 3 && report.to.value == last));
         BOOST_REQUIRE(report.coverage_gaps.size() == 1u);
-        const CoverageGap& coverage_gaps = report.coverage_gaps[0];
-        BOOST_TEST((coverage_gaps.replica.value == 3 && coverage_gaps.to.value == 2 &&
-                    coverage_gaps.why == CoverageGap::Why::missing));
+        const CoverageGap& gap = report.coverage_gaps[0];
+        BOOST_TEST((gap.replica.value == 3 && gap.to.value == 2 && gap.why == CoverageGap::Why::missing));
       }
       BOOST_TEST(audit_with(group, {ReplicaId(3), &lost}).violated());
     }
@@ -348,7 +347,7 @@ BOOST_AUTO_TEST_CASE(a_store_vouches_only_for_the_configurations_in_which_it_vot
   }
 }
 
-BOOST_AUTO_TEST_CASE(a_stranger_to_a_raft_configuration_raises_only_a_doubt) {
+BOOST_AUTO_TEST_CASE(a_non_member_of_a_raft_configuration_only_makes_the_verdict_indeterminate) {
   for (const bool has_other_slots : {false, true}) {
     ChangingGroup group("raft"), invented("raft");
     group.decide(group.sale(kWriter, 11));

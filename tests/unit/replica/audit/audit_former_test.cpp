@@ -50,7 +50,7 @@ BOOST_AUTO_TEST_CASE(a_former_store_contradicts_its_own_replica) {
 }
 
 // A store may have been put aside because it is damaged or ends early. The group's current stores are intact.
-BOOST_AUTO_TEST_CASE(what_is_wrong_with_a_former_store_raises_no_doubt) {
+BOOST_AUTO_TEST_CASE(damage_in_a_former_store_leaves_the_verdict_safe) {
   AuditRig before, present;
   present.decide(2, nullptr);
   before[2].put(Table::archive, sequence_key(SequenceNumber(2)), to_bytes("no slot"));
@@ -63,7 +63,7 @@ BOOST_AUTO_TEST_CASE(what_is_wrong_with_a_former_store_raises_no_doubt) {
 }
 
 // The store may hold anything, and a user with the right permissions could read it.
-BOOST_AUTO_TEST_CASE(a_former_store_that_could_not_be_read_raises_a_doubt) {
+BOOST_AUTO_TEST_CASE(an_unreadable_former_store_makes_the_verdict_indeterminate) {
   const AuditRig present;
   const Report report = present.audit_all(present.audited_stores(), [](auto, auto) {}, {}, {"run as root"});
   BOOST_TEST((report.verdict == Verdict::indeterminate));
@@ -71,7 +71,7 @@ BOOST_AUTO_TEST_CASE(a_former_store_that_could_not_be_read_raises_a_doubt) {
 }
 
 // Replicas signed for slots that none of their present stores has.
-BOOST_AUTO_TEST_CASE(what_was_decided_and_is_gone_raises_a_doubt) {
+BOOST_AUTO_TEST_CASE(lost_decisions_make_the_verdict_indeterminate) {
   AuditRig before;
   const AuditRig present;
   before[2].decide(2, before.reservation(kWriter, 11), {0, 1, 2});
@@ -200,7 +200,7 @@ BOOST_AUTO_TEST_CASE(the_roots_of_a_former_store_are_compared_too) {
 }
 
 // The installation erases the root that differs, after the audit has read that store's slots.
-BOOST_AUTO_TEST_CASE(a_state_transfer_during_the_audit_raises_a_doubt) {
+BOOST_AUTO_TEST_CASE(a_state_transfer_during_the_audit_makes_the_verdict_indeterminate) {
   AuditRig cluster;
   for (std::uint64_t n = 2; n <= 4; ++n) cluster.decide(n, nullptr);
   cluster[0].keep_root(2, Digest{{9}});

@@ -71,7 +71,7 @@ BOOST_AUTO_TEST_CASE(two_orders_of_one_slot_sell_a_suite_twice_and_nobody_can_be
   BOOST_TEST((report.accountability == Accountability::indeterminate));
 }
 
-BOOST_AUTO_TEST_CASE(a_root_that_does_not_follow_from_the_log_is_told) {
+BOOST_AUTO_TEST_CASE(a_root_that_does_not_follow_from_the_log_is_reported) {
   RaftGroup group;
   for (const std::uint32_t id : {0u, 1u, 2u}) group.commit(id, 2, group.race(false));
   group.replica_stores[1]->keep_root(2, Digest{{9}});

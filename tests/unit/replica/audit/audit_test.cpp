@@ -307,7 +307,7 @@ BOOST_AUTO_TEST_CASE(a_history_is_followed_no_further_than_its_first_invalid_cer
   BOOST_TEST(report.signatures.certificates_invalid == 1u);
 }
 
-BOOST_AUTO_TEST_CASE(the_private_story_of_an_accused_replica_violates_nothing) {
+BOOST_AUTO_TEST_CASE(the_private_history_of_an_accused_replica_violates_nothing) {
   AuditRig cluster;
   for (const std::uint32_t id : {0u, 1u, 2u}) cluster[id].decide(2, cluster.reservation(kWriter, 11));
   cluster[3].decide(2, cluster.reservation(kOtherWriter, 12), {3});
@@ -396,7 +396,7 @@ struct BadEvidence {
 std::ostream& operator<<(std::ostream& out, const BadEvidence& bad) { return out << bad.what; }
 
 const BadEvidence kBadEvidence[] = {
-    {"no evidence at all", [](const Keys&) { return to_bytes("hearsay"); }},
+    {"no evidence at all", [](const Keys&) { return to_bytes("garbage"); }},
     {"a first signature that does not hold",
      [](const Keys& keys) {
        pbft::Evidence evidence = contradiction_of(keys, 3);
@@ -492,7 +492,7 @@ BOOST_AUTO_TEST_CASE(a_slot_kept_under_another_number_is_damage) {
 }
 
 // Replicas archive every slot in order, so a missing slot was removed.
-BOOST_AUTO_TEST_CASE(a_gap_is_damage_and_is_told) {
+BOOST_AUTO_TEST_CASE(a_gap_is_reported_as_damage) {
   AuditRig cluster;
   cluster.decide(2, nullptr);
   cluster.decide(3, nullptr);

@@ -20,7 +20,6 @@ std::string sales(const std::vector<DoubleSale>& double_sold) {
   return out;
 }
 
-// Who has which suite, from results alone.
 class Fixture {
  public:
   void at(std::uint64_t second) { occupancy.at_time(AgreedTime(second * kSecond)); }

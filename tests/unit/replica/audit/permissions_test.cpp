@@ -1,5 +1,7 @@
 // The model of who may change what must object to wrong results of the machine, and to nothing else.
 #include "replica/audit/models/permissions.hpp"
+#include "booking/limits.hpp"
+#include "booking/results.hpp"
 
 #include <boost/test/unit_test.hpp>
 
@@ -14,11 +16,11 @@ constexpr PermissionModel::Caller kOperator{ClientId(0), ClientRole::operator_ro
 const booking::Target kTarget{"V", "S", std::nullopt};
 
 struct Fixture {
-  PermissionModel rights{ServiceRules{10, 1}};
+  PermissionModel permissions{booking::hold_settings(10, 1)};
 
   bool objects(const PermissionModel::Caller& caller, const booking::Command& command,
                decltype(booking::Result::view) view) {
-    return rights.note(caller, command, booking::accepted(std::move(view))).has_value();
+    return permissions.note(caller, command, booking::accepted(std::move(view))).has_value();
   }
   bool objects_to_hold(const PermissionModel::Caller& caller, booking::BookingNumber number, std::uint64_t until_us) {
     return objects(caller, booking::Hold{kTarget, number, 1}, BookingView{number, "V", "S", {}, until_us});
@@ -28,7 +30,7 @@ struct Fixture {
   }
 };
 
-BOOST_AUTO_TEST_SUITE(rights)
+BOOST_AUTO_TEST_SUITE(permissions)
 
 BOOST_AUTO_TEST_CASE(a_booking_changed_by_another) {
   Fixture fixture;
@@ -48,7 +50,7 @@ BOOST_AUTO_TEST_CASE(holds_beyond_the_limits) {
   BOOST_TEST(fixture.objects_to_hold(kCoordinator, 4, 10'000'001));
   Fixture later;
   BOOST_TEST(!later.objects_to_hold(kWriter, 1, 5));
-  later.rights.at_time(AgreedTime(5));
+  later.permissions.at_time(AgreedTime(5));
   BOOST_TEST(!later.objects_to_hold(kWriter, 2, 6));
 }
 
@@ -59,7 +61,8 @@ BOOST_AUTO_TEST_CASE(a_desk_that_bars_others) {
   BOOST_TEST(!fixture.objects(kCoordinator, booking::BumpEpoch{0}, booking::EpochView{1}));
   BOOST_TEST(!fixture.objects(kWriter, booking::CheckFence{"J", 1}, booking::JobView{"J", 1, {}}));
   BOOST_TEST(!fixture.objects(kWriter, booking::ShowEpoch{}, booking::EpochView{1}));
-  BOOST_TEST(!fixture.rights.note(kWriter, booking::BumpEpoch{0}, booking::refused(booking::Reason::not_permitted)));
+  BOOST_TEST(
+      !fixture.permissions.note(kWriter, booking::BumpEpoch{0}, booking::refused(booking::Reason::not_permitted)));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

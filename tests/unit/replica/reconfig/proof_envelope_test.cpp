@@ -103,7 +103,7 @@ BOOST_AUTO_TEST_CASE(any_changed_byte_is_refused) {
   for (std::size_t i = 0; i < evidence.size(); ++i) BOOST_TEST(!convicts(flipped(evidence, i), group.first));
 }
 
-BOOST_AUTO_TEST_CASE(only_the_readers_own_chain_confirms_a_break) {
+BOOST_AUTO_TEST_CASE(only_the_readers_own_chain_confirms_a_restore) {
   ChangingGroup group("pbft");
   group.enter_next(restore_at(group));
   const Bytes file = with_reconfigurations(group.chain, group.chain.latest(), receipt_in(group.chain.latest(), 2));
@@ -153,7 +153,7 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_that_a_restore_gave_up_is_refused) {
   BOOST_TEST(refusal(file, restored) != "");
 }
 
-BOOST_AUTO_TEST_CASE(nothing_is_believed_of_a_break_that_another_has_replaced) {
+BOOST_AUTO_TEST_CASE(a_restore_that_another_has_replaced_is_not_trusted) {
   ChangingGroup group("pbft");
   Chain restored = group.first;
   Reconfiguration real = restore_at(group);
