@@ -6,7 +6,7 @@
 namespace breakwater {
 
 CurveKeyPair anonymous_keys(const Digest& group) {
-  const CurveSecretKey secret{hash("guest", group.view()).bytes};
+  const CurveSecretKey secret{hash("guest", group.view()).bytes};  // this label is part of the wire protocol
   return {curve_public_key(secret), secret};
 }
 

@@ -1,5 +1,5 @@
-// Asks for the chain as a guest. Each configuration has new keys, so somebody who missed a reconfiguration can connect
-// to nobody.
+// Asks for the chain of configurations as an anonymous peer. Each configuration has new keys, so a process that missed
+// a reconfiguration cannot connect with the keys that it knows.
 #pragma once
 
 #include "net/transport/transport.hpp"
@@ -7,17 +7,17 @@
 
 namespace breakwater {
 
-// Everybody who knows the group's id knows these keys. They allow nothing but to ask for the chain.
+// Everybody who knows the group's id knows these keys. Their holder may only ask for the chain.
 CurveKeyPair anonymous_keys(const Digest& group);
 
-// The clients' listeners of a configuration's members, by the keys that it names.
+// Returns the client port and the key of each member of a configuration.
 std::map<ReplicaId, ClientTransportConfig::Server> servers_of(const Configuration& configuration);
 
 // One thread.
 class Discovery {
  public:
   using Clock = std::chrono::steady_clock;
-  // Who cannot reach a quorum for this long may have missed a reconfiguration.
+  // A process that cannot reach a quorum for this long may have missed a reconfiguration.
   static constexpr std::chrono::milliseconds kAfter{200};
 
   // `anybody` at the members' addresses may answer, because reconfigurations prove themselves. `members` answer only

@@ -1,5 +1,7 @@
 #include "app/events/event.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
@@ -107,7 +109,7 @@ std::expected<NumberedEvent, std::string> read_event(std::string_view line) {
   Event& event = read.event;
   if (!json.is_object() || !take_field(json, "n", read.n) || !take_field(json, "t", event.ms) ||
       !take_field(json, "type", event.type) || event.ms > kMaxTimeMs) {
-    return std::unexpected("it is no JSON object with n, t and type");
+    return std::unexpected("it is not a JSON object with n, t and type");
   }
   const auto type = types().find(event.type);
   if (type == types().end()) return std::unexpected("its type is unknown");
@@ -119,7 +121,7 @@ std::expected<NumberedEvent, std::string> read_event(std::string_view line) {
   event.fields = type->second.fields;
   for (auto& [name, value] : event.fields) {
     if (!std::visit([&, key = name](auto& place) { return take_field(json, key, place); }, value))
-      return std::unexpected("its field '" + name + "' is missing or wrong");
+      return std::unexpected(fmt::format("its field '{}' is missing or wrong", name));
   }
   return read;
 }

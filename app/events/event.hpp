@@ -1,5 +1,5 @@
-// app/events/ says what replicas do, in one format for live groups, the simulator and stored logs (docs/dashboard.md).
-// Nothing in the protocol depends on it. This file: one event, and its line of JSON.
+// app/events/ records what replicas do, in one format for live groups, the simulator and stored logs
+// (docs/dashboard.md). Nothing in the protocol depends on it. This file: one event, and its line of JSON.
 #pragma once
 
 #include <expected>
@@ -22,7 +22,7 @@ struct Event {
 
   std::string type;                  // a row of the table in event.cpp
   std::uint64_t ms = 0;              // since 1970
-  std::optional<ReplicaId> replica;  // whom it is about; absent if it is about the group
+  std::optional<ReplicaId> replica;  // the replica that it is about; absent if it is about the group
   std::map<std::string, Value> fields = {};
 
   // The caller guarantees that the type has this field.
@@ -30,7 +30,7 @@ struct Event {
   const std::string& text(const std::string& name) const { return std::get<std::string>(fields.at(name)); }
 };
 
-// True if a replica may tell such an event about itself. Only a watcher tells the others.
+// True if a replica may emit such an event about itself. Only a watcher emits the other types.
 bool is_emitted_by_replica(const Event& event);
 // True if the event still matters when many others have come after it.
 bool is_notable(const Event& event);

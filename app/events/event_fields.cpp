@@ -1,6 +1,10 @@
 #include "app/events/event_fields.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+
+#include "booking/command_kind.hpp"
 
 namespace breakwater::events {
 
@@ -9,8 +13,8 @@ namespace {
 constexpr std::size_t kMaxCommandsShown = 4;
 
 std::string describe_request(const booking::Target& target, booking::BookingNumber number) {
-  return "Booking " + std::to_string(number) + " asks for " +
-         (target.suite ? "suite " + *target.suite : "a suite of class " + target.suite_class.value_or(""));
+  if (target.suite) return fmt::format("Booking {} asks for suite {}", number, *target.suite);
+  return fmt::format("Booking {} asks for a suite of class {}", number, target.suite_class.value_or(""));
 }
 
 std::optional<booking::BookingNumber> booking_of(const booking::Command& command) {
@@ -33,7 +37,7 @@ std::string describe_command(ByteView bytes) {
   std::string words(booking::kind_of(*command));
   words[0] = static_cast<char>(std::toupper(words[0]));
   const auto number = booking_of(*command);
-  return number ? words + " booking " + std::to_string(*number) : words;
+  return number ? fmt::format("{} booking {}", words, *number) : words;
 }
 
 }  // namespace
@@ -68,13 +72,13 @@ std::string describe_outcome(const booking::Command& command, const booking::Res
   if (!result.accepted) {
     std::string reason(booking::name_of(result.reason));
     std::ranges::replace(reason, '_', ' ');
-    return (number ? std::to_string(*number) : kind) + ": " + reason;
+    return fmt::format("{}: {}", number ? std::to_string(*number) : kind, reason);
   }
   if (const auto* open = std::get_if<booking::OpenView>(&result.view)) return "open " + open->voyage;
   const auto* view = std::get_if<booking::BookingView>(&result.view);
   if (view == nullptr) return kind;
   const bool takes = kind == "reserve" || kind == "hold";
-  return (takes ? view->suite + " →" : kind) + " " + std::to_string(view->booking);
+  return fmt::format("{} {}", takes ? view->suite + " →" : kind, view->booking);
 }
 
 std::optional<std::map<std::string, Value>> suites_of(const booking::BookingMachine& machine, const std::string& voyage,

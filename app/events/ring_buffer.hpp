@@ -1,4 +1,4 @@
-// The latest events of one client.
+// The latest events of one source.
 #pragma once
 
 #include <deque>
@@ -7,7 +7,7 @@
 
 namespace breakwater::events {
 
-// It never waits for a reader: the oldest event makes room. Usual events do not push out notable ones. A reader counts
+// It never waits for a reader: it drops the oldest event. Usual events do not push out notable ones. A reader counts
 // what it has missed by the gaps in the numbers. One thread.
 class RingBuffer {
  public:
@@ -21,7 +21,7 @@ class RingBuffer {
 
   // The caller guarantees that the numbers increase.
   void add(const Event& event, std::uint64_t n);
-  // Appends the lines with higher numbers than `n`: the first `most` usual ones, and the first `most` notable ones.
+  // Appends the lines with higher numbers than `n`: the first `limit` usual and the first `limit` notable ones.
   // They are valid until the next add().
   void collect(std::uint64_t n, std::size_t limit, std::vector<const Line*>& out) const;
 
@@ -34,7 +34,8 @@ class RingBuffer {
   Queue usual_, notable_;
 };
 
-// Joins the lines in the order of their numbers, each with a newline. Stops after `most` lines, or when it has `bytes`.
+// Joins the lines in the order of their numbers, each with a newline. Stops after `limit` lines, or when it has
+// `bytes`.
 std::string joined(std::vector<const RingBuffer::Line*> lines, std::size_t limit = SIZE_MAX,
                    std::size_t bytes = SIZE_MAX);
 

@@ -1,7 +1,10 @@
 #include "app/events/tracer.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
+#include "booking/command_kind.hpp"
 #include "pbft/evidence/evidence.hpp"
 #include "raft/messages.hpp"
 
@@ -97,14 +100,14 @@ void Tracer::sent(const Message& message) {
 }
 
 void Tracer::proposed(SequenceNumber slot, ViewNumber view, const Digest& digest, const BatchPtr& batch) {
-  if (!mark_emitted(slot, "proposed " + std::to_string(view.value) + " " + short_hex(digest))) return;
+  if (!mark_emitted(slot, fmt::format("proposed {} {}", view.value, short_hex(digest)))) return;
   std::map<std::string, Value> fields = fields_of(batch);
   fields.insert({{"slot", slot.value}, {"view", view.value}, {"digest", short_hex(digest)}});
   emit("proposed", std::move(fields));
 }
 
 void Tracer::voted(SequenceNumber slot, ViewNumber view, const std::string& phase, const std::string& digest) {
-  if (!mark_emitted(slot, phase + " " + std::to_string(view.value) + " " + digest)) return;
+  if (!mark_emitted(slot, fmt::format("{} {} {}", phase, view.value, digest))) return;
   emit("voted", {{"slot", slot.value}, {"view", view.value}, {"phase", phase}, {"digest", digest}});
 }
 
@@ -132,10 +135,10 @@ void Tracer::executed(const Committed& slot, const std::vector<Application::Answ
 void Tracer::emit_outcome(SequenceNumber slot, const booking::Command& command, const booking::Result& result) {
   if (const auto* open = std::get_if<booking::Open>(&command)) {
     voyage_ = open->voyage;
-    if (slots_ != Slots::all) return;  // a live replica tells its suites when it is asked
+    if (slots_ != Slots::all) return;  // a live replica reports its suites when it is asked
     Texts suites = open->names;
     for (std::size_t i = 1; i <= std::min<std::size_t>(open->suites, kMaxSuitesShown); ++i)
-      suites.push_back(open->suite_class + "-" + std::to_string(i));
+      suites.push_back(fmt::format("{}-{}", open->suite_class, i));
     const std::uint64_t more = open->suites - std::min<std::size_t>(open->suites, kMaxSuitesShown);
     return emit("suites", {{"slot", slot.value}, {"voyage", voyage_}, {"suites", suites}, {"more", more}});
   }

@@ -1,4 +1,4 @@
-// Tells what one replica does. A replica speaks only for itself, so a liar cannot put votes into the mouths of others.
+// Emits the events of one replica. A replica reports only on itself, so a liar cannot invent the votes of others.
 #pragma once
 
 #include <deque>
@@ -12,7 +12,7 @@ namespace breakwater::events {
 // Its memory is bounded. One thread.
 class Tracer {
  public:
-  // A live replica follows only the first slot of each second of agreed time. So all replicas choose the same slots
+  // A live replica traces only the first slot of each second of agreed time. So all replicas choose the same slots
   // without a message, and the cost does not grow with the load.
   enum class Slots : std::uint8_t { one_a_second, all };
   using Clock = std::function<std::uint64_t()>;  // milliseconds since 1970
@@ -27,14 +27,14 @@ class Tracer {
   void sent(const Message& message);
   void executed(const Committed& slot, const std::vector<Application::Answer>& answers);
   void observe(const EngineStatus& status);
-  // Tells the evidence, and what this replica heard of the proposals in it. Once for each configuration, liar and kind.
+  // Emits the evidence and the proposals in it that this replica received, once for each configuration, liar and kind.
   void convicted(ByteView evidence);
-  // The voyage of the last booking that it told of; empty if there was none.
+  // The voyage of the last booking that it emitted; empty if there was none.
   const std::string& voyage() const { return voyage_; }
 
  private:
   struct TracedSlot {
-    std::set<std::string> emitted;  // so that a message that is sent again is not told again
+    std::set<std::string> emitted;  // so that a message that is sent again gives no second event
   };
   struct ReceivedProposal {
     std::uint64_t ms;

@@ -1,4 +1,4 @@
-// A follower's bookings. One thread executes slots, and others read between two slots.
+// An embedded learner's bookings. One thread executes slots, and others read between two slots.
 #pragma once
 
 #include <atomic>

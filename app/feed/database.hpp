@@ -1,4 +1,4 @@
-// The little that the journal and the read model need of a database.
+// The small database interface that the journal and the read model use.
 #pragma once
 
 #include <filesystem>

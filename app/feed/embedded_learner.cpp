@@ -1,5 +1,7 @@
 #include "app/feed/embedded_learner.hpp"
 
+#include <fmt/format.h>
+
 #include <iostream>
 #include <thread>
 
@@ -9,9 +11,9 @@
 #include "app/node/node.hpp"
 #include "app/node/os/process_table.hpp"
 #include "app/node/program.hpp"
+#include "breakwater/client.hpp"
 #include "core/assert.hpp"
 #include "core/printable.hpp"
-#include "sdk/client/client.hpp"
 #include "sdk/config/key_files.hpp"
 #include "store/lmdb/store_guard.hpp"
 
@@ -52,7 +54,7 @@ class EmbeddedLearner::Inner {
     lock_data_dir();
     try {
       journal_.emplace(journal_file()).check();
-    } catch (const UserError&) {  // damaged; if the disk is at fault, the second try says so
+    } catch (const UserError&) {  // damaged; if the disk is at fault, the second attempt throws
       journal_.reset();
       for (const char* end : {"", "-wal", "-shm"}) std::filesystem::remove(journal_file().string() + end);
       journal_.emplace(journal_file());
@@ -73,7 +75,10 @@ class EmbeddedLearner::Inner {
   void start(std::function<void()> on_progress) {
     on_progress_ = std::move(on_progress);
     if (options_.ends_holds)
-      expiry_client_.emplace(cluster_, ClientOptions{cluster_.dir, options_.client, std::chrono::seconds(2)});
+      expiry_client_.emplace(ClientOptions{.dir = cluster_.dir,
+                                           .client = options_.client,
+                                           .timeout = std::chrono::seconds(2),
+                                           .cluster_id = cluster_.id()});
     thread_ = std::thread([this] { work(); });
   }
   Progress progress() const {
@@ -105,8 +110,8 @@ class EmbeddedLearner::Inner {
 
   void lock_data_dir() {
     for (std::uint32_t number = 1; !lock_ || !lock_->take(); ++number) {
-      data_dir_ = cluster_.dir / "followers" / (options_.purpose + "-" + std::to_string(number));
-      std::error_code refused;  // the lock then says what is wrong
+      data_dir_ = cluster_.dir / "followers" / fmt::format("{}-{}", options_.purpose, number);
+      std::error_code refused;  // taking the lock reports the error
       std::filesystem::create_directories(data_dir_, refused);
       lock_.emplace(data_dir_ / "lock");
     }
@@ -118,7 +123,7 @@ class EmbeddedLearner::Inner {
         follow();
       } catch (const std::runtime_error& failure) {  // UserError, or a file
         if (last_error != failure.what())
-          std::cerr << "breakwater: following the log: " + printable(failure.what()) + "\n";
+          std::cerr << fmt::format("breakwater: following the log: {}\n", printable(failure.what()));
         last_error = failure.what();
         clear_state();
         for (int i = 0; i < 10 && !is_stopping_; ++i) std::this_thread::sleep_for(std::chrono::milliseconds(100));
@@ -126,7 +131,7 @@ class EmbeddedLearner::Inner {
     }
   }
 
-  // The ledger may hold half of a slot.
+  // The booking state may hold half of a slot.
   void clear_state() {
     booking_state_.clear();
     next_.is_connected = next_.has_caught_up = next_.is_isolated = false;
@@ -162,13 +167,13 @@ class EmbeddedLearner::Inner {
 
   void note_restores() {
     next_.restores = restores_in(cluster_);
-    // A journal that was made anew lacks the slots before the store's checkpoint.
+    // A rebuilt journal lacks the slots before the store's checkpoint.
     const auto saved = store_ ? store_->get(Table::meta, to_bytes("checkpoint")) : std::optional<Bytes>();
     const bool has_gap = !saved || (*saved && Reader(**saved).u64() > next_.span.last);
     if (!store_ || has_gap || next_.restores.latest() != next_.span.timeline) reset_storage();
   }
 
-  // Returns when it should stop, or when cluster.toml has news that no member can tell.
+  // Returns when it should stop, or when cluster.toml has a change that no member can report.
   void follow() {
     cluster_ = open_again(cluster_);
     keys_ = keys_of_client(cluster_, options_.client);
@@ -211,7 +216,7 @@ class EmbeddedLearner::Inner {
       booking_state_.commit_slot(slot.sequence.value);
       of_node(slot, answers);
       if (!slot.checkpoint_due) return;
-      // Once the store has saved this checkpoint, it cannot tell the earlier events again.
+      // Once the store has saved this checkpoint, the learner cannot produce the earlier events again.
       write_journal(replica);
       journal_->sync();
     };
@@ -291,8 +296,8 @@ class EmbeddedLearner::Inner {
     }
   }
 
-  // A liar can claim any slot. So it has caught up when n-f members claim no later one. If fewer answer, it takes their
-  // word after the others had time to answer.
+  // A liar can claim any slot. So it has caught up when n-f members claim no later one. If fewer answer, it trusts them
+  // after the others had time to answer.
   void update_sync_status(const Reconfigurator& reconfigurator, Clock::time_point now) {
     const auto [heard, not_ahead] = reconfigurator.learner()->sources();
     const Quorums quorums = reconfigurator.chain().latest().configuration.quorums();
@@ -331,7 +336,7 @@ class EmbeddedLearner::Inner {
   Clock::time_point heard_at_, connected_at_, next_try_;
   std::optional<Client> expiry_client_;
   std::function<void()> on_progress_;
-  mutable std::mutex mutex_;  // for the next two; the follower's own thread reads them without it
+  mutable std::mutex mutex_;  // for the next two; the learner's own thread reads them without it
   Progress progress_;
   std::map<ClientId, std::string> names_;
   std::atomic<bool> is_stopping_ = false;

@@ -6,14 +6,15 @@
 #include "app/feed/booking_state.hpp"
 #include "app/feed/journal.hpp"
 #include "app/feed/restore_history.hpp"
+#include "pbft/messages.hpp"
 #include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater::feed {
 
-// It follows the group on a thread of its own, and checks every slot. It keeps the state in a ledger and the events in
-// a journal. Its files are in followers/PURPOSE-N of the cluster, the first that no other process uses. They can all be
-// made again, so it begins afresh when they are damaged. After any other trouble, it tries again. Any thread may call
-// it.
+// It follows the group on a thread of its own, and checks every slot. It keeps the bookings in a BookingState and
+// the events in a journal. Its files are in followers/PURPOSE-N of the cluster directory, with the first N that no
+// other process uses. It can rebuild them all, so it starts afresh when they are damaged. After any other error, it
+// retries. Any thread may call it.
 class EmbeddedLearner {
  public:
   struct Options {
@@ -25,7 +26,7 @@ class EmbeddedLearner {
   EmbeddedLearner(ClusterDir cluster, Options options);
   ~EmbeddedLearner();
 
-  // `on_progress` is called on the follower's thread after each change of progress().
+  // `on_progress` is called on the learner's thread after each change of progress().
   void start(std::function<void()> on_progress);
 
   struct Progress {
@@ -46,7 +47,7 @@ class EmbeddedLearner {
 
   // The present state as events without ids, one on each line. Their time is this host's present time.
   struct Checkpoint {
-    EventId end;  // to go on after
+    EventId end;  // the position from which a reader continues
     std::string lines;
   };
   Checkpoint checkpoint() const;

@@ -1,5 +1,7 @@
 #include "app/feed/event_text.hpp"
 
+#include <fmt/format.h>
+
 #include <array>
 #include <charconv>
 #include <ctime>
@@ -37,7 +39,7 @@ std::string iso_time(std::uint64_t us) {
   ::gmtime_r(&seconds, &parts);
   std::array<char, 64> text{};
   const std::size_t size = std::strftime(text.data(), text.size(), "%FT%T.", &parts);
-  return std::string(text.data(), size) + std::to_string(1'000'000 + us % 1'000'000).substr(1) + "Z";
+  return fmt::format("{}{:06}Z", std::string_view(text.data(), size), us % 1'000'000);
 }
 
 std::optional<std::uint64_t> parse_number(std::string_view digits) {
@@ -45,6 +47,8 @@ std::optional<std::uint64_t> parse_number(std::string_view digits) {
   const auto [end, error] = std::from_chars(digits.begin(), digits.end(), number);
   return error == std::errc() && end == digits.end() ? std::optional(number) : std::nullopt;
 }
+
+std::string EventId::text() const { return fmt::format("{}/{}", slot, index); }
 
 std::optional<EventId> EventId::parse(std::string_view text) {
   const std::size_t slash = text.find('/');

@@ -1,4 +1,4 @@
-// Events as JSON. Reads are the gateway's hot path, so this text is joined by hand.
+// Booking events as lines of JSON.
 #pragma once
 
 #include <chrono>
@@ -9,7 +9,8 @@
 
 namespace breakwater::feed {
 
-// Builds one JSON object. Keys need no escaping, and texts must be UTF-8.
+// Builds one JSON object without a tree. It is only for the hot read path (booking reads and event lines); all other
+// code uses nlohmann-json. Keys need no escaping, and texts must be UTF-8.
 class JsonObject {
  public:
   JsonObject& text(std::string_view key, std::string_view value);
@@ -30,21 +31,21 @@ inline void add_item(std::string& array, std::string_view json) { (array += arra
 // Agreed time as "2030-01-31T12:00:00.000000Z".
 std::string iso_time(std::uint64_t us);
 
-// The place of an event. Without an index, it stands for the end of the slot.
+// The position of an event. Without an index, it stands for the end of the slot.
 struct EventId {
   static constexpr std::uint64_t kEnd = INT64_MAX;  // SQL has no larger number
   std::uint64_t slot = 0, index = kEnd;
 
   // Takes "SLOT" or "SLOT/INDEX".
   static std::optional<EventId> parse(std::string_view text);
-  std::string text() const { return std::to_string(slot) + "/" + std::to_string(index); }
+  std::string text() const;  // "SLOT/INDEX"
   auto operator<=>(const EventId&) const = default;
 };
 std::optional<std::uint64_t> parse_number(std::string_view digits);
 
-// One line, without its end. An event of a checkpoint has no id.
+// Returns one line, without the newline. An event of a checkpoint has no id.
 std::string event_json(const booking::Event& event, EventId id, AgreedTime time, std::string_view client);
-// Says that all events up to `end` have been told. If that is within a slot, it names the slot before.
+// Says that all events up to `end` have been sent. If that is within a slot, it names the slot before.
 std::string heartbeat_json(EventId end, bool is_connected, bool is_within_slot = false);
 inline constexpr std::chrono::seconds kHeartbeatInterval{5};
 

@@ -9,7 +9,7 @@ namespace breakwater::feed {
 
 namespace {
 
-constexpr const char* kDamaged = "a follower's journal is damaged; start this again, and it is made anew";
+constexpr const char* kDamaged = "a follower's journal is damaged; start this program again to rebuild it";
 
 // Each row names the event before it, so that a missing row shows too. The span's row names the newest event.
 struct Row {

@@ -1,4 +1,4 @@
-// The events that a follower has seen, on its disk.
+// The events that an embedded learner has seen, on its disk.
 #pragma once
 
 #include "app/feed/database.hpp"
@@ -19,7 +19,7 @@ class Journal {
   struct Span {
     std::uint64_t pruned_to = 0, last = 0;
     std::uint64_t timeline = 0;  // the latest one (app/feed/restore_history.hpp)
-    // True if some events after that place are no longer kept.
+    // True if some events after that position are no longer kept.
     bool has_lost(EventId after) const { return pruned_to > 0 && after < EventId{pruned_to}; }
     bool operator==(const Span&) const = default;
   };
@@ -35,12 +35,12 @@ class Journal {
   void sync() { database_->run("PRAGMA wal_checkpoint(FULL)"); }
 
   struct Page {
-    bool is_gone = false;  // some events after that place are no longer kept
+    bool is_gone = false;  // some events after that position are no longer kept
     std::vector<Line> lines;
-    EventId end;  // the place to go on from; the end of a slot, unless the page ends within one
+    EventId end;  // the position to continue from; the end of a slot, unless the page ends within one
   };
   // Returns the next events, until they have `bytes`. With `whole_slots`, it then goes on to the end of the slot.
-  // The follower must have told of slots after that place, in that timeline. Returns nothing if the file lacks them.
+  // The learner must have reported slots after that position, in that timeline. Returns nothing if the file lacks them.
   std::optional<Page> read(EventId after, std::uint64_t timeline, std::size_t bytes, bool whole_slots = false);
 
  private:
@@ -51,7 +51,7 @@ class Journal {
   void in_transaction(const std::function<void()>& work);
   Head head();
   void save(const Span& now, EventId newest);
-  // Gives the events after that place to `take`, until it returns false. Throws if one is changed or missing.
+  // Passes the events after that position to `take`, until it returns false. Throws if one is changed or missing.
   void walk(EventId after, EventId newest, const std::function<bool(EventId, std::string_view)>& take);
 
   std::unique_ptr<Database> database_;

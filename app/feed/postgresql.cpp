@@ -2,6 +2,8 @@
 #include <libpq-fe.h>
 #endif
 
+#include <fmt/format.h>
+
 #include <map>
 
 #include "app/feed/database.hpp"
@@ -39,7 +41,7 @@ class Postgresql final : public Database {
 
   const std::string& prepared(const std::string& sql) {
     if (const auto known = names_.find(sql); known != names_.end()) return known->second;
-    const std::string name = "s" + std::to_string(names_.size());
+    const std::string name = fmt::format("s{}", names_.size());
     checked(PQprepare(connection_.get(), name.c_str(), sql.c_str(), 0, nullptr));
     return names_[sql] = name;
   }
@@ -50,7 +52,8 @@ class Postgresql final : public Database {
   }
   UserError failure() const {
     const std::string message = PQerrorMessage(connection_.get());
-    return UserError("PostgreSQL: " + message.substr(0, message.find('\n')) + "; fix that, and run this again");
+    return UserError(
+        fmt::format("PostgreSQL: {}; fix that, and run this again", message.substr(0, message.find('\n'))));
   }
 
   std::unique_ptr<PGconn, decltype(&PQfinish)> connection_;

@@ -66,7 +66,7 @@ void ReadModel::advance(const std::vector<std::string_view>& events, std::uint64
 void ReadModel::apply(std::string_view json, std::size_t place) {
   const auto event = nlohmann::json::parse(json, nullptr, false);
   if (!event.is_object())
-    throw UserError("the follower's journal is damaged; remove the cluster's directory 'followers'");
+    throw UserError("the follower's journal is damaged; remove 'followers' from the cluster directory");
   const auto text = [&](const char* key) -> Database::Value {
     const auto found = event.find(key);
     if (found == event.end() || found->is_null()) return std::nullopt;

@@ -25,7 +25,7 @@ struct RestoreHistory {
   bool is_from_later_restore(EventId given) const {
     return given.index != EventId::kEnd && given.index / kIndexes > latest();
   }
-  // Returns the place in the journal, or nothing if a restore has undone that event. A bare slot is taken on trust.
+  // Returns the position in the journal, or nothing if a restore has undone that event. A bare slot is taken on trust.
   std::optional<EventId> place_of(EventId given) const {
     if (given.index == EventId::kEnd || given == end_of(given.slot)) return EventId{given.slot};
     return given.index / kIndexes == timeline_of(given.slot) ? std::optional(given) : std::nullopt;

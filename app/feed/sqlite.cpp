@@ -1,3 +1,4 @@
+#include <fmt/format.h>
 #include <sqlite3.h>
 
 #include <algorithm>
@@ -55,7 +56,7 @@ class Sqlite final : public Database {
     return made;
   }
   UserError failure() const {
-    return UserError(file_ + ": " + sqlite3_errmsg(connection_.get()) + "; check that file and its disk");
+    return UserError(fmt::format("{}: {}; check that file and its disk", file_, sqlite3_errmsg(connection_.get())));
   }
 
   std::string file_;

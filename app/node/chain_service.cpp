@@ -41,7 +41,7 @@ ChainService::Taken ChainService::take(const FromClient& from, const ChainMessag
   return Taken::useless;  // it costs this replica, and decides nothing
 }
 
-// The log shows every desk's bookings, and learners share what is served to peers. So desks may not follow it.
+// The log shows every client's bookings, and learners share the budget of peers. So writers may not follow it.
 ChainService::Taken ChainService::take_from_learner(const FromClient& from,
                                                     const std::function<MessagePtr(ReplicaId as)>& message) {
   if (!is_learner_only(from.client) && !parts_.host.has_role(from.client, ClientRole::reader) &&
@@ -76,7 +76,7 @@ bool ChainService::run_discovery(Clock::time_point now) {
   Reconfigurator& reconfigurator = parts_.reconfigurator;
   const std::size_t reached =
       parts_.host.transport().open_links() + (reconfigurator.member_role() == MemberRole::votes ? 1 : 0);
-  // A liar may have given its end vote to only one member, who has crossed with it.
+  // A liar may have given its end vote to only one member, which has used it to reconfigure.
   const bool waits_at_reconfiguration =
       reconfigurator.member_role() == MemberRole::votes && reconfigurator.replica().group().end();
   if (reached >= parts_.host.latest().quorums().quorum && !waits_at_reconfiguration) reset_discovery();

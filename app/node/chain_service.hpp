@@ -1,5 +1,5 @@
-// A replica process's dealings with the chain: it answers questions, looks for reconfigurations that it has missed, and
-// keeps cluster.toml up to date.
+// Serves the chain of configurations in a replica process. It answers queries, looks for reconfigurations that the
+// replica has missed, and keeps cluster.toml up to date.
 #pragma once
 
 #include "app/node/os/clocks.hpp"
@@ -21,13 +21,13 @@ class ChainService {
   };
   explicit ChainService(Parts parts) : parts_(std::move(parts)) {}
 
-  // Returns true if the frame from the clients' listener was for this class: about the chain, or from a learner or a
-  // guest. A replica that has left takes every frame, and answers it with the reconfigurations.
+  // Handles a frame from the client port if it is about the chain, or from a learner or an anonymous peer. Otherwise it
+  // returns Taken::no. A replica that has left takes every frame, and answers it with the reconfigurations.
   enum class Taken : std::uint8_t { no, useful, useless };
   Taken take(const FromClient& from, ByteView frame);
   // Returns true if it has learned of a reconfiguration.
   bool tick();
-  // Call it when the station changes.
+  // Call it when the member's role changes.
   void reset_discovery() {
     any_discovery_.reset();
     member_discovery_.reset();

@@ -1,4 +1,4 @@
-// Which cluster a command line means. `stop` applies the same rule to the command lines of running replicas.
+// Which cluster directory a command line means. `stop` applies the same rule to the command lines of running replicas.
 #pragma once
 
 #include <filesystem>

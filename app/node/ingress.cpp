@@ -5,7 +5,7 @@
 
 namespace breakwater {
 
-// Under fault injection, the operator's questions and orders take no time. Otherwise a cut could not be healed.
+// Link faults spare the operator's queries and fault settings. Otherwise a cut could not be healed.
 void Node::on_client_link(const FromClient& from, ByteView frame) {
   LinkFaults& links = parts_.host.links();
   const auto is_request = [&] {
@@ -17,8 +17,8 @@ void Node::on_client_link(const FromClient& from, ByteView frame) {
   on_arrival(Principal::of(from.client), frame, from.route);
 }
 
-// Hints skip the admission queue. An echo must not measure a queue, and a notice must be here before its proposal is
-// checked.
+// Hints skip the admission queue. An echo must not measure a queue, and a request authenticator must arrive before its
+// proposal is checked.
 void Node::on_hint(const Principal& principal, const Hint& hint, const ClientRoute& route) {
   constexpr std::size_t kMinPenaltyBytes = 4096;
   const Echo* const echo = std::get_if<Echo>(&hint);
@@ -48,7 +48,7 @@ void Node::on_hint(const Principal& principal, const Hint& hint, const ClientRou
 
 void Node::on_arrival(const Principal& principal, ByteView frame, ClientRoute route) {
   if (const std::optional<Hint> hint = decode_hint_frame(frame)) return on_hint(principal, *hint, route);
-  // The others cannot know that this member has not reached the reconfiguration yet, so their votes are no waste.
+  // The others cannot know that this member has not reached the reconfiguration yet, so their votes get no penalty.
   if (principal.is_replica && !votes() && !is_chain_frame(frame) && !is_transfer_frame(frame)) return;
   const std::uint64_t now = nanoseconds(parts_.clocks.steady().time_since_epoch());
   auto reason = admission_queue_.refusal(principal, frame.size(), now);
@@ -141,8 +141,8 @@ void Node::submit(const Principal& principal, VerificationPool::Input input, std
 }
 
 void Node::on_checked(VerificationPool::Done done) {
-  // A liar's copy may overtake a correct primary's proposal, so the thread's time is not held against the sender.
-  // At most one copy for each thread gets that excuse.
+  // A liar's copy may overtake a correct primary's proposal, so the sender gets no penalty for the thread's time.
+  // At most one copy for each thread is exempt in this way.
   const auto* message = std::get_if<Authenticated>(&done.result);
   const bool is_late = pool_->has_threads() && message != nullptr && message->good && !replica_.admit(**message->good);
   const bool is_about_slots =
@@ -183,7 +183,7 @@ void Node::count_throttled(std::size_t dropped) {
   for (std::size_t i = 0; i < dropped; ++i) replica_.count_rejected(RejectReason::throttled);
 }
 
-// A status report confirms the order.
+// A status report confirms the change.
 void Node::on_set_link_faults(const FromClient& from, const SetLinkFaults& faults) {
   if (!parts_.cluster.fault_injection || !parts_.host.has_role(from.client, ClientRole::operator_role)) {
     return replica_.count_rejected(RejectReason::not_permitted);
@@ -203,14 +203,14 @@ void Node::on_status_query(const FromClient& from, const StatusQuery& query) {
   StatusReport& report = is_rate_limited ? recent_report_with_digest() : report_of_this_tick(query.with_state_digest);
   report.last_request =
       std::max(replica_.last_request(from.client), RequestNumber(parts_.host.latest().protocol.lowest_request));
-  // Events show bookings, and a desk may not see those of the others.
+  // Events show bookings, and a writer may not see those of the others.
   const bool may_watch = parts_.host.has_role(from.client, ClientRole::operator_role) ||
                          parts_.host.has_role(from.client, ClientRole::reader);
   report.events = query.events && may_watch ? trace_buffer_.read(*query.events, replica_.executed()) : "";
   transport().reply(from.route, encode_frame(report));
 }
 
-// A digest hashes all changed leaves. Desks may use at most a twentieth of a replica's time for that.
+// A digest hashes all changed leaves. Clients other than operators get at most 5 % of a replica's time for it.
 StatusReport& Node::recent_report_with_digest() {
   const Clock::time_point begun = parts_.clocks.steady();
   if (begun < next_digest_) return digest_report_;
@@ -221,16 +221,12 @@ StatusReport& Node::recent_report_with_digest() {
 
 StatusReport& Node::report_of_this_tick(bool with_state_digest) {
   if (report_ && (!with_state_digest || report_->state_digest != Digest{})) return *report_;
-  report_ = make_status_report(sources_, with_state_digest);
+  report_ = make_status_report(sources_, engine_status(), with_state_digest);
   report_->unheard = unheard();
   report_->counters.emplace_back("first_event", trace_buffer_.first());
   const Timing timing = timing_estimator_.timing(parts_.clocks.steady());
   report_->counters.emplace_back("quorum_round_trip_us", timing.round_trip);
   report_->counters.emplace_back("slot_gap_us", timing.slot_gap);
-  if (bootstrap_) {
-    report_->role = "joining";
-    report_->waiting_for = bootstrap_->waiting_for();
-  }
   return *report_;
 }
 

@@ -2,7 +2,7 @@
 
 namespace breakwater {
 
-// A link that changes holds nothing back any longer.
+// When a link's fault changes, the link releases the frames that it holds.
 bool LinkFaults::DelayQueue::set(LinkFault next) {
   if (std::exchange(fault, next) == next) return false;
   for (Held& one : held) one.due = {};

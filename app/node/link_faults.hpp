@@ -20,11 +20,11 @@ class LinkFaults {
   using Send = std::function<void(ReplicaId to, ByteView frame)>;
   using ClientSend = std::function<void(const FromClient& client, ByteView frame)>;
   enum class Direction : std::uint8_t { from_clients, to_clients };
-  static constexpr std::size_t kMaxHeldBytes = std::size_t{32} << 20;  // for each peer or way; more is lost
+  static constexpr std::size_t kMaxHeldBytes = std::size_t{32} << 20;  // for each peer or direction; more is lost
 
   explicit LinkFaults(std::uint64_t seed) : random_(seed) {}
 
-  // Changes the named links. Returns false if they were like that already.
+  // Changes the named links. Returns false if they had these faults already.
   bool set(const SetLinkFaults& faults);
   void keep_only(const Quorums& members) {
     std::erase_if(peers_, [&](const auto& peer) { return !members.has(peer.first); });

@@ -1,5 +1,7 @@
 #include "app/node/node.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "app/node/engines/engine_config.hpp"
@@ -16,7 +18,7 @@ namespace {
 constexpr int kPauseTicks = 20;
 constexpr std::uint32_t kMaxDrainRounds = 64;
 
-// The time for one unit of execution work (core/state_machine.hpp). Each replica charges a client for executing
+// The time for one unit of execution work (breakwater/state_machine.hpp). Each replica charges a client for executing
 // its requests, whichever replica they were sent to.
 constexpr std::uint64_t kNanosecondsPerWork = 500;
 constexpr std::uint64_t kNanosecondsPerReceivedByte = 3;
@@ -59,7 +61,7 @@ Node::Node(NodeParts parts)
   load_evidence();
 }
 
-// Damaged evidence is not told. The check of the store has reported it.
+// Damaged evidence gives no event. The check of the store has reported it.
 void Node::load_evidence() {
   std::ignore = parts_.store.scan(Table::evidence, {}, [this](ByteView, ByteView evidence) {
     trace_buffer_.tracer().convicted(evidence);
@@ -298,15 +300,20 @@ void Node::report_to_systemd(const std::string& text) const {
   if (parts_.is_the_service) notify_systemd(text);
 }
 
-void Node::report_health() {
-  const Clock::time_point now = parts_.clocks.steady();
-  if (now < next_health_) return;
-  next_health_ = now + kHealthCheckInterval;
+EngineStatus Node::engine_status() const {
   EngineStatus status = replica_.status();
   if (bootstrap_) {
     status.role = "joining";
     status.waiting_for = bootstrap_->waiting_for();
   }
+  return status;
+}
+
+void Node::report_health() {
+  const Clock::time_point now = parts_.clocks.steady();
+  if (now < next_health_) return;
+  next_health_ = now + kHealthCheckInterval;
+  const EngineStatus status = engine_status();
   // Under Raft, only a leader hears everybody. A new one has not heard the others for a long time.
   const std::set<ReplicaId> silent = parts_.host.latest().kind().needs_a_leader ? std::set<ReplicaId>() : unheard();
   events_.observe_silence(silent);
@@ -343,8 +350,9 @@ std::optional<ConfigError> Node::check_rollback() const {
   const EngineStatus status = replica_.status();
   if (!status.old_copy) return std::nullopt;
   mark_old_copy(parts_.store.where());
-  return ConfigError{parts_.store.where() + " is an old copy (it needs " + status.waiting_for +
-                     "): a replica that forgot what it promised must not vote again; " + lost_store_advice(parts_)};
+  return ConfigError{
+      fmt::format("{} is an old copy (it needs {}): a replica that forgot what it promised must not vote again; {}",
+                  parts_.store.where(), status.waiting_for, lost_store_advice(parts_))};
 }
 
 // With different rules, the same slots would give different results, and a suite could be sold twice. So replicas with
@@ -356,12 +364,12 @@ std::optional<ConfigError> Node::check_peer_rules() {
   const bool is_isolated = others.size() > quorums_.n - quorums_.quorum;
   if (is_reported && !is_isolated) return std::nullopt;
   under_other_rules_.insert(others.begin(), others.end());
-  std::string names;
-  for (const ReplicaId id : others) names += (names.empty() ? "" : ", ") + std::to_string(id.value);
+  const std::string names = listed(others);
   if (is_isolated) {
-    return ConfigError{"cluster.toml has other rules than that of replicas " + names +
-                       "; copy theirs: the values under " +
-                       "'Settings that stay' in docs/operations.md must be the same everywhere"};
+    return ConfigError{
+        fmt::format("cluster.toml has other rules than that of replicas {}; copy theirs: the values under 'Settings "
+                    "that stay' in docs/operations.md must be the same everywhere",
+                    names)};
   }
   parts_.log.warn("replica {} uses other rules: its cluster.toml differs from this one", names);
   return std::nullopt;

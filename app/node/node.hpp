@@ -89,6 +89,7 @@ class Node {
   void submit(const Principal& principal, VerificationPool::Input input, std::size_t bytes);
 
   std::set<ReplicaId> unheard() const;
+  EngineStatus engine_status() const;  // with the role "joining" while the replica may not vote yet
   void report_health();
   void report_to_systemd(const std::string& text) const;
 
@@ -130,7 +131,7 @@ class Node {
   Clock::time_point next_health_, next_systemd_status_;
   std::string last_systemd_status_;
   std::optional<StatusReport> report_;  // cached for this tick: building it costs more than sending it
-  StatusReport digest_report_;          // for desks
+  StatusReport digest_report_;          // for clients other than operators
   Clock::time_point next_digest_;
   AdmissionQueue<Input> admission_queue_;
   std::map<ReplicaId, Clock::time_point> last_heard_;  // only peers that were heard at least once
@@ -143,7 +144,7 @@ class Node {
   Clock::time_point wake_at_ = Clock::time_point::max();  // when the next slot may be due
   bool peer_was_heard_ = false;                           // in this round, a peer sent something that may have effects
   bool was_submitted_ = false;                            // the input that is being served passed the cheap checks
-  std::optional<VerificationPool> pool_;                  // empty only while the station changes
+  std::optional<VerificationPool> pool_;                  // empty only while the member's role changes
 };
 
 }  // namespace breakwater

@@ -1,5 +1,7 @@
 #include "app/node/process_host.hpp"
 
+#include <fmt/format.h>
+
 #include "app/node/engines/engine_config.hpp"
 #include "app/node/os/ports.hpp"
 #include "app/node/startup/former_stores.hpp"
@@ -13,8 +15,8 @@ ProcessHost::ProcessHost(const ClusterConfig& cluster, Options options, spdlog::
 
 std::expected<EngineParts, std::string> ProcessHost::make_parts(const Assignment& assignment) {
   if (before_reconfigure) before_reconfigure();
-  sender_.release(
-      LinkFaults::Clock::time_point::max());  // a frame of this configuration must not go out under the next keys
+  // A frame of this configuration must not go out under the next keys.
+  sender_.release(LinkFaults::Clock::time_point::max());
   const ChainEntry& latest = assignment.chain.latest();
   const bool has_reconfigured = member_role_ && latest_.name != latest.name;
   const Bytes final_frame =
@@ -148,7 +150,7 @@ std::string ProcessHost::refusal_to_host(const Member& self, const Configuration
     const bool is_own_port = address_ && port == (of_clients ? address_->client_port : address_->replica_port);
     if (is_own_port && stays_on_host) continue;
     if (!can_listen(self.host, is_own_port && may_overlap(address_->host, self.host) ? 0 : port)) {
-      return "it cannot listen on " + self.host + ", port " + std::to_string(port);
+      return fmt::format("it cannot listen on {}, port {}", self.host, port);
     }
   }
   return "";

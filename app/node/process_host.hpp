@@ -10,7 +10,7 @@
 
 namespace breakwater {
 
-// The transport knows learners that are no clients by these ids, plus the id of their replica.
+// The transport knows learners that are not clients by these ids, plus the id of their replica.
 inline constexpr ClientId kFirstLateMember{ConnectionTable::kFirstLearner},
     kFirstNewcomer{ConnectionTable::kFirstLearner + 256};
 inline bool is_learner_only(ClientId id) { return ConnectionTable::is_learner(id.value); }

@@ -1,5 +1,6 @@
 #include "app/node/replica_process.hpp"
 
+#include <fmt/format.h>
 #include <signal.h>
 
 #include <algorithm>
@@ -26,7 +27,7 @@ namespace {
 
 std::unexpected<ConfigError> fault(std::string line) { return std::unexpected(ConfigError{std::move(line)}); }
 
-// One replica's settings, read from the cluster's files.
+// One replica's settings, read from the cluster directory.
 struct Inputs {
   const ReplicaOptions& options;
   ClusterConfig cluster;
@@ -38,8 +39,9 @@ std::expected<std::optional<adversary::Strategy>, ConfigError> read_strategy(con
                                                                              const ClusterConfig& cluster) {
   if (!options.byzantine) return std::nullopt;
   if (!cluster.fault_injection) {
-    return fault("--byzantine needs fault_injection = true in " + (options.cluster / "cluster.toml").string() +
-                 "; make such a cluster with 'breakwater init --fault-injection'");
+    return fault(fmt::format(
+        "--byzantine needs fault_injection = true in {}; make such a cluster with 'breakwater init --fault-injection'",
+        (options.cluster / "cluster.toml").string()));
   }
   auto strategy = parse_strategy(cluster, *options.byzantine);
   if (!strategy) return fault("--byzantine: " + strategy.error());
@@ -47,7 +49,7 @@ std::expected<std::optional<adversary::Strategy>, ConfigError> read_strategy(con
   return std::move(*strategy);
 }
 
-// The reconfigurator judges the keys. This refuses only what needs no store, so that none is made in vain.
+// The reconfigurator checks the keys fully. These checks need no store, so they run before a store is created.
 std::optional<ConfigError> check_keys(const ReplicaOptions& options, const ClusterConfig& cluster,
                                       const std::filesystem::path& data_dir) {
   std::error_code none;
@@ -58,17 +60,17 @@ std::optional<ConfigError> check_keys(const ReplicaOptions& options, const Clust
   }
   if (!KeyFiles(data_dir).spares().empty()) return std::nullopt;
   if (cluster.member(options.id) == nullptr) {
-    return ConfigError{"--id " + std::to_string(options.id.value) + ": " + (options.cluster / "cluster.toml").string() +
-                       " has replicas " + ids_of(cluster) + "; name one of them"};
+    return ConfigError{fmt::format("--id {}: {} has replicas {}; name one of them", options.id.value,
+                                   (options.cluster / "cluster.toml").string(), ids_of(cluster))};
   }
-  return ConfigError{(data_dir / "key").string() +
-                     ": the key is missing; restore it, or run: " + rejoin_command(data_dir / "store", options.id)};
+  return ConfigError{fmt::format("{}: the key is missing; restore it, or run: {}", (data_dir / "key").string(),
+                                 rejoin_command(data_dir / "store", options.id))};
 }
 
 std::expected<Inputs, ConfigError> read_inputs(const ReplicaOptions& options) {
   auto cluster = load_cluster_config(options.cluster / "cluster.toml");
   if (!cluster) return std::unexpected(cluster.error());
-  const std::filesystem::path data_dir = options.cluster / ("replica-" + std::to_string(options.id.value));
+  const std::filesystem::path data_dir = options.cluster / fmt::format("replica-{}", options.id.value);
   if (auto lack = check_keys(options, *cluster, data_dir)) return std::unexpected(std::move(*lack));
   auto strategy = read_strategy(options, *cluster);
   if (!strategy) return std::unexpected(strategy.error());
@@ -77,9 +79,10 @@ std::expected<Inputs, ConfigError> read_inputs(const ReplicaOptions& options) {
 
 void announce(spdlog::logger& log, const Inputs& in, const ProcessHost& host, const Replica& replica) {
   const std::optional<Member>& self = host.address();
-  const std::string listeners = self ? "replicas at " + tcp_endpoint(self->host, self->replica_port) + ", clients at " +
-                                           tcp_endpoint(self->host, self->client_port)
-                                     : "not listening";
+  const std::string listeners =
+      self ? fmt::format("replicas at {}, clients at {}", tcp_endpoint(self->host, self->replica_port),
+                         tcp_endpoint(self->host, self->client_port))
+           : "not listening";
   log.info("breakwater {}: replica {}, {} with {} members, cluster {}, configuration {}, {}, view {}, executed {}",
            version(), in.options.id.value, host.latest().engine, host.latest().replicas.size(),
            to_hex(in.cluster.cluster.view()).substr(0, 16), host.latest().number, listeners,
@@ -127,7 +130,7 @@ void announce_check(spdlog::logger& log, const std::filesystem::path& store) {
   std::error_code is_missing;
   const std::uintmax_t mib = std::filesystem::file_size(store / "data.mdb", is_missing) >> 20;
   if (is_missing) return;
-  const std::string line = "checking its store of " + std::to_string(mib) + " MiB";
+  const std::string line = fmt::format("checking its store of {} MiB", mib);
   notify_systemd("STATUS=" + line);
   if (mib >= kMinLoggedMib) log.info("{}", line);
 }

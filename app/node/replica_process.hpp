@@ -17,7 +17,7 @@ struct ReplicaOptions {
   std::optional<std::string> byzantine;  // "STRATEGY[:key=value,...]"
   Clocks clocks;
   Program program = this_program();
-  std::optional<SecretKeys> reader = {};  // the keys of a client that may read; set for a learner that is no member
+  std::optional<SecretKeys> reader = {};  // the keys of a client that may read; set for a learner that is not a member
 };
 
 // Runs until SIGTERM or SIGINT; logs to stderr. Returns the exit code: 0 after a clean stop. Errors of the environment

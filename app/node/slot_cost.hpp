@@ -7,9 +7,8 @@
 
 namespace breakwater {
 
-// Over distance, a request that waits for the next slot loses time that nothing makes up. But each slot costs votes and
-// a transaction. So slots may take a third of the time that the replica does not need for requests. No clock; one
-// thread.
+// On slow links, the wait for the next slot adds to a request's latency. But each slot costs votes and a transaction.
+// So slots may take a third of the time that the replica does not need for requests. No clock; one thread.
 class SlotCost {
  public:
   using Clock = std::chrono::steady_clock;

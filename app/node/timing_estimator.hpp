@@ -1,4 +1,4 @@
-// A replica's echoes, and the pace that follows from them and from its own load.
+// Estimates the round trip and the gap between slots, from a replica's echoes and its own load.
 #pragma once
 
 #include <vector>

@@ -45,18 +45,18 @@ std::expected<ChainMessage::Body, RejectReason> decode_chain_frame(ByteView fram
 
 // Hints, on any connection. Losing them costs only time.
 struct Echo {
-  std::uint64_t sent = 0;  // by the asker's clock
+  std::uint64_t sent = 0;  // microseconds on the steady clock of the side that asks
   bool is_answer = false;
 };
 using Hint = std::variant<Echo, RequestAuth>;
 Bytes encode_frame(const Echo& echo);
 Bytes encode_frame(const RequestAuth& request_auth);
-// Returns nothing, and at once, for any other frame.
+// Returns nothing for any other frame. That check is cheap.
 std::optional<Hint> decode_hint_frame(ByteView frame);
 
 // Between a client and a replica.
 struct EventQuery {
-  std::uint64_t after = 0;  // the number of the last event that the asker has
+  std::uint64_t after = 0;  // the number of the last event that the client has
   bool with_suites = false;
 };
 inline constexpr std::size_t kMaxEventsInReport = 512, kMaxEventBytes = 256 * 1024;
@@ -73,7 +73,7 @@ struct LinkFault {
   bool operator==(const LinkFault&) const = default;
 };
 inline constexpr LinkFault kCut{.loss_ppm = LinkFault::kAllLost};
-// Fault injection, by an operator only: from now on, the replica's links to these peers are like this.
+// Fault injection, by an operator only: from now on, the replica's links to these peers have these faults.
 struct SetLinkFaults {
   std::map<ReplicaId, LinkFault> links;
   std::optional<LinkFault> clients = {};  // for requests, hints and replies; other frames always pass
@@ -94,8 +94,8 @@ struct StatusReport {
   std::set<ReplicaId> cut_off, slowed;                          // by a SetLinkFaults
   RequestNumber last_request;                                   // the asking client's highest executed request number
   std::set<ReplicaId> unheard;                                  // replicas that have been silent for some seconds
-  std::uint32_t configuration = 0;  // the latest that it knows; 0 from a program that knows no configurations
-  std::string version;              // of its program; empty from an older one
+  std::uint32_t configuration = 0;                              // the number of the latest configuration that it knows
+  std::string version;                                          // of its program
   std::optional<OpenSlot> open;
   std::string events;  // unchecked lines of app/events/event.hpp
 };

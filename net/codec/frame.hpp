@@ -46,7 +46,7 @@ std::expected<const Envelope*, RejectReason> open_envelope(const AlignedFrame& f
                                                            std::uint32_t max_tables) {
   flatbuffers::Verifier::Options options;
   options.max_depth = 8;
-  // Each table takes some bytes, unless a liar refers to one table many times.
+  // A frame may have at most one table for every four bytes.
   options.max_tables = static_cast<std::uint32_t>(std::min<std::size_t>(max_tables, frame.bytes().size() / 4));
   flatbuffers::Verifier verifier(frame.bytes().data(), frame.bytes().size(), options);
   if (!verifier.VerifyBuffer<Envelope>(identifier)) return std::unexpected(RejectReason::malformed);
@@ -67,7 +67,7 @@ std::size_t size_of(const flatbuffers::Vector<T>* vector) {
 flatbuffers::Offset<flatbuffers::Vector<std::uint8_t>> put_bytes(flatbuffers::FlatBufferBuilder& builder,
                                                                  ByteView bytes);
 
-// Element `i` of a vector of structs, which the verifier checks for its bounds but not for its alignment.
+// Returns a copy of element `i` of a vector of structs. We never read such an element in place.
 template <class Struct>
 Struct element(const flatbuffers::Vector<const Struct*>& vector, std::size_t i) {
   Struct out;

@@ -9,9 +9,9 @@
 
 namespace breakwater {
 
-// Layout, per frame: length u32 | mark u32 | the frame | zeros up to a multiple of 8. So a decoder can read each frame
-// in place, and a list of frames has exactly one encoding. Both sides must use the same mark. Between replicas it is
-// derived from the group's rules; otherwise it is 0.
+// Layout, per frame: length u32 | fingerprint u32 | the frame | zeros up to a multiple of 8. So a decoder can read each
+// frame in place, and a list of frames has exactly one encoding. Both sides must use the same fingerprint. Between
+// replicas it is derived from the group's rules; otherwise it is 0.
 inline constexpr std::size_t kPackHeaderBytes = 8;
 inline constexpr std::size_t kMaxFramesPerPack = 256;
 inline constexpr std::size_t kMaxPackedBytes = 256 * 1024;  // for a pack of more than one frame
@@ -44,9 +44,9 @@ class FramePack {
   std::size_t frames_ = 0;
 };
 
-// Returns views of the message's frames, in order. Returns nothing unless it is exactly one pack with this mark.
+// Returns views of the message's frames, in order. Returns nothing unless it is exactly one pack with this fingerprint.
 std::optional<std::vector<ByteView>> unpack_frames(ByteView part, std::uint32_t fingerprint = 0);
-// Returns the mark of the first frame, or 0 if there is no frame.
+// Returns the fingerprint of the first frame, or 0 if there is no frame.
 std::uint32_t fingerprint_of_pack(ByteView part);
 
 }  // namespace breakwater

@@ -1,4 +1,4 @@
-// Echoes and notices. Their sender may be anybody.
+// Echoes and request authenticators. Anybody may send them.
 #include "net/codec/codec.hpp"
 #include "net/codec/frame.hpp"
 #include "net/codec/schema/hint_generated.h"

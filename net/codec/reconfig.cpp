@@ -1,4 +1,4 @@
-// Frames about configurations. Their sender may be anybody.
+// Frames about configurations. Anybody may send them.
 #include "net/codec/codec.hpp"
 #include "net/codec/frame.hpp"
 #include "net/codec/schema/reconfig_generated.h"

@@ -8,9 +8,9 @@
 
 namespace breakwater {
 
-// A knock: the client's key | a box that only this client and this server can make, for this connection's transient
-// key. It earns an early turn and nothing else; the handshake still proves the key. It shows an eavesdropper who
-// connects, so a client knocks only after an attempt has failed. A server that knows no knocks ignores them.
+// Layout: the client's key | a box that only this client and this server can make, for this connection's transient key.
+// A token only earns an early turn; the handshake still proves the key. It shows an eavesdropper who connects, so a
+// client sends one only after an attempt has failed.
 struct AdmissionToken {
   CurvePublicKey client, transient;
   Bytes box;
@@ -20,14 +20,14 @@ struct AdmissionToken {
 Bytes admission_token_bytes(const CurveKeyPair& client, const CurvePublicKey& server, const CurvePublicKey& transient);
 AdmissionToken read_admission_token(ByteView bytes, const CurvePublicKey& transient);
 
-// Checks the knocks at one server key. Each client key costs one key exchange, the first time. One thread.
+// Checks the tokens for one server key. Each client key costs one key exchange, the first time. One thread.
 class AdmissionTokenChecker {
  public:
   using Clock = std::chrono::steady_clock;
 
-  // Whether the knock is genuine and counts. Its owner may waste the turn, and an eavesdropper may repeat it. So after
-  // one that counts, the key's knocks mean nothing for a second, or until that connection has come in.
-  // The caller guarantees that `knock.client` is admitted; that bounds the memory and the work.
+  // Returns true if the token is genuine and counts. Its owner may leave the turn unused, and an eavesdropper may
+  // repeat it. So after one token counts, that key's tokens are ignored for a second, or until its connection is open.
+  // The caller guarantees that `admission_token.client` is admitted; that bounds the memory and the work.
   bool takes(const AdmissionToken& admission_token, const CurveSecretKey& server, Clock::time_point now);
   void on_connected(const CurvePublicKey& client);
 

@@ -11,7 +11,7 @@ namespace {
 
 using namespace std::string_view_literals;
 
-// 0xff | 8 bytes of no meaning | 0x7f | version u8 u8 | mechanism, 20 bytes | 32 bytes that libzmq leaves zero
+// 0xff | 8 bytes of no meaning | 0x7f | version u8 u8 | mechanism, 20 bytes | 32 zero bytes
 constexpr std::size_t kGreetingBytes = 64;
 constexpr std::string_view kGreeting = "\xff\0\0\0\0\0\0\0\0\x7f\x03\0CURVE\0"sv;
 constexpr std::size_t kMaxHandshakeBytes = 1024;  // buffered at one time; an honest peer needs less than 600
@@ -64,7 +64,7 @@ Bytes Channel::opening() {
 }
 
 void Channel::arrived(ByteView bytes) {
-  // A server's farewell may arrive in the same read as its READY.
+  // A server's final frame may arrive in the same read as its READY.
   const std::size_t limit = state_ == State::ready ? kUsualBufferBytes : kMaxHandshakeBytes;
   if (!is_open() && !waits_for_renewal() && input_.size() - consumed_ + bytes.size() > limit) fail();
   if (is_broken()) return;
@@ -99,7 +99,7 @@ std::optional<ByteView> Channel::peek_frame() {
     reserve_input(0);
     return std::nullopt;
   }
-  // libzmq does not mark the commands of its handshake as commands.
+  // The command flag is optional during the handshake. On an open channel, only a server may send a command.
   const int allowed = is_open() && is_server_ ? kLong : kLong | kCommand;
   const bool is_message = (is_open() || waits_for_renewal()) && (flags & kCommand) == 0;
   if ((flags & ~allowed) != 0 || size > (is_message ? max_bytes_ + kMessageOverhead : kMaxHandshakeBytes))

@@ -25,11 +25,11 @@ namespace breakwater {
 // the channel permanently. The channel learns a message's size before it buffers the message. No clock; one thread.
 class Channel {
  public:
-  // `own` and `guest` must outlive the channel. `max_bytes` limits the size of one incoming message. With `knocks`,
-  // the HELLO carries a knock (net/transport/admission_token.hpp).
+  // `own` and `anonymous` must outlive the channel. `max_bytes` limits the size of one incoming message. With
+  // `sends_token`, the HELLO carries an admission token (net/transport/admission_token.hpp).
   static Channel of_client(const CurveKeyPair& own, const CurvePublicKey& server, std::size_t max_bytes,
                            bool sends_token = false);
-  // With `guest`, the server also answers a HELLO for that key, but then only to a client that has the same key.
+  // With `anonymous`, the server also answers a HELLO for that key, but then admits only a client with the same key.
   static Channel of_server(const CurveKeyPair& own, std::size_t max_bytes, const CurveKeyPair* anonymous = nullptr);
 
   // Returns the bytes that this side sends first. Call it once.
@@ -38,13 +38,13 @@ class Channel {
 
   // True when the peer's next handshake command has arrived. This check is cheap.
   bool has_step();
-  // The knock in the HELLO that has arrived. Nothing has checked it yet. The caller guarantees has_step().
+  // Returns the unchecked token in the HELLO that has arrived. The caller guarantees has_step().
   std::optional<AdmissionToken> admission_token();
   // Processes that command, which costs up to three key exchanges. Returns the bytes to send; there are none after the
   // last command, or if the channel broke. A server sends its last answer only if it admits peer().
   Bytes step();
   bool has_answered_hello() const { return state_ == State::initiate; }
-  // True if this server has answered with the guest's key.
+  // True if this server has answered with the anonymous key.
   bool uses_anonymous_key() const { return anonymous_ != nullptr && own_->public_key == anonymous_->public_key; }
   bool is_open() const { return state_ == State::open; }
   bool is_broken() const { return state_ == State::broken; }
@@ -59,7 +59,7 @@ class Channel {
   bool waits_for_renewal() const { return state_ == State::offer || state_ == State::renew; }
 
   void limit_messages(std::size_t max_bytes) { max_bytes_ = max_bytes; }
-  // Decrypts the next complete message into `room`, aligned to 8 bytes. Call it until it returns nothing.
+  // Decrypts the next complete message into `buffer`, aligned to 8 bytes. Call it until it returns nothing.
   std::optional<ByteView> next_message(Bytes& buffer);
   // The caller guarantees that the channel is open, and sends sealed messages in this order.
   Bytes seal(ByteView message);
@@ -67,7 +67,7 @@ class Channel {
   std::size_t held_bytes() const { return input_.capacity(); }
 
  private:
-  // What it waits for.
+  // What the channel waits for.
   enum class State : std::uint8_t { greeting, hello, welcome, initiate, offer, renew, ready, open, broken };
   static constexpr std::string_view kOffer = "\x05OFFER";
   Channel(const CurveKeyPair& own, bool is_server, std::size_t max_bytes)

@@ -55,7 +55,7 @@ std::optional<Bytes> Channel::answer(ByteView command) {
   return std::nullopt;
 }
 
-// HELLO: padding, which may begin with a knock | C' | nonce | box from C' to S of zeros
+// HELLO: padding, which may begin with an admission token | C' | nonce | box from C' to S of zeros
 std::optional<Bytes> Channel::hello() {
   transient_ = new_curve_key_pair();
   key_ = BoxKey::between(peer_, transient_.secret_key);
@@ -124,8 +124,7 @@ std::optional<Bytes> Channel::on_welcome(Reader& in) {
   return out.take();
 }
 
-// READY: nonce | box from S' to C' of metadata. The vouch must name this server. Otherwise a lying server could forward
-// a vouch that it had received.
+// READY: nonce | box from S' to C' of metadata. The vouch must name this server (RFC 26).
 std::optional<Bytes> Channel::on_initiate(Reader& in) {
   if (!std::ranges::equal(in.raw(kCookieBytes), cookie_)) return std::nullopt;
   agree_on_key();
@@ -137,7 +136,7 @@ std::optional<Bytes> Channel::on_initiate(Reader& in) {
   const std::optional<BoxKey> vouching = BoxKey::between(peer_, transient_.secret_key);
   wipe(transient_.secret_key);
   if (inside.failed() || !vouching) return std::nullopt;
-  // Anybody can pose as a server with the guest's key, so a real client must not be heard on such a connection.
+  // Anybody can pose as a server with the anonymous key, so a real client must not be heard on such a connection.
   if (uses_anonymous_key() && peer_ != anonymous_->public_key) return std::nullopt;
   if (vouching->open(nonce_of(kVouchNonce, nonce), vouch) != vouch_for(peer_transient_, own_->public_key)) {
     return std::nullopt;

@@ -14,12 +14,12 @@
 
 namespace breakwater {
 
-// ZeroMQ's own poll asks every socket in turn; with hundreds of desks in one process that is most of their cost.
+// ZeroMQ's own poll asks every socket in turn; with hundreds of clients in one process that is most of their cost.
 class ClientIo {
  public:
   ClientIo() : epoll_fd_(::epoll_create1(EPOLL_CLOEXEC)) {
     if (epoll_fd_ < 0) throw std::system_error(errno, std::generic_category(), "a client cannot open a file");
-    // Each connection takes three sockets, and a process may have hundreds of desks. ZeroMQ's default limit is 1,023.
+    // Each connection takes three sockets, and a process may have hundreds of clients. ZeroMQ's default limit is 1,023.
     context.set(zmq::ctxopt::max_sockets, context.get(zmq::ctxopt::socket_limit));
   }
   ~ClientIo() { ::close(epoll_fd_); }
@@ -49,7 +49,7 @@ class ClientIo {
     }
   }
 
-  // The time for a new link that nobody waits for. Hundreds of handshakes at once would delay the first answers.
+  // Returns the start time for a link that is not urgent. Hundreds of handshakes at once would delay the first answers.
   std::chrono::steady_clock::time_point next_turn() {
     constexpr std::chrono::milliseconds kFirst{100}, kBetween{2}, kLast{600};
     const auto now = std::chrono::steady_clock::now();
@@ -185,7 +185,7 @@ std::optional<TransportError> ZmqClientTransport::renew(std::map<ReplicaId, Clie
   config_.servers = std::move(servers);
   config_.max_faulty = max_faulty;
   rate_limiter_ = ReplyRateLimiter(config_.servers.size(), max_faulty);
-  // Where servers may lie, any of them passes a request on, and one more than the liars are enough for an answer.
+  // In a Byzantine group, any server relays a request, and max_faulty + 1 servers are enough for an answer.
   const bool can_go_on = max_faulty > 0 && servers_.size() > max_faulty;
   std::optional<TransportError> failure;
   for (const auto& [id, server] : config_.servers) {

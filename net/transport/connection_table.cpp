@@ -14,8 +14,8 @@ std::optional<ConnectionTable::Id> ConnectionTable::on_accepted(Id id, const std
                                                                 bool is_from_familiar) {
   left(id);
   add(id, Address(address, is_from_familiar));
-  // A member that missed a reconfiguration comes as a guest. So on a full port, strangers lose most of their room
-  // first.
+  // A member that missed a reconfiguration connects anonymously. So on a full port, unauthenticated peers lose most of
+  // their capacity first.
   const bool is_full = holders_.size() > capacity_.all;
   if (unauthenticated_ > capacity_.unauthenticated || (is_full && unauthenticated_ > kMinUnauthenticatedKept)) {
     const auto is_unfamiliar = [](const Holder& holder) { return is_unauthenticated(holder) && !is_familiar(holder); };
@@ -76,8 +76,8 @@ ConnectionTable::Id ConnectionTable::drop_oldest_of(Held::const_iterator holder)
   return oldest;
 }
 
-// In a tie, picks the holder with the oldest connection. So strangers with one connection from each of a thousand
-// addresses cannot keep a newcomer out by staying.
+// In a tie, picks the holder with the oldest connection. So idle connections from many addresses cannot keep a
+// new peer out.
 ConnectionTable::Held::const_iterator ConnectionTable::largest_holder(bool (*is_among)(const Holder&)) const {
   auto largest = held_.end();
   for (auto it = held_.begin(); it != held_.end(); ++it) {

@@ -35,8 +35,8 @@ class HandshakeQueue {
   }
 
   // While steps have to wait, a crowded lane loses its oldest connection. Its turn would hardly come, and its client
-  // should try again soon. A crowd must not fill the port's `room` for strangers: then a newcomer that is slow to say
-  // HELLO would be displaced before it can knock.
+  // should try again soon. One lane must not fill the port's `capacity` for unauthenticated peers, or a slow peer
+  // would be displaced before its admission token arrives.
   std::optional<ConnectionTable::Id> eviction_candidate(const Lane& lane, Clock::time_point now,
                                                         std::size_t capacity) const {
     constexpr std::size_t kMaxLaneSize = 128;

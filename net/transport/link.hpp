@@ -42,7 +42,7 @@ class Link {
 
   // Returns false if the link is not open or is at its high-water mark.
   bool send(ByteView message, std::shared_ptr<Receiver> receiver = nullptr);
-  // Returns the next message, in `room`. Adds the cost of each read to `cost`, in bytes, and stops at `most`.
+  // Returns the next message, in `buffer`. Adds the cost of each read to `cost`, in bytes, and stops at `limit`.
   std::optional<ByteView> receive(Bytes& buffer, std::uint64_t& cost, std::uint64_t limit);
   bool may_have_messages() const { return is_open() && (has_unread_ || socket_.may_have_input()); }
   std::optional<std::chrono::microseconds> round_trip() const {
@@ -71,11 +71,11 @@ class Link {
   StreamSocket::Route route_ = 0;
   TcpConnection tcp_;
   bool has_opened_ = false;   // this attempt has finished its handshake
-  bool sends_token_ = false;  // every second attempt after one that has not
+  bool sends_token_ = false;  // set for every second attempt after a failed handshake
   bool has_unread_ = false;   // the channel may hold unread messages
-  bool has_ended_ = false;    // it hangs up once they are read, or at the next look
+  bool has_ended_ = false;    // it disconnects once they are read, or at the next poll
   Clock::time_point started_, handshake_until_, next_poll_, fast_retry_until_;
-  std::optional<Clock::time_point> connect_at_;  // set after a hang-up, and while no address is known
+  std::optional<Clock::time_point> connect_at_;  // set after a disconnect, and while no address is known
   int failures_ = 0;                             // short attempts in a row
   int handshake_reads_ = 0;
   int links_to_peer_ = 1;

@@ -150,7 +150,7 @@ bool Listener::is_early(Connection& anonymous) {
   return false;
 }
 
-// Strangers of one network count as one, but a familiar address counts by itself.
+// Unauthenticated peers of one network count as one, but a familiar address counts by itself.
 std::string Listener::source_of_last_piece() {
   const std::string_view host = socket_.host_of_last_piece();
   std::string whole = whole_address_of(host);
@@ -196,7 +196,7 @@ void Listener::on_piece(const StreamSocket::Piece& piece) {
   }
 }
 
-// Everybody has the guests' key, so their knocks mean nothing.
+// Everybody has the anonymous key, so its tokens do not count.
 bool Listener::takes_admission_token(Id id, Connection& connection) {
   const std::optional<AdmissionToken> admission_token =
       connection.token_owner ? std::nullopt : connection.channel.admission_token();
@@ -208,13 +208,13 @@ bool Listener::takes_admission_token(Id id, Connection& connection) {
   return true;
 }
 
-// When hundreds knock at once, those that have begun must be able to finish.
+// When hundreds of tokens arrive at once, the handshakes that have begun must be able to finish.
 void Listener::queue_step(Id id, Connection& connection) {
   if (connection.token_owner) token_handshakes_.add(connection.lane(), id, connection.channel.has_answered_hello());
   else handshakes_.add(connection.lane(), id, familiar_.contains(connection.address));
 }
 
-// A connection that breaks a rule here just stays retired, so that its peer can still read the farewell.
+// A connection that breaks a rule here just stays retired, so that its peer can still read the final frame.
 void Listener::read_renewal(Id id, Connection& connection, ByteView bytes) {
   connection.bytes_since_offer += std::max(bytes.size(), kMinReadBytes);
   if (!connection.channel.waits_for_renewal() || connection.bytes_since_offer > 2 * rules_.max_bytes) return;
@@ -238,7 +238,7 @@ void Listener::accept(StreamSocket::Route route) {
   if (buffers_grow() && by_id_.contains(id)) limit_unauthenticated(id, tcp);
 }
 
-// The connection is older than this call, so the stranger may have filled its buffer already.
+// The connection is older than this call, so the peer may have filled its buffer already.
 void Listener::limit_unauthenticated(Id id, const TcpConnection& tcp) {
   if (std::cmp_less_equal(tcp.limit_buffer(kKernelBufferUnauthenticated), 2 * kKernelBufferUnauthenticated)) return;
   ++counters_.refused_handshakes;
@@ -358,7 +358,7 @@ void Listener::apply_rate_limit(Connection& connection) {
 }
 
 // Closes a large connection of the owner that uses the most memory, and repeats until the rest fits. It takes the
-// oldest, which may be left from a crash. If the total is too large, guests go first.
+// oldest, which may be left from a crash. If the total is too large, anonymous peers go first.
 void Listener::bound_memory() {
   std::size_t all = 0;
   for (const auto& [id, connection] : by_id_) all += connection.channel.held_bytes();

@@ -51,7 +51,8 @@ class Listener {
   void maintain(Clock::time_point now);
   // The time at which receive() or maintain() next has work, if nothing more arrives.
   Clock::time_point due() const;
-  // Reports that `owner` sent a useless frame. A long one counts as several. Guests never wait for each other's waste.
+  // Reports that `owner` sent a useless frame. A long one counts as several. Anonymous peers get no penalty,
+  // because they would all share it.
   void penalize(std::uint32_t owner, std::size_t bytes = 0) {
     if (owner != ConnectionTable::kAnonymousOwner) rate_limiter_.penalize(owner, 1 + bytes / kMinReadBytes);
   }
@@ -63,9 +64,9 @@ class Listener {
   bool send(Id id, ByteView message);
 
  private:
-  // The knocks of an address count as one more address, however many keys they name: they may all be repeated ones.
+  // The tokens from an address count as one more address, however many keys they name, because all may be replayed.
   // An address has at most 16 bytes, so the two kinds never meet.
-  static std::string token_source_of(const std::string& address) { return "the knocks that came from " + address; }
+  static std::string token_source_of(const std::string& address) { return "admission tokens from " + address; }
   struct Connection {
     StreamSocket::Route route;
     TcpConnection tcp;
@@ -78,12 +79,12 @@ class Listener {
     int handshake_reads = 0;
     bool is_retired = false;
     std::size_t bytes_since_offer = 0;        // what its owner sent before it heard of the new keys is skipped
-    std::shared_ptr<Receiver> receiver = {};  // its owner's, or a guest's own
-    Clock::time_point next_message = {};      // of a guest
+    std::shared_ptr<Receiver> receiver = {};  // its owner's, or an anonymous peer's own
+    Clock::time_point next_message = {};      // of an anonymous peer
     int early_messages = 0;
     Clock::duration handshake_delay = {};  // that its steps have caused
 
-    std::optional<std::uint32_t> token_owner = {};  // the owner whose knock it brought
+    std::optional<std::uint32_t> token_owner = {};  // the owner whose admission token it brought
 
     bool is_anonymous() const { return owner == ConnectionTable::kAnonymousOwner; }
     bool is_in_use() const { return owner && !is_retired; }
@@ -140,7 +141,7 @@ class Listener {
   Bytes buffer_;                         // the buffer for the current message
   ConnectionTable connections_;
   HandshakeQueue handshakes_;
-  HandshakeQueue token_handshakes_;  // strangers cannot use up its time
+  HandshakeQueue token_handshakes_;  // peers without a token cannot use up its time
   AdmissionTokenChecker token_checker_;
   ReadRateLimiter rate_limiter_;
   std::map<std::uint32_t, std::uint64_t> arrived_;  // bytes since the last check, by owner

@@ -21,7 +21,7 @@ class ReadRateLimiter {
   // Counts a useless frame from this client. Each client has its own limit for these, independent of other clients.
   void penalize(std::uint32_t client, std::uint64_t frames = 1);
   bool is_throttled(std::uint32_t client) const;
-  // True if further waste would not make the wait any longer.
+  // True if a further penalty would not make the wait any longer.
   bool has_max_penalty(std::uint32_t client) const;
 
  private:

@@ -19,7 +19,7 @@ using Clock = std::chrono::steady_clock;
 constexpr int kIoThreads = 2;
 constexpr std::uint64_t kThreadOfReplicas = 1, kThreadOfClients = 2;  // as masks
 
-// The room is smaller if this process may not open enough descriptors.
+// The capacity is smaller if this process may not open enough descriptors.
 ConnectionLimits client_capacity() {
   ConnectionLimits capacity = kClientConnectionLimits;
   rlimit descriptors{};
@@ -47,7 +47,7 @@ Listener::Admitted keys_of_replicas(const ReplicaTransportConfig& config) {
   return keys;
 }
 
-// Everybody has the guest's key, so it never stands for a real client.
+// Everybody has the anonymous key, so it never stands for a real client.
 Listener::Admitted keys_of_clients(const ReplicaTransportConfig& config) {
   Listener::Admitted keys;
   if (config.anonymous) keys.emplace(config.anonymous->public_key, kAnonymousClient.value);
@@ -160,7 +160,7 @@ class ZmqReplicaTransport final : public ReplicaTransport {
   Listener client_listener_;
   std::shared_ptr<SendBudget> unread_by_peers_ = std::make_shared<SendBudget>(kMaxUnreadByPeers, kMaxUnreadByPeer);
   std::map<ReplicaId, Peer> peers_;
-  std::multimap<Clock::time_point, std::unique_ptr<Link>> retired_;  // by their end; they are neither read nor tended
+  std::multimap<Clock::time_point, std::unique_ptr<Link>> retired_;  // by their end; they are no longer used
   Bytes buffer_;                                                     // the buffer for the current answer of a peer
   bool listens_ = false;
   std::uint64_t renewals_ = 0;                 // shows that a handler may have ended the connection that is being read

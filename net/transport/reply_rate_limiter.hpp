@@ -14,7 +14,7 @@ class ReplyRateLimiter {
  public:
   using Clock = std::chrono::steady_clock;
 
-  // `liars` is f, and is less than `replicas`.
+  // `max_faulty` is f, and is less than `replicas`.
   ReplyRateLimiter(std::size_t replicas, std::size_t max_faulty) : max_faulty_(max_faulty), recent_(replicas) {}
 
   void read(std::size_t replica, std::uint64_t bytes) { recent_[replica] += bytes; }

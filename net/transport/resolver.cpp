@@ -1,6 +1,7 @@
 #include "net/transport/resolver.hpp"
 
 #include <arpa/inet.h>
+#include <fmt/format.h>
 #include <netdb.h>
 
 #include <thread>
@@ -47,7 +48,7 @@ std::optional<std::string> Resolver::resolve(const std::string& endpoint, Clock:
     }
   }
   if (!host.address) return std::nullopt;
-  return "tcp://" + *host.address + endpoint.substr(endpoint.rfind(':'));
+  return fmt::format("tcp://{}{}", *host.address, endpoint.substr(endpoint.rfind(':')));
 }
 
 }  // namespace breakwater

@@ -15,7 +15,7 @@ std::optional<std::string> host_name_in(const std::string& endpoint);
 // Asks the system for an IPv4 address. This may block for a long time.
 std::optional<std::string> look_up_host(const std::string& name);
 
-// ZeroMQ looks names up on its I/O thread, so one dead name server would stop all connections. Here each name has one
+// We give ZeroMQ only addresses, because a lookup must never delay a connection to another host. Each name has one
 // lookup at a time, on a thread that nobody waits for. One calling thread.
 class Resolver {
  public:

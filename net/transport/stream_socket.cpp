@@ -1,6 +1,7 @@
 #include "net/transport/stream_socket.hpp"
 
 #include <arpa/inet.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -79,8 +80,8 @@ std::optional<TransportError> limits_error(const TransportLimits& limits) {
 }
 
 TransportError setup_error(const zmq::error_t& error) {
-  return {std::string("cannot set up ZeroMQ: ") + error.what() +
-          "; check the limits in cluster.toml and the open-file limit (ulimit -n)"};
+  return {fmt::format("cannot set up ZeroMQ: {}; check the limits in cluster.toml and the open-file limit (ulimit -n)",
+                      error.what())};
 }
 
 bool is_host(const std::string& host) {
@@ -94,7 +95,7 @@ bool is_host(const std::string& host) {
 
 std::string tcp_endpoint(const std::string& host, std::uint16_t port) {
   const bool is_bare_v6 = host.contains(':') && !host.starts_with('[');
-  return "tcp://" + (is_bare_v6 ? "[" + host + "]" : host) + ":" + std::to_string(port);
+  return is_bare_v6 ? fmt::format("tcp://[{}]:{}", host, port) : fmt::format("tcp://{}:{}", host, port);
 }
 
 StreamSocket::StreamSocket(zmq::context_t& context, const TransportLimits& limits, Options options)
@@ -155,7 +156,7 @@ std::optional<TransportError> StreamSocket::listen(const std::string& endpoint, 
     bound_ = socket_.get(zmq::sockopt::last_endpoint);
     port_ = bound_.substr(bound_.rfind(':') + 1);
   } catch (const zmq::error_t& error) {
-    return TransportError{"cannot listen on " + endpoint + ": " + error.what() + "; " + fix_of(error.num())};
+    return TransportError{fmt::format("cannot listen on {}: {}; {}", endpoint, error.what(), fix_of(error.num()))};
   }
   return std::nullopt;
 }
@@ -176,8 +177,9 @@ std::optional<TransportError> StreamSocket::connect(const std::string& endpoint)
     socket_.set(zmq::sockopt::ipv6, endpoint.contains('['));
     socket_.connect(endpoint);
   } catch (const zmq::error_t& error) {
-    return TransportError{"cannot connect to " + endpoint + ": " + error.what() +
-                          "; give it as tcp://host:port, with the host and port of cluster.toml"};
+    return TransportError{
+        fmt::format("cannot connect to {}: {}; give it as tcp://host:port, with the host and port of cluster.toml",
+                    endpoint, error.what())};
   }
   return std::nullopt;
 }
@@ -201,7 +203,7 @@ TcpConnection StreamSocket::connection_of_last_piece() {
   return {descriptor_of_last_piece(), host_of_last_piece(), port_};
 }
 
-// If ZeroMQ accepts the route, it also accepts the next part, because it checks for room first.
+// If ZeroMQ accepts the route, it also accepts the next part, because it checks its capacity first.
 bool StreamSocket::address_to(Route route) {
   wake();
   std::array<std::uint8_t, kRouteBytes> bytes{};

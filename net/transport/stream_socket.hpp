@@ -31,7 +31,7 @@ class StreamSocket {
   StreamSocket(zmq::context_t& context, const TransportLimits& limits, Options options);
   ~StreamSocket();
 
-  // Does nothing if `endpoint` is empty or the socket listens already. Tries for `patience` while the port is in use.
+  // Does nothing if `endpoint` is empty or the socket listens already. Tries for `timeout` while the port is in use.
   std::optional<TransportError> listen(const std::string& endpoint, std::chrono::milliseconds timeout = {});
   // True if the socket listens, and `endpoint` means another address or none.
   bool listens_elsewhere(const std::string& endpoint) const;

@@ -47,8 +47,8 @@ class TcpConnection {
   void shut_down() const;
   // Makes the kernel drop incoming packets, as a bad link would. The sender's kernel resends them at growing intervals.
   void set_paused(bool waits) const;
-  // Fixes the size of the kernel's receive buffer. A sender can make it grow to many megabytes, and fill it with bytes
-  // behind a gap, which no reader ever sees. Returns the memory that the buffer uses now; the limit frees none of it.
+  // Fixes the size of the kernel's receive buffer. Returns the bytes that the buffer uses now; the limit frees
+  // none of them.
   std::size_t limit_buffer(int bytes) const;
   void let_buffer_grow() const;
   // Holds nothing if the connection is gone or no descriptor is free.
@@ -59,14 +59,14 @@ class TcpConnection {
   std::uint64_t cookie_;
 };
 
-// Makes the kernel drop unsent bytes when this socket closes. Otherwise a peer that reads slowly could keep the buffers
-// of any number of closed connections alive. A listener passes the setting on to its connections.
+// Makes the kernel drop unsent bytes when this socket closes. So a closed connection holds no memory. A listener
+// passes the setting on to its connections.
 void discard_at_close(int descriptor);
 
 // Returns the bytes that identify an unknown peer: the 4 bytes of an IPv4 address, or the first 8 of an IPv6 address (a
 // host has millions of IPv6 addresses). The result is empty if `host` is neither.
 std::string address_of(std::string_view host);
-// The same with all 16 bytes of an IPv6 address. It tells a member from a stranger in its network.
+// The same with all 16 bytes of an IPv6 address. It tells a member from other hosts in its network.
 std::string whole_address_of(std::string_view host);
 
 // Until the next call, the kernel drops connection attempts from these addresses to this listener. The empty address

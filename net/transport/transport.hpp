@@ -1,5 +1,12 @@
-// The ZeroMQ sockets of replicas and clients, with CURVE, an allow-list, and bounded queues and message sizes. The
-// transport may lose messages.
+// The transport contract: authenticated, encrypted connections among replicas, and between clients and replicas.
+//
+// A frame is a non-empty string of bytes that the transport does not interpret (net/codec/codec.hpp does). A frame
+// arrives whole and unchanged, or not at all. The frames of one connection keep their order. Any frame may be lost, so
+// the protocols resend. Queues and frame sizes are bounded. Remote input never throws or asserts.
+//
+// Source: the authenticated point-to-point channels of PBFT (OSDI '99, §2), over TCP with ZMTP 3.0 and CURVE (ZeroMQ's
+// RFCs 23 and 26). The deviations are in docs/adr/0010-curve-outside-libzmq.md and
+// docs/adr/0012-connections-outlive-a-reconfiguration.md. Call crypto_init() before you open a transport.
 #pragma once
 
 #include <chrono>
@@ -24,170 +31,222 @@ struct TransportError {
   std::string message;
 };
 
+// The table [limits] of cluster.toml. Opening a transport fails if linger_ms is below 0, or one of the four values
+// before it is below 1. All processes of a cluster should use the same sizes.
 struct TransportLimits {
-  int high_water_mark = 4096;  // messages per peer and direction; beyond it they are dropped
-  std::int64_t replica_message_bytes = 16 << 20;
-  std::int64_t client_message_bytes = 512 << 10;
-  int handshake_ms = 5000;
-  int linger_ms = 200;
-  int reconnect_ms = 50;  // the minimum delay after a lost connection; not in cluster.toml
+  int high_water_mark = 4096;                     // packs queued for sending, per connection; more are dropped
+  std::int64_t replica_message_bytes = 16 << 20;  // the largest frame from a replica, to a peer or a client
+  std::int64_t client_message_bytes = 512 << 10;  // the largest frame from a client or a learner
+  int handshake_ms = 5000;                        // a connection is closed if its handshake takes longer
+  int linger_ms = 200;                            // how long a replica's transport may still send when it is destroyed
+  int reconnect_ms = 50;                          // the minimum delay after a lost connection; not in cluster.toml
 };
 
-// The sender of a frame, as identified by its CURVE key. A route names the connection to answer on.
+// The replica that sent a frame, as its connection's key proves. Ids inside the frame are not checked here.
 struct FromReplica {
   ReplicaId replica;
 };
+
+// Names one connection to the client port. It may be kept after the connection ends, and never names a later one.
 struct ClientRoute {
-  Bytes routing_id;
+  Bytes routing_id;  // 8 opaque bytes; compare them only for equality
 };
+
+// The client that sent a frame, as its connection's key proves, and the connection to answer on.
 struct FromClient {
   ClientId client;
   ClientRoute route;
 };
 
-// Counts the frames and connections that the gate dropped before decoding, by reason.
+// A replica's traffic, and what its transport dropped before decoding. Each count starts at 0 and only grows. The sizes
+// are those of packs (net/codec/frame_pack.hpp), without the overhead of encryption.
 struct TransportCounters {
   std::uint64_t frames_in = 0, frames_out = 0, bytes_in = 0, bytes_out = 0;
   std::uint64_t parts_in = 0, parts_out = 0;  // the packs that carried those frames
   std::uint64_t refused_handshakes = 0;       // not CURVE, or a key that is not in the roster
-  std::uint64_t malformed_frames = 0;         // too large, several parts, not genuine, not a pack of frames
-  std::uint64_t dropped_sends = 0;            // the peer is unreachable or at its high-water mark
-  std::uint64_t unread_sends = 0;             // dropped because the receiver reads too slowly
-  std::uint64_t displaced_connections = 0;    // closed to make room for a newer connection
+  std::uint64_t malformed_frames = 0;         // too large, in several parts, not authentic, or not a pack
+  std::uint64_t dropped_sends = 0;            // frames: too large, no connection, or at the high-water mark
+  std::uint64_t unread_sends = 0;             // frames dropped because the receiver reads too slowly
+  std::uint64_t displaced_connections = 0;    // closed to stay within a limit on connections or memory
   std::uint64_t slowed_clients = 0;           // how often a client sent too fast and had to wait
   std::uint64_t slowed_peers = 0;             // how often a peer sent too many useless bytes and had to wait
-  std::uint64_t early_guest_messages = 0;     // dropped because a guest asked too often
+  std::uint64_t early_guest_messages = 0;     // dropped because an anonymous peer asked too often
   std::uint64_t parts_under_other_rules = 0;  // see under_other_rules()
 };
 
-// "tcp://host:port", an IPv6 address in brackets.
+// Returns "tcp://host:port", with an IPv6 address in brackets. It does not check `host`. Any thread.
 std::string tcp_endpoint(const std::string& host, std::uint16_t port);
-// True for a name or an address without a port.
+// True if `host` has the form of a host name or an IP address, without a port. It looks nothing up. Any thread.
 bool is_host(const std::string& host);
 
 // The client id of everybody who connects with ReplicaTransportConfig::anonymous.
 inline constexpr ClientId kAnonymousClient{0xFFFF'FFFF};
 
+// Whom a replica connects to and admits, in one configuration. The transport keeps its own copy.
 struct ReplicaTransportConfig {
   ReplicaId self;
-  CurveKeyPair keys;
+  CurveKeyPair keys;  // this replica's X25519 keys, for both listeners and all links
   // Endpoints from tcp_endpoint(). If the host is a name, the replica listens on every IPv4 interface (for `localhost`,
   // only on 127.0.0.1). If an endpoint is empty, that listener does not listen.
   std::string bind_replicas;
   std::string bind_clients;
+
+  // Another replica. We send to it over a link that we open, and it sends to us over a link that it opens.
   struct Peer {
-    std::string endpoint;
-    CurvePublicKey key;
-    // The endpoint is the peer's client listener, and this process is a learner. Frames for the peer have a client's
-    // size limit, and poll() gives its answers to the ReplicaHandler. Its key is not admitted at our replicas'
-    // listener.
+    std::string endpoint;  // from tcp_endpoint(); a host name is resolved in the background, to IPv4
+    CurvePublicKey key;    // the peer must prove this key
+    // If true, this process is a learner, and the endpoint is the peer's client port. Frames for the peer have a
+    // client's size limit, and poll() gives its answers to the ReplicaHandler. Our replica port does not admit its key.
     bool answers = false;
 
     bool operator==(const Peer&) const = default;
   };
-  std::map<ReplicaId, Peer> peers;             // all others
+  std::map<ReplicaId, Peer> peers;             // every replica except `self`
   std::map<ClientId, CurvePublicKey> clients;  // who may connect to the client port
-  // The endpoints of members that are no peers. The listeners keep room for their hosts, as they do for the peers'.
+  // The endpoints of members that are not peers. The listeners reserve capacity for their hosts too.
   std::set<std::string> expected;
   TransportLimits limits;
   std::uint32_t rules = 0;  // a fingerprint of the rules that the whole group must share
-  // A key pair that everybody knows. The client listener admits it as client kAnonymousClient. A guest that knows no
-  // current key of this replica may also use it as the server's key; such a connection proves nothing about either
-  // side. Each guest has small limits of its own (core/admission/shares.hpp). Guests are the first to lose a connection
-  // when room is short.
+  // A key pair that everybody knows. The client listener admits it as client kAnonymousClient. An anonymous peer that
+  // knows no current key of this replica may also use it as the server's key; such a connection proves nothing about
+  // either side. Each anonymous peer has small limits of its own (core/admission/shares.hpp), and on a full port it
+  // loses its connection before any client does.
   std::optional<CurveKeyPair> anonymous;
 };
 
-// One thread. Sends never block: if a peer is not connected or is at its high-water mark, the frame is dropped and
-// counted. Frames for one receiver are packed together, and leave with the next flush() or poll().
-// Handshakes advance only inside poll(), so the caller must call it again within the handshake timeout.
+// A replica's connections: a listener for replicas, a listener for clients, and a link to each peer.
+//
+// One thread at a time calls it, and handlers run on that thread. It owns two I/O threads. Sends never block, and copy
+// the frame. Frames for one receiver are packed together, and leave when the pack is full, or at the next flush() or
+// poll(). Handshakes and reconnects advance only inside poll(), so call it well within `handshake_ms`.
 class ReplicaTransport {
  public:
+  // Does prepare() and then listen(), with the errors of both.
   static std::expected<std::unique_ptr<ReplicaTransport>, TransportError> open(ReplicaTransportConfig config);
-  // Opens the transport in two steps, for a caller that has much work to do before its first poll(). Otherwise
-  // connections from strangers would pile up during that work.
+
+  // Starts connecting to the peers, but does not listen yet. Use it if there is much work before the first poll(), so
+  // that connections do not pile up meanwhile. Fails for invalid limits, a malformed endpoint, or a lack of
+  // descriptors. A peer that is down is not an error.
   static std::expected<std::unique_ptr<ReplicaTransport>, TransportError> prepare(ReplicaTransportConfig config);
+
+  // Binds both listeners. Fails if a port is in use or forbidden, or an address is not of this host. A second call
+  // binds what is still unbound.
   virtual std::optional<TransportError> listen() = 0;
+
+  // Closes all connections, and may block for `linger_ms`. It does not flush.
   virtual ~ReplicaTransport() = default;
 
+  // Queues a frame for a peer. It counts in `dropped_sends` instead if the peer is unknown, not connected or at its
+  // high-water mark, or the frame is above the size limit. It counts in `unread_sends` if the peer reads too slowly.
   virtual void send(ReplicaId to, ByteView frame) = 0;
+
+  // Queues a frame for the connection that `route` names, or drops and counts it as send() does. The caller guarantees
+  // that the frame has at most `replica_message_bytes`.
   virtual void reply(const ClientRoute& route, ByteView frame) = 0;
-  // True if a reply of this size can be queued for this client now. If not, the reply is counted as dropped.
+
+  // True if a reply of `bytes` can be queued on `route` now. If not, it counts one dropped reply, and the caller need
+  // not build that reply.
   virtual bool takes(const ClientRoute& route, std::size_t bytes) = 0;
-  // Reports a useless frame from this client: one that was refused as soon as it was read, or only asks for the status.
-  // A client that sends many such frames has to wait.
+
+  // Reports one useless frame from a client: one that was refused as soon as it was read, or only asks for the status.
+  // After many of them, the transport pauses reading from that client. It does nothing for kAnonymousClient.
   virtual void penalize(ClientId client) = 0;
-  // The same for a frame from a peer that is being ignored.
+
+  // The same for `bytes` of useless input from a peer. A large input counts as several frames.
   virtual void penalize(ReplicaId peer, std::size_t bytes) = 0;
-  // Sends the buffered frames. Call it before you block in anything other than poll().
+
+  // Hands all queued frames to the I/O threads, without waiting. Call it before you block anywhere but in poll().
   virtual void flush() = 0;
 
+  // Each handler gets one frame. The sender is authenticated, but the content may be hostile. `frame` is aligned to 8
+  // bytes and valid only during the call. A handler may call any function here except poll().
   using ReplicaHandler = std::function<void(FromReplica, ByteView frame)>;
   using ClientHandler = std::function<void(const FromClient&, ByteView frame)>;
-  // Waits until input arrives, `wake_fd` becomes readable, a signal comes or `timeout` passes. Then it delivers up to
-  // `max_frames` from each socket (replicas first), plus the rest of the last pack. Returns the number of frames
-  // delivered. A frame is valid only during its callback.
+  // Flushes, and waits until input arrives, the descriptor of watch() is readable, a signal comes or `timeout` passes.
+  // A `timeout` of zero never waits. Then it delivers up to `max_frames` from each socket (replicas first), plus the
+  // rest of the last pack. Returns the number of frames delivered, plus one for each pack that it refused.
   virtual std::size_t poll(std::chrono::microseconds timeout, std::size_t max_frames, const ReplicaHandler& on_replica,
                            const ClientHandler& on_client) = 0;
-  // Sets a descriptor that also wakes poll (an eventfd of the verification pool), or -1 for none. It is not read here.
+  // Sets a descriptor that also wakes poll(), or -1 for none. The caller owns it, reads it, and keeps it open.
   virtual void watch(int wake_fd) = 0;
+  // The reference is valid as long as the transport, and shows the current counts.
   virtual const TransportCounters& counters() const = 0;
-  // Moves to the next configuration; limits, rules and guest stay as they are. It flushes, and then sends `farewell`
-  // (unless empty) on every open connection of the client listener and on every open link that is not `answers`.
+  // Moves to the next configuration; `limits`, `rules` and `anonymous` stay as they are. It flushes, and then sends
+  // `final_frame` (unless empty) on every open connection of the client port and every open link without `answers`.
   // - A connection stays if the keys of both ends, its owner and its address stay. Any other delivers nothing more and
   //   takes no more frames. It is closed a second later, so that the peer can read what was sent.
   //   Within that second, a client that follows to our new key gets its connection back.
   // - For two seconds, a new link retries quickly and queues its frames, because its peer may switch a moment later.
   // - The old secret key is wiped. A listener whose address changes may block briefly, until the address is free.
-  // After an error, the rest of `config` is in effect all the same. A handler of poll() may call this.
+  // The errors are those of prepare() and listen(). After an error, the rest of `config` is in effect.
   virtual std::optional<TransportError> renew(ReplicaTransportConfig config, ByteView final_frame) = 0;
   // Flushes, and replaces the list of clients. A connection whose key is no longer admitted for its client ends as in
-  // renew(). A handler of poll() may call this.
+  // renew().
   virtual void admit_clients(const std::map<ClientId, CurvePublicKey>& clients) = 0;
   // The number of peers whose link has finished its handshake and has not ended, as of the last poll().
   virtual std::size_t open_links() const = 0;
-  // For the open links, as the kernel measures them.
+  // Returns the smoothed TCP round trip of each open link, as the kernel measures it. It includes no queue of ours.
   virtual std::map<ReplicaId, std::chrono::microseconds> round_trips() const = 0;
-  // The peers whose messages show that their rules differ from this replica's. Their frames are not delivered.
+  // The peers whose latest pack had another fingerprint than `rules`. Such packs are not delivered. The reference is
+  // valid as long as the transport; poll() and renew() change the set.
   virtual const std::set<ReplicaId>& under_other_rules() const = 0;
 };
 
-// The I/O thread of client transports. Several clients of one process share one.
+// The I/O thread and the name resolver of client transports. Several transports may share one, and keep it alive. One
+// thread at a time may use all the transports that share it.
 class ClientIo;
+
+// Throws std::system_error or zmq::error_t if the process has no free descriptor.
 std::shared_ptr<ClientIo> make_client_io();
 
+// Whom a client connects to. The transport keeps its own copy.
 struct ClientTransportConfig {
-  std::shared_ptr<ClientIo> io;  // null: a thread of its own
-  CurveKeyPair keys;
+  std::shared_ptr<ClientIo> io;  // if null, the transport makes its own
+  CurveKeyPair keys;             // the client's X25519 keys
+
+  // One replica's client port.
   struct Server {
-    std::string endpoint;
-    CurvePublicKey key;
+    std::string endpoint;  // from tcp_endpoint(); a host name is resolved in the background, to IPv4
+    CurvePublicKey key;    // the replica must prove this key
 
     bool operator==(const Server&) const = default;
   };
   std::map<ReplicaId, Server> servers;
-  TransportLimits limits;
-  std::size_t max_faulty = 0;  // how many of the servers may lie
+  TransportLimits limits;      // a client uses no linger time, and a high-water mark of at most 512
+  std::size_t max_faulty = 0;  // how many servers may lie; below the number of servers, and 0 for Raft
 };
 
-// A client's connections to every replica's client port. One thread. Sends never block. Frames for a replica that is
-// not connected are queued, up to the high-water mark. A frame above `client_message_bytes` is dropped. Frames for one
-// replica are packed together, and leave with the next wait_any() or poll(). Handshakes advance only in these calls.
+// A client's connections to every replica's client port. A lost connection is opened again.
+//
+// One thread at a time calls it (see ClientIo), and the handler runs on that thread. Sends never block, and copy the
+// frame. Frames for one replica are packed together, and leave when the pack is full, or at the next wait_any() or
+// poll(). Handshakes and reconnects advance only in those two calls.
 class ClientTransport {
  public:
+  // Starts connecting, and returns at once. Fails for invalid limits, a malformed endpoint, or a lack of descriptors. A
+  // server that is down or refuses our key is not an error. Without `config.io`, it may throw std::system_error.
   static std::expected<std::unique_ptr<ClientTransport>, TransportError> open(ClientTransportConfig config);
+
+  // Closes all connections. Unsent frames are lost.
   virtual ~ClientTransport() = default;
-  // Waits at most `timeout` until some of `transports` may have input, and returns those. All must come from open(),
-  // with the same ClientIo.
+  // Sends the queued frames, and waits until some of `transports` may have input. Returns those, for poll(). It waits
+  // at most `timeout` and at most 100 ms, and may return early with none. The caller guarantees that all come from
+  // open(), with the same ClientIo.
   static std::vector<ClientTransport*> wait_any(const std::vector<ClientTransport*>& transports,
                                                 std::chrono::milliseconds timeout);
+
+  // Queues a frame for a server. While that server is not connected, frames wait, up to the high-water mark. A frame
+  // for an unknown server or above `client_message_bytes` is dropped silently.
   virtual void send(ReplicaId to, ByteView frame) = 0;
-  // Like ReplicaTransport::poll. The connection's CURVE server key identifies the replica.
+
+  // Sends the queued frames, and waits until a frame arrives or `timeout` passes. Returns the number of frames that it
+  // gave to `on_frame`. Each server gets a bounded share of one call, so a flood from one hides no other. The
+  // connection's key proves the replica's id, but the content may be hostile. `frame` is valid only during the call.
   virtual std::size_t poll(std::chrono::milliseconds timeout,
                            const std::function<void(ReplicaId, ByteView frame)>& on_frame) = 0;
   // Replaces the servers. Drops all unsent frames, and the links whose endpoint changes. A server with a new key is not
-  // heard until it has proved that key. For two seconds, a new link retries quickly. After an error, the other servers
-  // are in effect. Never call it from poll()'s callback.
+  // heard until it has proved that key. For two seconds, a new link retries quickly. The errors are those of open();
+  // after one, the other servers are in effect. Never call it from the handler of poll().
   virtual std::optional<TransportError> renew(std::map<ReplicaId, ClientTransportConfig::Server> servers,
                                               std::size_t max_faulty) = 0;
   // The number of servers whose link has finished its handshake and has not ended, as of the last poll() or wait_any().

@@ -230,7 +230,7 @@ BOOST_AUTO_TEST_CASE(reports_round_trip) {
 }
 
 // Otherwise one liar could repeat an accusation and count as f+1 accusers.
-BOOST_AUTO_TEST_CASE(who_repeats_itself_says_it_once) {
+BOOST_AUTO_TEST_CASE(a_repeated_suspect_counts_once) {
   StatusReport report = samples::report();
   report.suspects = {ReplicaId(0x01010101), ReplicaId(0x02020202)};
   Bytes frame = encode_frame(report);

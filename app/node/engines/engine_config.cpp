@@ -1,7 +1,10 @@
 #include "app/node/engines/engine_config.hpp"
 
+#include <fmt/format.h>
+
+#include "booking/limits.hpp"
 #include "crypto/digest.hpp"
-#include "replica/audit/audited_group.hpp"
+#include "sdk/verify/verification_config.hpp"
 
 namespace breakwater {
 
@@ -49,12 +52,12 @@ StoreIdentity store_identity(const ClusterConfig& cluster, ReplicaId self) {
                  {"checkpoint_interval", std::to_string(p.checkpoint_interval)},
                  {"log_window", std::to_string(p.log_window)},
                  {"max_batch_requests", std::to_string(p.max_batch_requests)},
-                 {"max_hold_seconds", std::to_string(p.service.max_hold_seconds)},
-                 {"max_holds_per_client", std::to_string(p.service.max_holds_per_client)}};
+                 {"max_hold_seconds", std::to_string(p.service.get(booking::kMaxHoldSeconds))},
+                 {"max_holds_per_client", std::to_string(p.service.get(booking::kMaxHoldsPerClient))}};
   if (cluster.service != kBookingService) rules["service"] = cluster.service;  // so that peers compare it too
   if (p.operators_needed > 1) rules["operators_needed"] = std::to_string(p.operators_needed);
   for (const auto& [id, client] : initial_clients_of(cluster.clients)) {
-    rules["client " + std::to_string(id.value)] = std::string(name_of(client.role)) + " " + to_hex(client.key.view());
+    rules[fmt::format("client {}", id.value)] = fmt::format("{} {}", name_of(client.role), to_hex(client.key.view()));
   }
   return {cluster.cluster, self, std::move(rules), cluster.service};
 }

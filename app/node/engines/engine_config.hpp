@@ -1,4 +1,4 @@
-// Derives an engine's configuration from a configuration's. Milliseconds become ticks here, rounded up.
+// Derives an engine's settings from the group's configuration. Milliseconds become ticks here, rounded up.
 #pragma once
 
 #include "pbft/config.hpp"

@@ -35,7 +35,7 @@ class RaftAdapter final : public EngineAdapter {
     // No term begins before all have joined. So a peer that has begun knows an earlier store of ours.
     const bool has_history =
         status->has_begun || status->term.value > 0 || status->last_index.value > 0 || status->committed.value > 0;
-    const bool has_joined = true;  // raft/election.cpp waits for those who have not
+    const bool has_joined = true;  // raft/election.cpp waits for members that have not joined
     return PeerReport{status->sender(), has_history, has_joined};
   }
   // All peers must vouch for a member that joins: raft/election.cpp says why.

@@ -1,4 +1,7 @@
 #include "app/node/monitoring/event_log.hpp"
+
+#include <fmt/ranges.h>
+
 #include "app/node/monitoring/log.hpp"
 
 namespace breakwater {
@@ -47,22 +50,21 @@ void EventLog::executed(SequenceNumber slot, const std::vector<Application::Answ
   for (const Application::Answer& a : answers) {
     if (a.verdict != SessionVerdict::fresh) continue;
     const auto client = clients.find(a.request->client);
-    const std::string id = (client == clients.end() ? std::to_string(a.request->client.value) : client->second.name) +
-                           "/" + std::to_string(a.request->number.value);
+    const std::string name = client == clients.end() ? std::to_string(a.request->client.value) : client->second.name;
+    const std::string id = fmt::format("{}/{}", name, a.request->number.value);
     log_event(log_, spdlog::level::debug, "executed", fmt::format("request {} executed in slot {}", id, slot.value),
               {{"request", id}, {"slot", slot.value}, {"commands", a.results.size()}});
   }
 }
 
 void EventLog::summarise(const ReplicaCounters& counters) {
-  std::string line;
+  std::vector<std::string> counts;
   for (std::size_t reason = 0; reason < kRejectReasonCount; ++reason) {
     const std::uint64_t fresh = counters.rejected[reason] - logged_[reason];
-    if (fresh == 0) continue;
-    line += (line.empty() ? "" : ", ") + std::string(kRejectReasonNames[reason]) + " " + std::to_string(fresh);
+    if (fresh > 0) counts.push_back(fmt::format("{} {}", kRejectReasonNames[reason], fresh));
   }
   logged_ = counters.rejected;
-  if (!line.empty()) log_.info("rejected in the last {} s: {}", kSummaryInterval.count(), line);
+  if (!counts.empty()) log_.info("rejected in the last {} s: {}", kSummaryInterval.count(), fmt::join(counts, ", "));
 }
 
 }  // namespace breakwater

@@ -1,5 +1,6 @@
 #include "app/node/monitoring/health.hpp"
 
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include "app/node/os/unix_address.hpp"
@@ -12,7 +13,7 @@ namespace {
 constexpr int kMaxPendingQueries = 32;
 constexpr std::size_t kMaxHealthBytes = 1024;
 
-UnixAddress health_address(pid_t pid) { return UnixAddress("@breakwater-health-" + std::to_string(pid)); }
+UnixAddress health_address(pid_t pid) { return UnixAddress(fmt::format("@breakwater-health-{}", pid)); }
 
 }  // namespace
 
@@ -23,12 +24,10 @@ Health health_of(const EngineStatus& status, const std::set<ReplicaId>& unheard,
   const bool is_isolated = unheard.size() > quorums.n - quorums.quorum;
   const bool is_without_source =
       (role == "learner" || role == "follower") && !status.waiting_for.empty() && status.executed >= status.chosen;
-  Health health{
-      has_active_role && !is_isolated && !is_without_source && !status.fetches_state,
-      role + ", view " + std::to_string(status.view.value) + ", executed " + std::to_string(status.executed.value)};
-  std::string silent;
-  for (const ReplicaId id : unheard) silent += " " + std::to_string(id.value);
-  if (!silent.empty()) health.line += "; hears nothing from replica" + silent;
+  Health health{has_active_role && !is_isolated && !is_without_source && !status.fetches_state,
+                fmt::format("{}, view {}, executed {}", role, status.view.value, status.executed.value)};
+  if (!unheard.empty()) health.line += "; hears nothing from replica";
+  for (const ReplicaId id : unheard) health.line += fmt::format(" {}", id.value);
   if (!health.is_healthy && !status.waiting_for.empty()) health.line += "; waits for " + printable(status.waiting_for);
   return health;
 }

@@ -11,7 +11,7 @@
 namespace breakwater {
 
 struct Health {
-  bool is_healthy = false;  // it does its part; that says nothing about the group
+  bool is_healthy = false;  // about this replica alone, not about the group
   std::string line;
 };
 
@@ -27,7 +27,7 @@ class HealthListener {
   HealthListener& operator=(const HealthListener&) = delete;
 
   bool is_open() const { return listener_ >= 0; }
-  // Answers a few of those that wait. It never blocks, and reads nothing from them.
+  // Answers a few waiting connections. It never blocks, and reads nothing from them.
   void answer(const Health& health) const;
 
  private:

@@ -4,7 +4,7 @@
 #include <spdlog/sinks/stdout_sinks.h>
 
 #include <algorithm>
-#include <bit>
+#include <nlohmann/json.hpp>
 
 #include "app/node/monitoring/systemd.hpp"
 #include "core/printable.hpp"
@@ -14,30 +14,14 @@ namespace breakwater {
 
 namespace {
 
-// In spdlog's payload, the fields follow the message after this byte, ready for JSON. No message contains it: a
+// In spdlog's payload, the fields follow the message after this byte, as a JSON object. No message contains it: a
 // path cannot, and all texts of peers are made printable.
 constexpr char kBeforeFields = '\0';
 
-// Bytes beyond ASCII pass only as whole UTF-8 characters, because a path may be in any encoding.
-std::string as_json_text(std::string_view text) {
-  std::string out = "\"";
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    const auto byte = static_cast<unsigned char>(text[i]);
-    const auto ones = static_cast<std::size_t>(std::countl_one(byte));
-    const std::string_view character = text.substr(i, std::max<std::size_t>(ones, 1));
-    const auto continues = [](char c) { return (static_cast<unsigned char>(c) & 0xC0) == 0x80; };
-    const bool is_whole =
-        byte >= 0xC2 && byte <= 0xF4 && character.size() == ones && std::ranges::all_of(character.substr(1), continues);
-    if (byte == '"' || byte == '\\') out += '\\';
-    if (byte < ' ' || (byte >= 0x80 && !is_whole)) {
-      out += '?';
-      continue;
-    }
-    out += character;
-    i += character.size() - 1;
-  }
-  return out + '"';
-}
+using Json = nlohmann::ordered_json;
+
+// A path may be in any encoding, so bytes that are not UTF-8 become U+FFFD.
+std::string dump(const Json& json) { return json.dump(-1, ' ', false, Json::error_handler_t::replace); }
 
 Severity severity_of(spdlog::level::level_enum level) {
   switch (level) {
@@ -64,8 +48,14 @@ class LineFormatter final : public spdlog::formatter {
     const auto to = std::back_inserter(out);
     if (is_journal_) fmt::format_to(to, "{}", journal_prefix(severity_of(event.level)));
     if (is_json_) {
-      fmt::format_to(to, R"({{"time":"{}","level":"{}","replica":{},"message":{}{}}})", fmt::to_string(time), level,
-                     self_.value, as_json_text(message), fields);
+      Json line = {{"time", fmt::to_string(time)},
+                   {"level", std::string(level.data(), level.size())},
+                   {"replica", self_.value},
+                   {"message", message}};
+      if (!fields.empty()) {
+        if (const Json more = Json::parse(fields, nullptr, false); more.is_object()) line.update(more);
+      }
+      fmt::format_to(to, "{}", dump(line));
     } else {
       fmt::format_to(to, "{} [replica {}] {}: {}", fmt::to_string(time), self_.value, level, message);
     }
@@ -91,12 +81,12 @@ std::shared_ptr<spdlog::logger> make_log(ReplicaId self, const LogSettings& sett
 
 void log_event(spdlog::logger& log, spdlog::level::level_enum level, std::string_view event, const std::string& message,
                std::initializer_list<LogField> fields) {
-  std::string payload = printable(message) + kBeforeFields + ",\"event\":" + as_json_text(event);
+  Json json = {{"event", std::string(event)}};
   for (const auto& [name, value] : fields) {
-    const auto* const number = std::get_if<std::uint64_t>(&value);
-    payload += "," + as_json_text(name) + ":" +
-               (number != nullptr ? std::to_string(*number) : as_json_text(std::get<std::string_view>(value)));
+    if (const auto* number = std::get_if<std::uint64_t>(&value)) json[std::string(name)] = *number;
+    else json[std::string(name)] = printable(std::string(std::get<std::string_view>(value)));
   }
+  const std::string payload = printable(message) + kBeforeFields + dump(json);
   log.log(level, spdlog::string_view_t(payload.data(), payload.size()));
 }
 

@@ -1,13 +1,15 @@
 #include "app/node/monitoring/metrics.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
 namespace breakwater {
 
 std::string Histogram::bucket_name(std::string_view name, std::size_t bucket) {
-  return std::string(name) +
-         (bucket < kBoundsUs.size() ? "_to_" + std::to_string(kBoundsUs[bucket]) + "_us" : "_longer");
+  if (bucket >= kBoundsUs.size()) return fmt::format("{}_longer", name);
+  return fmt::format("{}_to_{}_us", name, kBoundsUs[bucket]);
 }
 
 void Histogram::add(std::chrono::nanoseconds duration) {
@@ -23,8 +25,8 @@ void Histogram::report(std::string_view name, NamedCounts& out) const {
   }
   auto sorted = latest_us_;
   std::ranges::sort(sorted);
-  out.emplace_back(std::string(name) + "_sum_us", sum_us_);
-  out.emplace_back(std::string(name) + "_lately_us", sorted[sorted.size() / 2]);
+  out.emplace_back(fmt::format("{}_sum_us", name), sum_us_);
+  out.emplace_back(fmt::format("{}_lately_us", name), sorted[sorted.size() / 2]);
 }
 
 void Metrics::begin_configuration(std::vector<ReplicaId> peers, SequenceNumber executed) {
@@ -74,8 +76,8 @@ void Metrics::observe(const EngineStatus& status) {
 void Metrics::report(NamedCounts& out) const {
   commits_.report("commit", out);
   syncs_.report("store_sync", out);
-  for (const auto& [id, peer] : peers_) out.emplace_back("missed_votes_of_" + std::to_string(id.value), peer.missed);
-  for (const auto& [cause, count] : view_changes_) out.emplace_back("view_changes: " + std::string(cause), count);
+  for (const auto& [id, peer] : peers_) out.emplace_back(fmt::format("missed_votes_of_{}", id.value), peer.missed);
+  for (const auto& [cause, count] : view_changes_) out.emplace_back(fmt::format("view_changes: {}", cause), count);
 }
 
 }  // namespace breakwater

@@ -1,5 +1,6 @@
 #include "app/node/monitoring/status_report.hpp"
 
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <fstream>
@@ -39,22 +40,21 @@ void add_transport(NamedCounts& out, const TransportCounters& c) {
 
 void add_links(NamedCounts& out, const ReplicaTransport& transport) {
   for (const auto& [peer, time] : transport.round_trips())
-    out.emplace_back("round_trip_us_to_" + std::to_string(peer.value), time.count());
+    out.emplace_back(fmt::format("round_trip_us_to_{}", peer.value), time.count());
   for (const ReplicaId peer : transport.under_other_rules())
-    out.emplace_back("other_rules_at_" + std::to_string(peer.value), 1);
+    out.emplace_back(fmt::format("other_rules_at_{}", peer.value), 1);
 }
 
 void add_rejections(NamedCounts& out, const ReplicaCounters& c) {
   for (std::size_t reason = 0; reason < kRejectReasonCount; ++reason) {
     if (c.rejected[reason] == 0) continue;
-    out.emplace_back("rejected_" + std::string(kRejectReasonNames[reason]), c.rejected[reason]);
+    out.emplace_back(fmt::format("rejected_{}", kRejectReasonNames[reason]), c.rejected[reason]);
   }
 }
 
 }  // namespace
 
-StatusReport make_status_report(const ReportSources& sources, bool with_state_digest) {
-  EngineStatus status = sources.replica.status();
+StatusReport make_status_report(const ReportSources& sources, EngineStatus status, bool with_state_digest) {
   StatusReport report;
   report.replica = sources.self;
   report.engine = sources.host.latest().engine;

@@ -24,7 +24,7 @@ struct ReportSources {
 
 // Counters are named for metrics: "frames_in", "slots", "rejected_bad_signature", ... A rejection that never happened
 // is left out. The state digest costs a Merkle update, and is zero unless requested. Call this on the replica's thread.
-StatusReport make_status_report(const ReportSources& sources, bool with_state_digest);
+StatusReport make_status_report(const ReportSources& sources, EngineStatus status, bool with_state_digest);
 
 // Returns this process's resident memory, or 0 if the system does not report it.
 std::uint64_t resident_bytes();

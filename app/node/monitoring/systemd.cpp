@@ -1,5 +1,6 @@
 #include "app/node/monitoring/systemd.hpp"
 
+#include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -24,7 +25,9 @@ bool is_stderr_journal() {
   const char* const journal = std::getenv("JOURNAL_STREAM");
   struct stat own{};
   return journal != nullptr && ::fstat(STDERR_FILENO, &own) == 0 &&
-         std::to_string(own.st_dev) + ":" + std::to_string(own.st_ino) == journal;
+         fmt::format("{}:{}", own.st_dev, own.st_ino) == journal;
 }
+
+std::string journal_prefix(Severity severity) { return fmt::format("<{}>", static_cast<int>(severity)); }
 
 }  // namespace breakwater

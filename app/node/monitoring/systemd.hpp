@@ -10,7 +10,7 @@ void notify_systemd(const std::string& lines);
 
 enum class Severity { critical = 2, error = 3, warning = 4, info = 6, debug = 7 };  // as in syslog(3)
 bool is_stderr_journal();
-// Begins a line for the journal, which takes it away again.
-inline std::string journal_prefix(Severity severity) { return '<' + std::to_string(static_cast<int>(severity)) + '>'; }
+// Returns the prefix that tells the journal a line's level. The journal removes it.
+std::string journal_prefix(Severity severity);
 
 }  // namespace breakwater

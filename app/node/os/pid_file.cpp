@@ -19,7 +19,7 @@ PidFile::PidFile(std::filesystem::path file) : file_(std::move(file)) {
 PidFile::~PidFile() {
   pid_t pid = 0;
   std::ifstream(file_) >> pid;
-  std::error_code ignored;  // the file may be gone with its cluster
+  std::error_code ignored;  // the file may be gone with its cluster directory
   if (pid == ::getpid()) std::filesystem::remove(file_, ignored);
 }
 

@@ -1,5 +1,6 @@
 #include "app/node/os/process_table.hpp"
 
+#include <fmt/format.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/syscall.h>
@@ -45,7 +46,7 @@ std::optional<Number> decimal(const std::string& text) {
   return error == std::errc{} && end == text.data() + text.size() ? std::optional(number) : std::nullopt;
 }
 
-// Returns the cluster of a `breakwater replica` process with these arguments.
+// Returns the cluster directory of a `breakwater replica` process with these arguments.
 fs::path cluster_of(const fs::path& process, const std::vector<std::string>& words) {
   const std::string variable = option(words_in(process / "environ"), kDirVariable).value_or("");
   std::error_code unreadable;  // the process belongs to another user, or has exited
@@ -91,7 +92,7 @@ std::vector<pid_t> processes_of(const fs::path& cluster, std::uint32_t id) {
 
 // A killed process stays listed until the kernel has cleaned it up, and longer if nobody reaps it.
 bool is_ending(pid_t pid) {
-  std::ifstream stat_file("/proc/" + std::to_string(pid) + "/stat");
+  std::ifstream stat_file(fmt::format("/proc/{}/stat", pid));
   std::string stat;
   std::getline(stat_file, stat, '\0');           // reads nothing if the process just exited; an iterator would throw
   const std::size_t name_end = stat.rfind(')');  // the name may hold anything
@@ -104,7 +105,7 @@ bool is_ending(pid_t pid) {
   constexpr std::uint64_t kExiting = 0x4;  // PF_EXITING
   if (state == 'Z' || state == 'X' || (flags & kExiting) != 0) return true;
   // Look for a pending SIGKILL.
-  std::ifstream status("/proc/" + std::to_string(pid) + "/status");
+  std::ifstream status(fmt::format("/proc/{}/status", pid));
   for (std::string line; std::getline(status, line);) {
     const bool pending = line.starts_with("SigPnd:") || line.starts_with("ShdPnd:");
     if (pending && (std::stoull(line.substr(7), nullptr, 16) & (1ull << (SIGKILL - 1))) != 0) return true;
@@ -121,14 +122,14 @@ std::optional<pid_t> running_replica(const fs::path& cluster, std::uint32_t id) 
 
 bool has_open(pid_t pid, const std::filesystem::path& file) {
   std::error_code unreadable, gone;
-  const std::filesystem::directory_iterator files("/proc/" + std::to_string(pid) + "/fd", unreadable);
+  const std::filesystem::directory_iterator files(fmt::format("/proc/{}/fd", pid), unreadable);
   return unreadable || std::any_of(begin(files), end(files), [&](const std::filesystem::directory_entry& open) {
            return std::filesystem::equivalent(open.path(), file, gone);
          });
 }
 
 bool is_suspended(pid_t pid) {
-  std::ifstream status("/proc/" + std::to_string(pid) + "/status");
+  std::ifstream status(fmt::format("/proc/{}/status", pid));
   for (std::string line; std::getline(status, line);) {
     if (line.starts_with("State:")) return line.contains("\tT") || line.contains("\tt");
   }

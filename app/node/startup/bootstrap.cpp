@@ -1,5 +1,7 @@
 #include "app/node/startup/bootstrap.hpp"
 
+#include <fmt/format.h>
+
 namespace breakwater {
 
 namespace {
@@ -44,19 +46,21 @@ std::expected<bool, StoreError> Bootstrap::is_recorded(std::expected<void, Store
 
 std::optional<std::string> Bootstrap::why_refused() const {
   if (probe_.verdict() != HistoryProbe::Verdict::has_history) return std::nullopt;
-  return parts_.store.where() + " is empty but the group has history (" + std::to_string(probe_.peers_with_history()) +
-         " of its replicas report it): a replica that lost its store must not vote again; " + parts_.lost_store_advice;
+  return fmt::format(
+      "{} is empty but the group has history ({} of its replicas report it): a replica that lost its store must not "
+      "vote again; {}",
+      parts_.store.where(), probe_.peers_with_history(), parts_.lost_store_advice);
 }
 
 std::string Bootstrap::waiting_for() const {
   if (disk_full_) return "room on the disk: " + disk_full_->message;
-  const std::string peers = std::to_string(parts_.quorums.n - 1);
+  const std::size_t peers = parts_.quorums.n - 1;
   if (!probe_.has_joined()) {
-    return "the other replicas to say whether the group has a history (" + std::to_string(probe_.peers_heard()) +
-           " of " + peers + " heard, " + std::to_string(probe_.peers_with_history()) + " of them with history)";
+    return fmt::format(
+        "the other replicas to say whether the group has a history ({} of {} heard, {} of them with history)",
+        probe_.peers_heard(), peers, probe_.peers_with_history());
   }
-  return "enough replicas to join the group (" + std::to_string(probe_.peers_joined()) + " of " + peers +
-         " others did)";
+  return fmt::format("enough replicas to join the group ({} of {} others did)", probe_.peers_joined(), peers);
 }
 
 }  // namespace breakwater

@@ -1,5 +1,7 @@
 #include "app/node/startup/first_start.hpp"
 
+#include <fmt/format.h>
+
 #include "sdk/config/cluster_config.hpp"
 #include "sdk/config/suggested_commands.hpp"
 #include "store/files/durable_file.hpp"
@@ -18,8 +20,9 @@ std::expected<void, std::string> refuse_old_copy(const std::filesystem::path& st
   std::error_code error;
   if (!std::filesystem::exists(marker_path(store_directory), error)) return {};
   return std::unexpected(
-      store.where() + " is an old copy, as other replicas have shown: a replica that forgot what " +
-      "it promised must not vote again; run: " + rejoin_command(store_directory, store.identity().replica));
+      fmt::format("{} is an old copy, as other replicas have shown: a replica that forgot what it promised must not "
+                  "vote again; run: {}",
+                  store.where(), rejoin_command(store_directory, store.identity().replica)));
 }
 
 void clear_old_copy_mark(const std::filesystem::path& store_directory) {

@@ -1,5 +1,7 @@
 #include "app/node/startup/former_stores.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <functional>
 #include <string>
@@ -16,7 +18,7 @@ constexpr std::string_view kFormer = "store.former", kGivenUp = "store.given-up-
 
 fs::path unused(const fs::path& path) {
   fs::path free = path;
-  for (int i = 1; fs::exists(free); ++i) free = path.string() + "-" + std::to_string(i);
+  for (int i = 1; fs::exists(free); ++i) free = fmt::format("{}-{}", path.string(), i);
   return free;
 }
 
@@ -37,12 +39,13 @@ FormerStores former_stores(const fs::path& replica_directory) {
   FormerStores stores{all_former_stores(replica_directory, error), {}};
   std::vector<FormerDirectory>& found = stores.found;
   if (error && error != std::errc::no_such_file_or_directory) {
-    stores.incomplete = replica_directory.string() + " cannot be read: " + error.message() + "; run this as its owner";
+    stores.incomplete =
+        fmt::format("{} cannot be read: {}; run this as its owner", replica_directory.string(), error.message());
   }
   if (found.size() > FormerStores::kLimit) {
-    stores.incomplete = replica_directory.string() + " has " + std::to_string(found.size()) + " former stores, and " +
-                        std::to_string(FormerStores::kLimit) +
-                        " of them were read; move away those that are not real stores";
+    stores.incomplete =
+        fmt::format("{} has {} former stores, and {} of them were read; move away those that are not real stores",
+                    replica_directory.string(), found.size(), FormerStores::kLimit);
     const auto number = [](const FormerDirectory& d) { return std::pair(d.path.string().size(), d.path.string()); };
     std::ranges::sort(found, std::greater(), number);
     found.resize(FormerStores::kLimit);
@@ -53,7 +56,7 @@ FormerStores former_stores(const fs::path& replica_directory) {
 fs::path path_for_former_store(const fs::path& replica_directory) { return unused(replica_directory / kFormer); }
 
 fs::path path_for_given_up_store(const fs::path& replica_directory, SequenceNumber checkpoint) {
-  return unused(replica_directory / (std::string(kGivenUp) + std::to_string(checkpoint.value)));
+  return unused(replica_directory / fmt::format("{}{}", kGivenUp, checkpoint.value));
 }
 
 void give_up_former_stores(const fs::path& replica_directory, SequenceNumber checkpoint) {

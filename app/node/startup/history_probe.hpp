@@ -18,7 +18,7 @@ struct PeerReport {
 
 // A replica that lost its store has forgotten its promises, so it must not vote again. But in a new group all stores
 // are empty too. The replica asks its peers to tell the two cases apart. While it probes, it sends only its own empty
-// status as a question, and it judges by the latest status of each peer.
+// status as a question, and it decides by the latest status of each peer.
 //
 // Once the peers have vouched for the replica, it joins by claiming its store. The claim records durably that it has
 // promised nothing so far. Each later promise is written to the same store before it is sent. So a replica that has

@@ -18,7 +18,7 @@ namespace {
 
 bool same(const Bytes& written, ByteView bytes) { return std::ranges::equal(written, bytes); }
 
-// The group against which bodies are judged. Signatures count as valid: the rules must handle any content.
+// The group against which bodies are validated. Signatures count as valid: the rules must handle any content.
 const Config& group() {
   static const Config kGroup = [] {
     Config config;

@@ -2,6 +2,8 @@
 // three, some with a flipped byte; ticks; and crashes that may lose pending effects. The other three may say anything,
 // so more than f of them lie. For any input, no assertion may fire, the store must stay readable, and replica 1 must
 // never sign anything that convicts it.
+#include <fmt/format.h>
+
 #include <cstdio>
 
 #include "booking/booking_machine.hpp"
@@ -65,10 +67,10 @@ class SignedStatementLog {
  private:
   static std::string describe(const Evidence& evidence) {
     const auto place = [](const SignedStatement& s) {
-      return std::string(name_of(s.statement.kind)) + " view " + std::to_string(s.statement.view.value) + " sequence " +
-             std::to_string(s.statement.sequence.value) + " " + to_hex(s.statement.digest.view());
+      return fmt::format("{} view {} sequence {} {}", name_of(s.statement.kind), s.statement.view.value,
+                         s.statement.sequence.value, to_hex(s.statement.digest.view()));
     };
-    return std::string(name_of(evidence.kind)) + ": " + place(evidence.first) + " and " + place(*evidence.second);
+    return fmt::format("{}: {} and {}", name_of(evidence.kind), place(evidence.first), place(*evidence.second));
   }
 
   std::map<SignedStatement, Bytes> said_;

@@ -1,4 +1,6 @@
 // The seeds of the committed corpus. `test_corpus --rewrite` writes them next to the inputs that fuzzing found.
+#include <fmt/format.h>
+
 #include "booking/booking_machine.hpp"
 #include "core/sessions.hpp"
 #include "crypto/batch.hpp"
@@ -72,7 +74,7 @@ void add_messages(std::vector<Seed>& out) {
     out.push_back({"transfer_frame", sample.name, encode_frame(*sample.message)});
   }
   out.push_back({"hint_frame", "echo", encode_frame(Echo{7, true})});
-  out.push_back({"hint_frame", "notice", encode_frame(RequestAuth{RequestNumber(3), hash("seed", {})})});
+  out.push_back({"hint_frame", "request_auth", encode_frame(RequestAuth{RequestNumber(3), hash("seed", {})})});
   for (const auto& sample : samples::chain_samples()) {
     out.push_back({"chain_frame", sample.name, encode_chain_frame(sample.body)});
   }
@@ -85,7 +87,7 @@ void add_messages(std::vector<Seed>& out) {
   for (std::uint8_t steps = 0; steps < 6; ++steps) {
     Bytes genuine{steps, 7};
     genuine.resize(32);
-    out.push_back({"channel", "after_" + std::to_string(steps) + "_steps", genuine});
+    out.push_back({"channel", fmt::format("after_{}_steps", steps), genuine});
   }
 }
 
@@ -118,7 +120,7 @@ void add_state(std::vector<Seed>& out) {
   std::vector<Bytes> encoded;
   for (const Command& command : commands) {
     encoded.push_back(encode(command));
-    const std::string name = std::string(kind_of(command)) + "_" + std::to_string(encoded.size());
+    const std::string name = fmt::format("{}_{}", kind_of(command), encoded.size());
     out.push_back({"command", name, encoded.back()});
     const Bytes result = machine.apply(encoded.back(), {ClientId(0), ClientRole::operator_role, AgreedTime(1)}).result;
     out.push_back({"command", "result_" + name, result});
@@ -136,7 +138,7 @@ void add_state(std::vector<Seed>& out) {
     all.blob(key).blob(*value);
   }
   out.push_back({"booking_leaf", "all", all.take()});
-  // These leaves used to be accepted, although leaf() returns them in another form.
+  // These leaves must be refused, because leaf() would return them in another form.
   const Bytes key = Writer().u8('b').u8('c').text("V").text("C").take();
   const Bytes unordered = Writer().u32(2).text("C-10").text("C-2").take();
   const Bytes one = Writer().u32(1).text("C-1").take(), another = Writer().u32(1).text("C-2").take();

@@ -31,7 +31,6 @@ bool trace_csv(ByteView bytes) {
   } catch (const UserError&) {  // a refusal with an error message
     return false;
   }
-  return true;
 }
 
 }  // namespace breakwater::fuzz

@@ -35,7 +35,7 @@ BOOST_AUTO_TEST_CASE(a_retry_over_a_new_connection_moves_the_answer) {
 }
 
 // A replica that the client did not ask executes the request too, and answers wherever the client may listen.
-BOOST_AUTO_TEST_CASE(what_nobody_asked_here_goes_to_the_recent_routes) {
+BOOST_AUTO_TEST_CASE(an_unrequested_answer_goes_to_the_recent_routes) {
   ClientRoutes routes;
   for (std::uint8_t i = 1; i <= ClientRoutes::kRecentRoutes + 2; ++i) routes.heard(kClient, route(i));
   BOOST_TEST(names(routes.routes_of(kClient, RequestNumber(1))) == "3 4 5 6 ");
@@ -64,7 +64,7 @@ BOOST_AUTO_TEST_CASE(clients_are_apart) {
   BOOST_TEST(!routes.has_route(ClientId(2), RequestNumber(1)));
 }
 
-BOOST_AUTO_TEST_CASE(a_way_is_known_when_there_is_a_route) {
+BOOST_AUTO_TEST_CASE(has_route_is_true_only_when_an_answer_has_a_route) {
   ClientRoutes routes;
   routes.wants_silence(kClient, route(1), true);
   BOOST_TEST(!routes.has_route(kClient, RequestNumber(1)));

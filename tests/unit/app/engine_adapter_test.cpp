@@ -67,7 +67,7 @@ BOOST_DATA_TEST_CASE(the_question_travels_and_shows_no_history, boost::unit_test
   BOOST_TEST(!bench.has_history(**received));
 }
 
-BOOST_AUTO_TEST_CASE(who_asks_says_whether_it_has_joined) {
+BOOST_AUTO_TEST_CASE(the_question_shows_whether_its_sender_has_joined) {
   const Bench bench("pbft");
   for (const bool has_joined : {false, true}) {
     const auto received = bench.adapter->decode(bench.adapter->encode(*bench.adapter->question(has_joined)));

@@ -1,4 +1,4 @@
-// Events, from the replica that tells them to the gateway that must not trust them; and faulty links.
+// Events, from the replica that emits them to the gateway that must not trust them; and faulty links.
 #include <boost/test/unit_test.hpp>
 
 #include "app/events/tracer.hpp"
@@ -34,7 +34,26 @@ BOOST_AUTO_TEST_CASE(a_line_comes_back_and_hostile_ones_do_not) {
   BOOST_TEST(!read_event(longest + " "));
 }
 
-BOOST_AUTO_TEST_CASE(a_live_replica_tells_one_slot_a_second_however_many_there_are) {
+BOOST_AUTO_TEST_CASE(a_field_is_read_at_its_limit_and_refused_one_step_above) {
+  struct Limit {
+    const char* name;
+    std::uint64_t max;
+    std::string (*line_with)(std::uint64_t value);
+  };
+  const Limit limits[] = {
+      {"numbers in a list", 256, [](std::uint64_t n) { return line_of({"sent", 1, kOne, {{"to", Numbers(n)}}}, 1); }},
+      {"texts in a list", 256, [](std::uint64_t n) { return line_of({"heard", 1, kOne, {{"what", Texts(n)}}}, 1); }},
+      {"time", std::uint64_t{1} << 52, [](std::uint64_t ms) { return line_of({"down", ms, kOne}, 1); }},
+      {"replica", UINT32_MAX,
+       [](std::uint64_t id) { return R"({"n":1,"t":1,"type":"down","replica":)" + std::to_string(id) + "}"; }},
+  };
+  for (const Limit& limit : limits) {
+    BOOST_TEST(read_event(limit.line_with(limit.max)).has_value(), limit.name);
+    BOOST_TEST(!read_event(limit.line_with(limit.max + 1)).has_value(), limit.name);
+  }
+}
+
+BOOST_AUTO_TEST_CASE(a_live_replica_traces_one_slot_a_second_however_many_there_are) {
   std::uint64_t now_ms = 1000;
   std::vector<std::uint64_t> emitted;
   Tracer tracer(

@@ -24,7 +24,7 @@ BOOST_AUTO_TEST_CASE(a_store_that_was_refused_stays_refused) {
   BOOST_TEST(begun.error().contains("run: breakwater rejoin --id 2 --dir /"), begun.error());
 }
 
-BOOST_AUTO_TEST_CASE(what_was_said_of_a_store_goes_with_it) {
+BOOST_AUTO_TEST_CASE(clearing_the_mark_leaves_no_file) {
   const Scratch scratch;
   mark_old_copy(scratch.path());
   BOOST_REQUIRE(!std::filesystem::is_empty(scratch.path()));

@@ -9,7 +9,7 @@ namespace {
 BOOST_AUTO_TEST_SUITE(group_status)
 
 // The others refuse that replica's proposals, and it refuses theirs.
-BOOST_AUTO_TEST_CASE(whose_clock_is_too_far_off_does_not_vote) {
+BOOST_AUTO_TEST_CASE(a_replica_with_a_skewed_clock_does_not_vote) {
   using std::chrono::milliseconds;
   GroupStatus group;
   const int clocks[] = {60'000, 1'000, -2'000, 0};

@@ -48,7 +48,7 @@ const Case kCases[] = {
     {"raft: all fresh", Quorums::crash(3), 2, 0, false, Verdict::may_join},
     {"raft: a majority with us is not all", Quorums::crash(3), 1, 0, true, Verdict::undecided},
     {"raft: nobody heard", Quorums::crash(3), 0, 0, true, Verdict::undecided},
-    {"raft: one word of history is enough", Quorums::crash(3), 1, 1, true, Verdict::has_history},
+    {"raft: one report of history is enough", Quorums::crash(3), 1, 1, true, Verdict::has_history},
     {"raft n=5: three of four peers", Quorums::crash(5), 3, 0, true, Verdict::undecided},
     {"raft n=5: all of them", Quorums::crash(5), 4, 0, true, Verdict::may_join},
 };
@@ -67,7 +67,7 @@ BOOST_DATA_TEST_CASE(verdicts, kCases, c) {
 }
 
 // After joining, the history that others report no longer matters: the store remembers the replica's promises.
-BOOST_AUTO_TEST_CASE(who_joined_begins_when_a_quorum_has) {
+BOOST_AUTO_TEST_CASE(a_joined_replica_begins_when_a_quorum_has) {
   HistoryProbe probe = probe_of(4);
   probe.joined();
   probe.heard(joined(1));
@@ -83,7 +83,7 @@ BOOST_AUTO_TEST_CASE(who_joined_begins_when_a_quorum_has) {
   BOOST_TEST((probe.verdict() == Verdict::may_begin));
 }
 
-BOOST_AUTO_TEST_CASE(who_joined_waits_a_little_for_the_last) {
+BOOST_AUTO_TEST_CASE(a_joined_replica_waits_a_little_for_the_last) {
   HistoryProbe some = probe_of(4), all = probe_of(4);
   for (HistoryProbe* probe : {&some, &all}) {
     probe->joined();
@@ -98,7 +98,7 @@ BOOST_AUTO_TEST_CASE(who_joined_waits_a_little_for_the_last) {
   BOOST_TEST((some.verdict() == Verdict::may_begin));
 }
 
-BOOST_AUTO_TEST_CASE(a_peer_counts_once_and_by_its_latest_word) {
+BOOST_AUTO_TEST_CASE(a_peer_counts_once_and_by_its_latest_report) {
   HistoryProbe probe = probe_of(4);
   for (int i = 0; i < 5; ++i) probe.heard(with_history(1));
   BOOST_TEST((probe.verdict() == Verdict::undecided));
@@ -117,7 +117,7 @@ BOOST_AUTO_TEST_CASE(itself_and_non_members_count_nothing) {
 }
 
 // A Raft group begins its work as soon as a majority has joined.
-BOOST_AUTO_TEST_CASE(who_was_fresh_once_stays_so) {
+BOOST_AUTO_TEST_CASE(a_peer_that_was_fresh_once_counts_as_fresh) {
   HistoryProbe probe = probe_of(Quorums::crash(3));
   probe.heard(fresh(1));
   probe.heard(with_history(1));

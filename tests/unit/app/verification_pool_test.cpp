@@ -89,7 +89,7 @@ struct Rig {
   SignatureAuthenticator authenticator;
   std::string order;  // M, R: good message, request; m, r: refused
   std::optional<RejectReason> dropped;
-  std::optional<Principal> from;  // whose input was judged last
+  std::optional<Principal> from;  // whose input was checked last
   std::optional<VerificationPool> pool;
 };
 
@@ -129,7 +129,7 @@ BOOST_DATA_TEST_CASE(the_channel_names_the_sender, kThreads, threads) {
   BOOST_TEST((rig.from == Principal::of(ReplicaId(1))));
 }
 
-BOOST_AUTO_TEST_CASE(a_vote_does_not_wait_for_who_floods) {
+BOOST_AUTO_TEST_CASE(a_vote_does_not_wait_for_a_flooding_client) {
   Rig rig(1, true);
   rig.submit(request_of(1));
   rig.checker.wait_until_entered();  // the only thread is busy; the rest waits

@@ -148,11 +148,63 @@ BOOST_AUTO_TEST_CASE(no_handshake_survives_a_changed_byte_or_a_short_command) {
   }
 }
 
-BOOST_FIXTURE_TEST_CASE(a_command_out_of_turn_breaks_the_channel, Pair) {
-  Channel early = client;
-  BOOST_REQUIRE(shake_hands());
-  answer_of(early, server.offer_renewal());
-  BOOST_TEST(early.is_broken());
+BOOST_FIXTURE_TEST_CASE(a_renewal_command_out_of_turn_breaks_the_channel, Pair) {
+  struct State {
+    const char* name;
+    Channel channel;
+    std::string_view accepts = "";
+  };
+  std::vector<State> states{{"a new client", client}, {"a new server", server}};
+  states.back().channel.arrived(ByteView(hello).first(kGreetingBytes));
+  BOOST_REQUIRE(shake_hands([&](int step, Bytes&) {
+    if (step == 2) states.push_back({"a server in its handshake", server});
+    if (step == 3) states.push_back({"a client in its handshake", client});
+  }));
+  states.push_back({"an open server", server});
+  states.push_back({"an open client", client, "OFFER"});
+  const Bytes offer = server.offer_renewal();
+  states.push_back({"a server that has offered", server, "RENEW"});
+  client.expect_renewal(server_keys.public_key);
+  states.push_back({"a client that expects an offer", client, "OFFER"});
+  const Bytes renew = answer_of(client, offer);
+  states.push_back({"a client that has answered the offer", client});
+
+  const std::pair<std::string_view, Bytes> commands[] = {{"OFFER", offer}, {"RENEW", renew}};
+  for (const State& state : states) {
+    for (const auto& [name, bytes] : commands) {
+      Channel copy = state.channel;
+      answer_of(copy, bytes);
+      copy.next_message(buffer);
+      BOOST_TEST(copy.is_broken() == (name != state.accepts), name << " to " << state.name);
+    }
+  }
+}
+
+BOOST_AUTO_TEST_CASE(a_channel_opens_only_with_a_key_that_the_server_has) {
+  const CurveKeyPair own = new_curve_key_pair(), server = new_curve_key_pair(), other = new_curve_key_pair(),
+                     anonymous = new_curve_key_pair();
+  struct Case {
+    const char* name;
+    const CurveKeyPair &client, &expected_server;
+    bool admits_anonymous, opens;
+  };
+  const Case cases[] = {
+      {"the server's key", own, server, true, true},
+      {"another server's key", own, other, true, false},
+      {"an anonymous client that knows the server's key", anonymous, server, true, true},
+      {"the anonymous key on both sides", anonymous, anonymous, true, true},
+      {"the anonymous key at a server without it", anonymous, anonymous, false, false},
+      {"the anonymous server key with a client's own key", own, anonymous, true, false},
+  };
+  for (const Case& c : cases) {
+    Pair pair;
+    pair.client = Channel::of_client(c.client, c.expected_server.public_key, kLimit);
+    pair.server = Channel::of_server(server, kLimit, c.admits_anonymous ? &anonymous : nullptr);
+    pair.hello = pair.client.opening();
+    pair.client.arrived(pair.server.opening());
+    BOOST_TEST(pair.shake_hands() == c.opens, c.name);
+    BOOST_TEST(pair.server.is_broken() == !c.opens, c.name);
+  }
 }
 
 BOOST_FIXTURE_TEST_CASE(a_welcome_has_one_size, Pair) {

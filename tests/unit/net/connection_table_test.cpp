@@ -1,4 +1,4 @@
-// Which connections stay when more arrive than there is room for.
+// Which connections stay when a port is over its capacity.
 #include "net/transport/connection_table.hpp"
 
 #include <boost/test/unit_test.hpp>
@@ -39,7 +39,7 @@ BOOST_AUTO_TEST_CASE(unauthenticated_peers_displace_those_of_the_same_address) {
   BOOST_TEST(!connections.set_owner(1, kClient));
 }
 
-// Strangers who own a network can use a new address each time.
+// Each unauthenticated connection comes from a new address.
 BOOST_AUTO_TEST_CASE(of_equals_the_oldest_goes) {
   ConnectionTable connections(kCapacity);
   ConnectionTable::Id id = 0;

@@ -38,7 +38,7 @@ BOOST_AUTO_TEST_CASE(frames_come_back_in_order_and_aligned) {
   for (const ByteView view : *views) BOOST_TEST((view.data() - part.data()) % 8 == 0);
 }
 
-BOOST_AUTO_TEST_CASE(packs_with_another_mark_are_not_unpacked) {
+BOOST_AUTO_TEST_CASE(packs_with_another_fingerprint_are_not_unpacked) {
   FramePack pack(kNoLimit, 0x12345678);
   for (std::uint8_t i = 1; i <= 3; ++i) pack.add(frame_of(i, i));
   BOOST_TEST(fingerprint_of_pack(pack.bytes()) == 0x12345678u);
@@ -94,7 +94,7 @@ std::ostream& operator<<(std::ostream& out, const Damage& damage) { return out <
 // A pack of a frame of 5 bytes and one of 8.
 const Damage kDamages[] = {
     {"nothing at all", [](Bytes& part) { part.clear(); }},
-    {"no room for a header", [](Bytes& part) { part.resize(7); }},
+    {"shorter than a header", [](Bytes& part) { part.resize(7); }},
     {"cut in a frame", [](Bytes& part) { part.resize(part.size() - 1); }},
     {"cut in the padding", [](Bytes& part) { part.resize(15); }},
     {"cut after a header", [](Bytes& part) { part.resize(24); }},
@@ -106,7 +106,7 @@ const Damage kDamages[] = {
     {"more behind the last frame", [](Bytes& part) { part.resize(part.size() + 8); }},
 };
 
-BOOST_DATA_TEST_CASE(what_is_not_exactly_one_pack_is_none, kDamages, damage) {
+BOOST_DATA_TEST_CASE(anything_but_exactly_one_pack_is_refused, kDamages, damage) {
   Bytes part = packed({frame_of(5, 3), frame_of(8, 4)});
   BOOST_REQUIRE(unpack_frames(part).has_value());
   damage.change(part);

@@ -93,7 +93,7 @@ BOOST_AUTO_TEST_CASE(a_handshake_that_drips_is_ended) {
   BOOST_TEST(group.until([&] { return unauthenticated_peer.has_ended(); }, drip));
 }
 
-// Before each turn of the replica, more strangers arrive than it has steps for. The newest go first.
+// Before each turn of the replica, more unauthenticated peers arrive than it has steps for. The newest go first.
 BOOST_AUTO_TEST_CASE(a_client_gets_in_while_its_own_address_floods_the_port) {
   Group group;
   Node& zero = group.nodes[0];
@@ -178,7 +178,7 @@ BOOST_AUTO_TEST_CASE(a_listener_that_falls_behind_takes_no_connections_until_it_
   BOOST_TEST(Group().until([&] { return TcpSocket().try_to_connect(port); }, [&] { serve(10'000); }));
 }
 
-// Each desk is watched by its own socket, and ZeroMQ allows about a thousand sockets by default.
+// Each client is watched by its own socket, and ZeroMQ allows about a thousand sockets by default.
 BOOST_AUTO_TEST_CASE(a_process_may_have_hundreds_of_clients) {
   allow_many_connections();
   Group group;

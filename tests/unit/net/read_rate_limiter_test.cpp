@@ -73,8 +73,8 @@ BOOST_AUTO_TEST_CASE(many_that_flood_share_one_rate_limit_and_leave_the_modest_a
   BOOST_TEST(all <= kSeconds * kReadOfClientsPerS + 5 * kReadBurstBytes);  // each may send a bit before it is told
 }
 
-// When refused frames were charged to the shared budget, five hundred desks could make busy desks wait for a minute.
-BOOST_AUTO_TEST_CASE(whose_frames_are_refused_keeps_nobody_else_waiting) {
+// Refused frames are charged to their sender alone, not to the budget that all clients share.
+BOOST_AUTO_TEST_CASE(a_penalized_client_keeps_no_other_waiting) {
   Fixture fixture;
   for (std::uint32_t i = 0; i < 500; ++i) {
     for (std::uint64_t k = 0; k <= 2 * kPenalizedFramesBurst; ++k) fixture.limiter.penalize(kGreedy + 1000 + i);
@@ -90,8 +90,8 @@ BOOST_AUTO_TEST_CASE(whose_frames_are_refused_keeps_nobody_else_waiting) {
 }
 
 // With real sockets, frames that have to wait arrive late, and none is lost. A busy machine may not carry enough bytes
-// to cause a wait, so the test also counts the frames as wasted.
-BOOST_AUTO_TEST_CASE(who_sends_too_fast_waits_and_loses_nothing) {
+// to cause a wait, so the test also penalizes the sender.
+BOOST_AUTO_TEST_CASE(a_client_that_sends_too_fast_waits_and_loses_nothing) {
   Group group;
   Node& zero = group.nodes[0];
   const auto greedy = group.client(group.client_keys[0], zero.client_port);
@@ -127,7 +127,7 @@ BOOST_AUTO_TEST_CASE(who_sends_too_fast_waits_and_loses_nothing) {
   BOOST_TEST(zero.transport->counters().displaced_connections == 0u);
 }
 
-BOOST_AUTO_TEST_CASE(whose_frames_are_refused_has_to_wait) {
+BOOST_AUTO_TEST_CASE(a_penalized_client_has_to_wait) {
   Group group;
   Node& zero = group.nodes[0];
   const auto greedy = group.client(group.client_keys[0], zero.client_port);
@@ -196,7 +196,7 @@ BOOST_AUTO_TEST_CASE(a_peer_whose_bytes_give_no_frame_has_to_wait) {
 }
 
 // The replica looks at what arrived over a connection that has just ended.
-BOOST_AUTO_TEST_CASE(who_ends_and_begins_again_is_read_as_before) {
+BOOST_AUTO_TEST_CASE(a_client_that_reconnects_is_read_as_before) {
   Group group;
   Node& zero = group.nodes[0];
   for (int i = 0; i < 10; ++i) {
@@ -216,7 +216,7 @@ BOOST_AUTO_TEST_CASE(who_ends_and_begins_again_is_read_as_before) {
 
 // Each connection ends before the listener looks. The listener's clock stands still, so the machine's speed does not
 // matter.
-BOOST_AUTO_TEST_CASE(new_connections_do_not_help_who_sends_too_fast) {
+BOOST_AUTO_TEST_CASE(new_connections_do_not_help_a_client_that_sends_too_fast) {
   zmq::context_t context;
   const CurveKeyPair keys = new_curve_key_pair(), sender_keys = new_curve_key_pair();
   const std::string message(1 << 20, 'x');

@@ -1,5 +1,4 @@
-// The transport at the reconfiguration between two configurations: new keys, peers, addresses and clients; guests and
-// learners.
+// The transport at a reconfiguration: new keys, peers, addresses and clients; anonymous peers and learners.
 #include <boost/test/unit_test.hpp>
 #include <deque>
 #include <thread>
@@ -25,7 +24,7 @@ struct TestClient {
   bool has_heard(std::string_view text) const { return std::ranges::count(heard, text) > 0; }
 };
 
-// Two connected replicas that admit guests.
+// Two connected replicas that admit anonymous peers.
 struct Reconfiguration : Group {
   Reconfiguration() {
     for (std::size_t id = 0; id < 2; ++id) {
@@ -142,10 +141,10 @@ BOOST_FIXTURE_TEST_CASE(queued_frames_and_the_final_frame_arrive, Reconfiguratio
   zero.transport->reply(zero.from_clients.front().route, as_bytes(answer));
   zero.transport->send(kOne, as_bytes("last vote"));
   plan_new_keys();
-  renew(zero, "farewell");
+  renew(zero, "final");
   zero.poll(100ms);
-  BOOST_TEST(soon([&] { return caller.has_heard("farewell") && one.heard_replica("farewell"); }));
-  BOOST_TEST((caller.heard == std::vector<std::string>{answer, "farewell"}));
+  BOOST_TEST(soon([&] { return caller.has_heard("final") && one.heard_replica("final"); }));
+  BOOST_TEST((caller.heard == std::vector<std::string>{answer, "final"}));
   BOOST_TEST(as_text(one.from_replicas.front().frame) == "last vote");
 }
 
@@ -167,7 +166,7 @@ BOOST_FIXTURE_TEST_CASE(frames_wait_for_a_peer_that_renews_later, Reconfiguratio
   BOOST_TEST(!zero.heard_client("stale"));
 }
 
-// On a busy machine, the client may lose patience and connect anew. So it gets many reconfigurations for two successes.
+// On a busy machine, the client may time out and reconnect. So it gets many reconfigurations for two successes.
 BOOST_FIXTURE_TEST_CASE(a_client_keeps_its_connection_when_the_replica_takes_new_keys, Reconfiguration) {
   TestClient& caller = connect_client(0);
   int kept = 0;
@@ -178,7 +177,7 @@ BOOST_FIXTURE_TEST_CASE(a_client_keeps_its_connection_when_the_replica_takes_new
     const ClientRoute route = zero.from_clients.back().route;
     zero.transport->reply(route, as_bytes("old answer"));
     plan_new_keys();
-    renew(zero, "farewell");
+    renew(zero, "final");
     caller.say(std::string(20'000, 'x'));
     for (int i = 0; i < 40; ++i) {
       caller.say("old question");
@@ -271,7 +270,7 @@ BOOST_FIXTURE_TEST_CASE(an_anonymous_peer_needs_no_key_of_the_replica, Reconfigu
   zero.transport->admit_clients({});
   auto next = std::chrono::steady_clock::now();
   BOOST_REQUIRE(soon([&] {
-    if (std::chrono::steady_clock::now() >= next) {  // as a guest does; a question that comes too soon is dropped
+    if (std::chrono::steady_clock::now() >= next) {  // as Discovery does; a question that comes too soon is dropped
       lost.say("chain?");
       next += 250ms;
     }
@@ -295,7 +294,7 @@ BOOST_FIXTURE_TEST_CASE(an_anonymous_peer_that_reads_nothing_blocks_no_other, Re
     zero.transport->reply(jammed, answer);
     sent += answer.size();
   }
-  BOOST_TEST(sent < std::size_t{32} << 20);  // what the kernel and the guest's own ZeroMQ hold
+  BOOST_TEST(sent < std::size_t{32} << 20);  // what the kernel and the peer's own ZeroMQ hold
   TestClient& late = connected(anonymous, anonymous.public_key);
   late.say("chain?");
   BOOST_REQUIRE(soon([&] { return zero.heard_client("chain?"); }));
@@ -410,9 +409,9 @@ BOOST_FIXTURE_TEST_CASE(listeners_move, Reconfiguration) {
   renew(one);
   one.transport->send(kZero, as_bytes("vote"));
   pass(50ms);
-  renew(zero, "farewell");
+  renew(zero, "final");
   zero.poll(100ms);
-  BOOST_TEST(soon([&] { return caller.has_heard("farewell") && zero.heard_replica("vote"); }));
+  BOOST_TEST(soon([&] { return caller.has_heard("final") && zero.heard_replica("vote"); }));
   BOOST_TEST(!TcpSocket().try_to_connect(zero.replica_port));
   BOOST_TEST(soon([&] { return caller.transport->open_links() == 0; }));
   follow(caller, "tcp://127.0.0.2:" + std::to_string(zero.client_port));

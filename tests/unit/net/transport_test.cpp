@@ -17,7 +17,7 @@ using namespace testing;
 BOOST_AUTO_TEST_SUITE(transport)
 
 // A caller with a slow disk or long work is always late, and has no time to wait. It must still get what has arrived.
-BOOST_AUTO_TEST_CASE(who_has_no_time_to_wait_hears_all_the_same) {
+BOOST_AUTO_TEST_CASE(a_poll_without_a_timeout_delivers_what_has_arrived) {
   Group group;
   auto& [zero, one] = group.nodes;
   const auto deadline = Clock::now() + kTimeout;
@@ -94,7 +94,7 @@ BOOST_AUTO_TEST_CASE(a_refused_key_is_let_in_once_the_roster_knows_it) {
   BOOST_TEST(zero.from_clients.front().from == 12u);
 }
 
-BOOST_AUTO_TEST_CASE(a_client_is_no_replica) {
+BOOST_AUTO_TEST_CASE(a_client_is_refused_at_the_replica_port) {
   Group group;
   Node& zero = group.nodes[0];
   const auto client_at_replicas = group.client(group.client_keys[0], zero.replica_port);
@@ -106,7 +106,7 @@ BOOST_AUTO_TEST_CASE(a_client_is_no_replica) {
   BOOST_TEST(!zero.heard_replica("vote of a client"));
 }
 
-BOOST_AUTO_TEST_CASE(a_replica_is_no_client) {
+BOOST_AUTO_TEST_CASE(a_replica_is_refused_at_the_client_port) {
   Group group;
   auto& [zero, one] = group.nodes;
   const auto replica_at_clients = group.client(one.config.keys, zero.client_port);
@@ -271,7 +271,7 @@ BOOST_AUTO_TEST_CASE(frames_to_one_receiver_travel_together) {
   BOOST_TEST(one.transport->counters().parts_in <= parts_before + 2 + 8);  // a greeting or two may come late
 }
 
-// Row 46: ZeroMQ's high-water mark counts messages, not bytes, and each message here has a megabyte.
+// ZeroMQ's high-water mark counts messages, not bytes, and each message here has a megabyte.
 BOOST_AUTO_TEST_CASE(what_waits_for_a_client_that_never_reads_is_bounded_in_bytes) {
   Group group;
   Node& zero = group.nodes[0];
@@ -311,7 +311,7 @@ BOOST_AUTO_TEST_CASE(a_client_that_reads_gets_any_number_of_large_answers) {
   BOOST_TEST(zero.transport->counters().unread_sends == 0u);
 }
 
-// Row 49: the newest connection of a key displaces the oldest, so that a returning peer always gets in.
+// The newest connection of a key displaces the oldest, so that a returning peer always gets in.
 BOOST_AUTO_TEST_CASE(a_key_has_so_many_connections_and_no_more) {
   Group group;
   Node& zero = group.nodes[0];
@@ -329,7 +329,7 @@ BOOST_AUTO_TEST_CASE(a_key_has_so_many_connections_and_no_more) {
   group.check_still_works();
 }
 
-// Rows 34 and 49: both ports get more silent connections than there is room for.
+// The port gets more silent connections than it has capacity for (hazard 34).
 BOOST_AUTO_TEST_CASE(silent_unauthenticated_peers_displace_each_other) {
   Group group(60'000);  // no time-out ends them
   Node& zero = group.nodes[0];
@@ -488,7 +488,7 @@ BOOST_AUTO_TEST_CASE(bad_addresses_are_named) {
   BOOST_TEST(connecting.error().message.starts_with("cannot connect to tcp://127.0.0.1: "));
 }
 
-BOOST_AUTO_TEST_CASE(limits_that_are_none_are_refused) {
+BOOST_AUTO_TEST_CASE(limits_below_one_are_refused) {
   const auto refuses = [](TransportLimits limits) {
     ReplicaTransportConfig config;
     config.keys = new_curve_key_pair();
