@@ -87,7 +87,14 @@ if(CMAKE_BINARY_DIR STREQUAL "${CMAKE_SOURCE_DIR}/build/release")
   add_test(NAME full_disk COMMAND ${real_disk} full $<TARGET_FILE:breakwater>)
   add_test(NAME no_inode COMMAND ${real_disk} inodes $<TARGET_FILE:breakwater>)
   add_test(NAME failed_sync COMMAND ${real_disk} sync $<TARGET_FILE:breakwater> $<TARGET_FILE:bw_failing_sync>)
-  set_tests_properties(full_disk no_inode failed_sync PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77)
+  add_library(bw_dying_reader MODULE disk/preload/dying_reader.cpp)
+  target_link_libraries(bw_dying_reader PRIVATE ${CMAKE_DL_LIBS})
+  add_test(NAME dying_reader COMMAND ${real_disk} reader $<TARGET_FILE:breakwater> $<TARGET_FILE:bw_dying_reader>)
+  set_tests_properties(full_disk no_inode failed_sync dying_reader PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77)
+  add_library(bw_other_lmdb MODULE disk/preload/other_lmdb.cpp)
+  add_test(NAME lmdb_version COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/disk/lmdb_version_test.py -v)
+  set_tests_properties(lmdb_version PROPERTIES TIMEOUT 300 ENVIRONMENT
+    "BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater>;BREAKWATER_OTHER_LMDB=$<TARGET_FILE:bw_other_lmdb>;BREAKWATER_CMAKE=${CMAKE_COMMAND}")
   foreach(engine pbft raft)  # a network namespace per replica; needs root
     add_test(NAME hosts_${engine} COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/integration/hosts_test.py
                                           $<TARGET_FILE:breakwater> --engine ${engine})
