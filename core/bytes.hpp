@@ -16,16 +16,9 @@
 #include <string_view>
 #include <vector>
 
+#include "breakwater/types.hpp"
+
 namespace breakwater {
-
-using Bytes = std::vector<std::uint8_t>;
-using ByteView = std::span<const std::uint8_t>;
-
-inline ByteView as_bytes(std::string_view text) {
-  return {reinterpret_cast<const std::uint8_t*>(text.data()), text.size()};
-}
-inline Bytes to_bytes(std::string_view text) { return {text.begin(), text.end()}; }
-inline std::string_view as_text(ByteView bytes) { return {reinterpret_cast<const char*>(bytes.data()), bytes.size()}; }
 
 // A value of exactly N bytes. The tag keeps a digest from being passed as a key.
 template <class Tag, std::size_t N>

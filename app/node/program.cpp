@@ -4,9 +4,8 @@
 
 namespace breakwater {
 
-// This program runs one version of the rules, so its oldest is also its latest.
 Program this_program() {
-  return {kBookingService, kOldestRules, [](std::uint64_t seed) -> std::unique_ptr<StateMachine> {
+  return {kBookingService, kLatestRules, [](std::uint64_t seed) -> std::unique_ptr<StateMachine> {
             return std::make_unique<booking::BookingMachine>(seed);
           }};
 }

@@ -1,4 +1,4 @@
-#include "sdk/client/client.hpp"
+#include "breakwater/client.hpp"
 
 #include <condition_variable>
 #include <deque>
@@ -8,14 +8,19 @@
 #include <thread>
 
 #include "replica/reconfig/proof_envelope.hpp"
-#include "sdk/config/cluster_dir.hpp"
+#include "sdk/client/cluster_client.hpp"
 
 namespace breakwater {
 
 class Client::Inner {
  public:
-  Inner(ClientOptions options, ClusterDir cluster)
-      : options_(std::move(options)), cluster_(std::move(cluster)), thread_([this] { work(); }) {}
+  explicit Inner(ClientOptions options)
+      : options_(std::move(options)),
+        stamp_(stamp_of(options_.dir / "cluster.toml")),
+        cluster_(open_cluster(options_.dir, options_.cluster_id)) {
+    keys_of_client(cluster_, options_.client);  // throws if the key cannot be used
+    thread_ = std::thread([this] { work(); });
+  }
   ~Inner() {
     {
       const std::lock_guard lock(mutex_);
@@ -30,11 +35,11 @@ class Client::Inner {
     for (const Bytes& command : commands)
       bytes += command.size() > kMaxCommandBytes ? kMaxRequestBodyBytes : command.size();
     if (commands.empty() || commands.size() > kMaxCommandsPerRequest || bytes > kMaxRequestBodyBytes / 2)
-      return done({Status::not_sent, "malformed"});  // it would spoil its whole bundle
+      return done({Status::not_sent, ErrorCode::malformed});  // the replicas would refuse its whole batch
     std::unique_lock lock(mutex_);
     if (waiting_.size() >= kMaxWaiting) {
       lock.unlock();
-      return done({Status::not_sent, "overloaded"});
+      return done({Status::not_sent, ErrorCode::overloaded});
     }
     waiting_.push_back({std::move(commands), std::move(done), Clock::now()});
     wake_.notify_one();
@@ -42,15 +47,17 @@ class Client::Inner {
 
  private:
   using Clock = ClientProxy::Clock;
-  struct Operation {
+  // One call of send(). A batch of them becomes one signed request.
+  struct Call {
     std::vector<Bytes> commands;
     Done done;
     Clock::time_point since;
   };
-  using Bundle = std::vector<Operation>;
+  using Batch = std::vector<Call>;
   static constexpr std::chrono::milliseconds kBatchDelay{20}, kIdlePause{50};
   static constexpr std::chrono::seconds kReconnect{3};
-  static constexpr std::size_t kBundleBytes = std::size_t{32} * 1024;
+  static constexpr std::size_t kBatchBytes = std::size_t{32} * 1024;
+  static constexpr std::size_t kMaxBatchesInFlight = 16;
 
   void work() {
     while (await_work()) {
@@ -59,16 +66,15 @@ class Client::Inner {
         pump({&*client_}, std::chrono::milliseconds(in_flight_.empty() && has_quorum() ? 0 : 1));
         if (has_quorum()) had_quorum_at_ = Clock::now();
         while (has_quorum() && submit_next()) client_->drive(Clock::now());
-        give_up(Clock::now() - options_.timeout, has_quorum() ? "overloaded" : "no_quorum");
+        give_up(Clock::now() - options_.timeout, has_quorum() ? ErrorCode::overloaded : ErrorCode::no_quorum);
         if (Clock::now() > had_quorum_at_ + kReconnect) check_for_new_key();
-      } catch (
-          const std::runtime_error& trouble) {  // the cluster's files cannot be used now; the next order tries again
-        if (std::exchange(last_error_, trouble.what()) != trouble.what() && options_.on_trouble)
-          options_.on_trouble(last_error_);
-        end_all("no_key");
+      } catch (const std::runtime_error& error) {  // the cluster's files are unusable; the next request tries again
+        if (std::exchange(last_error_, error.what()) != error.what() && options_.on_error)
+          options_.on_error(Error(ErrorCode::no_key, last_error_));
+        end_all(ErrorCode::no_key);
       }
     }
-    end_all("stopping");
+    end_all(ErrorCode::stopping);
   }
 
   // An idle client still looks at its connections now and then, so that it follows a change of the group.
@@ -80,8 +86,17 @@ class Client::Inner {
     return !is_stopping_;
   }
 
+  // Reads cluster.toml again if it has changed. Throws UserError.
+  const ClusterDir& current_cluster() {
+    if (const FileStamp stamp = stamp_of(cluster_.cluster_file()); stamp != stamp_) {
+      cluster_ = open_again(cluster_);
+      stamp_ = stamp;
+    }
+    return cluster_;
+  }
+
   void connect() {
-    const ClusterDir cluster = open_again(cluster_);
+    const ClusterDir& cluster = current_cluster();
     keys_ = keys_of_client(cluster, options_.client);
     client_.emplace(cluster, options_.client, nullptr, 16);
     if (options_.wants_receipts) client_->want_receipts(std::chrono::seconds(3));
@@ -91,42 +106,43 @@ class Client::Inner {
   // With a key that was replaced, the requests under way would never get an answer.
   void check_for_new_key() {
     had_quorum_at_ = Clock::now();
-    if (in_flight_.empty() || keys_of_client(open_again(cluster_), options_.client) != keys_) disconnect("no_quorum");
+    if (in_flight_.empty() || keys_of_client(current_cluster(), options_.client) != keys_)
+      disconnect(ErrorCode::no_quorum);
   }
 
-  // Without a quorum, orders stay here. Their callers then learn for sure that nothing has happened.
+  // Without a quorum, requests stay here. Their callers then know for sure that nothing has happened.
   bool has_quorum() {
     return client_->transport().open_links() >= client_->chain().latest().configuration.quorums().quorum;
   }
 
-  // One request is prepared while another is decided. More go out only for orders that have waited, as over distance.
-  Bundle take_bundle() {
+  // Two batches are in flight, so that one is prepared while the other is decided. More go out only when requests have
+  // waited, as they do over a long distance.
+  Batch take_batch() {
     const std::lock_guard lock(mutex_);
-    const bool bundles = options_.bundles && !options_.wants_receipts;
-    if (waiting_.empty() || in_flight_.size() >= (bundles ? kMaxRequests : 4)) return {};
-    if (bundles && in_flight_.size() >= 2 && Clock::now() < std::max(waiting_.front().since, last_sent_) + kBatchDelay)
+    const bool batches = options_.batching && !options_.wants_receipts;
+    if (waiting_.empty() || in_flight_.size() >= (batches ? kMaxBatchesInFlight : 4)) return {};
+    if (batches && in_flight_.size() >= 2 && Clock::now() < std::max(waiting_.front().since, last_sent_) + kBatchDelay)
       return {};
-    Bundle bundle;
-    for (std::size_t commands = 0, bytes = 0; !waiting_.empty() && bytes < kBundleBytes; waiting_.pop_front()) {
+    Batch batch;
+    for (std::size_t commands = 0, bytes = 0; !waiting_.empty() && bytes < kBatchBytes; waiting_.pop_front()) {
       commands += waiting_.front().commands.size();
-      if (!bundle.empty() && (!bundles || commands > kMaxCommandsPerRequest)) break;
+      if (!batch.empty() && (!batches || commands > kMaxCommandsPerRequest)) break;
       for (const Bytes& command : waiting_.front().commands) bytes += command.size();
-      bundle.push_back(std::move(waiting_.front()));
+      batch.push_back(std::move(waiting_.front()));
     }
-    return bundle;
+    return batch;
   }
 
   bool submit_next() {
-    Bundle bundle = take_bundle();
-    if (bundle.empty()) return false;
+    Batch batch = take_batch();
+    if (batch.empty()) return false;
     std::vector<Bytes> commands;
-    for (const Operation& operation : bundle)
-      commands.insert(commands.end(), operation.commands.begin(), operation.commands.end());
+    for (const Call& call : batch) commands.insert(commands.end(), call.commands.begin(), call.commands.end());
     // On another host, the same client may have used many numbers meanwhile.
     if (in_flight_.empty() && Clock::now() > last_sent_ + std::chrono::seconds(1)) client_->forget_spent();
     last_sent_ = Clock::now();
-    const Clock::duration left = bundle.back().since + options_.timeout - last_sent_;
-    const auto place = in_flight_.insert(in_flight_.end(), std::move(bundle));
+    const Clock::duration left = batch.back().since + options_.timeout - last_sent_;
+    const auto place = in_flight_.insert(in_flight_.end(), std::move(batch));
     client_->submit(std::move(commands), left, [this, place](const Outcome& outcome) {
       answer(*place, outcome);
       in_flight_.erase(place);
@@ -134,29 +150,30 @@ class Client::Inner {
     return true;
   }
 
-  void answer(const Bundle& bundle, const Outcome& outcome) {
+  void answer(const Batch& batch, const Outcome& outcome) {
     std::size_t commands = 0;
-    for (const Operation& operation : bundle) commands += operation.commands.size();
-    if (outcome.status == ReplyStatus::key_refused) return complete_all(bundle, {Status::not_sent, "no_key"});
+    for (const Call& call : batch) commands += call.commands.size();
+    if (outcome.status == ReplyStatus::key_refused) return complete_all(batch, {Status::not_sent, ErrorCode::no_key});
     if (outcome.status != ReplyStatus::executed || outcome.results.size() != commands)
-      return complete_all(bundle, {outcome.number.value == 0 ? Status::not_sent : Status::unknown, "no_quorum"});
+      return complete_all(batch,
+                          {outcome.number.value == 0 ? Status::not_sent : Status::unknown, ErrorCode::no_quorum});
     const Chain& chain = client_->chain();
     const Bytes receipt = outcome.receipt
                               ? with_reconfigurations(chain, chain.of_slot(outcome.sequence), encode(*outcome.receipt))
                               : Bytes();
     auto next = outcome.results.begin();
-    for (const Operation& operation : bundle) {
-      const auto first = std::exchange(next, next + std::ssize(operation.commands));
-      operation.done({Status::executed, "", outcome.sequence, {first, next}, receipt});
+    for (const Call& call : batch) {
+      const auto first = std::exchange(next, next + std::ssize(call.commands));
+      call.done({Status::executed, ErrorCode::none, outcome.sequence, {first, next}, receipt});
     }
   }
 
-  static void complete_all(const Bundle& bundle, const Answer& answer) {
-    for (const Operation& operation : bundle) operation.done(answer);
+  static void complete_all(const Batch& batch, const Answer& answer) {
+    for (const Call& call : batch) call.done(answer);
   }
 
-  void give_up(Clock::time_point before, const std::string& why) {
-    Bundle late;
+  void give_up(Clock::time_point before, ErrorCode why) {
+    Batch late;
     {
       const std::lock_guard lock(mutex_);
       for (; !waiting_.empty() && waiting_.front().since < before; waiting_.pop_front())
@@ -165,26 +182,27 @@ class Client::Inner {
     complete_all(late, {Status::not_sent, why});
   }
 
-  void disconnect(const std::string& why) {
+  void disconnect(ErrorCode why) {
     client_.reset();
-    for (const Bundle& bundle : std::exchange(in_flight_, {})) complete_all(bundle, {Status::unknown, why});
+    for (const Batch& batch : std::exchange(in_flight_, {})) complete_all(batch, {Status::unknown, why});
   }
 
-  void end_all(const std::string& why) {
+  void end_all(ErrorCode why) {
     disconnect(why);
     give_up(Clock::time_point::max(), why);
   }
 
   const ClientOptions options_;
-  const ClusterDir cluster_;  // as it was at the start
-  std::mutex mutex_;          // for the next two
-  std::deque<Operation> waiting_;
+  FileStamp stamp_;  // of cluster.toml, from just before `cluster_` was read
+  ClusterDir cluster_;
+  std::mutex mutex_;  // guards the next two
+  std::deque<Call> waiting_;
   bool is_stopping_ = false;
   std::condition_variable wake_;
-  std::list<Bundle> in_flight_;
+  std::list<Batch> in_flight_;
   std::optional<ClusterClient> client_;
-  std::string last_error_;  // the last trouble
-  SecretKeys keys_;         // that `client_` uses
+  std::string last_error_;  // the last message for `on_error`
+  SecretKeys keys_;         // the keys that `client_` uses
   Clock::time_point had_quorum_at_, last_sent_;
   std::thread thread_;
 };
@@ -193,18 +211,9 @@ std::optional<booking::Result> Client::Answer::result(std::size_t command) const
   return command < results.size() ? booking::decode_result(results[command]) : std::nullopt;
 }
 
-namespace {
-ClusterDir start_and_open(const std::filesystem::path& dir) {
-  if (const auto failure = crypto_init()) throw UserError("this machine's cryptography does not work: " + *failure);
-  return open_cluster(dir);
-}
-}  // namespace
-
-Client::Client(const ClientOptions& options) : Client(start_and_open(options.cluster), options) {}
-
-Client::Client(const ClusterDir& cluster, ClientOptions options) {
-  keys_of_client(cluster, options.client);
-  inner_ = std::make_unique<Inner>(std::move(options), cluster);
+Client::Client(ClientOptions options) {
+  if (const auto failure = start_crypto()) throw *failure;
+  inner_ = std::make_unique<Inner>(std::move(options));
 }
 
 Client::~Client() = default;
@@ -220,11 +229,12 @@ std::future<Client::Answer> answer_of(Client& client, std::vector<Bytes> command
 }
 }  // namespace
 
-Client::Answer Client::ask(std::vector<Bytes> commands) { return answer_of(*this, std::move(commands)).get(); }
+Client::Answer Client::execute(std::vector<Bytes> commands) { return answer_of(*this, std::move(commands)).get(); }
 
-Client::Answer Client::ask(const booking::Command& command, std::chrono::milliseconds patience) {
+Client::Answer Client::execute(const booking::Command& command, std::chrono::milliseconds timeout) {
   std::future<Answer> later = answer_of(*this, {booking::encode(command)});
-  return later.wait_for(patience) == std::future_status::ready ? later.get() : Answer{Status::unknown, "no_quorum"};
+  return later.wait_for(timeout) == std::future_status::ready ? later.get()
+                                                              : Answer{Status::unknown, ErrorCode::no_quorum};
 }
 
 }  // namespace breakwater

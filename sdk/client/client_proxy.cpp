@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/mutant.hpp"
 #include "core/timing.hpp"
 #include "crypto/batch.hpp"
 #include "sdk/client/receipts.hpp"
@@ -24,12 +23,10 @@ constexpr auto kReceiptPause = std::chrono::milliseconds(100);  // before replic
 constexpr auto kBetweenEchoes = std::chrono::milliseconds(500);
 constexpr int kRoundTripsOfRequest = 3;  // PBFT needs two and a half
 
-std::uint64_t stamp_of(ClientProxy::Clock::time_point time) {
+std::uint64_t microseconds_of(ClientProxy::Clock::time_point time) {
   return static_cast<std::uint64_t>(
       std::chrono::duration_cast<std::chrono::microseconds>(time.time_since_epoch()).count());
 }
-
-std::size_t replies_needed(const Quorums& quorums) { return quorums.weak - (mutant(Mutant::f_replies) ? 1 : 0); }
 
 // True if two replies to one request say the same.
 bool agree(const Reply& a, const Reply& b) {
@@ -132,8 +129,8 @@ void ClientProxy::submit(RequestNumber number, const std::vector<Bytes>& command
   pending_.emplace(number, std::move(pending));
 }
 
-// A message with one notice costs nearly as much as the check that it saves. Over distance, notices wait a quarter of a
-// round trip for each other, because the proposal takes half of one more to reach the backups.
+// A message with one authenticator costs nearly as much as the check that it saves. Over a long distance, they wait a
+// quarter of a round trip to go out together, because the proposal takes another half to reach the backups.
 void ClientProxy::queue_request_auth(const Request& request, Clock::time_point now) {
   if (!sends_hints_ || !routing_policy_->sends_request_auths()) return;
   if (request_auths_.empty()) request_auths_due_ = now + network_delay_ / (4 * kRoundTripsOfRequest);
@@ -141,7 +138,7 @@ void ClientProxy::queue_request_auth(const Request& request, Clock::time_point n
   if (now >= request_auths_due_) send_request_auths();
 }
 
-// A program that returns no echo does not know notices either.
+// Only the backups that have returned an echo get them.
 void ClientProxy::send_request_auths() {
   const std::optional<ReplicaId> primary = routing_policy_->presumed_leader(current_view());
   for (const ReplicaId id : quorums_.ids()) {
@@ -154,7 +151,7 @@ void ClientProxy::send_request_auths() {
 void ClientProxy::measure_round_trip(Clock::time_point now) {
   if (!sends_hints_ || now < next_echo_) return;
   next_echo_ = now + kBetweenEchoes;
-  send_to_all(encode_frame(Echo{stamp_of(now)}));
+  send_to_all(encode_frame(Echo{microseconds_of(now)}));
 }
 
 ClientProxy::Clock::duration ClientProxy::first_pause() const {
@@ -185,8 +182,8 @@ void ClientProxy::receive(Clock::time_point now) {
 }
 
 void ClientProxy::on_echo(ReplicaId from, const Echo& echo, Clock::time_point now) {
-  round_trips_.returned(from, echo.sent, stamp_of(now));
-  const Timing timing{.round_trip = round_trips_.to_quorum(quorums_, quorums_.n, stamp_of(now))};
+  round_trips_.returned(from, echo.sent, microseconds_of(now));
+  const Timing timing{.round_trip = round_trips_.to_quorum(quorums_, quorums_.n, microseconds_of(now))};
   network_delay_ = std::chrono::microseconds(timing.is_high_latency() ? kRoundTripsOfRequest * timing.round_trip : 0);
 }
 
@@ -241,7 +238,7 @@ bool ClientProxy::is_agreed(Pending& pending, const Reply& last, Clock::time_poi
   for (const auto& [replica, reply] : pending.replies) {
     if (agree(reply, last)) outcome.replicas.push_back(replica);
   }
-  if (outcome.replicas.size() < replies_needed(quorums_)) return false;
+  if (outcome.replicas.size() < quorums_.replies_needed()) return false;
   outcome.number = pending.request.number;
   outcome.status = last.status;
   outcome.view = current_view();
@@ -274,7 +271,7 @@ void ClientProxy::learn_from(const Pending& pending, Clock::time_point now) {
                          now - pending.started);
   if (pending.route == Route::alone && !pending.broadcast_at) last_served_ = {pending.request.number, now};
   const bool waited_for_one = now - *pending.first_reply > *pending.first_reply - pending.started + kMuchLater;
-  // Not a usual latency: our own pause, a new view or a liar caused it. One below the usual always counts.
+  // Ignore a latency that our own pause, a new view or a liar caused. One below the usual latency always counts.
   if (has_helped || (waited_for_one && took > usual_latency_)) return;
   const int weight = took > usual_latency_ ? 8 : 32;  // answers come in bursts, some for requests that were just sent
   usual_latency_ += usual_latency_ == Clock::duration::zero() ? took : (took - usual_latency_) / weight;

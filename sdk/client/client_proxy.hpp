@@ -1,4 +1,4 @@
-// The client library: sends requests and reports outcomes. It trusts only what a weak quorum of replicas says.
+// The protocol of a client: sends requests and reports outcomes. It trusts only what a weak quorum of replicas says.
 #pragma once
 
 #include <chrono>
@@ -46,13 +46,13 @@ class ClientProxy {
   using Clock = std::chrono::steady_clock;
   using Done = std::function<void(const Outcome&)>;
 
-  // `routing policy` must match the group's engine and size.
+  // `routing_policy` must match the group's engine and size.
   ClientProxy(ClientIdentity identity, std::unique_ptr<RoutingPolicy> routing_policy, ClientTransport& transport,
               Signer& signer);
 
   // From now on, an executed request is done only when f+1 agreeing replies carry a valid proof part. The client keeps
-  // asking for them until `patience` after the outcome is known, or until the request's timeout. `roster` and `checker`
-  // must outlive the client. They judge the slots after `base`, up to the `base` of a later call. Slots of an engine
+  // asking for them until `timeout` after the outcome is known, or until the request's timeout. `roster` and `checker`
+  // must outlive the client. They apply to the slots after `base`, up to the `base` of a later call. Slots of an engine
   // that does not sign have no receipts.
   struct Signers {
     SequenceNumber base;
@@ -62,14 +62,14 @@ class ClientProxy {
                      std::optional<Signers> signers = {});
 
   // From now on, the client measures its distance while it has requests, and waits longer if that is long. It also
-  // sends a notice of each request to the backups, which saves them the check of its signature.
+  // sends a request authenticator to the backups, which saves them the check of the request's signature.
   void send_hints() { sends_hints_ = true; }
 
   // Called from receive() with what a replica says about later configurations. Nothing of it is checked yet.
   std::function<void(const ChainResponse&)> on_reconfigurations;
   std::function<void(ReplicaId, const GroupReport&)> on_report;
   void handle_chain_frame(ReplicaId from, ByteView frame);  // for callers that poll the transport themselves
-  // Goes on in another configuration, to which the transport must already lead. Sends all waiting requests again.
+  // Continues in another configuration, to which the transport must already lead. Sends all waiting requests again.
   void follow(std::unique_ptr<RoutingPolicy> routing_policy, Clock::time_point now);
 
   // Makes this client known to all replicas, so that each can answer it, and asks them for their view and for spent().

@@ -15,7 +15,6 @@ bool ReplierSelector::agreed(std::optional<ReplicaId> presumed_leader) {
   std::set<ReplicaId> chosen;
   const std::vector<ReplicaId> ids = quorums_.ids();
   // All clients choose the same replicas. Clients that get their answers together send again together and share a slot.
-  // (When each client made its own choice, slots were a sixth smaller.)
   for (std::uint32_t i = 0; i < quorums_.n && chosen.size() + 1 < quorums_.weak; ++i) {
     const ReplicaId candidate = ids[(quorums_.place_of(*presumed_leader) + 1 + i) % quorums_.n];
     if (candidate == *presumed_leader || !heard_.contains(candidate) || suspected_.contains(candidate)) continue;
@@ -23,7 +22,7 @@ bool ReplierSelector::agreed(std::optional<ReplicaId> presumed_leader) {
   }
   outcomes_ = 0;
   if (chosen.size() + 1 < quorums_.weak) {
-    suspected_.clear();  // a doubted replica may recover before the next trial
+    suspected_.clear();  // a suspected replica may recover before the next trial
     trial_ = std::min(2 * trial_, kLongestTrial);
     return false;
   }

@@ -59,7 +59,7 @@ class ReplierSelector {
   std::set<ReplicaId> heard_;      // since the last want_all()
   std::set<ReplicaId> suspected_;  // not chosen while there are others
   std::optional<ReplicaId> presumed_leader_;
-  std::optional<std::set<ReplicaId>> chosen_;  // a weak quorum without the first choice; unset means all
+  std::optional<std::set<ReplicaId>> chosen_;  // a weak quorum without the presumed leader; unset means all
   std::uint32_t trial_ = kFirstTrial;
   std::uint32_t outcomes_ = 0;  // of this trial
   Clock::time_point last_outcome_;

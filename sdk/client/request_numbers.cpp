@@ -1,6 +1,7 @@
 #include "sdk/client/request_numbers.hpp"
 
 #include <fcntl.h>
+#include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -12,6 +13,8 @@
 #include <thread>
 
 #include "core/sessions.hpp"
+#include "store/files/descriptor.hpp"
+#include "store/files/durable_file.hpp"
 
 namespace breakwater {
 
@@ -19,22 +22,8 @@ namespace {
 
 // Root may book for a client whose directory belongs to another user, so writes there follow no links (O_NOFOLLOW).
 
-class Descriptor {
- public:
-  explicit Descriptor(int fd) : fd_(fd) {}
-  ~Descriptor() {
-    if (fd_ >= 0) ::close(fd_);
-  }
-  Descriptor(const Descriptor&) = delete;
-  Descriptor& operator=(const Descriptor&) = delete;
-  int get() const { return fd_; }
-
- private:
-  int fd_;
-};
-
 std::unexpected<std::string> fault(const std::filesystem::path& file, const std::string& what) {
-  return std::unexpected(file.string() + ": " + what);
+  return std::unexpected(fmt::format("{}: {}", file.string(), what));
 }
 
 // The last number spent; 0 when there is no counter yet.
@@ -45,7 +34,7 @@ std::expected<std::uint64_t, std::string> read_counter(const std::filesystem::pa
   const ssize_t size = in.get() < 0 ? -1 : ::read(in.get(), text, sizeof text);
   if (size < 0) {
     return fault(file,
-                 std::string(std::strerror(errno)) + "; the user who books as this client must be able to read it");
+                 fmt::format("{}; the user who books as this client must be able to read it", std::strerror(errno)));
   }
   std::uint64_t value = 0;
   const auto [end, error] = std::from_chars(text, text + size, value);
@@ -56,7 +45,7 @@ std::expected<std::uint64_t, std::string> read_counter(const std::filesystem::pa
 }
 
 // Overwrites the counter in place if the number of digits is unchanged. They fit in one sector, which a disk writes
-// atomically. This costs a third as much as a rename with its two syncs, which would stall a waiting desk.
+// atomically. This costs a third as much as a rename with its two syncs, which would stall a waiting client.
 bool overwrite_durably(const std::filesystem::path& file, const std::string& text) {
   const Descriptor out(::open(file.c_str(), O_RDWR | O_NOFOLLOW | O_CLOEXEC));
   if (out.get() < 0 || ::lseek(out.get(), 0, SEEK_END) != static_cast<off_t>(text.size())) return false;
@@ -71,16 +60,12 @@ void give_to_owner(const std::filesystem::path& directory, int fd) {
   static_cast<void>(::fchown(fd, owner.st_uid, owner.st_gid));
 }
 
-bool replace_durably(const std::filesystem::path& directory, const std::filesystem::path& file, std::uint64_t value) {
+// The error is an errno.
+std::expected<void, int> write_counter(const std::filesystem::path& file, std::uint64_t value) {
   const std::string text = std::to_string(value) + "\n";
-  if (overwrite_durably(file, text)) return true;
-  const std::filesystem::path fresh = file.string() + ".new";
-  const Descriptor out(::open(fresh.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600));
-  if (out.get() < 0 || ::write(out.get(), text.data(), text.size()) != static_cast<ssize_t>(text.size())) return false;
-  give_to_owner(directory, out.get());
-  if (::fsync(out.get()) != 0 || ::rename(fresh.c_str(), file.c_str()) != 0) return false;
-  const Descriptor parent(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  return parent.get() >= 0 && ::fsync(parent.get()) == 0;
+  if (overwrite_durably(file, text)) return {};
+  if (write_durably(file, as_bytes(text), {.replaces = true, .owner_of = file.parent_path()})) return {};
+  return write_durably(file, as_bytes(text), {.replaces = true});  // root may lack the right to change an owner
 }
 
 // A lock belongs to the open file and ends with it, however the process ends. Two separate opens of the file exclude
@@ -136,7 +121,7 @@ std::expected<std::optional<RequestNumber>, std::string> RequestNumbers::take(Re
   if (lock_ < 0 || !lock_counter()) {
     if (lock_ >= 0 && (errno == EAGAIN || errno == EACCES)) return std::nullopt;  // its owner may be suspended
     return fault(lock_file,
-                 std::string(std::strerror(errno)) + "; the user who books as this client must be able to write it");
+                 fmt::format("{}; the user who books as this client must be able to write it", std::strerror(errno)));
   }
   auto taken = take_locked(spent.value);
   lock_byte(lock_, 0, F_UNLCK);
@@ -170,20 +155,21 @@ std::expected<std::optional<RequestNumber>, std::string> RequestNumbers::take_lo
         oldest ? *oldest + kSessionWindow - std::min(first, *oldest + kSessionWindow) : block_;
     if (capacity == 0) return std::nullopt;
     const std::uint64_t last = first + std::min(capacity, block_) - 1;
-    if (!replace_durably(directory_, file, last)) {
-      return fault(file, std::string("cannot be written: ") + std::strerror(errno) + "; free space or fix permissions");
+    if (const auto written = write_counter(file, last); !written) {
+      return fault(file,
+                   fmt::format("cannot be written: {}; free space or fix permissions", std::strerror(written.error())));
     }
     next_ = first;
     last_ = last;
   }
   if (!lock_byte(lock_, next_, F_WRLCK)) {
     if (errno == EAGAIN || errno == EACCES) return std::nullopt;  // the counter was set back below a number in use
-    return fault(directory_ / "counter.lock", std::string("cannot be locked: ") + std::strerror(errno));
+    return fault(directory_ / "counter.lock", fmt::format("cannot be locked: {}", std::strerror(errno)));
   }
   const std::int64_t now = seconds_now();
   if (::pwrite(lock_, &now, sizeof now, place_of_time(next_)) != sizeof now) {
     return fault(directory_ / "counter.lock",
-                 std::string("cannot be written: ") + std::strerror(errno) + "; free space or fix permissions");
+                 fmt::format("cannot be written: {}; free space or fix permissions", std::strerror(errno)));
   }
   in_use_.insert(next_);
   return RequestNumber(next_++);

@@ -26,7 +26,7 @@ class RequestNumbers {
   static constexpr std::chrono::seconds kLongestUse{60};
 
   // Takes `block` numbers from the counter at a time, because each update costs a sync. Takes single numbers if the
-  // window has no room for a block. Numbers left over at the end are never used.
+  // window cannot hold a block. Numbers left over at the end are never used.
   RequestNumbers(std::filesystem::path client_directory, std::uint64_t block);
   ~RequestNumbers();
   RequestNumbers(const RequestNumbers&) = delete;

@@ -10,7 +10,7 @@ namespace breakwater {
 // It is enough while the primary does its work: the backups would only check and forward a request that the primary
 // already has. But a lying primary can delay the client by ignoring a request until a backup forwards it. If that
 // happens to more than one request in 32, the client sends to some backups too. From time to time it tests the
-// primary again with one request. The client judges those backups in the same way, and then sends to all. One thread.
+// primary again with one request. The client monitors those backups in the same way, and then sends to all. One thread.
 class RouteMonitor {
  public:
   // How many requests go to backups too before the next test. The number doubles each time, and is reset when the

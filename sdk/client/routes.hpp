@@ -1,4 +1,4 @@
-// Chooses who gets a request at first.
+// Chooses which replicas get a request at first.
 #pragma once
 
 #include <chrono>
@@ -14,7 +14,7 @@ enum class Route {
 };
 
 // The primary alone is cheapest. If that is not enough, sending to all is fastest, but each backup then checks and
-// relays every request. That limits only a busy client, so only a busy client uses helpers. It judges them by the
+// relays every request. That limits only a busy client, so only a busy client uses helpers. It compares them with the
 // requests that it still sends to all. One thread.
 class RouteSelector {
  public:

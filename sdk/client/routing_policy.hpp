@@ -26,7 +26,7 @@ class RoutingPolicy {
   // True while it is unclear which replica orders requests. The client then polls all replicas for their status.
   virtual bool is_searching_leader() const = 0;
 
-  // Both return true if the first choice has changed. The client then sends its waiting requests there at once. The
+  // Both return true if the presumed leader has changed. The client then sends its waiting requests there at once. The
   // changes per term are bounded, so replicas that point at each other cannot send a client back and forth.
   virtual bool heard(ReplicaId from, const Reply& reply) = 0;
   virtual bool heard(ReplicaId from, const StatusReport& report) = 0;

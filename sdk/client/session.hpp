@@ -28,7 +28,7 @@ class ClientSession {
   // with ClientProxy::drive(). Returns a one-line error if it cannot take request numbers.
   std::expected<void, std::string> drive(Clock::time_point now);
 
-  // It asks the group again before its next request.
+  // Makes the session ask the group again before its next request.
   void forget_spent() { spent_.reset(); }
 
   // Requests without an outcome.

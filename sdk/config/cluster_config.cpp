@@ -1,6 +1,8 @@
 #include "sdk/config/cluster_config.hpp"
 
 #include <fcntl.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -9,7 +11,6 @@
 #include <algorithm>
 #include <fstream>
 #include <set>
-#include <sstream>
 
 #include "booking/limits.hpp"
 #include "core/printable.hpp"
@@ -17,6 +18,7 @@
 #include "crypto/certificate.hpp"
 #include "pbft/limits.hpp"
 #include "sdk/config/toml_section.hpp"
+#include "store/files/durable_file.hpp"
 
 namespace breakwater {
 
@@ -72,12 +74,13 @@ void read_chain(const toml::table& table, ClusterConfig& config, std::string& fi
     const Reconfiguration reconfiguration = decode_reconfiguration(in);
     if (!in.finished()) return s.report_error("links", "is damaged" + fix);
     const auto added = chain.add(reconfiguration, Chain::RestorePolicy::trusted);
-    if (!added) return s.report_error("links", "is damaged: " + added.error() + fix);
+    if (!added) return s.report_error("links", fmt::format("is damaged: {}{}", added.error(), fix));
   }
   if (chain.latest().configuration != static_cast<const Configuration&>(config)) {
-    first_error = "its engine, [protocol] or [[replica]] are not those of configuration " +
-                  std::to_string(chain.latest().configuration.number) +
-                  "; undo that edit, and use 'breakwater group change'";
+    first_error = fmt::format(
+        "its engine, [protocol] or [[replica]] are not those of configuration {}; undo that edit, and use 'breakwater "
+        "group change'",
+        chain.latest().configuration.number);
   }
   config.history = std::move(chain);
 }
@@ -96,7 +99,7 @@ void read_limits(const toml::table& table, TransportLimits& limits, std::string&
 }
 
 void read_replica(const toml::table& table, std::size_t index, ClusterConfig& config, std::string& first_error) {
-  TomlSection s(table, "replica[" + std::to_string(index) + "]", first_error);
+  TomlSection s(table, fmt::format("replica[{}]", index), first_error);
   Member r;
   r.id = ReplicaId(static_cast<std::uint32_t>(s.number("id", 0, kMaxSigners - 1)));
   r.host = s.text("host");
@@ -108,26 +111,25 @@ void read_replica(const toml::table& table, std::size_t index, ClusterConfig& co
   r.curve_key = s.hex<CurvePublicKey>("curve_key");
   for (const auto& [id, other] : config.replicas) {
     if (config.number > 1) break;  // the chain vouches for these members
-    if (other.key == r.key)
-      s.report_error("key", "is also replica " + std::to_string(id.value) + "'s; each needs its own");
+    if (other.key == r.key) s.report_error("key", fmt::format("is also replica {}'s; each needs its own", id.value));
     if (other.curve_key == r.curve_key) {
-      s.report_error("curve_key", "is also replica " + std::to_string(id.value) + "'s; each needs its own");
+      s.report_error("curve_key", fmt::format("is also replica {}'s; each needs its own", id.value));
     }
     for (const std::uint16_t port : {other.replica_port, other.client_port}) {
       if (other.host != r.host) continue;
-      const std::string fix = "is taken by replica " + std::to_string(id.value) + " on that host; choose another";
+      const std::string fix = fmt::format("is taken by replica {} on that host; choose another", id.value);
       if (port == r.replica_port) s.report_error("replica_port", fix);
       if (port == r.client_port) s.report_error("client_port", fix);
     }
   }
   if (r.replica_port == r.client_port) s.report_error("client_port", "must differ from replica_port");
   if (r.id.value != index && config.number == 1)
-    s.report_error("id", "must be " + std::to_string(index) + ": replicas are listed from 0 on");
+    s.report_error("id", fmt::format("must be {}: replicas are listed from 0 on", index));
   config.replicas[r.id] = r;
 }
 
 void read_client(const toml::table& table, std::size_t index, ClusterConfig& config, std::string& first_error) {
-  TomlSection s(table, "client[" + std::to_string(index) + "]", first_error);
+  TomlSection s(table, fmt::format("client[{}]", index), first_error);
   const ClientId id(static_cast<std::uint32_t>(s.number("id", 0, kLastClient.value)));
   ClientEntry c{};
   c.name = s.text("name");
@@ -152,7 +154,7 @@ template <class Read>
 void read_list(const toml::table& root, const char* name, std::string& first_error, Read read) {
   const toml::array* list = root.get_as<toml::array>(name);
   if (list == nullptr) {
-    if (first_error.empty()) first_error = std::string("[[") + name + "]] is missing";
+    if (first_error.empty()) first_error = fmt::format("[[{}]] is missing", name);
     return;
   }
   for (std::size_t i = 0; i < list->size(); ++i) {
@@ -160,26 +162,23 @@ void read_list(const toml::table& root, const char* name, std::string& first_err
     if (table != nullptr) {
       read(*table, i);
     } else if (first_error.empty()) {
-      first_error = std::string(name) + "[" + std::to_string(i) + "] must be a table";
+      first_error = fmt::format("{}[{}] must be a table", name, i);
     }
   }
 }
 
 ConfigError in_file(const std::filesystem::path& file, const std::string& what) {
-  return {file.string() + ": " + what};
+  return {fmt::format("{}: {}", file.string(), what)};
 }
 
 }  // namespace
 
 std::string BenchSettings::warning() const {
-  std::string what;
-  const auto add = [&](bool is_so, const char* text) {
-    if (is_so) what += (what.empty() ? "" : ", ") + std::string(text);
-  };
-  add(insecure_unsigned_votes, "replicas sign nothing");
-  add(insecure_unsigned_requests, "clients sign nothing");
-  add(in_memory, "stores end with their processes");
-  return what.empty() ? "" : "INSECURE, for measurement only: " + what;
+  std::vector<std::string_view> what;
+  if (insecure_unsigned_votes) what.emplace_back("replicas sign nothing");
+  if (insecure_unsigned_requests) what.emplace_back("clients sign nothing");
+  if (in_memory) what.emplace_back("stores end with their processes");
+  return what.empty() ? "" : fmt::format("INSECURE, for measurement only: {}", fmt::join(what, ", "));
 }
 
 std::string message_size_error(const Configuration& configuration, const TransportLimits& limits) {
@@ -194,8 +193,8 @@ std::string message_size_error(const Configuration& configuration, const Transpo
   constexpr std::int64_t kLargestSnapshotFrame = std::int64_t{6} << 20;
   static_assert(kLargestSnapshotFrame > std::int64_t{kMaxCachedBytesPerClient} + (1 << 20));
   if (limits.replica_message_bytes >= kLargestSnapshotFrame) return "";
-  return "limits.replica_message_bytes must be at least " + std::to_string(kLargestSnapshotFrame) +
-         ": a part of a snapshot might not fit";
+  return fmt::format("limits.replica_message_bytes must be at least {}: a part of a snapshot might not fit",
+                     kLargestSnapshotFrame);
 }
 
 void ClusterConfig::move_to(const Chain& later) {
@@ -220,7 +219,7 @@ std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string
   for (std::size_t at = 0, line = 1; at < toml_text.size(); ++line) {
     const std::size_t end = std::min(toml_text.find('\n', at), toml_text.size());
     if (end - at > kMaxLineBytes) {
-      return std::unexpected(ConfigError{printable(file_name + ":" + std::to_string(line) + ": the line is too long")});
+      return std::unexpected(ConfigError{printable(fmt::format("{}:{}: the line is too long", file_name, line))});
     }
     at = end + 1;
   }
@@ -228,21 +227,21 @@ std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string
   try {
     root = toml::parse(toml_text);
   } catch (const toml::parse_error& error) {
-    return std::unexpected(ConfigError{printable(file_name + ":" + std::to_string(error.source().begin.line) + ": " +
-                                                 std::string(error.description()) + "; fix that line")});
+    return std::unexpected(ConfigError{
+        printable(fmt::format("{}:{}: {}; fix that line", file_name, error.source().begin.line, error.description()))});
   }
   ClusterConfig config;
   std::string first_error;
   const toml::table none;
   const auto table = [&](const char* name) -> const toml::table& {
     const toml::table* found = root.get_as<toml::table>(name);
-    if (found == nullptr && root.contains(name)) first_error = std::string(name) + " must be a section: [" + name + "]";
+    if (found == nullptr && root.contains(name)) first_error = fmt::format("{0} must be a section: [{0}]", name);
     return found == nullptr ? none : *found;
   };
   for (const auto& [key, value] : root) {
     static const std::set<std::string_view> kKnown = {"cluster", "bench",  "protocol", "limits",
                                                       "replica", "client", "chain"};
-    if (!kKnown.contains(key.str())) first_error = std::string(key.str()) + " is not a known section; remove it";
+    if (!kKnown.contains(key.str())) first_error = fmt::format("{} is not a known section; remove it", key.str());
   }
   std::uint64_t size = 0;
   {
@@ -272,16 +271,17 @@ std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string
             [&](const toml::table& t, std::size_t i) { read_client(t, i, config, first_error); });
   // With replicas missing, a proof would be checked against the wrong quorums and primaries.
   if (first_error.empty() && size != 0 && config.replicas.size() != size) {
-    first_error = "lists " + std::to_string(config.replicas.size()) + " of the group's " + std::to_string(size) +
-                  " replicas; take the group's whole cluster.toml";
+    first_error = fmt::format("lists {} of the group's {} replicas; take the group's whole cluster.toml",
+                              config.replicas.size(), size);
   }
   if (first_error.empty() && config.replicas.size() < config.kind().min_replicas) {
-    first_error = "a " + config.engine + " group needs at least " + std::to_string(config.kind().min_replicas) +
-                  " replicas (" + std::string(config.kind().sizes) + "); list the others";
+    first_error = fmt::format("a {} group needs at least {} replicas ({}); list the others", config.engine,
+                              config.kind().min_replicas, config.kind().sizes);
   }
   read_chain(table("chain"), config, first_error);
   if (first_error.empty()) first_error = message_size_error(config, config.limits);
-  if (!first_error.empty()) return std::unexpected(ConfigError{printable(file_name + ": " + first_error)});
+  if (!first_error.empty())
+    return std::unexpected(ConfigError{printable(fmt::format("{}: {}", file_name, first_error))});
   return config;
 }
 
@@ -305,33 +305,69 @@ std::expected<ClusterConfig, ConfigError> load_cluster_config(const std::filesys
   return parse_cluster_config(text, file.string());
 }
 
-static void write_bench(std::ostream& out, const BenchSettings& b) {
+namespace {
+
+void write_bench(std::string& out, const BenchSettings& b) {
   if (b == BenchSettings{}) return;
-  out << "\n# Made by `breakwater bench`, for measurement only.\n[bench]\n";
-  if (b.insecure_unsigned_votes) out << "insecure_unsigned_votes = true\n";
-  if (b.insecure_unsigned_requests) out << "insecure_unsigned_requests = true\n";
-  if (b.signed_requests) out << "signed_requests = true\n";
-  if (b.in_memory) out << "in_memory = true\n";
+  out += "\n# Made by `breakwater bench`, for measurement only.\n[bench]\n";
+  if (b.insecure_unsigned_votes) out += "insecure_unsigned_votes = true\n";
+  if (b.insecure_unsigned_requests) out += "insecure_unsigned_requests = true\n";
+  if (b.signed_requests) out += "signed_requests = true\n";
+  if (b.in_memory) out += "in_memory = true\n";
 }
 
-static void write_blobs(std::ostream& out, const char* key, const std::vector<Bytes>& blobs) {
-  constexpr std::size_t kBytesPerLine = 64;
-  out << key << " = [";
-  for (const Bytes& blob : blobs) {
-    out << "\"\"\"";
-    for (std::size_t at = 0; at < blob.size(); at += kBytesPerLine) {
-      out << "\n" << to_hex(ByteView(blob).subspan(at, std::min(kBytesPerLine, blob.size() - at)));
-    }
-    out << "\"\"\",";
+void write_protocol(std::string& out, const ProtocolSettings& p, const std::string& engine) {
+  out += fmt::format(
+      "\n[protocol]\n"
+      "checkpoint_interval = {}  # slots\n"
+      "log_window = {}  # slots, a multiple of checkpoint_interval\n"
+      "max_batch_requests = {}\n"
+      "pipeline = {}  # outstanding slots of the primary or leader\n"
+      "tick_ms = {}\n"
+      "archive_retention = {}  # decided slots kept on disk\n"
+      "archive_mib = {}  # size limit for those slots; the oldest are dropped first\n"
+      "max_clock_skew_ms = {}\n"
+      "# How long a hold may last, and how many one client may have at a time.\n"
+      "max_hold_seconds = {}\n"
+      "max_holds_per_client = {}\n",
+      p.checkpoint_interval, p.log_window, p.max_batch_requests, p.pipeline, p.tick_ms, p.archive_retention,
+      p.archive_mib, p.max_clock_skew_ms, p.service.get(booking::kMaxHoldSeconds),
+      p.service.get(booking::kMaxHoldsPerClient));
+  if (p.operators_needed > 1) out += fmt::format("operators_needed = {}\n", p.operators_needed);
+  if (p.lowest_request > 0) out += fmt::format("lowest_request = {}  # set by a restore\n", p.lowest_request);
+  if (engine == "raft") {
+    out += fmt::format(
+        "# A follower that hears no leader for one to two times this long stands for election.\n"
+        "election_timeout_ms = {}\n"
+        "heartbeat_ms = {}\n",
+        p.election_timeout_ms, p.heartbeat_ms);
+  } else {
+    out += fmt::format(
+        "view_change_timeout_ms = {}\n"
+        "view_change_timeout_cap_ms = {}\n"
+        "verify_threads = {}  # 0: signatures are checked on the event loop\n",
+        p.view_change_timeout_ms, p.view_change_timeout_cap_ms, p.verify_threads);
   }
-  out << "]\n";
 }
 
-static void write_client(std::ostream& out, ClientId id, const ClientEntry& c) {
-  out << "\n[[client]]\nid = " << id.value << "\nname = \"" << c.name << "\"\nrole = \"" << name_of(c.role)
-      << "\"\nkey = \"" << to_hex(c.key.view()) << "\"\ncurve_key = \"" << to_hex(c.curve_key.view()) << "\"\n";
-  if (c.is_revoked) out << "revoked = true\n";
-  if (c.version != KeyVersion(0)) out << "key_version = " << c.version.value << "\n";
+void write_blobs(std::string& out, const char* key, const std::vector<Bytes>& blobs) {
+  constexpr std::size_t kBytesPerLine = 64;
+  out += fmt::format("{} = [", key);
+  for (const Bytes& blob : blobs) {
+    out += "\"\"\"";
+    for (std::size_t at = 0; at < blob.size(); at += kBytesPerLine) {
+      out += "\n" + to_hex(ByteView(blob).subspan(at, std::min(kBytesPerLine, blob.size() - at)));
+    }
+    out += "\"\"\",";
+  }
+  out += "]\n";
+}
+
+void write_client(std::string& out, ClientId id, const ClientEntry& c) {
+  out += fmt::format("\n[[client]]\nid = {}\nname = \"{}\"\nrole = \"{}\"\nkey = \"{}\"\ncurve_key = \"{}\"\n",
+                     id.value, c.name, name_of(c.role), to_hex(c.key.view()), to_hex(c.curve_key.view()));
+  if (c.is_revoked) out += "revoked = true\n";
+  if (c.version != KeyVersion(0)) out += fmt::format("key_version = {}\n", c.version.value);
   std::vector<Bytes> earlier;
   for (const PublicKeys& keys : c.earlier) {
     Writer bytes;
@@ -341,7 +377,7 @@ static void write_client(std::ostream& out, ClientId id, const ClientEntry& c) {
   if (!earlier.empty()) write_blobs(out, "earlier_keys", earlier);
 }
 
-static void write_chain(std::ostream& out, const Chain& chain) {
+void write_chain(std::string& out, const Chain& chain) {
   Writer first;
   encode(first, chain.entries().front().configuration);
   std::vector<Bytes> links{first.take()};
@@ -350,72 +386,47 @@ static void write_chain(std::ostream& out, const Chain& chain) {
     encode(link, reconfiguration);
     links.push_back(link.take());
   }
-  out << "\n# The first configuration, and the signed reconfigurations that lead from it to the one above. 'breakwater "
-         "group "
-         "show'\n"
-         "# reads them.\n[chain]\n";
+  out +=
+      "\n# The first configuration, and the signed reconfigurations that lead from it to the one above.\n"
+      "# 'breakwater group show' reads them.\n[chain]\n";
   write_blobs(out, "links", links);
 }
 
+}  // namespace
+
 std::string to_toml(const ClusterConfig& config) {
-  std::ostringstream out;
-  const ProtocolSettings& p = config.protocol;
-  out << "# A Breakwater cluster: who belongs to the group, and the settings that all replicas must "
-         "share.\n\n[cluster]\n"
-      << "id = \"" << to_hex(config.cluster.view()) << "\"\nservice = \"" << config.service << "\"\nengine = \""
-      << config.engine << "\"\nreplicas = " << config.replicas.size() << "\n"
-      << "# Allows `start --byzantine`: for experiments only.\nfault_injection = "
-      << (config.fault_injection ? "true" : "false") << "\n";
-  if (config.number > 1) out << "configuration = " << config.number << "\nleads_first = " << config.first.value << "\n";
-  out << "rules = " << config.rules << "\n";
-  if (config.log.format != LogSettings().format) out << "log_format = \"" << config.log.format << "\"\n";
-  if (config.log.level != LogSettings().level) out << "log_level = \"" << config.log.level << "\"\n";
+  std::string out = fmt::format(
+      "# A Breakwater cluster: who belongs to the group, and the settings that all replicas must share.\n"
+      "\n[cluster]\nid = \"{}\"\nservice = \"{}\"\nengine = \"{}\"\nreplicas = {}\n"
+      "# Allows `start --byzantine`: for experiments only.\nfault_injection = {}\n",
+      to_hex(config.cluster.view()), config.service, config.engine, config.replicas.size(), config.fault_injection);
+  if (config.number > 1)
+    out += fmt::format("configuration = {}\nleads_first = {}\n", config.number, config.first.value);
+  out += fmt::format("rules = {}\n", config.rules);
+  if (config.log.format != LogSettings().format) out += fmt::format("log_format = \"{}\"\n", config.log.format);
+  if (config.log.level != LogSettings().level) out += fmt::format("log_level = \"{}\"\n", config.log.level);
   write_bench(out, config.bench);
-  out << "\n[protocol]\n"
-      << "checkpoint_interval = " << p.checkpoint_interval << "  # slots\n"
-      << "log_window = " << p.log_window << "  # slots, a multiple of checkpoint_interval\n"
-      << "max_batch_requests = " << p.max_batch_requests << "\npipeline = " << p.pipeline
-      << "  # outstanding slots of the primary or leader\ntick_ms = " << p.tick_ms
-      << "\narchive_retention = " << p.archive_retention << "  # decided slots kept on disk\n"
-      << "archive_mib = " << p.archive_mib << "  # size limit for those slots; the oldest are dropped first\n"
-      << "max_clock_skew_ms = " << p.max_clock_skew_ms << "\n"
-      << "# How long a hold may last, and how many one client may have at a time.\nmax_hold_seconds = "
-      << p.service.max_hold_seconds << "\nmax_holds_per_client = " << p.service.max_holds_per_client << "\n";
-  if (p.operators_needed > 1) out << "operators_needed = " << p.operators_needed << "\n";
-  if (p.lowest_request > 0) out << "lowest_request = " << p.lowest_request << "  # set by a restore\n";
-  if (config.engine == "raft") {
-    out << "# A follower that hears no leader for one to two times this long stands for election.\nelection_timeout_ms "
-           "= "
-        << p.election_timeout_ms << "\nheartbeat_ms = " << p.heartbeat_ms << "\n";
-  } else {
-    out << "view_change_timeout_ms = " << p.view_change_timeout_ms
-        << "\nview_change_timeout_cap_ms = " << p.view_change_timeout_cap_ms
-        << "\nverify_threads = " << p.verify_threads << "  # 0: signatures are checked on the event loop\n";
-  }
-  out << "\n[limits]\nhigh_water_mark = " << config.limits.high_water_mark
-      << "\nreplica_message_bytes = " << config.limits.replica_message_bytes
-      << "\nclient_message_bytes = " << config.limits.client_message_bytes
-      << "\nhandshake_ms = " << config.limits.handshake_ms << "\nlinger_ms = " << config.limits.linger_ms << "\n";
+  write_protocol(out, config.protocol, config.engine);
+  const TransportLimits& limits = config.limits;
+  out += fmt::format(
+      "\n[limits]\nhigh_water_mark = {}\nreplica_message_bytes = {}\nclient_message_bytes = {}\n"
+      "handshake_ms = {}\nlinger_ms = {}\n",
+      limits.high_water_mark, limits.replica_message_bytes, limits.client_message_bytes, limits.handshake_ms,
+      limits.linger_ms);
   for (const auto& [id, r] : config.replicas) {
-    out << "\n[[replica]]\nid = " << id.value << "\nhost = \"" << r.host << "\"\nreplica_port = " << r.replica_port
-        << "\nclient_port = " << r.client_port << "\nkey = \"" << to_hex(r.key.view()) << "\"\ncurve_key = \""
-        << to_hex(r.curve_key.view()) << "\"\n";
+    out += fmt::format(
+        "\n[[replica]]\nid = {}\nhost = \"{}\"\nreplica_port = {}\nclient_port = {}\n"
+        "key = \"{}\"\ncurve_key = \"{}\"\n",
+        id.value, r.host, r.replica_port, r.client_port, to_hex(r.key.view()), to_hex(r.curve_key.view()));
   }
   for (const auto& [id, client] : config.clients) write_client(out, id, client);
   if (config.history) write_chain(out, *config.history);
-  return out.str();
+  return out;
 }
 
 std::expected<void, ConfigError> save_cluster_config(const std::filesystem::path& file, const ClusterConfig& config) {
-  const std::string text = to_toml(config);
-  const std::filesystem::path fresh = file.string() + ".new";
-  ::unlink(fresh.c_str());  // another user may have left it
-  const int fd = ::open(fresh.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0644);
   // The file is public, whatever the writer's umask is.
-  const bool written = fd >= 0 && ::write(fd, text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&
-                       ::fchmod(fd, 0644) == 0 && ::fsync(fd) == 0;
-  if (fd >= 0) ::close(fd);
-  if (!written || ::rename(fresh.c_str(), file.c_str()) != 0 || !sync_directory(file.parent_path())) {
+  if (!write_durably(file, as_bytes(to_toml(config)), {.replaces = true, .mode = 0644, .ignores_umask = true})) {
     return std::unexpected(in_file(file, "cannot be written; check the directory's permissions and free space"));
   }
   return {};
@@ -442,13 +453,6 @@ std::expected<ClusterConfig, ConfigError> update_cluster_config(const std::files
   return config;
 }
 
-bool sync_directory(const std::filesystem::path& directory) {
-  const int fd = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  const bool synced = fd >= 0 && ::fsync(fd) == 0;
-  if (fd >= 0) ::close(fd);
-  return synced;
-}
-
 std::expected<SecretKeys, ConfigError> load_secret_keys(const std::filesystem::path& file) {
   struct stat info{};
   if (::stat(file.c_str(), &info) != 0) {
@@ -472,13 +476,8 @@ std::expected<SecretKeys, ConfigError> load_secret_keys(const std::filesystem::p
 }
 
 std::expected<void, ConfigError> write_secret_keys(const std::filesystem::path& file, const SecretKeys& keys) {
-  const std::string text = "ed25519 " + to_hex(keys.seed.view()) + "\ncurve " + to_hex(keys.curve.view()) + "\n";
-  const int fd = ::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-  const bool written =
-      fd >= 0 && ::write(fd, text.data(), text.size()) == static_cast<ssize_t>(text.size()) && ::fsync(fd) == 0;
-  if (fd >= 0) ::close(fd);
-  if (written) return {};
-  if (fd >= 0) ::unlink(file.c_str());
+  const std::string text = fmt::format("ed25519 {}\ncurve {}\n", to_hex(keys.seed.view()), to_hex(keys.curve.view()));
+  if (write_durably(file, as_bytes(text))) return {};
   return std::unexpected(in_file(file, "cannot be written; check the directory's permissions and free space"));
 }
 

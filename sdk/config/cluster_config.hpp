@@ -6,7 +6,7 @@
 #include <map>
 #include <string>
 
-#include "app/node/program.hpp"
+#include "breakwater/booking.hpp"
 #include "crypto/keys.hpp"
 #include "net/transport/transport.hpp"
 #include "replica/reconfig/chain.hpp"
@@ -32,7 +32,7 @@ struct BenchSettings {
   std::string warning() const;
 };
 
-// Each host may choose its own.
+// How a replica logs. Each host may choose its own settings.
 struct LogSettings {
   std::string format = "text";  // or "json"
   std::string level = "info";   // or "debug", which adds each request, or "warning"
@@ -73,8 +73,6 @@ std::expected<void, ConfigError> save_cluster_config(const std::filesystem::path
 // processes may call this at once.
 std::expected<ClusterConfig, ConfigError> update_cluster_config(const std::filesystem::path& file, const Chain& chain,
                                                                 const Clients& clients = {});
-// Makes file creations and renames in `directory` durable.
-bool sync_directory(const std::filesystem::path& directory);
 
 // A secret key file: two lines, "ed25519 <hex seed>" and "curve <hex secret>"; mode 0600 or it is refused.
 std::expected<SecretKeys, ConfigError> load_secret_keys(const std::filesystem::path& file);

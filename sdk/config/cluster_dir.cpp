@@ -1,14 +1,19 @@
 #include "sdk/config/cluster_dir.hpp"
 
-#include <sys/stat.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <charconv>
+#include <tuple>
 
-#include "sdk/client/routing_policies.hpp"
 #include "sdk/config/key_files.hpp"
 
 namespace breakwater {
+
+namespace {
+UserError config_error(const std::string& message) { return UserError(message, ErrorCode::bad_config); }
+UserError key_error(const std::string& message) { return UserError(message, ErrorCode::no_key); }
+}  // namespace
 
 std::set<ReplicaId> ClusterDir::data_dir_ids() const {
   std::set<ReplicaId> ids;
@@ -27,36 +32,35 @@ void expect_cluster_file_of(const std::filesystem::path& dir) {
   if (std::filesystem::exists(dir / "cluster.toml") || !std::filesystem::is_directory(dir)) return;
   for (const auto& entry : std::filesystem::directory_iterator(dir)) {
     if (!entry.path().filename().string().starts_with("replica-")) continue;
-    throw UserError((dir / "cluster.toml").string() + " is missing, but " + entry.path().filename().string() +
-                    " is in that directory; copy the file from another host, or from a backup");
+    throw config_error(
+        fmt::format("{} is missing, but {} is in that directory; copy the file from another host, or from a backup",
+                    (dir / "cluster.toml").string(), entry.path().filename().string()));
   }
 }
 
-ClusterDir open_cluster(const std::filesystem::path& dir) {
+ClusterDir open_cluster(const std::filesystem::path& dir, const std::string& id) {
   expect_cluster_file_of(dir);
-  if (!std::filesystem::exists(dir / "cluster.toml")) {
-    throw UserError("no cluster at " + dir.string() + "; start one with: " + command_for(dir, "start --detach") +
-                    ", or name yours with --dir");
+  const std::filesystem::path file = dir / "cluster.toml";
+  if (!std::filesystem::exists(file)) {
+    throw config_error(fmt::format("no cluster at {}; start one with: {}, or name yours with --dir", dir.string(),
+                                   command_for(dir, "start --detach")));
   }
-  if (!std::filesystem::is_regular_file(dir / "cluster.toml")) {  // reading a pipe could block forever
-    throw UserError((dir / "cluster.toml").string() + " is not a file; put the cluster's cluster.toml there");
+  if (!std::filesystem::is_regular_file(file))  // reading a pipe could block forever
+    throw config_error(fmt::format("{} is not a file; put the cluster's cluster.toml there", file.string()));
+  auto config = load_cluster_config(file);
+  if (!config) throw config_error(config.error().message);
+  ClusterDir cluster{dir, std::move(*config)};
+  if (!id.empty() && cluster.id() != id) {
+    throw config_error(
+        fmt::format("{} holds another group now; put the old one back, or start this program again", dir.string()));
   }
-  auto config = load_cluster_config(dir / "cluster.toml");
-  if (!config) throw UserError(config.error().message);
-  return {dir, std::move(*config)};
+  return cluster;
 }
 
-ClusterDir open_again(const ClusterDir& known) {
-  ClusterDir found = open_cluster(known.dir);
-  if (found.config.cluster != known.config.cluster)
-    throw UserError(known.dir.string() + " holds another group now; put the old one back, or start this program again");
-  return found;
-}
-
-FileStamp stamp_of(const std::filesystem::path& file) {
-  struct stat found{};
-  if (::stat(file.c_str(), &found) != 0) return {};
-  return {found.st_ino, found.st_ctim.tv_sec, found.st_ctim.tv_nsec};
+std::optional<UserError> start_crypto() {
+  const auto failure = crypto_init();
+  if (!failure) return std::nullopt;
+  return UserError(fmt::format("this machine's cryptography does not work: {}", *failure));
 }
 
 std::string start_command(const ClusterDir& cluster) { return command_for(cluster.dir, "start --detach"); }
@@ -64,10 +68,10 @@ std::string start_command(const ClusterDir& cluster) { return command_for(cluste
 SecretKeys keys_of_client(const ClusterDir& cluster, const std::string& name) {
   const auto* const client = cluster.config.client_named(name);
   if (client == nullptr) {
-    throw UserError("no client '" + name + "' in " + cluster.cluster_file().string() +
-                    "; it has 'operator' and desks such as 'desk-1'");
+    throw key_error(fmt::format("no client '{}' in {}; it has 'operator' and desks such as 'desk-1'", name,
+                                cluster.cluster_file().string()));
   }
-  if (client->second.is_revoked) throw UserError("the client " + name + " was revoked; name another one");
+  if (client->second.is_revoked) throw key_error(fmt::format("the client {} was revoked; name another one", name));
   KeyFiles files(cluster.client_dir(name));
   for (const SecretKeys& spare : files.spares()) {
     if (spare.public_keys() != client->second.keys()) continue;
@@ -81,115 +85,12 @@ SecretKeys keys_of_client(const ClusterDir& cluster, const std::string& name) {
     if (const std::optional<SecretKeys> found = files.find(client->second.keys())) return *found;
   }
   const auto keys = load_secret_keys(files.where());
-  if (!keys) throw UserError(keys.error().message);
+  if (!keys) throw key_error(keys.error().message);
   if (keys->public_keys() != client->second.keys()) {
-    throw UserError(files.where() + " is not the key that cluster.toml names for " + name + "; restore the right one");
+    throw key_error(
+        fmt::format("{} is not the key that cluster.toml names for {}; restore the right one", files.where(), name));
   }
   return *keys;
-}
-
-ClusterClient::ClusterClient(const ClusterDir& cluster, const std::string& name, const std::shared_ptr<ClientIo>& io,
-                             std::uint64_t numbers)
-    : name_(name),
-      cluster_file_(cluster.cluster_file()),
-      io_(io),
-      bench_(cluster.config.bench),
-      limits_(cluster.config.limits),
-      chain_(cluster.config.chain()),
-      group_(cluster.config.roster()),
-      followed_(cluster.config.number) {
-  const SecretKeys keys = keys_of_client(cluster, name);
-  const auto& [id, entry] = *cluster.config.client_named(name);
-  signer_ = std::make_unique<Ed25519Signer>(SigningKey::from_seed(keys.seed),
-                                            Signatory{SignerRole::client, id.value, entry.version});
-  auto transport =
-      ClientTransport::open({io, keys.channel(), servers_of(cluster.config), limits_, cluster.quorums().weak - 1});
-  if (!transport) throw UserError(transport.error().message);
-  transport_ = std::move(*transport);
-  const std::uint64_t nonce = Reader(SigningKey::random_seed().view()).u64();
-  const ClientIdentity identity{id, cluster.config.cluster, nonce, entry.version};
-  client_ = std::make_unique<ClientProxy>(identity, routing_policy_of(cluster.config, bench_), *transport_, *signer_);
-  client_->send_hints();
-  client_->on_reconfigurations = [this](const ChainResponse& answer) {
-    std::ignore = chain_.follow(answer.reconfigurations);  // a false reconfiguration changes nothing
-    must_save_chain_ |= chain_.latest().configuration.number != followed_;
-  };
-  numbers_ = std::make_unique<RequestNumbers>(cluster.client_dir(name), numbers);
-  session_ = std::make_unique<ClientSession>(*client_, *numbers_);
-}
-
-ClusterClient::~ClusterClient() {
-  if (must_save_chain_)
-    std::ignore = update_cluster_config(cluster_file_, chain_);  // if that fails, the next run asks again
-}
-
-void ClusterClient::drive(ClientProxy::Clock::time_point now, bool may_discover) {
-  if (may_discover) discover(now);
-  if (chain_.latest().configuration.number != followed_) follow(now);
-  if (const auto driven = session_->drive(now); !driven) throw UserError(driven.error());
-  client_->drive(now);
-}
-
-void ClusterClient::discover(ClientProxy::Clock::time_point now) {
-  constexpr std::chrono::seconds kDiscoveryInterval{5};
-  const Quorums quorums = chain_.latest().configuration.quorums();
-  // A correct member tells of a reconfiguration by itself. While one is heard, links to new members get time to open.
-  const bool hears_correct = quorums.weak > 1 && transport_->open_links() >= quorums.weak;
-  const std::chrono::milliseconds timeout(hears_correct ? 800 : 0);
-  if (transport_->open_links() >= quorums.quorum) {
-    discovery_.reset();
-    next_discovery_ = now + Discovery::kAfter;
-  } else if (now >= next_discovery_ + timeout) {
-    // Only the file can tell of a restore, or of a group that has left all its hosts.
-    if (const auto file = load_cluster_config(cluster_file_)) learn(file->chain());
-    discovery_.emplace(chain_, Discovery::Asks::anybody, limits_, io_);
-    next_discovery_ = now + kDiscoveryInterval;
-  }
-  if (discovery_)
-    discovery_->poll(now, {}, [this](ReplicaId, const ChainResponse& answer) { client_->on_reconfigurations(answer); });
-}
-
-void ClusterClient::learn(const Chain& checked) {
-  if (checked.entries().size() > chain_.entries().size() && checked.named(chain_.latest().name) != nullptr)
-    chain_ = checked;
-}
-
-void ClusterClient::follow(ClientProxy::Clock::time_point now) {
-  const Configuration& latest = chain_.latest().configuration;
-  if (const auto error = transport_->renew(servers_of(latest), latest.quorums().weak - 1))
-    throw UserError(error->message);
-  followed_ = latest.number;
-  discovery_.reset();
-  next_discovery_ = now + Discovery::kAfter;
-  if (receipt_timeout_) want_receipts(*receipt_timeout_);
-  client_->follow(routing_policy_of(latest, bench_), now);
-}
-
-void ClusterClient::want_receipts(ClientProxy::Clock::duration timeout) {
-  receipt_timeout_ = timeout;
-  while (verifiers_.size() < chain_.entries().size()) {
-    const ChainEntry& chain_entry = chain_.entries()[verifiers_.size()];
-    const ReceiptVerifier& verifier = verifiers_.emplace_back(chain_entry.roster(group_));
-    const std::size_t needed = chain_entry.configuration.kind().signs ? chain_entry.configuration.quorums().weak : 0;
-    client_->want_receipts(verifier.roster, verifier.checker, timeout, ClientProxy::Signers{chain_entry.base, needed});
-  }
-}
-
-void pump(const std::vector<ClusterClient*>& clients, std::chrono::milliseconds timeout) {
-  std::vector<ClientTransport*> transports;
-  transports.reserve(clients.size());
-  for (ClusterClient* c : clients) transports.push_back(&c->transport());
-  const std::vector<ClientTransport*> ready = ClientTransport::wait_any(transports, timeout);
-  const auto now = ClientProxy::Clock::now();
-  ClusterClient* first = clients.empty() ? nullptr : clients.front();
-  for (ClusterClient* c : clients) {
-    if (std::ranges::find(ready, &c->transport()) != ready.end()) c->client().receive(now);
-    // One client inquires, and checks a reconfiguration, for all.
-    if (c->chain().group() != first->chain().group()) first = c;
-    first->learn(c->chain());
-    c->learn(first->chain());
-    c->drive(now, c == first);
-  }
 }
 
 }  // namespace breakwater

@@ -1,13 +1,9 @@
-// app/admin/ manages a group of real processes on this machine. This file: its directory, and clients made from it.
+// A cluster directory: its cluster.toml, and the files of its replicas and clients.
 #pragma once
 
-#include <memory>
-#include <tuple>
-
 #include "crypto/keys.hpp"
-#include "net/discovery.hpp"
-#include "sdk/client/session.hpp"
 #include "sdk/config/cluster_config.hpp"
+#include "sdk/config/file_stamp.hpp"
 #include "sdk/config/suggested_commands.hpp"
 #include "sdk/config/user_error.hpp"
 
@@ -17,97 +13,33 @@ struct ClusterDir {
   std::filesystem::path dir;
   ClusterConfig config;
 
+  std::string id() const { return to_hex(config.cluster.view()); }
   std::filesystem::path cluster_file() const { return dir / "cluster.toml"; }
   std::filesystem::path replica_dir(ReplicaId id) const { return dir / ("replica-" + std::to_string(id.value)); }
   std::filesystem::path client_dir(const std::string& name) const { return dir / "clients" / name; }
   bool has_store(ReplicaId id) const { return std::filesystem::exists(replica_dir(id) / "store" / "data.mdb"); }
   Quorums quorums() const { return config.quorums(); }
-  // The members, and all others that have a directory here: newcomers, learners, and those that have left.
+  // The members, and all others that have a directory here: joining replicas, learners and former members.
   std::set<ReplicaId> data_dir_ids() const;
 };
 
 // Throws UserError if a cluster lost its cluster.toml. Creating a new cluster in its place would lose the bookings.
 void expect_cluster_file_of(const std::filesystem::path& dir);
 
-// Throws UserError. If there is no cluster, the error says how to start one.
-ClusterDir open_cluster(const std::filesystem::path& dir);
+// Throws UserError. If there is no cluster, the error says how to start one. Unless `id` is empty, it refuses a cluster
+// with another ClusterDir::id().
+ClusterDir open_cluster(const std::filesystem::path& dir, const std::string& id = "");
 
-// Reads the cluster again, for a program that runs long. Also throws UserError if another group has taken its
-// directory.
-ClusterDir open_again(const ClusterDir& known);
+// Reads cluster.toml again, for a program that runs long. Throws UserError, also if the directory has another cluster.
+inline ClusterDir open_again(const ClusterDir& known) { return open_cluster(known.dir, known.id()); }
 
-// It changes with a file's content or rights: the inode and its time of change, which no tool can set back.
-using FileStamp = std::tuple<std::uint64_t, std::int64_t, std::int64_t>;
-FileStamp stamp_of(const std::filesystem::path& file);  // all zero if the file is missing
+// Starts the cryptography library. Returns an error if it does not work on this machine.
+std::optional<UserError> start_crypto();
 
 // Returns the command that starts the cluster.
 std::string start_command(const ClusterDir& cluster);
 
 // Returns the keys that cluster.toml names for this client. Throws UserError.
 SecretKeys keys_of_client(const ClusterDir& cluster, const std::string& name);
-
-// A client of the group with its keys and connections. It follows the group from configuration to configuration, and
-// adds those to cluster.toml when it ends. Not movable: parts refer to each other.
-class ClusterClient {
- public:
-  // `numbers`: how many request numbers it takes at a time; kOne for commands that send one request. Throws UserError
-  // for an unknown client or an unreadable key.
-  static constexpr std::uint64_t kOne = 1, kMany = 64;
-  ClusterClient(const ClusterDir& cluster, const std::string& name, const std::shared_ptr<ClientIo>& io = nullptr,
-                std::uint64_t numbers = kMany);
-  ~ClusterClient();
-  ClusterClient(const ClusterClient&) = delete;
-  ClusterClient& operator=(const ClusterClient&) = delete;
-
-  ClientProxy& client() { return *client_; }
-  ClientTransport& transport() { return *transport_; }
-  const std::string& name() const { return name_; }
-  // Like ClientSession::submit(), with the timeout starting now. pump() sends the request.
-  void submit(std::vector<Bytes> commands, ClientProxy::Clock::duration timeout, ClientProxy::Done done) {
-    session_->submit(std::move(commands), ClientProxy::Clock::now(), timeout, std::move(done));
-  }
-  std::size_t outstanding() const { return session_->outstanding(); }
-  void forget_spent() { session_->forget_spent(); }
-  // Sends the requests that are due. Throws UserError if it cannot take a request number.
-  // With `may_discover`, a client that reaches no quorum asks whether it has missed a reconfiguration.
-  void drive(ClientProxy::Clock::time_point now, bool may_discover = true);
-
-  const Chain& chain() const { return chain_; }
-  // Takes reconfigurations that the caller has checked.
-  void learn(const Chain& checked);
-  // See ClientProxy::want_receipts().
-  void want_receipts(ClientProxy::Clock::duration timeout);
-
- private:
-  struct ReceiptVerifier {
-    explicit ReceiptVerifier(Roster members) : roster(std::move(members)) {}
-    Roster roster;
-    Ed25519Checker checker{roster};
-  };
-  void discover(ClientProxy::Clock::time_point now);
-  void follow(ClientProxy::Clock::time_point now);
-
-  std::string name_;
-  std::filesystem::path cluster_file_;
-  std::shared_ptr<ClientIo> io_;
-  BenchSettings bench_;
-  TransportLimits limits_;
-  Chain chain_;
-  Roster group_;
-  std::uint32_t followed_;        // the configuration that the connections lead to
-  bool must_save_chain_ = false;  // for cluster.toml
-  std::optional<Discovery> discovery_;
-  ClientProxy::Clock::time_point next_discovery_ = ClientProxy::Clock::now() + Discovery::kAfter;
-  std::optional<ClientProxy::Clock::duration> receipt_timeout_;
-  std::deque<ReceiptVerifier> verifiers_;  // one for each configuration
-  std::unique_ptr<Ed25519Signer> signer_;
-  std::unique_ptr<ClientTransport> transport_;
-  std::unique_ptr<ClientProxy> client_;
-  std::unique_ptr<RequestNumbers> numbers_;
-  std::unique_ptr<ClientSession> session_;
-};
-
-// Waits for input of any of the clients, at most `patience`; then receives and drives all of them.
-void pump(const std::vector<ClusterClient*>& clients, std::chrono::milliseconds timeout = std::chrono::milliseconds(5));
 
 }  // namespace breakwater

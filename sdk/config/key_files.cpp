@@ -1,32 +1,30 @@
 #include "sdk/config/key_files.hpp"
 
 #include <fcntl.h>
-#include <sys/stat.h>
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
 
 #include "sdk/config/cluster_config.hpp"
+#include "sdk/config/file_stamp.hpp"
+#include "store/files/durable_file.hpp"
 
 namespace breakwater {
 
 namespace {
 constexpr std::string_view kSpare = "key.next-", kKept = "key.former-";
-
-std::optional<std::uint64_t> inode_of(const std::filesystem::path& directory) {
-  struct stat found{};
-  return ::stat(directory.c_str(), &found) == 0 ? std::optional<std::uint64_t>(found.st_ino) : std::nullopt;
-}
 }  // namespace
 
-KeyFiles::KeyFiles(std::filesystem::path directory) : directory_(std::move(directory)), inode_(inode_of(directory_)) {}
+KeyFiles::KeyFiles(std::filesystem::path directory)
+    : directory_(std::move(directory)), inode_(stamp_of(directory_).inode) {}
 
-bool KeyFiles::has_moved() const { return inode_ && inode_of(directory_) != inode_; }
+bool KeyFiles::has_moved() const { return inode_ != 0 && stamp_of(directory_).inode != inode_; }
 
 std::unexpected<std::string> KeyFiles::moved() const {
-  return std::unexpected(directory_.string() +
-                         " was moved or replaced while this process ran; move it back, or restart the process");
+  return std::unexpected(fmt::format(
+      "{} was moved or replaced while this process ran; move it back, or restart the process", directory_.string()));
 }
 
 std::optional<SecretKeys> KeyFiles::current() const {
@@ -108,17 +106,18 @@ KeyRing::Changed KeyFiles::write(const std::filesystem::path& file, const Secret
 KeyRing::Changed KeyFiles::destroy(const std::filesystem::path& old, const std::filesystem::path& successor) const {
   if (has_moved()) return moved();
   const int fd = ::open(old.c_str(), O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-  const bool is_gone =
-      successor.empty() ? ::unlink(old.c_str()) == 0 || errno == ENOENT : ::rename(successor.c_str(), old.c_str()) == 0;
-  const bool is_durable = is_gone && sync_directory(directory_);
+  const bool is_durable = successor.empty()
+                              ? (::unlink(old.c_str()) == 0 || errno == ENOENT) && sync_directory(directory_)
+                              : rename_durably(successor, old).has_value();
   constexpr std::array<char, 256> kZeros{};
   if (fd >= 0 && is_durable && ::write(fd, kZeros.data(), kZeros.size()) > 0) ::fdatasync(fd);
   if (fd >= 0) ::close(fd);
   if (is_durable) return {};
-  return std::unexpected(old.string() + " cannot be changed; its directory must belong to the user of this process");
+  return std::unexpected(
+      fmt::format("{} cannot be changed; its directory must belong to the user of this process", old.string()));
 }
 
-// A key file that cannot be read counts, so that its user gets told what is wrong with it.
+// A key file that cannot be read counts, so that the user learns what is wrong with it.
 std::optional<std::string> local_client_name(const std::filesystem::path& dir, const Clients& clients,
                                              std::optional<ClientRole> role) {
   for (const auto& [id, client] : clients) {

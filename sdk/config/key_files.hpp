@@ -22,7 +22,7 @@ class KeyFiles final : public KeyRing {
   Changed erase(const SecretKeys& keys) override;
   std::string where() const override { return (directory_ / "key").string(); }
   bool has_spare(const PublicKeys& keys) const;
-  // Also if the file is damaged.
+  // Erases the current keys, even if their file is damaged.
   Changed erase_current();
   // Copies the current keys, if there are any, so that make_current() does not lose them.
   Changed keep_current_as_former();
@@ -39,10 +39,10 @@ class KeyFiles final : public KeyRing {
   Changed destroy(const std::filesystem::path& old, const std::filesystem::path& successor = {}) const;
 
   std::filesystem::path directory_;
-  std::optional<std::uint64_t> inode_;  // of the directory, if it existed at the start
+  std::uint64_t inode_;  // of the directory; 0 if it did not exist at the start
 };
 
-// Returns the name of a client that is not revoked, has that role, and has keys in the cluster at `dir`.
+// Returns the name of a client that is not revoked, has that role, and has keys in the cluster directory `dir`.
 std::optional<std::string> local_client_name(const std::filesystem::path& dir, const Clients& clients,
                                              std::optional<ClientRole> role = std::nullopt);
 

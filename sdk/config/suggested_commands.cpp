@@ -1,5 +1,7 @@
 #include "sdk/config/suggested_commands.hpp"
 
+#include <fmt/format.h>
+
 #include <string_view>
 
 #include "sdk/config/cluster_config.hpp"
@@ -16,20 +18,19 @@ std::string shell_word(const std::string& text) {
 }
 
 std::string command_for(const std::filesystem::path& dir, const std::string& command) {
-  return "breakwater " + command + " --dir " + shell_word(dir.string());
+  return fmt::format("breakwater {} --dir {}", command, shell_word(dir.string()));
 }
 
 std::string lost_store_request(ReplicaId id) {
-  const std::string number = std::to_string(id.value);
-  return "group request replica-" + number + ".request --id " + number + " --lost";
+  return fmt::format("group request replica-{0}.request --id {0} --lost", id.value);
 }
 
-// The store is in the replica's directory, which is in the cluster.
+// The store is in the replica's directory, which is in the cluster directory.
 std::string rejoin_command(const std::filesystem::path& store_directory, ReplicaId id) {
   const std::filesystem::path dir = store_directory.parent_path().parent_path();
   const auto config = load_cluster_config(dir / "cluster.toml");
   const bool must_ask = config && !local_client_name(dir, config->clients, ClientRole::operator_role);
-  return command_for(dir, must_ask ? lost_store_request(id) : "rejoin --id " + std::to_string(id.value));
+  return command_for(dir, must_ask ? lost_store_request(id) : fmt::format("rejoin --id {}", id.value));
 }
 
 }  // namespace breakwater

@@ -1,8 +1,11 @@
-// Reads the tables of cluster.toml. Internal to app/node/.
+// Reads the tables of cluster.toml. Only cluster_config.cpp uses it.
 #pragma once
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <toml++/toml.h>
 
+#include <algorithm>
 #include <optional>
 #include <set>
 #include <string>
@@ -11,7 +14,7 @@
 
 namespace breakwater {
 
-// Reads one TOML table strictly: every key is known, of its type and in its range. The first fault wins.
+// Reads one TOML table strictly: every key is known, of its type and in its range. Only the first error is kept.
 class TomlSection {
  public:
   TomlSection(const toml::table& table, std::string where, std::string& first_error)
@@ -31,7 +34,7 @@ class TomlSection {
     if (node == nullptr) return otherwise.value_or(low);
     const std::optional<std::int64_t> value = node->is_integer() ? node->value<std::int64_t>() : std::nullopt;
     if (!value || *value < 0 || static_cast<std::uint64_t>(*value) < low || static_cast<std::uint64_t>(*value) > high) {
-      report_error(key, "must be a whole number from " + std::to_string(low) + " to " + std::to_string(high));
+      report_error(key, fmt::format("must be a whole number from {} to {}", low, high));
       return low;
     }
     return static_cast<std::uint64_t>(*value);
@@ -47,12 +50,8 @@ class TomlSection {
   std::string one_of(const std::string& key, std::initializer_list<std::string_view> words) {
     const toml::node* node = find(key, false);
     std::string value = node == nullptr ? std::string(*words.begin()) : node->value_or(std::string());
-    std::string listed;
-    for (const std::string_view word : words) {
-      if (word == value) return value;
-      listed += (listed.empty() ? "\"" : " or \"") + std::string(word) + '"';
-    }
-    report_error(key, "must be " + listed);
+    if (std::ranges::find(words, value) != words.end()) return value;
+    report_error(key, fmt::format("must be \"{}\"", fmt::join(words.begin(), words.end(), "\" or \"")));
     return std::string(*words.begin());
   }
   bool flag(const std::string& key, bool otherwise) {
@@ -66,8 +65,7 @@ class TomlSection {
     const std::string value = text(key);
     const std::optional<Bytes> bytes = from_hex(value);
     const std::optional<Fixed> fixed = bytes ? Fixed::from(*bytes) : std::nullopt;
-    if (!value.empty() && !fixed)
-      report_error(key, "must be " + std::to_string(2 * Fixed::kSize) + " hexadecimal digits");
+    if (!value.empty() && !fixed) report_error(key, fmt::format("must be {} hexadecimal digits", 2 * Fixed::kSize));
     return fixed.value_or(Fixed{});
   }
   // An optional list of hexadecimal texts.
@@ -85,7 +83,7 @@ class TomlSection {
     return all;
   }
   void report_error(const std::string& key, const std::string& fix) {
-    if (first_error_.empty()) first_error_ = where_ + "." + key + " " + fix;
+    if (first_error_.empty()) first_error_ = fmt::format("{}.{} {}", where_, key, fix);
   }
 
  private:

@@ -3,10 +3,8 @@
 //   counter start --detach
 //   counter send "add visits 5"
 //   counter send "get visits"
+#include <breakwater/server.hpp>
 #include <sstream>
-
-#include "app/cli/app.hpp"
-#include "core/text_state_machine.hpp"
 
 class Counters final : public breakwater::TextStateMachine {
  public:
@@ -39,4 +37,4 @@ class Counters final : public breakwater::TextStateMachine {
   }
 };
 
-int main(int argc, char** argv) { return breakwater::cli::run(argc, argv, breakwater::program_of<Counters>()); }
+int main(int argc, char** argv) { return breakwater::run(argc, argv, breakwater::program_of<Counters>()); }

@@ -1,18 +1,19 @@
-// Reserves a suite of class C on voyage V1:  reserve CLUSTER BOOKING
+// Reserves a suite of class C on voyage V1:  reserve DIR BOOKING
+#include <breakwater/client.hpp>
 #include <iostream>
-
-#include "sdk/client/client.hpp"
 
 using namespace breakwater;
 
-static int reserve(const char* cluster, booking::BookingNumber number) {
-  Client client({.cluster = cluster, .client = "desk-1"});
+static int reserve(const char* dir, booking::BookingNumber number) {
+  Client client({.dir = dir, .client = "desk-1"});
   // The client repeats the request until enough replicas agree, or 30 seconds have passed. It executes at most once.
-  const Client::Answer answer = client.ask(booking::Reserve{{.voyage = "V1", .suite = {}, .suite_class = "C"}, number});
+  const Client::Answer answer =
+      client.execute(booking::Reserve{{.voyage = "V1", .suite = {}, .suite_class = "C"}, number});
   const std::optional<booking::Result> result = answer.result();
   if (!result) {
     const bool is_sent = answer.status != Client::Status::not_sent;
-    std::cout << (is_sent ? "unknown: it may still happen" : "nothing was sent") << "\n";
+    std::cout << (is_sent ? "unknown: it may still happen" : "nothing was sent") << " (" << name_of(answer.error)
+              << ")\n";
     return 3;
   }
   if (!result->accepted) {
@@ -27,7 +28,7 @@ static int reserve(const char* cluster, booking::BookingNumber number) {
 int main(int argc, char** argv) {
   try {
     if (argc == 3) return reserve(argv[1], std::stoull(argv[2]));
-    std::cerr << "usage: reserve CLUSTER BOOKING\n";
+    std::cerr << "usage: reserve DIR BOOKING\n";
   } catch (const std::exception& error) {
     std::cerr << error.what() << "\n";
   }

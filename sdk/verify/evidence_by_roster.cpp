@@ -1,5 +1,7 @@
 #include "sdk/verify/evidence_by_roster.hpp"
 
+#include <fmt/format.h>
+
 #include "crypto/batch.hpp"
 #include "crypto/keys.hpp"
 #include "pbft/limits.hpp"
@@ -16,7 +18,7 @@ std::optional<ClientId> unknown_client_in(const pbft::Evidence& evidence, const 
   const Ed25519Checker checker(roster);
   std::optional<ClientId> unknown_client;
   for (const RequestPtr& request : batch->requests) {
-    if (key_version_of(request->body) != KeyVersion(0)) continue;  // only the founders' first keys can convict
+    if (key_version_of(request->body) != KeyVersion(0)) continue;  // only a client's first key can convict
     if (roster.client(request->client) == nullptr) unknown_client = request->client;
     else if (!checker.verifies({request_statement(roster.group(), *request), request->signature})) return std::nullopt;
   }
@@ -28,8 +30,9 @@ std::optional<ClientId> unknown_client_in(const pbft::Evidence& evidence, const 
 std::expected<pbft::Conviction, std::string> verify_by_roster(const pbft::Evidence& evidence, const Roster& roster,
                                                               pbft::Config config) {
   if (const auto unknown_client = unknown_client_in(evidence, roster)) {
-    return std::unexpected("it holds a request of client " + std::to_string(unknown_client->value) +
-                           ", whom this roster does not have; take the group's whole cluster.toml");
+    return std::unexpected(fmt::format(
+        "it holds a request of client {}, whom this roster does not have; take the group's whole cluster.toml",
+        unknown_client->value));
   }
   config.checkpoint_interval = 1;  // accept any slot as a checkpoint if a quorum signed it as one
   config.log_window = pbft::kMaxLogWindow;

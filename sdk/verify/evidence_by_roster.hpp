@@ -6,7 +6,7 @@
 
 namespace breakwater::audit {
 
-// Like pbft::judge(). But `config` may differ from the group's settings, and `roster` may lack clients, as in a partly
+// Like pbft::verify(). But `config` may differ from the group's settings, and `roster` may lack clients, as in a partly
 // copied file. A conviction must still be correct in those cases.
 std::expected<pbft::Conviction, std::string> verify_by_roster(const pbft::Evidence& evidence, const Roster& roster,
                                                               pbft::Config config);

@@ -1,10 +1,12 @@
 #include "sdk/verify/proofs.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "crypto/keys.hpp"
-#include "replica/audit/audited_group.hpp"
 #include "sdk/verify/evidence_by_roster.hpp"
+#include "sdk/verify/verification_config.hpp"
 
 namespace breakwater::audit {
 
@@ -23,12 +25,12 @@ std::expected<DecodedProof<Proof>, std::string> open(ByteView file, Chain& trust
 }
 
 std::string name_of(const ChainEntry& chain_entry) {
-  return "configuration " + std::to_string(chain_entry.configuration.number);
+  return fmt::format("configuration {}", chain_entry.configuration.number);
 }
 
 std::string unsigned_engine_error(const std::string& what, const ChainEntry& chain_entry, const Chain& chain) {
   const std::string who = chain.reconfigurations().empty() ? "the roster's group" : name_of(chain_entry);
-  return who + " signs no " + what + ": its engine is " + chain_entry.configuration.engine;
+  return fmt::format("{} signs no {}: its engine is {}", who, what, chain_entry.configuration.engine);
 }
 
 }  // namespace
@@ -49,8 +51,8 @@ std::expected<void, std::string> verify(const DecodedProof<Receipt>& receipt, co
   if (auto verified = breakwater::verify(receipt.proof, roster, Ed25519Checker(roster)); !verified) return verified;
   const SequenceNumber slot = receipt.proof.sequence();
   if (const ChainEntry& deciding = trusted.of_slot(slot); deciding.name != chain_entry.name) {
-    return std::unexpected(name_of(chain_entry) + " signed it, but slot " + std::to_string(slot.value) +
-                           " belongs to " + name_of(deciding));
+    return std::unexpected(
+        fmt::format("{} signed it, but slot {} belongs to {}", name_of(chain_entry), slot.value, name_of(deciding)));
   }
   return {};
 }
@@ -65,6 +67,21 @@ std::expected<pbft::Conviction, std::string> verify(const DecodedProof<pbft::Evi
   if (verified && !chain_entry.configuration.kind().signs)
     return std::unexpected(unsigned_engine_error("votes", chain_entry, trusted));
   return verified;
+}
+
+std::optional<Error> insecure_cluster_error(const ClusterConfig& config) {
+  const std::string warning = config.bench.warning();
+  if (warning.empty()) return std::nullopt;
+  return Error(ErrorCode::insecure_cluster, fmt::format("the roster's group is {}", warning));
+}
+
+std::expected<DecodedProof<Receipt>, Error> check_receipt(ByteView file, const ClusterConfig& config, Chain& trusted) {
+  auto receipt = open_receipt(file, trusted);
+  if (!receipt) return std::unexpected(Error(ErrorCode::malformed_proof, receipt.error()));
+  if (const auto insecure = insecure_cluster_error(config)) return std::unexpected(*insecure);
+  const auto verified = verify(*receipt, trusted);
+  if (!verified) return std::unexpected(Error(ErrorCode::invalid_proof, verified.error()));
+  return std::move(*receipt);
 }
 
 }  // namespace breakwater::audit

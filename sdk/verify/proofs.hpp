@@ -1,9 +1,11 @@
 // Checks a receipt or a piece of evidence by the configuration in which it was made, using only a chain.
 #pragma once
 
+#include "breakwater/error.hpp"
 #include "crypto/receipt.hpp"
 #include "pbft/evidence/evidence.hpp"
 #include "replica/reconfig/proof_envelope.hpp"
+#include "sdk/config/cluster_config.hpp"
 
 namespace breakwater::audit {
 
@@ -24,5 +26,11 @@ std::expected<DecodedProof<pbft::Evidence>, std::string> open_evidence(ByteView 
 std::expected<void, std::string> verify(const DecodedProof<Receipt>& receipt, const Chain& trusted);
 std::expected<pbft::Conviction, std::string> verify(const DecodedProof<pbft::Evidence>& evidence, const Chain& trusted,
                                                     const Clients& clients);
+
+// Returns an error if the cluster has safeguards switched off, so that its proofs mean nothing.
+std::optional<Error> insecure_cluster_error(const ClusterConfig& config);
+
+// Opens and verifies a receipt, for `receipt verify` and verify_receipt(). `trusted` begins as config.chain().
+std::expected<DecodedProof<Receipt>, Error> check_receipt(ByteView file, const ClusterConfig& config, Chain& trusted);
 
 }  // namespace breakwater::audit

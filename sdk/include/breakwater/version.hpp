@@ -1,7 +1,13 @@
 // Which build of Breakwater this is. Part of all three libraries.
 #pragma once
 
+#include <cstdint>
+
 namespace breakwater {
+
+// The oldest and the latest version of the rules that this build runs. The rules decide the results of commands. Each
+// configuration of a cluster names one version, and a program refuses a version that it does not run.
+inline constexpr std::uint32_t kOldestRules = 3, kLatestRules = 3;
 
 // Returns the release as "MAJOR.MINOR.PATCH". The text is static. Never fails; any thread.
 const char* version();

@@ -19,11 +19,11 @@ _SILENCE_S = 30  # a gateway answers within ten seconds, and a stream has a hear
 
 
 class Error(Exception):
-    pass
+    """The base of all errors of this library."""
 
 
 class Refused(Error):
-    """The answer is no. `reason` is a word such as "sold_out"."""
+    """The request was refused. `reason` is a word such as "sold_out"."""
 
     def __init__(self, problem: Json) -> None:
         super().__init__(f"{problem['reason']}: {problem['detail']}")
@@ -87,7 +87,7 @@ class Client:
         return Booking.of(json.loads(self._call("POST", f"/v1/bookings/{number:d}/change", body)))
 
     def cancel(self, number: int) -> None:
-        """Afterwards the booking does not exist. It is no error if it did not exist before."""
+        """Afterwards the booking does not exist. It is not an error if it did not exist before."""
         try:
             self._call("DELETE", f"/v1/bookings/{number:d}")
         except Refused as refusal:
@@ -115,7 +115,7 @@ class Client:
     def changes(self, after: int | str = 0, *, follow: bool = True) -> Iterator[Json]:
         """Yields each event once, in order, also when a gateway dies. `after` is a slot or an event's id. Without `follow`, it
         ends at the present. Raises Refused with the reason "history_gone" or "restored" if you must begin from a checkpoint."""
-        end = None  # it must come at least this far, so that it tells the caller's own writes
+        end = None  # it must come at least this far, so that it includes the caller's own writes
         if not follow:
             end = int(self._exchange("GET", "/v1/voyages", is_read=True)[0].headers["Breakwater-Slot"])
         deadline = time.monotonic() + self._timeout_s
@@ -182,23 +182,23 @@ class Client:
                                 continue
             except _BROKEN as error:
                 connection.close()
-                trouble, may_have_happened = str(error), may_have_happened or is_connected
+                failure, may_have_happened = str(error), may_have_happened or is_connected
             else:
                 slot = response.getheader("Breakwater-Slot")  # a proxy's own answer lacks it, and tells nothing
                 if slot and method != "GET" and response.status < 500:  # a refusal may carry the gateway's own, older slot
                     self._note_write(int(slot) if response.status < 300 else max(int(slot), written), written)
                 if slot and response.status < 300:
                     return response, data
-                # Only the group's refusals say what became of an earlier attempt.
+                # Only the group's refusals tell the outcome of an earlier attempt.
                 if may_have_happened and method != "GET" and b'"voyage_closed"' in data:
                     raise Unknown("the voyage has closed since the first attempt; the change feed says what happened")
                 if slot and response.status == 410 and b'"history_gone"' in data and others > 0:
                     others -= 1
                 elif slot and response.status < 500 and (method == "GET" or not may_have_happened or response.status in (404, 409)):
                     raise Refused(json.loads(data))
-                trouble, may_have_happened = f"status {response.status}", may_have_happened or not slot or response.status != 503
+                failure, may_have_happened = f"status {response.status}", may_have_happened or not slot or response.status != 503
             self._turn = turn + 1
             if time.monotonic() + pause_s > deadline:
-                raise (Unknown if may_have_happened and method != "GET" else NotSent)(f"{gateway.netloc}: {trouble}")
+                raise (Unknown if may_have_happened and method != "GET" else NotSent)(f"{gateway.netloc}: {failure}")
             time.sleep(pause_s * random.uniform(0.5, 1))
             pause_s = min(2 * pause_s, 1)

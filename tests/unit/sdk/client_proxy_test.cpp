@@ -122,7 +122,7 @@ BOOST_AUTO_TEST_CASE(a_replica_speaks_for_itself_only) {
   BOOST_TEST(names(rig.outcomes[0].replicas) == "1 2 ");
 }
 
-BOOST_AUTO_TEST_CASE(nonsense_has_no_voice) {
+BOOST_AUTO_TEST_CASE(a_malformed_frame_is_ignored) {
   ClientRig rig;
   rig.submit();
   const Bytes good = encode_frame(ClientRig::reply(1));
@@ -161,7 +161,7 @@ BOOST_DATA_TEST_CASE(replies_that_differ_never_add_up, kDifferences, difference)
 }
 
 // A replica that changes its answer does not count twice. Only its last answer counts.
-BOOST_AUTO_TEST_CASE(the_last_word_of_a_replica_counts) {
+BOOST_AUTO_TEST_CASE(only_the_last_reply_of_a_replica_counts) {
   ClientRig rig;
   rig.submit();
   Reply other = ClientRig::reply(0);
@@ -276,7 +276,7 @@ BOOST_AUTO_TEST_CASE(requests_conclude_apart_in_any_order) {
   BOOST_TEST((rig.outcomes[2].number == RequestNumber(3)));
 }
 
-// A desk sends its next bundle from within the answer to the last.
+// A client sends its next batch from within the answer to the last.
 BOOST_AUTO_TEST_CASE(an_outcome_may_submit_the_next_request) {
   ClientRig rig;
   int answered = 0;
@@ -365,7 +365,7 @@ BOOST_AUTO_TEST_CASE(an_answer_that_is_late_for_this_group_makes_it_ask_everybod
 }
 
 // A liar may answer just before everybody would be asked, and make each outcome take that long.
-BOOST_AUTO_TEST_CASE(who_often_answers_long_after_the_others_is_chosen_no_more) {
+BOOST_AUTO_TEST_CASE(a_replica_that_is_often_late_is_no_longer_chosen) {
   ClientRig rig;
   settle(rig, 1);
   rig.transport.sent.clear();
@@ -401,7 +401,7 @@ std::string told_of(ClientRig& rig, std::initializer_list<std::uint64_t> numbers
   return rig.transport.receivers();
 }
 
-// Sending every request to all replicas makes a busy group busier. That once cost a third of its throughput.
+// Sending every request to all replicas makes a busy group busier.
 BOOST_AUTO_TEST_CASE(where_the_answer_was_about_to_come_all_are_told_needlessly) {
   ClientRig needless, needed;
   answer_late(needless, 0ms, 100);
@@ -422,7 +422,7 @@ BOOST_AUTO_TEST_CASE(backups_take_turns_when_the_primary_is_not_enough) {
   }
 }
 
-BOOST_AUTO_TEST_CASE(greet_asks_all_and_learns_the_view) {
+BOOST_AUTO_TEST_CASE(announce_asks_all_and_learns_the_view) {
   ClientRig rig;
   rig.client.announce();
   BOOST_TEST(rig.transport.receivers() == "0 1 2 3 ");
@@ -431,7 +431,7 @@ BOOST_AUTO_TEST_CASE(greet_asks_all_and_learns_the_view) {
     BOOST_REQUIRE(asked.has_value());
     const auto* query = std::get_if<StatusQuery>(&*asked);
     BOOST_REQUIRE(query != nullptr);
-    BOOST_TEST(!query->with_state_digest);  // it would cost each replica a Merkle update per desk
+    BOOST_TEST(!query->with_state_digest);  // it would cost each replica a Merkle update per client
   }
   StatusReport report;
   report.engine = "pbft";

@@ -126,7 +126,7 @@ BOOST_AUTO_TEST_CASE(a_later_term_counts_more) {
 }
 
 // Two replicas may redirect to each other endlessly.
-BOOST_AUTO_TEST_CASE(redirections_are_no_game_of_ping_pong) {
+BOOST_AUTO_TEST_CASE(redirections_cannot_loop) {
   RaftClientRig rig;
   rig.submit();
   rig.sent();
@@ -175,7 +175,7 @@ BOOST_AUTO_TEST_CASE(without_a_leader_it_looks_for_one_now_and_then) {
 }
 
 // The leader died; the others have not noticed and still name it.
-BOOST_AUTO_TEST_CASE(a_leader_that_does_not_answer_is_looked_past) {
+BOOST_AUTO_TEST_CASE(the_client_searches_when_the_leader_does_not_answer) {
   RaftClientRig rig;
   rig.hear_status(0, 3, "leader");
   rig.submit();

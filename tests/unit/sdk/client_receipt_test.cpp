@@ -36,7 +36,7 @@ SigningKey key_of(std::uint32_t replica) {
   return SigningKey::from_seed(seed);
 }
 
-// A desk of a group of four with request 3 on its way, in slot 17 together with another one.
+// A client of a group of four with request 3 on its way, in slot 17 together with another one.
 struct ClientRig {
   ClientRig() {
     for (std::uint32_t id = 0; id < 4; ++id) roster.add_replica(ReplicaId(id), key_of(id).public_key());

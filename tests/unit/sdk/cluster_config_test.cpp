@@ -1,5 +1,6 @@
 // cluster.toml and secret key files: what is accepted, and that each refusal names the file, the key and the fix.
 #include "sdk/config/cluster_config.hpp"
+#include "booking/limits.hpp"
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -45,7 +46,7 @@ ClusterConfig sample(std::uint32_t replicas = 4) {
                      .verify_threads = 3,
                      .election_timeout_ms = 450,
                      .heartbeat_ms = 30,
-                     .service = {.max_hold_seconds = 3600, .max_holds_per_client = 7}};
+                     .service = booking::hold_settings(3600, 7)};
   config.limits = {100, 5 << 20, 300 << 10, 700, 50};
   for (std::uint32_t i = 0; i < replicas; ++i) {
     const auto port = static_cast<std::uint16_t>(7000 + 2 * i);
@@ -122,7 +123,7 @@ BOOST_AUTO_TEST_CASE(what_is_written_is_read_back) {
   BOOST_TEST(p.max_clock_skew_ms == 700u);
   BOOST_TEST(p.archive_retention == 200000u);
   BOOST_TEST(p.verify_threads == 3u);
-  BOOST_TEST((parsed->group_rules().service == ServiceRules{3600, 7}));
+  BOOST_TEST((parsed->group_rules().service == booking::hold_settings(3600, 7)));
   BOOST_TEST(parsed->limits.high_water_mark == 100);
   BOOST_TEST(parsed->limits.replica_message_bytes == 5 << 20);
   BOOST_TEST(parsed->limits.client_message_bytes == 300 << 10);

@@ -44,7 +44,7 @@ BOOST_AUTO_TEST_CASE(all_answer_until_a_trial_is_over) {
   BOOST_TEST(f.repliers.has_choice());
 }
 
-// The chosen replicas and the first choice, which gets the request directly, together form a weak quorum.
+// The chosen replicas and the presumed leader, which gets the request directly, together form a weak quorum.
 BOOST_DATA_TEST_CASE(one_less_than_a_weak_quorum_is_chosen, boost::unit_test::data::make({4u, 5u, 7u, 10u}), n) {
   Fixture f(n);
   BOOST_REQUIRE(f.until_chosen());
@@ -55,13 +55,13 @@ BOOST_DATA_TEST_CASE(one_less_than_a_weak_quorum_is_chosen, boost::unit_test::da
 }
 
 // This way, clients that are answered together ask again together.
-BOOST_AUTO_TEST_CASE(the_choice_begins_behind_the_first_choice) {
+BOOST_AUTO_TEST_CASE(the_choice_begins_behind_the_presumed_leader) {
   Fixture f(7);
   BOOST_REQUIRE(f.until_chosen());
   BOOST_TEST(f.wanted() == "1 2 ");
 }
 
-BOOST_AUTO_TEST_CASE(a_replica_that_is_silent_or_doubted_is_not_chosen) {
+BOOST_AUTO_TEST_CASE(a_replica_that_is_silent_or_suspected_is_not_chosen) {
   Fixture f;
   f.repliers.suspect(ReplicaId(1));
   BOOST_REQUIRE(f.until_chosen({2}));
@@ -75,7 +75,7 @@ BOOST_AUTO_TEST_CASE(without_enough_of_them_all_go_on_answering) {
   BOOST_TEST(f.until_chosen());  // they are back
 }
 
-BOOST_AUTO_TEST_CASE(a_doubt_is_forgotten_when_there_is_nobody_else) {
+BOOST_AUTO_TEST_CASE(a_suspicion_is_forgotten_when_there_is_nobody_else) {
   Fixture f;
   for (const std::uint32_t id : {1u, 2u, 3u}) f.repliers.suspect(ReplicaId(id));
   BOOST_TEST(!f.until_chosen({}, ReplierSelector::kFirstTrial));
@@ -95,16 +95,16 @@ BOOST_AUTO_TEST_CASE(a_bad_choice_makes_the_next_trial_longer) {
   }
 }
 
-BOOST_AUTO_TEST_CASE(another_first_choice_ends_the_choice) {
+BOOST_AUTO_TEST_CASE(another_presumed_leader_ends_the_choice) {
   Fixture f;
   BOOST_REQUIRE(f.until_chosen());
   BOOST_TEST(f.repliers.agreed(ReplicaId(1)));
   BOOST_TEST(f.wanted() == "0 1 2 3 ");
 }
 
-BOOST_AUTO_TEST_CASE(a_replica_is_judged_by_the_time_that_it_costs) {
+BOOST_AUTO_TEST_CASE(a_replica_is_rated_by_the_time_that_it_costs) {
   using std::chrono::milliseconds;
-  // The desk sends requests in bursts. Each first answer takes 4 ms. The last outcome of every `nth` burst comes
+  // The client sends requests in bursts. Each first answer takes 4 ms. The last outcome of every `nth` burst comes
   // `delay` after that.
   const auto is_dropped = [](int burst, int nth, int delay) {
     Fixture f;

@@ -172,7 +172,7 @@ BOOST_AUTO_TEST_CASE(no_number_moves_the_window_past_one_in_use) {
 }
 
 // For example, a process is suspended at a terminal. Its pending request is later recognized by its expired number.
-BOOST_AUTO_TEST_CASE(a_number_in_use_for_too_long_bars_nobody) {
+BOOST_AUTO_TEST_CASE(a_number_in_use_for_too_long_blocks_nobody) {
   const Scratch scratch;
   RequestNumbers suspended(scratch.path(), 1), busy(scratch.path(), 1);
   BOOST_TEST(next(suspended) == 1u);
@@ -192,7 +192,7 @@ BOOST_AUTO_TEST_CASE(a_number_in_use_for_too_long_bars_nobody) {
   BOOST_TEST(take_a_window() == 3 * kSessionWindow);
 }
 
-// Blocks shrink where the window has no room for a whole one.
+// Blocks shrink where the window cannot hold a whole one.
 BOOST_AUTO_TEST_CASE(many_who_take_blocks_share_a_window) {
   const Scratch scratch;
   std::deque<RequestNumbers> processes;

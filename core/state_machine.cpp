@@ -1,6 +1,10 @@
-#include "core/text_state_machine.hpp"
+#include "breakwater/state_machine.hpp"
 
+#include <algorithm>
 #include <utility>
+
+#include "core/assert.hpp"
+#include "core/bytes.hpp"
 
 namespace breakwater {
 
@@ -8,9 +12,19 @@ namespace {
 constexpr char kServiceKeyPrefix = 'b';  // the first byte of a leaf's key; sessions, the group and the time have others
 }
 
+ServiceSettings& ServiceSettings::set(const ServiceSetting& setting, std::uint64_t value) {
+  if (value == get(setting)) return *this;
+  auto entry = std::ranges::find(entries_, setting.name, &Entry::name);
+  if (entry == entries_.end()) entry = std::ranges::find(entries_, std::string_view(), &Entry::name);
+  BW_ASSERT(entry != entries_.end());
+  *entry = value == setting.default_value ? Entry{} : Entry{setting.name, value};
+  std::ranges::sort(entries_, {}, &Entry::name);
+  return *this;
+}
+
 Applied TextStateMachine::apply(ByteView command, const CommandContext& context) {
   if (context.role == ClientRole::reader) return {to_bytes("not_permitted")};
-  // `doctor` and the gateway try the group with a booking command, which has a zero byte. It must change nothing.
+  // Health checks send a binary command, which must change nothing. It has a zero byte, and text never has one.
   if (as_text(command).contains('\0')) return {to_bytes("malformed")};
   return {to_bytes(run(std::string(as_text(command)), context).substr(0, kMaxResultBytes))};
 }

@@ -1,0 +1,114 @@
+#include "sdk/client/cluster_client.hpp"
+
+#include <algorithm>
+#include <tuple>
+
+#include "sdk/client/routing_policies.hpp"
+
+namespace breakwater {
+
+ClusterClient::ClusterClient(const ClusterDir& cluster, const std::string& name, const std::shared_ptr<ClientIo>& io,
+                             std::uint64_t numbers)
+    : name_(name),
+      cluster_file_(cluster.cluster_file()),
+      io_(io),
+      bench_(cluster.config.bench),
+      limits_(cluster.config.limits),
+      chain_(cluster.config.chain()),
+      group_(cluster.config.roster()),
+      followed_(cluster.config.number) {
+  const SecretKeys keys = keys_of_client(cluster, name);
+  const auto& [id, entry] = *cluster.config.client_named(name);
+  signer_ = std::make_unique<Ed25519Signer>(SigningKey::from_seed(keys.seed),
+                                            Signatory{SignerRole::client, id.value, entry.version});
+  auto transport =
+      ClientTransport::open({io, keys.channel(), servers_of(cluster.config), limits_, cluster.quorums().weak - 1});
+  if (!transport) throw UserError(transport.error().message);
+  transport_ = std::move(*transport);
+  const std::uint64_t nonce = Reader(SigningKey::random_seed().view()).u64();
+  const ClientIdentity identity{id, cluster.config.cluster, nonce, entry.version};
+  client_ = std::make_unique<ClientProxy>(identity, routing_policy_of(cluster.config, bench_), *transport_, *signer_);
+  client_->send_hints();
+  client_->on_reconfigurations = [this](const ChainResponse& answer) {
+    std::ignore = chain_.follow(answer.reconfigurations);  // a false reconfiguration changes nothing
+    must_save_chain_ |= chain_.latest().configuration.number != followed_;
+  };
+  numbers_ = std::make_unique<RequestNumbers>(cluster.client_dir(name), numbers);
+  session_ = std::make_unique<ClientSession>(*client_, *numbers_);
+}
+
+ClusterClient::~ClusterClient() {
+  if (must_save_chain_)
+    std::ignore = update_cluster_config(cluster_file_, chain_);  // if that fails, the next run asks again
+}
+
+void ClusterClient::drive(ClientProxy::Clock::time_point now, bool may_discover) {
+  if (may_discover) discover(now);
+  if (chain_.latest().configuration.number != followed_) follow(now);
+  if (const auto driven = session_->drive(now); !driven) throw UserError(driven.error());
+  client_->drive(now);
+}
+
+void ClusterClient::discover(ClientProxy::Clock::time_point now) {
+  constexpr std::chrono::seconds kDiscoveryInterval{5};
+  const Quorums quorums = chain_.latest().configuration.quorums();
+  // A correct member announces a reconfiguration. While one is connected, links to new members get time to open.
+  const bool hears_correct = quorums.weak > 1 && transport_->open_links() >= quorums.weak;
+  const std::chrono::milliseconds timeout(hears_correct ? 800 : 0);
+  if (transport_->open_links() >= quorums.quorum) {
+    discovery_.reset();
+    next_discovery_ = now + Discovery::kAfter;
+  } else if (now >= next_discovery_ + timeout) {
+    // Only the file can reveal a restore, or a group that has left all its hosts.
+    if (const auto file = load_cluster_config(cluster_file_)) learn(file->chain());
+    discovery_.emplace(chain_, Discovery::Asks::anybody, limits_, io_);
+    next_discovery_ = now + kDiscoveryInterval;
+  }
+  if (discovery_)
+    discovery_->poll(now, {}, [this](ReplicaId, const ChainResponse& answer) { client_->on_reconfigurations(answer); });
+}
+
+void ClusterClient::learn(const Chain& checked) {
+  if (checked.entries().size() > chain_.entries().size() && checked.named(chain_.latest().name) != nullptr)
+    chain_ = checked;
+}
+
+void ClusterClient::follow(ClientProxy::Clock::time_point now) {
+  const Configuration& latest = chain_.latest().configuration;
+  if (const auto error = transport_->renew(servers_of(latest), latest.quorums().weak - 1))
+    throw UserError(error->message);
+  followed_ = latest.number;
+  discovery_.reset();
+  next_discovery_ = now + Discovery::kAfter;
+  if (receipt_timeout_) want_receipts(*receipt_timeout_);
+  client_->follow(routing_policy_of(latest, bench_), now);
+}
+
+void ClusterClient::want_receipts(ClientProxy::Clock::duration timeout) {
+  receipt_timeout_ = timeout;
+  while (verifiers_.size() < chain_.entries().size()) {
+    const ChainEntry& chain_entry = chain_.entries()[verifiers_.size()];
+    const ReceiptVerifier& verifier = verifiers_.emplace_back(chain_entry.roster(group_));
+    const std::size_t needed = chain_entry.configuration.kind().signs ? chain_entry.configuration.quorums().weak : 0;
+    client_->want_receipts(verifier.roster, verifier.checker, timeout, ClientProxy::Signers{chain_entry.base, needed});
+  }
+}
+
+void pump(const std::vector<ClusterClient*>& clients, std::chrono::milliseconds timeout) {
+  std::vector<ClientTransport*> transports;
+  transports.reserve(clients.size());
+  for (ClusterClient* c : clients) transports.push_back(&c->transport());
+  const std::vector<ClientTransport*> ready = ClientTransport::wait_any(transports, timeout);
+  const auto now = ClientProxy::Clock::now();
+  ClusterClient* first = clients.empty() ? nullptr : clients.front();
+  for (ClusterClient* c : clients) {
+    if (std::ranges::find(ready, &c->transport()) != ready.end()) c->client().receive(now);
+    // The first client discovers and checks reconfigurations for all.
+    if (c->chain().group() != first->chain().group()) first = c;
+    first->learn(c->chain());
+    c->learn(first->chain());
+    c->drive(now, c == first);
+  }
+}
+
+}  // namespace breakwater

@@ -1,0 +1,78 @@
+// A client that is made from a cluster directory, and the loop that drives such clients.
+#pragma once
+
+#include <deque>
+#include <memory>
+
+#include "crypto/keys.hpp"
+#include "net/discovery.hpp"
+#include "sdk/client/session.hpp"
+#include "sdk/config/cluster_dir.hpp"
+
+namespace breakwater {
+
+// A client of the group with its keys and connections. It follows the group from configuration to configuration, and
+// adds those to cluster.toml when it ends. It cannot be moved, because its members refer to each other.
+class ClusterClient {
+ public:
+  // `numbers`: how many request numbers it takes at a time; kOne for commands that send one request. Throws UserError
+  // for an unknown client or an unreadable key.
+  static constexpr std::uint64_t kOne = 1, kMany = 64;
+  ClusterClient(const ClusterDir& cluster, const std::string& name, const std::shared_ptr<ClientIo>& io = nullptr,
+                std::uint64_t numbers = kMany);
+  ~ClusterClient();
+  ClusterClient(const ClusterClient&) = delete;
+  ClusterClient& operator=(const ClusterClient&) = delete;
+
+  ClientProxy& client() { return *client_; }
+  ClientTransport& transport() { return *transport_; }
+  const std::string& name() const { return name_; }
+  // Like ClientSession::submit(), with the timeout starting now. pump() sends the request.
+  void submit(std::vector<Bytes> commands, ClientProxy::Clock::duration timeout, ClientProxy::Done done) {
+    session_->submit(std::move(commands), ClientProxy::Clock::now(), timeout, std::move(done));
+  }
+  std::size_t outstanding() const { return session_->outstanding(); }
+  void forget_spent() { session_->forget_spent(); }
+  // Sends the requests that are due. Throws UserError if it cannot take a request number.
+  // With `may_discover`, a client that reaches no quorum asks whether it has missed a reconfiguration.
+  void drive(ClientProxy::Clock::time_point now, bool may_discover = true);
+
+  const Chain& chain() const { return chain_; }
+  // Adopts reconfigurations that the caller has checked.
+  void learn(const Chain& checked);
+  // See ClientProxy::want_receipts().
+  void want_receipts(ClientProxy::Clock::duration timeout);
+
+ private:
+  struct ReceiptVerifier {
+    explicit ReceiptVerifier(Roster members) : roster(std::move(members)) {}
+    Roster roster;
+    Ed25519Checker checker{roster};
+  };
+  void discover(ClientProxy::Clock::time_point now);
+  void follow(ClientProxy::Clock::time_point now);
+
+  std::string name_;
+  std::filesystem::path cluster_file_;
+  std::shared_ptr<ClientIo> io_;
+  BenchSettings bench_;
+  TransportLimits limits_;
+  Chain chain_;
+  Roster group_;
+  std::uint32_t followed_;        // the configuration that the connections lead to
+  bool must_save_chain_ = false;  // for cluster.toml
+  std::optional<Discovery> discovery_;
+  ClientProxy::Clock::time_point next_discovery_ = ClientProxy::Clock::now() + Discovery::kAfter;
+  std::optional<ClientProxy::Clock::duration> receipt_timeout_;
+  std::deque<ReceiptVerifier> verifiers_;  // one for each configuration
+  std::unique_ptr<Ed25519Signer> signer_;
+  std::unique_ptr<ClientTransport> transport_;
+  std::unique_ptr<ClientProxy> client_;
+  std::unique_ptr<RequestNumbers> numbers_;
+  std::unique_ptr<ClientSession> session_;
+};
+
+// Waits for input of any of the clients, at most for `timeout`. Then it receives and drives all of them.
+void pump(const std::vector<ClusterClient*>& clients, std::chrono::milliseconds timeout = std::chrono::milliseconds(5));
+
+}  // namespace breakwater

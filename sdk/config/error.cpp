@@ -1,0 +1,22 @@
+#include "breakwater/error.hpp"
+
+namespace breakwater {
+
+std::string_view name_of(ErrorCode code) {
+  switch (code) {
+    case ErrorCode::none: return "none";
+    case ErrorCode::environment: return "environment";
+    case ErrorCode::bad_config: return "bad_config";
+    case ErrorCode::no_key: return "no_key";
+    case ErrorCode::malformed: return "malformed";
+    case ErrorCode::overloaded: return "overloaded";
+    case ErrorCode::no_quorum: return "no_quorum";
+    case ErrorCode::stopping: return "stopping";
+    case ErrorCode::malformed_proof: return "malformed_proof";
+    case ErrorCode::invalid_proof: return "invalid_proof";
+    case ErrorCode::insecure_cluster: return "insecure_cluster";
+  }
+  return "unknown";
+}
+
+}  // namespace breakwater

@@ -1,0 +1,173 @@
+// The contract of a replicated, deterministic service (Schneider, "Implementing Fault-Tolerant Services Using the State
+// Machine Approach", 1990). To run one, see <breakwater/server.hpp>.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "breakwater/types.hpp"
+#include "breakwater/version.hpp"
+
+namespace breakwater {
+
+// Returns true for a valid name of a service: 1 to 64 lowercase letters, digits or hyphens. Any thread.
+constexpr bool is_service_name(std::string_view name) {
+  return !name.empty() && name.size() <= 64 &&
+         name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == name.npos;
+}
+
+// The role that cluster.toml gives to a client. The service decides which of its commands each role may send.
+enum class ClientRole : std::uint8_t {
+  writer = 0,         // an ordinary client
+  operator_role = 1,  // may also change the group and its clients
+  coordinator = 2,    // a writer that leads background jobs, and so may decide who else writes
+  reader = 3,         // must change nothing, but may follow the log as a learner
+};
+
+// Work is counted and not timed, so that all replicas refuse the same commands. One unit is about 2,000 instructions,
+// from reading the state to writing the client's socket. Every command costs this many units.
+inline constexpr std::uint64_t kWorkPerCommand = 16;
+// The units that all commands of one client in one slot may cost in addition: about 10 ms. For an operator, the bound
+// applies to each request. Execution cannot be interrupted, so a client may keep a replica from voting for that long.
+inline constexpr std::uint64_t kMaxExtraWork = 20'000;
+
+// Declares an integer setting that a service reads. Define it as a constant, because `name` must have static storage.
+struct ServiceSetting {
+  std::string_view name;        // the key in the [protocol] section of cluster.toml; not empty
+  std::uint64_t default_value;  // applies while the group has set no other value
+};
+
+// The values that the group has set. They may affect results, so they change only with the group's configuration.
+// It is a plain value that never allocates. A service cannot add keys to cluster.toml: other names keep their defaults.
+class ServiceSettings {
+ public:
+  // How many settings may differ from their defaults.
+  static constexpr std::size_t kCapacity = 4;
+
+  // Returns the value of `setting`, or its default. Never fails.
+  constexpr std::uint64_t get(const ServiceSetting& setting) const {
+    for (const Entry& entry : entries_) {
+      if (entry.name == setting.name) return entry.value;
+    }
+    return setting.default_value;
+  }
+  // Sets the value, and returns *this. The caller guarantees that kCapacity is enough; otherwise the program aborts.
+  ServiceSettings& set(const ServiceSetting& setting, std::uint64_t value);
+  // True if get() returns the same for every setting.
+  bool operator==(const ServiceSettings&) const = default;
+
+ private:
+  struct Entry {
+    std::string_view name;  // empty: unused
+    std::uint64_t value;
+    bool operator==(const Entry&) const = default;
+  };
+  std::array<Entry, kCapacity> entries_{};  // sorted by name, without default values
+};
+
+// Everything that a command may depend on, besides its own bytes and the state. It is the same on all replicas.
+struct CommandContext {
+  ClientId client;  // who sent the command; the replica has authenticated it
+  ClientRole role;  // that client's role
+  AgreedTime now;   // the only clock that a service may read; it never runs backwards between calls of apply()
+  // What is left of kMaxExtraWork. A command that needs more must be refused before it does the work.
+  std::uint64_t extra_work_left = kMaxExtraWork;
+  // The settings of the configuration that decided this slot.
+  ServiceSettings settings = {};
+  // That configuration's version of the rules. Under an older version, a newer program must act as older ones did.
+  std::uint32_t rules_version = kOldestRules;
+};
+
+// The outcome of one command.
+struct Applied {
+  Bytes result;                  // in the service's own encoding; the client gets these bytes, and receipts show them
+  std::uint64_t extra_work = 0;  // units beyond kWorkPerCommand; at most CommandContext::extra_work_left
+};
+
+// A service that the group replicates. Its state is a set of leaves, each a key with a value. The replica hashes,
+// stores and transfers those leaves, so the service does no I/O (Castro and Liskov, TOCS 2002, §6.2).
+//
+// Determinism: the same calls must give the same results and leaves on every machine, byte for byte. Use no clock,
+// random source or floating point, and do not iterate over an unordered container.
+// Errors: no function may throw. Commands come from clients that may be hostile, and leaves from other replicas.
+// Threads: one thread at a time calls an object. A process may have several objects, so they must share no state.
+// Lifetime: arguments are valid only during the call.
+class StateMachine {
+ public:
+  virtual ~StateMachine() = default;
+
+  // Executes one decided command, in the order of the log. A command that the service does not know must change
+  // nothing and get a result that says so: health checks send such a command.
+  virtual Applied apply(ByteView command, const CommandContext& context) = 0;
+
+  // Returns the units that apply() would cost beyond kWorkPerCommand, without doing the work.
+  virtual std::uint64_t extra_work(ByteView command, const CommandContext& context) const = 0;
+
+  // Returns true for a command that changes nothing in any state. An engine may then answer it without a slot.
+  virtual bool only_reads(ByteView command) const = 0;
+  // Returns what apply() would return. The caller guarantees only_reads(command).
+  virtual Applied read(ByteView command, const CommandContext& context) const = 0;
+  // Returns true if reaching the given time changes the state in a way that read() cannot show. Reads then need a slot.
+  virtual bool is_overdue(AgreedTime) const { return false; }
+
+  // Returns the keys whose leaves were added, changed or removed since the last call: sorted, each once. Begin every
+  // key with the byte 'b', because the replica keeps leaves of its own under other first bytes.
+  virtual std::vector<Bytes> take_changed() = 0;
+  // Returns the value of a leaf, or nothing if the key does not exist.
+  virtual std::optional<Bytes> leaf(ByteView key) const = 0;
+  // Returns roughly how many keys take_changed() would return.
+  virtual std::size_t changes() const = 0;
+
+  // Restores one leaf, after a restart or a state transfer. The replica begins with the empty state, and loads the
+  // leaves in any order. Returns false if the key or the value does not decode.
+  virtual bool load_leaf(ByteView key, ByteView value) = 0;
+  // Returns to the empty state.
+  virtual void clear() = 0;
+};
+
+// The short way to write a service: commands and results are text, and the state is a map of texts. Override run().
+// This class tracks the leaves, so checkpoints, state transfer and the audit need no further code. The rules of
+// StateMachine for determinism, errors and threads apply.
+class TextStateMachine : public StateMachine {
+ public:
+  // The limits of put(), and of the result of run().
+  static constexpr std::size_t kMaxKeyBytes = 256, kMaxValueBytes = 4096, kMaxResultBytes = 4096;
+
+  // Answers "not_permitted" to a reader, and "malformed" to a command with a zero byte. Calls run() for all others.
+  Applied apply(ByteView command, const CommandContext& context) final;
+  // The rest of StateMachine. No command costs extra work, and every command gets a slot.
+  std::uint64_t extra_work(ByteView, const CommandContext&) const final { return 0; }
+  bool only_reads(ByteView) const final { return false; }
+  Applied read(ByteView, const CommandContext&) const final { return {}; }
+  std::vector<Bytes> take_changed() final;
+  std::optional<Bytes> leaf(ByteView key) const final;
+  std::size_t changes() const final { return changed_.size(); }
+  bool load_leaf(ByteView key, ByteView value) final;
+  void clear() final;
+
+ protected:
+  // Executes one command and returns its result, which is cut to kMaxResultBytes. `command` may hold any bytes except
+  // zero. It must be quick, and must keep all state in get(), put() and erase().
+  virtual std::string run(const std::string& command, const CommandContext& context) = 0;
+
+  // Returns the value of `key`, or nothing if it has none.
+  std::optional<std::string> get(const std::string& key) const;
+  // Sets the value of `key`. Returns false, and changes nothing, if the key or the value is too long.
+  [[nodiscard]] bool put(const std::string& key, const std::string& value);
+  // Removes `key`, if it exists.
+  void erase(const std::string& key);
+
+ private:
+  std::map<std::string, std::string, std::less<>> values_;
+  std::set<std::string> changed_;
+};
+
+}  // namespace breakwater

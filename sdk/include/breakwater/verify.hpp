@@ -1,0 +1,50 @@
+// Checks receipts and evidence offline, with the public keys in a cluster.toml. Link breakwater::verify.
+//
+// You must trust that cluster.toml. It may be older than the proof, because a proof carries the signed reconfigurations
+// that lead to its own configuration. After a restore, you need a cluster.toml that knows the restore.
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <filesystem>
+#include <string>
+#include <vector>
+
+#include "breakwater/error.hpp"
+#include "breakwater/types.hpp"
+
+namespace breakwater {
+
+// What a receipt proves: the cluster executed these commands with these results. That holds unless more than f of the
+// configuration's replicas lie, because f+1 of them signed (OSDI '99, §4.1). It is a plain value.
+struct VerifiedReceipt {
+  std::string service;             // the cluster's service, which defines the encoding of commands and results
+  std::uint32_t configuration;     // the number of the configuration that signed; the first is 1
+  SequenceNumber slot;             // where the request executed
+  ClientId client;                 // who sent the request
+  RequestNumber request;           // its number among that client's requests
+  std::vector<Bytes> commands;     // in the order of execution; see booking::decode_command()
+  std::vector<Bytes> results;      // one for each command, refusals too; see booking::decode_result()
+  std::vector<ReplicaId> signers;  // f+1 distinct replicas, in ascending order
+};
+
+// What evidence proves: this replica's key signed something that no correct replica signs. It is a plain value.
+struct VerifiedEvidence {
+  ReplicaId accused;            // the replica that is convicted
+  std::string kind;             // such as "conflicting_pre_prepares", as in the JSON of `evidence verify`
+  std::string explanation;      // one line for people
+  std::uint32_t configuration;  // the number of the configuration in which the replica signed; the first is 1
+  // True if a later configuration is known. Somebody who has obtained the old keys since could have made the evidence.
+  bool configuration_has_ended;
+};
+
+// Checks a receipt: Client::Answer::receipt, or the content of a file that `--receipt` wrote. Any bytes are safe to
+// pass. It reads `cluster_file` on each call, writes nothing, uses no network and keeps no reference to its arguments.
+// Errors: bad_config, malformed_proof, insecure_cluster, invalid_proof or environment. Any thread.
+std::expected<VerifiedReceipt, Error> verify_receipt(ByteView receipt, const std::filesystem::path& cluster_file);
+
+// Checks the content of an evidence file, as `audit` writes it. The rules and errors are those of verify_receipt(). An
+// error convicts nobody, and does not show that anybody is correct.
+std::expected<VerifiedEvidence, Error> verify_evidence(ByteView evidence, const std::filesystem::path& cluster_file);
+
+}  // namespace breakwater
