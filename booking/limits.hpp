@@ -1,17 +1,14 @@
-// The settings and internal limits of the booking service. docs/booking.md explains them. The limits of single commands
-// are in breakwater/booking.hpp.
+// The internal limits of the booking service. docs/booking.md explains them. The public ones are in
+// breakwater/booking.hpp.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 
-#include "breakwater/state_machine.hpp"
+#include "breakwater/booking.hpp"
 
 namespace breakwater::booking {
 
-// How long a hold may last, and how many holds one client may have at a time.
-inline constexpr ServiceSetting kMaxHoldSeconds{"max_hold_seconds", 7 * 24 * 3600};
-inline constexpr ServiceSetting kMaxHoldsPerClient{"max_holds_per_client", 100};
 inline ServiceSettings hold_settings(std::uint64_t max_seconds, std::uint64_t max_per_client) {
   return ServiceSettings().set(kMaxHoldSeconds, max_seconds).set(kMaxHoldsPerClient, max_per_client);
 }

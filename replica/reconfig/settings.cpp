@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "booking/limits.hpp"
+#include "breakwater/booking.hpp"
 #include "core/request.hpp"
 
 namespace breakwater {
@@ -34,7 +34,7 @@ constexpr Setting kSettings[] = {
     BREAKWATER_SETTING(archive_retention, "", 100000, 1000000000000),
     BREAKWATER_SETTING(archive_mib, "", 64, 1 << 30),
     BREAKWATER_SETTING(max_clock_skew_ms, "", 100, 3600000),
-    service_setting<booking::kMaxHoldSeconds>(1, kLongestHoldSeconds),
+    service_setting<booking::kMaxHoldSeconds>(1, booking::kMaxTtlSeconds),
     service_setting<booking::kMaxHoldsPerClient>(1, 1000000),
     BREAKWATER_SETTING(operators_needed, "", 1, 64),
     BREAKWATER_SETTING(lowest_request, "", 0, INT64_MAX / 2),

@@ -12,7 +12,6 @@
 namespace breakwater {
 
 inline constexpr std::uint64_t kLongestLogWindow = 1024;  // slots
-inline constexpr std::uint64_t kLongestHoldSeconds = 366 * 24 * 60 * 60;
 
 // With their defaults. Those of the other engine keep their defaults.
 struct ProtocolSettings {

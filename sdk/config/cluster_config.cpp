@@ -12,7 +12,6 @@
 #include <fstream>
 #include <set>
 
-#include "booking/limits.hpp"
 #include "core/printable.hpp"
 #include "core/sessions.hpp"
 #include "crypto/certificate.hpp"
@@ -27,7 +26,7 @@ namespace {
 constexpr std::size_t kMaxFileBytes = std::size_t{8} << 20;  // 10,000 clients take 3 MiB
 constexpr std::size_t kMaxLineBytes = 16 * 1024;             // checked before the text is parsed
 
-static_assert(kLongestLogWindow == pbft::kMaxLogWindow && kLongestHoldSeconds == booking::kMaxTtlSeconds);
+static_assert(kLongestLogWindow == pbft::kMaxLogWindow);
 
 // The settings of the other engine are unknown keys.
 void read_protocol(const toml::table& table, ClusterConfig& config, std::string& first_error) {

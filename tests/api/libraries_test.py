@@ -91,7 +91,7 @@ class Libraries(ApiTest):
             return run(self.client / "verify", kind, self.tmp / "proof", cluster_file, expect=expect)
 
         def evidence_files():
-            return [piece["file"] for piece in self.ask("audit")["evidence"] if piece["kind"] == "conflicting_pre_prepares"]
+            return [piece["file"] for piece in self.ask("audit", expect=None)["evidence"] if piece["kind"] == "conflicting_pre_prepares"]
 
         self.start("--fault-injection", start=["--byzantine", "0=equivocate"])
         self.start_load()

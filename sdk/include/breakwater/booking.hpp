@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "breakwater/booking_results.hpp"
+#include "breakwater/state_machine.hpp"
 #include "breakwater/types.hpp"
 #include "breakwater/version.hpp"
 
@@ -36,6 +37,10 @@ inline constexpr std::size_t kMaxNamesPerOpen = 48;
 inline constexpr std::size_t kMaxPartySize = 16;
 // The longest lease. It is also the highest value of the setting max_hold_seconds, which limits holds.
 inline constexpr std::uint64_t kMaxTtlSeconds = 366ull * 24 * 3600;
+
+// Settings of the group: how many seconds a hold may last, and how many holds one client may have at a time.
+inline constexpr ServiceSetting kMaxHoldSeconds{"max_hold_seconds", 7 * 24 * 3600};
+inline constexpr ServiceSetting kMaxHoldsPerClient{"max_holds_per_client", 100};
 
 namespace detail {
 
