@@ -386,8 +386,8 @@ void write_chain(std::string& out, const Chain& chain) {
     links.push_back(link.take());
   }
   out +=
-      "\n# The first configuration, and the signed reconfigurations that lead from it to the one above.\n"
-      "# 'breakwater group show' reads them.\n[chain]\n";
+      "\n# The first configuration, and the signed reconfigurations that lead from it to the one above. "
+      "'breakwater group show'\n# reads them.\n[chain]\n";
   write_blobs(out, "links", links);
 }
 

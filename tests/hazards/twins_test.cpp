@@ -27,7 +27,7 @@ class Twin final : private MessageSender {
                                  fixture.roster(),
                                  *this,
                                  *factory_,
-                                 {fixture.config(id).checkpoint_interval, fixture.config(id).log_window}})
+                                 {fixture.config(id).checkpoint_interval}})
                    .value();
   }
   bool talks_to(ReplicaId peer) const { return partners_.contains(peer.value); }

@@ -195,8 +195,7 @@ BOOST_AUTO_TEST_CASE(each_statement_is_verified_once) {
   TwoViews cluster;
   const auto asked = [&](const std::string& guilty) {
     const CountingChecker checker(cluster.keys.roster);
-    const AuditedGroup group{{cluster.keys.roster, decode_pbft_slot, {2, 4}},
-                             SignedGroup{checker, cluster.keys.config}};
+    const AuditedGroup group{{cluster.keys.roster, decode_pbft_slot, {2}}, SignedGroup{checker, cluster.keys.config}};
     const Report report = audit::run_audit(group, cluster.audited_stores(), [](auto, auto) {});
     BOOST_TEST(names(report.accused) == guilty);
     return checker.asked;

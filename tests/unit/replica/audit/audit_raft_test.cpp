@@ -28,7 +28,7 @@ struct RaftGroup {
   Report run_audit() const {
     std::map<ReplicaId, AuditedStore> stores;
     for (std::uint32_t id = 0; id < 3; ++id) stores[ReplicaId(id)] = &replica_stores[id]->store;
-    const AuditedGroup group{{keys.roster, decode_raft_slot, {keys.config.checkpoint_interval, 0}}, std::nullopt};
+    const AuditedGroup group{{keys.roster, decode_raft_slot, {keys.config.checkpoint_interval}}, std::nullopt};
     return audit::run_audit(group, stores, [](auto, auto) {});
   }
   BatchPtr race(bool reversed) const {
