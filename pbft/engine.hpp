@@ -150,7 +150,7 @@ class PbftEngine final : public Engine {
   Statement checkpoint_to_fetch() const;
   void resume_slots();
 
-  // --- liveness/suspicion.cpp
+  // --- pbft/liveness/suspicion.cpp
   void tick_view(std::uint64_t passed_ticks);
   bool is_next_in_flight() const;
   void monitor_proposals();
@@ -215,7 +215,7 @@ class PbftEngine final : public Engine {
   void return_peer_statements(const Status& m);
   void tick_rollback_detection();
 
-  // --- evidence/conviction.cpp
+  // --- pbft/evidence/conviction.cpp
   void on_proof(const Proof& m);
   void check_contradiction(const SignedStatement& a, const SignedStatement& b, ByteView view_change_body = {});
   void check_hidden_prepared(const ViewChange& m);

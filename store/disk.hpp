@@ -22,7 +22,6 @@ struct StoreError {
   bool store_is_sound = false;  // the error has another cause
 
   static StoreError not_of_the_store(std::string line) { return {std::move(line), false, true}; }
-  bool is_overtaken = false;  // a running replica dropped the records that a reader had reached
 };
 
 // A snapshot of a table, which can be read piece by piece while commits continue. Holding many snapshots, or one for a

@@ -15,8 +15,8 @@
 #include "app/node/os/scheduling.hpp"
 #include "breakwater/version.hpp"
 #include "core/printable.hpp"
-#include "crypto/keys.hpp"
 #include "sdk/config/cluster_config.hpp"
+#include "sdk/config/cluster_dir.hpp"
 #include "store/layout.hpp"
 
 namespace breakwater::cli {
@@ -149,7 +149,7 @@ int breakwater::run(int argc, char** argv, const Program& program) {
   options.program = program;
   int exit_code = kDone;
   try {
-    if (const auto failure = crypto_init()) throw UserError("this machine's cryptography does not work: " + *failure);
+    if (const auto failure = start_crypto()) throw *failure;
     exit_code = run_command_line(argc, argv, [&](Subcommand app) { add_commands(app, options); });
   } catch (const UserError& error) {
     return fail_with(error.what());

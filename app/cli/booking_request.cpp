@@ -9,6 +9,7 @@
 #include "app/admin/interrupts.hpp"
 #include "app/cli/output/output.hpp"
 #include "app/cli/receipt_writer.hpp"
+#include "booking/command_kind.hpp"
 #include "booking/limits.hpp"
 
 namespace breakwater::cli {

@@ -6,7 +6,6 @@
 #include "app/feed/booking_state.hpp"
 #include "app/feed/journal.hpp"
 #include "app/feed/restore_history.hpp"
-#include "pbft/messages.hpp"
 #include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater::feed {

@@ -46,7 +46,6 @@ void read_records(const Store& store, Table table, Findings& findings, const Vis
     is_over = !visit(key, value);
     return !is_over;
   });
-  if (!read && read.error().is_overtaken) findings.add(read.error().message);  // explains the gap that follows
   if (!read && !is_over) read_singly(store, table, findings, last, visit);
 }
 

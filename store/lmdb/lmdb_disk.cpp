@@ -522,9 +522,8 @@ std::expected<void, StoreError> LmdbDisk::scan(Table table, ByteView from,
     if (!read) return read;
     if (!goes_on) {
       return std::unexpected(
-          StoreError{fmt::format("{}: its replica has dropped {}/{} before the next records could be read; try again",
-                                 where(), name_of(table), to_hex(*last)),
-                     false, true});
+          StoreError::not_of_the_store(fmt::format("{}: its replica has dropped {}/{} before the next records could be read; try again",
+                                 where(), name_of(table), to_hex(*last))));
     }
     for (const auto& [key, value] : piece) {
       if (!visit(key, value)) return {};

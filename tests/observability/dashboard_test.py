@@ -11,7 +11,7 @@ import urllib.request
 from browser import ENTER, TAB, Browser
 from observability_rig import NO_PROXY, PROGRAM, ROOT, GatewayTest, get, tool, wait_until
 
-PICTURES = os.environ.get("BREAKWATER_PICTURES")  # a directory for the screenshots in docs/
+PICTURES = os.environ.get("BREAKWATER_PICTURES")  # a directory for the screenshots in docs/images/
 
 
 class DashboardTest(GatewayTest):

@@ -29,6 +29,7 @@ ALLOWED = {
     "sdk/verify": BASE | {"booking", "pbft", "replica/reconfig", "sdk/config"},
     "sdk/client": BASE | NET | {"booking", "replica/reconfig", "sdk/config", "store/files"},
     "sdk/examples": {PUBLIC},
+    "faults": set(),
     "faults/adversary": BASE | REPLICA | ENGINES,
     "faults/sim": BASE | REPLICA | ENGINES | {"booking", "replica/audit", "faults/adversary", "sdk/verify"},
     "app/events": BASE | REPLICA | ENGINES | {"booking"},
@@ -85,6 +86,8 @@ def why_forbidden(name, layer, included):
         return f"{layer}/ has no clock, thread, randomness or I/O"
     if included == NOT_IN_HEADERS and name.endswith(".hpp"):
         return "only source files may"
+    if (name, included) == (NOT_IN_HEADERS, "faults/mutant_list.hpp"):
+        return None  # the one list of mutants names faults in all layers
     if other not in (None, layer, *ALLOWED[layer]):
         return f"{layer}/ may not use {other}/"
     if included not in ONLY_HEADERS.get((layer, other), [included]):

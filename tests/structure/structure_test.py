@@ -55,7 +55,7 @@ class Documents(unittest.TestCase):
         self.assertEqual(documents.missing(ROOT), [])
 
     def test_each_booking_command_is_described(self):
-        names = re.findall(r'kKind\{\s*\d+,\s*"([a-z-]+)"', (ROOT / "booking/commands.hpp").read_text(encoding="utf-8"))
+        names = re.findall(r'kKind\{\s*\d+,\s*"([a-z-]+)"', (ROOT / "sdk/include/breakwater/booking.hpp").read_text(encoding="utf-8"))
         page = (ROOT / "docs/booking.md").read_text(encoding="utf-8")
         self.assertIn("reserve", names)
         self.assertEqual([name for name in names if f"`{name}" not in page], [])

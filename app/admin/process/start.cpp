@@ -12,6 +12,7 @@
 #include "app/admin/process/hosts.hpp"
 #include "app/admin/process/process.hpp"
 #include "app/node/os/process_table.hpp"
+#include "sdk/client/client_proxy.hpp"
 #include "sdk/config/key_files.hpp"
 
 namespace breakwater {

@@ -1,5 +1,7 @@
 #include "app/admin/reconfig/discovery.hpp"
 
+#include <tuple>
+
 #include <fmt/format.h>
 
 #include "app/admin/health/group_status.hpp"

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <tuple>
 
 #include "app/admin/health/group_status.hpp"
 #include "app/admin/process/hosts.hpp"

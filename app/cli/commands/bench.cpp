@@ -16,6 +16,7 @@
 #include "bench/report/report.hpp"
 #include "bench/workload.hpp"
 #include "breakwater/version.hpp"
+#include "net/codec/codec.hpp"
 
 namespace breakwater::cli {
 

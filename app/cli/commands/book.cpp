@@ -6,6 +6,7 @@
 
 #include "app/cli/booking_request.hpp"
 #include "app/cli/commands/commands.hpp"
+#include "booking/command_kind.hpp"
 
 namespace breakwater::cli {
 

@@ -29,9 +29,7 @@ Json statement_json(const SignedStatement& s) {
 int verify(const GlobalOptions& options, const EvidenceArguments& arguments) {
   auto config = load_cluster_config(arguments.roster);
   if (!config) throw UserError(config.error().message);
-  if (const std::string warning = config->bench.warning(); !warning.empty()) {
-    throw UserError("the roster's group is " + warning);
-  }
+  if (const auto insecure = audit::insecure_cluster_error(*config)) throw UserError(insecure->what());
   Chain chain = config->chain();
 
   std::expected<pbft::Conviction, std::string> conviction;

@@ -21,10 +21,13 @@ struct ReceiptArguments {
 
 using OpenedReceipt = audit::DecodedProof<Receipt>;
 
-std::expected<OpenedReceipt, std::string> read_receipt(const std::string& file, Chain& trusted) {
+std::expected<OpenedReceipt, std::string> read_receipt(const std::string& file, const ClusterConfig& config,
+                                                       Chain& trusted) {
   const std::expected<Bytes, std::string> bytes = read_proof_file(file, kMaxReceiptBytes + kMaxEnvelopeBytes);
   if (!bytes) return std::unexpected(bytes.error());
-  return audit::open_receipt(*bytes, trusted);
+  auto receipt = audit::check_receipt(*bytes, config, trusted);
+  if (!receipt) return std::unexpected(receipt.error().what());
+  return std::move(*receipt);
 }
 
 // A command and its outcome, named as in the JSON output.
@@ -114,18 +117,10 @@ int verify(const GlobalOptions& options, const ReceiptArguments& arguments) {
   if (!config) throw UserError(config.error().message);
   options.expect_own_service(*config, arguments.roster);  // only its own service can decode the commands
   Chain chain = config->chain();
-  const std::expected<OpenedReceipt, std::string> receipt = read_receipt(arguments.file, chain);
+  const std::expected<OpenedReceipt, std::string> receipt = read_receipt(arguments.file, *config, chain);
   std::string why_not = receipt ? "" : receipt.error();
-  std::optional<std::vector<Line>> lines;
-  if (receipt) {
-    const auto verified = audit::verify(*receipt, chain);
-    if (!verified) why_not = verified.error();
-    else if (lines = lines_of(receipt->proof, options.program); !lines)
-      why_not = "its outcome is in a form that this program does not know";
-    if (const std::string warning = config->bench.warning(); !warning.empty()) {
-      why_not = "the roster's group is " + warning;
-    }
-  }
+  const auto lines = receipt ? lines_of(receipt->proof, options.program) : std::nullopt;
+  if (receipt && !lines) why_not = "its outcome is in a form that this program does not know";
   const bool proves = why_not.empty();
   if (options.json) {
     print_json(proves ? proved_json(*receipt, *lines, *config) : Json{{"proves", false}, {"why", why_not}});

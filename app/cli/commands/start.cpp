@@ -12,6 +12,7 @@
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/output.hpp"
 #include "app/node/engines/engine_adapter.hpp"
+#include "sdk/client/client_proxy.hpp"
 
 namespace breakwater::cli {
 

@@ -11,6 +11,7 @@
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/status_history.hpp"
 #include "app/cli/output/status_output.hpp"
+#include "sdk/client/client_proxy.hpp"
 
 namespace breakwater::cli {
 

@@ -4,12 +4,14 @@
 
 #include <iostream>
 #include <numeric>
+#include <tuple>
 
 #include "app/admin/health/group_status.hpp"
 #include "app/events/event_fields.hpp"
 #include "app/gateway/dashboard/audit_runner.hpp"
 #include "app/gateway/dashboard/report_reader.hpp"
 #include "core/printable.hpp"
+#include "sdk/client/cluster_client.hpp"
 #include "sdk/client/routing_policies.hpp"
 #include "sdk/config/key_files.hpp"
 

@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "booking/limits.hpp"
 #include "crypto/digest.hpp"
 #include "sdk/verify/verification_config.hpp"
 
