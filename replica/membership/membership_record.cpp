@@ -8,7 +8,7 @@ namespace {
 // These keys are part of the store format.
 constexpr std::string_view kMembershipKey = "seat",
                            kReconfigurationKey = "reconfiguration ";  // and the number of what follows
-}
+}  // namespace
 
 Record membership_record(const MembershipRecord& membership) {
   return {Table::meta, to_bytes(kMembershipKey),

@@ -15,6 +15,7 @@
 #include "core/mutant.hpp"
 #include "store/files/durable_file.hpp"
 #include "store/layout.hpp"
+#include "store/lmdb/lmdb_files.hpp"
 #include "store/lmdb/lmdb_handles.hpp"
 #include "store/lmdb/lmdb_version.hpp"
 #include "store/lmdb/mapped_pages.hpp"
@@ -39,39 +40,6 @@ constexpr std::size_t kReadBetweenCleanups = std::size_t{8} << 20, kMinRead = st
 
 // A read-only disk reads this much per transaction, so that it pins the writer's pages only briefly.
 constexpr std::size_t kPieceBytes = std::size_t{1} << 20;
-
-// A reader writes only to a lock file that is small, regular, and has no other name.
-bool may_write_lock_file(const std::filesystem::path& directory) {
-  struct stat file{};
-  if (::lstat((directory / "lock.mdb").c_str(), &file) != 0) return errno == ENOENT;  // LMDB makes one
-  return S_ISREG(file.st_mode) && file.st_nlink == 1 && file.st_size <= (1 << 20);
-}
-
-// Creates an empty store atomically: after a power failure, the file is either complete or absent.
-int make_file(const std::filesystem::path& directory) {
-  const std::filesystem::path fresh = directory / "data.mdb.fresh";
-  MDB_env* env = nullptr;
-  int status = mdb_env_create(&env);
-  if (status == 0) status = mdb_env_open(env, fresh.c_str(), MDB_NOSUBDIR | MDB_NOLOCK, 0600);
-  if (status == 0) status = mdb_env_sync(env, 1);
-  mdb_env_close(env);
-  if (status != 0) return status;
-  auto synced = rename_durably(fresh, directory / "data.mdb");
-  if (synced) synced = sync_directory(std::filesystem::absolute(directory).parent_path());  // the directory may be new
-  return synced ? 0 : synced.error();
-}
-
-std::uint64_t last_transaction(MDB_env* env) {
-  MDB_envinfo info;
-  mdb_env_info(env, &info);
-  return info.me_last_txnid;
-}
-
-// A writer uses a lock file only if it agrees with the data file on the last transaction.
-bool has_stale_lock_file(MDB_env* env) {
-  const Transaction next(env, 0);
-  return next.status() == 0 && mdb_txn_id(next.get()) != last_transaction(env) + 1;
-}
 
 }  // namespace
 
@@ -394,7 +362,7 @@ int LmdbDisk::Environment::open_environment(bool writes, unsigned flags) {
 }
 
 std::expected<void, StoreError> LmdbDisk::Environment::open_files(bool writes) {
-  int status = writes && !std::filesystem::exists(directory / "data.mdb") ? make_file(directory) : 0;
+  int status = writes && !std::filesystem::exists(directory / "data.mdb") ? create_data_file(directory) : 0;
   // Default durability. NOTLS: read transactions belong to their object, not to the thread.
   const unsigned flags = MDB_NOTLS | (writes ? 0u : MDB_RDONLY);
   if (!writes && !may_write_lock_file(directory)) status = EACCES;
@@ -521,9 +489,9 @@ std::expected<void, StoreError> LmdbDisk::scan(Table table, ByteView from,
     });
     if (!read) return read;
     if (!goes_on) {
-      return std::unexpected(
-          StoreError::not_of_the_store(fmt::format("{}: its replica has dropped {}/{} before the next records could be read; try again",
-                                 where(), name_of(table), to_hex(*last))));
+      return std::unexpected(StoreError::not_of_the_store(
+          fmt::format("{}: its replica has dropped {}/{} before the next records could be read; try again", where(),
+                      name_of(table), to_hex(*last))));
     }
     for (const auto& [key, value] : piece) {
       if (!visit(key, value)) return {};
