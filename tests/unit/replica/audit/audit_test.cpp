@@ -1,5 +1,4 @@
 // The audit over stores built by hand, with real signatures: what convicts, what violates, and what does neither.
-#include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 
