@@ -17,6 +17,7 @@
 #include "app/node/program.hpp"
 #include "crypto/digest.hpp"
 #include "sdk/config/cluster_dir.hpp"
+#include "sdk/config/host_name.hpp"
 #include "store/files/durable_file.hpp"
 
 namespace breakwater {

@@ -84,15 +84,6 @@ TransportError setup_error(const zmq::error_t& error) {
                       error.what())};
 }
 
-bool is_host(const std::string& host) {
-  constexpr std::string_view kInNames = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._";
-  if (!host.contains(':')) return !host.empty() && host.find_first_not_of(kInNames) == std::string::npos;
-  const bool is_bracketed = host.starts_with('[') && host.ends_with(']');
-  const std::string address = is_bracketed ? host.substr(1, host.size() - 2) : host;
-  in6_addr parsed;
-  return ::inet_pton(AF_INET6, address.substr(0, address.find('%')).c_str(), &parsed) == 1;  // % starts an interface
-}
-
 std::string tcp_endpoint(const std::string& host, std::uint16_t port) {
   const bool is_bare_v6 = host.contains(':') && !host.starts_with('[');
   return is_bare_v6 ? fmt::format("tcp://[{}]:{}", host, port) : fmt::format("tcp://{}:{}", host, port);

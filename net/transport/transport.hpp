@@ -76,8 +76,6 @@ struct TransportCounters {
 
 // Returns "tcp://host:port", with an IPv6 address in brackets. It does not check `host`. Any thread.
 std::string tcp_endpoint(const std::string& host, std::uint16_t port);
-// True if `host` has the form of a host name or an IP address, without a port. It looks nothing up. Any thread.
-bool is_host(const std::string& host);
 
 // The client id of everybody who connects with ReplicaTransportConfig::anonymous.
 inline constexpr ClientId kAnonymousClient{0xFFFF'FFFF};

@@ -16,6 +16,7 @@
 #include "core/sessions.hpp"
 #include "crypto/certificate.hpp"
 #include "pbft/limits.hpp"
+#include "sdk/config/host_name.hpp"
 #include "sdk/config/toml_section.hpp"
 #include "store/files/durable_file.hpp"
 

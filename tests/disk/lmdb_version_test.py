@@ -53,7 +53,7 @@ class AtRunTime(InScratchDirectory):
         self.expect_refused("start", "--detach")
         self.expect_refused("replica", "--id", "0")
         self.expect_refused("replica", "--learn")
-        self.expect_refused("client", "add", "night-desk")
+        self.expect_refused("client", "add", "night-desk", "--role", "desk")
         self.expect_refused("audit")
 
     def test_a_running_group_can_be_stopped_but_its_stores_are_not_opened(self):

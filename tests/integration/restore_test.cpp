@@ -181,6 +181,9 @@ BOOST_DATA_TEST_CASE(a_group_is_restored_after_a_change, data::make(kEngines) * 
   const ClusterRig rig({"--engine", engine});
   const int grown = rig.replicas() + 1;
   start_and_book(rig);
+  // The change takes a few slots, and the next regular checkpoint must not follow right after it.
+  while (highest_executed(rig.status()) % ClusterRig::kCheckpointInterval > ClusterRig::kCheckpointInterval / 4)
+    rig.run({"book", "cancel", "--booking", std::to_string(kNew)});
   const std::uint64_t first_slot = rig.ask({"group", "change", "--add", "127.0.0.1"})["from"];
   expect_all_vote(rig, grown, 2);
   if (!is_at_reconfiguration) work(rig, 84);

@@ -12,6 +12,7 @@
 #include "app/admin/stores/proof_file.hpp"
 #include "app/node/os/process_table.hpp"
 #include "crypto/digest.hpp"
+#include "sdk/config/host_name.hpp"
 #include "sdk/config/key_files.hpp"
 
 namespace breakwater {

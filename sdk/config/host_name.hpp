@@ -1,0 +1,11 @@
+// The form of a host in cluster.toml and on the command line.
+#pragma once
+
+#include <string>
+
+namespace breakwater {
+
+// True if `host` has the form of a host name or an IP address, without a port. It looks nothing up. Any thread.
+bool is_host(const std::string& host);
+
+}  // namespace breakwater
