@@ -1,6 +1,5 @@
 #include "net/transport/stream_socket.hpp"
 
-#include <arpa/inet.h>
 #include <fmt/format.h>
 
 #include <algorithm>
