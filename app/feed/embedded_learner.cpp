@@ -85,7 +85,7 @@ class EmbeddedLearner::Inner {
     const std::lock_guard lock(mutex_);
     return progress_;
   }
-  const BookingState& booking_state() const { return booking_state_; }
+  const LockedMachine& booking_state() const { return booking_state_; }
   std::filesystem::path journal_file() const { return data_dir_ / "events.sqlite"; }
   FileStamp cluster_file_stamp() const { return stamp_of(cluster_file_); }
 
@@ -329,7 +329,7 @@ class EmbeddedLearner::Inner {
   std::optional<Journal> journal_;
   std::unique_ptr<LmdbDisk> disk_;
   std::optional<Store> store_;  // nothing if it cannot be trusted
-  BookingState booking_state_{random_u64()};
+  LockedMachine booking_state_{random_u64()};
   std::vector<PendingEvent> events_;
   std::size_t ended_ = 0;  // how many of them have their id
   Progress next_;
@@ -348,7 +348,7 @@ EmbeddedLearner::EmbeddedLearner(ClusterDir cluster, Options options)
 EmbeddedLearner::~EmbeddedLearner() = default;
 void EmbeddedLearner::start(std::function<void()> on_progress) { inner_->start(std::move(on_progress)); }
 EmbeddedLearner::Progress EmbeddedLearner::progress() const { return inner_->progress(); }
-const BookingState& EmbeddedLearner::booking_state() const { return inner_->booking_state(); }
+const LockedMachine& EmbeddedLearner::booking_state() const { return inner_->booking_state(); }
 std::filesystem::path EmbeddedLearner::journal_file() const { return inner_->journal_file(); }
 FileStamp EmbeddedLearner::cluster_file_stamp() const { return inner_->cluster_file_stamp(); }
 EmbeddedLearner::Checkpoint EmbeddedLearner::checkpoint() const { return inner_->checkpoint(); }

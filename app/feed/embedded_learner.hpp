@@ -3,14 +3,14 @@
 
 #include <chrono>
 
-#include "app/feed/booking_state.hpp"
 #include "app/feed/journal.hpp"
+#include "app/feed/locked_machine.hpp"
 #include "app/feed/restore_history.hpp"
 #include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater::feed {
 
-// It follows the group on a thread of its own, and checks every slot. It keeps the bookings in a BookingState and
+// It follows the group on a thread of its own, and checks every slot. It keeps the bookings in a LockedMachine and
 // the events in a journal. Its files are in followers/PURPOSE-N of the cluster directory, with the first N that no
 // other process uses. It can rebuild them all, so it starts afresh when they are damaged. After any other error, it
 // retries. Any thread may call it.
@@ -40,7 +40,7 @@ class EmbeddedLearner {
     bool operator==(const Progress&) const = default;
   };
   Progress progress() const;
-  const BookingState& booking_state() const;
+  const LockedMachine& booking_state() const;
   std::filesystem::path journal_file() const;
   FileStamp cluster_file_stamp() const;  // asks the disk
 

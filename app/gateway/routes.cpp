@@ -30,7 +30,7 @@ bool is_foreign(const HttpRequest& request) {
          request.origin != "https://" + request.host;
 }
 
-std::string settings_of(const Site& site) {
+std::string settings_of(const RouteContext& site) {
   Json settings = {{"run", site.event_buffer.run()}, {"live", !site.health_probes.empty()}};
   if (site.fault_injector != nullptr) settings["strategies"] = strategies_json();
   if (site.fault_injector != nullptr && site.page_has_token) settings["token"] = site.token;
@@ -38,7 +38,7 @@ std::string settings_of(const Site& site) {
 }
 
 // A foreign page must not show the dashboard in a frame, and trick the viewer into a click.
-HttpResponse page_of(const Site& site) {
+HttpResponse page_of(const RouteContext& site) {
   return {200,
           "text/html; charset=utf-8",
           dashboard_page(settings_of(site)),
@@ -59,7 +59,7 @@ HttpResponse events_for(const HttpRequest& request, EventBuffer& event_buffer) {
           {{"Breakwater-Time", std::to_string(wall_ms())}, {"Breakwater-Run", event_buffer.run()}}};
 }
 
-void post_fault(const Call& call, const Site& site) {
+void post_fault(const Call& call, const RouteContext& site) {
   if (!has_token(call, site.token, "each start of the gateway makes a new token; load the address that it printed"))
     return;
   auto request = parse_fault_request(call.request.body);
@@ -69,7 +69,7 @@ void post_fault(const Call& call, const Site& site) {
   else call.respond({202, "text/plain", "the events will say what happened\n"});
 }
 
-std::vector<Route> routes_of(const Site& site) {
+std::vector<Route> routes_of(const RouteContext& site) {
   std::vector<Route> routes = site.more_routes;
   routes.push_back({"GET", "/", [page = page_of(site)](const Call& call) { call.respond(page); }});
   routes.push_back({"GET", "/healthz", [](const Call& call) { call.respond({200, "text/plain", "alive\n"}); }});
@@ -99,7 +99,7 @@ void route(const std::vector<Route>& routes, const HttpRequest& request, const H
 
 }  // namespace
 
-HttpServer::Handler make_routes(const Site& site) {
+HttpServer::Handler make_routes(const RouteContext& site) {
   return
       [routes = routes_of(site), names = site.names](const HttpRequest& request, const HttpServer::Respond& respond) {
         if (!is_our_host(request.host, names))

@@ -10,7 +10,7 @@
 namespace breakwater::gateway {
 
 // What it refers to must outlive the handler's use.
-struct Site {
+struct RouteContext {
   EventBuffer& event_buffer;
   std::map<std::string, HealthProbe*> health_probes;  // by path; empty for a recording
   FaultInjector* fault_injector;                      // null unless the cluster allows fault injection
@@ -21,6 +21,6 @@ struct Site {
   bool page_has_token;  // only where nobody but this machine's users can get the page
   std::vector<Route> more_routes = {};
 };
-HttpServer::Handler make_routes(const Site& site);
+HttpServer::Handler make_routes(const RouteContext& site);
 
 }  // namespace breakwater::gateway

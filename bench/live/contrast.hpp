@@ -15,10 +15,10 @@ struct ContrastResult {
   Quorums quorums{};
   bool safe = false;  // the audit objects to nothing, and nothing acknowledged is missing
   bool live = false;  // writes were accepted after the fault
-  struct OverF {
+  struct BeyondFaultBound {
     bool safe, live;
   };
-  std::optional<OverF> over_f;  // with one fault more than the group survives
+  std::optional<BeyondFaultBound> over_f;  // with one fault more than the group survives
   std::vector<audit::DoubleSale> double_sold;
   std::optional<std::chrono::milliseconds> recovery;  // from the fault to the first write accepted after it
   std::set<ReplicaId> accused;

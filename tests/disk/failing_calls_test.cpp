@@ -16,7 +16,7 @@ namespace {
 using Kind = DiskCall::Kind;
 
 // The outcome of one run with one failed call.
-struct Life {
+struct RunOutcome {
   std::size_t calls = 0;
   std::optional<Kind> failed;  // which call
   bool at_opening = false, paused = false, stopped = false;
@@ -28,10 +28,10 @@ std::unique_ptr<LmdbDisk> open_sound(const Scratch& scratch) {
   return std::move(*disk);
 }
 
-Life live(Scratch& scratch, std::size_t k, int error) {
+RunOutcome live(Scratch& scratch, std::size_t k, int error) {
   const History& all = history();
   scratch.clear();
-  Life life;
+  RunOutcome life;
   on_disk_call = [&](const DiskCall& call) {
     if (life.calls++ != k) return 0;
     life.failed = call.kind;
@@ -86,7 +86,7 @@ BOOST_DATA_TEST_CASE(hazard_23_io_error_at_every_call, boost::unit_test::data::m
   BOOST_REQUIRE(calls > 2 * history().transactions.size());
   std::size_t stopped = 0;
   for (std::size_t k = 0; k < calls; k += stride(error == EIO ? 29 : 131)) {
-    const Life life = live(scratch, k, error);
+    const RunOutcome life = live(scratch, k, error);
     BOOST_TEST(life.failed.has_value());
     BOOST_TEST(!life.paused);
     BOOST_TEST((life.stopped || life.at_opening));
@@ -112,7 +112,7 @@ BOOST_AUTO_TEST_CASE(hazard_23_io_error_at_a_meta_page) {
   }
   BOOST_REQUIRE(places.size() >= history().transactions.size());
   for (std::size_t i = 0; i < places.size(); i += stride(17)) {
-    const Life life = live(scratch, places[i], EIO);
+    const RunOutcome life = live(scratch, places[i], EIO);
     BOOST_TEST((life.stopped || life.at_opening));
   }
 }
@@ -124,7 +124,7 @@ BOOST_DATA_TEST_CASE(hazard_25_no_space_at_every_call, boost::unit_test::data::m
   const std::size_t calls = live(scratch, SIZE_MAX, 0).calls;
   std::size_t paused = 0, stopped = 0;
   for (std::size_t k = 0; k < calls; k += stride(error == ENOSPC ? 29 : 131)) {
-    const Life life = live(scratch, k, error);
+    const RunOutcome life = live(scratch, k, error);
     BOOST_REQUIRE(life.failed.has_value());
     paused += life.paused;
     stopped += life.stopped;

@@ -22,11 +22,11 @@ ProcessResult verify(const std::filesystem::path& file, const ClusterRig& verifi
 }
 
 // A group that was lied to.
-struct LiedTo {
+struct AttackedGroup {
   ClusterRig rig{{"--fault-injection"}};
   std::vector<std::filesystem::path> files;
 
-  explicit LiedTo(int commands) {
+  explicit AttackedGroup(int commands) {
     rig.start({"--byzantine", "0=equivocate:from=5"});
     const std::filesystem::path trace = rig.trace(1, commands);
     expect_all_answered(rig.run({"replay", trace.string(), "--desks", "8", "--json"}), commands);
@@ -49,7 +49,7 @@ void expect_no_conviction(const ClusterRig& rig, std::string content, const std:
 BOOST_AUTO_TEST_SUITE(liar)
 
 BOOST_AUTO_TEST_CASE(an_equivocating_primary_is_survived_and_convicted) {
-  const LiedTo lied(400);
+  const AttackedGroup lied(400);
   const ClusterRig& rig = lied.rig;
   BOOST_TEST(expect_safe(rig)["accused"] == Json::array({0}));
 
@@ -67,7 +67,7 @@ BOOST_AUTO_TEST_CASE(an_equivocating_primary_is_survived_and_convicted) {
 }
 
 BOOST_AUTO_TEST_CASE(evidence_is_canonical) {
-  const LiedTo lied(200);
+  const AttackedGroup lied(200);
   const ClusterRig& rig = lied.rig;
   const auto size = [](const std::filesystem::path& file) { return std::filesystem::file_size(file); };
   const std::string original = read_file(std::ranges::min(lied.files, {}, size));
@@ -91,7 +91,7 @@ BOOST_AUTO_TEST_CASE(evidence_is_canonical) {
 
 // Convictions outlive the lie, because the honest replicas store them.
 BOOST_AUTO_TEST_CASE(a_conviction_stays_after_the_replica_stops_lying) {
-  const LiedTo lied(200);
+  const AttackedGroup lied(200);
   const ClusterRig& rig = lied.rig;
   rig.stop();
   rig.start();

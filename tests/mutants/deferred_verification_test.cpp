@@ -5,7 +5,7 @@
 #include "pbft/deferred_verification.hpp"
 #include "tests/mutants/fixture.hpp"
 
-namespace breakwater::testing::hearsay_test {
+namespace breakwater::testing::deferred_verification_test {
 
 BOOST_AUTO_TEST_SUITE(directed)
 
@@ -263,4 +263,4 @@ BOOST_AUTO_TEST_CASE(a_liar_that_resigns_to_one_backup_moves_all) {
 
 BOOST_AUTO_TEST_SUITE_END()
 
-}  // namespace breakwater::testing::hearsay_test
+}  // namespace breakwater::testing::deferred_verification_test

@@ -78,7 +78,7 @@ void open_store(const ClusterDir& cluster, StoreLocation& location) {
     location.file = StoreFile::open(cluster, location.replica, location.directory);
   } catch (const UnreadableStore& error) {
     location.unread = error.what();
-  } catch (const OtherRules& error) {
+  } catch (const RulesMismatch& error) {
     location.problems.emplace_back(error.what());
     location.has_other_rules = true;
   } catch (const UserError& error) {

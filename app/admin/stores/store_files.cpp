@@ -27,7 +27,7 @@ std::unique_ptr<StoreFile> StoreFile::open(const ClusterDir& cluster, ReplicaId 
       identity.rules = any->identity().rules;
       identity.service = any->identity().service;
     }
-    if (Store::open(**disk, identity)) throw OtherRules(store.error().message);
+    if (Store::open(**disk, identity)) throw RulesMismatch(store.error().message);
     throw UserError(store.error().message);
   }
   if (store->was_empty()) return nullptr;

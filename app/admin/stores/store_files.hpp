@@ -15,7 +15,7 @@ struct UnreadableStore : UserError {
 };
 
 // The store belongs to this group, but its rules or its service differ from cluster.toml.
-struct OtherRules : UserError {
+struct RulesMismatch : UserError {
   using UserError::UserError;
 };
 
@@ -23,7 +23,7 @@ struct OtherRules : UserError {
 class StoreFile {
  public:
   // Returns null if replica `id` has no store on this machine, or an unclaimed one. Throws UnreadableStore or
-  // OtherRules, or UserError if the store does not belong to that replica.
+  // RulesMismatch, or UserError if the store does not belong to that replica.
   static std::unique_ptr<StoreFile> open(const ClusterDir& cluster, ReplicaId id);
   // The same for a store in `directory`, such as a former store.
   static std::unique_ptr<StoreFile> open(const ClusterDir& cluster, ReplicaId id,

@@ -28,7 +28,7 @@ struct GatewayArguments {
   std::string as, reader, operator_client, token_file;
 };
 
-int serve_site(const GlobalOptions& options, gateway::HttpServer& server, const gateway::Site& site,
+int serve_site(const GlobalOptions& options, gateway::HttpServer& server, const gateway::RouteContext& site,
                gateway::BookingApi* booking_api = nullptr, const std::string& token_file = "") {
   const std::string url = "http://" + server.address();
   const bool prints_token = site.fault_injector != nullptr && !site.page_has_token;

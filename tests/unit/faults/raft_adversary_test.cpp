@@ -7,7 +7,7 @@
 #include "faults/sim/run.hpp"
 #include "raft/messages.hpp"
 
-namespace raft_liars_test {
+namespace raft_adversary_test {
 
 using namespace breakwater;
 using adversary::ProtocolKind;
@@ -136,4 +136,4 @@ BOOST_DATA_TEST_CASE(a_liar_lies_the_same_way_again, boost::unit_test::data::mak
 
 BOOST_AUTO_TEST_SUITE_END()
 
-}  // namespace raft_liars_test
+}  // namespace raft_adversary_test

@@ -2,7 +2,7 @@
 """Runs the same 1,000 seeds with each given program, and compares the hashes of the sent messages. A seed must give the
 same world with any compiler, any optimisation and any number of processes.
 
-    tests/sim/same_worlds.py PROGRAM...
+    tests/sim/determinism.py PROGRAM...
 """
 import json
 import subprocess

@@ -9,7 +9,7 @@
 #include "pbft/messages.hpp"
 #include "store/memory_disk.hpp"
 
-namespace breakwater::testing::pbft_begin_test {
+namespace breakwater::testing::pbft_bootstrap_test {
 namespace {
 
 constexpr std::uint32_t kMembers = 4, kFaulty = 1;
@@ -135,4 +135,4 @@ BOOST_AUTO_TEST_CASE(begins_among_strangers) {
 
 BOOST_AUTO_TEST_SUITE_END()
 
-}  // namespace breakwater::testing::pbft_begin_test
+}  // namespace breakwater::testing::pbft_bootstrap_test

@@ -8,7 +8,7 @@
 #include "crypto/authenticator.hpp"
 #include "raft/engine.hpp"
 
-namespace breakwater::testing::raft_begin_test {
+namespace breakwater::testing::raft_bootstrap_test {
 namespace {
 
 using raft::RaftEngine;
@@ -142,4 +142,4 @@ BOOST_AUTO_TEST_CASE(raft_begins_early) {
 
 BOOST_AUTO_TEST_SUITE_END()
 
-}  // namespace breakwater::testing::raft_begin_test
+}  // namespace breakwater::testing::raft_bootstrap_test

@@ -6,7 +6,7 @@
 
 #include "tests/integration/expectations.hpp"
 
-namespace desk_test {
+namespace book_test {
 
 namespace {
 
@@ -130,4 +130,4 @@ BOOST_AUTO_TEST_CASE(a_cluster_of_other_machines_is_not_started_here) {
 
 BOOST_AUTO_TEST_SUITE_END()
 
-}  // namespace desk_test
+}  // namespace book_test

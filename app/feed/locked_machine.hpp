@@ -9,9 +9,9 @@
 namespace breakwater::feed {
 
 // The first change takes a lock, and commit_slot() gives it back. So a reader never sees half of a slot.
-class BookingState final : public StateMachine {
+class LockedMachine final : public StateMachine {
  public:
-  explicit BookingState(std::uint64_t secret) : machine_(secret) {}
+  explicit LockedMachine(std::uint64_t secret) : machine_(secret) {}
 
   // For any thread. Returns `visit(machine, slot)`.
   auto inspect(const auto& visit) const {
