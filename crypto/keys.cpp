@@ -62,10 +62,29 @@ Signature SigningKey::sign(ByteView message) const {
   return signature;
 }
 
+bool is_canonical(const Signature& signature) {
+  const ByteView scalar = signature.view().last(crypto_core_ed25519_SCALARBYTES);
+  std::array<std::uint8_t, crypto_core_ed25519_NONREDUCEDSCALARBYTES> wide{};
+  std::array<std::uint8_t, crypto_core_ed25519_SCALARBYTES> reduced{};
+  std::ranges::copy(scalar, wide.begin());
+  crypto_core_ed25519_scalar_reduce(reduced.data(), wide.data());
+  return std::ranges::equal(reduced, scalar);
+}
+
+bool is_valid_key(const PublicKey& key) {
+  static DigestCache valid(65'536);  // the check costs about as much as a verification
+  const Digest entry{key.bytes};
+  if (valid.contains(entry)) return true;
+  if (crypto_core_ed25519_is_valid_point(key.bytes.data()) != 1) return false;
+  valid.insert(entry);
+  return true;
+}
+
 bool verify_ed25519(const PublicKey& key, ByteView message, const Signature& signature) {
   const auto name = [&] { return hash("recalled check", Writer().fixed(key).fixed(signature).bytes(), message); };
   return MemoizationScope::memoized(name, [&] {
-    return crypto_sign_verify_detached(signature.bytes.data(), message.data(), message.size(), key.bytes.data()) == 0;
+    return is_canonical(signature) && is_valid_key(key) &&
+           crypto_sign_verify_detached(signature.bytes.data(), message.data(), message.size(), key.bytes.data()) == 0;
   });
 }
 

@@ -9,7 +9,7 @@
 
 namespace breakwater {
 
-// Initialises libsodium and runs the known-answer tests: signatures, small-order and non-canonical keys, S >= L.
+// Initialises libsodium and runs the known-answer tests of signatures and digests.
 // Returns the failure in a line, or nothing. Call once per process before any other function of crypto/.
 std::optional<std::string> crypto_init();
 
@@ -43,6 +43,14 @@ struct SecretKeys {
   bool operator==(const SecretKeys&) const = default;
 };
 
+// Replicas that disagree about one signature disagree about a certificate. So we apply these two rules ourselves,
+// however libsodium was built. Any thread.
+// True if the second half of the signature is a reduced scalar (RFC 8032, §5.1.7).
+bool is_canonical(const Signature& signature);
+// True if the key is the canonical encoding of a point that generates the curve's prime-order subgroup.
+bool is_valid_key(const PublicKey& key);
+
+// True if both rules hold, and `key` signed `message`. Any thread.
 bool verify_ed25519(const PublicKey& key, ByteView message, const Signature& signature);
 
 // Counts its signatures, for the cost figures.

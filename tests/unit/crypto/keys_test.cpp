@@ -3,6 +3,7 @@
 #include <boost/test/unit_test.hpp>
 #include <thread>
 
+#include "crypto/digest.hpp"
 #include "crypto/digest_cache.hpp"
 #include "crypto/keys.hpp"
 #include "crypto/randomized_signature.hpp"
@@ -221,6 +222,29 @@ BOOST_AUTO_TEST_CASE(the_roster_keeps_replicas_and_clients_apart) {
   Roster copy = roster;
   copy.add_replica(ReplicaId(1), writer);
   BOOST_TEST(roster.replicas() == 2u);
+}
+
+BOOST_AUTO_TEST_CASE(a_scalar_is_canonical_up_to_its_limit) {
+  // One less than the order of the group (RFC 8032, §5.1), little-endian.
+  const Bytes largest = *from_hex("ecd3f55c1a631258d69cf7a2def9de1400000000000000000000000000000010");
+  Signature signature{};
+  std::ranges::copy(largest, signature.bytes.begin() + 32);
+  BOOST_TEST(is_canonical(signature));
+  ++signature.bytes[32];
+  BOOST_TEST(!is_canonical(signature));
+}
+
+// One in sixteen random strings is a valid key. The second call reads the cache.
+BOOST_AUTO_TEST_CASE(generated_keys_are_valid_and_most_random_bytes_are_not) {
+  int valid = 0;
+  for (std::uint8_t i = 0; i < 64; ++i) {
+    BOOST_TEST(is_valid_key(SigningKey::from_seed(seed_of(i)).public_key()));
+    const PublicKey random{hash("no key", seed_of(i).view()).bytes};
+    const bool is_valid = is_valid_key(random);
+    BOOST_TEST(is_valid_key(random) == is_valid);
+    valid += is_valid ? 1 : 0;
+  }
+  BOOST_TEST(valid < 16);
 }
 
 BOOST_AUTO_TEST_SUITE_END()
