@@ -72,7 +72,7 @@ bool is_canonical(const Signature& signature) {
 }
 
 bool is_valid_key(const PublicKey& key) {
-  static DigestCache valid(65'536);  // the check costs about as much as a verification
+  static DigestCache valid(16'384);  // the check costs about as much as a verification
   const Digest entry{key.bytes};
   if (valid.contains(entry)) return true;
   if (crypto_core_ed25519_is_valid_point(key.bytes.data()) != 1) return false;

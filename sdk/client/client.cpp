@@ -21,7 +21,8 @@ class Client::Inner {
     keys_of_client(cluster_, options_.client);  // throws if the key cannot be used
     thread_ = std::thread([this] { work(); });
   }
-  ~Inner() {
+
+  void stop() {
     {
       const std::lock_guard lock(mutex_);
       is_stopping_ = true;
@@ -35,11 +36,12 @@ class Client::Inner {
     for (const Bytes& command : commands)
       bytes += command.size() > kMaxCommandBytes ? kMaxRequestBodyBytes : command.size();
     if (commands.empty() || commands.size() > kMaxCommandsPerRequest || bytes > kMaxRequestBodyBytes / 2)
-      return done({Status::not_sent, ErrorCode::malformed});  // the replicas would refuse its whole batch
+      return done({Status::not_sent, ErrorCode::malformed});  // the replicas would refuse its whole bundle
     std::unique_lock lock(mutex_);
-    if (waiting_.size() >= kMaxWaiting) {
+    if (is_stopping_ || waiting_.size() >= kMaxWaiting) {
+      const ErrorCode error = is_stopping_ ? ErrorCode::stopping : ErrorCode::overloaded;
       lock.unlock();
-      return done({Status::not_sent, ErrorCode::overloaded});
+      return done({Status::not_sent, error});
     }
     waiting_.push_back({std::move(commands), std::move(done), Clock::now()});
     wake_.notify_one();
@@ -47,17 +49,17 @@ class Client::Inner {
 
  private:
   using Clock = ClientProxy::Clock;
-  // One call of send(). A batch of them becomes one signed request.
+  // One call of send(). A bundle of them becomes one signed request.
   struct Call {
     std::vector<Bytes> commands;
     Done done;
     Clock::time_point since;
   };
-  using Batch = std::vector<Call>;
-  static constexpr std::chrono::milliseconds kBatchDelay{20}, kIdlePause{50};
+  using Bundle = std::vector<Call>;
+  static constexpr std::chrono::milliseconds kBundleDelay{20}, kIdlePause{50};
   static constexpr std::chrono::seconds kReconnect{3};
-  static constexpr std::size_t kBatchBytes = std::size_t{32} * 1024;
-  static constexpr std::size_t kMaxBatchesInFlight = 16;
+  static constexpr std::size_t kBundleBytes = std::size_t{32} * 1024;
+  static constexpr std::size_t kMaxBundlesInFlight = 16;
 
   void work() {
     while (await_work()) {
@@ -115,34 +117,34 @@ class Client::Inner {
     return client_->transport().open_links() >= client_->chain().latest().configuration.quorums().quorum;
   }
 
-  // Two batches are in flight, so that one is prepared while the other is decided. More go out only when requests have
+  // Two bundles are in flight, so that one is prepared while the other is decided. More go out only when requests have
   // waited, as they do over a long distance.
-  Batch take_batch() {
+  Bundle take_bundle() {
     const std::lock_guard lock(mutex_);
-    const bool batches = options_.batching && !options_.wants_receipts;
-    if (waiting_.empty() || in_flight_.size() >= (batches ? kMaxBatchesInFlight : 4)) return {};
-    if (batches && in_flight_.size() >= 2 && Clock::now() < std::max(waiting_.front().since, last_sent_) + kBatchDelay)
+    const bool bundles = options_.bundling && !options_.wants_receipts;
+    if (waiting_.empty() || in_flight_.size() >= (bundles ? kMaxBundlesInFlight : 4)) return {};
+    if (bundles && in_flight_.size() >= 2 && Clock::now() < std::max(waiting_.front().since, last_sent_) + kBundleDelay)
       return {};
-    Batch batch;
-    for (std::size_t commands = 0, bytes = 0; !waiting_.empty() && bytes < kBatchBytes; waiting_.pop_front()) {
+    Bundle bundle;
+    for (std::size_t commands = 0, bytes = 0; !waiting_.empty() && bytes < kBundleBytes; waiting_.pop_front()) {
       commands += waiting_.front().commands.size();
-      if (!batch.empty() && (!batches || commands > kMaxCommandsPerRequest)) break;
+      if (!bundle.empty() && (!bundles || commands > kMaxCommandsPerRequest)) break;
       for (const Bytes& command : waiting_.front().commands) bytes += command.size();
-      batch.push_back(std::move(waiting_.front()));
+      bundle.push_back(std::move(waiting_.front()));
     }
-    return batch;
+    return bundle;
   }
 
   bool submit_next() {
-    Batch batch = take_batch();
-    if (batch.empty()) return false;
+    Bundle bundle = take_bundle();
+    if (bundle.empty()) return false;
     std::vector<Bytes> commands;
-    for (const Call& call : batch) commands.insert(commands.end(), call.commands.begin(), call.commands.end());
+    for (const Call& call : bundle) commands.insert(commands.end(), call.commands.begin(), call.commands.end());
     // On another host, the same client may have used many numbers meanwhile.
     if (in_flight_.empty() && Clock::now() > last_sent_ + std::chrono::seconds(1)) client_->forget_spent();
     last_sent_ = Clock::now();
-    const Clock::duration left = batch.back().since + options_.timeout - last_sent_;
-    const auto place = in_flight_.insert(in_flight_.end(), std::move(batch));
+    const Clock::duration left = bundle.back().since + options_.timeout - last_sent_;
+    const auto place = in_flight_.insert(in_flight_.end(), std::move(bundle));
     client_->submit(std::move(commands), left, [this, place](const Outcome& outcome) {
       answer(*place, outcome);
       in_flight_.erase(place);
@@ -150,30 +152,30 @@ class Client::Inner {
     return true;
   }
 
-  void answer(const Batch& batch, const Outcome& outcome) {
+  void answer(const Bundle& bundle, const Outcome& outcome) {
     std::size_t commands = 0;
-    for (const Call& call : batch) commands += call.commands.size();
-    if (outcome.status == ReplyStatus::key_refused) return complete_all(batch, {Status::not_sent, ErrorCode::no_key});
+    for (const Call& call : bundle) commands += call.commands.size();
+    if (outcome.status == ReplyStatus::key_refused) return complete_all(bundle, {Status::not_sent, ErrorCode::no_key});
     if (outcome.status != ReplyStatus::executed || outcome.results.size() != commands)
-      return complete_all(batch,
+      return complete_all(bundle,
                           {outcome.number.value == 0 ? Status::not_sent : Status::unknown, ErrorCode::no_quorum});
     const Chain& chain = client_->chain();
     const Bytes receipt = outcome.receipt
                               ? with_reconfigurations(chain, chain.of_slot(outcome.sequence), encode(*outcome.receipt))
                               : Bytes();
     auto next = outcome.results.begin();
-    for (const Call& call : batch) {
+    for (const Call& call : bundle) {
       const auto first = std::exchange(next, next + std::ssize(call.commands));
       call.done({Status::executed, ErrorCode::none, outcome.sequence, {first, next}, receipt});
     }
   }
 
-  static void complete_all(const Batch& batch, const Answer& answer) {
-    for (const Call& call : batch) call.done(answer);
+  static void complete_all(const Bundle& bundle, const Answer& answer) {
+    for (const Call& call : bundle) call.done(answer);
   }
 
   void give_up(Clock::time_point before, ErrorCode why) {
-    Batch late;
+    Bundle late;
     {
       const std::lock_guard lock(mutex_);
       for (; !waiting_.empty() && waiting_.front().since < before; waiting_.pop_front())
@@ -184,7 +186,7 @@ class Client::Inner {
 
   void disconnect(ErrorCode why) {
     client_.reset();
-    for (const Batch& batch : std::exchange(in_flight_, {})) complete_all(batch, {Status::unknown, why});
+    for (const Bundle& bundle : std::exchange(in_flight_, {})) complete_all(bundle, {Status::unknown, why});
   }
 
   void end_all(ErrorCode why) {
@@ -199,7 +201,7 @@ class Client::Inner {
   std::deque<Call> waiting_;
   bool is_stopping_ = false;
   std::condition_variable wake_;
-  std::list<Batch> in_flight_;
+  std::list<Bundle> in_flight_;
   std::optional<ClusterClient> client_;
   std::string last_error_;  // the last message for `on_error`
   SecretKeys keys_;         // the keys that `client_` uses
@@ -213,10 +215,15 @@ std::optional<booking::Result> Client::Answer::result(std::size_t command) const
 
 Client::Client(ClientOptions options) {
   if (const auto failure = start_crypto()) throw *failure;
-  inner_ = std::make_unique<Inner>(std::move(options));
+  options.timeout = std::min(options.timeout, kMaxTimeout);
+  try {
+    inner_ = std::make_unique<Inner>(std::move(options));
+  } catch (const std::filesystem::filesystem_error& error) {
+    throw Error(ErrorCode::environment, error.what());
+  }
 }
 
-Client::~Client() = default;
+Client::~Client() { inner_->stop(); }  // while `inner_` is still set, because callbacks may call send()
 
 void Client::send(std::vector<Bytes> commands, Done done) { inner_->send(std::move(commands), std::move(done)); }
 
@@ -233,8 +240,9 @@ Client::Answer Client::execute(std::vector<Bytes> commands) { return answer_of(*
 
 Client::Answer Client::execute(const booking::Command& command, std::chrono::milliseconds timeout) {
   std::future<Answer> later = answer_of(*this, {booking::encode(command)});
-  return later.wait_for(timeout) == std::future_status::ready ? later.get()
-                                                              : Answer{Status::unknown, ErrorCode::no_quorum};
+  return later.wait_for(std::min(timeout, kMaxTimeout)) == std::future_status::ready
+             ? later.get()
+             : Answer{Status::unknown, ErrorCode::no_quorum};
 }
 
 }  // namespace breakwater

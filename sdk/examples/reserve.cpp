@@ -9,13 +9,13 @@ static int reserve(const char* dir, booking::BookingNumber number) {
   // The client repeats the request until enough replicas agree, or 30 seconds have passed. It executes at most once.
   const Client::Answer answer =
       client.execute(booking::Reserve{{.voyage = "V1", .suite = {}, .suite_class = "C"}, number});
-  const std::optional<booking::Result> result = answer.result();
-  if (!result) {
-    const bool is_sent = answer.status != Client::Status::not_sent;
-    std::cout << (is_sent ? "unknown: it may still happen" : "nothing was sent") << " (" << name_of(answer.error)
-              << ")\n";
+  if (answer.status != Client::Status::executed) {
+    std::cout << (answer.status == Client::Status::unknown ? "it may still happen: " : "nothing was sent: ")
+              << name_of(answer.error) << "\n";
     return 3;
   }
+  const std::optional<booking::Result> result = answer.result();
+  if (!result) throw std::runtime_error("this cluster does not run the booking service");
   if (!result->accepted) {
     std::cout << "refused: " << name_of(result->reason) << "\n";
     return 1;

@@ -129,6 +129,7 @@ class Libraries(ApiTest):
         self.dir = self.tmp / "counters"
         self.run_words("start", "--detach", "--engine", "raft", "--desks", 1, **counter)
         self.assertEqual(self.ask("send", "add visits 5", **counter)["result"], "5")
+        run(self.client / "reserve", self.dir, 8841, expect=2)  # it executed, so its outcome is not unknown
         self.change("--engine", "pbft", "--add", "127.0.0.1", **counter)
         self.assertEqual(self.ask("send", "add visits 2", "--receipt", self.tmp / "r", **counter)["result"], "7")
         proved = self.ask("receipt", "verify", self.tmp / "r", "--roster", self.dir / "cluster.toml", **counter)

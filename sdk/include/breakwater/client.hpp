@@ -24,11 +24,12 @@ struct ClientOptions {
   std::filesystem::path dir;
   // The name of a [[client]] in cluster.toml, such as "desk-1".
   std::string client;
-  // How long the client tries each request, counted from the call that sends it.
+  // How long the client tries each request, counted from the call that sends it. More than
+  // Client::kMaxTimeout counts as that.
   std::chrono::milliseconds timeout{30'000};
   // Lets requests that wait together share one signature and one RequestNumber, which is much faster under load.
-  bool batching = true;
-  // Asks for a receipt with each answer. A receipt shows everything under one signature, so this turns batching off.
+  bool bundling = true;
+  // Asks for a receipt with each answer. A receipt shows everything under one signature, so this turns bundling off.
   bool wants_receipts = false;
   // If this is not empty, the constructor refuses a cluster with another id: the 64 hex digits of `id` in cluster.toml.
   // In any case, a client never sends to another cluster than the one that its constructor found.
@@ -47,6 +48,8 @@ class Client {
  public:
   // How many requests may wait to be sent. More are answered with ErrorCode::overloaded.
   static constexpr std::size_t kMaxWaiting = 4096;
+  // The longest timeout: a year.
+  static constexpr std::chrono::milliseconds kMaxTimeout = std::chrono::days(365);
 
   // What happened to a request.
   enum class Status : std::uint8_t {
@@ -74,11 +77,11 @@ class Client {
   };
 
   // Receives an answer, on the client's thread or inside send(). It must be quick and must not throw. It may call
-  // send(), but must not call execute() or destroy the client.
+  // send(), except after ErrorCode::stopping. It must not call execute() or destroy the client.
   using Done = std::function<void(Answer)>;
 
-  // Reads cluster.toml and the client's key. Throws Error with the code bad_config, no_key or environment, and
-  // std::filesystem::filesystem_error if the directory cannot be examined.
+  // Reads cluster.toml and the client's key. Throws Error with the code bad_config, no_key or environment.
+  // It accepts a cluster of any service. Another service answers a booking command, but not with a booking result.
   explicit Client(ClientOptions options);
   // Answers all open requests with ErrorCode::stopping, and waits for the client's thread. No other thread may still be
   // in a call.

@@ -26,7 +26,7 @@ constexpr bool is_service_name(std::string_view name) {
 
 // The role that cluster.toml gives to a client. The service decides which of its commands each role may send.
 enum class ClientRole : std::uint8_t {
-  writer = 0,         // an ordinary client
+  writer = 0,         // an ordinary client; "desk" in cluster.toml
   operator_role = 1,  // may also change the group and its clients
   coordinator = 2,    // a writer that leads background jobs, and so may decide who else writes
   reader = 3,         // must change nothing, but may follow the log as a learner

@@ -1,0 +1,53 @@
+// The public client, while no replica runs. tests/api/libraries_test.py uses it with a running cluster.
+#include "breakwater/client.hpp"
+
+#include <boost/test/unit_test.hpp>
+
+#include "app/admin/init.hpp"
+#include "tests/support/scratch.hpp"
+
+namespace breakwater::client_test {
+namespace {
+
+struct StoppedCluster {
+  testing::Scratch scratch;
+  ClientOptions options{.dir = scratch.path() / "cluster", .client = "desk-1"};
+
+  StoppedCluster() {
+    InitArguments arguments;
+    arguments.desks = 1;
+    init_cluster(options.dir, arguments);
+  }
+};
+
+BOOST_FIXTURE_TEST_SUITE(public_client, StoppedCluster)
+
+BOOST_AUTO_TEST_CASE(a_request_from_a_callback_is_answered_while_the_client_stops) {
+  std::vector<ErrorCode> errors;
+  {
+    Client client(options);
+    client.send({Bytes{1}}, [&](const Client::Answer& first) {
+      errors.push_back(first.error);
+      client.send({Bytes{2}}, [&](const Client::Answer& second) { errors.push_back(second.error); });
+    });
+  }
+  BOOST_TEST((errors == std::vector{ErrorCode::stopping, ErrorCode::stopping}));
+}
+
+BOOST_AUTO_TEST_CASE(the_longest_timeout_does_not_end_at_once) {
+  options.timeout = std::chrono::milliseconds::max();
+  Client client(options);
+  const Client::Answer answer = client.execute(booking::Confirm{1}, std::chrono::milliseconds(300));
+  BOOST_TEST((answer.status == Client::Status::unknown));
+}
+
+BOOST_AUTO_TEST_CASE(a_directory_that_cannot_be_examined_is_an_error_with_a_code) {
+  options.dir = scratch.path() / "loop";
+  std::filesystem::create_symlink("loop", options.dir);
+  BOOST_CHECK_THROW(const Client client(options), Error);
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace
+}  // namespace breakwater::client_test
