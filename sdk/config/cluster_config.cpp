@@ -253,7 +253,7 @@ std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string
     size = s.number("replicas", 0, kMaxSigners, 0);
     config.engine = s.text("engine");
     config.number = static_cast<std::uint32_t>(s.number("configuration", 1, UINT32_MAX, 1));
-    config.rules = static_cast<std::uint32_t>(s.number("rules", 1, UINT32_MAX, 1));  // absent: 1
+    config.rules = static_cast<std::uint32_t>(s.number("rules", 1, UINT32_MAX));
     if (first_error.empty()) first_error = rules_version_error(config.rules).value_or("");
     config.first =
         ReplicaId(static_cast<std::uint32_t>(s.number("leads_first", 0, config.number > 1 ? kMaxReplicas - 1 : 0, 0)));

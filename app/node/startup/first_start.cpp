@@ -1,6 +1,7 @@
 #include "app/node/startup/first_start.hpp"
 
 #include <fmt/format.h>
+#include <fstream>
 
 #include "sdk/config/cluster_config.hpp"
 #include "sdk/config/suggested_commands.hpp"
@@ -13,7 +14,8 @@ std::filesystem::path marker_path(const std::filesystem::path& store_directory) 
 }  // namespace
 
 void mark_old_copy(const std::filesystem::path& store_directory) {
-  static_cast<void>(write_durably(marker_path(store_directory), {}, {.mode = 0644}));
+  if (write_durably(marker_path(store_directory), {}, {.mode = 0644})) return;
+  std::ofstream(marker_path(store_directory)).flush();  // on a disk that cannot sync, an unsynced mark still helps
 }
 
 std::expected<void, std::string> refuse_old_copy(const std::filesystem::path& store_directory, const Store& store) {

@@ -280,7 +280,7 @@ const Fault kFaults[] = {
     {"name = \"desk-1\"", "name = \"operator\"", "client[1].name is given twice"},
     {"service = \"booking\"", "service = \"Two words\"", "cluster.service must have"},
     {"rules = 3", "rules = 2", "has rules 2, and this program runs only rules 3 and later"},
-    {"rules = 3\n", "", "has rules 1, and this program runs only rules 3 and later"},
+    {"rules = 3\n", "", "cluster.rules is missing"},
     {"id = 1\nname", "id = 0\nname", "client[1].id is given twice"},
     {"replicas = 4", "replicas = 7", "lists 4 of the group's 7 replicas; take the group's whole cluster.toml"},
 };
