@@ -9,17 +9,17 @@ namespace {
 constexpr std::string_view kTag = "breakwater/1";
 static_assert(kTag.size() + 1 + Digest::kSize + 1 + 4 + 4 + 8 + 8 + Digest::kSize == Statement::kBytes);
 
-bool is_kind(std::uint8_t kind) {
+}  // namespace
+
+bool is_statement_kind(std::uint8_t kind) {
   return kind >= static_cast<std::uint8_t>(StatementKind::request) &&
          kind <= static_cast<std::uint8_t>(StatementKind::reply);
 }
 
-bool is_role(std::uint8_t role) {
+bool is_signer_role(std::uint8_t role) {
   return role == static_cast<std::uint8_t>(SignerRole::replica) ||
          role == static_cast<std::uint8_t>(SignerRole::client);
 }
-
-}  // namespace
 
 std::string_view name_of(StatementKind kind) {
   switch (kind) {
@@ -61,7 +61,7 @@ std::optional<Statement> Statement::decode(ByteView bytes) {
   statement.view = ViewNumber(in.u64());
   statement.sequence = SequenceNumber(in.u64());
   statement.digest = in.fixed<Digest>();
-  if (!in.finished() || !tagged || !is_kind(kind) || !is_role(role)) return std::nullopt;
+  if (!in.finished() || !tagged || !is_statement_kind(kind) || !is_signer_role(role)) return std::nullopt;
   statement.kind = static_cast<StatementKind>(kind);
   statement.signer = {static_cast<SignerRole>(role), id, version};
   if (statement.signer.role == SignerRole::replica && version != KeyVersion(0)) return std::nullopt;

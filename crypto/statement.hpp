@@ -27,6 +27,10 @@ std::string_view name_of(StatementKind kind);
 
 enum class SignerRole : std::uint8_t { replica = 1, client = 2 };
 
+// True if a byte from outside names an enumerator.
+bool is_statement_kind(std::uint8_t kind);
+bool is_signer_role(std::uint8_t role);
+
 // Identifies a signer. Replicas and clients are numbered separately.
 struct Signatory {
   SignerRole role;

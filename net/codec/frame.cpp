@@ -7,20 +7,6 @@
 
 namespace breakwater::wire {
 
-namespace {
-
-bool is_kind(std::uint8_t kind) {
-  return kind >= static_cast<std::uint8_t>(StatementKind::request) &&
-         kind <= static_cast<std::uint8_t>(StatementKind::reply);
-}
-
-bool is_role(std::uint8_t role) {
-  return role == static_cast<std::uint8_t>(SignerRole::replica) ||
-         role == static_cast<std::uint8_t>(SignerRole::client);
-}
-
-}  // namespace
-
 AlignedFrame::AlignedFrame(ByteView frame) : bytes_(frame) {
   if (reinterpret_cast<std::uintptr_t>(frame.data()) % alignof(std::uint64_t) == 0) return;
   copy_.resize(frame.size() / sizeof(std::uint64_t) + 1);
@@ -68,7 +54,7 @@ Digest from_wire(const Digest32& digest) { return {std::bit_cast<decltype(Digest
 Signature from_wire(const Signature64& signature) { return {std::bit_cast<decltype(Signature::bytes)>(signature)}; }
 
 std::expected<breakwater::Signatory, RejectReason> from_wire(const Signatory& signatory) {
-  if (!is_role(signatory.role())) return std::unexpected(RejectReason::malformed);
+  if (!is_signer_role(signatory.role())) return std::unexpected(RejectReason::malformed);
   const auto role = static_cast<SignerRole>(signatory.role());
   if (role == SignerRole::replica && signatory.key_version() != 0) return std::unexpected(RejectReason::malformed);
   return breakwater::Signatory{role, signatory.id(), KeyVersion(signatory.key_version())};
@@ -77,7 +63,7 @@ std::expected<breakwater::Signatory, RejectReason> from_wire(const Signatory& si
 std::expected<breakwater::SignedStatement, RejectReason> from_wire(const SignedStatement& signed_statement) {
   const Statement& in = signed_statement.statement();
   const auto signer = from_wire(in.signer());
-  if (!signer || !is_kind(in.kind())) return std::unexpected(RejectReason::malformed);
+  if (!signer || !is_statement_kind(in.kind())) return std::unexpected(RejectReason::malformed);
   const breakwater::Statement statement{
       static_cast<StatementKind>(in.kind()), from_wire(in.cluster()), *signer, ViewNumber(in.view()),
       SequenceNumber(in.sequence()),         from_wire(in.digest())};

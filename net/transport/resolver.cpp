@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 #include <netdb.h>
 
-#include <thread>
+#include "net/transport/detached_call.hpp"
 
 namespace breakwater {
 
@@ -39,13 +39,7 @@ std::optional<std::string> Resolver::resolve(const std::string& endpoint, Clock:
   }
   if (!host.lookup.valid() && now >= host.next_lookup) {
     host.next_lookup = now + std::chrono::seconds(1);
-    std::packaged_task<std::optional<std::string>(const std::string&)> lookup(look_up_);
-    host.lookup = lookup.get_future();
-    try {
-      std::thread(std::move(lookup), *name).detach();
-    } catch (const std::system_error&) {
-      host.lookup = {};  // no thread is available; treat this as a failed lookup
-    }
+    host.lookup = call_detached([look_up = look_up_, name] { return look_up(*name); });
   }
   if (!host.address) return std::nullopt;
   return fmt::format("tcp://{}{}", *host.address, endpoint.substr(endpoint.rfind(':')));

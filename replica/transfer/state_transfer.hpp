@@ -49,7 +49,6 @@ class StateTransfer {
 
   // Returns one line during a fetch, otherwise an empty string.
   std::string progress() const { return is_over_ ? "" : fetcher_.progress(); }
-  std::uint64_t bytes_fetched() const { return fetcher_.bytes(); }
 
  private:
   Store& store_;

@@ -17,7 +17,8 @@ struct ClusterDir {
   std::filesystem::path cluster_file() const { return dir / "cluster.toml"; }
   std::filesystem::path replica_dir(ReplicaId id) const { return dir / ("replica-" + std::to_string(id.value)); }
   std::filesystem::path client_dir(const std::string& name) const { return dir / "clients" / name; }
-  bool has_store(ReplicaId id) const { return std::filesystem::exists(replica_dir(id) / "store" / "data.mdb"); }
+  std::filesystem::path store_file(ReplicaId id) const { return replica_dir(id) / "store" / "data.mdb"; }
+  bool has_store(ReplicaId id) const { return std::filesystem::exists(store_file(id)); }
   Quorums quorums() const { return config.quorums(); }
   // The members, and all others that have a directory here: joining replicas, learners and former members.
   std::set<ReplicaId> data_dir_ids() const;

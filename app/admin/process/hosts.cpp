@@ -7,7 +7,8 @@
 #include <future>
 #include <map>
 #include <set>
-#include <thread>
+
+#include "net/transport/detached_call.hpp"
 
 namespace breakwater {
 
@@ -53,9 +54,9 @@ std::shared_future<bool> lookup_of(const std::string& host) {
   static std::map<std::string, std::shared_future<bool>> lookups;
   std::shared_future<bool>& lookup = lookups[host];
   if (lookup.valid()) return lookup;
-  std::packaged_task<bool(const std::string&)> task(is_interface_address);
-  lookup = task.get_future();
-  std::thread(std::move(task), host).detach();
+  const auto look_up = [host] { return is_interface_address(host); };
+  lookup = call_detached(look_up);
+  if (!lookup.valid()) lookup = std::async(std::launch::deferred, look_up);
   lookup.wait_for(std::chrono::milliseconds(300));
   return lookup;
 }

@@ -199,7 +199,7 @@ std::uint32_t seconds_to_read_stores(const ClusterDir& cluster) {
   std::uintmax_t bytes = 0;
   for (const auto& [id, replica] : cluster.config.replicas) {
     std::error_code none;
-    const std::uintmax_t size = std::filesystem::file_size(cluster.replica_dir(id) / "store" / "data.mdb", none);
+    const std::uintmax_t size = std::filesystem::file_size(cluster.store_file(id), none);
     if (!none) bytes += size;
   }
   return static_cast<std::uint32_t>(bytes / kPerSecond);

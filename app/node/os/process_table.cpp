@@ -120,14 +120,6 @@ std::optional<pid_t> running_replica(const fs::path& cluster, std::uint32_t id) 
   return std::nullopt;
 }
 
-bool has_open(pid_t pid, const std::filesystem::path& file) {
-  std::error_code unreadable, gone;
-  const std::filesystem::directory_iterator files(fmt::format("/proc/{}/fd", pid), unreadable);
-  return unreadable || std::any_of(begin(files), end(files), [&](const std::filesystem::directory_entry& open) {
-           return std::filesystem::equivalent(open.path(), file, gone);
-         });
-}
-
 bool is_suspended(pid_t pid) {
   std::ifstream status(fmt::format("/proc/{}/status", pid));
   for (std::string line; std::getline(status, line);) {

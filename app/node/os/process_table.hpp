@@ -15,9 +15,6 @@ inline constexpr std::uint32_t kUnnamedLearner = 100;  // the id of `replica --l
 // and may then name another process.
 std::optional<pid_t> running_replica(const std::filesystem::path& cluster, std::uint32_t id);
 
-// Whether the process has this exact file open, not a different file of the same name. True if that is unknown.
-bool has_open(pid_t pid, const std::filesystem::path& file);
-
 // Whether the process is gone, or was killed and is being cleaned up.
 bool is_ending(pid_t pid);
 

@@ -14,6 +14,5 @@ inline constexpr std::uint64_t kByte = 2;               // of a message: decoded
 inline constexpr std::uint64_t kTransaction = 250'000;  // synced: the loop waits for the disk
 inline constexpr std::uint64_t kRecord = 5'000;         // read from the store, or written
 inline constexpr std::uint64_t kStoredByte = 2;
-inline constexpr std::uint64_t kWork = 250;  // one unit of what a command does (booking/limits.hpp)
 
 }  // namespace breakwater::sim::costs
