@@ -290,7 +290,7 @@ EngineStatus Replica::status() const {
   if (status.fetches_state) status.waiting_for = progress;
   if (!out_of_space_) return status;
   status.role = "paused";
-  status.waiting_for = fmt::format("room on the disk: {}", out_of_space_->message);
+  status.waiting_for = fmt::format("disk space: {}", out_of_space_->message);
   status.answers = false;
   return status;
 }

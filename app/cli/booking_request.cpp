@@ -194,6 +194,8 @@ std::string limits_of(const booking::Command& command, const ClusterDir& cluster
 std::string refusal(const booking::Result& result, const booking::Command& command, const ClusterDir& cluster) {
   std::string line = fmt::format("refused: {}", name_of(result.reason));
   if (result.reason == booking::Reason::malformed) line += ": " + limits_of(command, cluster);
+  if (result.reason == booking::Reason::not_permitted && std::holds_alternative<booking::Open>(command))
+    line += ": only an operator opens a voyage; add --as operator";
   const auto* has = std::get_if<booking::ClassesView>(&result.view);
   if (has == nullptr || has->classes.empty()) return line;
   line += fmt::format(": voyage {} has the class{}", has->voyage, has->count == 1 ? "" : "es");

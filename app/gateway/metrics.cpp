@@ -106,7 +106,7 @@ class MetricsWriter {
       put(fmt::format("{},{},{}", of(id), label("role", r.role), label("version", r.version)), 1);
     begin("clock_offset_seconds", "gauge", "How far the replica's clock is ahead of the gateway's.");
     for (const auto& [id, ahead] : group_.clocks_ahead) put(of(id), seconds(1e3 * static_cast<double>(ahead.count())));
-    of_replicas("uptime_seconds", "gauge", "Since the replica started.", &StatusReport::uptime_s);
+    of_replicas("uptime_seconds", "gauge", "Seconds since the replica started.", &StatusReport::uptime_s);
     of_replicas("resident_memory_bytes", "gauge", "The replica's memory.", &StatusReport::rss_bytes);
   }
 
@@ -132,7 +132,8 @@ class MetricsWriter {
   }
 
   void add_peers() {
-    begin("peer_round_trip_seconds", "gauge", "To a peer and back, as TCP measures it. Absent while the link is down.");
+    begin("peer_round_trip_seconds", "gauge",
+          "Round-trip time to a peer, as TCP measures it. Absent while the link is down.");
     each_link([&](const StatusReport& report, ReplicaId peer, const std::string& labels) {
       const std::uint64_t us = counter(report, fmt::format("round_trip_us_to_{}", peer.value));
       if (us > 0) put(labels, seconds(static_cast<double>(us)));

@@ -36,11 +36,11 @@ std::string unsigned_engine_error(const std::string& what, const ChainEntry& cha
 }  // namespace
 
 std::expected<DecodedProof<Receipt>, std::string> open_receipt(ByteView file, Chain& trusted) {
-  return open(file, trusted, decode_receipt, kMaxReceiptBytes, "a canonical receipt");
+  return open(file, trusted, decode_receipt, kMaxReceiptBytes, "a receipt, or it was changed");
 }
 
 std::expected<DecodedProof<pbft::Evidence>, std::string> open_evidence(ByteView file, Chain& trusted) {
-  return open(file, trusted, pbft::decode_evidence, kMaxEvidenceBytes, "canonical evidence");
+  return open(file, trusted, pbft::decode_evidence, kMaxEvidenceBytes, "evidence, or it was changed");
 }
 
 std::expected<void, std::string> verify(const DecodedProof<Receipt>& receipt, const Chain& trusted) {

@@ -126,9 +126,9 @@ def full_disk(cluster):
     fill(store)
     seed = cluster.load_until_paused(2)
     paused = cluster.replica(VICTIM)
-    assert "room on the disk" in paused["waiting_for"] and "full" in paused["waiting_for"], paused
+    assert "disk space" in paused["waiting_for"] and "full" in paused["waiting_for"], paused
     table = cluster.run("status").stdout
-    assert "paused" in table and "room on the disk" in table, table
+    assert "paused" in table and "disk space" in table, table
     cluster.load(seed + 1)  # the group goes on
     after = cluster.replica(VICTIM)
     assert after["executed"] == paused["executed"] and after["role"] == "paused", (paused, after)
@@ -145,7 +145,7 @@ def full_disk(cluster):
     cluster.load(seed + 3)
     expect_safe(cluster)
     log = cluster.log(VICTIM)
-    assert log.count(": paused (was") >= 2 and "(was view" in log and "room on the disk" in log, log
+    assert log.count(": paused (was") >= 2 and "(was view" in log and "disk space" in log, log
 
 
 def no_inode(cluster):

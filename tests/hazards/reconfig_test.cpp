@@ -210,7 +210,7 @@ BOOST_AUTO_TEST_CASE(a_request_just_behind_its_keys_rotation_runs_once_under_the
   world.check_safe_and_live();
 }
 
-// Seed 20244 of `changes`: the simulated client took the key of a second rotation, which nobody ever approved.
+// The simulated client must not take the key of a second rotation that nobody has approved.
 BOOST_AUTO_TEST_CASE(a_refused_client_takes_no_key_that_was_only_proposed) {
   ReconfigCluster world(changing(Engines::pbft));
   const Approve rotation{

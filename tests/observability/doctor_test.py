@@ -132,7 +132,7 @@ class Doctor(GatewayTest):
         wait_until(lambda: self.fill() and self.replicas()[3]["role"] == "paused", "the disk is full")
         self.expect("degraded", ("full_disk", 3))
         self.expect_alert("DiskFull", replica=3)
-        self.assertIn("room on the disk", self.ask("health", "--id", 3, expect=1)["replicas"][0]["says"])
+        self.assertIn("disk space", self.ask("health", "--id", 3, expect=1)["replicas"][0]["says"])
 
     def fill(self, commands=5000):
         self.voyages = getattr(self, "voyages", 0) + 1

@@ -174,8 +174,8 @@ CheckpointFile export_checkpoint(const ClusterDir& cluster, std::uint32_t replic
     throw UserError(written.error());
   const auto end = audit::end_of(store->store());
   if (!end || end->known > file->sequence) {
-    advice << "breakwater: the file may lack slots that this store holds after checkpoint " << file->sequence.value
-           << "; a restore from the file loses them\n";
+    advice << "note: the snapshot ends at slot " << file->sequence.value
+           << "; a restore from it loses any later slots\n";
   }
   warn_of_later_operators(*file, cluster, advice);
   return *file;

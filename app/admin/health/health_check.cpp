@@ -13,7 +13,7 @@ ProbeResult send_probe(const ClusterDir& cluster, std::chrono::milliseconds time
   if (is_stopped(cluster)) return ProbeResult::not_sent;
   ClusterClient client(cluster, asking_client(cluster), nullptr, ClusterClient::kOne);
   std::optional<Outcome> outcome;
-  client.submit({booking::encode(booking::Release{"breakwater-trial", UINT64_MAX})}, timeout,
+  client.submit({booking::encode(booking::Release{"breakwater-probe", UINT64_MAX})}, timeout,
                 [&](const Outcome& o) { outcome = o; });
   while (!outcome && !was_interrupted()) pump({&client});
   if (!outcome || outcome->number == RequestNumber(0)) return ProbeResult::not_sent;

@@ -288,7 +288,8 @@ class Planner {
       if (stays(id) && (plan_.absent.contains(id) || reports_.at(id).latest_rules < wanted)) behind.insert(id);
     }
     if (rules <= plan_.next.rules || rules == UINT32_MAX) {
-      const std::string fix = plan_.absent.empty() ? "; upgrade " : "; start or upgrade ";
+      const std::string fix = plan_.absent.empty() ? "; if there is a newer program, upgrade "
+                                                   : "; if there is a newer program, start or upgrade ";
       throw refused(fmt::format("the group runs rules {}, and too few programs know later ones{}. Nothing was changed",
                                 plan_.next.rules,
                                 behind.empty() ? "" : fmt::format("{}{} first", fix, replicas(behind))));

@@ -194,8 +194,8 @@ void print_checks(const audit::Report& report) {
               << " forged\n";
     for (const ChainEntry& chain_entry : audited_chain(report).entries()) {
       if (!signs(chain_entry))
-        std::cout << "  no slot of configuration " << chain_entry.configuration.number
-                  << " is signed, so the audit can only compare those\n";
+        std::cout << "  configuration " << chain_entry.configuration.number
+                  << " signs nothing, so the audit only compares its logs\n";
     }
   } else {
     std::cout << "  nothing here is signed, so the audit can compare the logs, but cannot identify a liar\n";

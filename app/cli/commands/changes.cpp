@@ -92,7 +92,7 @@ class ChangeReader {
       std::this_thread::sleep_for(kPause);
     }
     if (model_ && options_.json) print_json({{"slot", at_.slot}, {"events", events_}});
-    else if (model_) std::cout << "the database is at slot " << at_.slot << "; " << events_ << " events were applied\n";
+    else if (model_) std::cout << "the database is at slot " << at_.slot << "; events applied: " << events_ << "\n";
     return was_interrupted() && !a_.follow ? kUnknown : kDone;
   }
 

@@ -255,9 +255,9 @@ void add_group_commands(Subcommand app, const GlobalOptions& options) {
       "the replica's store is lost or damaged: stop the replica, erase its keys, and move the store aside");
   command.runs([&options, a] { return request(options, *a); });
 
-  command = for_operator(group, "restore",
-                         "after a disaster: give up the present configuration, and begin from a checkpoint");
-  command.add_option("FILE", a->file, "a checkpoint file from 'store export'").required();
+  command =
+      for_operator(group, "restore", "after a disaster: give up the present configuration, and begin from a snapshot");
+  command.add_option("FILE", a->file, "a snapshot file from 'store export'").required();
   add_common_change_options(command, a->change_options);
   command.add_flag("--dry-run", a->dry_run, "only show what you would sign");
   command.runs([&options, a] { return restore(options, *a); });

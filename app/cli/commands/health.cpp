@@ -37,7 +37,7 @@ int check_health(const GlobalOptions& options, std::optional<std::uint32_t> only
     are_healthy = are_healthy && health.is_healthy;
     replicas.push_back({{"id", id.value}, {"well", health.is_healthy}, {"says", health.line}});
     if (!options.json)
-      std::cout << "replica " << id.value << (health.is_healthy ? " is well: " : " is NOT WELL: ") << health.line
+      std::cout << "replica " << id.value << (health.is_healthy ? " is healthy: " : " is UNHEALTHY: ") << health.line
                 << "\n";
   }
   if (options.json) print_json({{"well", are_healthy}, {"replicas", std::move(replicas)}});

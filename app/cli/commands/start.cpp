@@ -57,7 +57,7 @@ void expect_matching_options(const ClusterDir& cluster, const InitArguments& wan
   const std::string options = conflicting_options(wanted, cluster.config);
   if (options.empty()) return;
   throw UserError(
-      fmt::format("{} is a {} group of {} already, made with another {}; leave that out, or name another cluster "
+      fmt::format("{} exists already (a {} group of {}), and start cannot change its {}; leave that out, or name a new "
                   "directory with --dir",
                   cluster.dir.string(), cluster.config.engine, cluster.config.replicas.size(), options));
 }
@@ -130,7 +130,10 @@ void add_start_command(Subcommand app, const GlobalOptions& options) {
   a->init.service = options.program.service;
   add_init_options(command, a->init);
   command.add_flag("--detach", a->detach, "leave the replicas in the background, and return when a quorum answers");
-  command.add_option("--byzantine", a->byzantine, "ID=STRATEGY[:key=value,...]: make this replica lie")
+  command
+      .add_option("--byzantine", a->byzantine,
+                  "ID=STRATEGY[:key=value,...]: make this replica lie, for example 0=equivocate; docs/threat-model.md "
+                  "lists the strategies")
       .one_value_each_time();
   command.runs([&options, a] { return start(options, *a); });
 }

@@ -33,7 +33,7 @@ std::string described(const CheckpointFile& file) {
                                  to_hex(file.cluster.view()).substr(0, 16), file.leaves.size(),
                                  to_hex(file.root.view()).substr(0, 16));
   if (const Reconfiguration* const reconfiguration = file.reconfiguration()) {
-    text += fmt::format(", with which configuration {} began", reconfiguration->next.number);
+    text += fmt::format(", the first state of configuration {}", reconfiguration->next.number);
     if (reconfiguration->is_restore) return text + " after a restore";
   } else if (!file.certificate) {
     return text + "; unsigned: its configuration's replicas sign nothing, so nothing proves it";
@@ -91,17 +91,17 @@ void add_store_file_commands(Subcommand store, const GlobalOptions& options) {
   const auto a = std::make_shared<FileArguments>();
   const auto add = [&](const char* name, const char* what, int (*run)(const GlobalOptions&, const FileArguments&)) {
     Subcommand command = store.add_subcommand(name, what);
-    command.add_option("FILE", a->file, "the checkpoint's file").required();
+    command.add_option("FILE", a->file, "the snapshot file").required();
     command.runs([&options, a, run] { return run(options, *a); });
     return command;
   };
-  add("export", "write the replica's certified checkpoint to a portable file", run_export)
+  add("export", "write a snapshot of the replica's certified checkpoint to a file", run_export)
       .add_option("--replica", a->replica, "the replica to export from")
       .required();
-  add("import", "load an exported checkpoint into a learner's empty store", run_import)
+  add("import", "load a snapshot into the empty store of a learner, or of a member after a restore", run_import)
       .add_option("--replica", a->replica, "the replica to import into")
       .required();
-  add("verify", "check an exported checkpoint against the group's public keys", verify_checkpoint)
+  add("verify", "check a snapshot against the group's public keys", verify_checkpoint)
       .add_option("--roster", a->roster, "the group's cluster.toml (default: the one in the cluster directory)");
 }
 

@@ -64,7 +64,7 @@ std::string operator_name(const ClusterDir& cluster, const std::string& as) {
   if (const auto name = local_client_name(cluster.dir, cluster.config.clients, ClientRole::operator_role)) return *name;
   throw UserError(
       fmt::format("no operator's key under {}; run this on an operator's machine. A host asks for new keys with "
-                  "'breakwater group request'",
+                  "'breakwater group request', and a client with 'breakwater client request'",
                   (cluster.dir / "clients").string()));
 }
 

@@ -100,7 +100,7 @@ void BookingApi::open_clients(HttpServer& server, const Options& options) {
 HttpResponse BookingApi::readiness() {
   if (!writer_) return unavailable("no_key", "this gateway takes no bookings; its log says why");
   const auto until = std::chrono::steady_clock::now() + probe_timeout_;
-  const Client::Answer answer = writer_->execute(booking::CheckFence{"breakwater-trial", 0}, probe_timeout_);
+  const Client::Answer answer = writer_->execute(booking::CheckFence{"breakwater-probe", 0}, probe_timeout_);
   if (answer.status != Client::Status::executed)
     return unavailable(std::string(name_of(answer.error)),
                        "a command of the gateway's desk was not answered; run 'breakwater doctor'");

@@ -27,7 +27,7 @@ function differenceOf(contents) {
   if (!a || !b) return contents.map((c) => c && { said: c.what[0], detail: c.commands > 1 ? `and ${number(c.commands - 1)} more` : "" });
   const at = [0, 1, 2, 3].find((place) => a.what[place] !== b.what[place]);
   return contents.map((c) => {
-    if (at !== undefined) return { said: c.what[at] ?? "Nothing", detail: `in place ${at + 1}, of ${counted(c.commands, "command")}` };
+    if (at !== undefined) return { said: c.what[at] ?? "Nothing", detail: `command ${at + 1} of ${c.commands}` };
     if (a.commands !== b.commands) return { said: counted(c.commands, "command"), detail: `the first: ${c.what[0]}` };
     if (a.stamp_us === b.stamp_us) return { said: c.what[0], detail: "and other commands, which differ" };
     return { said: `The time is ${clock(Number(c.stamp_us.slice(0, -3)))}.${c.stamp_us.slice(-6)}`, detail: `for: ${c.what[0]}` };
@@ -38,7 +38,7 @@ function statementCard(statement, ids, words) {
   const place = statement.kind.includes("view") ? `view ${statement.view}` : `slot ${statement.slot}`;
   return html("div", { class: "card" },
     html("p", {}, `Its ${statement.kind} for ${place}`, ids.length > 0 && `, told to ${replicas(ids)}`),
-    html("p", { class: "said" }, words?.said?.slice(0, 160) ?? `“I stand for ${statement.digest.slice(0, 8)}”`),
+    html("p", { class: "said" }, words?.said?.slice(0, 160) ?? `Digest ${statement.digest.slice(0, 8)}`),
     html("p", { class: "detail" }, words?.detail && words.detail.slice(0, 160) + " · ", "digest ", html("code", {}, statement.digest.slice(0, 12))),
     html("p", { class: statement.checked === "valid" ? "signature good" : "signature" },
       CHECKED[statement.checked](`replica ${statement.signer}`), html("code", {}, statement.signature.slice(0, 8) + "…")));

@@ -24,11 +24,11 @@ function card(model, member) {
   const looks = ["card replica", model.isLiar(id) && "liar", isDown && "down", leads && "leads"].filter(Boolean).join(" ");
   return html("li", { class: looks, id: `replica-${id}`, style: colourOf(id, model.isLiar(id)) },
     html("header", {}, html("h3", {}, `Replica ${id}`), html("span", { class: "role" }, role.slice(0, 30))),
-    html("dl", {}, figure("decided", "chosen"), figure("applied", "executed")),
+    html("dl", {}, figure("decided", "chosen"), figure("executed", "executed")),
     html("p", { class: "tags" }, ...tagsOf(model, member)));
 }
 
 export function drawReplicas(model) {
-  show(byId("replicas-hint"), `a slot is a place in the list · decided = ${model.group.quorum} agreed on it · applied = this replica has done it`);
+  show(byId("replicas-hint"), `a slot is a place in the list · decided = ${model.group.quorum} agreed on it · executed = this replica has run it`);
   show(byId("replicas"), model.members.map((member) => card(model, member)));
 }

@@ -53,7 +53,7 @@ std::optional<std::string> Bootstrap::why_refused() const {
 }
 
 std::string Bootstrap::waiting_for() const {
-  if (disk_full_) return "room on the disk: " + disk_full_->message;
+  if (disk_full_) return "disk space: " + disk_full_->message;
   const std::size_t peers = parts_.quorums.n - 1;
   if (!probe_.has_joined()) {
     return fmt::format(

@@ -89,7 +89,7 @@ BOOST_AUTO_TEST_CASE(a_replica_on_a_full_disk_is_paused_until_there_is_space) {
   BOOST_TEST(cluster.commits(3) == tries);  // the waiting transaction, however large, costs nothing meanwhile
   const EngineStatus status = cluster.status(3);
   BOOST_TEST(status.role == "paused");
-  BOOST_TEST(status.waiting_for == "room on the disk: memory: full");
+  BOOST_TEST(status.waiting_for == "disk space: memory: full");
   BOOST_TEST(cluster.sends(3) == said);
   BOOST_TEST(cluster.replica(3).counters().replies == answered);
   BOOST_TEST(cluster.replica(3).executed().value == stood_at.value);
