@@ -1,6 +1,7 @@
 // The JSON body of a request that writes.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <stdexcept>
