@@ -133,11 +133,7 @@ add_custom_target(bw_version BYPRODUCTS ${generated}/version.cpp VERBATIM
 target_sources(breakwater_verify PRIVATE ${generated}/version.cpp)
 set_source_files_properties(${generated}/version.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
-# A tenth less CPU per command than glibc's allocator. Sanitizers bring their own.
-if(NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")
-  find_library(JEMALLOC jemalloc REQUIRED)
-  set(allocator -Wl,--no-as-needed ${JEMALLOC} -Wl,--as-needed)
-endif()
+include(allocator)
 
 add_executable(breakwater app/cli/main.cpp)
 target_link_libraries(breakwater PRIVATE bw_internal breakwater::server ${allocator})
