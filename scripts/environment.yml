@@ -20,7 +20,6 @@ dependencies:
   - cppzmq==4.11.0
   - flatbuffers==25.12.19
   - fmt==12.1.0  # the version that spdlog is built with
-  - jemalloc==5.3.0
   - libboost-devel==1.91.0
   - libpq==18.6
   - libsodium==1.0.22
