@@ -1,8 +1,7 @@
 #!/bin/sh
 # Version: conda-forge's libjemalloc 5.3.0, build h5888daf_1, for linux-64.
 # Behaviour: it replaces malloc, free and posix_memalign, but not aligned_alloc. The package is configured to export that
-# function as __aligned_alloc. Debian 12's jemalloc 5.3.0 exports aligned_alloc. With conda-forge's, a program gets some
-# memory from the C library's allocator and the rest from jemalloc; one of ours crashed that way.
+# function as __aligned_alloc. Debian 12's jemalloc 5.3.0 exports aligned_alloc.
 # This script only reads the library's symbol table. It needs micromamba and nm.
 # Output seen:
 #   __aligned_alloc free malloc posix_memalign
