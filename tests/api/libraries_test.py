@@ -127,6 +127,7 @@ class Libraries(ApiTest):
         counter = {"program": self.server / "counter"}
         self.expect_refusals("booking", "counter", [["send", "add visits 1"]], **counter)
         self.dir = self.tmp / "counters"
+        self.addCleanup(self.run_words, "stop", **counter)  # the rig's program refuses this cluster
         self.run_words("start", "--detach", "--engine", "raft", "--desks", 1, **counter)
         self.assertEqual(self.ask("send", "add visits 5", **counter)["result"], "5")
         run(self.client / "reserve", self.dir, 8841, expect=2)  # it executed, so its outcome is not unknown
@@ -136,7 +137,6 @@ class Libraries(ApiTest):
         self.assertEqual((proved["commands"][0]["text"], proved["results"][0]["result"]["text"]), ("add visits 2", "7"))
         self.assertIn("add visits 5", self.run_words("log", "--replica", 0, **counter)[0])
         self.expect_sound(**counter)
-        self.run_words("stop", **counter)
         self.expect_refusals("counter", "booking", [["book", "confirm", "--booking", 1], ["changes"]])
         refusal = self.run_words("receipt", "verify", self.tmp / "r", "--roster", self.dir / "cluster.toml", expect=2)[1]
         self.assertIn("belongs to the service 'counter'", refusal)

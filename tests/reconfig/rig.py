@@ -113,5 +113,5 @@ class ClusterTest(unittest.TestCase):
         self.stop_load()
         self.assertEqual(self.failures, [])
         self.assertEqual(len(set(self.sold.values())), len(self.sold))
-        self.run_words("stop")
+        self.run_words("stop", **where)
         self.assertEqual(self.ask("audit", **where)["verdict"], "safe")
