@@ -71,6 +71,7 @@ std::string whole_address_of(std::string_view host);
 
 // Until the next call, the kernel drops connection attempts from these addresses to this listener. The empty address
 // stands for all addresses. The sender's kernel tries again a second later. Attempts from `spared` always pass.
+// It does nothing if the kernel refuses the filter, as Linux 7.3 does for a process without CAP_NET_ADMIN.
 void block_new_connections(int listener, const std::set<std::string>& addresses,
                            const std::set<std::string>& spared = {});
 
