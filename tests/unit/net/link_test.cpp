@@ -207,7 +207,8 @@ BOOST_AUTO_TEST_CASE(only_the_addresses_that_caused_a_backlog_wait) {
   block_new_connections(server_socket.descriptor(), backlog.flood_sources());
   culprit.bind_free_port("127.0.0.9");
   if (may_filter_packets()) BOOST_TEST(!culprit.try_to_connect(port));
-  else std::puts("skipped: the filter against connection floods, because this kernel allows it only with CAP_NET_ADMIN");
+  else
+    std::puts("skipped: the filter against connection floods, because this kernel allows it only with CAP_NET_ADMIN");
   BOOST_TEST(other.try_to_connect(port));
   for (int i = 0; i < 2; ++i) backlog.piece_of_owner();  // the socket is never empty, but the backlog is gone
   BOOST_TEST(backlog.flood_sources().empty());
