@@ -9,13 +9,15 @@
 #include "core/mutant.hpp"
 #include "core/request.hpp"
 #include "core/sessions.hpp"
+#include "crypto/digest.hpp"
 
 namespace breakwater::booking {
 
 namespace {
 
+constexpr std::uint64_t kSecond = 1'000'000;
+
 bool guards_ownership() { return !mutant(Mutant::bookings_for_all); }
-bool limits_holds() { return !mutant(Mutant::holds_uncounted); }
 bool keeps_desks_from_fencing() { return !mutant(Mutant::any_desk_bars); }
 bool counts_listed_work() { return !mutant(Mutant::work_uncharged); }
 
@@ -32,10 +34,12 @@ constexpr bool kFencesOthers = C::kKind.effect == Effect::fences_others;
 
 static_assert(kMaxSuitesPerVoyage * kWorkPerSuiteListed <= kMaxExtraWork, "any voyage can be shown");
 static_assert(kMaxSuitesPerClass * kWorkPerSuiteOpened <= kMaxExtraWork, "any class can be opened");
-constexpr std::size_t kLineBytes = 2 * (4 + kMaxNameBytes) + 1 + 1 + 8;        // of an encoded SuiteView
-constexpr std::size_t kMaxOtherBytes = 64 + kMaxPartySize * (kLineBytes + 9);  // of a party, the longest of the others
+constexpr std::size_t kNameBytes = 4 + kMaxNameBytes;
+constexpr std::size_t kLineBytes = 3 * kNameBytes + 1 + 1;  // of an encoded SuiteView; no unit of work lists more
+constexpr std::size_t kMaxOtherBytes = 64 + (1 + kMaxClassesNamed) * kNameBytes;  // of a ClassesView, the longest
+static_assert(kMaxVoyagesPerBooking * kNameBytes + 2 * kMaxPartySize * kNameBytes + 256 <= kMaxCommandBytes);
 static_assert(kMaxExtraWork / kWorkPerSuiteListed * kLineBytes + kMaxCommandsPerRequest * kMaxOtherBytes <=
-                  kMaxCachedBytesPerClient,
+                  kMaxCachedBytesPerSession,
               "the answer to one request fits in a session and in a frame");
 
 }  // namespace
@@ -73,7 +77,14 @@ void BookingMachine::clear() {
 
 Applied BookingMachine::apply(ByteView bytes, const CommandContext& context) {
   expire_holds(context.now);
-  return answer(bytes, context, [&](const Command& command) { return apply_command(command, context); });
+  tombstones_.drop_expired_page(context.now);
+  return answer(bytes, context, [&](const Command& command, std::uint64_t& work_left) {
+    CommandContext rest = context;
+    rest.extra_work_left = work_left;
+    Result result = apply_command(command, rest);
+    work_left = search_work_left_;
+    return result;
+  });
 }
 
 bool BookingMachine::only_reads(ByteView bytes) const {
@@ -82,17 +93,20 @@ bool BookingMachine::only_reads(ByteView bytes) const {
 }
 
 Applied BookingMachine::read(ByteView bytes, const CommandContext& context) const {
-  return answer(bytes, context, [&](const Command& command) { return read_command(command, context); });
+  return answer(bytes, context, [&](const Command& command, std::uint64_t&) { return read_command(command, context); });
 }
 
-// Stays within the request's budget, because the cost of a command is known before it runs.
+// Stays within the request's budget. The cost of a command is known before it runs, except that of its search for a
+// suite. That search comes before any change, and stops when it has used all that is left.
 template <class Run>
 Applied BookingMachine::answer(ByteView bytes, const CommandContext& context, const Run& run) const {
   const std::optional<Command> command = decode_under(bytes, context);
   if (!command) return {encode(refused(Reason::malformed))};
   const std::uint64_t work = extra_work(*command, context);
-  if (work > context.extra_work_left) return {encode(refused(Reason::too_much_at_once))};
-  return {encode(run(*command)), work};
+  if (work > context.extra_work_left) return {encode(refused(Reason::too_much_at_once)), 0, true};
+  std::uint64_t work_left = context.extra_work_left - work;
+  const Result result = run(*command, work_left);
+  return {encode(result), context.extra_work_left - work_left, result.reason == Reason::too_much_at_once};
 }
 
 std::uint64_t BookingMachine::extra_work(ByteView bytes, const CommandContext& context) const {
@@ -103,18 +117,35 @@ std::uint64_t BookingMachine::extra_work(ByteView bytes, const CommandContext& c
 // A command that a quick check refuses costs no extra work.
 std::uint64_t BookingMachine::extra_work(const Command& command, const CommandContext& context) const {
   if (!counts_listed_work()) return 0;
-  if (const auto* const open = std::get_if<Open>(&command)) {
-    const bool is_begun = context.role == ClientRole::operator_role && open->suites <= kMaxSuitesPerClass;
-    return is_begun ? (open->suites + open->names.size()) * kWorkPerSuiteOpened : 0;
-  }
-  // These two may touch a whole voyage, so each takes all that a request has.
-  if (std::holds_alternative<Extend>(command) || std::holds_alternative<CloseVoyage>(command))
-    return context.role == ClientRole::operator_role ? kMaxExtraWork : 0;
-
-  const auto* const show = std::get_if<Show>(&command);
-  if (show == nullptr || !show->voyage || show->suite) return 0;
-  const Voyage* const voyage = inventory_.find_voyage(*show->voyage);
-  return voyage == nullptr ? 0 : voyage->size() * kWorkPerSuiteListed;
+  const bool is_operator = context.role == ClientRole::operator_role;
+  const auto of_voyages = [](std::size_t count) { return (std::max<std::uint64_t>(count, 1) - 1) * kWorkPerVoyage; };
+  const auto of_booking = [&](const BookingId& id) {
+    const Booking* const booking = bookings_.find(id);
+    return booking == nullptr ? 0 : of_voyages(booking->legs.size());
+  };
+  return std::visit(
+      [&]<class C>(const C& c) -> std::uint64_t {
+        if constexpr (OneOf<C, Open>) {
+          return is_operator && c.suites <= kMaxSuitesPerClass ? (c.suites + c.names.size()) * kWorkPerSuiteOpened : 0;
+        } else if constexpr (OneOf<C, Extend, CloseVoyage>) {
+          return is_operator ? kMaxExtraWork : 0;  // each may touch a whole voyage
+        } else if constexpr (OneOf<C, Reserve, Hold>) {
+          return of_voyages(c.target.voyages.size());
+        } else if constexpr (OneOf<C, Party>) {
+          return c.bookings.size() * (of_voyages(c.voyages.size()) + kWorkPerPartyMember) - kWorkPerPartyMember;
+        } else if constexpr (OneOf<C, Confirm, Prolong, Cancel>) {
+          return of_booking(c.booking);
+        } else if constexpr (OneOf<C, ChangeSuite>) {
+          return of_booking(c.booking) + of_voyages(c.voyages.size());
+        } else if constexpr (OneOf<C, Show>) {
+          if (c.booking) return of_booking(*c.booking);
+          const Voyage* const voyage = c.suite ? nullptr : inventory_.find_voyage(*c.voyage);
+          return voyage == nullptr ? 0 : voyage->size() * kWorkPerSuiteListed;
+        } else {
+          return 0;
+        }
+      },
+      command);
 }
 
 Result BookingMachine::read_command(const Command& command, const CommandContext& context) const {
@@ -129,6 +160,7 @@ Result BookingMachine::read_command(const Command& command, const CommandContext
 
 Result BookingMachine::apply_command(const Command& command, const CommandContext& context) {
   expire_holds(context.now);
+  search_work_left_ = context.extra_work_left;
   if (context.role == ClientRole::reader) {
     const bool is_read_only = std::visit([]<class C>(const C&) { return kOnlyReads<C>; }, command);
     if (!is_read_only) return refused(Reason::not_permitted);
@@ -146,25 +178,36 @@ Result BookingMachine::apply_command(const Command& command, const CommandContex
 
 void BookingMachine::expire_holds(AgreedTime now) {
   while (!holds_.empty() && holds_.begin()->first <= now.value) {
-    const auto [expires_us, number] = *holds_.begin();
-    Booking& booking = *bookings_.find(number);
-    end_hold(number, booking);
+    const auto [expires_us, id] = *holds_.begin();
+    Booking& booking = *bookings_.find(id);
+    end_hold(id, booking);
     booking.state = BookingState::expired;
-    emit(Event::Type::hold_expired, number, booking);
-    release(booking.voyage, booking.suite);
-    expired_.emplace(expires_us, number);
-    note_change(number, booking);
+    emit(Event::Type::hold_expired, id, booking);
+    for (const Leg& leg : booking.legs) release(leg);
+    expired_.emplace(expires_us, id);
+    note_change(id, booking);
     if (expired_.size() > kExpiredHoldsKept) forget(expired_.begin()->second);
   }
 }
 
-void BookingMachine::begin_hold(BookingNumber number, const Booking& booking) {
-  holds_.emplace(booking.expires_us, number);
+bool BookingMachine::is_hold_length(std::uint64_t seconds, const CommandContext& context) {
+  return seconds > 0 && seconds <= context.settings.get(kMaxHoldSeconds);
+}
+
+void BookingMachine::hold(const BookingId& id, Booking& booking, std::uint64_t seconds, AgreedTime now) {
+  booking.state = BookingState::held;
+  booking.hold_seconds = static_cast<std::uint32_t>(seconds);
+  booking.expires_us = now.value + seconds * kSecond;
+  begin_hold(id, booking);
+}
+
+void BookingMachine::begin_hold(const BookingId& id, const Booking& booking) {
+  holds_.emplace(booking.expires_us, id);
   ++holds_of_[booking.owner];
 }
 
-void BookingMachine::end_hold(BookingNumber number, const Booking& booking) {
-  holds_.erase({booking.expires_us, number});
+void BookingMachine::end_hold(const BookingId& id, const Booking& booking) {
+  holds_.erase({booking.expires_us, id});
   const auto held = holds_of_.find(booking.owner);
   if (--held->second == 0) holds_of_.erase(held);
 }
@@ -188,109 +231,36 @@ Result BookingMachine::on(const Open& open, const CommandContext& context) {
   BW_ASSERT(added);  // the names are distinct, and no class uses any of them
   changed_.insert(class_key(open.voyage, open.suite_class));
   if (on_event)
-    on_event({.type = Event::Type::opened, .voyage = open.voyage, .suite_class = open.suite_class, .suites = names});
+    on_event({.type = Event::Type::opened, .voyages = {open.voyage}, .suite_class = open.suite_class, .suites = names});
   return accepted(OpenView{open.voyage, open.suite_class, static_cast<std::uint32_t>(names.size())});
 }
 
-Result BookingMachine::on(const Reserve& reserve, const CommandContext& context) {
-  return take(reserve.target, reserve.booking, reserve.guard, std::nullopt, context);
+void BookingMachine::release(const Leg& leg) {
+  inventory_.voyage(leg.voyage).vacate(leg.suite);
+  serve_waitlist(leg.voyage, inventory_.suite(leg).suite_class);
 }
 
-Result BookingMachine::on(const Hold& hold, const CommandContext& context) {
-  if (hold.ttl_seconds == 0 || hold.ttl_seconds > context.settings.get(kMaxHoldSeconds))
-    return refused(Reason::malformed);
-  return take(hold.target, hold.booking, hold.guard, hold.ttl_seconds, context);
+std::vector<std::string> BookingMachine::voyages_of(const Legs& legs) const {
+  std::vector<std::string> names;
+  names.reserve(legs.size());
+  for (const Leg& leg : legs) names.push_back(inventory_.voyage(leg.voyage).name());
+  return names;
 }
 
-Result BookingMachine::take(const Target& target, BookingNumber number, const Guard& guard,
-                            std::optional<std::uint64_t> ttl_seconds, const CommandContext& context) {
-  const std::expected<Choice, Result> choice = choose(target);
-  if (!choice) return choice.error();
-  Reason reason = exists(number) ? Reason::booking_exists : check_suite(*choice);
-  if (reason == Reason::none) reason = check_new_bookings({&number, 1}, guard, ttl_seconds.has_value(), context);
-  return reason == Reason::none ? accepted(sell(number, *choice, ttl_seconds, context)) : refused(reason);
+// For a booking that has a suite.
+BookingView BookingMachine::view_of(const BookingId& id, const Booking& booking) const {
+  const Leg& first = booking.legs.front();
+  const Suite& suite = inventory_.suite(first);
+  return {id,
+          voyages_of(booking.legs),
+          suite.name,
+          inventory_.voyage(first.voyage).suite_class(suite.suite_class).name,
+          booking.owner,
+          static_cast<SuiteState>(booking.state),
+          booking.state == BookingState::held ? std::optional(booking.expires_us) : std::nullopt};
 }
 
-std::expected<BookingMachine::Choice, Result> BookingMachine::choose(const Target& target) const {
-  const std::optional<VoyageIndex> at = inventory_.find(target.voyage);
-  if (!at) return std::unexpected(no_such_voyage(target.voyage));
-  const Voyage& voyage = inventory_.voyage(*at);
-  if (target.suite) {
-    const std::optional<SuiteIndex> index = voyage.find_suite(*target.suite);
-    if (!index) return std::unexpected(unknown_suite(voyage));
-    return Choice{*at, voyage.suite(*index).suite_class, index};
-  }
-  const std::optional<std::uint32_t> position = voyage.find_class(*target.suite_class);
-  if (!position) return std::unexpected(unknown_suite(voyage));
-  const SuiteClass& all = voyage.suite_class(*position);
-  return Choice{*at, *position, all.free.empty() ? std::nullopt : std::optional(all.suites[all.free.lowest()])};
-}
-
-Reason BookingMachine::check_suite(const Choice& choice) const {
-  if (!choice.suite) return Reason::sold_out;
-  const Suite& suite = inventory_.voyage(choice.voyage).suite(*choice.suite);
-  return suite.is_closed ? Reason::suite_closed : suite.booking ? Reason::suite_taken : Reason::none;
-}
-
-// The last checks before new bookings are made.
-Reason BookingMachine::check_new_bookings(std::span<const BookingNumber> numbers, const Guard& guard, bool are_held,
-                                          const CommandContext& context) const {
-  if (const Reason stale = control_.check_guard(guard, context.now); stale != Reason::none) return stale;
-  if (are_held && limits_holds()) {
-    const auto held = holds_of_.find(context.client);
-    const std::uint64_t holds = held == holds_of_.end() ? 0 : held->second;
-    if (holds + numbers.size() > context.settings.get(kMaxHoldsPerClient)) return Reason::too_many_holds;
-  }
-  const auto has_capacity = [&](BookingNumber number) {
-    return bucket_quota_.has_capacity(context.client, bucket_of(number));
-  };
-  return std::ranges::all_of(numbers, has_capacity) ? Reason::none : Reason::crowded_number;
-}
-
-bool BookingMachine::exists(BookingNumber number) const {
-  const Booking* const known = bookings_.find(number);
-  return known != nullptr && known->state != BookingState::expired;
-}
-
-// Replaces an expired hold of that number.
-BookingMachine::Booking& BookingMachine::create(BookingNumber number, VoyageIndex voyage, ClientId owner) {
-  const auto [booking, is_new] =
-      bookings_.insert(number, {.voyage = voyage, .owner = owner, .bucket = bucket_of(number)});
-  if (!is_new) {
-    forget(number);
-    return create(number, voyage, owner);
-  }
-  bucket_quota_.add(owner, booking->bucket);
-  note_creation(number, *booking);
-  return *booking;
-}
-
-// The caller has made all checks.
-BookingView BookingMachine::sell(BookingNumber number, const Choice& choice, std::optional<std::uint64_t> ttl_seconds,
-                                 const CommandContext& context) {
-  Booking& booking = create(number, choice.voyage, context.client);
-  booking.suite = *choice.suite;
-  inventory_.voyage(choice.voyage).occupy(booking.suite, number);
-  BookingView view = view_of(number, booking);
-  if (ttl_seconds) {
-    booking.state = BookingState::held;
-    view.hold_expires_us = booking.expires_us = context.now.value + *ttl_seconds * 1'000'000;
-    begin_hold(number, booking);
-  }
-  emit(ttl_seconds ? Event::Type::held : Event::Type::reserved, number, booking);
-  return view;
-}
-
-void BookingMachine::release(VoyageIndex voyage, SuiteIndex suite) {
-  inventory_.voyage(voyage).vacate(suite);
-  serve_waitlist(voyage, inventory_.voyage(voyage).suite(suite).suite_class);
-}
-
-BookingView BookingMachine::view_of(BookingNumber number, const Booking& booking) const {
-  return {number, inventory_.voyage(booking.voyage).name(), suite_of(booking).name, std::nullopt, std::nullopt};
-}
-
-// Returns the reason why the client may not confirm or cancel the booking, or Reason::none if it may.
+// Returns the reason why the client may not change the booking, or Reason::none if it may.
 Reason BookingMachine::check_change(const Booking* booking, const Guard& guard, const CommandContext& context) const {
   if (booking == nullptr) return Reason::unknown_booking;
   const bool is_own = booking->owner == context.client || context.role == ClientRole::operator_role;
@@ -314,19 +284,45 @@ Result BookingMachine::on(const Confirm& confirm, const CommandContext& context)
   return accepted(view_of(confirm.booking, *booking));
 }
 
+Result BookingMachine::on(const Prolong& prolong, const CommandContext& context) {
+  if (!is_hold_length(prolong.ttl_seconds, context)) return refused(Reason::malformed);
+  Booking* const booking = bookings_.find(prolong.booking);
+  if (const Reason reason = check_change(booking, prolong.guard, context); reason != Reason::none)
+    return refused(reason);
+  if (booking->state == BookingState::waiting) return refused(Reason::still_waiting);
+  if (booking->state != BookingState::held) return refused(Reason::not_held);
+  if (context.now.value + prolong.ttl_seconds * kSecond < booking->expires_us) return refused(Reason::hold_is_longer);
+  end_hold(prolong.booking, *booking);
+  hold(prolong.booking, *booking, prolong.ttl_seconds, context.now);
+  note_change(prolong.booking, *booking);
+  emit(Event::Type::prolonged, prolong.booking, *booking);
+  return accepted(view_of(prolong.booking, *booking));
+}
+
+Digest BookingMachine::tombstone_of(const BookingId& id) { return hash("tombstone", as_bytes(id)); }
+
 Result BookingMachine::on(const Cancel& cancel, const CommandContext& context) {
   const Booking* const booking = bookings_.find(cancel.booking);
-  if (const Reason reason = check_change(booking, cancel.guard, context); reason != Reason::none) {
+  if (const Reason reason = check_change(booking, cancel.guard, context); reason != Reason::none)
     return refused(reason);
+  if (cancel.tombstone) {
+    if (!tombstones_.make_room(context.client, context.settings.get(kIdempotencyTableBytes), context.now))
+      return refused(Reason::too_many_tombstones);
+    const AgreedTime expiry = context.now.plus(context.settings.get(kIdempotencyWindow) * kSecond);
+    tombstones_.add(context.client, tombstone_of(cancel.booking), {}, expiry);
   }
   emit(Event::Type::cancelled, cancel.booking, *booking);
   Result result;
   if (booking->state == BookingState::waiting) {
     result = accepted(wait_view_of(cancel.booking, *booking));
-    inventory_.voyage(booking->voyage).leave_waitlist(booking->suite, {booking->expires_us, cancel.booking});
+    const auto [voyage, position] = booking->legs.front();
+    inventory_.voyage(voyage).leave_waitlist(position, {booking->expires_us, cancel.booking});
   } else {
-    result = accepted(view_of(cancel.booking, *booking));
-    release(booking->voyage, booking->suite);
+    BookingView view = view_of(cancel.booking, *booking);
+    view.state = SuiteState::free;
+    view.hold_expires_us.reset();
+    result = accepted(std::move(view));
+    for (const Leg& leg : booking->legs) release(leg);
   }
   forget(cancel.booking);
   return result;
@@ -338,10 +334,7 @@ Result BookingMachine::on(const Show& show, const CommandContext& context) const
   if (booking == nullptr) return refused(Reason::unknown_booking);
   if (is_over(*booking, context.now)) return refused(Reason::hold_expired);
   if (booking->state == BookingState::waiting) return accepted(wait_view_of(*show.booking, *booking));
-  BookingView view = view_of(*show.booking, *booking);
-  view.state = static_cast<SuiteState>(booking->state);
-  if (booking->state == BookingState::held) view.hold_expires_us = booking->expires_us;
-  return accepted(std::move(view));
+  return accepted(view_of(*show.booking, *booking));
 }
 
 Result BookingMachine::show_voyage(const Show& show, AgreedTime now) const {
@@ -375,27 +368,27 @@ SuiteView BookingMachine::line_of(const Voyage& voyage, const Suite& suite, Agre
 
 // Removes the record of a booking whose suite is already free. A booking that was created and removed between two
 // checkpoints does not count as a change.
-void BookingMachine::forget(BookingNumber number) {
-  const Booking booking = bookings_.extract(number);
-  if (booking.state == BookingState::held) end_hold(number, booking);
-  expired_.erase({booking.expires_us, number});
+void BookingMachine::forget(BookingId id) {
+  const Booking booking = bookings_.extract(id);
+  if (booking.state == BookingState::held) end_hold(id, booking);
+  expired_.erase({booking.expires_us, id});
   if (booking.change != Change::none) --changes_;
-  if (booking.change != Change::created) gone_.insert(number);
+  if (booking.change != Change::created) gone_.insert(id);
   bucket_quota_.remove(booking.owner, booking.bucket);
 }
 
-void BookingMachine::note_change(BookingNumber number, Booking& booking) {
+void BookingMachine::note_change(const BookingId& id, Booking& booking) {
   if (booking.change != Change::none) return;
   booking.change = Change::changed;
-  dirty_.push_back(number);
+  dirty_.push_back(id);
   ++changes_;
 }
 
-void BookingMachine::note_creation(BookingNumber number, Booking& booking) {
+void BookingMachine::note_creation(const BookingId& id, Booking& booking) {
   constexpr std::size_t kDirtySlack = 16384;
   if (dirty_.size() >= 2 * changes_ + kDirtySlack) compact_dirty();
-  booking.change = gone_.erase(number) > 0 ? Change::changed : Change::created;
-  dirty_.push_back(number);
+  booking.change = gone_.erase(id) > 0 ? Change::changed : Change::created;
+  dirty_.push_back(id);
   ++changes_;
 }
 
@@ -404,8 +397,8 @@ void BookingMachine::compact_dirty() {
   std::ranges::sort(dirty_);
   const auto repeated = std::ranges::unique(dirty_);
   dirty_.erase(repeated.begin(), repeated.end());
-  std::erase_if(dirty_, [&](BookingNumber number) {
-    const Booking* const booking = bookings_.find(number);
+  std::erase_if(dirty_, [&](const BookingId& id) {
+    const Booking* const booking = bookings_.find(id);
     return booking == nullptr || booking->change == Change::none;
   });
 }

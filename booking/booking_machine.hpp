@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <set>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -15,6 +16,7 @@
 #include "booking/names.hpp"
 #include "breakwater/booking.hpp"
 #include "breakwater/state_machine.hpp"
+#include "core/expiring_table.hpp"
 #include "crypto/hash_map.hpp"
 
 namespace breakwater::booking {
@@ -24,10 +26,11 @@ namespace breakwater::booking {
 inline constexpr std::size_t kExpiredHoldsKept = 10000;
 
 // The rules (docs/booking.md explains them; for leases, shards and the epoch, see booking/control_plane.hpp):
-// - Booking numbers are cluster-wide; a booking holds at most one suite. After `cancel`, or after its hold expired, a
-//   number may reserve or hold again.
+// - Booking ids are cluster-wide. A booking holds at most one suite, the same on each of its voyages. After `cancel`,
+// or
+//   after its hold expired, an id may reserve or hold again.
 // - Only operators may `open`. Only operators and coordinators may send commands that can block other writers.
-// - A booking belongs to the client that made it. Only that client or an operator may confirm or cancel it.
+// - A booking belongs to the client that made it. Only that client or an operator may change it in any way.
 // - A client has a limited number of holds at a time, each of limited length (ServiceSettings).
 // - Opening a class that the voyage already has gives `voyage_exists`. A suite name that is given twice, or that
 //   another class of the voyage uses, gives `malformed`.
@@ -72,11 +75,11 @@ class BookingMachine final : public StateMachine {
   std::optional<AgreedTime> next_expiry() const;
 
   // The booking's bucket in the state tree.
-  static std::uint16_t bucket_of(BookingNumber number);
+  static std::uint16_t bucket_of(const BookingId& id);
 
   struct Occupied {
     std::string voyage, suite;
-    BookingNumber booking;
+    BookingId booking;
     SuiteState state;
   };
   // Every suite that is not free, by voyage and suite.
@@ -95,20 +98,21 @@ class BookingMachine final : public StateMachine {
   enum class BookingState : std::uint8_t { held = 1, reserved = 2, confirmed = 3, expired = 4, waiting = 5 };
   enum class Change : std::uint8_t { none, created, changed };  // since the last take_changed()
   struct Booking {
-    VoyageIndex voyage = 0;
-    SuiteIndex suite = 0;  // while it waits: the position of its class
+    Legs legs;  // at least one; while it waits: one, with the position of its class in place of a suite
     ClientId owner;
     BookingState state = BookingState::reserved;
     Change change = Change::none;
-    std::uint16_t bucket = 0;      // of its leaf
-    std::uint64_t expires_us = 0;  // of a hold, current or expired; while it waits: its ticket
+    std::uint16_t bucket = 0;        // of its leaf
+    std::uint32_t hold_seconds = 0;  // as last asked for, also after `confirm`; 0 if it never was a hold
+    std::uint64_t expires_us = 0;    // of a hold, current or expired; while it waits: its ticket
   };
-  using ByExpiry = std::set<std::pair<std::uint64_t, BookingNumber>>;
+  using ByExpiry = std::set<std::pair<std::uint64_t, BookingId>>;
 
   Result on(const Open& open, const CommandContext& context);
   Result on(const Reserve& reserve, const CommandContext& context);
   Result on(const Hold& hold, const CommandContext& context);
   Result on(const Confirm& confirm, const CommandContext& context);
+  Result on(const Prolong& prolong, const CommandContext& context);
   Result on(const Cancel& cancel, const CommandContext& context);
   Result on(const Show& show, const CommandContext& context) const;
   Result on(const ChangeSuite& change, const CommandContext& context);
@@ -120,33 +124,46 @@ class BookingMachine final : public StateMachine {
   Result on(const CloseVoyage& close, const CommandContext& context);
   Result set_closed(const std::string& voyage, const std::string& suite, bool is_closed, const CommandContext& context);
 
-  // Where a target points. For a class, `suite` is its lowest free suite, if it has one.
-  struct Choice {
-    VoyageIndex voyage;
-    std::uint32_t suite_class;
-    std::optional<SuiteIndex> suite;
+  // booking/sales.cpp: what `reserve`, `hold`, `party` and `wait` ask for. It refers to the command.
+  struct NewBookings {
+    std::span<const BookingId> ids;
+    std::span<const std::string> voyages;
+    std::optional<std::string_view> suite_class;
+    std::span<const std::string> suites;  // one for each id, unless there is a class
+    std::optional<std::uint64_t> hold_seconds;
+    const Guard& guard;
   };
-  std::expected<Choice, Result> choose(const Target& target) const;
-  Reason check_suite(const Choice& choice) const;
-  Result take(const Target& target, BookingNumber number, const Guard& guard, std::optional<std::uint64_t> ttl_seconds,
-              const CommandContext& context);
-  Reason check_new_bookings(std::span<const BookingNumber> numbers, const Guard& guard, bool are_held,
+  std::expected<Legs, Result> find_suite(std::span<const std::string> voyages, std::string_view name) const;
+  // Each leg has the position of the class in place of a suite.
+  std::expected<Legs, Result> find_class(std::span<const std::string> voyages, std::string_view name) const;
+  std::expected<Legs, Result> find_legs(std::span<const std::string> voyages, const auto& find) const;
+  Legs classes_of(Legs legs) const;
+  Reason check_free(const Legs& legs, const BookingId& id) const;
+  Result take(const NewBookings& asked, const CommandContext& context);
+  Result take_one(const Target& target, const BookingId& id, std::optional<std::uint64_t> hold_seconds,
+                  const Guard& guard, const CommandContext& context);
+  Result refuse_existing(const NewBookings& asked, const std::vector<Legs>& wanted, ClientId client) const;
+  Reason check_new_bookings(std::span<const BookingId> ids, const Guard& guard, bool are_held,
                             const CommandContext& context) const;
-  bool exists(BookingNumber number) const;
-  Booking& create(BookingNumber number, VoyageIndex voyage, ClientId owner);
-  BookingView sell(BookingNumber number, const Choice& choice, std::optional<std::uint64_t> ttl_seconds,
-                   const CommandContext& context);
-  void release(VoyageIndex voyage, SuiteIndex suite);
+  std::expected<Legs, Reason> lowest_suite_for(const BookingId& id, const Booking& booking, const Legs& classes);
+  const Booking* find_live(const BookingId& id) const;
+  Booking& create(const BookingId& id, Legs legs, ClientId owner);
+  void occupy(const Legs& legs, const BookingId& id);
+  void release(const Leg& leg);
+  void drop_leg(const BookingId& id, VoyageIndex voyage);
+  static bool is_hold_length(std::uint64_t seconds, const CommandContext& context);
+  void hold(const BookingId& id, Booking& booking, std::uint64_t seconds, AgreedTime now);
+  static Digest tombstone_of(const BookingId& id);
   void serve_waitlist(VoyageIndex voyage, std::uint32_t suite_class);
   Result no_such_voyage(std::string_view name) const;
   static Result unknown_suite(const Voyage& voyage);
   static std::vector<std::string> names_of(const std::string& suite_class, std::uint32_t suites,
                                            const std::vector<std::string>& names);
-  Event event_of(Event::Type type, BookingNumber number, const Booking& booking) const;
-  void emit(Event::Type type, BookingNumber number, const Booking& booking) const {
-    if (on_event) on_event(event_of(type, number, booking));
+  Event event_of(Event::Type type, const BookingId& id, const Booking& booking) const;
+  void emit(Event::Type type, const BookingId& id, const Booking& booking) const {
+    if (on_event) on_event(event_of(type, id, booking));
   }
-  WaitView wait_view_of(BookingNumber number, const Booking& booking) const;
+  WaitView wait_view_of(const BookingId& id, const Booking& booking) const;
   Result read_command(const Command& command, const CommandContext& context) const;
   Result show_voyage(const Show& show, AgreedTime now) const;
   template <class Run>
@@ -155,19 +172,19 @@ class BookingMachine final : public StateMachine {
   Reason check_change(const Booking* booking, const Guard& guard, const CommandContext& context) const;
   SuiteView line_of(const Voyage& voyage, const Suite& suite, AgreedTime now) const;
   void expire_holds(AgreedTime now);
-  void begin_hold(BookingNumber number, const Booking& booking);
-  void end_hold(BookingNumber number, const Booking& booking);
+  void begin_hold(const BookingId& id, const Booking& booking);
+  void end_hold(const BookingId& id, const Booking& booking);
   // A read changes nothing, so it may find a hold whose time is up but which no command has expired yet. The result
   // differs in only one way: the read may still report an old expired hold that expire_holds() would forget.
   static bool is_over(const Booking& booking, AgreedTime now) {
     return booking.state == BookingState::expired ||
            (booking.state == BookingState::held && booking.expires_us <= now.value);
   }
-  const Suite& suite_of(const Booking& booking) const { return inventory_.voyage(booking.voyage).suite(booking.suite); }
-  BookingView view_of(BookingNumber number, const Booking& booking) const;
-  void forget(BookingNumber number);
-  void note_change(BookingNumber number, Booking& booking);
-  void note_creation(BookingNumber number, Booking& booking);
+  std::vector<std::string> voyages_of(const Legs& legs) const;
+  BookingView view_of(const BookingId& id, const Booking& booking) const;
+  void forget(BookingId id);
+  void note_change(const BookingId& id, Booking& booking);
+  void note_creation(const BookingId& id, Booking& booking);
   void compact_dirty();
   static Bytes class_key(const std::string& voyage, const std::string& suite_class);
   static Bytes closed_suite_key(const std::string& voyage, const std::string& suite);
@@ -178,17 +195,19 @@ class BookingMachine final : public StateMachine {
 
   HashKey hash_key_;
   Inventory inventory_;
-  HashMap<BookingNumber, Booking> bookings_;
+  HashMap<Booking> bookings_;
   ByExpiry holds_;                              // current holds
   std::map<ClientId, std::uint64_t> holds_of_;  // the number of current holds per owner; never zero
   ByExpiry expired_;                            // at most kExpiredHoldsKept
   BucketQuota bucket_quota_;
+  ExpiringTable tombstones_{"bt"};
   ControlPlane control_;
+  std::uint64_t search_work_left_ = 0;  // of the command that is being applied
   // These track changes since the last take_changed(): a list that includes every booking with a Change (and may
   // include others and duplicates), the number of such bookings, and the bookings that existed then but are now gone.
-  std::vector<BookingNumber> dirty_;
+  std::vector<BookingId> dirty_;
   std::size_t changes_ = 0;
-  std::set<BookingNumber> gone_;
+  std::set<BookingId> gone_;
   std::set<Bytes> changed_;  // other leaves
 };
 

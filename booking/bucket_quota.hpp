@@ -9,9 +9,9 @@
 
 namespace breakwater::booking {
 
-// A client chooses its booking numbers, so it can search for numbers that share a bucket. A bucket is hashed, read and
+// A client chooses its booking ids, so it can search for ids that share a bucket. A bucket is hashed, read and
 // sent as a whole, so a huge bucket would stop state transfer. Therefore a client may have 64 bookings in one bucket,
-// plus twice its average. Ordinary numbers reach that limit with a probability below 10^-20, and no client can use up
+// plus twice its average. Ordinary ids reach that limit with a probability below 10^-20, and no client can use up
 // the quota of another. The counts are derived from the bookings, and need no leaves. One thread.
 class BucketQuota {
  public:

@@ -1,10 +1,12 @@
 // Canonical bytes of commands: a kind byte, then the fields in the order of their declaration.
 //
 // A guard comes before its command, and has its own kind byte. Then follow a bit mask of its conditions (1: fence, 2:
-// epoch), the fence's job and token, and the epoch. Because the guard comes first, a truncated guarded command never
-// decodes as an unguarded one.
+// epoch, 4: unless cancelled), the fence's job and token, and the epoch. Because the guard comes first, a truncated
+// guarded command never decodes as an unguarded one.
 #include "booking/command_kind.hpp"
 #include "breakwater/booking.hpp"
+
+#include <algorithm>
 
 #include "booking/fields.hpp"
 
@@ -12,11 +14,19 @@ namespace breakwater::booking {
 
 namespace {
 
-constexpr std::uint8_t kHasFence = 1, kHasEpoch = 2;
+constexpr std::uint8_t kHasFence = 1, kHasEpoch = 2, kUnlessCancelled = 4;
+
+bool are_distinct(const std::vector<std::string>& names) {
+  if (names.size() < 2) return true;
+  std::vector<std::string_view> sorted(names.begin(), names.end());
+  std::ranges::sort(sorted);
+  return std::ranges::adjacent_find(sorted) == sorted.end();
+}
 
 void put_guard(Writer& out, const Guard& guard) {
   out.u8(kGuardNumber);
-  out.u8(static_cast<std::uint8_t>((guard.fence ? kHasFence : 0) | (guard.epoch ? kHasEpoch : 0)));
+  out.u8(static_cast<std::uint8_t>((guard.fence ? kHasFence : 0) | (guard.epoch ? kHasEpoch : 0) |
+                                   (guard.unless_cancelled ? kUnlessCancelled : 0)));
   if (guard.fence) out.text(guard.fence->job).u64(guard.fence->token);
   if (guard.epoch) out.u64(*guard.epoch);
 }
@@ -24,11 +34,8 @@ void put_guard(Writer& out, const Guard& guard) {
 void put_field(Writer& out, const std::string& name) { out.text(name); }
 void put_field(Writer& out, std::uint32_t number) { out.u32(number); }
 void put_field(Writer& out, std::uint64_t number) { out.u64(number); }
-template <class T>
-void put_field(Writer& out, const std::vector<T>& items) {
-  out.u32(static_cast<std::uint32_t>(items.size()));
-  for (const T& item : items) put_field(out, item);
-}
+void put_field(Writer& out, bool flag) { out.u8(flag ? 1 : 0); }
+void put_field(Writer& out, const std::vector<std::string>& names) { put_names(out, names); }
 template <class T>
 void put_field(Writer& out, const std::optional<T>& value) {
   put_optional(out, value);
@@ -37,11 +44,8 @@ void put_field(Writer& out, const std::optional<T>& value) {
 void get_field(Reader& in, std::string& name) { name = get_name(in); }
 void get_field(Reader& in, std::uint32_t& number) { number = in.u32(); }
 void get_field(Reader& in, std::uint64_t& number) { number = in.u64(); }
-template <class T>
-void get_field(Reader& in, std::vector<T>& items) {
-  items.resize(in.count(kMaxNamesPerOpen, 5));
-  for (T& item : items) get_field(in, item);
-}
+void get_field(Reader& in, bool& flag) { flag = in.flag(); }
+void get_field(Reader& in, std::vector<std::string>& names) { names = get_names(in, kMaxVoyagesPerBooking); }
 template <class T>
 void get_field(Reader& in, std::optional<T>& value) {
   if (in.flag()) get_field(in, value.emplace());
@@ -50,13 +54,14 @@ void get_field(Reader& in, std::optional<T>& value) {
 Guard get_guard(Reader& in) {
   Guard guard;
   const std::uint8_t given = in.u8();
-  if (given == 0 || given > (kHasFence | kHasEpoch)) in.fail();  // an empty guard is invalid
+  if (given == 0 || given > (kHasFence | kHasEpoch | kUnlessCancelled)) in.fail();  // an empty guard is invalid
   if ((given & kHasFence) != 0) {
     guard.fence.emplace();
     guard.fence->job = get_name(in);
     guard.fence->token = in.u64();
   }
   if ((given & kHasEpoch) != 0) guard.epoch = in.u64();
+  guard.unless_cancelled = (given & kUnlessCancelled) != 0;
   return guard;
 }
 
@@ -88,6 +93,16 @@ bool set_guard(Command& command, Guard guard) {
 }
 
 }  // namespace
+
+bool detail::are_voyages(const std::vector<std::string>& names) {
+  return !names.empty() && names.size() <= kMaxVoyagesPerBooking && are_distinct(names);
+}
+
+bool Party::is_valid() const {
+  return detail::are_voyages(voyages) && !bookings.empty() && bookings.size() <= kMaxPartySize &&
+         std::ranges::all_of(bookings, is_booking_id) && are_distinct(bookings) &&
+         suites.size() == (suite_class ? 0 : bookings.size()) && are_distinct(suites);
+}
 
 const Kind& describe_kind(const Command& command) {
   return std::visit([]<class C>(const C&) -> const Kind& { return C::kKind; }, command);

@@ -25,15 +25,18 @@ struct Event {
     waitlisted,
     suite_closed,
     suite_reopened,
-    closed,
+    closed,  // a booking loses this voyage, and ends if it has no other
+    prolonged,
   };
   Type type;
-  std::string voyage, suite_class = {}, suite = {};
-  std::optional<BookingNumber> booking = {};
-  std::optional<ClientId> owner = {};             // of the booking
-  std::uint64_t hold_expires_us = 0;              // while the booking is held
-  std::vector<std::string> suites = {};           // opened, extended: the new ones
-  std::string from_voyage = {}, from_suite = {};  // changed
+  std::vector<std::string> voyages;  // all those of the booking; exactly one if the type is about inventory
+  std::string suite_class = {}, suite = {};
+  std::optional<BookingId> booking = {};
+  std::optional<ClientId> owner = {};          // of the booking
+  std::uint64_t hold_expires_us = 0;           // while the booking is held
+  std::vector<std::string> suites = {};        // opened, extended: the new ones
+  std::vector<std::string> from_voyages = {};  // changed
+  std::string from_suite = {};                 // changed
 };
 
 }  // namespace breakwater::booking

@@ -16,6 +16,17 @@ void put_optional(Writer& out, const std::optional<std::uint64_t>& value) {
   if (value) out.u64(*value);
 }
 
+void put_names(Writer& out, const std::vector<std::string>& names) {
+  out.u32(static_cast<std::uint32_t>(names.size()));
+  for (const std::string& name : names) out.text(name);
+}
+
+std::vector<std::string> get_names(Reader& in, std::size_t max) {
+  std::vector<std::string> names(in.count(max, 5));
+  for (std::string& name : names) name = get_name(in);
+  return names;
+}
+
 std::string get_name(Reader& in) {
   std::string name = in.text(kMaxNameBytes);
   if (!is_name(name)) in.fail();

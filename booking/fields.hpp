@@ -4,6 +4,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "core/bytes.hpp"
 
@@ -17,8 +18,10 @@ struct Overloaded : F... {
 
 void put_optional(Writer& out, const std::optional<std::string>& text);
 void put_optional(Writer& out, const std::optional<std::uint64_t>& value);
+void put_names(Writer& out, const std::vector<std::string>& names);  // a count u32, then the names
 
 std::string get_name(Reader& in);  // fails on an invalid name (booking/names.hpp)
+std::vector<std::string> get_names(Reader& in, std::size_t max);
 std::optional<std::string> get_optional_name(Reader& in);
 std::optional<std::uint64_t> get_optional_u64(Reader& in);
 

@@ -3,9 +3,8 @@
 
 #include <bit>
 #include <cstdint>
+#include <optional>
 #include <vector>
-
-#include "core/assert.hpp"
 
 namespace breakwater::booking {
 
@@ -13,18 +12,19 @@ namespace breakwater::booking {
 // bit per nonzero word. For 10,000 places, the search covers only three words of that level. One thread.
 class FreeSuites {
  public:
-  bool empty() const { return first_word(filled_) == filled_.size(); }
-  std::size_t size() const {
-    std::size_t count = 0;
-    for (const std::uint64_t word : bits_) count += static_cast<std::size_t>(std::popcount(word));
-    return count;
-  }
-  // The caller guarantees that the set is not empty.
-  std::uint32_t lowest() const {
-    const std::size_t at = first_word(filled_);
-    BW_ASSERT(at < filled_.size());
-    const std::size_t word = lowest_bit(filled_, at);
-    return static_cast<std::uint32_t>(lowest_bit(bits_, word));
+  // Returns the lowest member that is at least `place`.
+  std::optional<std::uint32_t> lowest_from(std::uint32_t place) const {
+    std::size_t word = place / kBits;
+    std::uint64_t bits = from_bit(bits_, place);
+    if (bits == 0) {
+      std::size_t at = (word + 1) / kBits;
+      std::uint64_t filled = from_bit(filled_, word + 1);
+      while (filled == 0 && ++at < filled_.size()) filled = filled_[at];
+      if (filled == 0) return std::nullopt;
+      word = lowest_bit(at, filled);
+      bits = bits_[word];
+    }
+    return static_cast<std::uint32_t>(lowest_bit(word, bits));
   }
   void insert(std::uint32_t place) {
     set(bits_, place);
@@ -46,13 +46,12 @@ class FreeSuites {
     if (number / kBits >= words.size()) words.resize(number / kBits + 1, 0);
     words[number / kBits] |= bit_of(number);
   }
-  static std::size_t first_word(const Words& words) {
-    std::size_t at = 0;
-    while (at < words.size() && words[at] == 0) ++at;
-    return at;
+  // The word of `number`, without the bits below it.
+  static std::uint64_t from_bit(const Words& words, std::size_t number) {
+    return number / kBits < words.size() ? words[number / kBits] & ~(bit_of(number) - 1) : 0;
   }
-  static std::size_t lowest_bit(const Words& words, std::size_t word) {
-    return word * kBits + static_cast<std::size_t>(std::countr_zero(words[word]));
+  static std::size_t lowest_bit(std::size_t word, std::uint64_t bits) {
+    return word * kBits + static_cast<std::size_t>(std::countr_zero(bits));
   }
 
   Words bits_;

@@ -18,6 +18,14 @@ std::optional<SuiteIndex> Voyage::find_suite(std::string_view name) const {
   return *found;
 }
 
+std::uint32_t Voyage::place_of(std::uint32_t position, std::string_view name) const {
+  const std::optional<SuiteIndex> same = find_suite(name);
+  if (same && suites_[*same].suite_class == position) return suites_[*same].place;
+  const std::vector<SuiteIndex>& all = classes_[position].suites;
+  const auto name_of = [this](SuiteIndex index) -> std::string_view { return suites_[index].name; };
+  return static_cast<std::uint32_t>(std::ranges::lower_bound(all, name, NaturalLess{}, name_of) - all.begin());
+}
+
 bool Voyage::add_class(const std::string& name, const std::vector<std::string>& suites) {
   const std::uint32_t position = find_or_add_class(name);
   return classes_[position].suites.empty() && add_suites(position, suites);
@@ -54,7 +62,7 @@ SuiteIndex Voyage::find_or_add_suite(const std::string& name) {
   return *index;
 }
 
-void Voyage::occupy(SuiteIndex index, BookingNumber booking) {
+void Voyage::occupy(SuiteIndex index, const BookingId& booking) {
   Suite& suite = suites_[index];
   BW_ASSERT(!suite.booking);
   suite.booking = booking;

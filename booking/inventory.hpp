@@ -19,18 +19,26 @@ namespace breakwater::booking {
 using VoyageIndex = std::uint32_t;
 using SuiteIndex = std::uint32_t;
 
+// A suite on one voyage. A booking has a leg for each of its voyages, and all their suites have the same name.
+struct Leg {
+  VoyageIndex voyage;
+  SuiteIndex suite;
+  bool operator==(const Leg&) const = default;
+};
+using Legs = std::vector<Leg>;
+
 struct Suite {
   static constexpr std::uint32_t kNoClass = UINT32_MAX;
   std::string name;
   std::uint32_t suite_class = kNoClass;  // position in the voyage; kNoClass if only its booking is loaded so far
   std::uint32_t place = 0;               // among the suites of its class
-  std::optional<BookingNumber> booking;
+  std::optional<BookingId> booking;
   bool is_closed = false;
 };
 
 struct Waiter {
   std::uint64_t ticket;
-  BookingNumber booking;
+  BookingId booking;
   auto operator<=>(const Waiter&) const = default;
 };
 
@@ -54,6 +62,8 @@ class Voyage {
   const Suite& suite(SuiteIndex index) const { return suites_[index]; }
   // Returns nothing if no class has a suite with this name.
   std::optional<SuiteIndex> find_suite(std::string_view name) const;
+  // The place in that class of the first suite whose name is not below `name`.
+  std::uint32_t place_of(std::uint32_t position, std::string_view name) const;
 
   // Returns false if the class exists, or if another class uses one of the names. Do not use the voyage after that.
   // The caller guarantees distinct names in natural order.
@@ -66,7 +76,7 @@ class Voyage {
   SuiteIndex find_or_add_suite(const std::string& name);
 
   // The caller guarantees that the suite is free.
-  void occupy(SuiteIndex index, BookingNumber booking);
+  void occupy(SuiteIndex index, const BookingId& booking);
   void vacate(SuiteIndex index);
   void set_closed(SuiteIndex index, bool is_closed);
 
@@ -81,7 +91,7 @@ class Voyage {
   std::string name_;
   std::map<std::string, std::uint32_t, std::less<>> class_at_;
   std::vector<SuiteClass> classes_;
-  HashMap<std::string, SuiteIndex> suite_at_;
+  HashMap<SuiteIndex> suite_at_;
   std::vector<Suite> suites_;
   std::size_t size_ = 0, waiting_ = 0;
 };
@@ -96,6 +106,7 @@ class Inventory {
   const std::map<std::string, VoyageIndex, std::less<>>& voyages() const { return voyage_at_; }
   Voyage& voyage(VoyageIndex index) { return voyages_[index]; }
   const Voyage& voyage(VoyageIndex index) const { return voyages_[index]; }
+  const Suite& suite(const Leg& leg) const { return voyages_[leg.voyage].suite(leg.suite); }
   std::optional<VoyageIndex> find(std::string_view name) const;
   const Voyage* find_voyage(std::string_view name) const;
   VoyageIndex find_or_add(const std::string& name);

@@ -1,23 +1,26 @@
 // Converts the booking machine's state to and from leaves. The control plane has leaves of its own.
 //
 //   "bc" voyage class    the count and the names of the class's suites, in natural order
-//   "bb" number          voyage, suite, state u8, expiry u64, owner u32. The number is big-endian. A booking that waits
-//                        has its class in place of the suite, and its ticket in place of the expiry.
+//   "bb" id              the count and the names of its voyages, suite, state u8, length of the hold u32, expiry u64,
+//                        owner u32. The id has no length. A booking that waits has its class in place of the suite, and
+//                        its ticket in place of the expiry.
+//   "bt" page            tombstones: see core/expiring_table.hpp
 //   "bx" voyage suite    the byte 1: this suite is closed
 //   "bv" voyage          the byte 1: this voyage is closed
 #include <algorithm>
-
 #include <utility>
+
 #include "booking/booking_machine.hpp"
+#include "booking/fields.hpp"
 
 namespace breakwater::booking {
 
 namespace {
 
-Bytes booking_key(BookingNumber number) {
+Bytes booking_key(const BookingId& id) {
   Writer out;
-  out.reserve(2 + 8);
-  return out.u8('b').u8('b').ordered_u64(number).take();
+  out.reserve(2 + id.size());
+  return out.u8('b').u8('b').raw(as_bytes(id)).take();
 }
 
 }  // namespace
@@ -34,21 +37,21 @@ Bytes BookingMachine::closed_voyage_key(const std::string& voyage) {
   return Writer().u8('b').u8('v').text(voyage).take();
 }
 
-std::uint16_t BookingMachine::bucket_of(BookingNumber number) {
-  return static_cast<std::uint16_t>(state_bucket(booking_key(number)));
+std::uint16_t BookingMachine::bucket_of(const BookingId& id) {
+  return static_cast<std::uint16_t>(state_bucket(booking_key(id)));
 }
 
 std::vector<Bytes> BookingMachine::take_changed() {
   changed_.merge(control_.take_changed());
   std::vector<Bytes> keys(changed_.begin(), changed_.end());
   keys.reserve(changed_.size() + changes());
-  std::ranges::sort(dirty_);  // neighbouring numbers lie in neighbouring buckets
-  for (const BookingNumber number : dirty_) {
-    Booking* const booking = bookings_.find(number);
+  for (Bytes& key : tombstones_.take_changed()) keys.push_back(std::move(key));
+  for (const BookingId& id : dirty_) {
+    Booking* const booking = bookings_.find(id);
     if (booking == nullptr || std::exchange(booking->change, Change::none) == Change::none) continue;
-    keys.push_back(booking_key(number));
+    keys.push_back(booking_key(id));
   }
-  for (const BookingNumber number : gone_) keys.push_back(booking_key(number));
+  for (const BookingId& id : gone_) keys.push_back(booking_key(id));
   std::ranges::sort(keys);
   changed_.clear();
   dirty_.clear();
@@ -59,6 +62,7 @@ std::vector<Bytes> BookingMachine::take_changed() {
 
 std::optional<Bytes> BookingMachine::leaf(ByteView key) const {
   if (ControlPlane::owns(key)) return control_.leaf(key);
+  if (tombstones_.owns(key)) return tombstones_.leaf(key);
   Reader in(key);
   in.u8();
   Writer out;
@@ -84,19 +88,20 @@ std::optional<Bytes> BookingMachine::leaf(ByteView key) const {
     for (const SuiteIndex index : suites) out.text(voyage->suite(index).name);
     return out.take();
   }
-  const Booking* const booking = bookings_.find(in.ordered_u64());
-  if (!in.finished() || booking == nullptr) return std::nullopt;
-  const std::string& voyage = inventory_.voyage(booking->voyage).name();
-  const std::string& suite = booking->state == BookingState::waiting
-                                 ? inventory_.voyage(booking->voyage).suite_class(booking->suite).name
-                                 : suite_of(*booking).name;
-  out.reserve(4 + voyage.size() + 4 + suite.size() + 1 + 8 + 4);
-  out.text(voyage).text(suite).u8(static_cast<std::uint8_t>(booking->state)).u64(booking->expires_us);
+  const Booking* const booking = kind == 'b' ? bookings_.find(as_text(key.subspan(2))) : nullptr;
+  if (booking == nullptr) return std::nullopt;
+  const Leg& first = booking->legs.front();
+  const bool waits = booking->state == BookingState::waiting;
+  out.reserve(64);
+  put_names(out, voyages_of(booking->legs));
+  out.text(waits ? inventory_.voyage(first.voyage).suite_class(first.suite).name : inventory_.suite(first).name);
+  out.u8(static_cast<std::uint8_t>(booking->state)).u32(booking->hold_seconds).u64(booking->expires_us);
   return out.u32(booking->owner.value).take();
 }
 
 bool BookingMachine::load_leaf(ByteView key, ByteView value) {
   if (ControlPlane::owns(key)) return control_.load_leaf(key, value);
+  if (tombstones_.owns(key)) return tombstones_.load_leaf(key, value);
   if (key.size() < 2 || key[0] != 'b') return false;
   if (key[1] == 'c') return load_class(key.subspan(2), value);
   if (key[1] == 'v' || key[1] == 'x') return load_closure(key.subspan(1), value);
@@ -138,34 +143,39 @@ bool BookingMachine::load_class(ByteView key, ByteView value) {
 }
 
 bool BookingMachine::load_booking(ByteView key, ByteView value) {
-  Reader at(key);
-  const BookingNumber number = at.ordered_u64();
+  const BookingId id(as_text(key));
   Reader in(value);
-  const std::string voyage_name = in.text(kMaxNameBytes);
-  const std::string suite_name = in.text(kMaxNameBytes);
+  const std::vector<std::string> voyages = get_names(in, kMaxVoyagesPerBooking);
+  const std::string suite_name = get_name(in);
   const std::uint8_t state = in.u8();
   Booking booking;
   booking.state = static_cast<BookingState>(state);
+  booking.hold_seconds = in.u32();
   booking.expires_us = in.u64();
   booking.owner = ClientId(in.u32());
-  if (!at.finished() || !in.finished() || state < 1 || state > 5 || bookings_.find(number) != nullptr) return false;
-  if (!is_name(voyage_name) || !is_name(suite_name)) return false;
-  booking.voyage = inventory_.find_or_add(voyage_name);
-  Voyage& voyage = inventory_.voyage(booking.voyage);
   const bool waits = booking.state == BookingState::waiting;
-  booking.suite = waits ? voyage.find_or_add_class(suite_name) : voyage.find_or_add_suite(suite_name);
-  if (waits) {
-    voyage.join_waitlist(booking.suite, {booking.expires_us, number});
-  } else if (booking.state == BookingState::expired) {
-    expired_.emplace(booking.expires_us, number);
-  } else {
-    if (voyage.suite(booking.suite).booking) return false;  // two bookings claim it
-    voyage.occupy(booking.suite, number);
-    if (booking.state == BookingState::held) begin_hold(number, booking);
+  if (!in.finished() || state < 1 || state > 5 || !is_booking_id(id) || bookings_.find(id) != nullptr) return false;
+  if (!detail::are_voyages(voyages) || (waits && voyages.size() > 1)) return false;
+  booking.legs.reserve(voyages.size());
+  for (const std::string& name : voyages) {
+    const VoyageIndex at = inventory_.find_or_add(name);
+    Voyage& voyage = inventory_.voyage(at);
+    booking.legs.push_back({at, waits ? voyage.find_or_add_class(suite_name) : voyage.find_or_add_suite(suite_name)});
   }
-  booking.bucket = bucket_of(number);
+  if (waits) {
+    const auto [at, position] = booking.legs.front();
+    inventory_.voyage(at).join_waitlist(position, {booking.expires_us, id});
+  } else if (booking.state == BookingState::expired) {
+    expired_.emplace(booking.expires_us, id);
+  } else {
+    const auto is_taken = [this](const Leg& leg) { return inventory_.suite(leg).booking.has_value(); };
+    if (std::ranges::any_of(booking.legs, is_taken)) return false;  // two bookings claim it
+    occupy(booking.legs, id);
+    if (booking.state == BookingState::held) begin_hold(id, booking);
+  }
+  booking.bucket = bucket_of(id);
   bucket_quota_.add(booking.owner, booking.bucket);
-  bookings_.insert(number, booking);
+  bookings_.insert(id, std::move(booking));
   return true;
 }
 

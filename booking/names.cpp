@@ -1,6 +1,7 @@
 // The names of kinds, reasons and states, and the rules for valid names.
 #include "booking/names.hpp"
 
+#include <algorithm>
 #include <array>
 
 #include "booking/results.hpp"
@@ -10,11 +11,33 @@ namespace breakwater::booking {
 
 namespace {
 
-constexpr std::array<std::string_view, kReasonCount> kReasons = {
-    "none",           "not_permitted", "malformed",       "expired_request", "number_reused",  "voyage_exists",
-    "unknown_voyage", "unknown_suite", "unknown_booking", "booking_exists",  "hold_expired",   "suite_taken",
-    "sold_out",       "lease_held",    "stale_token",     "stale_epoch",     "too_many_holds", "too_much_at_once",
-    "crowded_number", "voyage_closed", "suite_closed",    "still_waiting",   "waitlist_full"};
+constexpr std::array<std::string_view, kReasonCount> kReasons = {"none",
+                                                                 "not_permitted",
+                                                                 "malformed",
+                                                                 "expired_request",
+                                                                 "number_reused",
+                                                                 "voyage_exists",
+                                                                 "unknown_voyage",
+                                                                 "unknown_suite",
+                                                                 "unknown_booking",
+                                                                 "booking_exists",
+                                                                 "hold_expired",
+                                                                 "suite_taken",
+                                                                 "sold_out",
+                                                                 "lease_held",
+                                                                 "stale_token",
+                                                                 "stale_epoch",
+                                                                 "too_many_holds",
+                                                                 "too_much_at_once",
+                                                                 "crowded_number",
+                                                                 "voyage_closed",
+                                                                 "suite_closed",
+                                                                 "still_waiting",
+                                                                 "waitlist_full",
+                                                                 "not_held",
+                                                                 "hold_is_longer",
+                                                                 "booking_cancelled",
+                                                                 "too_many_tombstones"};
 constexpr std::array<std::string_view, kSuiteStateCount> kStates = {"free", "held", "reserved", "confirmed", "closed"};
 
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
@@ -49,6 +72,13 @@ std::pair<std::string_view, std::size_t> number_at(std::string_view text) {
 
 std::string_view name_of(Reason reason) { return kReasons[static_cast<std::size_t>(reason)]; }
 std::string_view name_of(SuiteState state) { return kStates[static_cast<std::size_t>(state)]; }
+
+bool is_booking_id(std::string_view text) {
+  const auto is_allowed = [](char c) {
+    return is_digit(c) || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || c == '.' || c == '_' || c == '-';
+  };
+  return !text.empty() && text.size() <= kMaxNameBytes && std::ranges::all_of(text, is_allowed);
+}
 
 bool is_name(std::string_view text) {
   if (text.empty() || text.size() > kMaxNameBytes) return false;

@@ -36,8 +36,8 @@ void put(Writer&, std::monostate) {}
 void put(Writer& out, const OpenView& view) { out.text(view.voyage).text(view.suite_class).u32(view.suites); }
 
 void put(Writer& out, const BookingView& view) {
-  out.u64(view.booking).text(view.voyage).text(view.suite).u8(view.state ? 1 : 0);
-  if (view.state) out.u8(static_cast<std::uint8_t>(*view.state));
+  put_names(out.text(view.booking), view.voyages);
+  out.text(view.suite).text(view.suite_class).u32(view.owner.value).u8(static_cast<std::uint8_t>(view.state));
   put_optional(out, view.hold_expires_us);
 }
 
@@ -62,10 +62,7 @@ void put(Writer& out, const JobView& view) {
 
 void put(Writer& out, const EpochView& view) { out.u64(view.epoch); }
 
-void put(Writer& out, const ClassesView& view) {
-  out.text(view.voyage).u32(view.count).u32(static_cast<std::uint32_t>(view.classes.size()));
-  for (const std::string& name : view.classes) out.text(name);
-}
+void put(Writer& out, const ClassesView& view) { put_names(out.text(view.voyage).u32(view.count), view.classes); }
 
 void put(Writer& out, const PartyView& view) {
   out.u32(static_cast<std::uint32_t>(view.bookings.size()));
@@ -73,7 +70,7 @@ void put(Writer& out, const PartyView& view) {
 }
 
 void put(Writer& out, const WaitView& view) {
-  out.u64(view.booking).text(view.voyage).text(view.suite_class).u32(view.place);
+  out.text(view.booking).text(view.voyage).text(view.suite_class).u32(view.owner.value).u32(view.place);
 }
 
 void put(Writer& out, const ClosedView& view) { out.text(view.voyage).u32(view.bookings); }
@@ -88,10 +85,13 @@ OpenView get_open_view(Reader& in) {
 
 BookingView get_booking_view(Reader& in) {
   BookingView view;
-  view.booking = in.u64();
-  view.voyage = get_name(in);
+  view.booking = get_name(in);
+  view.voyages = get_names(in, kMaxVoyagesPerBooking);
+  if (view.voyages.empty()) in.fail();
   view.suite = get_name(in);
-  if (in.flag()) view.state = get_enum<SuiteState>(in, kSuiteStateCount);
+  view.suite_class = get_name(in);
+  view.owner = ClientId(in.u32());
+  view.state = get_enum<SuiteState>(in, kSuiteStateCount);
   view.hold_expires_us = get_optional_u64(in);
   return view;
 }
@@ -112,7 +112,7 @@ VoyageView get_voyage_view(Reader& in) {
     suite.suite = get_name(in);
     suite.suite_class = get_name(in);
     suite.state = get_enum<SuiteState>(in, kSuiteStateCount);
-    suite.booking = get_optional_u64(in);
+    suite.booking = get_optional_name(in);
     view.suites.push_back(std::move(suite));
   }
   return view;
@@ -144,8 +144,7 @@ ClassesView get_classes_view(Reader& in) {
   ClassesView view;
   view.voyage = get_name(in);
   view.count = in.u32();
-  const std::uint32_t named = in.count(kMaxClassesNamed, 5);
-  for (std::uint32_t i = 0; i < named; ++i) view.classes.push_back(get_name(in));
+  view.classes = get_names(in, kMaxClassesNamed);
   return view;
 }
 
@@ -176,7 +175,9 @@ std::optional<Result> decode_result(ByteView bytes) {
     case View::epoch: result.view = EpochView{in.u64()}; break;
     case View::classes: result.view = get_classes_view(in); break;
     case View::party: result.view = get_party_view(in); break;
-    case View::wait: result.view = WaitView{in.u64(), get_name(in), get_name(in), in.u32()}; break;
+    case View::wait:
+      result.view = WaitView{get_name(in), get_name(in), get_name(in), ClientId(in.u32()), in.u32()};
+      break;
     case View::closed: result.view = ClosedView{get_name(in), in.u32()}; break;
     default: in.fail();
   }

@@ -12,7 +12,7 @@
 namespace breakwater {
 
 // Limits on one request and one batch; anything beyond is refused at the gate.
-inline constexpr std::size_t kMaxCommandBytes = 4096;
+inline constexpr std::size_t kMaxCommandBytes = 16 * 1024;
 inline constexpr std::size_t kMaxCommandsPerRequest = 256;
 inline constexpr std::size_t kMaxRequestBodyBytes = 256 * 1024;
 inline constexpr std::size_t kMaxRequestsPerBatch = 512;

@@ -19,9 +19,4 @@ std::size_t KeyedHash::operator()(std::string_view text) const {
   return out;
 }
 
-std::size_t KeyedHash::operator()(std::uint64_t number) const {
-  const std::uint64_t run = number / kRun;
-  return (*this)(std::string_view(reinterpret_cast<const char*>(&run), sizeof run)) + number % kRun;
-}
-
 }  // namespace breakwater

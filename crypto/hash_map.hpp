@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <string>
 #include <string_view>
 #include <unordered_map>
 #include <utility>
@@ -22,50 +23,45 @@ HashKey hash_key_from(std::uint64_t seed);
 // The operators are not noexcept on purpose: libstdc++ then stores each hash, and does not compute it again.
 struct KeyedHash {
   using is_transparent = void;  // a std::string_view finds a std::string
-  static constexpr std::uint64_t kRun = 64;
 
   HashKey key;
 
   std::size_t operator()(std::string_view text) const;
-  // Numbers often come one after another. So only the start of each run of kRun numbers is hashed, and the run fills
-  // neighbouring buckets, which the processor has in its cache. In a table of kRun buckets or more, a run adds at most
-  // one number to a bucket.
-  std::size_t operator()(std::uint64_t number) const;
 };
 
-// A map for look-ups only; `Key` is std::uint64_t or std::string. It cannot be iterated, so no result depends on the
+// A map from texts, for look-ups only. It cannot be iterated, so no result depends on the
 // hash key, and each replica may have its own. Each call hashes its key once. A pointer to a value is valid until its
 // key is removed. Several threads may read while none writes.
-template <class Key, class Value>
+template <class Value>
 class HashMap {
  public:
   explicit HashMap(const HashKey& hash_key) : values_(0, KeyedHash{hash_key}) {}
 
   // Returns null if the key is absent.
-  Value* find(const auto& key) {
+  Value* find(std::string_view key) {
     const auto it = values_.find(key);
     return it == values_.end() ? nullptr : &it->second;
   }
-  const Value* find(const auto& key) const {
+  const Value* find(std::string_view key) const {
     const auto it = values_.find(key);
     return it == values_.end() ? nullptr : &it->second;
   }
 
   // Adds `value` unless the key is present. Returns the key's value, and whether it was added.
-  std::pair<Value*, bool> insert(const Key& key, const Value& value) {
-    const auto [it, is_new] = values_.try_emplace(key, value);
+  std::pair<Value*, bool> insert(const std::string& key, Value value) {
+    const auto [it, is_new] = values_.try_emplace(key, std::move(value));
     return {&it->second, is_new};
   }
 
   // Removes the key and returns its value. The caller guarantees that the key is present.
-  Value extract(const Key& key) {
+  Value extract(const std::string& key) {
     auto node = values_.extract(key);
     BW_ASSERT(!node.empty());
     return std::move(node.mapped());
   }
 
  private:
-  std::unordered_map<Key, Value, KeyedHash, std::equal_to<>> values_;
+  std::unordered_map<std::string, Value, KeyedHash, std::equal_to<>> values_;
 };
 
 }  // namespace breakwater

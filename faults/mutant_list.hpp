@@ -42,6 +42,7 @@
   X(stable_at_f_plus_1, "f+1 checkpoints make one stable")                              \
   X(out_of_order, "a decided slot does not wait for the one before it")                 \
   X(sessions_outside_digest, "checkpoints leave out the client sessions")               \
+  X(evicted_session_forgotten, "the numbers of an evicted session are fresh again")     \
   /* durability */                                                                      \
   X(archive_unbounded, "decided slots are kept whatever space they take")               \
   X(send_before_sync, "messages leave before their transaction")                        \
@@ -89,6 +90,12 @@
   X(re_execute, "an equal request number executes again")                               \
   X(results_spend_numbers, "long results spend the numbers below")                      \
   X(request_without_nonce, "equal commands under one number are one request")           \
+  /* calls */                                                                           \
+  X(call_forgotten, "a call whose key is known executes again")                         \
+  X(refusal_forgotten, "a call that came after its deadline is not remembered")         \
+  X(deadline_ignored, "a call executes after its deadline")                             \
+  X(calls_outside_digest, "checkpoints leave out the outcomes of calls")                \
+  X(full_table_forgets, "a call executes though the table cannot remember it")          \
   /* shares */                                                                          \
   X(work_is_free, "nobody is charged for the work that it causes")                      \
   X(latecomer_refused, "the latest client is refused, not the greediest")               \
@@ -108,6 +115,8 @@
   X(bookings_for_all, "any desk may confirm and cancel any booking")                    \
   X(any_desk_bars, "any desk may take leases and shards, and bump the epoch")           \
   X(holds_uncounted, "a client may hold as many suites as it likes")                    \
+  X(tombstone_ignored, "a late attempt brings back a cancelled booking")                \
+  X(first_voyage_only, "a named suite need only be free on the first voyage")           \
   X(work_uncharged, "what a request lists is not counted against its budget")           \
   X(work_per_request, "each request of a slot has a budget of its own")                 \
   /* environment */                                                                     \

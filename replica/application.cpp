@@ -17,24 +17,21 @@ bool has_one_budget_per_slot() { return !mutant(Mutant::work_per_request); }
 
 const Bytes kTimeKey = to_bytes("t");
 
-// Runs a request's commands in order, all within one budget. `run` executes one command.
-template <class Run>
-Application::Done run_all(const Request& request, CommandContext context, const Run& run) {
-  const auto commands = decode_commands(request.body);
-  BW_ASSERT(commands);  // the gate and decode_batch refuse a body that is not a list of commands
-  Application::Done done;
-  done.results.reserve(commands->size());
-  for (const ByteView command : *commands) {
-    Applied applied = run(command, context);
+}  // namespace
+
+// The commands of one request run in order, all within one budget.
+struct Application::Execution {
+  CommandContext context;
+  SequenceNumber slot;
+  Done done = {};
+
+  void add(Applied applied) {
     BW_ASSERT(applied.extra_work <= context.extra_work_left);
     context.extra_work_left -= applied.extra_work;
     done.work += kWorkPerCommand + applied.extra_work;
     done.results.push_back(std::move(applied.result));
   }
-  return done;
-}
-
-}  // namespace
+};
 
 std::vector<Application::Answer> Application::apply(const Committed& slot) {
   std::vector<Answer> answers;
@@ -43,6 +40,7 @@ std::vector<Application::Answer> Application::apply(const Committed& slot) {
     now_ = slot.batch->time;
     now_changed_ = true;
   }
+  calls_.records().drop_expired_page(now_);
   std::map<ClientId, std::uint64_t> extra_work;  // in this slot
   for (const RequestPtr& request : slot.batch->requests) {
     if (const std::optional<std::size_t> bytes = cached_result_bytes(*request)) {
@@ -60,12 +58,7 @@ std::vector<Application::Answer> Application::apply(const Committed& slot) {
     if (context.role != ClientRole::operator_role && has_one_budget_per_slot()) {
       context.extra_work_left -= extra_work[request->client];
     }
-    bool is_next_first = true;
-    Done done = run_all(*request, context, [&](ByteView command, const CommandContext& at_command) {
-      const bool is_first = std::exchange(is_next_first, false);
-      if (!is_group_command(command)) return machine_.apply(command, at_command);
-      return Applied{encode(group_.apply(command, at_command, slot.sequence, is_first))};
-    });
+    Done done = execute(*request, context, slot.sequence);
     extra_work[request->client] += done.work - kWorkPerCommand * done.results.size();
     const Results results(std::move(done.results));
     remember(*request, results, slot.sequence);
@@ -73,6 +66,52 @@ std::vector<Application::Answer> Application::apply(const Committed& slot) {
   }
   if (machine_.changes() >= kLeafHashBatch) refresh(machine_.take_changed());
   return answers;
+}
+
+Application::Done Application::execute(const Request& request, const CommandContext& context, SequenceNumber slot) {
+  const auto commands = decode_commands(request.body);
+  BW_ASSERT(commands);  // the gate and decode_batch refuse a body that is not a list of commands
+  Execution execution{context, slot};
+  execution.done.results.reserve(commands->size());
+  while (execution.done.results.size() < commands->size()) {
+    const auto rest = std::span(*commands).subspan(execution.done.results.size());
+    if (const std::optional<CallHeader> header = call_at(rest))
+      execute_call(*header, rest.subspan(1, header->commands), execution);
+    else execution.add(execute_command(rest.front(), execution));
+  }
+  return std::move(execution.done);
+}
+
+// Adds a result for the header, and one for each command.
+void Application::execute_call(const CallHeader& header, std::span<const ByteView> commands, Execution& execution) {
+  std::vector<Bytes>& results = execution.done.results;
+  const std::size_t at = results.size();
+  const auto skip_the_rest = [&] {
+    while (results.size() <= at + commands.size()) execution.add({});
+  };
+  const CallTable::Attempt attempt(header, commands, execution.context);
+  if (std::optional<Applied> answer = calls_.admit(attempt, execution.context)) {
+    execution.add(std::move(*answer));
+    return skip_the_rest();
+  }
+  execution.add({encode(CallResult{CallStatus::executed})});
+  // A call must not fail for good because other calls of its client came first in this slot.
+  const bool shares_budget = execution.context.extra_work_left < kMaxExtraWork;
+  Applied first = execute_command(commands.front(), execution);
+  if (first.is_over_budget && shares_budget) {
+    results[at] = encode(CallResult{CallStatus::busy});
+    execution.add({{}, first.extra_work});
+    return skip_the_rest();
+  }
+  execution.add(std::move(first));
+  for (const ByteView command : commands.subspan(1)) execution.add(execute_command(command, execution));
+  const auto own = std::span(results).subspan(at + 1);
+  calls_.remember(attempt, execution.context, {CallStatus::repeated, execution.slot, {own.begin(), own.end()}});
+}
+
+Applied Application::execute_command(ByteView command, const Execution& execution) {
+  if (!is_group_command(command)) return machine_.apply(command, execution.context);
+  return {encode(group_.apply(command, execution.context, execution.slot, execution.done.results.empty()))};
 }
 
 // Long lists stay out of the state, because each checkpoint would have to write them. If the answer to a read-only
@@ -88,8 +127,9 @@ void Application::remember(const Request& request, const Results& results, Seque
     std::vector<Bytes> kept;
     for (const ByteView command : *commands) {
       const Bytes& result = results[kept.size()];
-      const bool is_list = result.size() > kMaxSharedResultBytes && changes_nothing(command);
-      kept.push_back(is_list ? machine_.read(command, no_work).result : result);
+      const bool may_be_list = result.size() > kMaxSharedResultBytes && changes_nothing(command);
+      const Applied short_answer = may_be_list ? machine_.read(command, no_work) : Applied{};
+      kept.push_back(short_answer.is_over_budget ? short_answer.result : result);
     }
     cached.results = Results(std::move(kept));
   }
@@ -130,10 +170,12 @@ bool Application::reads_same_at(const Request& request, AgreedTime later) const 
 Application::Done Application::read(const Request& request) const { return read(request, now_); }
 
 Application::Done Application::read(const Request& request, AgreedTime time) const {
-  CommandContext at_time = context_of(request.client);
-  at_time.now = time;
-  return run_all(request, at_time,
-                 [&](ByteView command, const CommandContext& context) { return machine_.read(command, context); });
+  const auto commands = decode_commands(request.body);
+  BW_ASSERT(commands);
+  Execution execution{context_of(request.client), SequenceNumber(0)};
+  execution.context.now = time;
+  for (const ByteView command : *commands) execution.add(machine_.read(command, execution.context));
+  return std::move(execution.done);
 }
 
 std::optional<Application::Answer> Application::cached_answer(const RequestPtr& request) const {
@@ -159,6 +201,7 @@ std::size_t Application::reply_cost(const Request& request, std::size_t result_b
 std::optional<Bytes> Application::leaf(ByteView key) const {
   if (std::ranges::equal(key, kTimeKey)) return Writer().u64(now_.value).take();
   if (GroupState::owns(key)) return group_.leaf(key);
+  if (calls_.records().owns(key)) return calls_.records().leaf(key);
   return SessionTable::owns(key) ? sessions_.leaf(key) : machine_.leaf(key);
 }
 
@@ -166,6 +209,9 @@ void Application::refresh_tree() {
   std::vector<Bytes> changed = machine_.take_changed();
   for (Bytes& key : sessions_.take_changed()) {
     if (hashes_sessions()) changed.push_back(std::move(key));
+  }
+  for (Bytes& key : calls_.records().take_changed()) {
+    if (!mutant(Mutant::calls_outside_digest)) changed.push_back(std::move(key));
   }
   for (Bytes& key : group_.take_changed()) changed.push_back(std::move(key));
   if (now_changed_) changed.push_back(kTimeKey);
@@ -217,6 +263,7 @@ std::vector<Record> Application::take_unsaved() {
 void Application::clear() {
   machine_.clear();
   sessions_ = SessionTable();
+  calls_ = CallTable();
   group_.clear();
   tree_ = StateTree();
   now_ = AgreedTime(0);
@@ -232,6 +279,7 @@ bool Application::load(ByteView key, ByteView value) {
     return in.finished();
   }
   if (GroupState::owns(key)) return group_.load_leaf(key, value);
+  if (calls_.records().owns(key)) return calls_.records().load_leaf(key, value);
   return SessionTable::owns(key) ? sessions_.load_leaf(key, value) : machine_.load_leaf(key, value);
 }
 

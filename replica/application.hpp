@@ -1,5 +1,5 @@
-// The replicated state of one replica: client sessions, the service, the group's state and agreed time, under one
-// Merkle root.
+// The replicated state of one replica: client sessions, the outcomes of calls, the service, the group's state and
+// agreed time, under one Merkle root.
 #pragma once
 
 #include <map>
@@ -11,6 +11,7 @@
 #include "core/sessions.hpp"
 #include "crypto/merkle.hpp"
 #include "crypto/roster.hpp"
+#include "replica/call_table.hpp"
 #include "replica/reconfig/group_state.hpp"
 
 namespace breakwater {
@@ -20,8 +21,8 @@ namespace breakwater {
 // once, and a booking that is soon removed is never encoded.
 inline constexpr std::size_t kLeafHashBatch = 4096;
 
-// Applies decided slots, exactly once per (client, number). Deterministic. One thread; `machine` and `roster` must
-// outlive it.
+// Applies decided slots, exactly once per (client, number) and per (client, idempotency key). Deterministic. One
+// thread; `machine` and `roster` must outlive it.
 class Application {
  public:
   Application(StateMachine& machine, const Roster& roster, GroupRules rules)
@@ -48,10 +49,11 @@ class Application {
   std::optional<std::size_t> cached_result_bytes(const Request& request) const;
   static std::size_t reply_cost(const Request& request, std::size_t result_bytes);
 
-  // The client's requests are spent up to this number; 0 if none is spent.
-  RequestNumber spent(ClientId client) const { return sessions_.floor(client); }
-  // The client's highest executed request number, or 0 if there is none.
-  RequestNumber last_request(ClientId client) const { return sessions_.highest(client); }
+  // See SessionTable.
+  SpentNumbers spent(ClientId client) const { return sessions_.spent(client); }
+  std::uint64_t last_position(ClientId client, SessionId session) const {
+    return sessions_.last_position(client, session);
+  }
 
   // True when no command of the request can change anything.
   bool only_reads(const Request& request) const;
@@ -88,6 +90,10 @@ class Application {
  private:
   bool changes_nothing(ByteView command) const { return !is_group_command(command) && machine_.only_reads(command); }
   CommandContext context_of(ClientId client) const;
+  struct Execution;
+  Done execute(const Request& request, const CommandContext& context, SequenceNumber slot);
+  void execute_call(const CallHeader& header, std::span<const ByteView> commands, Execution& execution);
+  Applied execute_command(ByteView command, const Execution& execution);
   Done read(const Request& request, AgreedTime time) const;
   void remember(const Request& request, const Results& results, SequenceNumber slot);
   std::optional<Bytes> leaf(ByteView key) const;
@@ -100,6 +106,7 @@ class Application {
   ServiceSettings rules_;
   std::uint32_t rules_version_;
   SessionTable sessions_;
+  CallTable calls_;
   StateTree tree_;
   AgreedTime now_;  // leaf "t": max(previous, proposed)
   bool now_changed_ = false;

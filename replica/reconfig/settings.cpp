@@ -36,6 +36,8 @@ constexpr Setting kSettings[] = {
     BREAKWATER_SETTING(max_clock_skew_ms, "", 100, 3600000),
     service_setting<booking::kMaxHoldSeconds>(1, booking::kMaxTtlSeconds),
     service_setting<booking::kMaxHoldsPerClient>(1, 1000000),
+    service_setting<kIdempotencyWindow>(1, 7 * 24 * 3600),
+    service_setting<kIdempotencyTableBytes>(65536, std::uint64_t{1} << 40),
     BREAKWATER_SETTING(operators_needed, "", 1, 64),
     BREAKWATER_SETTING(lowest_request, "", 0, INT64_MAX / 2),
     BREAKWATER_SETTING(view_change_timeout_ms, "pbft", 50, 600000),

@@ -1,5 +1,6 @@
 #include "breakwater/client.hpp"
 
+#include <algorithm>
 #include <condition_variable>
 #include <deque>
 #include <future>
@@ -7,17 +8,64 @@
 #include <mutex>
 #include <thread>
 
+#include "booking/command_kind.hpp"
+#include "core/call.hpp"
+#include "crypto/box.hpp"
 #include "replica/reconfig/proof_envelope.hpp"
 #include "sdk/client/cluster_client.hpp"
 
 namespace breakwater {
+
+static_assert(Call::kMaxKeyBytes == kMaxIdempotencyKeyBytes);
+
+namespace {
+
+Call new_call(std::chrono::milliseconds timeout) {
+  return {to_hex(random_bytes(16)), std::chrono::system_clock::now() + timeout};
+}
+
+bool is_booking_read(const Bytes& bytes) {
+  const std::optional<booking::Command> command = booking::decode_command(bytes);
+  return command && booking::describe_kind(*command).effect == booking::Effect::reads;
+}
+
+Bytes header_of(const Call& call, std::size_t commands) {
+  CallHeader header{static_cast<std::uint16_t>(commands), {}, call.idempotency_key};
+  if (call.deadline) {
+    const auto since_epoch = std::chrono::floor<std::chrono::microseconds>(call.deadline->time_since_epoch());
+    header.deadline = AgreedTime(static_cast<std::uint64_t>(std::max<std::int64_t>(since_epoch.count(), 1)));
+  }
+  return encode(header);
+}
+
+// `answer` has the results of a header and its commands. Returns nothing if the call must be sent again.
+std::optional<Client::Answer> without_header(Client::Answer answer) {
+  using enum Client::Status;
+  std::optional<CallResult> header = decode_call_result(answer.results.front());
+  if (!header) return Client::Answer{unknown, ErrorCode::no_quorum};  // only from a Raft leader that lies
+  switch (header->status) {
+    case CallStatus::executed: answer.results.erase(answer.results.begin()); return answer;
+    case CallStatus::repeated:
+    case CallStatus::results_dropped:
+      return Client::Answer{executed, ErrorCode::none, header->slot, std::move(header->results), answer.receipt, {},
+                            true};
+    case CallStatus::deadline_passed: return Client::Answer{not_sent, ErrorCode::deadline_passed};
+    case CallStatus::key_reused: return Client::Answer{not_sent, ErrorCode::idempotency_key_reused};
+    case CallStatus::table_full: return Client::Answer{not_sent, ErrorCode::idempotency_table_full};
+    case CallStatus::busy: break;
+  }
+  return std::nullopt;
+}
+
+}  // namespace
 
 class Client::Inner {
  public:
   explicit Inner(ClientOptions options)
       : options_(std::move(options)),
         stamp_(stamp_of(options_.dir / "cluster.toml")),
-        cluster_(open_cluster(options_.dir, options_.cluster_id)) {
+        cluster_(open_cluster(options_.dir, options_.cluster_id)),
+        books_(cluster_.config.service == kBookingService) {
     keys_of_client(cluster_, options_.client);  // throws if the key cannot be used
     thread_ = std::thread([this] { work(); });
   }
@@ -31,31 +79,46 @@ class Client::Inner {
     thread_.join();
   }
 
-  void send(std::vector<Bytes> commands, Done done) {
+  std::chrono::milliseconds timeout() const { return options_.timeout; }
+
+  void send(std::vector<Bytes> commands, Call call, Done done) {
     std::size_t bytes = 0;
     for (const Bytes& command : commands)
       bytes += command.size() > kMaxCommandBytes ? kMaxRequestBodyBytes : command.size();
-    if (commands.empty() || commands.size() > kMaxCommandsPerRequest || bytes > kMaxRequestBodyBytes / 2)
-      return done({Status::not_sent, ErrorCode::malformed});  // the replicas would refuse its whole bundle
+    Attempt attempt{std::move(commands), std::move(call), std::move(done), Clock::now()};
+    if (attempt.commands.empty() || attempt.commands.size() >= kMaxCommandsPerRequest ||
+        bytes > kMaxRequestBodyBytes / 2 || attempt.call.idempotency_key.size() > Call::kMaxKeyBytes)
+      return attempt.complete({Status::not_sent, ErrorCode::malformed});  // the replicas would refuse its whole bundle
+    // A read may be repeated freely, and without a header an engine may answer it without a slot.
+    attempt.has_header = !books_ || !std::ranges::all_of(attempt.commands, is_booking_read);
+    if (attempt.has_header)
+      attempt.commands.insert(attempt.commands.begin(), header_of(attempt.call, attempt.commands.size()));
     std::unique_lock lock(mutex_);
     if (is_stopping_ || waiting_.size() >= kMaxWaiting) {
       const ErrorCode error = is_stopping_ ? ErrorCode::stopping : ErrorCode::overloaded;
       lock.unlock();
-      return done({Status::not_sent, error});
+      return attempt.complete({Status::not_sent, error});
     }
-    waiting_.push_back({std::move(commands), std::move(done), Clock::now()});
+    waiting_.push_back(std::move(attempt));
     wake_.notify_one();
   }
 
  private:
   using Clock = ClientProxy::Clock;
-  // One call of send(). A bundle of them becomes one signed request.
-  struct Call {
-    std::vector<Bytes> commands;
+  // What send() was given. A bundle of them becomes one signed request.
+  struct Attempt {
+    std::vector<Bytes> commands;  // its header comes first, if it has one
+    Call call;
     Done done;
     Clock::time_point since;
+    bool has_header = false;
+
+    void complete(Answer answer) const {
+      answer.call = call;
+      done(std::move(answer));
+    }
   };
-  using Bundle = std::vector<Call>;
+  using Bundle = std::vector<Attempt>;
   static constexpr std::chrono::milliseconds kBundleDelay{20}, kIdlePause{50};
   static constexpr std::chrono::seconds kReconnect{3};
   static constexpr std::size_t kBundleBytes = std::size_t{32} * 1024;
@@ -100,7 +163,7 @@ class Client::Inner {
   void connect() {
     const ClusterDir& cluster = current_cluster();
     keys_ = keys_of_client(cluster, options_.client);
-    client_.emplace(cluster, options_.client, nullptr, 16);
+    client_.emplace(cluster, options_.client, nullptr, ClusterClient::kPrivate);
     if (options_.wants_receipts) client_->want_receipts(std::chrono::seconds(3));
     had_quorum_at_ = Clock::now();
   }
@@ -139,8 +202,9 @@ class Client::Inner {
     Bundle bundle = take_bundle();
     if (bundle.empty()) return false;
     std::vector<Bytes> commands;
-    for (const Call& call : bundle) commands.insert(commands.end(), call.commands.begin(), call.commands.end());
-    // On another host, the same client may have used many numbers meanwhile.
+    for (const Attempt& attempt : bundle)
+      commands.insert(commands.end(), attempt.commands.begin(), attempt.commands.end());
+    // The group may have evicted an idle session meanwhile.
     if (in_flight_.empty() && Clock::now() > last_sent_ + std::chrono::seconds(1)) client_->forget_spent();
     last_sent_ = Clock::now();
     const Clock::duration left = bundle.back().since + options_.timeout - last_sent_;
@@ -154,7 +218,7 @@ class Client::Inner {
 
   void answer(const Bundle& bundle, const Outcome& outcome) {
     std::size_t commands = 0;
-    for (const Call& call : bundle) commands += call.commands.size();
+    for (const Attempt& attempt : bundle) commands += attempt.commands.size();
     if (outcome.status == ReplyStatus::key_refused) return complete_all(bundle, {Status::not_sent, ErrorCode::no_key});
     if (outcome.status != ReplyStatus::executed || outcome.results.size() != commands)
       return complete_all(bundle,
@@ -164,14 +228,20 @@ class Client::Inner {
                               ? with_reconfigurations(chain, chain.of_slot(outcome.sequence), encode(*outcome.receipt))
                               : Bytes();
     auto next = outcome.results.begin();
-    for (const Call& call : bundle) {
-      const auto first = std::exchange(next, next + std::ssize(call.commands));
-      call.done({Status::executed, ErrorCode::none, outcome.sequence, {first, next}, receipt});
+    Bundle busy;
+    for (const Attempt& attempt : bundle) {
+      const auto first = std::exchange(next, next + std::ssize(attempt.commands));
+      std::optional<Answer> own = Answer{Status::executed, ErrorCode::none, outcome.sequence, {first, next}, receipt};
+      if (attempt.has_header) own = without_header(std::move(*own));
+      if (own) attempt.complete(std::move(*own));
+      else busy.push_back(attempt);
     }
+    const std::lock_guard lock(mutex_);
+    waiting_.insert(waiting_.begin(), busy.begin(), busy.end());
   }
 
   static void complete_all(const Bundle& bundle, const Answer& answer) {
-    for (const Call& call : bundle) call.done(answer);
+    for (const Attempt& attempt : bundle) attempt.complete(answer);
   }
 
   void give_up(Clock::time_point before, ErrorCode why) {
@@ -197,8 +267,9 @@ class Client::Inner {
   const ClientOptions options_;
   FileStamp stamp_;  // of cluster.toml, from just before `cluster_` was read
   ClusterDir cluster_;
+  const bool books_;  // the cluster runs the booking service
   std::mutex mutex_;  // guards the next two
-  std::deque<Call> waiting_;
+  std::deque<Attempt> waiting_;
   bool is_stopping_ = false;
   std::condition_variable wake_;
   std::list<Bundle> in_flight_;
@@ -225,24 +296,38 @@ Client::Client(ClientOptions options) {
 
 Client::~Client() { inner_->stop(); }  // while `inner_` is still set, because callbacks may call send()
 
-void Client::send(std::vector<Bytes> commands, Done done) { inner_->send(std::move(commands), std::move(done)); }
+void Client::send(std::vector<Bytes> commands, Done done) {
+  send(std::move(commands), new_call(inner_->timeout()), std::move(done));
+}
+
+void Client::send(std::vector<Bytes> commands, Call call, Done done) {
+  inner_->send(std::move(commands), std::move(call), std::move(done));
+}
 
 namespace {
-std::future<Client::Answer> answer_of(Client& client, std::vector<Bytes> commands) {
+std::future<Client::Answer> answer_of(Client& client, std::vector<Bytes> commands, Call call) {
   const auto answer = std::make_shared<std::promise<Client::Answer>>();
   std::future<Client::Answer> later = answer->get_future();
-  client.send(std::move(commands), [answer](Client::Answer given) { answer->set_value(std::move(given)); });
+  client.send(std::move(commands), std::move(call),
+              [answer](Client::Answer given) { answer->set_value(std::move(given)); });
   return later;
 }
 }  // namespace
 
-Client::Answer Client::execute(std::vector<Bytes> commands) { return answer_of(*this, std::move(commands)).get(); }
+Client::Answer Client::execute(std::vector<Bytes> commands) {
+  return execute(std::move(commands), new_call(inner_->timeout()));
+}
+
+Client::Answer Client::execute(std::vector<Bytes> commands, Call call) {
+  return answer_of(*this, std::move(commands), std::move(call)).get();
+}
 
 Client::Answer Client::execute(const booking::Command& command, std::chrono::milliseconds timeout) {
-  std::future<Answer> later = answer_of(*this, {booking::encode(command)});
-  return later.wait_for(std::min(timeout, kMaxTimeout)) == std::future_status::ready
-             ? later.get()
-             : Answer{Status::unknown, ErrorCode::no_quorum};
+  timeout = std::min(timeout, inner_->timeout());
+  const Call call = new_call(timeout);
+  std::future<Answer> later = answer_of(*this, {booking::encode(command)}, call);
+  if (later.wait_for(timeout) == std::future_status::ready) return later.get();
+  return {.status = Status::unknown, .error = ErrorCode::no_quorum, .call = call};
 }
 
 }  // namespace breakwater

@@ -191,7 +191,7 @@ std::string message_size_error(const Configuration& configuration, const Transpo
   }
   // A snapshot is sent in whole leaves. The largest leaf holds what one request listed.
   constexpr std::int64_t kLargestSnapshotFrame = std::int64_t{6} << 20;
-  static_assert(kLargestSnapshotFrame > std::int64_t{kMaxCachedBytesPerClient} + (1 << 20));
+  static_assert(kLargestSnapshotFrame > std::int64_t{kMaxCachedBytesPerSession} + (1 << 20));
   if (limits.replica_message_bytes >= kLargestSnapshotFrame) return "";
   return fmt::format("limits.replica_message_bytes must be at least {}: a part of a snapshot might not fit",
                      kLargestSnapshotFrame);
@@ -329,10 +329,14 @@ void write_protocol(std::string& out, const ProtocolSettings& p, const std::stri
       "max_clock_skew_ms = {}\n"
       "# How long a hold may last, and how many one client may have at a time.\n"
       "max_hold_seconds = {}\n"
-      "max_holds_per_client = {}\n",
+      "max_holds_per_client = {}\n"
+      "# How long the outcome of a call with an idempotency key is kept, and the memory for all of them.\n"
+      "idempotency_window = {}  # seconds\n"
+      "idempotency_table_bytes = {}\n",
       p.checkpoint_interval, p.log_window, p.max_batch_requests, p.pipeline, p.tick_ms, p.archive_retention,
       p.archive_mib, p.max_clock_skew_ms, p.service.get(booking::kMaxHoldSeconds),
-      p.service.get(booking::kMaxHoldsPerClient));
+      p.service.get(booking::kMaxHoldsPerClient), p.service.get(kIdempotencyWindow),
+      p.service.get(kIdempotencyTableBytes));
   if (p.operators_needed > 1) out += fmt::format("operators_needed = {}\n", p.operators_needed);
   if (p.lowest_request > 0) out += fmt::format("lowest_request = {}  # set by a restore\n", p.lowest_request);
   if (engine == "raft") {

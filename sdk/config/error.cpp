@@ -15,6 +15,9 @@ std::string_view name_of(ErrorCode code) {
     case ErrorCode::malformed_proof: return "malformed_proof";
     case ErrorCode::invalid_proof: return "invalid_proof";
     case ErrorCode::insecure_cluster: return "insecure_cluster";
+    case ErrorCode::idempotency_key_reused: return "idempotency_key_reused";
+    case ErrorCode::deadline_passed: return "deadline_passed";
+    case ErrorCode::idempotency_table_full: return "idempotency_table_full";
   }
   return "unknown";
 }

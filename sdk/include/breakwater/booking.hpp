@@ -9,7 +9,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -33,6 +32,8 @@ inline constexpr std::size_t kMaxNameBytes = 64;
 inline constexpr std::uint32_t kMaxSuitesPerClass = 10000, kMaxSuitesPerVoyage = 20000;
 // The most names in one Open or Extend.
 inline constexpr std::size_t kMaxNamesPerOpen = 48;
+// The most voyages of one booking.
+inline constexpr std::size_t kMaxVoyagesPerBooking = 128;
 // The most bookings in one Party.
 inline constexpr std::size_t kMaxPartySize = 16;
 // The longest lease. It is also the highest value of the setting max_hold_seconds, which limits holds.
@@ -69,6 +70,9 @@ struct Field {
 constexpr Field field(const char* name, const char* help = "") { return {name, help, true}; }
 constexpr Field optional_field(const char* name, const char* help = "") { return {name, help, false}; }
 
+// True for 1 to kMaxVoyagesPerBooking different names.
+bool are_voyages(const std::vector<std::string>& names);
+
 }  // namespace detail
 
 // Names the lease of a job by the token that Acquire returned.
@@ -79,10 +83,11 @@ struct Fence {
 };
 
 // The conditions that a writer expects to hold when its command is applied. If one is false, the command is refused as
-// stale_token or stale_epoch. An empty guard has no condition.
+// stale_token, stale_epoch or booking_cancelled. An empty guard has no condition.
 struct Guard {
-  std::optional<Fence> fence;  // the writer holds the lease of this job
-  std::optional<Epoch> epoch;  // this is the cluster's epoch
+  std::optional<Fence> fence = {};  // the writer holds the lease of this job
+  std::optional<Epoch> epoch = {};  // this is the cluster's epoch
+  bool unless_cancelled = false;    // no booking that the command makes has the id of a tombstone: see Cancel
   bool operator==(const Guard&) const = default;
 };
 
@@ -101,27 +106,29 @@ struct Open {
     visit(detail::optional_field("suites", "how many suites; they are named CLASS-1 ... CLASS-N"), c.suites);
     visit(detail::optional_field("names", "the names of the suites, instead of --suites"), c.names);
   }
+  bool is_valid() const { return names.size() <= kMaxNamesPerOpen; }
   bool operator==(const Open&) const = default;
 };
 
-// The suite to take. Give either a suite or a class. A class means its lowest free suite: C-2 before C-10.
+// The suite to take, on all of the voyages or on none. Give either a suite or a class. A class means its lowest suite
+// that is free on all of them: C-2 before C-10.
 struct Target {
-  std::string voyage;
-  std::optional<std::string> suite, suite_class;
+  std::vector<std::string> voyages;  // 1 to kMaxVoyagesPerBooking different ones
+  std::optional<std::string> suite = {}, suite_class = {};
 
   static void fields(auto& c, const auto& visit) {
-    visit(detail::field("voyage"), c.voyage);
+    visit(detail::field("voyages", "the booking gets the same suite on each"), c.voyages);
     visit(detail::optional_field("suite", "a suite by name"), c.suite);
     visit(detail::optional_field("class", "the lowest free suite of this class"), c.suite_class);
   }
-  bool is_valid() const { return suite.has_value() != suite_class.has_value(); }
+  bool is_valid() const { return detail::are_voyages(voyages) && suite.has_value() != suite_class.has_value(); }
   bool operator==(const Target&) const = default;
 };
 
 // Takes a suite for a new booking, which then belongs to the client. The result is a BookingView.
 struct Reserve {
   Target target;
-  BookingNumber booking = 0;
+  BookingId booking;
   Guard guard = {};
 
   static constexpr detail::Kind kKind{2, "reserve", detail::Effect::needs_slot, "booking",
@@ -130,7 +137,7 @@ struct Reserve {
     Target::fields(c.target, visit);
     visit(detail::field("booking"), c.booking);
   }
-  bool is_valid() const { return target.is_valid(); }
+  bool is_valid() const { return target.is_valid() && is_booking_id(booking); }
   bool operator==(const Reserve&) const = default;
 };
 
@@ -138,7 +145,7 @@ struct Reserve {
 // time, unless the booking is confirmed. The result is a BookingView.
 struct Hold {
   Target target;
-  BookingNumber booking = 0;
+  BookingId booking;
   std::uint64_t ttl_seconds = 0;
   Guard guard = {};
 
@@ -149,37 +156,60 @@ struct Hold {
     visit(detail::field("booking"), c.booking);
     visit(detail::field("ttl", "seconds"), c.ttl_seconds);
   }
-  bool is_valid() const { return target.is_valid(); }
+  bool is_valid() const { return target.is_valid() && is_booking_id(booking); }
   bool operator==(const Hold&) const = default;
 };
 
 // Makes a reserved or held booking definite. Repeating it changes nothing. Only the owner or an operator may send it.
 // The result is a BookingView.
 struct Confirm {
-  BookingNumber booking = 0;
+  BookingId booking;
   Guard guard = {};
 
   static constexpr detail::Kind kKind{4, "confirm", detail::Effect::needs_slot, "booking", "confirm a booking"};
   static void fields(auto& c, const auto& visit) { visit(detail::field("booking"), c.booking); }
+  bool is_valid() const { return is_booking_id(booking); }
   bool operator==(const Confirm&) const = default;
 };
 
-// Frees the suite and the number of a booking. Only the owner or an operator may send it. The result is a BookingView,
-// or a WaitView if the booking was on a waitlist.
-struct Cancel {
-  BookingNumber booking = 0;
+// Makes a hold last until `ttl_seconds` (1 to the setting max_hold_seconds) from now. It never shortens a hold. Only
+// the owner or an operator may send it. The result is a BookingView.
+struct Prolong {
+  BookingId booking;
+  std::uint64_t ttl_seconds = 0;
   Guard guard = {};
+
+  static constexpr detail::Kind kKind{24, "prolong", detail::Effect::needs_slot, "booking", "make a hold last longer"};
+  static void fields(auto& c, const auto& visit) {
+    visit(detail::field("booking"), c.booking);
+    visit(detail::field("ttl", "seconds from now"), c.ttl_seconds);
+  }
+  bool is_valid() const { return is_booking_id(booking); }
+  bool operator==(const Prolong&) const = default;
+};
+
+// Frees the suite and the id of a booking. Only the owner or an operator may send it. The result is a BookingView, or a
+// WaitView if the booking was on a waitlist.
+struct Cancel {
+  BookingId booking;
+  Guard guard = {};
+  // Leaves a tombstone for the setting idempotency_window. It stops only commands with Guard::unless_cancelled.
+  bool tombstone = false;
 
   static constexpr detail::Kind kKind{5, "cancel", detail::Effect::needs_slot, "booking",
                                       "cancel a booking and free its suite"};
-  static void fields(auto& c, const auto& visit) { visit(detail::field("booking"), c.booking); }
+  static void fields(auto& c, const auto& visit) {
+    visit(detail::field("booking"), c.booking);
+    visit(detail::optional_field("tombstone", "keep a late HTTP call from making the booking again"), c.tombstone);
+  }
+  bool is_valid() const { return is_booking_id(booking); }
   bool operator==(const Cancel&) const = default;
 };
 
 // Reads either a voyage (one suite or all of them; a VoyageView) or a booking (a BookingView or a WaitView).
 struct Show {
   std::optional<std::string> voyage, suite;
-  std::optional<BookingNumber> booking;
+  std::optional<BookingId> booking;
 
   static constexpr detail::Kind kKind{6, "show", detail::Effect::reads, "",
                                       "show a voyage's suites, a booking, a shard, a job or the epoch"};
@@ -188,62 +218,62 @@ struct Show {
     visit(detail::optional_field("suite"), c.suite);
     visit(detail::optional_field("booking"), c.booking);
   }
-  bool is_valid() const { return voyage.has_value() != booking.has_value() && (voyage || !suite); }
+  bool is_valid() const { return booking ? !voyage && !suite && is_booking_id(*booking) : voyage.has_value(); }
   bool operator==(const Show&) const = default;
 };
 
-// Moves a booking to a suite, or to the lowest free suite of a class; give one of the two. Without `voyage`, it stays
-// on its own voyage. It keeps its suite if that fits already, or if the command is refused. Only the owner or an
-// operator may send it. The result is a BookingView.
+// Moves a booking to a suite, or to the lowest free suite of a class; give one of the two. Without `voyages`, it stays
+// on its own. Its present suite counts as free. It stays as it is if it fits already, or if the command is refused.
+// Only the owner or an operator may send it. The result is a BookingView.
 struct ChangeSuite {
-  BookingNumber booking = 0;
-  std::optional<std::string> voyage, suite, suite_class;
+  BookingId booking;
+  std::vector<std::string> voyages;
+  std::optional<std::string> suite = {}, suite_class = {};
   Guard guard = {};
 
   static constexpr detail::Kind kKind{17, "change", detail::Effect::needs_slot, "booking",
                                       "move a booking to another suite; if that is refused, it keeps its suite"};
   static void fields(auto& c, const auto& visit) {
     visit(detail::field("booking"), c.booking);
-    visit(detail::optional_field("voyage", "another voyage (default: the booking's own)"), c.voyage);
+    visit(detail::optional_field("voyages", "all its voyages from now on (default: those it has)"), c.voyages);
     visit(detail::optional_field("suite", "a suite by name"), c.suite);
     visit(detail::optional_field("class", "the lowest free suite of this class"), c.suite_class);
   }
-  bool is_valid() const { return suite.has_value() != suite_class.has_value(); }
+  bool is_valid() const {
+    return is_booking_id(booking) && (voyages.empty() || detail::are_voyages(voyages)) &&
+           suite.has_value() != suite_class.has_value();
+  }
   bool operator==(const ChangeSuite&) const = default;
 };
 
 // Takes a suite for each of 1 to kMaxPartySize distinct bookings, or for none. Give either a class for all, or one
 // suite for each. With `ttl_seconds`, the bookings are holds. The result is a PartyView.
 struct Party {
-  std::string voyage;
-  std::vector<BookingNumber> bookings;
+  std::vector<std::string> voyages;  // of each booking, as in Target
+  std::vector<BookingId> bookings;
   std::optional<std::string> suite_class;
   std::vector<std::string> suites;
   std::optional<std::uint64_t> ttl_seconds;
   Guard guard = {};
 
-  static constexpr detail::Kind kKind{18, "party", detail::Effect::needs_slot, "voyage",
+  static constexpr detail::Kind kKind{18, "party", detail::Effect::needs_slot, "booking",
                                       "take a suite for each of several bookings, or none at all"};
   static void fields(auto& c, const auto& visit) {
-    visit(detail::field("voyage"), c.voyage);
-    visit(detail::field("bookings", "their numbers"), c.bookings);
+    visit(detail::field("voyages", "each booking gets the same suite on each"), c.voyages);
+    visit(detail::field("bookings", "their ids"), c.bookings);
     visit(detail::optional_field("class", "the lowest free suites of this class"), c.suite_class);
     visit(detail::optional_field("suites", "one suite for each booking, by name"), c.suites);
     visit(detail::optional_field("ttl", "hold the suites for this many seconds, instead of reserving them"),
           c.ttl_seconds);
   }
-  bool is_valid() const {
-    const std::size_t size = bookings.size();
-    return size > 0 && size <= kMaxPartySize && std::set(bookings.begin(), bookings.end()).size() == size &&
-           suites.size() == (suite_class ? 0 : size) && std::set(suites.begin(), suites.end()).size() == suites.size();
-  }
+  bool is_valid() const;
   bool operator==(const Party&) const = default;
 };
 
 // Reserves a suite of a class (a BookingView), or joins the class's waitlist if none is free (a WaitView).
 struct Wait {
   std::string voyage, suite_class;
-  BookingNumber booking = 0;
+  BookingId booking;
   Guard guard = {};
 
   static constexpr detail::Kind kKind{19, "wait", detail::Effect::needs_slot, "booking",
@@ -253,11 +283,13 @@ struct Wait {
     visit(detail::field("class"), c.suite_class);
     visit(detail::field("booking"), c.booking);
   }
+  bool is_valid() const { return is_booking_id(booking); }
   bool operator==(const Wait&) const = default;
 };
 
 // Adds those of the suites that an existing class lacks, so repeating it changes nothing. The fields are those of Open.
-// Operators only. The result is an OpenView.
+// With `suites`, it is refused as voyage_exists unless the class then has exactly that many. Operators only. The result
+// is an OpenView.
 struct Extend {
   std::string voyage, suite_class;
   std::uint32_t suites = 0;
@@ -271,6 +303,7 @@ struct Extend {
     visit(detail::optional_field("suites", "N: the class then has CLASS-1 ... CLASS-N"), c.suites);
     visit(detail::optional_field("names", "the names of the new suites, instead of --suites"), c.names);
   }
+  bool is_valid() const { return names.size() <= kMaxNamesPerOpen; }
   bool operator==(const Extend&) const = default;
 };
 
@@ -297,8 +330,8 @@ struct ReopenSuite {
   bool operator==(const ReopenSuite&) const = default;
 };
 
-// Closes a voyage for good, and removes its suites and bookings from the state. Operators only. The result is a
-// ClosedView.
+// Closes a voyage for good, and removes its suites and bookings from the state. A booking with other voyages keeps
+// those. Operators only. The result is a ClosedView.
 struct CloseVoyage {
   std::string voyage;
 
@@ -427,7 +460,7 @@ struct ShowEpoch {
 // Any command of the booking service.
 using Command = std::variant<Open, Reserve, Hold, Confirm, Cancel, Show, AssignShard, Acquire, Renew, Release,
                              CheckFence, BumpEpoch, ShowShard, ShowJob, ShowEpoch, ChangeSuite, Party, Wait, Extend,
-                             CloseSuite, ReopenSuite, CloseVoyage>;
+                             CloseSuite, ReopenSuite, CloseVoyage, Prolong>;
 
 // Returns the canonical bytes of a command, for Client::send(). It checks nothing and never fails.
 Bytes encode(const Command& command);

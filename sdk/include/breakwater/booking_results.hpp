@@ -13,8 +13,11 @@
 
 namespace breakwater::booking {
 
-// Names a booking in the whole cluster. The caller chooses it, so a repeated command cannot book twice.
-using BookingNumber = std::uint64_t;
+// Names a booking in the whole cluster: see is_booking_id(). The caller chooses it.
+using BookingId = std::string;
+// Returns true for 1 to 64 characters of A-Z, a-z, 0-9, '.', '_' and '-'. Never fails.
+bool is_booking_id(std::string_view text);
+
 // A job's fencing token: 1, 2, ... in the order of its leases. 0 is never granted.
 using Token = std::uint64_t;
 // The epoch of the cluster, or of one shard. Each begins at 0 and only grows.
@@ -23,29 +26,33 @@ using Epoch = std::uint64_t;
 // Why the service refused a command. The numbers never change, because receipts contain them. docs/booking.md gives
 // the order of the checks.
 enum class Reason : std::uint8_t {
-  none = 0,          // the command was accepted
-  not_permitted,     // the client's role forbids it, or the booking belongs to another client
-  malformed,         // the command does not decode, or exceeds a limit
-  expired_request,   // the request number left the client's window; the request may have executed
-  number_reused,     // another request had this request number
-  voyage_exists,     // the voyage has this class already
-  unknown_voyage,    // no such voyage was opened
-  unknown_suite,     // the voyage has no such suite or class
-  unknown_booking,   // no booking has this number
-  booking_exists,    // this booking number is in use
-  hold_expired,      // the booking was a hold, and its time is up
-  suite_taken,       // another booking has the suite
-  sold_out,          // the class has too few free suites
-  lease_held,        // the job's lease is still running
-  stale_token,       // the token does not belong to the running lease
-  stale_epoch,       // the epoch is not the expected one
-  too_many_holds,    // the client would exceed the setting max_holds_per_client
-  too_much_at_once,  // the request costs too much work; send this command in a request of its own
-  crowded_number,    // the client has too many bookings whose numbers hash alike; choose another number
-  voyage_closed,     // the voyage was closed for good
-  suite_closed,      // the suite is not for sale
-  still_waiting,     // the booking is on a waitlist, and has no suite yet
-  waitlist_full,     // 10,000 bookings wait for this voyage already
+  none = 0,             // the command was accepted
+  not_permitted,        // the client's role forbids it, or the booking belongs to another client
+  malformed,            // the command does not decode, or exceeds a limit
+  expired_request,      // the request number left the client's window; the request may have executed
+  number_reused,        // another request had this request number
+  voyage_exists,        // the voyage has this class already, or the class has more suites than Extend asks for
+  unknown_voyage,       // no such voyage was opened
+  unknown_suite,        // the voyage has no such suite or class
+  unknown_booking,      // no booking has this id
+  booking_exists,       // this booking id is in use
+  hold_expired,         // the booking was a hold, and its time is up
+  suite_taken,          // another booking has the suite
+  sold_out,             // the class has too few free suites
+  lease_held,           // the job's lease is still running
+  stale_token,          // the token does not belong to the running lease
+  stale_epoch,          // the epoch is not the expected one
+  too_many_holds,       // the client would exceed the setting max_holds_per_client
+  too_much_at_once,     // the request costs too much work; send this command in a request of its own
+  crowded_number,       // the client has too many bookings whose ids hash alike; choose another id
+  voyage_closed,        // the voyage was closed for good
+  suite_closed,         // the suite is not for sale
+  still_waiting,        // the booking is on a waitlist, and has no suite yet
+  waitlist_full,        // 10,000 bookings wait for this voyage already
+  not_held,             // only a hold can be prolonged
+  hold_is_longer,       // the hold lasts longer already
+  booking_cancelled,    // the id has a tombstone: see Guard::unless_cancelled
+  too_many_tombstones,  // the client's share of the tombstones is used up; try again later
 };
 // Returns the enumerator's name, such as "sold_out". The text is static. Never fails.
 std::string_view name_of(Reason reason);
@@ -63,12 +70,15 @@ struct OpenView {
   bool operator==(const OpenView&) const = default;
 };
 
-// A booking that has a suite. After Cancel, it is the booking as it was.
+// A booking that has a suite. After Cancel, it is the booking as it was, but with the state `free`.
 struct BookingView {
-  BookingNumber booking = 0;
-  std::string voyage, suite;
-  std::optional<SuiteState> state;               // set by Show
-  std::optional<std::uint64_t> hold_expires_us;  // set for a hold: agreed time, in microseconds since the epoch
+  BookingId booking;
+  std::vector<std::string> voyages;  // at least one, in the order in which the command named them
+  std::string suite;
+  std::string suite_class;  // of that suite on the first voyage
+  ClientId owner;
+  SuiteState state = SuiteState::reserved;
+  std::optional<std::uint64_t> hold_expires_us = {};  // set for a hold: agreed time, in microseconds since the epoch
   bool operator==(const BookingView&) const = default;
 };
 
@@ -76,7 +86,7 @@ struct BookingView {
 struct SuiteView {
   std::string suite, suite_class;
   SuiteState state = SuiteState::free;
-  std::optional<BookingNumber> booking;
+  std::optional<BookingId> booking;
   bool operator==(const SuiteView&) const = default;
 };
 
@@ -124,8 +134,9 @@ struct PartyView {
 
 // A booking that is on a waitlist, and so has no suite.
 struct WaitView {
-  BookingNumber booking = 0;
+  BookingId booking;
   std::string voyage, suite_class;
+  ClientId owner;
   std::uint32_t place = 0;  // 1 is next
   bool operator==(const WaitView&) const = default;
 };
@@ -133,7 +144,7 @@ struct WaitView {
 // A voyage after CloseVoyage.
 struct ClosedView {
   std::string voyage;
-  std::uint32_t bookings = 0;  // how many had a suite; 0 if the voyage was closed before
+  std::uint32_t bookings = 0;  // how many had a suite on it; 0 if the voyage was closed before
   bool operator==(const ClosedView&) const = default;
 };
 
@@ -149,7 +160,8 @@ struct ClassesView {
 struct Result {
   bool accepted = false;
   Reason reason = Reason::none;  // none exactly when accepted
-  // A refusal has either no view or a ClassesView.
+  // Most refusals have no view. `unknown_suite` has a ClassesView. `booking_exists` has a BookingView, WaitView or
+  // PartyView if, and only if, the client owns the bookings and they are exactly what the command asks for.
   std::variant<std::monostate, OpenView, BookingView, VoyageView, ShardView, JobView, EpochView, ClassesView, PartyView,
                WaitView, ClosedView>
       view;

@@ -9,6 +9,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "breakwater/booking.hpp"
@@ -19,8 +20,8 @@ namespace breakwater {
 
 // How a Client finds its cluster and sends its requests. Only `dir` and `client` are required.
 struct ClientOptions {
-  // The cluster directory. The client needs cluster.toml there, and must be able to write to clients/NAME/, which holds
-  // its key and its request numbers.
+  // The cluster directory. The client needs cluster.toml there, and clients/NAME/, which holds its key. Up to 64
+  // clients may use that key at once, from this directory or from copies of it on other hosts.
   std::filesystem::path dir;
   // The name of a [[client]] in cluster.toml, such as "desk-1".
   std::string client;
@@ -39,6 +40,18 @@ struct ClientOptions {
   std::function<void(const Error&)> on_error = {};
 };
 
+// The identity of a call: what makes several attempts take effect once. It is a plain value.
+struct Call {
+  static constexpr std::size_t kMaxKeyBytes = 255;
+
+  // All attempts of one client with the same key get the outcome of the first that the group orders, also a refusal.
+  // The group remembers that outcome for the setting idempotency_window. Empty: each attempt is a call of its own.
+  std::string idempotency_key = {};
+  // The attempt does not execute in a slot whose agreed time is later. Keep it within idempotency_window of the first
+  // attempt, so that no attempt outlives the group's memory of the key.
+  std::optional<std::chrono::system_clock::time_point> deadline = {};
+};
+
 // A client of one cluster. A request is a list of commands that execute together, in order, in one slot, at most once.
 // Under PBFT, the client accepts a result when f+1 replicas agree on it (OSDI '99, §4.1). It follows changes of the
 // primary, the members and the engine.
@@ -54,14 +67,16 @@ class Client {
   // What happened to a request.
   enum class Status : std::uint8_t {
     executed,  // the service ran its commands; each result tells whether the service accepted that command
-    not_sent,  // nothing has happened and nothing will, so it is safe to send the request again
-    unknown,   // it may have executed, or may still execute; read the state to find out
+    not_sent,  // this attempt has done nothing and never will; that says nothing of earlier attempts
+    unknown,   // it may have executed; to find out, send the same commands again with Answer::call
   };
 
   // The answer to one request. It is a plain value.
   struct Answer {
     Status status;
-    // `none` if the request has executed. Otherwise malformed, overloaded, no_quorum, no_key or stopping.
+    // `none` if the request has executed. Otherwise malformed, overloaded, no_quorum, no_key, stopping,
+    // idempotency_key_reused, idempotency_table_full or deadline_passed. The last is final for all attempts with that
+    // key.
     ErrorCode error = ErrorCode::none;
     // The slot in which the request executed, or after which it read the state. 0 unless it has executed.
     SequenceNumber slot = {};
@@ -70,6 +85,11 @@ class Client {
     // The input for verify_receipt(), or the content of a file for `receipt verify`. Empty if no receipt was wanted, if
     // the engine does not sign (Raft), or if too few replicas signed within three seconds.
     Bytes receipt = {};
+    // The identity under which the commands were sent.
+    Call call = {};
+    // True if an earlier attempt had executed. `slot` and `results` are then those of that attempt. They are
+    // empty if its results had more than 256 KiB, because the group does not keep those.
+    bool is_repeat = false;
 
     // Decodes the result of the booking command with that index. Returns nothing if the request has not executed, if
     // the index is too large, or if the bytes are not a booking result.
@@ -87,17 +107,24 @@ class Client {
   // in a call.
   ~Client();
 
-  // Queues a request, and calls `done` exactly once. It does not wait. A request has 1 to 256 commands of at most 4 KiB
-  // each, and at most 128 KiB in all. The commands are in the service's encoding: see booking::encode(), or use
+  // Queues a request, and calls `done` exactly once. It does not wait. A request has 1 to 255 commands of at most 16
+  // KiB each, and at most 128 KiB in all. The commands are in the service's encoding: see booking::encode(), or use
   // to_bytes() for a TextStateMachine.
+  // The call gets a random idempotency key, and the end of the timeout as its deadline. So it executes at most once,
+  // and not after the client has given up. This machine's clock must agree with the group's to well within the timeout.
   void send(std::vector<Bytes> commands, Done done);
+  // The same under an identity of your own: to repeat a call, or to pass on that of your own caller.
+  void send(std::vector<Bytes> commands, Call call, Done done);
 
   // Like send(), but waits for the answer. Failures are in the answer.
   Answer execute(std::vector<Bytes> commands);
+  Answer execute(std::vector<Bytes> commands, Call call);
   // The same for one booking command.
   Answer execute(const booking::Command& command) { return execute(std::vector<Bytes>{booking::encode(command)}); }
-  // The same, but it waits at most for `timeout`. The status is then `unknown`, and the client goes on trying until
-  // ClientOptions::timeout.
+  Answer execute(const booking::Command& command, Call call) {
+    return execute(std::vector<Bytes>{booking::encode(command)}, std::move(call));
+  }
+  // The same with a shorter timeout, which is also the deadline.
   Answer execute(const booking::Command& command, std::chrono::milliseconds timeout);
 
  private:

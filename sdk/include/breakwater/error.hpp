@@ -21,6 +21,9 @@ enum class ErrorCode : std::uint8_t {
   malformed_proof,   // the bytes are not a proof of this kind, or their configurations are not in the cluster's history
   invalid_proof,     // the proof is well formed, but its signatures and contents prove nothing about this cluster
   insecure_cluster,  // the cluster has safeguards switched off for a benchmark, so its proofs mean nothing
+  idempotency_key_reused,  // an earlier call with other commands had this idempotency key
+  deadline_passed,         // the call's deadline came before the group could execute it
+  idempotency_table_full,  // the group cannot remember another call of this client now; try again later
 };
 
 // Returns the enumerator's name, such as "no_quorum". The text is static. Never fails; any thread.

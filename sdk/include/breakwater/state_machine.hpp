@@ -45,6 +45,11 @@ struct ServiceSetting {
   std::uint64_t default_value;  // applies while the group has set no other value
 };
 
+// For how many seconds of agreed time the group remembers the outcome of a call with an idempotency key, and how many
+// bytes of memory it spends on that. One client gets at most half of them. They apply to every service.
+inline constexpr ServiceSetting kIdempotencyWindow{"idempotency_window", 15 * 60};
+inline constexpr ServiceSetting kIdempotencyTableBytes{"idempotency_table_bytes", std::uint64_t{512} << 20};
+
 // The values that the group has set. They may affect results, so they change only with the group's configuration.
 // It is a plain value that never allocates. A service cannot add keys to cluster.toml: other names keep their defaults.
 class ServiceSettings {
@@ -90,6 +95,8 @@ struct CommandContext {
 struct Applied {
   Bytes result;                  // in the service's own encoding; the client gets these bytes, and receipts show them
   std::uint64_t extra_work = 0;  // units beyond kWorkPerCommand; at most CommandContext::extra_work_left
+  bool is_over_budget =
+      false;  // it did nothing, only because too little work was left; a client may then send it again
 };
 
 // A service that the group replicates. Its state is a set of leaves, each a key with a value. The replica hashes,

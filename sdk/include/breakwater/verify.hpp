@@ -18,13 +18,25 @@ namespace breakwater {
 // What a receipt proves: the cluster executed these commands with these results. That holds unless more than f of the
 // configuration's replicas lie, because f+1 of them signed (OSDI '99, §4.1). It is a plain value.
 struct VerifiedReceipt {
-  std::string service;             // the cluster's service, which defines the encoding of commands and results
-  std::uint32_t configuration;     // the number of the configuration that signed; the first is 1
-  SequenceNumber slot;             // where the request executed
-  ClientId client;                 // who sent the request
-  RequestNumber request;           // its number among that client's requests
-  std::vector<Bytes> commands;     // in the order of execution; see booking::decode_command()
+  // More about one of the commands.
+  struct Detail {
+    SequenceNumber slot;          // where it executed
+    bool is_repeat;               // an earlier attempt of its call executed it; this request only got that outcome
+    std::string idempotency_key;  // of its call; empty if it had none
+    std::string owner;            // the name of the client that owns the booking in its result; empty if there is none
+  };
+
+  std::string service;          // the cluster's service, which defines the encoding of commands and results
+  std::uint32_t configuration;  // the number of the configuration that signed; the first is 1
+  SequenceNumber slot;          // where the first command executed; for a repeat, the slot of the first attempt
+  ClientId client;              // who sent the request
+  std::string client_name;      // names come from the cluster.toml; one that it lacks is "client ID"
+  RequestNumber request;        // its number among that client's requests
+  // The caller's commands in their order, at least one; see booking::decode_command(). It leaves out a command whose
+  // result the receipt does not have, such as one whose deadline had passed.
+  std::vector<Bytes> commands;
   std::vector<Bytes> results;      // one for each command, refusals too; see booking::decode_result()
+  std::vector<Detail> details;     // one for each command
   std::vector<ReplicaId> signers;  // f+1 distinct replicas, in ascending order
 };
 
@@ -40,7 +52,8 @@ struct VerifiedEvidence {
 
 // Checks a receipt: Client::Answer::receipt, or the content of a file that `--receipt` wrote. Any bytes are safe to
 // pass. It reads `cluster_file` on each call, writes nothing, uses no network and keeps no reference to its arguments.
-// Errors: bad_config, malformed_proof, insecure_cluster, invalid_proof or environment. Any thread.
+// Errors: bad_config, malformed_proof, insecure_cluster, invalid_proof (also if it has no command's result) or
+// environment. Any thread.
 std::expected<VerifiedReceipt, Error> verify_receipt(ByteView receipt, const std::filesystem::path& cluster_file);
 
 // Checks the content of an evidence file, as `audit` writes it. The rules and errors are those of verify_receipt(). An

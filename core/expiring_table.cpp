@@ -1,0 +1,102 @@
+#include "core/expiring_table.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace breakwater {
+
+ExpiringTable::Record ExpiringTable::read_record(Reader& in) {
+  return {in.fixed<Key>(), ClientId(in.u32()), AgreedTime(in.u64()), in.blob(in.remaining())};
+}
+
+std::optional<ByteView> ExpiringTable::find(const Digest& key, AgreedTime now) const {
+  const auto found = index_.find(key_of(key));
+  if (found == index_.end()) return std::nullopt;
+  const auto [number, offset] = found->second;
+  Reader in(ByteView(pages_.at(number).records).subspan(offset));
+  const Record record = read_record(in);
+  return now <= record.expiry ? std::optional(record.value) : std::nullopt;
+}
+
+bool ExpiringTable::make_room(ClientId owner, std::uint64_t capacity, AgreedTime now) {
+  while (memory_of_[owner] + memory_ >= capacity) {
+    if (!drop_expired_page(now)) return false;
+  }
+  return true;
+}
+
+void ExpiringTable::add(ClientId owner, const Digest& key, ByteView value, AgreedTime expiry) {
+  if (pages_.empty()) pages_[0];
+  if (auto& [number, last] = *pages_.rbegin(); last.records.size() >= kPageBytes) {
+    last.records.shrink_to_fit();
+    pages_[number + 1];
+  }
+  auto& [number, page] = *pages_.rbegin();
+  const Record record{key_of(key), owner, expiry, value};
+  index(record, {number, page.records.size()}, page);
+  Writer out;
+  out.reserve(record.memory());
+  out.fixed(record.key).u32(owner.value).u64(expiry.value).blob(value);
+  page.records.insert(page.records.end(), out.bytes().begin(), out.bytes().end());
+  changed_.insert(number);
+}
+
+// Pages load in any order, so a newer record of the key may be known already.
+void ExpiringTable::index(const Record& record, const Place& place, Page& page) {
+  Place& newest = index_[record.key];
+  newest = std::max(newest, place);
+  page.expiry = std::max(page.expiry, record.expiry);
+  memory_of_[record.owner] += record.memory();
+  memory_ += record.memory();
+}
+
+bool ExpiringTable::drop_expired_page(AgreedTime now) {
+  if (pages_.empty() || now <= pages_.begin()->second.expiry) return false;
+  const auto page = pages_.extract(pages_.begin());
+  for (Reader in(page.mapped().records); in.remaining() > 0;) {
+    const Record record = read_record(in);
+    const auto newest = index_.find(record.key);
+    if (newest != index_.end() && newest->second.first == page.key()) index_.erase(newest);
+    memory_of_[record.owner] -= record.memory();
+    memory_ -= record.memory();
+  }
+  changed_.insert(page.key());
+  return true;
+}
+
+std::vector<Bytes> ExpiringTable::take_changed() {
+  std::vector<Bytes> keys;
+  for (const std::uint64_t number : std::exchange(changed_, {}))
+    keys.push_back(Writer().raw(as_bytes(prefix_)).ordered_u64(number).take());
+  return keys;
+}
+
+std::optional<std::uint64_t> ExpiringTable::page_number(ByteView key) const {
+  if (!owns(key)) return std::nullopt;
+  Reader in(key.subspan(prefix_.size()));
+  const std::uint64_t number = in.ordered_u64();
+  return in.finished() ? std::optional(number) : std::nullopt;
+}
+
+std::optional<Bytes> ExpiringTable::leaf(ByteView key) const {
+  const std::optional<std::uint64_t> number = page_number(key);
+  const auto page = number ? pages_.find(*number) : pages_.end();
+  return page == pages_.end() ? std::nullopt : std::optional(page->second.records);
+}
+
+bool ExpiringTable::load_leaf(ByteView key, ByteView value) {
+  const std::optional<std::uint64_t> number = page_number(key);
+  Reader check(value);
+  do read_record(check);
+  while (!check.failed() && check.remaining() > 0);
+  if (!number || check.failed() || pages_.contains(*number)) return false;
+  Page& page = pages_[*number];
+  page.records.assign(value.begin(), value.end());
+  for (Reader in(value); in.remaining() > 0;) {
+    const Place place{*number, value.size() - in.remaining()};
+    index(read_record(in), place, page);
+  }
+  return true;
+}
+
+}  // namespace breakwater
