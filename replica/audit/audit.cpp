@@ -104,6 +104,7 @@ class Auditor {
       summary->voted_in = voted_in(*store, *summary->membership, *group_.chain()).value_or(std::set<Digest>{});
     note_foreign_reconfigurations(group_, *store, summary->findings);
     OccupancyModel occupancy;
+    CallModel calls;
     const Bytes last_key = store->last_key(Table::archive).value_or(std::nullopt).value_or(Bytes());
     const SequenceNumber last = sequence_of_key(last_key).value_or(SequenceNumber());
     std::uint64_t slots_read = 0;
@@ -130,6 +131,7 @@ class Auditor {
       if (history.answers) recomputed_to_ = std::max(recomputed_to_, slot.sequence);
       if (history.answers) summary->replayed_to = slot.sequence;
       for (const DoubleSale& sale : note_sales(history, occupancy)) add_double_sale(sale);
+      if (history.answers) note_calls(history, calls);
       if (history.state) recomputed_.insert(slot.sequence);
       if (history.state) note_state(slot.sequence, *history.state, source);
       if (history.state && !history.is_superseded) summary->states[slot.sequence] = *history.state;
@@ -138,6 +140,15 @@ class Auditor {
     const HistoryReport history = walk_history(*store, group_, signatures_, summary->findings, visit);
     summary->first = history.first;
     if (!is_former) report_.slots = std::max(report_.slots, history.last.value);
+  }
+
+  void note_calls(const HistorySlot& history, CallModel& calls) {
+    calls.at_slot(history.slot.sequence, history.now, history.period.replay.rules.service);
+    for (const Application::Answer& answer : *history.answers) {
+      const ClientEntry* const client = history.group.client(answer.request->client);
+      for (const CallViolation& violation : calls.note(answer, client == nullptr ? ClientRole::writer : client->role))
+        report_.call_violations.insert(violation);
+    }
   }
 
   void note_voters(const Certificate& commits) {
@@ -536,8 +547,8 @@ class Auditor {
           "a decided request has no valid signature: either its client sent it so and a lying primary proposed it, or "
           "a quorum lied; 'breakwater log --json' marks its slot as forged");
     }
-    if (!report_.conflicts.empty() || !report_.double_sold.empty() || (has_unsigned && exceeds_fault_bound_) ||
-        states_violate) {
+    if (!report_.conflicts.empty() || !report_.double_sold.empty() || !report_.call_violations.empty() ||
+        (has_unsigned && exceeds_fault_bound_) || states_violate) {
       report_.verdict = Verdict::violated;
       report_.uncertainties.clear();
     } else if (!report_.uncertainties.empty()) {

@@ -3,6 +3,7 @@
 
 #include "replica/audit/coverage.hpp"
 #include "replica/audit/history.hpp"
+#include "replica/audit/models/calls.hpp"
 #include "replica/audit/models/occupancy.hpp"
 #include "replica/audit/signatures.hpp"
 
@@ -16,7 +17,7 @@ struct AuditedStore {
 };
 
 enum class Verdict {
-  safe,           // nothing was decided or sold twice, and these stores would have shown it
+  safe,           // nothing was decided, executed or sold twice, and these stores would have shown it
   violated,       // a promise was broken
   indeterminate,  // neither is proven: missing data may hide a violation
 };
@@ -82,6 +83,7 @@ struct Report {
   std::vector<Conflict> conflicts;
   std::vector<SequenceNumber> checkpoints_in_conflict;  // certified states differ from each other or from the slots
   std::vector<DoubleSale> double_sold;
+  std::set<CallViolation> call_violations;          // such as a call that executed twice; known as far as the sales are
   Signatures::Counts signatures;                    // all zero where replicas sign nothing
   std::set<ReplicaId> invalid_in;                   // stores that hold an invalid certificate
   std::vector<pbft::Evidence> evidence;             // valid evidence, each contradiction once, in order

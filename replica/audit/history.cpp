@@ -178,7 +178,7 @@ class HistoryWalker {
     if (is_archived && !report_.first) report_.first = n;  // abandoned slots may be much older than the archive
     previous_ = n;
 
-    HistorySlot visited{*slot, period, SlotValidity::decided, is_superseded, {}, {}, {}};
+    HistorySlot visited{*slot, period, SlotValidity::decided, is_superseded, {}, {}, {}, application_.group()};
     if (period.signatures)
       visited.validity = signatures_.verify(*period.signatures, *slot, can_apply_ ? &clients_ : nullptr);
     if (visited.validity == SlotValidity::unproven) is_whole_ = false;

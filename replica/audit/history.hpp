@@ -21,6 +21,7 @@ struct HistorySlot {
   std::optional<std::vector<Application::Answer>> answers;
   std::optional<Digest> state;  // recomputed, at a checkpoint, at a reconfiguration, or where a state was given up
   AgreedTime now;               // after the slot
+  const GroupState& group;      // the same; meaningless unless the answers are known
 };
 
 // A summary of a store's history.

@@ -137,7 +137,9 @@ struct ReplicaStore {
   Application application{machine, keys.roster, {keys.config.checkpoint_interval, {}}};
 };
 
-inline booking::Reserve reserve_of_class(std::uint64_t number) { return {{"V", std::nullopt, "C"}, number}; }
+inline booking::Reserve reserve_of_class(std::uint64_t number) {
+  return {{{"V"}, std::nullopt, "C"}, std::to_string(number)};
+}
 
 // A group with a store per replica. Slot 1 of every history opens suites C-1 and C-2 of voyage V.
 struct AuditRig {
@@ -198,7 +200,7 @@ inline std::string sales(const std::vector<DoubleSale>& double_sold) {
   std::string out;
   for (const DoubleSale& sale : double_sold) {
     out += sale.suite.voyage + "/" + sale.suite.suite + ":";
-    for (const booking::BookingNumber number : sale.bookings) out += " " + std::to_string(number);
+    for (const booking::BookingId& id : sale.bookings) out += " " + id;
     out += ";";
   }
   return out;

@@ -94,7 +94,8 @@ struct ChangingGroup {
     while (last.value < n) decide();
   }
   BatchPtr sale(ClientId client, std::uint64_t booking) const {
-    return AuditRig::batch(2, {keys.request(client, booking, booking::Reserve{{"V", "C-1", std::nullopt}, booking})});
+    return AuditRig::batch(
+        2, {keys.request(client, booking, booking::Reserve{{{"V"}, "C-1", std::nullopt}, std::to_string(booking)})});
   }
 
   // Returns a certified reconfiguration at the last slot, with the state of replica 0.

@@ -45,8 +45,8 @@ class EngineRig {
   std::vector<ArchiveRead> served;
   std::map<Table, std::map<Bytes, Bytes>> disk;
   bool answer_executions = true;
-  bool others_suspect = true;                             // the others suspect the primary whenever this replica does
-  std::vector<std::pair<ClientId, RequestNumber>> spent;  // reported by each execution
+  bool others_suspect = true;                            // the others suspect the primary whenever this replica does
+  std::vector<std::pair<ClientId, SpentNumbers>> spent;  // reported by each execution
   bool one_round = false;  // effects wait for perform(), as in a loop that takes many messages at once
 
   // --- inputs

@@ -27,6 +27,7 @@ class ReconfigCluster : public sim::Cluster {
 
   // Opens a voyage.
   explicit ReconfigCluster(sim::ClusterOptions options) : Cluster(std::move(options)), oracles(*this) {
+    oracles.expect(this->options().service);
     observe(oracles);
     submit(0, booking::Open{"V", "A", 200, {}});
     settles();
@@ -39,9 +40,18 @@ class ReconfigCluster : public sim::Cluster {
     return soon([&] { return all_answered(); });
   }
   std::size_t reserve(std::uint32_t client) {
-    return submit(client, booking::Reserve{{"V", std::nullopt, "A"}, ++bookings_});
+    return submit(client, booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(++bookings_)});
   }
-  booking::BookingNumber last_booking() const { return bookings_; }
+  // Decides enough slots for a stable checkpoint that contains all earlier slots.
+  void pass_checkpoint() {
+    for (std::uint64_t i = 0; i < options().checkpoint_interval + 1; ++i) {
+      submit(kDesks, booking::Confirm{"none"});
+      const std::size_t last = calls() - 1;
+      soon([&] { return !call(last).is_open; });
+    }
+    run_for(100);
+  }
+  std::uint64_t last_booking() const { return bookings_; }
   std::uint32_t configurations() const { return history().latest().configuration.number; }
   std::uint32_t leader() const {
     for (std::uint32_t id = 0; id < options().hosts(); ++id) {
@@ -106,7 +116,7 @@ class ReconfigCluster : public sim::Cluster {
   }
 
  private:
-  booking::BookingNumber bookings_ = 0;
+  std::uint64_t bookings_ = 0;
 };
 
 }  // namespace breakwater::testing

@@ -61,8 +61,8 @@ inline Roster group_of_two() {
 // Slot n opens voyage n, but slot 6 makes a booking and 12 cancels it. So checkpoint 8 has a leaf that later ones lack.
 inline Committed slot(std::uint64_t n) {
   booking::Command chosen = booking::Open{"V" + std::to_string(n), "A", 1, {}};
-  if (n == 6) chosen = booking::Reserve{{"V5", std::nullopt, "A"}, 77, {}};
-  if (n == 12) chosen = booking::Cancel{77, {}};
+  if (n == 6) chosen = booking::Reserve{{{"V5"}, std::nullopt, "A"}, "77", {}};
+  if (n == 12) chosen = booking::Cancel{"77", {}};
   const Bytes command = booking::encode(chosen);
   auto request = std::make_shared<const Request>(
       make_request(ClientId(7), RequestNumber(n), encode_commands({command}), Signature{}));

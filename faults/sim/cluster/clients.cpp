@@ -42,7 +42,7 @@ void Cluster::deliver_chain_to_client(ClientId id, const ChainResponse& answer) 
   if (chain.reconfigurations().size() == before) return;
   if (observer_ != nullptr) observer_->client_follows(id, chain);
   for (const auto& [key, call] : open_calls_) {
-    if (call->client != id) continue;
+    if (call->client != id || now_ms_ < call->held_until_ms) continue;
     call->replies.clear();
     send_to_all(*call);
   }
@@ -57,33 +57,50 @@ RequestPtr Cluster::make_signed_request(std::uint32_t client, std::uint64_t numb
   return std::make_shared<const Request>(std::move(request));
 }
 
+RequestNumber Cluster::take_number(ClientId client) {
+  const std::uint64_t position = ++next_number_[client];
+  return number_in(SessionId(static_cast<std::uint16_t>(position % options_.sessions)), position);
+}
+
 std::size_t Cluster::submit(std::uint32_t client, booking::Command command) {
-  const Bytes encoded = booking::encode(command);
-  return submit(client, std::move(command), encoded);
+  const std::size_t index = submit_commands(client, {booking::encode(command)});
+  calls_[index]->command = std::move(command);
+  return index;
 }
 
 std::size_t Cluster::submit_to_group(std::uint32_t client, const GroupCommand& command) {
-  return submit(client, {}, encode(command));
+  return submit_commands(client, {encode(command)});
 }
 
-std::size_t Cluster::submit(std::uint32_t client, booking::Command command, const Bytes& encoded) {
+std::size_t Cluster::submit_commands(std::uint32_t client, const std::vector<Bytes>& commands) {
+  const std::size_t index = hold_back(client, commands, 0);
+  const Call& call = *calls_[index];
+  const ReplicaId primary = believed_primary(call.client);
+  const Configuration& group = client_of(call.client).chain.latest().configuration;
+  for (const auto& [id, member] : group.replicas) {
+    const bool is_lost = (index + id.value) % 5 == 0;
+    if (group.kind().signs && id != primary && !is_lost) send_request_auth(*call.request, id);
+  }
+  send_request(call.request, primary);
+  return index;
+}
+
+std::size_t Cluster::hold_back(std::uint32_t client, const std::vector<Bytes>& commands, std::uint64_t until_ms) {
   auto call = std::make_unique<Call>();
   call->client = ClientId(client);
-  call->number = RequestNumber(++next_number_[call->client]);
-  call->request = make_signed_request(client, call->number.value, encoded, 1 + calls_.size());
-  call->command = std::move(command);
-  call->submitted_ms = call->last_sent_ms = now_ms_;
+  call->number = take_number(call->client);
+  call->request = make_signed_request(client, call->number.value, commands, 1 + calls_.size());
+  call->submitted_ms = now_ms_;
+  call->last_sent_ms = std::max(now_ms_, until_ms);
+  call->held_until_ms = until_ms;
   call->asked_after = answered_;
   open_calls_[{call->client, call->number}] = call.get();
-  const ReplicaId primary = believed_primary(call->client);
-  const Configuration& group = client_of(call->client).chain.latest().configuration;
-  for (const auto& [id, member] : group.replicas) {
-    const bool is_lost = (calls_.size() + id.value) % 5 == 0;
-    if (group.kind().signs && id != primary && !is_lost) send_request_auth(*call->request, id);
-  }
-  send_request(call->request, primary);
   calls_.push_back(std::move(call));
   return calls_.size() - 1;
+}
+
+const Caller& Cluster::call_late(LateCall call) {
+  return *callers_.emplace_back(std::make_unique<Caller>(*this, counts_, std::move(call)));
 }
 
 ReplicaId Cluster::believed_primary(ClientId client) {
@@ -134,7 +151,7 @@ void Cluster::send_request(RequestPtr request, ReplicaId to, ClientId from, cons
 
 void Cluster::drive_clients() {
   for (const auto& [key, call] : open_calls_) {
-    if (now_ms_ - call->last_sent_ms < (call->broadcast ? 600u : 300u)) continue;
+    if (now_ms_ < call->last_sent_ms + (call->broadcast ? 600u : 300u)) continue;
     call->last_sent_ms = now_ms_;
     call->broadcast = true;
     send_to_all(*call);
@@ -162,7 +179,9 @@ void Cluster::on_reply(const Node& from, const Reply& reply) {
     hint.leader = reply.leader;
     return send_request(call.request, *reply.leader);
   }
-  if (reply.status != ReplyStatus::executed && reply.status != ReplyStatus::number_reused &&
+  // While a request was held, its client may have used up the window of its numbers.
+  const bool has_expired = reply.status == ReplyStatus::expired && call.held_until_ms > 0;
+  if (!has_expired && reply.status != ReplyStatus::executed && reply.status != ReplyStatus::number_reused &&
       reply.status != ReplyStatus::key_refused)
     return;
   if (reply.request != call.request->digest) return;
@@ -173,38 +192,47 @@ void Cluster::on_reply(const Node& from, const Reply& reply) {
   }
   const std::size_t needed = protocol_of(chain_entry).quorums().replies_needed();
   if (agreeing < needed) return;
-  if (reply.status == ReplyStatus::number_reused) return ask_again(call, RequestNumber(++next_number_[call.client]));
+  if (has_expired) return close(call);
+  if (reply.status == ReplyStatus::number_reused) return ask_again(call, take_number(call.client));
   if (reply.status == ReplyStatus::key_refused) {
     // The refusal shows only that the key after this one has come into force. A still newer one may never be approved.
     use_key(call.client.value, std::min(client.newest_key, key_version_of(call.request->body).next()));
     if (key_version_of(call.request->body) < client.key) return ask_again(call, call.number);
     call.is_refused = true;
-    open_calls_.erase(it);
-    return;
+    return close(call);
   }
-  if (reply.results.size() != 1) return;
-  call.result = booking::decode_result(reply.results[0]);
-  call.group_result = decode_group_result(reply.results[0]);
+  const std::vector<ByteView> commands = decode_commands(call.request->body).value();
+  const std::vector<CommandOutcome> outcomes = outcomes_of(commands, reply.results);
+  if (outcomes.empty()) return;
+  call.status = outcomes.back().status;
+  call.result = booking::decode_result(outcomes.back().result);
+  call.group_result = decode_group_result(outcomes.back().result);
   call.sequence = reply.sequence;
   hint.leader = reply.replica;
   ++answered_;
-  if (observer_ != nullptr) observer_->answered(*call.request, reply.sequence, reply.results[0], call.asked_after);
-  open_calls_.erase(it);
+  if (observer_ != nullptr) observer_->answered(*call.request, reply.sequence, reply.results, call.asked_after);
+  close(call);
+}
+
+void Cluster::close(Call& call) {
+  call.is_open = false;
+  open_calls_.erase({call.client, call.number});
 }
 
 // The call has not run under its number and key, and never will.
 void Cluster::ask_again(Call& call, RequestNumber number) {
   open_calls_.erase({call.client, call.number});
-  const auto commands = decode_commands(call.request->body);
-  const Bytes command(commands->front().begin(), commands->front().end());
+  const auto views = decode_commands(call.request->body);
+  std::vector<Bytes> commands;
+  for (const ByteView command : *views) commands.emplace_back(command.begin(), command.end());
   call.number = number;
-  call.request = make_signed_request(call.client.value, number.value, command, nonce_of(call.request->body));
+  call.request = make_signed_request(call.client.value, number.value, commands, nonce_of(call.request->body));
   call.replies.clear();
   open_calls_[{call.client, call.number}] = &call;
   send_request(call.request, believed_primary(call.client));
 }
 
-bool Cluster::all_answered() const { return open_calls_.empty(); }
+bool Cluster::all_answered() const { return open_calls_.empty() && std::ranges::all_of(callers_, &Caller::is_done); }
 
 std::string Cluster::unanswered() const {
   std::string text;

@@ -409,6 +409,7 @@ void Cluster::tick_all() {
   }
   if (search_adversary_) search_adversary_->act();
   for (const auto& active_operator : operators_) active_operator->act();
+  for (const auto& caller : callers_) caller->act();
   drive_clients();
   if (on_tick) on_tick();
   at(now_ms_ + kTickMs, [this] { tick_all(); });

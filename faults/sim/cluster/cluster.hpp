@@ -14,7 +14,9 @@
 
 #include "booking/booking_machine.hpp"
 #include "breakwater/booking.hpp"
+#include "core/call.hpp"
 #include "faults/adversary/strategies.hpp"
+#include "faults/sim/cluster/caller.hpp"
 #include "faults/sim/cluster/network.hpp"
 #include "faults/sim/cluster/observer.hpp"
 #include "faults/sim/cluster/operator.hpp"
@@ -49,20 +51,30 @@ class Cluster {
   struct Call {
     ClientId client;
     RequestNumber number;
-    booking::Command command;  // meaningless for a group command
+    booking::Command command;  // only if it came as a booking::Command
     RequestPtr request;
     std::optional<booking::Result> result;    // set once f+1 replicas agree
     std::optional<GroupResult> group_result;  // the same for a group command
-    bool is_refused = false;                  // its client was revoked
+    std::optional<CallStatus> status;         // the same for its last command; see core/call.hpp
+    bool is_open = true;
+    bool is_refused = false;  // its client was revoked
     SequenceNumber sequence;
     std::map<ReplicaId, Reply> replies;
     std::uint64_t submitted_ms = 0, last_sent_ms = 0;
-    std::size_t asked_after = 0;  // how many answers all clients had when this call was submitted
+    std::uint64_t held_until_ms = 0;  // see hold_back()
+    std::size_t asked_after = 0;      // how many answers all clients had when this call was submitted
     bool broadcast = false;
   };
   // Submits under the client's next number. Returns an index that identifies the call.
   std::size_t submit(std::uint32_t client, booking::Command command);
-  std::size_t submit_text(std::uint32_t client, const std::string& text) { return submit(client, {}, to_bytes(text)); }
+  std::size_t submit_text(std::uint32_t client, const std::string& text) {
+    return submit_commands(client, {to_bytes(text)});
+  }
+  std::size_t submit_commands(std::uint32_t client, const std::vector<Bytes>& commands);
+  // Signs under the client's next number, but does not send. From `until_ms` on, the client retransmits as usual.
+  std::size_t hold_back(std::uint32_t client, const std::vector<Bytes>& commands, std::uint64_t until_ms);
+  // Starts a caller whose first attempt comes late. The result lives as long as the cluster.
+  const Caller& call_late(LateCall call);
   std::size_t submit_to_group(std::uint32_t client, const GroupCommand& command);
   const Call& call(std::size_t index) const { return *calls_[index]; }
   std::size_t calls() const { return calls_.size(); }
@@ -313,7 +325,8 @@ class Cluster {
   Client& client_of(ClientId id);
   bool connects(ClientId client, const Node& node);
   void deliver_chain_to_client(ClientId id, const ChainResponse& answer);
-  std::size_t submit(std::uint32_t client, booking::Command command, const Bytes& encoded);
+  void close(Call& call);
+  RequestNumber take_number(ClientId client);
   void ask_again(Call& call, RequestNumber number);
   void send_to_all(const Call& call);
 
@@ -389,6 +402,7 @@ class Cluster {
   std::map<Digest, LeaderHint> leader_hints_;  // by the name of the configuration
   std::vector<PlannedChange> plans_;           // all that operators have made
   std::vector<std::unique_ptr<Operator>> operators_;
+  std::vector<std::unique_ptr<Caller>> callers_;
   std::unique_ptr<SearchAdversary> search_adversary_;
 };
 

@@ -93,6 +93,7 @@ void Cluster::apply(const FaultEvent& fault) {
       propose(operator_of(fault), draw_proposal(*this, fault.value));
       return took_effect(fault.kind);
     case FaultKind::leak_keys: return leak_keys();
+    case FaultKind::late_attempt: call_late(draw_late_call(fault)); return;  // counted when it is ordered
   }
 }
 
@@ -192,9 +193,9 @@ void Cluster::replay_old(std::uint64_t how_many) {
 void Cluster::act_as_byzantine_client(std::uint64_t how) {
   const auto client = static_cast<std::uint32_t>(kDesks + 1 + byzantine_requests_ % 2);
   const std::uint64_t number = 1 + byzantine_requests_++ / 2;
-  const booking::Target target{"V", std::nullopt, "A"};
-  const auto reserve = [&](std::uint64_t n, booking::BookingNumber b) {
-    return make_signed_request(client, n, booking::Reserve{target, b});
+  const booking::Target target{{"V"}, std::nullopt, "A"};
+  const auto reserve = [&](std::uint64_t n, std::uint64_t b) {
+    return make_signed_request(client, n, booking::Reserve{target, std::to_string(b)});
   };
   for (std::uint32_t id = 0; id < options_.hosts(); ++id) {
     switch (how % 9) {
@@ -213,7 +214,7 @@ void Cluster::act_as_byzantine_client(std::uint64_t how) {
         const auto take = [&](std::uint64_t k, const booking::Command& command) {
           send_request(make_signed_request(client, number + k, command), ReplicaId(id));
         };
-        for (std::uint64_t k = 0; k < 20; ++k) take(k, booking::Cancel{1 + (20 * number + k) % 60});
+        for (std::uint64_t k = 0; k < 20; ++k) take(k, booking::Cancel{std::to_string(1 + (20 * number + k) % 60)});
         take(20, booking::Acquire{"J0", "liar", 3600});
         for (std::uint64_t epoch = 0; epoch < 3; ++epoch) take(21 + epoch, booking::BumpEpoch{epoch});
         break;
@@ -256,8 +257,8 @@ void Cluster::impersonate(std::uint64_t how) {
     if (how % 3 == 0) {
       // Forge two proposals for one slot. A replica that believed both would accuse an innocent replica.
       for (std::uint64_t k = 0; k < 2; ++k) {
-        const auto request =
-            make_signed_request(kDesks + 1, 500'000 + byzantine_requests_++, booking::Cancel{950'000 + k});
+        const auto request = make_signed_request(kDesks + 1, 500'000 + byzantine_requests_++,
+                                                 booking::Cancel{std::to_string(950'000 + k)});
         const BatchPtr batch = make_batch(AgreedTime(wall_clock_us(node)), {request});
         const Statement s{StatementKind::pre_prepare, config.cluster, primary, status.view,
                           status.chosen.next(),       batch->digest};

@@ -32,7 +32,8 @@ class Observer {
   virtual void has_read(ReplicaId, SequenceNumber, const Request&, const std::vector<Bytes>&) {}
   // f+1 replicas gave a correct client the same answer (under crash faults, one replica is enough). `asked_after` is
   // the number of answers that all clients had received when this client asked.
-  virtual void answered(const Request& request, SequenceNumber sequence, ByteView result, std::size_t asked_after) = 0;
+  virtual void answered(const Request& request, SequenceNumber sequence, const Results& results,
+                        std::size_t asked_after) = 0;
 };
 
 }  // namespace breakwater::sim

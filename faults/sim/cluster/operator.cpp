@@ -22,7 +22,7 @@ std::uint32_t client_id_of(const std::string& name) {
 }
 
 booking::Command some_booking(const Cluster& world) {
-  return booking::Reserve{{"V", std::nullopt, "A"}, 800'000 + world.calls()};
+  return booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(800'000 + world.calls())};
 }
 
 }  // namespace

@@ -30,6 +30,7 @@ struct ClusterOptions {
   std::uint64_t tail_ms = 0;
   std::uint32_t drop_percent = 0, duplicate_percent = 0;
   std::uint64_t checkpoint_interval = 8, log_window = 32;
+  std::uint16_t sessions = 1;                      // each client uses this many in turn
   std::optional<std::uint64_t> archive_retention;  // in slots; if unset, no world runs long enough to drop a slot
   std::uint32_t max_batch_requests = 16;
   // If true, a replica takes all input of one millisecond before it performs any effect, as the production loop does

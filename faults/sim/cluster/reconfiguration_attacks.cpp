@@ -15,7 +15,7 @@ std::vector<SecretKeys> all_keys_of(const MemoryKeyRing& ring) {
 
 // A slot with a sale that no client asked for. Its certificate holds only if `crypto` signs it.
 Bytes invented_slot(const ChainEntry& chain_entry, SequenceNumber n, const FakeCrypto* crypto) {
-  const Bytes sale = booking::encode(booking::Reserve{{"V", std::nullopt, "A"}, 960'000});
+  const Bytes sale = booking::encode(booking::Reserve{{{"V"}, std::nullopt, "A"}, "960000"});
   const Request request =
       make_request(ClientId(Cluster::kDesks + 1), RequestNumber(n.value), encode_commands({sale}), {});
   const BatchPtr batch = make_batch(AgreedTime(1), {std::make_shared<const Request>(request)});

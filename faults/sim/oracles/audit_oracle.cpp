@@ -156,7 +156,7 @@ MemoryDisk AuditOracle::forged_store(MemoryDisk& genuine, std::uint32_t id) cons
   const Roster& roster = world_.roster();
   const pbft::Config& config = world_.config(0);
   const std::vector<Bytes> sale = {booking::encode(booking::Open{"invented", "royal", 1, {}}),
-                                   booking::encode(booking::Reserve{{"invented", std::nullopt, "royal"}, 1})};
+                                   booking::encode(booking::Reserve{{{"invented"}, std::nullopt, "royal"}, "1"})};
   const Request request = make_request(ClientId(0), RequestNumber(1), encode_commands(sale), {});
   const BatchPtr batch = make_batch(AgreedTime(1), {std::make_shared<const Request>(request)});
   const SequenceNumber first(1);

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "faults/sim/cluster/rosters.hpp"
+#include "replica/audit/models/sales.hpp"
 
 namespace breakwater::sim {
 
@@ -81,12 +82,13 @@ void Oracles::note_execution(ReplicaId id, const Committed& slot, const std::vec
 
 // Checks that a client signed each request (validity), and that each request number executes exactly once. Also checks
 // that no suite goes to two bookings, that no client writes with a lost lease or in a past epoch, and that no client
-// changes another client's booking.
+// changes another client's booking, and that each call has one outcome.
 void Oracles::note_first_execution(const Committed& slot, const std::vector<Application::Answer>& answers) {
   if (slot.batch != nullptr && slot.batch->time > now_) now_ = slot.batch->time;
   occupancy_.at_time(now_);
   fencing_.at_time(now_);
   rights_.at_time(now_);
+  calls_.at_slot(slot.sequence, now_, service_);
   std::map<ClientId, std::size_t> listed;  // in this slot
   for (std::size_t i = 0; i < answers.size(); ++i) {
     const Application::Answer& a = answers[i];
@@ -99,24 +101,22 @@ void Oracles::note_first_execution(const Committed& slot, const std::vector<Appl
     const auto [held, is_new] = once_.try_emplace(key, Executed{{slot.sequence, i}, a.results});
     if (!is_new)
       violated("exactly-once", fmt::format("{} executed in {} and again", what, text_of(held->second.place.sequence)));
-    const auto commands = decode_commands(a.request->body);
+    for (const audit::CallViolation& wrong : calls_.note(a, role_of(key.first)))
+      violated("one-outcome", fmt::format("client {}: {}, in {}", key.first.value, wrong.what, text_of(slot.sequence)));
     const bool is_operators = role_of(key.first) == ClientRole::operator_role;
-    for (std::size_t c = 0; commands && c < commands->size() && c < a.results.size(); ++c) {
-      const auto command = booking::decode_command((*commands)[c]);
-      const auto result = booking::decode_result(a.results[c]);
-      if (!command || !result) continue;
-      const auto* const voyage = std::get_if<booking::VoyageView>(&result->view);
+    audit::for_each_executed(a, [&](const booking::Command& command, const booking::Result& result) {
+      const auto* const voyage = std::get_if<booking::VoyageView>(&result.view);
       if (voyage != nullptr && !is_operators) listed[key.first] += voyage->suites.size();
-      if (const auto twice = occupancy_.note(*command, *result)) {
-        violated("no-double-sale", fmt::format("suite {} in {}", twice->suite.suite, text_of(slot.sequence)));
+      for (const audit::DoubleSale& twice : occupancy_.note(command, result)) {
+        violated("no-double-sale", fmt::format("suite {} in {}", twice.suite.suite, text_of(slot.sequence)));
       }
-      if (const auto stale = fencing_.note(*command, *result)) {
+      if (const auto stale = fencing_.note(command, result)) {
         violated("no-deposed-writer", fmt::format("{}, in {}", *stale, text_of(slot.sequence)));
       }
-      if (const auto wrong = rights_.note({key.first, role_of(key.first)}, *command, *result)) {
+      if (const auto wrong = rights_.note({key.first, role_of(key.first)}, command, result)) {
         violated("rights", fmt::format("{}, in {}", *wrong, text_of(slot.sequence)));
       }
-    }
+    });
   }
   for (const auto& [client, suites] : listed) {
     if (suites <= booking::kMaxSuitesPerVoyage) continue;
@@ -145,29 +145,30 @@ void Oracles::submitted(const Request& request) {
 }
 
 void Oracles::has_read(ReplicaId, SequenceNumber sequence, const Request& request, const std::vector<Bytes>& results) {
-  if (results.size() == 1) reads_[{request.client, request.number}].emplace(sequence, results[0]);
+  reads_[{request.client, request.number}].emplace(sequence, results);
 }
 
 // Checks linearizability, with the log as the witness. Each answer must match the log's order. A request that was sent
 // after another request was answered must come later in the log.
-void Oracles::answered(const Request& request, SequenceNumber sequence, ByteView result, std::size_t asked_after) {
-  note_answer(check_answer(request, sequence, result, asked_after));
+void Oracles::answered(const Request& request, SequenceNumber sequence, const Results& results,
+                       std::size_t asked_after) {
+  note_answer(check_answer(request, sequence, results, asked_after));
 }
 
 void Oracles::note_answer(const Place& place) {
   latest_answered_.push_back(latest_answered_.empty() ? place : std::max(place, latest_answered_.back()));
 }
 
-Oracles::Place Oracles::check_answer(const Request& request, SequenceNumber sequence, ByteView result,
+Oracles::Place Oracles::check_answer(const Request& request, SequenceNumber sequence, const Results& results,
                                      std::size_t asked_after) {
   const std::string what = fmt::format("client {}'s request {}", request.client.value, request.number.value);
   const auto executed = once_.find({request.client, request.number});
   const auto read = reads_.find({request.client, request.number});
-  const bool is_read = read != reads_.end() && read->second.contains({sequence, Bytes(result.begin(), result.end())});
+  const bool is_read = read != reads_.end() && read->second.contains({sequence, results.list()});
   // A read is ordered after all requests in the slots that it saw.
   Place place{sequence, is_read ? SIZE_MAX : 0};
-  if (!is_read && (executed == once_.end() || executed->second.place.sequence != sequence ||
-                   executed->second.results.size() != 1 || !std::ranges::equal(executed->second.results[0], result))) {
+  if (!is_read &&
+      (executed == once_.end() || executed->second.place.sequence != sequence || executed->second.results != results)) {
     violated("linearizability", what + " got an answer that no correct replica produced");
   } else {
     if (!is_read) place = executed->second.place;

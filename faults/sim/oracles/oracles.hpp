@@ -8,6 +8,7 @@
 #include <string>
 
 #include "faults/sim/cluster/observer.hpp"
+#include "replica/audit/models/calls.hpp"
 #include "replica/audit/models/fencing.hpp"
 #include "replica/audit/models/occupancy.hpp"
 #include "replica/audit/models/permissions.hpp"
@@ -29,7 +30,10 @@ inline std::string text_of(ReplicaId id) { return "replica " + std::to_string(id
 class Oracles : public Observer {
  public:
   // Call this before the first slot if the replicas do not use the default service rules.
-  void expect(const ServiceSettings& service) { rights_ = audit::PermissionModel(service); }
+  void expect(const ServiceSettings& service) {
+    service_ = service;
+    rights_ = audit::PermissionModel(service);
+  }
   // Call this if the oracle sees only some slots. It then does not check requests and their results.
   void sees_only_part() { sees_all_ = false; }
   const std::optional<Violation>& violation() const { return violation_; }
@@ -47,7 +51,8 @@ class Oracles : public Observer {
   void submitted(const Request& request) override;
   void has_read(ReplicaId id, SequenceNumber sequence, const Request& request,
                 const std::vector<Bytes>& results) override;
-  void answered(const Request& request, SequenceNumber sequence, ByteView result, std::size_t asked_after) override;
+  void answered(const Request& request, SequenceNumber sequence, const Results& results,
+                std::size_t asked_after) override;
 
  protected:
   void violated(std::string property, std::string detail);
@@ -66,7 +71,7 @@ class Oracles : public Observer {
   };
   // Returns the place of a true answer in the agreed order. The caller guarantees is_executed(sequence), unless no
   // replica ever executes the slot.
-  Place check_answer(const Request& request, SequenceNumber sequence, ByteView result, std::size_t asked_after);
+  Place check_answer(const Request& request, SequenceNumber sequence, const Results& results, std::size_t asked_after);
   // Records that the request at `place` was answered.
   void note_answer(const Place& place);
 
@@ -92,10 +97,12 @@ class Oracles : public Observer {
   std::map<ReplicaId, ViewNumber> views_;
   std::set<std::pair<ClientKey, Digest>> submitted_;
   std::map<ClientKey, Executed> once_;
-  std::map<ClientKey, std::set<std::pair<SequenceNumber, Bytes>>> reads_;  // answered without a slot
+  std::map<ClientKey, std::set<std::pair<SequenceNumber, std::vector<Bytes>>>> reads_;  // answered without a slot
   audit::OccupancyModel occupancy_;
   audit::FencingModel fencing_;
   audit::PermissionModel rights_;
+  audit::CallModel calls_;
+  ServiceSettings service_;
   AgreedTime now_;
   std::vector<Place> latest_answered_;  // by number of answers: the latest place among those answers
 };

@@ -35,14 +35,15 @@ void RaftOracles::executed(ReplicaId id, const Committed& slot, const std::vecto
   Oracles::executed(id, slot, answers);
   for (const auto& [sequence, early] : early_answers_) {
     if (sequence > slot.sequence) break;
-    (void)check_answer(early.request, sequence, early.result, early.asked_after);
+    (void)check_answer(early.request, sequence, early.results, early.asked_after);
   }
   early_answers_.erase(early_answers_.begin(), early_answers_.upper_bound(slot.sequence));
 }
 
-void RaftOracles::answered(const Request& request, SequenceNumber sequence, ByteView result, std::size_t asked_after) {
-  if (is_executed(sequence)) return Oracles::answered(request, sequence, result, asked_after);
-  early_answers_.emplace(sequence, EarlyAnswer{request, Bytes(result.begin(), result.end()), asked_after});
+void RaftOracles::answered(const Request& request, SequenceNumber sequence, const Results& results,
+                           std::size_t asked_after) {
+  if (is_executed(sequence)) return Oracles::answered(request, sequence, results, asked_after);
+  early_answers_.emplace(sequence, EarlyAnswer{request, results, asked_after});
   note_answer({});
 }
 

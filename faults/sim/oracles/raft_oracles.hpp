@@ -14,7 +14,8 @@ class RaftOracles final : public Oracles {
   void executed(ReplicaId id, const Committed& slot, const std::vector<Application::Answer>& answers) override;
   void ticked(ReplicaId id, const Replica& replica) override;
   // A client accepts one replica's answer. So an answer may arrive before any correct replica has executed the slot.
-  void answered(const Request& request, SequenceNumber sequence, ByteView result, std::size_t asked_after) override;
+  void answered(const Request& request, SequenceNumber sequence, const Results& results,
+                std::size_t asked_after) override;
 
  private:
   struct Held {
@@ -23,7 +24,7 @@ class RaftOracles final : public Oracles {
   };
   struct EarlyAnswer {
     Request request;
-    Bytes result;
+    Results results;
     std::size_t asked_after;
   };
   void leads(ReplicaId id, ViewNumber term);

@@ -38,15 +38,17 @@ enum class FaultKind : std::uint8_t {
   change_group,   // an operator begins to change the configuration
   change_client,  // an operator adds, rotates or revokes a client that has requests in flight
   leak_keys,      // a thief forges reconfigurations with the keys of ended configurations, and shows them to everybody
+  // Only in worlds with callers. `value` seeds the call, and `place` may be the replica that holds its first attempt.
+  late_attempt,  // a caller gives up on an attempt and calls again; the first attempt arrives later
 };
 inline constexpr std::size_t kDrawnFaultKinds = 22;
-inline constexpr std::size_t kFaultKinds = 26;
+inline constexpr std::size_t kFaultKinds = 27;
 inline constexpr std::array<std::string_view, kFaultKinds> kFaultNames = {
     "crash",         "restart",      "crash-at-send", "crash-at-commit", "commit-error", "sync-error",
     "disk-full",     "bit-flip",     "disk-wiped",    "kill-all",        "pause",        "isolation",
     "partition",     "one-way-link", "clog",          "swizzled-clog",   "heal",         "old-replay",
     "clock-skew",    "clock-frozen", "lying-client",  "impersonation",   "disk-room",    "group-change",
-    "client-change", "leaked-keys"};
+    "client-change", "leaked-keys",  "late-attempt"};
 
 // One fault at one moment of a plan. A place is a process: replica ids first, then the second copies of twins.
 struct FaultEvent {

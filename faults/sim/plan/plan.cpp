@@ -22,7 +22,7 @@ constexpr std::uint64_t kCostlyPhaseMs = 5'000;  // such worlds are slow: they a
 constexpr std::uint64_t kTimeoutTicks = 50, kTimeoutCapTicks = 800;
 constexpr std::uint64_t kRollbackDetectionTicks = 30;  // in the same proportion as on real nodes
 constexpr std::uint64_t kColludersEvery = 16;          // one mixed seed in this many has colluders
-constexpr std::uint64_t kChangesEvery = 8;
+constexpr std::uint64_t kChangesEvery = 8, kRetriesEvery = 5;
 constexpr std::uint64_t kTwinPartitions = 8;  // ways to divide three other replicas between the two copies
 constexpr std::uint64_t kTwinViews = 4;
 constexpr std::size_t kJobs = 2;  // few, so that their candidates compete
@@ -50,6 +50,7 @@ class Planner {
     plan_.options.view_change_timeout_ticks = kTimeoutTicks;
     plan_.options.view_change_timeout_cap_ticks = kTimeoutCapTicks;
     plan_.options.whole_rounds = random_.percent(50);
+    plan_.options.sessions = seed % 3 == 1 ? 4 : 1;
     plan_.options.real_crypto = seed % 16 == 3;
     plan_.options.service = booking::hold_settings(kLongestHoldSeconds - 1, 1);  // so that both limits are reached
     const bool raft = given_.engine == Engines::raft;
@@ -65,7 +66,8 @@ class Planner {
   }
 
   Plan make() {
-    const bool is_mixed = given_.profile == Profile::mixed || given_.profile == Profile::changes;
+    const bool is_retries = given_.profile == Profile::retries;
+    const bool is_mixed = given_.profile == Profile::mixed || given_.profile == Profile::changes || is_retries;
     const bool calm = given_.profile == Profile::calm || (is_mixed && random_.percent(8));
     brutal_ = given_.profile == Profile::brutal || (is_mixed && random_.percent(8));
     const bool may_collude = given_.engine == Engines::pbft && given_.byzantine.empty();
@@ -85,11 +87,13 @@ class Planner {
     }
     if (!given_.byzantine.empty()) plan_.options.byzantine = given_.byzantine;
     commands();
-    const bool changes_too =
-        given_.profile == Profile::mixed && given_.byzantine.empty() && plan_.options.seed % kChangesEvery == 5;
+    const bool changes_too = is_mixed && given_.byzantine.empty() && plan_.options.seed % kChangesEvery == 5;
     if (given_.profile == Profile::changes || changes_too) plan_changes(plan_, kFaultPhaseMs);
     if (given_.own_service.make != nullptr) plan_own_service(plan_, given_.own_service);
     else if (is_mixed && !plan_.options.may_change && plan_.options.seed % kSitesEvery == 2) plan_site(plan_);
+    const bool retries_too = (is_mixed || brutal_) && !calm && plan_.options.seed % kRetriesEvery == 0;
+    if ((is_retries || retries_too) && given_.own_service.make == nullptr && !plan_.is_beyond_budget)
+      plan_late_attempts(plan_, kFaultPhaseMs);
     in_order(plan_.faults);
     return std::move(plan_);
   }
@@ -284,9 +288,9 @@ class Planner {
   }
   // Usually picks the same desk for the same booking, so that the desk owns the booking.
   std::uint32_t desk_of(const booking::Command& command) {
-    const booking::BookingNumber number = std::visit(
-        [](const auto& c) -> booking::BookingNumber {
-          if constexpr (requires { c.booking + 0; }) return c.booking;
+    const std::uint64_t number = std::visit(
+        [](const auto& c) -> std::uint64_t {
+          if constexpr (requires { std::stoull(c.booking); }) return std::stoull(c.booking);
           else return 0;
         },
         command);
@@ -339,16 +343,16 @@ class Planner {
   }
 
   booking::Command booking_command() {
-    const booking::BookingNumber number = random_.between(1, 60);
-    booking::Target target{"V", std::nullopt, "A"};
-    if (random_.percent(40)) target = {"V", fmt::format("A-{}", random_.between(1, 22)), std::nullopt};
+    const booking::BookingId id = std::to_string(random_.between(1, 60));
+    booking::Target target{{"V"}, std::nullopt, "A"};
+    if (random_.percent(40)) target = {{"V"}, fmt::format("A-{}", random_.between(1, 22)), std::nullopt};
     switch (random_.below(8)) {
-      case 0: return booking::Confirm{number, guard()};
+      case 0: return booking::Confirm{id, guard()};
       case 1:
-      case 2: return booking::Cancel{number, guard()};
-      case 3: return booking::Hold{target, number, random_.between(1, kLongestHoldSeconds), guard()};
-      case 4: return booking::Show{std::nullopt, std::nullopt, number};
-      default: return booking::Reserve{target, number, guard()};
+      case 2: return booking::Cancel{id, guard()};
+      case 3: return booking::Hold{target, id, random_.between(1, kLongestHoldSeconds), guard()};
+      case 4: return booking::Show{std::nullopt, std::nullopt, id};
+      default: return booking::Reserve{target, id, guard()};
     }
   }
 
@@ -378,6 +382,7 @@ std::optional<Profile> profile_named(std::string_view name) {
   if (name == "costly") return Profile::costly;
   if (name == "changes") return Profile::changes;
   if (name == "reconfig") return Profile::reconfig;
+  if (name == "retries") return Profile::retries;
   return std::nullopt;
 }
 

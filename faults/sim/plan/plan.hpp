@@ -45,7 +45,8 @@ struct Plan {
 // - changes: like mixed, but operators change the configuration and the clients. One mixed seed in eight does this too.
 // - reconfig: one member of four is replaced. Seeds 1 to 16,384 enumerate all ReconfigurationSchedules. Later seeds
 //   repeat them with other delays.
-enum class Profile { mixed, calm, brutal, colluders, twins, costly, changes, reconfig };
+// - retries: like mixed, but callers repeat calls whose first attempt comes late. One mixed seed in five does this too.
+enum class Profile { mixed, calm, brutal, colluders, twins, costly, changes, reconfig, retries };
 std::optional<Profile> profile_named(std::string_view name);
 
 struct PlanOptions {

@@ -34,11 +34,11 @@ class FencingModel {
   using Violation = std::optional<std::string>;
 
   // Commands that change no lease, shard or epoch. A new command must be added here, or get a function of its own.
-  template <
-      booking::OneOf<booking::Open, booking::Reserve, booking::Hold, booking::Confirm, booking::Cancel, booking::Show,
-                     booking::ShowShard, booking::ShowJob, booking::ShowEpoch, booking::ChangeSuite, booking::Party,
-                     booking::Wait, booking::Extend, booking::CloseSuite, booking::ReopenSuite, booking::CloseVoyage>
-          Command>
+  template <booking::OneOf<booking::Open, booking::Reserve, booking::Hold, booking::Confirm, booking::Cancel,
+                           booking::Show, booking::ShowShard, booking::ShowJob, booking::ShowEpoch,
+                           booking::ChangeSuite, booking::Party, booking::Wait, booking::Extend, booking::CloseSuite,
+                           booking::ReopenSuite, booking::CloseVoyage, booking::Prolong>
+                Command>
   Violation of(const Command&, const booking::Result&) {
     return std::nullopt;
   }

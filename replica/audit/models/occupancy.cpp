@@ -2,51 +2,70 @@
 
 #include <fmt/format.h>
 #include <algorithm>
+#include <utility>
 
 #include "booking/names.hpp"
 
 namespace breakwater::audit {
 
-static_assert(std::variant_size_v<booking::Command> == 22, "a new command: tell note() what it does to a suite");
+static_assert(std::variant_size_v<booking::Command> == 23, "a new command: tell note() what it does to a suite");
 
-// Holds end in the order of their time, and then of their number. That order says which waiter gets which suite.
+// Holds end in the order of their time, and then of their id. That order says which waiter gets which suite.
 void OccupancyModel::at_time(AgreedTime now) {
-  std::set<std::pair<std::uint64_t, booking::BookingNumber>> over;
+  std::set<std::pair<std::uint64_t, booking::BookingId>> over;
   for (const auto& [booking, expires_us] : hold_expires_us_) {
     if (expires_us <= now.value) over.emplace(expires_us, booking);
   }
   for (const auto& [expires_us, booking] : over) free(booking);
 }
 
-void OccupancyModel::free(booking::BookingNumber booking) {
+void OccupancyModel::free(const booking::BookingId& booking) {
   hold_expires_us_.erase(booking);
   if (const auto waits = waits_for_.extract(booking)) std::erase(waitlists_[waits.mapped()], booking);
-  const auto suite = suite_of_.extract(booking);
-  if (!suite) return;
-  const auto occupant = occupied_.find(suite.mapped());
-  if (occupant == occupied_.end() || occupant->second != booking) return;
-  if (on_change) on_change(suite.mapped(), booking, false);
-  occupied_.erase(occupant);
-  offer(suite.mapped());
+  const auto suites = suites_of_.extract(booking);
+  if (!suites) return;
+  for (const SuiteId& suite : suites.mapped()) vacate(suite);
 }
 
-std::optional<DoubleSale> OccupancyModel::take(const booking::BookingView& view) {
-  const SuiteId suite{view.voyage, view.suite};
-  const auto [occupant, was_free] = occupied_.emplace(suite, view.booking);
-  if (!was_free && occupant->second != view.booking) return DoubleSale{suite, {occupant->second, view.booking}};
-  if (was_free && on_change) on_change(suite, view.booking, true);
-  suite_of_[view.booking] = suite;
+void OccupancyModel::vacate(const SuiteId& suite) {
+  const auto occupant = occupied_.extract(suite);
+  if (on_change) on_change(suite, occupant.mapped(), false);
+  offer(suite);
+}
+
+std::vector<DoubleSale> OccupancyModel::rivals_of(const booking::BookingView& view) const {
+  std::vector<DoubleSale> twice;
+  for (const std::string& voyage : view.voyages) {
+    const auto occupant = occupied_.find({voyage, view.suite});
+    if (occupant != occupied_.end() && occupant->second != view.booking)
+      twice.push_back({occupant->first, {occupant->second, view.booking}});
+  }
+  return twice;
+}
+
+// The booking gets the suite on each voyage on which no other booking has it, and gives back any other suite.
+std::vector<DoubleSale> OccupancyModel::take(const booking::BookingView& view) {
+  std::vector<SuiteId> suites;
+  for (const std::string& voyage : view.voyages) {
+    const auto [occupant, was_free] = occupied_.emplace(SuiteId{voyage, view.suite}, view.booking);
+    if (was_free && on_change) on_change(occupant->first, view.booking, true);
+    if (occupant->second == view.booking) suites.push_back(occupant->first);
+  }
   if (view.hold_expires_us) hold_expires_us_[view.booking] = *view.hold_expires_us;
-  return std::nullopt;
+  for (const SuiteId& old : std::exchange(suites_of_[view.booking], suites)) {
+    if (std::ranges::count(suites, old) == 0) vacate(old);
+  }
+  return rivals_of(view);
 }
 
 void OccupancyModel::offer(const SuiteId& suite) {
   if (waits_for_.empty() || !class_of_.contains(suite) || closed_.contains(suite) || occupied_.contains(suite)) return;
-  std::deque<booking::BookingNumber>& waitlist = waitlists_[{suite.voyage, class_of_.at(suite)}];
+  std::deque<booking::BookingId>& waitlist = waitlists_[{suite.voyage, class_of_.at(suite)}];
   if (waitlist.empty()) return;
   waits_for_.erase(waitlist.front());
-  take({waitlist.front(), suite.voyage, suite.suite, {}, {}});
+  const booking::BookingView served{waitlist.front(), {suite.voyage}, suite.suite, {}, {}};
   waitlist.pop_front();
+  take(served);
 }
 
 void OccupancyModel::add_suites(const ClassId& suite_class, std::uint32_t count, std::vector<std::string> names) {
@@ -66,13 +85,23 @@ void OccupancyModel::close_voyage(const std::string& voyage) {
   erase_suites(closed_);
   erase_suites(waitlists_);
   std::erase_if(waits_for_, [&](const auto& entry) { return entry.second.first == voyage; });
-  for (auto next = occupied_.lower_bound({voyage, ""}); next != occupied_.end() && next->first.voyage == voyage;)
-    free((next++)->second);
+  for (auto next = occupied_.lower_bound({voyage, ""}); next != occupied_.end() && next->first.voyage == voyage;) {
+    const auto [suite, booking] = *next++;
+    std::erase(suites_of_.at(booking), suite);
+    vacate(suite);
+    if (suites_of_.at(booking).empty()) free(booking);
+  }
 }
 
-std::optional<DoubleSale> OccupancyModel::note(const booking::Command& command, const booking::Result& result) {
+std::vector<DoubleSale> OccupancyModel::note(const booking::Command& command, const booking::Result& result) {
   using namespace booking;
-  if (!result.accepted) return std::nullopt;
+  if (const auto* view = std::get_if<BookingView>(&result.view)) return note_booking(command, result.accepted, *view);
+  std::vector<DoubleSale> twice;
+  if (const auto* party = std::get_if<PartyView>(&result.view)) {
+    for (const BookingView& member : party->bookings)
+      std::ranges::move(note_booking(command, result.accepted, member), std::back_inserter(twice));
+  }
+  if (!result.accepted) return twice;
   if (const auto* open = std::get_if<Open>(&command)) {
     add_suites({open->voyage, open->suite_class}, open->suites, open->names);
   } else if (const auto* extend = std::get_if<Extend>(&command)) {
@@ -84,39 +113,24 @@ std::optional<DoubleSale> OccupancyModel::note(const booking::Command& command, 
     offer({reopen->voyage, reopen->suite});
   } else if (const auto* end = std::get_if<CloseVoyage>(&command)) {
     close_voyage(end->voyage);
-  } else if (const auto* party = std::get_if<PartyView>(&result.view)) {
-    std::optional<DoubleSale> twice;
-    for (const BookingView& member : party->bookings) {
-      if (auto sale = take(member)) twice = std::move(sale);
-    }
-    return twice;
   } else if (const auto* waits = std::get_if<WaitView>(&result.view)) {
     if (std::holds_alternative<Cancel>(command)) free(waits->booking);
-    if (!std::holds_alternative<Wait>(command)) return std::nullopt;
-    waitlists_[waits_for_[waits->booking] = {waits->voyage, waits->suite_class}].push_back(waits->booking);
-  } else if (const auto* view = std::get_if<BookingView>(&result.view)) {
-    return note_booking(command, *view);
+    if (std::holds_alternative<Wait>(command))
+      waitlists_[waits_for_[waits->booking] = {waits->voyage, waits->suite_class}].push_back(waits->booking);
   }
-  return std::nullopt;
+  return twice;
 }
 
-std::optional<DoubleSale> OccupancyModel::note_booking(const booking::Command& command, booking::BookingView view) {
+std::vector<DoubleSale> OccupancyModel::note_booking(const booking::Command& command, bool is_accepted,
+                                                     const booking::BookingView& view) {
   using namespace booking;
   if (waits_for_.contains(view.booking)) return take(view);  // it was served out of turn
-  if (std::holds_alternative<Show>(command)) return std::nullopt;
-  if (std::holds_alternative<Cancel>(command)) {
-    free(view.booking);
-  } else if (std::holds_alternative<Confirm>(command)) {
-    hold_expires_us_.erase(view.booking);
-  } else {
-    const auto old = std::holds_alternative<ChangeSuite>(command) ? suite_of_.find(view.booking) : suite_of_.end();
-    if (old != suite_of_.end() && old->second != SuiteId{view.voyage, view.suite}) {
-      if (hold_expires_us_.contains(view.booking)) view.hold_expires_us = hold_expires_us_.at(view.booking);
-      free(view.booking);
-    }
-    return take(view);
-  }
-  return std::nullopt;
+  // A refusal sells nothing, but its view tells a customer that the suite is theirs.
+  if (!is_accepted) return rivals_of(view);
+  if (std::holds_alternative<Cancel>(command)) free(view.booking);
+  else if (std::holds_alternative<Confirm>(command)) hold_expires_us_.erase(view.booking);
+  else if (!std::holds_alternative<Show>(command)) return take(view);
+  return {};
 }
 
 }  // namespace breakwater::audit

@@ -22,40 +22,43 @@ struct SuiteId {
 // A suite that two bookings hold at once.
 struct DoubleSale {
   SuiteId suite;
-  std::set<booking::BookingNumber> bookings;
+  std::set<booking::BookingId> bookings;
   SequenceNumber sequence = {};  // the last slot that made one of these sales; OccupancyModel does not know it
   bool operator==(const DoubleSale&) const = default;
 };
 
-// Takes the accepted results of one history, in order. No result tells who got a suite from a waitlist, so the model
+// Takes the results of one history, in order. No result tells who got a suite from a waitlist, so the model
 // works that out itself. If the suite went to anybody else, that shows as a double sale. One thread.
 class OccupancyModel {
  public:
   // Sets the agreed time of the next slot, and frees the expired holds.
   void at_time(AgreedTime now);
-  // Records a result. Returns the double sale that it causes, if any.
-  std::optional<DoubleSale> note(const booking::Command& command, const booking::Result& result);
+  // Records a result. Returns the double sales that it causes, one for each voyage and suite.
+  std::vector<DoubleSale> note(const booking::Command& command, const booking::Result& result);
 
-  const std::map<SuiteId, booking::BookingNumber>& occupied() const { return occupied_; }
+  const std::map<SuiteId, booking::BookingId>& occupied() const { return occupied_; }
   // Called with each suite that a booking gets (true) or gives back.
-  std::function<void(const SuiteId&, booking::BookingNumber, bool gets)> on_change;
+  std::function<void(const SuiteId&, const booking::BookingId&, bool gets)> on_change;
 
  private:
   using ClassId = std::pair<std::string, std::string>;  // voyage and class
-  void free(booking::BookingNumber booking);
-  std::optional<DoubleSale> take(const booking::BookingView& view);
-  std::optional<DoubleSale> note_booking(const booking::Command& command, booking::BookingView view);
+  void free(const booking::BookingId& booking);
+  void vacate(const SuiteId& suite);
+  std::vector<DoubleSale> rivals_of(const booking::BookingView& view) const;
+  std::vector<DoubleSale> take(const booking::BookingView& view);
+  std::vector<DoubleSale> note_booking(const booking::Command& command, bool is_accepted,
+                                       const booking::BookingView& view);
   void offer(const SuiteId& suite);
   void add_suites(const ClassId& suite_class, std::uint32_t count, std::vector<std::string> names);
   void close_voyage(const std::string& voyage);
 
   std::map<SuiteId, std::string> class_of_;
   std::set<SuiteId> closed_;
-  std::map<ClassId, std::deque<booking::BookingNumber>> waitlists_;
-  std::map<booking::BookingNumber, ClassId> waits_for_;
-  std::map<SuiteId, booking::BookingNumber> occupied_;
-  std::map<booking::BookingNumber, SuiteId> suite_of_;
-  std::map<booking::BookingNumber, std::uint64_t> hold_expires_us_;
+  std::map<ClassId, std::deque<booking::BookingId>> waitlists_;
+  std::map<booking::BookingId, ClassId> waits_for_;
+  std::map<SuiteId, booking::BookingId> occupied_;
+  std::map<booking::BookingId, std::vector<SuiteId>> suites_of_;  // one on each of its voyages
+  std::map<booking::BookingId, std::uint64_t> hold_expires_us_;
 };
 
 }  // namespace breakwater::audit

@@ -6,6 +6,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "breakwater/booking.hpp"
 #include "breakwater/state_machine.hpp"
@@ -13,11 +14,13 @@
 namespace breakwater::audit {
 
 // Takes the results of one history, in order. It reports these violations, in one line each:
-// - a client that is not an operator confirms, changes or cancels another client's booking, or opens or closes;
-// - a new booking gets a closed suite or voyage, or a party gets only some of its suites;
-// - a hold is longer than the rules allow, or its client has too many holds at a time;
+// - a client that is not an operator confirms, prolongs, changes or cancels another's booking, or opens or closes;
+// - a new booking gets a closed suite or voyage, or has a tombstone that its guard asks about;
+// - a result shows other voyages, suites or classes than the command asks for, or a wrong owner;
+// - a refusal shows a booking of another client;
+// - a hold is longer than the rules allow, or is shortened, or its client has too many holds at a time;
 // - a desk takes a lease or a shard, or bumps the epoch.
-// A refusal is never a violation. One thread.
+// A refusal that shows no booking is never a violation. One thread.
 class PermissionModel {
  public:
   explicit PermissionModel(const ServiceSettings& rules = {}) : rules_(rules) {}
@@ -35,16 +38,21 @@ class PermissionModel {
   struct Booking {
     ClientId owner;
     std::uint64_t held_until_us = 0;  // 0: no hold
-    std::string voyage;
+    std::vector<std::string> voyages;
   };
   std::uint64_t holds_of(ClientId client) const;
-  std::optional<std::string> note_new(const Caller& caller, const booking::BookingView& view);
-  std::optional<std::string> note_change(const Caller& caller, std::string_view kind, const booking::BookingView& view);
+  bool is_too_long(const booking::BookingView& hold) const;
+  void note_inventory(const booking::Command& command);
+  std::optional<std::string> note_new(const Caller& caller, const booking::Guard& guard,
+                                      const booking::BookingView& view);
+  std::optional<std::string> note_known(const Caller& caller, const booking::Command& command,
+                                        const booking::Result& result, const booking::BookingView& view);
 
   ServiceSettings rules_;
   AgreedTime now_;
-  std::map<booking::BookingNumber, Booking> bookings_;
+  std::map<booking::BookingId, Booking> bookings_;
   std::set<std::pair<std::string, std::string>> closed_;  // voyage and suite; no suite for a whole voyage
+  std::map<std::pair<ClientId, booking::BookingId>, std::uint64_t> tombstones_;  // by owner: when each ends
 };
 
 }  // namespace breakwater::audit

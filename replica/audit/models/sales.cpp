@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/call.hpp"
 #include "core/mutant.hpp"
 
 namespace breakwater::audit {
@@ -11,29 +12,36 @@ bool compares_earlier_owners() { return !mutant(Mutant::audit_last_owner); }
 constexpr SequenceNumber kNotEnded(UINT64_MAX);
 }  // namespace
 
+void for_each_executed(const Application::Answer& answer,
+                       const std::function<void(const booking::Command&, const booking::Result&)>& visit) {
+  if (answer.verdict != SessionVerdict::fresh) return;  // it did not execute in this slot
+  const auto commands = decode_commands(answer.request->body);
+  if (!commands) return;
+  for (const CommandOutcome& outcome : outcomes_of(*commands, answer.results.list())) {
+    if (outcome.status != CallStatus::executed) continue;
+    const auto command = booking::decode_command(outcome.command);
+    const auto result = booking::decode_result(outcome.result);
+    if (command && result) visit(*command, *result);
+  }
+}
+
 std::vector<DoubleSale> note_sales(const HistorySlot& slot, OccupancyModel& occupancy,
                                    const std::function<void()>& before_command) {
   std::vector<DoubleSale> twice;
   if (!slot.answers) return twice;
   occupancy.at_time(slot.now);
   for (const Application::Answer& answer : *slot.answers) {
-    if (answer.verdict != SessionVerdict::fresh) continue;  // it did not execute in this slot
-    const auto commands = decode_commands(answer.request->body);
-    for (std::size_t i = 0; commands && i < commands->size(); ++i) {
-      const auto command = booking::decode_command((*commands)[i]);
-      const auto result = booking::decode_result(answer.results[i]);
-      if (!command || !result) continue;  // "malformed": sells nothing
+    for_each_executed(answer, [&](const booking::Command& command, const booking::Result& result) {
       if (before_command) before_command();
-      if (auto sale = occupancy.note(*command, *result)) {
-        twice.push_back({sale->suite, sale->bookings, slot.slot.sequence});
-      }
-    }
+      for (const DoubleSale& sale : occupancy.note(command, result))
+        twice.push_back({sale.suite, sale.bookings, slot.slot.sequence});
+    });
   }
   return twice;
 }
 
 SalesHistory::SalesHistory() {
-  occupancy_.on_change = [this](const SuiteId& suite, booking::BookingNumber booking, bool gets) {
+  occupancy_.on_change = [this](const SuiteId& suite, const booking::BookingId& booking, bool gets) {
     std::vector<Sale>& sales = sales_[suite];
     if (gets) sales.push_back({booking, place_, {kNotEnded, 0}});
     else sales.back().until = place_;

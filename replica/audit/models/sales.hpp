@@ -8,6 +8,11 @@
 
 namespace breakwater::audit {
 
+// Calls `visit` with each booking command that ran for this answer, and its result. The commands of a call that was
+// only repeated or refused did not run.
+void for_each_executed(const Application::Answer& answer,
+                       const std::function<void(const booking::Command&, const booking::Result&)>& visit);
+
 // Records what a slot sold and freed, and returns the suites that it sold a second time. It skips a slot whose answers
 // are unknown. `before_command` is called for each recorded command.
 std::vector<DoubleSale> note_sales(const HistorySlot& slot, OccupancyModel& occupancy,
@@ -30,7 +35,7 @@ class SalesHistory {
   // A slot, and how many of its commands came before.
   using Place = std::pair<SequenceNumber, std::uint64_t>;
   struct Sale {
-    booking::BookingNumber booking;
+    booking::BookingId booking;
     Place from, until;
   };
 

@@ -1,0 +1,84 @@
+#include "replica/audit/models/calls.hpp"
+
+#include <fmt/format.h>
+
+#include "core/printable.hpp"
+
+namespace breakwater::audit {
+
+namespace {
+
+Digest digest_of_parts(const auto& parts) {
+  Writer out;
+  for (const auto& part : parts) out.blob(part);
+  return hash("audited call", out.bytes());
+}
+
+}  // namespace
+
+void CallModel::at_slot(SequenceNumber sequence, AgreedTime now, const ServiceSettings& settings) {
+  sequence_ = sequence;
+  now_ = now;
+  window_us_ = settings.get(kIdempotencyWindow) * 1'000'000;
+  max_bytes_ = settings.get(kIdempotencyTableBytes);
+  for (auto next = by_end_us_.begin(); next != by_end_us_.end() && next->first < now.value;) {
+    bytes_ -= next->second->second.bytes;
+    calls_.erase(next->second);
+    next = by_end_us_.erase(next);
+  }
+}
+
+std::vector<CallViolation> CallModel::note(const Application::Answer& answer, ClientRole role) {
+  std::vector<CallViolation> violations;
+  const auto decoded = decode_commands(answer.request->body);
+  if (answer.verdict != SessionVerdict::fresh || !decoded || decoded->size() != answer.results.size()) return {};
+  const ClientId client = answer.request->client;
+  const std::span<const ByteView> commands = *decoded;
+  const std::span<const Bytes> results = answer.results.list();
+  for (std::size_t i = 0; i < commands.size(); ++i) {
+    const std::optional<CallHeader> header = call_at(commands.subspan(i));
+    if (!header) continue;
+    const auto report = [&](std::string_view what) {
+      const std::string call = header->key.empty() ? "a call" : fmt::format("the call '{}'", printable(header->key));
+      violations.push_back({sequence_, client, fmt::format("{} {}", call, what)});
+    };
+    const std::optional<CallResult> result = decode_call_result(results[i]);
+    const std::size_t first = i + 1;
+    i += header->commands;
+    if (!result) continue;
+    const bool ran = result->status == CallStatus::executed;
+    if (ran && header->deadline != AgreedTime() && header->deadline < now_) report("executed after its deadline");
+    if (header->key.empty() || role == ClientRole::reader || result->status == CallStatus::busy) continue;
+    Outcome attempt{digest_of_parts(commands.subspan(first, header->commands)), std::nullopt, sequence_};
+    if (ran) attempt.results = digest_of_parts(results.subspan(first, header->commands));
+    if (const auto wrong = note_attempt({client, header->key}, attempt, *result)) report(*wrong);
+  }
+  return violations;
+}
+
+std::optional<std::string> CallModel::note_attempt(const CallId& id, const Outcome& attempt, const CallResult& result) {
+  if (const auto known = calls_.find(id); known != calls_.end()) return compare(known->second.first, attempt, result);
+  if (result.status == CallStatus::table_full) return std::nullopt;
+  if (result.status != CallStatus::executed && result.status != CallStatus::deadline_passed)
+    return fmt::format("got '{}' without an earlier attempt", name_of(result.status));
+  const std::uint64_t bytes = id.second.size();
+  by_end_us_.emplace(now_.value + window_us_, calls_.emplace(id, Remembered{attempt, bytes}).first);
+  bytes_ += bytes;
+  if (bytes_ > max_bytes_) return fmt::format("made the table exceed {} bytes", max_bytes_);
+  return std::nullopt;
+}
+
+std::optional<std::string> CallModel::compare(const Outcome& first, const Outcome& attempt, const CallResult& result) {
+  if (first.results && attempt.results) return fmt::format("executed in slot {} and again", first.sequence.value);
+  bool is_same = false;
+  if (attempt.commands != first.commands) is_same = result.status == CallStatus::key_reused;
+  else if (!first.results) is_same = result.status == CallStatus::deadline_passed;
+  else if (result.status == CallStatus::repeated)
+    is_same = result.slot == first.sequence && digest_of_parts(result.results) == *first.results;
+  else is_same = result.status == CallStatus::results_dropped;
+  if (is_same) return std::nullopt;
+  return fmt::format("got '{}', which contradicts its outcome in slot {}", name_of(result.status),
+                     first.sequence.value);
+}
+
+}  // namespace breakwater::audit

@@ -1,0 +1,60 @@
+// Tracks the outcome of each call, using only the commands and their results. This model is independent of the call
+// table, so that each exposes bugs in the other.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "breakwater/state_machine.hpp"
+#include "core/call.hpp"
+#include "crypto/digest.hpp"
+#include "replica/application.hpp"
+
+namespace breakwater::audit {
+
+// A broken promise about a call.
+struct CallViolation {
+  SequenceNumber sequence;
+  ClientId client;
+  std::string what;  // one line, safe to print
+  auto operator<=>(const CallViolation&) const = default;
+};
+
+// Takes the executed requests of one history, in order. It reports these violations:
+// - a call executes after its deadline;
+// - within the window, a call executes twice, or an attempt gets another outcome than the first;
+// - an attempt gets the outcome of a call that its client never made;
+// - the keys of the calls within the window take more bytes than the table may have.
+// A reader changes nothing, so its calls may execute again. One thread.
+class CallModel {
+ public:
+  // Sets the number, the agreed time and the settings of the next slot.
+  void at_slot(SequenceNumber sequence, AgreedTime now, const ServiceSettings& settings);
+  // Records the outcome of a request in that slot. Returns the violations.
+  std::vector<CallViolation> note(const Application::Answer& answer, ClientRole role);
+
+ private:
+  using CallId = std::pair<ClientId, std::string>;
+  struct Outcome {
+    Digest commands;
+    std::optional<Digest> results;  // nothing if the deadline had passed
+    SequenceNumber sequence;
+  };
+  struct Remembered {
+    Outcome first;
+    std::uint64_t bytes;  // the least that a table needs for it
+  };
+
+  std::optional<std::string> note_attempt(const CallId& id, const Outcome& attempt, const CallResult& result);
+  static std::optional<std::string> compare(const Outcome& first, const Outcome& attempt, const CallResult& result);
+
+  SequenceNumber sequence_;
+  AgreedTime now_;
+  std::uint64_t window_us_ = 0, max_bytes_ = 0, bytes_ = 0;
+  std::map<CallId, Remembered> calls_;
+  std::multimap<std::uint64_t, decltype(calls_)::iterator> by_end_us_;  // the last moment of the window of each
+};
+
+}  // namespace breakwater::audit
