@@ -7,6 +7,7 @@
 
 #include <cerrno>
 #include <cstdio>
+#include <tuple>
 
 #include "store/files/descriptor.hpp"
 
@@ -73,6 +74,15 @@ std::expected<void, int> write_durably(const std::filesystem::path& file, ByteVi
   const int error = errno;
   ::unlink(temporary.c_str());
   return std::unexpected(error);
+}
+
+bool write_mark(const std::filesystem::path& file, ByteView content) {
+  const Descriptor out(::open(file.c_str(), O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
+  if (out.get() < 0) return false;
+  if (!content.empty()) std::ignore = ::write(out.get(), content.data(), content.size());
+  std::ignore = ::fsync(out.get());
+  std::ignore = sync_directory(file.parent_path());
+  return true;
 }
 
 std::expected<void, int> rename_durably(const std::filesystem::path& from, const std::filesystem::path& to) {

@@ -77,17 +77,9 @@ fs::path write_failure_marker(const fs::path& directory) {
   return whole.string() + ".doubtful";
 }
 
-// The disk is failing, and the mark must appear even if it cannot be written or synced. So this cannot use
-// write_durably().
+// If the content is lost, the mark names no transaction. That only makes the check stricter.
 bool mark_write_failure(const fs::path& directory, std::optional<std::uint64_t> last_good) {
-  const fs::path mark = write_failure_marker(directory);
-  const Descriptor file = open_file(mark, O_WRONLY | O_CREAT | O_NOFOLLOW);
-  if (!file.is_open()) return false;
-  // If this write fails, the mark names no transaction. That only makes the check stricter.
-  if (last_good) std::ignore = ::write(file.get(), &*last_good, sizeof *last_good);
-  (void)::fsync(file.get());
-  (void)sync_directory(mark.parent_path());
-  return true;
+  return write_mark(write_failure_marker(directory), last_good ? Writer().u64(*last_good).take() : Bytes());
 }
 
 std::optional<std::uint64_t> last_good_transaction(const fs::path& directory) {

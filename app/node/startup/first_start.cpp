@@ -1,7 +1,6 @@
 #include "app/node/startup/first_start.hpp"
 
 #include <fmt/format.h>
-#include <fstream>
 
 #include "sdk/config/cluster_config.hpp"
 #include "sdk/config/suggested_commands.hpp"
@@ -13,10 +12,7 @@ namespace {
 std::filesystem::path marker_path(const std::filesystem::path& store_directory) { return store_directory / "refused"; }
 }  // namespace
 
-void mark_old_copy(const std::filesystem::path& store_directory) {
-  if (write_durably(marker_path(store_directory), {}, {.mode = 0644})) return;
-  std::ofstream(marker_path(store_directory)).flush();  // on a disk that cannot sync, an unsynced mark still helps
-}
+void mark_old_copy(const std::filesystem::path& store_directory) { write_mark(marker_path(store_directory)); }
 
 std::expected<void, std::string> refuse_old_copy(const std::filesystem::path& store_directory, const Store& store) {
   std::error_code error;
