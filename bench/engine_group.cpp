@@ -87,7 +87,7 @@ std::vector<RequestPtr> EngineGroup::make_requests(std::uint32_t count) {
   std::vector<RequestPtr> made;
   for (std::uint32_t i = 0; i < count; ++i, ++next_request_) {
     const auto desk = static_cast<std::uint32_t>(1 + next_request_ % kDesks);
-    const Bytes command = booking::encode(booking::Reserve{{"V", std::nullopt, "A"}, next_request_});
+    const Bytes command = booking::encode(booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(next_request_)});
     Request request =
         make_request(ClientId(desk), RequestNumber(1 + next_request_ / kDesks), encode_commands({command}), {});
     request.signature = crypto_.sign(request_statement(cluster_, request));

@@ -24,7 +24,7 @@ void run(const NormalCase& normal) {
   while (answered < normal.commands) {
     for (; sent < normal.commands && sent - answered < normal.outstanding; ++sent) {
       const std::uint32_t desk = 1 + sent % sim::Cluster::kDesks;
-      world.submit(desk, booking::Reserve{{"V", std::nullopt, "A"}, 1 + sent});
+      world.submit(desk, booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(1 + sent)});
     }
     const auto next_is_answered = [&] { return world.call(1 + answered).result.has_value(); };
     BW_ASSERT(world.run_until(next_is_answered, kTimeoutMs));

@@ -11,7 +11,7 @@ constexpr std::uint32_t kShortestNames = 2;                         // voyage an
 constexpr std::uint32_t kLongestName = booking::kMaxNameBytes - 6;  // of a class; a suite's name appends a number
 constexpr std::uint32_t kMaxBooked = 14 + kLongestName;             // mean of reserve and cancel with the longest names
 
-// A reserve by class has 19 bytes and its two names, a cancel 9.
+// Without their names and ids, a reserve by class and a cancel have a mean of almost 14 bytes.
 std::uint32_t name_bytes(std::uint32_t payload_bytes) {
   return payload_bytes > kMaxBooked ? kShortestNames : 2 * (payload_bytes - 14);
 }
@@ -34,7 +34,7 @@ Bytes open_of(const std::string& voyage, const std::string& suite_class, std::ui
 
 }  // namespace
 
-Workload::Workload(std::uint32_t payload_bytes, booking::BookingNumber first_booking)
+Workload::Workload(std::uint32_t payload_bytes, std::uint64_t first_booking)
     : voyage_(name_of('V', (name_bytes(payload_bytes) + 1) / 2)),
       suite_class_(name_of('C', name_bytes(payload_bytes) / 2)),
       next_booking_(first_booking) {
@@ -53,13 +53,13 @@ Workload::Issued Workload::next() {
   const bool has_surplus = to_cancel_.size() > kMaxCommandsPerRequest;
   if (has_surplus || (cancels_next_ && !to_cancel_.empty())) {
     cancels_next_ = false;
-    const booking::BookingNumber booking = to_cancel_.front();
+    const std::uint64_t booking = to_cancel_.front();
     to_cancel_.pop_front();
-    return {booking::encode(booking::Cancel{booking, {}}), std::nullopt};
+    return {booking::encode(booking::Cancel{std::to_string(booking)}), std::nullopt};
   }
   cancels_next_ = true;
-  const booking::BookingNumber booking = next_booking_++;
-  return {booking::encode(booking::Reserve{{voyage_, std::nullopt, suite_class_}, booking, {}}), booking};
+  const std::uint64_t booking = next_booking_++;
+  return {booking::encode(booking::Reserve{{{voyage_}, std::nullopt, suite_class_}, std::to_string(booking)}), booking};
 }
 
 bool Workload::is_expected(const booking::Result& result) const {

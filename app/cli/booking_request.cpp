@@ -1,7 +1,6 @@
 #include "app/cli/booking_request.hpp"
 
 #include <fmt/format.h>
-#include <ctime>
 #include <iostream>
 #include <variant>
 
@@ -11,6 +10,7 @@
 #include "app/cli/receipt_writer.hpp"
 #include "booking/command_kind.hpp"
 #include "booking/limits.hpp"
+#include "sdk/verify/proofs.hpp"
 
 namespace breakwater::cli {
 
@@ -38,7 +38,8 @@ Answer ask(const ClusterDir& cluster, ClusterClient& client, const booking::Comm
 std::string show_flags_for(const booking::Command& command) {
   const std::string name(booking::describe_kind(command).shown_by);
   if (name.empty()) return "";
-  const Json value = command_json(command)[name];
+  const auto* party = std::get_if<booking::Party>(&command);
+  const Json value = party != nullptr ? Json(party->bookings.front()) : command_json(command)[name];
   if (value.is_null()) return "--" + name;
   return fmt::format("--{} {}", name, shell_word(value.is_string() ? value.get<std::string>() : value.dump()));
 }
@@ -81,31 +82,21 @@ std::string unknown_outcome_text(const ClusterDir& cluster, const std::string& a
                      command_for(cluster.dir, "book --as " + shell_word(as)), question);
 }
 
-Json answer_json(const Answer& answer, const std::string& client) {
+Json answer_json(const Answer& answer, const std::string& client, const Clients& clients) {
   const Outcome outcome = answer.outcome.value_or(Outcome{});
-  const booking::Result* const result = answer.result ? &*answer.result : nullptr;
   Json replies = Json::array();
   for (const ReplicaId id : outcome.replicas) replies.push_back(id.value);
-  return {{"outcome", result == nullptr ? "unknown" : outcome_name(*result)},
-          {"reason", result == nullptr ? Json(nullptr) : reason_json(*result)},
-          {"sequence", result == nullptr ? Json(nullptr) : Json(outcome.sequence.value)},
-          {"view", outcome.view.value},
-          {"client", client},
-          {"request", answer.sent.value},
-          {"result", result == nullptr ? Json(nullptr) : result_json(*result)},
-          {"replies", std::move(replies)},
-          {"sent", answer.is_sent()}};
-}
-
-// Agreed time, to the second: "2030-01-31 12:00:00 UTC".
-std::string utc(std::uint64_t us) {
-  const auto seconds = static_cast<std::time_t>(us / 1'000'000);
-  std::tm parts{};
-  char text[64];
-  if (::gmtime_r(&seconds, &parts) == nullptr || std::strftime(text, sizeof text, "%F %T UTC", &parts) == 0) {
-    return fmt::format("{} us", us);
-  }
-  return text;
+  Json json = {{"outcome", "unknown"},
+               {"reason", nullptr},
+               {"sequence", answer.result ? Json(outcome.sequence.value) : Json(nullptr)},
+               {"view", outcome.view.value},
+               {"client", client},
+               {"request", answer.sent.value},
+               {"result", nullptr},
+               {"replies", std::move(replies)},
+               {"sent", answer.is_sent()}};
+  if (answer.result) json.update(outcome_json(*answer.result, clients));
+  return json;
 }
 
 std::string view_text(const booking::ShardView& view) {
@@ -117,18 +108,22 @@ std::string view_text(const booking::JobView& view) {
   const std::string job = fmt::format("job {}, ", view.job);
   if (view.lease) {
     return fmt::format("{}token {}, held by {} until {}", job, view.token, view.lease->candidate,
-                       utc(view.lease->expires_us));
+                       utc_text(view.lease->expires_us));
   }
   return job + (view.token == 0 ? "never held" : fmt::format("free, last token {}", view.token));
 }
 
 std::string view_text(const booking::EpochView& view) { return fmt::format("epoch {}", view.epoch); }
 
-std::string view_text(const booking::BookingView& view) {
-  std::string line = fmt::format("booking {}, voyage {}, suite {}", view.booking, view.voyage, view.suite);
-  if (view.state) line += fmt::format(", {}", name_of(*view.state));
-  return line;
+std::string booking_line(const booking::BookingView& view) {
+  const std::string voyages =
+      view.voyages.size() == 1 ? "voyage " + view.voyages[0] : "voyages " + voyages_text(view.voyages);
+  const std::string line = fmt::format("booking {}, {}, suite {}", view.booking, voyages, view.suite);
+  const bool is_held = view.state == booking::SuiteState::held && view.hold_expires_us;
+  return is_held ? fmt::format("{}, held until {}", line, utc_text(*view.hold_expires_us)) : line;
 }
+
+std::string view_text(const booking::BookingView& view) { return booking_line(view) + voyage_lines(view.voyages); }
 
 std::string view_text(const booking::OpenView& view) {
   return fmt::format("{} suites of class {} on voyage {}", view.suites, view.suite_class, view.voyage);
@@ -145,8 +140,8 @@ std::string view_text(const booking::VoyageView& view) {
 
 std::string view_text(const booking::PartyView& view) {
   std::string lines = fmt::format("a party of {}", view.bookings.size());
-  for (const booking::BookingView& booking : view.bookings) lines += "\n  " + view_text(booking);
-  return lines;
+  for (const booking::BookingView& booking : view.bookings) lines += "\n  " + booking_line(booking);
+  return view.bookings.empty() ? lines : lines + voyage_lines(view.bookings.front().voyages);
 }
 
 std::string view_text(const booking::WaitView& view) {
@@ -155,7 +150,7 @@ std::string view_text(const booking::WaitView& view) {
 }
 
 std::string view_text(const booking::ClosedView& view) {
-  return fmt::format("voyage {} is closed; {} bookings went to the archive", view.voyage, view.bookings);
+  return fmt::format("voyage {} is closed; {} bookings had a suite on it", view.voyage, view.bookings);
 }
 
 // Only refusals have these.
@@ -164,6 +159,17 @@ std::string view_text(const booking::ClassesView&) { return ""; }
 
 std::string result_text(const booking::Result& result) {
   return std::visit([](const auto& view) { return view_text(view); }, result.view);
+}
+
+// `show` also tells the state and the owner of a booking.
+std::string shown_text(const booking::Result& result, const Clients& clients) {
+  if (const auto* view = std::get_if<booking::WaitView>(&result.view))
+    return fmt::format("{}, owner {}", view_text(*view), audit::client_name(clients, view->owner));
+  const auto* view = std::get_if<booking::BookingView>(&result.view);
+  if (view == nullptr) return result_text(result);
+  const std::string state = view->state == booking::SuiteState::held ? "" : fmt::format(", {}", name_of(view->state));
+  return fmt::format("{}{}, owner {}{}", booking_line(*view), state, audit::client_name(clients, view->owner),
+                     voyage_lines(view->voyages));
 }
 
 std::string agreement(const Outcome& outcome) {
@@ -181,7 +187,8 @@ std::string limits_of(const booking::Command& command, const ClusterDir& cluster
         "a class has 1 to {} suites, a voyage {}; --names takes {} at a time, each unique in its voyage; {}",
         booking::kMaxSuitesPerClass, booking::kMaxSuitesPerVoyage, booking::kMaxNamesPerOpen, names);
   }
-  if (std::holds_alternative<booking::Hold>(command) || std::holds_alternative<booking::Party>(command)) {
+  if (std::holds_alternative<booking::Hold>(command) || std::holds_alternative<booking::Prolong>(command) ||
+      std::holds_alternative<booking::Party>(command)) {
     return fmt::format("a hold lasts 1 to {} seconds; {}",
                        cluster.config.protocol.service.get(booking::kMaxHoldSeconds), names);
   }
@@ -191,11 +198,37 @@ std::string limits_of(const booking::Command& command, const ClusterDir& cluster
   return names;
 }
 
+std::string unknown_voyage_hint(const booking::Command& command) {
+  const Json json = command_json(command);
+  if (json.contains("voyages") && json["voyages"].size() > 1)
+    return "at least one of the voyages is not open; if a comma is part of a name, write it as '\\,'";
+  const bool is_list = std::holds_alternative<booking::Wait>(command) && json.value("voyage", "").contains(',');
+  return is_list ? "a booking can wait for one voyage only" : "";
+}
+
+// What to do about a refusal. Empty if the reason says enough.
+std::string hint_for(const booking::Result& result, const booking::Command& command, const ClusterDir& cluster) {
+  using enum booking::Reason;
+  switch (result.reason) {
+    case malformed: return limits_of(command, cluster);
+    case not_permitted:
+      return std::holds_alternative<booking::Open>(command) ? "only an operator opens a voyage; add --as operator" : "";
+    case unknown_voyage: return unknown_voyage_hint(command);
+    case booking_exists:
+      if (std::holds_alternative<std::monostate>(result.view))
+        return "the id belongs to a different booking, or to another client; choose another id";
+      return "it is already exactly that: " + shown_text(result, cluster.config.clients);
+    case not_held: return "only a hold can be prolonged; this booking is reserved or confirmed, and does not expire";
+    case hold_is_longer: return "the hold already lasts longer; --ttl counts from now, so give a larger one";
+    case booking_cancelled: return "this id was cancelled a short time ago; choose another id";
+    case too_many_tombstones: return "this client has too many tombstones; try again later, or leave --tombstone out";
+    default: return "";
+  }
+}
+
 std::string refusal(const booking::Result& result, const booking::Command& command, const ClusterDir& cluster) {
   std::string line = fmt::format("refused: {}", name_of(result.reason));
-  if (result.reason == booking::Reason::malformed) line += ": " + limits_of(command, cluster);
-  if (result.reason == booking::Reason::not_permitted && std::holds_alternative<booking::Open>(command))
-    line += ": only an operator opens a voyage; add --as operator";
+  if (const std::string hint = hint_for(result, command, cluster); !hint.empty()) line += ": " + hint;
   const auto* has = std::get_if<booking::ClassesView>(&result.view);
   if (has == nullptr || has->classes.empty()) return line;
   line += fmt::format(": voyage {} has the class{}", has->voyage, has->count == 1 ? "" : "es");
@@ -238,7 +271,7 @@ int book(const GlobalOptions& options, const std::string& as, const std::string&
   const Answer answer = ask(cluster, client, command, options.timeout_or(30));
   if (receipt && answer.outcome) receipt->save(*answer.outcome, client.chain());
   if (options.json) {
-    Json json = answer_json(answer, as);
+    Json json = answer_json(answer, as, cluster.config.clients);
     const auto* has = answer.result ? std::get_if<booking::ClassesView>(&answer.result->view) : nullptr;
     if (has != nullptr) json["classes"] = has->classes;
     if (receipt) json["receipt"] = receipt->is_saved() ? Json(receipt->file()) : Json(nullptr);
@@ -251,8 +284,10 @@ int book(const GlobalOptions& options, const std::string& as, const std::string&
   }
   const booking::Result& result = *answer.result;
   if (!options.json) {
-    if (result.accepted) std::cout << "accepted  " << result_text(result) << "\n";
-    else std::cout << refusal(result, command, cluster) << "\n";
+    const bool is_show = std::holds_alternative<booking::Show>(command);
+    if (!result.accepted) std::cout << refusal(result, command, cluster) << "\n";
+    else
+      std::cout << "accepted  " << (is_show ? shown_text(result, cluster.config.clients) : result_text(result)) << "\n";
     std::cout << "  slot " << answer.outcome->sequence.value << ", " << agreement(*answer.outcome) << ", "
               << static_cast<double>(answer.outcome->latency.count()) / 1000 << " ms\n";
   }

@@ -52,6 +52,7 @@ const std::map<std::string, Type, std::less<>>& types() {
                                {"faults", number}}}},
     {"audited", {watcher, false, {{"verdict", text}, {"from", number}, {"to", number}, {"sold_twice", number},
                                   {"detail", text}}}},
+    {"verdict", {watcher, false, {{"verdict", text}, {"summary", text}, {"findings", texts}, {"convicted", numbers}}}},
     {"contrast", {watcher, true, {{"strategy", text}, {"state", text}, {"raft", number}, {"pbft", number},
                                   {"detail", text}}}},
     {"note", {watcher, false, {{"text", text}}}},

@@ -12,14 +12,15 @@ namespace {
 
 constexpr std::size_t kMaxCommandsShown = 4;
 
-std::string describe_request(const booking::Target& target, booking::BookingNumber number) {
-  if (target.suite) return fmt::format("Booking {} asks for suite {}", number, *target.suite);
-  return fmt::format("Booking {} asks for a suite of class {}", number, target.suite_class.value_or(""));
+std::string describe_request(const booking::Target& target, const booking::BookingId& id) {
+  const std::string where = target.voyages.size() > 1 ? fmt::format(" on {} voyages", target.voyages.size()) : "";
+  if (target.suite) return fmt::format("Booking {} asks for suite {}{}", id, *target.suite, where);
+  return fmt::format("Booking {} asks for a suite of class {}{}", id, target.suite_class.value_or(""), where);
 }
 
-std::optional<booking::BookingNumber> booking_of(const booking::Command& command) {
+std::optional<booking::BookingId> booking_of(const booking::Command& command) {
   return std::visit(
-      [](const auto& c) -> std::optional<booking::BookingNumber> {
+      [](const auto& c) -> std::optional<booking::BookingId> {
         if constexpr (requires { c.booking; }) return c.booking;
         else return std::nullopt;
       },
@@ -36,8 +37,8 @@ std::string describe_command(ByteView bytes) {
   if (const auto* open = std::get_if<booking::Open>(&*command)) return "Open voyage " + open->voyage;
   std::string words(booking::kind_of(*command));
   words[0] = static_cast<char>(std::toupper(words[0]));
-  const auto number = booking_of(*command);
-  return number ? fmt::format("{} booking {}", words, *number) : words;
+  const auto id = booking_of(*command);
+  return id ? fmt::format("{} booking {}", words, *id) : words;
 }
 
 }  // namespace
@@ -46,7 +47,8 @@ std::map<std::string, Value> fields_of(const BatchPtr& batch) {
   std::uint64_t count = 0;
   Texts what;
   for (std::size_t i = 0; batch != nullptr && i < batch->requests.size(); ++i) {
-    for (const ByteView command : decode_commands(batch->requests[i]->body).value_or(std::vector<ByteView>())) {
+    const auto commands = decode_commands(batch->requests[i]->body).value_or(std::vector<ByteView>());
+    for (const ByteView command : without_call_headers(commands)) {
       if (++count <= kMaxCommandsShown) what.push_back(describe_command(command));
     }
   }
@@ -54,26 +56,32 @@ std::map<std::string, Value> fields_of(const BatchPtr& batch) {
 }
 
 void for_each_outcome(const std::vector<Application::Answer>& answers,
-                      const std::function<bool(const booking::Command&, const booking::Result&)>& visit) {
+                      const std::function<bool(const BookingOutcome&)>& visit) {
   for (const Application::Answer& answer : answers) {
     const auto commands =
         answer.verdict == SessionVerdict::fresh ? decode_commands(answer.request->body) : std::nullopt;
-    for (std::size_t i = 0; commands && i < commands->size(); ++i) {
-      const auto command = booking::decode_command((*commands)[i]);
-      const auto result = command ? booking::decode_result(answer.results[i]) : std::nullopt;
-      if (result && !visit(*command, *result)) return;
+    if (!commands) continue;
+    for (const CommandOutcome& outcome : outcomes_of(*commands, answer.results)) {
+      const bool has_run = outcome.status == CallStatus::executed;
+      const auto command = booking::decode_command(outcome.command);
+      const auto result = command && has_run ? booking::decode_result(outcome.result) : std::nullopt;
+      if (command && (result || !has_run) && !visit({*command, outcome.status, result})) return;
     }
   }
 }
 
-std::string describe_outcome(const booking::Command& command, const booking::Result& result) {
-  std::string kind(booking::kind_of(command));
-  const auto number = booking_of(command);
-  if (!result.accepted) {
-    std::string reason(booking::name_of(result.reason));
+std::string describe_outcome(const BookingOutcome& outcome) {
+  std::string kind(booking::kind_of(outcome.command));
+  const auto because = [&](std::string_view what, std::string_view name) {
+    std::string reason(name);
     std::ranges::replace(reason, '_', ' ');
-    return fmt::format("{}: {}", number ? std::to_string(*number) : kind, reason);
-  }
+    return fmt::format("{}: {}{}", booking_of(outcome.command).value_or(kind), what, reason);
+  };
+  if (outcome.status == CallStatus::repeated || outcome.status == CallStatus::results_dropped)
+    return because("repeats an earlier call", "");
+  if (!outcome.result) return because("did not run, ", name_of(outcome.status));
+  const booking::Result& result = *outcome.result;
+  if (!result.accepted) return because("", booking::name_of(result.reason));
   if (const auto* open = std::get_if<booking::OpenView>(&result.view)) return "open " + open->voyage;
   const auto* view = std::get_if<booking::BookingView>(&result.view);
   if (view == nullptr) return kind;
@@ -88,7 +96,7 @@ std::optional<std::map<std::string, Value>> suites_of(const booking::BookingMach
   Texts suites, bookings;
   for (const booking::SuiteView& suite : summary->first.suites) {
     suites.push_back(suite.suite);
-    bookings.push_back(suite.booking ? std::to_string(*suite.booking) : "");
+    bookings.push_back(suite.booking.value_or(""));
   }
   const std::uint64_t more = summary->suites - suites.size();
   return {{{"voyage", summary->first.voyage}, {"suites", suites}, {"bookings", bookings}, {"more", more}}};

@@ -3,6 +3,7 @@
 
 #include "app/events/event.hpp"
 #include "booking/booking_machine.hpp"
+#include "core/call.hpp"
 #include "replica/application.hpp"
 #include "replica/reconfig/chain.hpp"
 
@@ -10,13 +11,19 @@ namespace breakwater::events {
 
 inline constexpr std::size_t kMaxSuitesShown = 120;
 
-// The number of commands, and the first few in words. `batch` may be null.
+// The number of commands, and the first few in words. The header of a call is not a command. `batch` may be null.
 std::map<std::string, Value> fields_of(const BatchPtr& batch);
 
-// Calls `visit` with each booking command that has just run, and its result, until it returns false.
+// A booking command of a new request, and what happened to it in this slot.
+struct BookingOutcome {
+  booking::Command command;
+  CallStatus status;
+  std::optional<booking::Result> result;  // only if the command has just run
+};
+// Calls `visit` with each of them, until it returns false.
 void for_each_outcome(const std::vector<Application::Answer>& answers,
-                      const std::function<bool(const booking::Command&, const booking::Result&)>& visit);
-std::string describe_outcome(const booking::Command& command, const booking::Result& result);
+                      const std::function<bool(const BookingOutcome&)>& visit);
+std::string describe_outcome(const BookingOutcome& outcome);
 
 // The fields of `suites`, for the first suites of a voyage. An unknown name stands for the voyage that was opened last.
 // Returns nothing if there is no voyage.

@@ -122,9 +122,9 @@ void Tracer::executed(const Committed& slot, const std::vector<Application::Answ
   decided(slot.sequence);
   std::map<std::string, Value> fields = fields_of(slot.batch);
   Texts outcomes;
-  for_each_outcome(answers, [&](const booking::Command& command, const booking::Result& result) {
-    if (outcomes.size() < kMaxOutcomes) outcomes.push_back(describe_outcome(command, result));
-    if (result.accepted) emit_outcome(slot.sequence, command, result);
+  for_each_outcome(answers, [&](const BookingOutcome& outcome) {
+    if (outcomes.size() < kMaxOutcomes) outcomes.push_back(describe_outcome(outcome));
+    if (outcome.result && outcome.result->accepted) emit_outcome(slot.sequence, outcome.command, *outcome.result);
     return slots_ == Slots::all || outcomes.size() < kMaxOutcomes;
   });
   if (!outcomes.empty()) fields["what"] = std::move(outcomes);
@@ -143,19 +143,17 @@ void Tracer::emit_outcome(SequenceNumber slot, const booking::Command& command, 
     return emit("suites", {{"slot", slot.value}, {"voyage", voyage_}, {"suites", suites}, {"more", more}});
   }
   const auto* view = std::get_if<booking::BookingView>(&result.view);
-  const std::string_view kind = booking::kind_of(command);
-  if (view == nullptr || kind == "show") return;
-  voyage_ = view->voyage;
-  const char* const state = kind == "cancel"    ? "free"
-                            : kind == "hold"    ? "held"
-                            : kind == "confirm" ? "confirmed"
-                                                : "reserved";
-  emit("booked", {{"slot", slot.value},
-                  {"voyage", view->voyage},
-                  {"suite", view->suite},
-                  {"booking", std::to_string(view->booking)},
-                  {"state", state},
-                  {"until", view->hold_expires_us.value_or(0) / 1000}});
+  if (view == nullptr || std::holds_alternative<booking::Show>(command)) return;
+  // The first voyage comes last, so that a viewer shows it. A live replica emits only that one.
+  for (std::size_t i = slots_ == Slots::all ? view->voyages.size() : 1; i-- > 0;) {
+    voyage_ = view->voyages[i];
+    emit("booked", {{"slot", slot.value},
+                    {"voyage", voyage_},
+                    {"suite", view->suite},
+                    {"booking", view->booking},
+                    {"state", std::string(name_of(view->state))},
+                    {"until", view->hold_expires_us.value_or(0) / 1000}});
+  }
 }
 
 void Tracer::observe(const EngineStatus& status) {

@@ -101,11 +101,11 @@ SequenceNumber last_archived(const ClusterDir& cluster) {
 
 // Acknowledged bookings that the longest history does not hold, or holds in another suite.
 std::size_t count_lost_bookings(const ContrastLoad& load, const ClusterDir& cluster) {
-  std::map<std::uint64_t, std::string> held;
+  std::map<booking::BookingId, std::string> held;
   const History longest = longest_history(cluster);
   for (const auto& [suite, booking] : longest.occupancy.occupied()) held[booking] = suite.suite;
   return static_cast<std::size_t>(std::ranges::count_if(load.acknowledged(), [&](const auto& acknowledged_result) {
-    const auto found = held.find(acknowledged_result.first);
+    const auto found = held.find(std::to_string(acknowledged_result.first));
     return found == held.end() || found->second != acknowledged_result.second;
   }));
 }
@@ -219,7 +219,7 @@ struct IsolatedClient {
       : client(cluster, fmt::format("desk-{}", ContrastLoad::kDesks + 1)) {
     if (const auto error = client.transport().renew({{only, servers_of(cluster.config).at(only)}}, 0))
       throw UserError(error->message);
-    const booking::Reserve command{{voyage, kSuite, std::nullopt}, booking};
+    const booking::Reserve command{{{voyage}, kSuite, std::nullopt}, std::to_string(booking)};
     client.submit({booking::encode(command)}, kNoQuorumTimeout, [this](const Outcome& outcome) {
       done = true;
       if (outcome.status != ReplyStatus::executed || outcome.results.size() != 1) return;
@@ -268,10 +268,10 @@ ContrastResult partition(const std::filesystem::path& dir, const std::string& en
   const auto holders = [&](ReplicaId id) {
     const History history = history_of(cluster, id);
     const auto holder = history.occupancy.occupied().find({kVoyage, kSuite});
-    return holder == history.occupancy.occupied().end() ? 0 : holder->second;
+    return holder == history.occupancy.occupied().end() ? "" : holder->second;
   };
-  const bool logs_agree =
-      std::ranges::all_of(cluster.config.replicas, [&](const auto& r) { return holders(r.first) == kBooking; });
+  const bool logs_agree = std::ranges::all_of(
+      cluster.config.replicas, [&](const auto& r) { return holders(r.first) == std::to_string(kBooking); });
   const bool minority_sold = isolated.acknowledged_result == true;
   trial.result.safe = trial.result.safe && !minority_sold && logs_agree;
   trial.result.detail = fmt::format(

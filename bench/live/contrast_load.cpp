@@ -88,7 +88,7 @@ void ContrastLoad::submit(std::size_t desk, const booking::Reserve& command, Clo
 std::optional<bool> ContrastLoad::reserve(const std::string& voyage, const std::string& suite, std::uint64_t booking) {
   bool done = false;
   std::optional<bool> accepted;
-  submit(0, {{voyage, suite, std::nullopt}, booking}, kRaceTimeout, [&](const Outcome& outcome) {
+  submit(0, {{{voyage}, suite, std::nullopt}, std::to_string(booking)}, kRaceTimeout, [&](const Outcome& outcome) {
     done = true;
     const bool noted = note(outcome, booking);
     if (outcome.status) accepted = noted;
@@ -101,11 +101,12 @@ bool ContrastLoad::race(const std::string& voyage, const std::vector<std::string
                         const std::function<std::pair<std::uint64_t, std::uint64_t>(std::size_t)>& bookings_of) {
   std::size_t known = 0, done = 0;
   const auto ask = [&](std::size_t desk, const std::string& suite, std::uint64_t booking) {
-    submit(desk, {{voyage, suite, std::nullopt}, booking}, kRaceTimeout, [&, booking](const Outcome& outcome) {
-      ++done;
-      known += outcome.status.has_value();
-      note(outcome, booking);
-    });
+    submit(desk, {{{voyage}, suite, std::nullopt}, std::to_string(booking)}, kRaceTimeout,
+           [&, booking](const Outcome& outcome) {
+             ++done;
+             known += outcome.status.has_value();
+             note(outcome, booking);
+           });
   };
   for (std::size_t i = 0; i < suites.size(); ++i) {
     const auto [one, other] = bookings_of(i);
@@ -127,9 +128,10 @@ void ContrastLoad::send_next(std::size_t desk) {
   const auto now = Clock::now();
   next_send_[desk] = now + kSendInterval;
   const std::uint64_t booking = next_booking_++;
-  submit(desk, {{kLoadVoyage, std::nullopt, kClass}, booking}, kTimeout, [this, booking, now](const Outcome& outcome) {
-    if (note(outcome, booking)) newest_accepted_send_ = std::max(newest_accepted_send_, now);
-  });
+  submit(desk, {{{kLoadVoyage}, std::nullopt, kClass}, std::to_string(booking)}, kTimeout,
+         [this, booking, now](const Outcome& outcome) {
+           if (note(outcome, booking)) newest_accepted_send_ = std::max(newest_accepted_send_, now);
+         });
 }
 
 // Returns true if the reservation was accepted.

@@ -15,7 +15,7 @@ namespace {
 constexpr auto kLoadTimeout = std::chrono::seconds(20);  // how long a client waits for one answer
 constexpr auto kWait = std::chrono::milliseconds(5);     // the length of one wait for input
 // Each client has its own range of booking numbers.
-constexpr booking::BookingNumber kBookingsPerClient = std::uint64_t{1} << 40;
+constexpr std::uint64_t kBookingsPerClient = std::uint64_t{1} << 40;
 
 }  // namespace
 
@@ -32,7 +32,7 @@ BenchLoad::BenchLoad(const ClusterDir& cluster, const bench::BenchCase& bench_ca
     : case_(bench_case), io_(make_client_io()) {
   if (open_loop_per_s) requests_per_s_ = *open_loop_per_s / bench_case.bundle;
   for (std::uint32_t i = 0; i < clients_of(bench_case, open_loop_per_s); ++i) {
-    const booking::BookingNumber first = 1 + i * kBookingsPerClient;
+    const std::uint64_t first = 1 + i * kBookingsPerClient;
     auto client = std::make_unique<ClusterClient>(cluster, fmt::format("desk-{}", i + 1), io_);
     client->client().announce();
     clients_.push_back(client.get());
@@ -101,7 +101,7 @@ bool BenchLoad::send(Clock::time_point due) {
 // Request numbers are kept in memory. The cluster does not outlive this load, so they need not be durable.
 void BenchLoad::submit(Sender& sender, Clock::time_point due) {
   std::vector<Bytes> commands;
-  std::vector<std::optional<booking::BookingNumber>> reserves;
+  std::vector<std::optional<std::uint64_t>> reserves;
   for (std::uint32_t i = 0; i < case_.bundle; ++i) {
     bench::Workload::Issued issued = sender.workload.next();
     commands.push_back(std::move(issued.command));
@@ -117,7 +117,7 @@ void BenchLoad::submit(Sender& sender, Clock::time_point due) {
 }
 
 void BenchLoad::answered(Sender& sender, const Outcome& outcome, Clock::time_point due,
-                         const std::vector<std::optional<booking::BookingNumber>>& reserves) {
+                         const std::vector<std::optional<std::uint64_t>>& reserves) {
   const Clock::time_point now = Clock::now();
   sender.in_flight.erase(outcome.number);
   gauge_.changed(now, --in_flight_);

@@ -61,7 +61,7 @@ class BenchLoad {
   bool send(Clock::time_point due);
   void submit(Sender& sender, Clock::time_point due);
   void answered(Sender& sender, const Outcome& outcome, Clock::time_point due,
-                const std::vector<std::optional<booking::BookingNumber>>& reserves);
+                const std::vector<std::optional<std::uint64_t>>& reserves);
   Clock::time_point next_due() const;
 
   bench::BenchCase case_;

@@ -34,6 +34,13 @@ std::map<std::string, std::uint32_t> parse_capacities(const std::string& text) {
   return out;
 }
 
+std::size_t desk_of(const booking::BookingId& booking, std::size_t desks) {
+  std::size_t desk = 0;
+  for (const char c : booking)
+    desk = (desk * 10 + static_cast<std::size_t>(c >= '0' && c <= '9' ? c - '0' : c)) % desks;
+  return desk;
+}
+
 void ReplayTally::give_up(std::size_t sent) {
   commands += sent;
   unknown += sent;
@@ -57,27 +64,34 @@ void ReplayTally::add(const Outcome& outcome, std::size_t sent) {
 }
 
 TraceReplay::TraceReplay(const ClusterDir& cluster, std::chrono::milliseconds timeout, const ReplayArguments& arguments)
-    : timeout_(timeout), arguments_(arguments), io_(make_client_io()), operator_(cluster, "operator", io_) {
+    : timeout_(timeout),
+      arguments_(arguments),
+      capacities_(parse_capacities(arguments.capacity)),
+      io_(make_client_io()),
+      operator_(cluster, "operator", io_) {
   for (std::uint32_t d = 0; d < arguments.desks; ++d) {
     desks_.push_back(std::make_unique<ClusterClient>(cluster, fmt::format("desk-{}", d + 1), io_));
     clients_.push_back(desks_.back().get());
   }
 }
 
+std::uint32_t TraceReplay::capacity_of(const std::string& suite_class) const {
+  return capacities_.at(capacities_.contains(suite_class) ? suite_class : "default");
+}
+
 bool TraceReplay::open_voyages(const std::vector<TraceEvent>& events) {
-  const std::map<std::string, std::uint32_t> capacities = parse_capacities(arguments_.capacity);
   std::set<std::pair<std::string, std::string>> classes;
-  for (const TraceEvent& event : events) classes.emplace(event.voyage, event.suite_class);
+  for (const TraceEvent& event : events) {
+    for (const std::string& voyage : event.voyages) classes.emplace(voyage, event.suite_class);
+  }
   std::vector<Bytes> commands;
   std::vector<std::uint64_t> work;  // per command
   for (const auto& [voyage, suite_class] : classes) {
-    const auto given = capacities.find(suite_class);
-    const std::uint32_t suites = given == capacities.end() ? capacities.at("default") : given->second;
+    const std::uint32_t suites = capacity_of(suite_class);
     commands.push_back(booking::encode(booking::Open{voyage, suite_class, suites, {}}));
     work.push_back(suites * booking::kWorkPerSuiteOpened);
   }
   std::map<booking::Reason, std::size_t> refused;
-  std::size_t existed = 0;
   bool known = true;
   const std::vector<ClusterClient*> clients = {&operator_};
   for (std::size_t at = 0; at < commands.size() && !was_interrupted();) {
@@ -93,7 +107,7 @@ bool TraceReplay::open_voyages(const std::vector<TraceEvent>& events) {
       for (const Bytes& bytes : o.results) {
         const auto result = booking::decode_result(bytes);
         if (!result || result->accepted) continue;
-        if (result->reason == booking::Reason::voyage_exists) ++existed;
+        if (result->reason == booking::Reason::voyage_exists) ++existed_;
         else ++refused[result->reason];
       }
     });
@@ -105,8 +119,8 @@ bool TraceReplay::open_voyages(const std::vector<TraceEvent>& events) {
     std::cerr << "breakwater: " << count << " classes could not be opened (" << name_of(reason)
               << "), and nobody can book in them; use shorter names, or fewer suites (--capacity)\n";
   }
-  if (existed > 0 && !arguments_.capacity.empty()) {
-    std::cerr << "breakwater: " << existed << " classes already exist and keep their suites; "
+  if (existed_ > 0 && !arguments_.capacity.empty()) {
+    std::cerr << "breakwater: " << existed_ << " classes already exist and keep their suites; "
               << "--capacity applies only to new classes\n";
   }
   return true;
@@ -114,7 +128,11 @@ bool TraceReplay::open_voyages(const std::vector<TraceEvent>& events) {
 
 void TraceReplay::run(const std::vector<TraceEvent>& events) {
   std::vector<TraceQueue> queues(desks_.size());
-  for (const TraceEvent& event : events) queues[event.booking % desks_.size()].push(event);
+  for (const TraceEvent& event : events) {
+    // A class that existed before may have any size.
+    const std::uint32_t suites = existed_ > 0 ? booking::kMaxSuitesPerClass : capacity_of(event.suite_class);
+    queues[desk_of(event.booking, desks_.size())].push(event, suites);
+  }
   started_ = finished_ = ClientProxy::Clock::now();
   std::size_t left = events.size();
   ProgressLine progress("commands", left);
@@ -138,10 +156,11 @@ const ReplayTally& TraceReplay::settle() {
 
 bool TraceReplay::send_bundle(ClusterClient& desk, TraceQueue& queue, std::size_t& left) {
   TraceQueue::Bundle bundle = queue.take(arguments_.bundle);
-  const std::size_t size = bundle.commands.size();
+  const std::size_t size = bundle.size();
   if (size == 0) return false;
   under_way_ += size;
-  std::vector<Bytes> commands = std::move(bundle.commands);
+  std::vector<Bytes> commands;
+  for (const TraceQueue::Entry& entry : bundle) commands.push_back(entry.command);
   desk.submit(std::move(commands), timeout_, [=, this, &queue, &left](const Outcome& outcome) {
     if (outcome.number.value != 0) tally_.add(outcome, size);  // number 0 was never sent and does not count
     under_way_ -= size;

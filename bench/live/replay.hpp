@@ -14,6 +14,9 @@ struct ReplayArguments {
 // Reads "A=60,D=20,default=6". Throws UserError.
 std::map<std::string, std::uint32_t> parse_capacities(const std::string& text);
 
+// The desk, from 0, that sends the events of a booking. For an id of digits, it is that number modulo `desks`.
+std::size_t desk_of(const booking::BookingId& booking, std::size_t desks);
+
 struct ReplayTally {
   std::uint64_t commands = 0, accepted = 0, unknown = 0;
   std::map<std::string, std::uint64_t> refused;
@@ -40,11 +43,14 @@ class TraceReplay {
  private:
   static constexpr std::size_t kOpensPerRequest = 64;
 
+  std::uint32_t capacity_of(const std::string& suite_class) const;
   // Returns false if nothing may be sent now.
   bool send_bundle(ClusterClient& desk, TraceQueue& queue, std::size_t& left);
 
   std::chrono::milliseconds timeout_;
   const ReplayArguments& arguments_;
+  const std::map<std::string, std::uint32_t> capacities_;
+  std::size_t existed_ = 0;  // classes that were open already
   std::shared_ptr<ClientIo> io_;
   ClusterClient operator_;
   std::vector<std::unique_ptr<ClusterClient>> desks_;

@@ -1,4 +1,8 @@
-// Booking traces: CSV with the header date,action,voyage,class,booking.
+// Booking traces. A trace is a CSV file, and its header tells its format:
+// - date,action,voyage,class,booking: each line reserves, confirms or cancels a booking.
+// - booked,arrival,nights,class: each line reserves one suite for a stay. Each night is a voyage, named by its ISO
+// date.
+//   The booking's id is the number of the line after the header, from 1.
 #pragma once
 
 #include <filesystem>
@@ -12,8 +16,9 @@ namespace breakwater {
 
 struct TraceEvent {
   booking::Command command;
-  std::string voyage, suite_class;
-  booking::BookingNumber booking;
+  std::vector<std::string> voyages;
+  std::string suite_class;
+  booking::BookingId booking;
 };
 
 // Throws UserError that names the file, the line and what is wrong with it.

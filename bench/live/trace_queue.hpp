@@ -1,54 +1,65 @@
 // The commands of a trace that one desk still has to send.
 #pragma once
 
+#include <algorithm>
 #include <list>
 #include <set>
 #include <vector>
 
 #include "bench/live/trace_file.hpp"
+#include "booking/limits.hpp"
 
 namespace breakwater {
 
 // The group may order concurrent requests in any way. So each command waits for the previous command of its booking;
-// otherwise a cancelled booking could stay reserved. One thread.
+// otherwise a cancelled booking could stay reserved. A command also waits while the desk's commands in flight could use
+// up the work that a client may cause in one slot. One thread.
 class TraceQueue {
  public:
-  struct Bundle {
-    std::vector<Bytes> commands;
-    std::set<booking::BookingNumber> bookings;
+  struct Entry {
+    booking::BookingId booking;
+    Bytes command;
+    std::uint64_t work;  // the most that it can take of kMaxExtraWork
   };
+  using Bundle = std::vector<Entry>;
 
-  void push(const TraceEvent& event) { waiting_.push_back({event.booking, booking::encode(event.command)}); }
+  // The event's class has at most `suites` suites. In the worst case, the search asks each voyage about each of them.
+  void push(const TraceEvent& event, std::uint32_t suites) {
+    const std::uint64_t per_voyage = booking::kWorkPerVoyage + suites / booking::kSearchStepsPerWork + 1;
+    const std::uint64_t work = std::min<std::uint64_t>((event.voyages.size() - 1) * per_voyage, kMaxExtraWork);
+    waiting_.push_back({event.booking, booking::encode(event.command), work});
+  }
   // Returns up to `limit` commands that may be sent now, in trace order. The bundle is empty if all must wait.
   Bundle take(std::size_t limit) {
     Bundle bundle;
     std::size_t skips_left = kLookAhead;
-    for (auto next = waiting_.begin(); next != waiting_.end() && bundle.commands.size() < limit && skips_left > 0;) {
+    for (auto next = waiting_.begin(); next != waiting_.end() && bundle.size() < limit && skips_left > 0;) {
       if (in_flight_.contains(next->booking)) {
         ++next, --skips_left;
         continue;
       }
-      bundle.commands.push_back(std::move(next->command));
-      bundle.bookings.insert(next->booking);
+      if (work_in_flight_ + next->work > kMaxExtraWork) break;
+      work_in_flight_ += next->work;
+      bundle.push_back(std::move(*next));
       next = waiting_.erase(next);
     }
-    in_flight_.insert(bundle.bookings.begin(), bundle.bookings.end());
+    for (const Entry& entry : bundle) in_flight_.insert(entry.booking);
     return bundle;
   }
   // Call this when the bundle has its outcome or was given up.
   void done_with(const Bundle& bundle) {
-    for (const booking::BookingNumber booking : bundle.bookings) in_flight_.erase(booking);
+    for (const Entry& entry : bundle) {
+      in_flight_.erase(entry.booking);
+      work_in_flight_ -= entry.work;
+    }
   }
 
  private:
   static constexpr std::size_t kLookAhead = 1024;  // how far take() looks past waiting commands
 
-  struct Waiting {
-    booking::BookingNumber booking;
-    Bytes command;
-  };
-  std::list<Waiting> waiting_;
-  std::set<booking::BookingNumber> in_flight_;
+  std::list<Entry> waiting_;
+  std::set<booking::BookingId> in_flight_;
+  std::uint64_t work_in_flight_ = 0;
 };
 
 }  // namespace breakwater

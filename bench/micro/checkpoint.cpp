@@ -144,7 +144,7 @@ void checkpoint_of_bookings_that_stay(benchmark::State& state) {
     std::vector<Bytes> commands;
     for (std::uint32_t i = 0; i < kCommands; ++i, ++next) {
       const std::string there = voyage(next / booking::kMaxSuitesPerClass);
-      commands.push_back(booking::encode(booking::Reserve{{there, std::nullopt, "A"}, 1 + next, {}}));
+      commands.push_back(booking::encode(booking::Reserve{{{there}, std::nullopt, "A"}, std::to_string(1 + next)}));
     }
     return commands;
   });

@@ -14,7 +14,7 @@ SignedStatement statement(StatementKind kind, const Digest& digest) {
 }  // namespace
 
 RequestPtr reservation(std::uint64_t number) {
-  const Bytes command = booking::encode(booking::Reserve{{"2015-W27", std::nullopt, "A"}, number});
+  const Bytes command = booking::encode(booking::Reserve{{{"2015-W27"}, std::nullopt, "A"}, std::to_string(number)});
   return std::make_shared<const Request>(
       make_request(ClientId(1), RequestNumber(number), encode_commands({command}), {}));
 }

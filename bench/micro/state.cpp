@@ -69,8 +69,8 @@ void reserve_and_cancel(benchmark::State& state) {
   const CommandContext operator_context{ClientId(0), ClientRole::operator_role, AgreedTime(1)};
   const CommandContext writer{ClientId(1), ClientRole::writer, AgreedTime(2)};
   machine.apply(booking::encode(booking::Open{"V", "A", 1000, {}}), operator_context);
-  const Bytes reserve = booking::encode(booking::Reserve{{"V", std::nullopt, "A"}, 7});
-  const Bytes cancel = booking::encode(booking::Cancel{7});
+  const Bytes reserve = booking::encode(booking::Reserve{{{"V"}, std::nullopt, "A"}, "7"});
+  const Bytes cancel = booking::encode(booking::Cancel{"7"});
   for ([[maybe_unused]] auto _ : state) {
     benchmark::DoNotOptimize(machine.apply(reserve, writer));
     benchmark::DoNotOptimize(machine.apply(cancel, writer));

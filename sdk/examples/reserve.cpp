@@ -4,13 +4,12 @@
 
 using namespace breakwater;
 
-static int reserve(const char* dir, booking::BookingNumber number) {
+static int reserve(const char* dir, const booking::BookingId& id) {
   Client client({.dir = dir, .client = "desk-1"});
   // The client repeats the request until enough replicas agree, or 30 seconds have passed. It executes at most once.
-  const Client::Answer answer =
-      client.execute(booking::Reserve{{.voyage = "V1", .suite = {}, .suite_class = "C"}, number});
+  const Client::Answer answer = client.execute(booking::Reserve{{.voyages = {"V1"}, .suite_class = "C"}, id});
   if (answer.status != Client::Status::executed) {
-    std::cout << (answer.status == Client::Status::unknown ? "it may still happen: " : "nothing was sent: ")
+    std::cout << (answer.status == Client::Status::unknown ? "it may have happened: " : "nothing has happened: ")
               << name_of(answer.error) << "\n";
     return 3;
   }
@@ -27,7 +26,7 @@ static int reserve(const char* dir, booking::BookingNumber number) {
 
 int main(int argc, char** argv) {
   try {
-    if (argc == 3) return reserve(argv[1], std::stoull(argv[2]));
+    if (argc == 3) return reserve(argv[1], argv[2]);
     std::cerr << "usage: reserve DIR BOOKING\n";
   } catch (const std::exception& error) {
     std::cerr << error.what() << "\n";

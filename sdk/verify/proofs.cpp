@@ -33,6 +33,13 @@ std::string unsigned_engine_error(const std::string& what, const ChainEntry& cha
   return fmt::format("{} signs no {}: its engine is {}", who, what, chain_entry.configuration.engine);
 }
 
+// Returns an error if the cluster has safeguards switched off, so that its proofs mean nothing.
+std::optional<Error> insecure_cluster_error(const ClusterConfig& config) {
+  const std::string warning = config.bench.warning();
+  if (warning.empty()) return std::nullopt;
+  return Error(ErrorCode::insecure_cluster, fmt::format("the roster's group is {}", warning));
+}
+
 }  // namespace
 
 std::expected<DecodedProof<Receipt>, std::string> open_receipt(ByteView file, Chain& trusted) {
@@ -69,12 +76,6 @@ std::expected<pbft::Conviction, std::string> verify(const DecodedProof<pbft::Evi
   return verified;
 }
 
-std::optional<Error> insecure_cluster_error(const ClusterConfig& config) {
-  const std::string warning = config.bench.warning();
-  if (warning.empty()) return std::nullopt;
-  return Error(ErrorCode::insecure_cluster, fmt::format("the roster's group is {}", warning));
-}
-
 std::expected<DecodedProof<Receipt>, Error> check_receipt(ByteView file, const ClusterConfig& config, Chain& trusted) {
   auto receipt = open_receipt(file, trusted);
   if (!receipt) return std::unexpected(Error(ErrorCode::malformed_proof, receipt.error()));
@@ -82,6 +83,20 @@ std::expected<DecodedProof<Receipt>, Error> check_receipt(ByteView file, const C
   const auto verified = verify(*receipt, trusted);
   if (!verified) return std::unexpected(Error(ErrorCode::invalid_proof, verified.error()));
   return std::move(*receipt);
+}
+
+std::expected<CheckedEvidence, Error> check_evidence(ByteView file, const ClusterConfig& config, Chain& trusted) {
+  if (const auto insecure = insecure_cluster_error(config)) return std::unexpected(*insecure);
+  auto opened = open_evidence(file, trusted);
+  if (!opened) return std::unexpected(Error(ErrorCode::malformed_proof, opened.error()));
+  auto conviction = verify(*opened, trusted, config.clients);
+  const bool has_ended = trusted.end_of(opened->chain_entry) != nullptr;
+  return CheckedEvidence{std::move(*opened), std::move(conviction), has_ended};
+}
+
+std::string client_name(const Clients& clients, ClientId id) {
+  const auto found = clients.find(id);
+  return found == clients.end() ? fmt::format("client {}", id.value) : found->second.name;
 }
 
 }  // namespace breakwater::audit

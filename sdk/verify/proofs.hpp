@@ -27,10 +27,18 @@ std::expected<void, std::string> verify(const DecodedProof<Receipt>& receipt, co
 std::expected<pbft::Conviction, std::string> verify(const DecodedProof<pbft::Evidence>& evidence, const Chain& trusted,
                                                     const Clients& clients);
 
-// Returns an error if the cluster has safeguards switched off, so that its proofs mean nothing.
-std::optional<Error> insecure_cluster_error(const ClusterConfig& config);
-
 // Opens and verifies a receipt, for `receipt verify` and verify_receipt(). `trusted` begins as config.chain().
 std::expected<DecodedProof<Receipt>, Error> check_receipt(ByteView file, const ClusterConfig& config, Chain& trusted);
+
+struct CheckedEvidence {
+  DecodedProof<pbft::Evidence> opened;
+  std::expected<pbft::Conviction, std::string> conviction;  // or why it convicts nobody
+  bool configuration_has_ended;
+};
+// The same for `evidence verify` and verify_evidence(). Errors: insecure_cluster or malformed_proof.
+std::expected<CheckedEvidence, Error> check_evidence(ByteView file, const ClusterConfig& config, Chain& trusted);
+
+// Returns a client's name, or "client ID" if `clients` lacks it.
+std::string client_name(const Clients& clients, ClientId id);
 
 }  // namespace breakwater::audit

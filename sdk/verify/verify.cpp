@@ -1,5 +1,7 @@
 #include "breakwater/verify.hpp"
 
+#include "booking/command_kind.hpp"
+#include "core/call.hpp"
 #include "sdk/config/cluster_dir.hpp"
 #include "sdk/verify/proofs.hpp"
 
@@ -14,6 +16,22 @@ std::expected<ClusterConfig, Error> load_trusted_config(const std::filesystem::p
   return std::move(*config);
 }
 
+// The bookings of a party have one owner.
+std::string owner_in(ByteView encoded, const ClusterConfig& config) {
+  const auto result = config.service == kBookingService ? booking::decode_result(encoded) : std::nullopt;
+  if (!result) return "";
+  return std::visit(
+      [&]<class View>(const View& view) -> std::string {
+        if constexpr (booking::OneOf<View, booking::BookingView, booking::WaitView>)
+          return audit::client_name(config.clients, view.owner);
+        if constexpr (std::is_same_v<View, booking::PartyView>) {
+          if (!view.bookings.empty()) return audit::client_name(config.clients, view.bookings.front().owner);
+        }
+        return "";
+      },
+      result->view);
+}
+
 }  // namespace
 
 std::expected<VerifiedReceipt, Error> verify_receipt(ByteView receipt, const std::filesystem::path& cluster_file) {
@@ -25,14 +43,25 @@ std::expected<VerifiedReceipt, Error> verify_receipt(ByteView receipt, const std
   const Receipt& proof = checked->proof;
   VerifiedReceipt proved{.service = config->service,
                          .configuration = checked->chain_entry.configuration.number,
-                         .slot = proof.sequence(),
+                         .slot = {},
                          .client = proof.client,
+                         .client_name = audit::client_name(config->clients, proof.client),
                          .request = proof.number,
                          .commands = {},
-                         .results = proof.results,
+                         .results = {},
+                         .details = {},
                          .signers = {}};
   const auto commands = decode_commands(proof.body);  // a valid receipt has them
-  for (const ByteView command : commands.value()) proved.commands.emplace_back(command.begin(), command.end());
+  for (const CommandOutcome& outcome : outcomes_of(commands.value(), proof.results)) {
+    const bool is_repeat = outcome.status == CallStatus::repeated;
+    if (outcome.status != CallStatus::executed && !is_repeat) continue;
+    proved.commands.emplace_back(outcome.command.begin(), outcome.command.end());
+    proved.results.push_back(outcome.result);
+    proved.details.push_back({is_repeat ? outcome.first_slot : proof.sequence(), is_repeat,
+                              outcome.call ? outcome.call->key : "", owner_in(outcome.result, *config)});
+  }
+  if (proved.commands.empty()) return std::unexpected(Error(ErrorCode::invalid_proof, "it has no command's result"));
+  proved.slot = proved.details.front().slot;
   for (const Certificate::Entry& entry : proof.replies.entries) proved.signers.push_back(entry.signer);
   return proved;
 }
@@ -40,14 +69,13 @@ std::expected<VerifiedReceipt, Error> verify_receipt(ByteView receipt, const std
 std::expected<VerifiedEvidence, Error> verify_evidence(ByteView evidence, const std::filesystem::path& cluster_file) {
   const auto config = load_trusted_config(cluster_file);
   if (!config) return std::unexpected(config.error());
-  if (const auto insecure = audit::insecure_cluster_error(*config)) return std::unexpected(*insecure);
   Chain chain = config->chain();
-  const auto opened = audit::open_evidence(evidence, chain);
-  if (!opened) return std::unexpected(Error(ErrorCode::malformed_proof, opened.error()));
-  const auto conviction = audit::verify(*opened, chain, config->clients);
+  const auto checked = audit::check_evidence(evidence, *config, chain);
+  if (!checked) return std::unexpected(checked.error());
+  const auto& conviction = checked->conviction;
   if (!conviction) return std::unexpected(Error(ErrorCode::invalid_proof, conviction.error()));
   return VerifiedEvidence{conviction->accused, conviction->kind, conviction->why,
-                          opened->chain_entry.configuration.number, chain.end_of(opened->chain_entry) != nullptr};
+                          checked->opened.chain_entry.configuration.number, checked->configuration_has_ended};
 }
 
 }  // namespace breakwater

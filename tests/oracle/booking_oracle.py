@@ -4,13 +4,13 @@
     booking_oracle.py TRACE.csv --capacity A=60,default=6
 
 prints {"accepted", "refused": {reason: count}, "occupied": {voyage: {suite: [booking, state]}}} as JSON. The result
-holds for a replay with one desk and bundle 1, where the trace alone fixes the order.
+holds for a replay with one desk and one request in flight, where the trace alone fixes the order.
 """
 import argparse
 import csv
-import heapq
+import datetime
 import json
-from collections import Counter
+from collections import Counter, defaultdict
 
 
 def capacities(text):
@@ -22,44 +22,54 @@ def capacities(text):
 
 
 def run(events, capacity):
-    """`events`: rows of (action, voyage, class, booking)."""
-    free = {}      # (voyage, class) -> heap of free suite numbers
-    bookings = {}  # booking -> [voyage, class, suite number, state]
+    """`events`: rows of (action, voyages, class, booking)."""
+    taken = defaultdict(set)  # (voyage, class) -> suite numbers
+    bookings = {}             # booking -> [voyages, class, suite number, state]
     refused = Counter()
     accepted = 0
-    for action, voyage, suite_class, booking in events:
-        free.setdefault((voyage, suite_class),
-                        list(range(1, capacity.get(suite_class, capacity["default"]) + 1)))
-    for action, voyage, suite_class, booking in events:
+    for action, voyages, suite_class, booking in events:
         reason = None
         if action == "reserve":
+            free = set(range(1, capacity.get(suite_class, capacity["default"]) + 1))
+            free.difference_update(*(taken[voyage, suite_class] for voyage in voyages))
             if booking in bookings:
                 reason = "booking_exists"
-            elif not free[voyage, suite_class]:
+            elif not free:
                 reason = "sold_out"
             else:
-                number = heapq.heappop(free[voyage, suite_class])
-                bookings[booking] = [voyage, suite_class, number, "reserved"]
+                bookings[booking] = [voyages, suite_class, min(free), "reserved"]
+                for voyage in voyages:
+                    taken[voyage, suite_class].add(min(free))
         elif booking not in bookings:
             reason = "unknown_booking"
         elif action == "confirm":
             bookings[booking][3] = "confirmed"
         else:
-            v, c, number, _ = bookings.pop(booking)
-            heapq.heappush(free[v, c], number)
+            its_voyages, its_class, number, _ = bookings.pop(booking)
+            for voyage in its_voyages:
+                taken[voyage, its_class].remove(number)
         if reason:
             refused[reason] += 1
         else:
             accepted += 1
     occupied = {}
-    for booking, (voyage, suite_class, number, state) in bookings.items():
-        occupied.setdefault(voyage, {})[f"{suite_class}-{number}"] = [booking, state]
+    for booking, (voyages, suite_class, number, state) in bookings.items():
+        for voyage in voyages:
+            occupied.setdefault(voyage, {})[f"{suite_class}-{number}"] = [booking, state]
     return {"accepted": accepted, "refused": dict(refused), "occupied": occupied}
 
 
+def nights_of(stay):
+    arrival = datetime.date.fromisoformat(stay["arrival"])
+    return [str(arrival + datetime.timedelta(night)) for night in range(int(stay["nights"]))]
+
+
 def read(path):
-    with open(path, newline="", encoding="utf-8") as file:
-        return [(r["action"], r["voyage"], r["class"], int(r["booking"])) for r in csv.DictReader(file)]
+    """Reads a trace of events, or one of stays."""
+    with open(path, newline="", encoding="utf-8-sig") as file:
+        return [("reserve", nights_of(row), row["class"], str(number)) if "nights" in row
+                else (row["action"], [row["voyage"]], row["class"], row["booking"])
+                for number, row in enumerate(csv.DictReader(file), 1)]
 
 
 def main():

@@ -7,6 +7,7 @@
 #include "app/cli/booking_request.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "booking/command_kind.hpp"
+#include "core/printable.hpp"
 
 namespace breakwater::cli {
 
@@ -33,8 +34,12 @@ booking::Fence parse_fence(const std::string& text) {
 // Fields that many commands share need no text of their own.
 std::string help_for(const booking::Field& field) {
   constexpr std::pair<std::string_view, const char*> kUsual[] = {
-      {"voyage", "the voyage's name"},  {"booking", "the booking's number"}, {"class", "the class of the suites"},
-      {"suite", "the suite's name"},    {"job", "the job's name"},           {"shard", "the shard's name"},
+      {"voyage", "the voyage's name"},
+      {"booking", "the booking's id: 1 to 64 of A-Za-z0-9._-"},
+      {"class", "the class of the suites"},
+      {"suite", "the suite's name"},
+      {"job", "the job's name"},
+      {"shard", "the shard's name"},
       {"owner", "the new owner's name"}};
   for (const auto& [name, help] : kUsual) {
     if (*field.help == 0 && name == field.name) return help;
@@ -42,15 +47,73 @@ std::string help_for(const booking::Field& field) {
   return field.help;
 }
 
+bool is_named(const booking::Field& field, std::string_view name) { return name == field.name; }
+
 template <class C>
 void add_fields(Subcommand command, C& c) {
   C::fields(c, [&]<class T>(const booking::Field& field, T& value) {
     std::string flag = std::string("--") + field.name;
     std::ranges::replace(flag, '_', '-');
-    const Option option = command.add_option(flag, value, help_for(field)).required(field.is_required);
-    // Otherwise CLI11 would take the next word as a name too, and read "[a]" as "a".
-    if (booking::OneOf<T, std::vector<std::string>, std::vector<booking::BookingNumber>>)
-      option.comma_separated().one_value_each_time();
+    if constexpr (std::is_same_v<T, bool>) {
+      command.add_flag(flag, value, field.help);
+    } else if (is_named(field, "voyages")) {  // split_voyages() reads the commas
+      const std::string help = fmt::format("V or V1,V2,...: {}; write a comma in a name as '\\,'", field.help);
+      command.add_option("--voyage", value, help).required(field.is_required).one_value_each_time();
+    } else {
+      const Option option = command.add_option(flag, value, help_for(field)).required(field.is_required);
+      // Otherwise CLI11 would take the next word as a name too, and read "[a]" as "a".
+      if (std::is_same_v<T, std::vector<std::string>>) option.comma_separated().one_value_each_time();
+    }
+  });
+}
+
+// Commas separate the names. A backslash before a comma or a backslash makes that character part of the name.
+std::vector<std::string> split_voyages(const std::vector<std::string>& lists) {
+  std::vector<std::string> names;
+  for (const std::string& list : lists) {
+    names.emplace_back();
+    for (std::size_t i = 0; i < list.size(); ++i) {
+      if (list[i] == '\\' && (list[i + 1] == ',' || list[i + 1] == '\\')) names.back() += list[++i];
+      else if (list[i] == ',') names.emplace_back();
+      else names.back() += list[i];
+    }
+  }
+  if (names.size() > booking::kMaxVoyagesPerBooking) {
+    throw UserError(fmt::format("--voyage: {} voyages are too many; one booking has at most {}", names.size(),
+                                booking::kMaxVoyagesPerBooking));
+  }
+  for (const std::string& name : names) {
+    if (std::ranges::count(names, name) > 1)
+      throw UserError(fmt::format("--voyage: '{}' is there twice; name each voyage once", printable(name)));
+  }
+  return names;
+}
+
+void check_id(const booking::Field& field, const std::string& id) {
+  if (booking::is_booking_id(id)) return;
+  throw UserError(
+      fmt::format("--{}: '{}' is not a booking id; use 1 to 64 characters of A-Z, a-z, 0-9, '.', '_' and '-'",
+                  field.name, printable(id)));
+}
+
+// Turns the fields from what was typed into what is sent. A script may pass --suite "$S" --class "$C" with one of them
+// empty, so an optional field that is empty counts as absent.
+template <class C>
+void read_fields(C& c) {
+  C::fields(c, []<class T>([[maybe_unused]] const booking::Field& field, [[maybe_unused]] T& value) {
+    if constexpr (std::is_same_v<T, std::string>) {
+      if (is_named(field, "booking")) check_id(field, value);
+    } else if constexpr (std::is_same_v<T, std::optional<std::string>>) {
+      if (value && value->empty()) value.reset();
+      if (value && is_named(field, "booking")) check_id(field, *value);
+    } else if constexpr (std::is_same_v<T, std::vector<std::string>>) {
+      if (is_named(field, "bookings")) {
+        for (const std::string& id : value) check_id(field, id);
+      } else if (is_named(field, "voyages")) {
+        if (!field.is_required) std::erase(value, "");
+        value = split_voyages(value);
+      }
+    }
   });
 }
 
@@ -58,9 +121,10 @@ void add_fields(Subcommand command, C& c) {
 template <class C>
 void check_alternatives(const C& c) {
   if constexpr (requires { c.target; }) {
-    if (!c.target.is_valid()) throw UserError("name either a suite (--suite S) or a class (--class C)");
-  } else if constexpr (std::is_same_v<C, booking::ChangeSuite>) {
-    if (!c.is_valid()) throw UserError("name either a suite (--suite S) or a class (--class C)");
+    check_alternatives(c.target);
+  } else if constexpr (booking::OneOf<C, booking::Target, booking::ChangeSuite>) {
+    if (c.suite.has_value() == c.suite_class.has_value())
+      throw UserError("name either a suite (--suite S) or a class (--class C)");
   } else if constexpr (std::is_same_v<C, booking::Party>) {
     if (!c.is_valid()) {
       throw UserError(
@@ -70,16 +134,6 @@ void check_alternatives(const C& c) {
   } else if constexpr (booking::OneOf<C, booking::Open, booking::Extend>) {
     if ((c.suites == 0) == c.names.empty()) throw UserError("give either --suites N (at least 1) or --names S1,S2,...");
   }
-}
-
-// A script may pass --suite "$S" --class "$C" with one of them empty.
-template <class C>
-void drop_empty_names(C& c) {
-  C::fields(c, []<class T>(const booking::Field&, [[maybe_unused]] T& value) {
-    if constexpr (std::is_same_v<T, std::optional<std::string>>) {
-      if (value && value->empty()) value.reset();
-    }
-  });
 }
 
 template <class C>
@@ -98,7 +152,7 @@ void add_kind(Subcommand parent, const SendCommand& send) {
     if constexpr (kHasGuard) {
       if (!fence->empty()) c->guard.fence = parse_fence(*fence);
     }
-    drop_empty_names(*c);
+    read_fields(*c);
     check_alternatives(*c);
     return send(*c);
   });
@@ -112,7 +166,7 @@ struct ShowArguments {
 };
 
 booking::Command show_of(ShowArguments a) {
-  drop_empty_names(a.show);
+  read_fields(a.show);
   const int given =
       a.show.voyage.has_value() + a.show.booking.has_value() + !a.shard.empty() + !a.job.empty() + a.epoch;
   if (given != 1) {

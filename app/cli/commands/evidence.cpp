@@ -16,10 +16,14 @@ struct EvidenceArguments {
   std::string file, roster;
 };
 
-std::expected<audit::DecodedProof<pbft::Evidence>, std::string> read_evidence(const std::string& file, Chain& trusted) {
+std::expected<audit::CheckedEvidence, std::string> read_evidence(const std::string& file, const ClusterConfig& config,
+                                                                 Chain& trusted) {
   const std::expected<Bytes, std::string> bytes = read_proof_file(file, audit::kMaxEvidenceBytes + kMaxEnvelopeBytes);
   if (!bytes) return std::unexpected(bytes.error());
-  return audit::open_evidence(*bytes, trusted);
+  auto checked = audit::check_evidence(*bytes, config, trusted);
+  if (checked) return std::move(*checked);
+  if (checked.error().code() == ErrorCode::insecure_cluster) throw UserError(checked.error().what());
+  return std::unexpected(checked.error().what());
 }
 
 Json statement_json(const SignedStatement& s) {
@@ -29,24 +33,21 @@ Json statement_json(const SignedStatement& s) {
 int verify(const GlobalOptions& options, const EvidenceArguments& arguments) {
   auto config = load_cluster_config(arguments.roster);
   if (!config) throw UserError(config.error().message);
-  if (const auto insecure = audit::insecure_cluster_error(*config)) throw UserError(insecure->what());
   Chain chain = config->chain();
 
-  std::expected<pbft::Conviction, std::string> conviction;
+  const auto checked = read_evidence(arguments.file, *config, chain);
+  const auto conviction = checked ? checked->conviction : std::unexpected(checked.error());
   Json json = {{"convicts", false}, {"accused", nullptr}, {"kind", nullptr}, {"why", nullptr}};
   Json statements = Json::array();
   Json public_key = nullptr;
-  const auto opened = read_evidence(arguments.file, chain);
+  const auto* const opened = checked ? &checked->opened : nullptr;
   const pbft::Evidence* const evidence = opened ? &opened->proof : nullptr;
-  const bool has_ended = opened && chain.end_of(opened->chain_entry) != nullptr;
+  const bool has_ended = checked && checked->configuration_has_ended;
   if (opened) {
-    conviction = audit::verify(*opened, chain, config->clients);
     const Roster roster = opened->chain_entry.roster(config->roster());
     statements.push_back(statement_json(evidence->first));
     if (evidence->second) statements.push_back(statement_json(*evidence->second));
     if (const PublicKey* key = roster.key_of(evidence->first.statement.signer)) public_key = to_hex(key->view());
-  } else {
-    conviction = std::unexpected(opened.error());
   }
   if (conviction) {
     json["convicts"] = true;

@@ -9,8 +9,10 @@
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/log_trace.hpp"
 #include "app/cli/output/output.hpp"
+#include "app/cli/output/request_name.hpp"
 #include "app/node/os/process_table.hpp"
 #include "replica/audit/history.hpp"
+#include "sdk/verify/proofs.hpp"
 #include "store/lmdb/store_guard.hpp"
 
 namespace breakwater::cli {
@@ -26,42 +28,48 @@ struct LogArguments {
 
 using Answers = std::optional<std::vector<Application::Answer>>;
 
-Json commands_json(const audit::DecidedSlot& slot, const Program& program) {
+Json commands_json(const audit::DecidedSlot& slot, const Program& program, const Clients& clients) {
   Json commands = Json::array();
   if (slot.batch == nullptr) return commands;
   for (const RequestPtr& request : slot.batch->requests) {
-    const auto decoded = decode_commands(request->body);
-    for (std::size_t i = 0; decoded && i < decoded->size(); ++i) {
-      commands.push_back({{"client", request->client.value},
-                          {"request", request->number.value},
-                          {"command", command_json((*decoded)[i], program)}});
+    const auto decoded = decode_commands(request->body).value_or(std::vector<ByteView>());
+    for (std::span<const ByteView> rest = decoded; !rest.empty();) {
+      const std::optional<CallHeader> call = call_at(rest);
+      const std::size_t first = call ? 1 : 0, count = call ? call->commands : 1;
+      for (const ByteView command : rest.subspan(first, count)) {
+        commands.push_back({{"client", audit::client_name(clients, request->client)},
+                            {"request", request_json(request->number)},
+                            {"command", command_json(command, program)}});
+        if (call) commands.back()["call"] = call_json(*call);
+      }
+      rest = rest.subspan(first + count);
     }
   }
   return commands;
 }
 
-Json result_line(const booking::Result& result) {
-  return {{"outcome", outcome_name(result)}, {"reason", reason_json(result)}, {"result", result_json(result)}};
+// The result of each command of a request that has no results.
+Json missing_result(SessionVerdict verdict) {
+  const auto refused = [](std::string_view reason) {
+    return Json{{"outcome", "refused"}, {"reason", reason}, {"result", nullptr}};
+  };
+  if (verdict == SessionVerdict::expired) return refused(name_of(booking::Reason::expired_request));
+  if (verdict == SessionVerdict::number_reused) return refused(name_of(booking::Reason::number_reused));
+  if (verdict == SessionVerdict::key_refused) return refused("key_refused");
+  return {{"outcome", "unknown"}, {"reason", nullptr}, {"result", nullptr}};  // a long answer is not kept for a repeat
 }
 
 // Returns one result per command, or null if the slots needed to compute the results are no longer kept.
-Json results_json(const Answers& answers, const Program& program) {
+Json results_json(const Answers& answers, const Program& program, const Clients& clients) {
   if (!answers) return nullptr;
   Json results = Json::array();
   for (const Application::Answer& answer : *answers) {
-    const auto commands = decode_commands(answer.request->body);
-    for (std::size_t i = 0; commands && i < commands->size(); ++i) {
-      if (answer.verdict == SessionVerdict::expired) {
-        results.push_back(result_line({false, booking::Reason::expired_request, {}}));
-      } else if (answer.verdict == SessionVerdict::number_reused) {
-        results.push_back(result_line({false, booking::Reason::number_reused, {}}));
-      } else if (answer.verdict == SessionVerdict::key_refused) {
-        results.push_back({{"outcome", "refused"}, {"reason", "key_refused"}, {"result", nullptr}});
-      } else if (i < answer.results.size()) {
-        results.push_back(outcome_json(answer.results[i], program));
-      } else {  // a long answer is not copied for a repeated request
-        results.push_back({{"outcome", "unknown"}, {"reason", nullptr}, {"result", nullptr}});
-      }
+    const auto commands = decode_commands(answer.request->body).value_or(std::vector<ByteView>());
+    const std::vector<CommandOutcome> outcomes = outcomes_of(commands, answer.results);
+    const std::size_t count = without_call_headers(commands).size();
+    for (std::size_t i = 0; i < count; ++i) {
+      results.push_back(i < outcomes.size() ? outcome_json(outcomes[i], program, clients)
+                                            : missing_result(answer.verdict));
       if (answer.verdict == SessionVerdict::duplicate) results.back()["repeated"] = true;
     }
   }
@@ -73,11 +81,6 @@ Json slot_json(const audit::HistorySlot& history, const ClusterConfig& config, c
   const bool is_signed = history.period.signatures.has_value();
   const audit::DecidedSlot& slot = history.slot;
   const bool is_proven = is_signed && history.validity != audit::SlotValidity::unproven;
-  Json commands = commands_json(slot, program);
-  for (Json& command : commands) {
-    const auto client = config.clients.find(ClientId(command["client"].get<std::uint32_t>()));
-    command["client"] = client != config.clients.end() ? client->second.name : "client " + command["client"].dump();
-  }
   Json signers = Json::array();
   if (is_proven) {
     for (const Certificate::Entry& entry : slot.commits->entries) signers.push_back(entry.signer.value);
@@ -86,8 +89,8 @@ Json slot_json(const audit::HistorySlot& history, const ClusterConfig& config, c
           {"configuration", history.period.chain_entry->configuration.number},
           {"view", slot.view.value},
           {"digest", to_hex(slot.digest.view())},
-          {"commands", std::move(commands)},
-          {"results", results_json(history.answers, program)},
+          {"commands", commands_json(slot, program, config.clients)},
+          {"results", results_json(history.answers, program, config.clients)},
           {"signers", std::move(signers)},
           {"forged", history.validity == audit::SlotValidity::forged},
           {"proven", is_signed ? Json(is_proven) : Json(nullptr)}};
@@ -98,37 +101,40 @@ void print_heading(const ChainEntry& chain_entry) {
             << "), from slot " << chain_entry.base.value + 1 << "\n";
 }
 
+std::string outcome_text(const Json& outcome) {
+  if (outcome.contains("first_sequence"))
+    return fmt::format("repeats the call of slot {}, executes nothing", outcome["first_sequence"].dump());
+  if (outcome.contains("repeated")) return "repeats an earlier request, executes nothing";
+  std::string text = outcome["outcome"] == "not_run" ? "did not run: " : "";
+  text += (outcome["reason"].is_null() ? outcome["outcome"] : outcome["reason"]).get<std::string>();
+  const Json& result = outcome["result"];
+  if (result.contains("suite")) text += " " + as_word(result["suite"]);
+  for (const char* granted : {"token", "epoch", "text"}) {
+    if (result.contains(granted))
+      text += fmt::format(" {} {}", granted, result[granted].dump(-1, ' ', false, Json::error_handler_t::replace));
+  }
+  return text;
+}
+
 void print_slot(const Json& slot) {
   std::cout << "slot " << slot["sequence"] << "  view " << slot["view"] << "  "
             << slot["digest"].get<std::string>().substr(0, 12);
-  if (!slot["signers"].empty()) std::cout << "  signed by";
+  if (!slot["signers"].empty()) std::cout << "  signed by replicas";
   for (const Json& id : slot["signers"]) std::cout << " " << id;
   if (slot["proven"] == false) std::cout << "  NOT PROVEN: no quorum signed it";
   if (slot["forged"] == true) std::cout << "  FORGED: it holds a request that its client did not sign";
   std::cout << (slot["commands"].empty() ? "  executes nothing\n" : "\n");
   for (std::size_t i = 0; i < slot["commands"].size(); ++i) {
     const Json& command = slot["commands"][i];
-    std::cout << "  " << command["client"].get<std::string>() << " #" << command["request"] << " ";
-    for (const auto& [key, value] : command["command"].items()) {
-      if (key == "kind") std::cout << " " << value.get<std::string>();
-      else std::cout << " " << key << "=" << as_word(value);
-    }
-    if (slot["results"].is_array() && slot["results"][i].contains("repeated")) {
-      std::cout << "  -> repeats an earlier request, executes nothing";
-    } else if (slot["results"].is_array()) {
-      const Json& result = slot["results"][i];
-      std::cout << "  -> " << (result["reason"].is_null() ? result["outcome"] : result["reason"]).get<std::string>();
-      if (result["result"].is_object() && result["result"].contains("suite")) {
-        std::cout << " " << as_word(result["result"]["suite"]);
-      }
-      for (const char* granted : {"token", "epoch", "text"}) {
-        if (result["result"].is_object() && result["result"].contains(granted)) {
-          std::cout << " " << granted << " " << result["result"][granted];
-        }
-      }
-    } else {
-      std::cout << "  -> this store cannot tell the outcome";
-    }
+    const Json& request = command["request"];
+    std::cout << "  " << command["client"].get<std::string>() << " #"
+              << (request.is_string() ? request.get<std::string>() : request.dump()) << " ";
+    std::cout << " " << command["command"]["kind"].get<std::string>();
+    for (const auto& [key, word] : field_words(command["command"])) std::cout << " " << key << "=" << word;
+    std::cout << "  -> "
+              << (slot["results"].is_array() ? outcome_text(slot["results"][i]) : "this store cannot tell the outcome");
+    if (const std::string call = command.contains("call") ? call_text(command["call"]) : ""; !call.empty())
+      std::cout << "  (" << call << ")";
     std::cout << "\n";
   }
 }

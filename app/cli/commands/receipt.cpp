@@ -7,6 +7,7 @@
 #include "app/admin/stores/proof_file.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/output.hpp"
+#include "app/cli/output/request_name.hpp"
 #include "core/quorum.hpp"
 #include "sdk/config/cluster_config.hpp"
 #include "sdk/verify/proofs.hpp"
@@ -30,38 +31,57 @@ std::expected<OpenedReceipt, std::string> read_receipt(const std::string& file, 
   return std::move(*receipt);
 }
 
-// A command and its outcome, named as in the JSON output.
+// A command and its outcome, as in the JSON output.
 struct Line {
-  Json command, result, reason;
-  std::string outcome;
+  Json command, outcome, call;  // `call` is null for a command without one
+
+  bool has_run_in_this_slot() const { return !outcome.contains("repeated") && outcome["outcome"] != "not_run"; }
 };
 
 // Returns nothing if this program cannot decode one of the results.
-std::optional<std::vector<Line>> lines_of(const Receipt& receipt, const Program& program) {
+std::optional<std::vector<Line>> lines_of(const Receipt& receipt, const Program& program, const Clients& clients) {
   std::vector<Line> lines;
-  const auto commands = decode_commands(receipt.body);
-  for (std::size_t i = 0; commands && i < commands->size(); ++i) {
-    const Json outcome = outcome_json(receipt.results[i], program);
-    if (outcome.is_null()) return std::nullopt;
-    lines.push_back({command_json((*commands)[i], program), outcome["result"], outcome["reason"], outcome["outcome"]});
+  const auto commands = decode_commands(receipt.body);  // a valid receipt has them
+  for (const CommandOutcome& outcome : outcomes_of(commands.value(), receipt.results)) {
+    lines.push_back({command_json(outcome.command, program), outcome_json(outcome, program, clients),
+                     outcome.call ? call_json(*outcome.call) : Json(nullptr)});
+    if (lines.back().outcome.is_null()) return std::nullopt;
   }
-  return lines;
+  return lines.empty() ? std::nullopt : std::optional(std::move(lines));
 }
 
-// {"kind":"reserve","voyage":"V1","booking":8841} as "reserve, voyage V1, booking 8841".
+// {"kind":"reserve","voyage":"V1","booking":"8841"} as "reserve, voyage V1, booking 8841".
 std::string words(const Json& json) {
-  std::string out;
-  for (const auto& [key, value] : json.items()) {
-    if (!out.empty()) out += ", ";
-    if (key != "kind") out += key + " ";
-    out += as_word(value);
-  }
+  std::string out = json.value("kind", "");
+  for (const auto& [key, word] : field_words(json)) out += fmt::format("{}{} {}", out.empty() ? "" : ", ", key, word);
   return out;
 }
 
-std::string name_of_client(const ClusterConfig& config, ClientId id) {
-  const auto found = config.clients.find(id);
-  return found == config.clients.end() ? fmt::format("client {}", id.value) : found->second.name;
+std::vector<std::string> voyages_in(const Json& json) {
+  return json.contains("voyages") ? json["voyages"].get<std::vector<std::string>>() : std::vector<std::string>();
+}
+
+void print_outcome(const Line& line) {
+  const Json &outcome = line.outcome, &result = outcome[outcome.contains("existing") ? "existing" : "result"];
+  std::cout << "  asked: " << words(line.command) << voyage_lines(voyages_in(line.command)) << "\n";
+  if (const std::string call = line.call.is_null() ? "" : call_text(line.call); !call.empty())
+    std::cout << "  call: " << call << "\n";
+  if (outcome["outcome"] == "unknown") {
+    std::cout << "  an earlier attempt executed it, but its result was too long to keep\n";
+    return;
+  }
+  std::cout << "  " << (outcome["outcome"] == "not_run" ? "did not run" : outcome["outcome"].get<std::string>());
+  if (outcome.contains("first_sequence"))
+    std::cout << " in slot " << outcome["first_sequence"] << ", at an earlier attempt";
+  if (!outcome["reason"].is_null()) std::cout << ": " << outcome["reason"].get<std::string>();
+  if (outcome.contains("existing")) std::cout << ", and it is already exactly that";
+  if (result.contains("bookings") && result["bookings"].is_array()) {
+    for (const Json& booking : result["bookings"]) std::cout << "\n    " << words(booking);
+  } else if (!result.is_null()) {
+    std::cout << ": " << words(result);
+    if (voyages_in(result) != voyages_in(line.command)) std::cout << voyage_lines(voyages_in(result));
+  }
+  std::cout << "\n";
 }
 
 std::string signers(const Receipt& receipt) {
@@ -78,15 +98,16 @@ Json proved_json(const OpenedReceipt& opened, const std::vector<Line>& lines, co
   Json commands = Json::array(), results = Json::array(), ids = Json::array();
   for (const Line& line : lines) {
     commands.push_back(line.command);
-    results.push_back({{"outcome", line.outcome}, {"reason", line.reason}, {"result", line.result}});
+    results.push_back(line.outcome);
+    if (!line.call.is_null()) results.back()["call"] = line.call;
   }
   for (const Certificate::Entry& entry : receipt.replies.entries) ids.push_back(entry.signer.value);
   return {{"proves", true},
           {"why", nullptr},
           {"cluster", to_hex(config.cluster.view())},
           {"configuration", opened.chain_entry.configuration.number},
-          {"client", name_of_client(config, receipt.client)},
-          {"request", receipt.number.value},
+          {"client", audit::client_name(config.clients, receipt.client)},
+          {"request", request_json(receipt.number)},
           {"sequence", receipt.sequence().value},
           {"commands", std::move(commands)},
           {"results", std::move(results)},
@@ -95,14 +116,10 @@ Json proved_json(const OpenedReceipt& opened, const std::vector<Line>& lines, co
 
 void print_proved(const OpenedReceipt& opened, const std::vector<Line>& lines, const ClusterConfig& config) {
   const Receipt& receipt = opened.proof;
-  std::cout << "proves: slot " << receipt.sequence().value << " executed request " << receipt.number.value << " of "
-            << name_of_client(config, receipt.client) << "\n";
-  for (const Line& line : lines) {
-    std::cout << "  asked: " << words(line.command) << "\n  " << line.outcome;
-    if (!line.reason.is_null()) std::cout << ": " << line.reason.get<std::string>();
-    if (!line.result.is_null()) std::cout << ": " << words(line.result);
-    std::cout << "\n";
-  }
+  const bool has_run = std::ranges::all_of(lines, &Line::has_run_in_this_slot);
+  std::cout << "proves: slot " << receipt.sequence().value << (has_run ? " executed" : " answered") << " request "
+            << request_name(receipt.number) << " of " << audit::client_name(config.clients, receipt.client) << "\n";
+  for (const Line& line : lines) print_outcome(line);
   const Configuration& configuration = opened.chain_entry.configuration;
   const Quorums quorums = configuration.quorums();
   const bool has_changed = config.number > 1 || configuration.number > 1;
@@ -119,7 +136,7 @@ int verify(const GlobalOptions& options, const ReceiptArguments& arguments) {
   Chain chain = config->chain();
   const std::expected<OpenedReceipt, std::string> receipt = read_receipt(arguments.file, *config, chain);
   std::string why_not = receipt ? "" : receipt.error();
-  const auto lines = receipt ? lines_of(receipt->proof, options.program) : std::nullopt;
+  const auto lines = receipt ? lines_of(receipt->proof, options.program, config->clients) : std::nullopt;
   if (receipt && !lines) why_not = "its outcome is in a form that this program does not know";
   const bool proves = why_not.empty();
   if (options.json) {

@@ -94,7 +94,8 @@ int replay(const GlobalOptions& options, const ReplayArguments& arguments) {
 void add_replay_command(Subcommand app, const GlobalOptions& options) {
   Subcommand command = app.add_subcommand("replay", "send a booking trace to the group");
   const auto a = std::make_shared<ReplayArguments>();
-  command.add_option("trace", a->trace, "a CSV file: date,action,voyage,class,booking").required();
+  command.add_option("trace", a->trace, "a CSV file: date,action,voyage,class,booking or booked,arrival,nights,class")
+      .required();
   command.add_option("--desks", a->desks, "how many clients send the trace").range(1, 100000).show_default();
   command.add_option("--bundle", a->bundle, "commands in one request").range(1u, kMaxCommandsPerRequest).show_default();
   command.add_option("--outstanding", a->outstanding, "requests in flight per desk").range(1, 128).show_default();

@@ -6,6 +6,8 @@
 
 #include "breakwater/booking.hpp"
 #include "breakwater/server.hpp"
+#include "core/call.hpp"
+#include "crypto/clients.hpp"
 #include "replica/audit/models/occupancy.hpp"
 
 namespace breakwater::cli {
@@ -17,6 +19,16 @@ void print_json(const Json& json);
 
 // Formats a value for people. Quotes a name that could be mistaken for several fields.
 std::string as_word(const Json& value);
+// The fields of a command or result as words, without its "kind". It has either "voyage" or "voyages".
+std::vector<std::pair<std::string, std::string>> field_words(const Json& object);
+// A few voyages as "V1,V2,V3", and many as "V1,...,V90 (90)".
+std::string voyages_text(const std::vector<std::string>& voyages);
+// Lists all voyages in indented lines, each after a newline. Empty if voyages_text() names them all.
+std::string voyage_lines(const std::vector<std::string>& voyages);
+// What call_json() returns, as "key K, deadline T". Empty if the call has neither.
+std::string call_text(const Json& call);
+// Agreed time, to the second: "2030-01-31 12:00:00 UTC".
+std::string utc_text(std::uint64_t us);
 
 // Rounds to three decimals, the precision of the measurements. Returns null for a value that was not measured.
 Json rounded(double value);
@@ -26,13 +38,15 @@ Json rounded(const std::optional<double>& value);
 Json command_json(const std::optional<booking::Command>& command);
 // The same for an encoded command, which may also be a command about the group.
 Json command_json(ByteView encoded, const Program& program);
-// Returns {"outcome","reason","result"} for an encoded result, otherwise null.
-Json outcome_json(ByteView encoded, const Program& program);
-// Returns the `result` field of the JSON output: an object, or null.
-Json result_json(const booking::Result& result);
+// Returns {"outcome","reason","result"}, or null if the result does not decode. A repeat also has "repeated", and the
+// "first_sequence" if its result was kept. If the command did not run, the outcome is "not_run".
+Json outcome_json(const CommandOutcome& outcome, const Program& program, const Clients& clients);
+// Returns {"outcome","reason","result"}. A refusal has no "result", but `booking_exists` may have the booking as
+// "existing". `clients` names the owners.
+Json outcome_json(const booking::Result& result, const Clients& clients);
+// Returns {"key","deadline_us"}. Each is null if the call has none.
+Json call_json(const CallHeader& call);
 // [{"voyage","suite","bookings","sequence"}]
 Json sales_json(const std::vector<audit::DoubleSale>& double_sold);
-Json reason_json(const booking::Result& result);
-std::string_view outcome_name(const booking::Result& result);
 
 }  // namespace breakwater::cli

@@ -10,7 +10,7 @@
 namespace breakwater {
 
 namespace {
-constexpr booking::BookingNumber kUnusedBooking = 1ULL << 62U;  // no workload uses this booking number
+constexpr const char* kUnusedBooking = "unused";  // the ids of a workload are numbers
 }
 
 LiveAttack::LiveAttack(const ClusterDir& cluster) {
