@@ -101,6 +101,7 @@ breakwater_part(server admin -O0 app/admin app/admin/backup app/admin/health app
 breakwater_part(server report -O0 bench/report)
 breakwater_part(server cli -O0 app/cli app/cli/commands app/cli/output)
 breakwater_part(server parser -O0 app/cli/parser)
+target_compile_definitions(bw_http PRIVATE BOOST_DISABLE_ASSERTS)  # no build may assert on what a caller has sent
 target_compile_definitions(bw_feed PRIVATE BREAKWATER_HAS_LIBPQ=${has_libpq})
 # The codecs use the same names for different schemas.
 file(GLOB alone CONFIGURE_DEPENDS net/codec/*.cpp)

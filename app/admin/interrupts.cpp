@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <csignal>
+#include <cstdlib>
 #include <initializer_list>
 
 namespace breakwater {
@@ -19,6 +20,10 @@ void catch_interrupts() {
   // Under 'nohup', SIGHUP stays ignored: closing the terminal is then not a request to stop.
   if (std::signal(SIGHUP, SIG_IGN) != SIG_IGN) std::signal(SIGHUP, handler);
   std::signal(SIGPIPE, SIG_IGN);
+}
+
+void exit_on_next_interrupt() {
+  for (const int number : {SIGINT, SIGTERM, SIGQUIT}) std::signal(number, [](int got) { std::_Exit(128 + got); });
 }
 
 }  // namespace breakwater

@@ -7,5 +7,7 @@ namespace breakwater {
 // does not end the process; run() reports it through the exit code.
 void catch_interrupts();
 bool was_interrupted();
+// From now on, SIGINT, SIGTERM or SIGQUIT ends the process at once, with exit code 128 + the signal's number.
+void exit_on_next_interrupt();
 
 }  // namespace breakwater

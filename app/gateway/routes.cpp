@@ -1,5 +1,7 @@
 #include "app/gateway/routes.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <charconv>
 #include <nlohmann/json.hpp>
@@ -11,38 +13,51 @@ namespace breakwater::gateway {
 
 namespace {
 
-std::string to_lower(std::string text) {
-  std::ranges::transform(text, text.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return text;
+std::string name_in(const std::string& host) {
+  return host.starts_with('[') ? host.substr(1, host.find(']') - 1) : host.substr(0, host.find(':'));
 }
 
-bool is_our_host(const std::string& header, const std::set<std::string>& names) {
-  const std::string host =
-      header.starts_with('[') ? header.substr(1, header.find(']') - 1) : header.substr(0, header.find(':'));
-  const auto is_it = [&](const std::string& name) { return to_lower(name) == to_lower(host); };
-  return (!host.contains('%') && !address_of(host).empty()) || is_it("localhost") || std::ranges::any_of(names, is_it);
+// A foreign page in the user's browser can reach loopback, too, under a name that its owner points here (DNS
+// rebinding). So a request that such a page could send must name an address, "localhost" or one of our names.
+bool may_be_rebound(const HttpRequest& request, const RouteContext& site) {
+  if (request.path == "/healthz" || request.path == "/readyz" || request.method == "OPTIONS")
+    return false;  // no secret
+  const std::string name = name_in(request.host);
+  // No browser speaks HTTP/1.0. Health checks do, and so does nginx, which gives the name of its upstream group.
+  if (request.is_http_1_0 && !name.contains('.')) return false;
+  if (name == "localhost" || (!name.contains('%') && !address_of(name).empty())) return false;
+  return std::ranges::none_of(site.names, [&](const std::string& ours) { return to_lower(name_in(ours)) == name; }) &&
+         !carries_token(request, site.auth.token);
 }
 
 // A foreign page that loads an image sends no Origin. It may only link to the two pages.
 bool is_foreign(const HttpRequest& request) {
-  if (request.path != "/" && request.path != "/receipt" && request.fetch_site.ends_with("-site")) return true;
-  return !request.origin.empty() && request.origin != "http://" + request.host &&
-         request.origin != "https://" + request.host;
-}
-
-std::string settings_of(const RouteContext& site) {
-  Json settings = {{"run", site.event_buffer.run()}, {"live", !site.health_probes.empty()}};
-  if (site.fault_injector != nullptr) settings["strategies"] = strategies_json();
-  if (site.fault_injector != nullptr && site.page_has_token) settings["token"] = site.token;
-  return serialize(settings);
+  if (request.path != "/" && request.path != "/receipt" &&
+      request.header("sec-fetch-site").value_or("").ends_with("-site"))
+    return true;
+  const std::string origin = to_lower(request.header("origin").value_or(""));
+  return !origin.empty() && origin != "http://" + request.host && origin != "https://" + request.host;
 }
 
 // A foreign page must not show the dashboard in a frame, and trick the viewer into a click.
-HttpResponse page_of(const RouteContext& site) {
+HttpResponse page_of(const RouteContext& site, bool has_fault_token) {
+  Json settings = {{"run", site.event_buffer.run()}, {"live", site.is_live}};
+  if (site.fault_injector != nullptr) settings["strategies"] = strategies_json();
+  if (site.fault_injector != nullptr && has_fault_token) settings["token"] = site.fault_token;
   return {200,
           "text/html; charset=utf-8",
-          dashboard_page(settings_of(site)),
+          dashboard_page(serialize(settings)),
           {{"Content-Security-Policy", "frame-ancestors 'none'"}, {"Referrer-Policy", "same-origin"}}};
+}
+
+// Some proxies do not say that they forward. So the page has the token only where the user has declared, with
+// --no-auth, that direct callers may do anything. A name or HTTP/1.0 means a proxy all the same.
+Route page_route(const RouteContext& site) {
+  return {"GET", "/",
+          [for_all = page_of(site, false),
+           for_direct = page_of(site, site.auth.trusts_direct_calls && site.names.empty())](const Call& call) {
+            call.respond(is_forwarded(call.request) || call.request.is_http_1_0 ? for_all : for_direct);
+          }};
 }
 
 HttpResponse events_for(const HttpRequest& request, EventBuffer& event_buffer) {
@@ -60,7 +75,7 @@ HttpResponse events_for(const HttpRequest& request, EventBuffer& event_buffer) {
 }
 
 void post_fault(const Call& call, const RouteContext& site) {
-  if (!has_token(call, site.token, "each start of the gateway makes a new token; load the address that it printed"))
+  if (!has_token(call, site.fault_token, "load the address that the gateway printed when it started, with its #token"))
     return;
   auto request = parse_fault_request(call.request.body);
   if (!request) call.respond(problem(400, "malformed", request.error()));
@@ -71,14 +86,12 @@ void post_fault(const Call& call, const RouteContext& site) {
 
 std::vector<Route> routes_of(const RouteContext& site) {
   std::vector<Route> routes = site.more_routes;
-  routes.push_back({"GET", "/", [page = page_of(site)](const Call& call) { call.respond(page); }});
+  routes.push_back(page_route(site));
   routes.push_back({"GET", "/healthz", [](const Call& call) { call.respond({200, "text/plain", "alive\n"}); }});
   routes.push_back({"GET", "/board/events",
                     [site](const Call& call) { call.respond(events_for(call.request, site.event_buffer)); }});
   if (site.fault_injector != nullptr)
     routes.push_back({"POST", "/board/play", [site](const Call& call) { post_fault(call, site); }});
-  for (const auto& [path, health_probe] : site.health_probes)
-    routes.push_back({"GET", path, [asked = health_probe](const Call& call) { asked->ask(call.respond); }});
   return routes;
 }
 
@@ -90,8 +103,10 @@ void route(const std::vector<Route>& routes, const HttpRequest& request, const H
     if (route.method == request.method) return route.handler({request, std::move(*words), respond});
     allowed += (allowed.empty() ? "" : ", ") + (route.method == "GET" ? "GET, HEAD" : route.method);
   }
+  if (request.path == "*") return respond({200, "", ""});
   if (allowed.empty())
     return respond(problem(404, "unknown_path", "this gateway has no such path; the dashboard is at /"));
+  if (request.method == "OPTIONS") return respond({200, "", "", {{"Allow", allowed}}});
   HttpResponse refusal = problem(405, "unknown_method", "use " + allowed);
   refusal.headers["Allow"] = allowed;
   respond(refusal);
@@ -99,15 +114,22 @@ void route(const std::vector<Route>& routes, const HttpRequest& request, const H
 
 }  // namespace
 
-HttpServer::Handler make_routes(const RouteContext& site) {
-  return
-      [routes = routes_of(site), names = site.names](const HttpRequest& request, const HttpServer::Respond& respond) {
-        if (!is_our_host(request.host, names))
-          return respond(problem(403, "foreign_host", "the gateway does not know this name; start it with --name"));
-        if (is_foreign(request))
-          return respond(problem(403, "foreign_origin", "pages of other origins may not call the gateway"));
-        route(routes, request, respond);
-      };
+HttpServer::Handler make_routes(const HttpServer& server, const RouteContext& site) {
+  return [&server, site, routes = routes_of(site)](const HttpRequest& request, const HttpServer::Respond& respond) {
+    if (may_be_rebound(request, site)) {
+      return respond(problem(403, "foreign_host",
+                             fmt::format("the gateway does not know this host; send its token, or start it with "
+                                         "--name {}",
+                                         name_in(request.host))));
+    }
+    if (is_foreign(request)) {
+      return respond(
+          problem(403, "foreign_origin",
+                  "pages of other origins may not call the gateway; a proxy must pass on the caller's Host"));
+    }
+    if (request.path == "/readyz" && server.is_stopping()) return respond(unavailable("stopping", "the gateway stops"));
+    route(routes, request, respond);
+  };
 }
 
 }  // namespace breakwater::gateway

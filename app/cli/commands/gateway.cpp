@@ -1,7 +1,9 @@
 // gateway: serves bookings, the dashboard, the metrics and the health of a group over HTTP, or plays a recording.
 #include <fmt/format.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
+#include <cstdlib>
 #include <fstream>
 #include <iostream>
 #include <memory>
@@ -14,6 +16,7 @@
 #include "app/gateway/dashboard/job.hpp"
 #include "app/gateway/dashboard/page.hpp"
 #include "app/gateway/dashboard/status_poller.hpp"
+#include "app/gateway/monitoring.hpp"
 #include "app/gateway/routes.hpp"
 #include "app/node/monitoring/systemd.hpp"
 
@@ -26,31 +29,39 @@ struct GatewayArguments {
   std::vector<std::string> names;
   std::string play, page;
   std::string as, reader, operator_client, token_file;
+  bool no_auth = false;
 };
 
 int serve_site(const GlobalOptions& options, gateway::HttpServer& server, const gateway::RouteContext& site,
                gateway::BookingApi* booking_api = nullptr, const std::string& token_file = "") {
   const std::string url = "http://" + server.address();
-  const bool prints_token = site.fault_injector != nullptr && !site.page_has_token;
-  const std::string dashboard = fmt::format("{}/{}", url, prints_token ? "#token=" + site.token : "");
+  const std::string dashboard = url + (site.fault_injector != nullptr ? "/#token=" + site.fault_token : "/");
   if (options.json) {
     print_json({{"url", url},
                 {"board", dashboard},
-                {"token", site.fault_injector != nullptr ? Json(site.token) : Json(nullptr)},
+                {"token", site.fault_injector != nullptr ? Json(site.fault_token) : Json(nullptr)},
                 {"token_file", token_file.empty() ? Json(nullptr) : Json(token_file)}});
   } else {
     std::cout << "the dashboard is at " << dashboard << "\n";
-    if (!site.health_probes.empty()) std::cout << "also serving " << url << "/metrics, /readyz and /healthz\n";
+    if (site.is_live) std::cout << "also serving " << url << "/metrics, /readyz and /healthz\n";
     if (booking_api != nullptr) std::cout << "bookings are at " << url << "/v1; /openapi.json describes them\n";
-    if (!token_file.empty())
+    if (booking_api != nullptr && site.auth.trusts_direct_calls)
+      std::cout << "anyone on this machine may write without a token; do not put a proxy in front of this gateway\n";
+    else if (!token_file.empty())
       std::cout << "to write, send 'Authorization: Bearer TOKEN' with the token in " << token_file << "\n";
   }
   std::cout.flush();
   notify_systemd("READY=1");
-  server.run(gateway::make_routes(site), [booking_api] {
+  const auto should_stop = [&] {
     if (booking_api != nullptr) booking_api->tick();
-    return was_interrupted();
-  });
+    if (!was_interrupted()) return false;
+    if (!server.is_stopping()) {
+      exit_on_next_interrupt();
+      notify_systemd("STOPPING=1");
+    }
+    return true;
+  };
+  server.run(gateway::make_routes(server, site), should_stop, options.timeout_or(10));
   return kDone;
 }
 
@@ -64,37 +75,54 @@ void expect_files_for(const ClusterDir& cluster) {
     throw UserError(fmt::format("the gateway needs {} open files; raise the limit (ulimit -Hn)", needed));
 }
 
+// The variable may have been set for another gateway. So it gives way to options that ask for the token.
+bool trusts_direct_calls(const GatewayArguments& a, const gateway::HttpServer& server) {
+  if (a.no_auth && !server.is_on_loopback())
+    throw UserError(fmt::format("--no-auth would let anyone write to {}; drop it, or listen on 127.0.0.1", a.listen));
+  const char* const variable = std::getenv("BREAKWATER_NO_AUTH");
+  if (a.no_auth || variable == nullptr || std::string_view(variable) != "1") return a.no_auth;
+  if (server.is_on_loopback() && a.token_file.empty()) return true;
+  std::cerr << "breakwater: writes need the token; BREAKWATER_NO_AUTH counts only on loopback, without --token-file\n";
+  return false;
+}
+
+// Returns "" if the gateway can do without a token, and has no place for one.
+std::string token_file_of(const GatewayArguments& a, const ClusterDir& cluster, bool is_needed) {
+  if (!a.token_file.empty()) return a.token_file;
+  const std::filesystem::path file = cluster.dir / "gateway-token";
+  if (std::filesystem::exists(file) || ::access(cluster.dir.c_str(), W_OK) == 0) return file.string();
+  if (!is_needed) return "";
+  throw UserError(fmt::format("{} is read-only, so the gateway cannot make its token there; give --token-file FILE",
+                              cluster.dir.string()));
+}
+
 int serve_group(const GlobalOptions& options, const GatewayArguments& a) {
   const ClusterDir cluster = open_cluster(options.cluster());
   keys_of_client(cluster, asking_client(cluster));  // report a missing key now, and not to each caller
   expect_files_for(cluster);
   gateway::HttpServer server(a.listen, own_files(cluster));
-  const bool is_private = server.is_on_loopback() && a.names.empty();  // a name means a proxy in front of it
-  const std::string token_file =
-      !a.token_file.empty() || is_private ? a.token_file : (cluster.dir / "gateway-token").string();
+  gateway::WriteAuth auth{.token = "", .trusts_direct_calls = trusts_direct_calls(a, server)};
+  const std::string token_file = options.program.books() ? token_file_of(a, cluster, !auth.trusts_direct_calls) : "";
+  if (!token_file.empty()) auth.token = gateway::token_from(token_file);
   std::optional<gateway::BookingApi> booking_api;
   if (options.program.books()) {
-    const auto token = token_file.empty() ? std::nullopt : std::optional(gateway::token_from(token_file));
-    booking_api.emplace(server, gateway::BookingApi::Options{cluster, a.as, a.reader, a.operator_client, token,
+    booking_api.emplace(server, gateway::BookingApi::Options{cluster, a.as, a.reader, a.operator_client, auth,
                                                              options.timeout_or(10), options.timeout_or(2)});
   }
-  gateway::HealthProbe metrics([&] { return gateway::measure_metrics(cluster, options.timeout_or(2)); });
-  gateway::HealthProbe readiness([&] {
-    return booking_api ? booking_api->readiness() : gateway::measure_readiness(cluster, options.timeout_or(2));
-  });
+  gateway::Monitoring monitoring(server, cluster, booking_api ? &*booking_api : nullptr, options.timeout_or(2));
   gateway::EventBuffer event_buffer;
   const gateway::StatusPoller poller(cluster, event_buffer);
   std::optional<gateway::FaultInjector> fault_injector;
   if (cluster.config.fault_injection) fault_injector.emplace(cluster, event_buffer);
   return serve_site(options, server,
                     {event_buffer,
-                     {{"/metrics", &metrics}, {"/readyz", &readiness}},
+                     true,
                      fault_injector ? &*fault_injector : nullptr,
                      {a.names.begin(), a.names.end()},
                      to_hex(random_bytes(16)),
-                     is_private,
-                     booking_api ? booking_api->routes() : std::vector<gateway::Route>()},
-                    booking_api ? &*booking_api : nullptr, booking_api ? token_file : "");
+                     auth,
+                     monitoring.routes()},
+                    booking_api ? &*booking_api : nullptr, token_file);
 }
 
 // Returns the options that name the replica, if the path is its directory, its store, or the store's file.
@@ -148,7 +176,7 @@ int run_gateway(const GlobalOptions& options, const GatewayArguments& a) {
   const std::unique_ptr<gateway::EventBuffer> event_buffer = read_recording(a.play);
   if (!a.page.empty()) return export_page(options, a, *event_buffer);
   gateway::HttpServer server(a.listen);
-  return serve_site(options, server, {*event_buffer, {}, nullptr, {a.names.begin(), a.names.end()}, "", false});
+  return serve_site(options, server, {*event_buffer, false, nullptr, {a.names.begin(), a.names.end()}, "", {}});
 }
 
 }  // namespace
@@ -166,8 +194,14 @@ void add_gateway_command(Subcommand app, const GlobalOptions& options) {
                      "the client that follows the log (default: a reader here, or else an operator)");
   command.add_option("--operator", a->operator_client,
                      "the operator whose key lets callers open and close voyages and suites");
-  command.add_option("--token-file", a->token_file, "writes need the token in this file; a missing file is created")
+  command
+      .add_option("--token-file", a->token_file,
+                  "writes need the token in this file; a missing file is created (default: gateway-token in the "
+                  "cluster directory)")
       .not_empty("name a file");
+  command.add_flag("--no-auth", a->no_auth,
+                   "on loopback, let callers write without the token, unless a proxy says that it forwarded them; "
+                   "BREAKWATER_NO_AUTH=1 does the same");
   command.add_option("--play", a->play, "show a recording instead: a file written by --trace, or a replica's directory")
       .not_empty("name a file");
   command.add_option("--export", a->page, "with --play: write the recording as one self-contained HTML page, and exit")

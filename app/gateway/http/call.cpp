@@ -1,6 +1,9 @@
 #include "app/gateway/http/call.hpp"
 
+#include <algorithm>
+#include <array>
 #include <charconv>
+#include <ranges>
 
 #include "crypto/digest.hpp"
 
@@ -46,16 +49,49 @@ std::optional<std::vector<std::string>> match(std::string_view pattern, std::str
   return path == pattern ? std::optional(std::move(words)) : std::nullopt;
 }
 
+// RFC 9110, §12.5.1: a weight of zero refuses the type.
+bool accepts(const HttpRequest& request, std::string_view type) {
+  std::string list = to_lower(request.header("accept").value_or(""));
+  std::erase_if(list, [](char c) { return c == ' ' || c == '\t'; });
+  return std::ranges::any_of(std::views::split(list, ','), [&](const auto& part) {
+    const std::string_view entry(part.begin(), part.end());
+    const std::size_t weight = entry.find(";q=");
+    return entry.substr(0, entry.find(';')) == type &&
+           (weight == std::string_view::npos || entry.find_first_of("123456789", weight) < entry.find(';', weight + 1));
+  });
+}
+
 // Digests are compared, so that the time of the comparison tells nothing about the token.
+bool carries_token(const HttpRequest& request, const std::string& token) {
+  const std::string field = request.header("authorization").value_or("");
+  const std::size_t space = field.find(' '), start = field.find_first_not_of(' ', space);
+  return start != std::string::npos && to_lower(field.substr(0, space)) == "bearer" &&
+         hash("token", as_bytes(std::string_view(field).substr(start))) == hash("token", as_bytes(token));
+}
+
 bool has_token(const Call& call, const std::string& token, const std::string& advice) {
-  std::string given = call.request.authorization;
-  for (std::size_t i = 0; i < given.size() && given[i] != ' '; ++i)
-    given[i] = static_cast<char>(given[i] | 0x20);  // small letters
-  if (hash("token", as_bytes(given)) == hash("token", as_bytes("bearer " + token))) return true;
+  if (carries_token(call.request, token)) return true;
   HttpResponse refusal = problem(401, "no_token", advice);
   refusal.headers["WWW-Authenticate"] = "Bearer";
   call.respond(refusal);
   return false;
+}
+
+bool is_forwarded(const HttpRequest& request) {
+  static constexpr std::array<std::string_view, 6> kParts = {"forwarded",     "real-ip",     "client-ip",
+                                                             "connecting-ip", "x-original-", "x-envoy-"};
+  return std::ranges::any_of(request.headers, [](const auto& field) {
+    return field.first == "via" || field.first == "cdn-loop" ||
+           std::ranges::any_of(kParts, [&](std::string_view part) { return field.first.contains(part); });
+  });
+}
+
+bool WriteAuth::admits(const Call& call) const {
+  if (!trusts_direct_calls)
+    return has_token(call, token, "send the token from the gateway's token file, as Authorization: Bearer TOKEN");
+  return !is_forwarded(call.request) ||
+         has_token(call, token,
+                   "a forwarded request needs the token even with --no-auth; send it as Authorization: Bearer TOKEN");
 }
 
 }  // namespace breakwater::gateway

@@ -1,38 +1,38 @@
 #include "app/gateway/http/server.hpp"
 
-// Boost 1.74 needs this first.
-// clang-format off
-#include <utility>
-// clang-format on
-
 #include <fmt/format.h>
 #include <sys/ioctl.h>
 #include <sys/resource.h>
 
-#include <boost/asio/dispatch.hpp>
-#include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/post.hpp>
-#include <boost/asio/read.hpp>
-#include <boost/asio/read_until.hpp>
-#include <boost/asio/steady_timer.hpp>
-#include <boost/beast/http.hpp>
 #include <charconv>
+#include <ctime>
 #include <list>
 #include <nlohmann/json.hpp>
-#include <optional>
+// Boost 1.74 needs this before its own headers.
+#include <utility>
+// clang-format off
+#include <boost/asio/dispatch.hpp>
+#include <boost/asio/executor_work_guard.hpp>
+#include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/post.hpp>
+#include <boost/asio/steady_timer.hpp>
+// clang-format on
 
+#include "app/gateway/http/wire.hpp"
 #include "sdk/config/user_error.hpp"
 
 namespace breakwater::gateway {
 
 namespace asio = boost::asio;
-namespace http = boost::beast::http;
 using Tcp = asio::ip::tcp;
 using Failure = boost::system::error_code;
+using SteadyClock = std::chrono::steady_clock;
 
 namespace {
 
-constexpr int kKernelBufferOfStream = 8 * 1024;
+constexpr int kKernelBufferOfStream = 8 * 1024, kBacklog = HttpServer::kMaxConnections / 2;
+// When the server stops, a request may be on its way on a connection that looks idle.
+constexpr std::chrono::milliseconds kIdleTimeoutWhenStopping{500};
 
 // The rest of the process needs descriptors too, so callers never get all of them.
 std::size_t files_of_callers(std::size_t own_files) {
@@ -41,27 +41,28 @@ std::size_t files_of_callers(std::size_t own_files) {
   return all - std::min(all, std::max(own_files, all / 4));
 }
 
-std::string_view title_of(unsigned status) {
-  const auto title = http::obsolete_reason(static_cast<http::status>(status));
-  return {title.data(), title.size()};
-}
-
-// Every line of a header must end in CRLF, and none may begin with white space.
-bool has_plain_lines(std::string_view header) {
-  for (std::size_t end = header.find('\n'); end != std::string_view::npos; end = header.find('\n', end + 1)) {
-    const char next = end + 1 < header.size() ? header[end + 1] : '\0';
-    if (end == 0 || header[end - 1] != '\r' || next == ' ' || next == '\t') return false;
-  }
-  return true;
+// RFC 9110, §5.6.7. The program keeps the locale "C", so the names are English.
+std::string date_now() {
+  const std::time_t now = std::time(nullptr);
+  std::tm parts{};
+  std::string text(32, '\0');
+  text.resize(std::strftime(text.data(), text.size(), "%a, %d %b %Y %H:%M:%S GMT", ::gmtime_r(&now, &parts)));
+  return text;
 }
 
 }  // namespace
+
+std::string to_lower(std::string_view ascii) {
+  std::string text(ascii);
+  for (char& c : text) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+  return text;
+}
 
 HttpResponse problem(unsigned status, const std::string& reason, const std::string& detail, const Json& members) {
   Json json = {
       {"type", "about:blank"}, {"title", title_of(status)}, {"status", status}, {"reason", reason}, {"detail", detail}};
   json.update(members);
-  return {status, "application/problem+json", serialize(json) + "\n"};
+  return {status, "application/problem+json", serialize(json) + "\n", {}, {}, {}, reason};
 }
 
 HttpResponse problem(unsigned status, const std::string& reason, const std::string& detail) {
@@ -75,6 +76,8 @@ HttpResponse unavailable(const std::string& reason, const std::string& detail) {
 }
 
 struct HttpServer::Inner {
+  using Connections = std::list<Connection*>;
+
   explicit Inner(std::size_t files)
       : max_connections(std::min(kMaxConnections, files * 2 / 3)),
         max_streams(std::min(kMaxStreams, files - max_connections)) {}
@@ -82,211 +85,186 @@ struct HttpServer::Inner {
   // Connections live in the handlers that `io` holds. So what they refer to comes before it.
   const std::size_t max_connections, max_streams;
   std::uint64_t slot = 0;
+  std::string date;
   std::size_t unsent_bytes = 0;
-  std::list<Connection*> open;     // the oldest first
-  std::list<Connection*> waiting;  // for their client, the longest first
-  std::list<Connection*> streams;  // the next to be asked first
+  Connections open;     // the oldest first
+  Connections streams;  // the next to be asked first; they are not in `open`
+  Connections waiting;  // for their client to send a request or to take a response, the longest first
+  Connections idle;     // between two requests, the longest first
   std::size_t streams_to_poll = 0;
+  std::optional<SteadyClock::time_point> stopping_since;
   Handler handler;
+  Observer observer;
   asio::io_context io{1};
   Tcp::acceptor acceptor{io};
   asio::steady_timer pause{io};
 
   void accept();
+  void admit(Tcp::socket socket);
+  void evict();
   void poll_streams();
+  void stop_accepting();
+  void close_overdue();
 };
 
 // It lives as long as a read, a write or a response is under way.
 class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
  public:
   Connection(Inner& server, Tcp::socket socket) : server_(server), socket_(std::move(socket)) {
-    open_entry_ = server_.open.insert(server_.open.end(), this);
+    place_.move_to(server_.open, this);
+    wait_in(server_.waiting);
     Failure ignored;  // the first read fails as well
     static_cast<void>(socket_.non_blocking(true, ignored));
     static_cast<void>(socket_.set_option(Tcp::no_delay(true), ignored));
   }
   ~Connection() { release(); }
 
-  // A header is parsed only when it is whole, and has at most kMaxHeaderBytes.
-  void read() {
-    wait_for_client();
-    asio::async_read_until(
-        socket_, asio::dynamic_buffer(in_, kMaxHeaderBytes), "\r\n\r\n",
-        [self = shared_from_this()](const Failure& failure, std::size_t size) { self->on_header(failure, size); });
+  void read_request() {
+    reader_ = std::make_unique<RequestReader>();
+    if (in_.size() == 0) return receive();
+    asio::post(server_.io, [self = shared_from_this()] { self->parse(); });  // other callers get their turn in between
   }
   // Without a reset, the kernel would keep what the caller has not read.
   void close() {
     release();
     Failure ignored;
-    if (kernel_holds_output()) static_cast<void>(socket_.set_option(Tcp::socket::linger(true, 0), ignored));
+    if (kernel_holds_output()) reset_on_close();
     lingering_.cancel();
     static_cast<void>(socket_.close(ignored));
   }
-  std::chrono::steady_clock::time_point until() const { return until_; }
+  SteadyClock::time_point waiting_since() const { return waiting_since_; }
+  // No request has begun, and the caller has all responses.
+  bool is_at_rest() { return (is_draining_ || (reader_ && !has_begun_request())) && !kernel_holds_output(); }
 
   // Sends what the stream has, unless the caller has not taken the last text yet.
   void pull() {
     if (!more_ || !out_.empty()) return;
     std::optional<std::string> text;
     try {
-      text = more_();
+      if (!is_endless_ || !server_.stopping_since) text = more_();
     } catch (const StreamAborted&) {
-      is_chunked_ = false;  // so the last chunk is missing
+      return abort_stream();
     }
     if (text && text->empty()) return;
     if (!text) more_ = nullptr;
-    wait_for_client();
-    if (!text && !is_chunked_) return send_from(0);
-    hold(as_chunk(text.value_or("")));
-    send_from(0);
-    bound_unsent();
+    send(stream_bytes(std::move(text), framing_));
   }
 
  private:
+  // An entry in at most one of the server's lists.
+  class Entry {
+   public:
+    void move_to(Inner::Connections& list, Connection* connection) {
+      if (list_ != nullptr) list.splice(list.end(), *list_, position_);
+      else position_ = list.insert(list.end(), connection);
+      list_ = &list;
+    }
+    void remove() {
+      if (list_ != nullptr) std::exchange(list_, nullptr)->erase(position_);
+    }
+    bool is_in(const Inner::Connections& list) const { return list_ == &list; }
+
+   private:
+    Inner::Connections* list_ = nullptr;
+    Inner::Connections::iterator position_;
+  };
+
+  void wait_in(Inner::Connections& list) {
+    wait_.move_to(list, this);
+    waiting_since_ = SteadyClock::now();
+  }
+  void hold(std::string bytes) {
+    out_.swap(bytes);
+    server_.unsent_bytes += out_.size() - bytes.size();
+  }
+  void release() {
+    wait_.remove();
+    place_.remove();
+    hold({});
+    more_ = nullptr;
+  }
+  void reset_on_close() {
+    Failure ignored;
+    static_cast<void>(socket_.set_option(Tcp::socket::linger(true, 0), ignored));
+  }
   bool kernel_holds_output() {
     int bytes = 0;
     return socket_.is_open() && ::ioctl(socket_.native_handle(), TIOCOUTQ, &bytes) == 0 && bytes > 0;
   }
+  bool has_begun_request() const { return in_.size() > 0 || reader_->has_header(); }
+
+  void receive() {
+    constexpr std::size_t kReadBytes = 4096;
+    socket_.async_read_some(in_.prepare(kReadBytes),
+                            [self = shared_from_this()](const Failure& failure, std::size_t size) {
+                              if (self->socket_.is_open()) self->on_received(failure, size);
+                            });
+  }
+
+  void on_received(const Failure& failure, std::size_t size) {
+    if (failure) {
+      if (wait_.is_in(server_.idle)) wait_in(server_.waiting);
+      Failure ignored;
+      static_cast<void>(socket_.cancel(ignored));  // the wait of a stream
+      return linger();
+    }
+    if (is_draining_) return receive();
+    in_.commit(size);
+    parse();
+  }
+
   // The caller sends no more. Its connection counts until it has taken its responses, or until close().
   void linger() {
     if (!kernel_holds_output()) return;
     lingering_.expires_after(std::chrono::milliseconds(100));
     lingering_.async_wait([self = shared_from_this()](const Failure&) { self->linger(); });
   }
-  void release() {
-    stop_waiting();
-    hold({});
-    more_ = nullptr;
-    if (open_entry_) server_.open.erase(*std::exchange(open_entry_, std::nullopt));
-    if (stream_entry_) server_.streams.erase(*std::exchange(stream_entry_, std::nullopt));
-  }
-  void wait_for_client() {
-    stop_waiting();
-    until_ = std::chrono::steady_clock::now() + kTimeout;
-    waiting_entry_ = server_.waiting.insert(server_.waiting.end(), this);
-  }
-  void hold(std::string response) {
-    out_.swap(response);
-    server_.unsent_bytes += out_.size() - response.size();
-  }
-  // Callers that do not read their responses lose their connections, the oldest first.
-  void bound_unsent() {
-    while (server_.unsent_bytes > kMaxUnsentBytes) {
-      (*std::ranges::find_if(server_.waiting, [](const Connection* c) { return !c->out_.empty(); }))->close();
+
+  void parse() {
+    if (!socket_.is_open()) return;
+    const auto progress = reader_->read(in_);
+    if (progress && *progress == RequestReader::Progress::needs_continue) return send(continue_bytes());
+    if (progress && *progress == RequestReader::Progress::needs_more) {
+      if (wait_.is_in(server_.idle) && has_begun_request()) wait_in(server_.waiting);
+      return receive();
     }
-  }
-  void stop_waiting() {
-    if (waiting_entry_) server_.waiting.erase(*std::exchange(waiting_entry_, std::nullopt));
-  }
-
-  // After a malformed request, the start of the next one is unknown. So the connection ends.
-  void on_header(const Failure& unread, std::size_t size) {
-    is_head_ = keeps_alive_ = false;
-    if (unread == asio::error::not_found) return write(problem(431, "oversized", "the headers are too long"));
-    if (unread) return linger();
-    http::request_parser<http::string_body> parser;
-    parser.header_limit(kMaxHeaderBytes);
-    parser.body_limit(kMaxBodyBytes);
-    Failure failure;
-    const std::size_t parsed = parser.put(asio::buffer(in_.data(), size), failure);
-    const bool is_plain = has_plain_lines({in_.data(), size});
-    in_.erase(0, size);
-    if (failure == http::error::body_limit) return write(problem(413, "oversized", "the body is too long"));
-    const http::request<http::string_body>& in = parser.get();
-    if (failure || !is_plain || parsed != size || in.count(http::field::content_length) > 1 ||
-        in.count(http::field::host) != 1 || in.count(http::field::origin) > 1)
-      return write(problem(400, "malformed", "this is not an HTTP request with one Host"));
-    if (in.count(http::field::transfer_encoding) > 0) return write(problem(411, "malformed", "send Content-Length"));
-    is_head_ = in.method() == http::verb::head;
-    keeps_alive_ = in.keep_alive();
-    is_chunked_ = in.version() > 10;
-    const std::string target(in.target());
-    const std::size_t mark = std::min(target.find('?'), target.size());
-    HttpRequest request{.method = is_head_ ? "GET" : std::string(in.method_string()),
-                        .path = target.substr(0, mark),
-                        .query = target.substr(std::min(mark + 1, target.size())),
-                        .host = std::string(in[http::field::host]),
-                        .origin = std::string(in[http::field::origin]),
-                        .authorization = std::string(in[http::field::authorization]),
-                        .fetch_site = std::string(in["Sec-Fetch-Site"]),
-                        .accept = std::string(in[http::field::accept]),
-                        .last_event_id = std::string(in["Last-Event-ID"]),
-                        .body = {}};
-    const std::size_t body_bytes = parser.content_length().value_or(0);
-    if (body_bytes > in_.size() && is_chunked_ && in[http::field::expect] == "100-continue") {
-      constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
-      if (socket_.write_some(asio::buffer(kContinue), failure) != kContinue.size()) return close();
+    wait_.remove();
+    const auto request = request_ = std::make_shared<HttpRequest>(std::move(reader_->request()));
+    framing_ = reader_->framing();
+    reader_.reset();
+    asked_at_ = SteadyClock::now();
+    if (!progress) {
+      framing_.keeps_alive = false;
+      return write(progress.error());
     }
-    if (body_bytes > 0) read_body(std::move(request), body_bytes);
-    else if (socket_.is_open()) on_request(request);
-  }
-
-  void read_body(HttpRequest head, std::size_t size) {
-    asio::async_read(
-        socket_, asio::dynamic_buffer(in_), asio::transfer_exactly(size - std::min(size, in_.size())),
-        [self = shared_from_this(), request = std::move(head), size](const Failure& failure, std::size_t) mutable {
-          if (failure || !self->socket_.is_open()) return self->linger();
-          request.body = self->in_.substr(0, size);
-          self->in_.erase(0, size);
-          self->on_request(request);
-        });
-  }
-
-  void on_request(const HttpRequest& request) {
-    stop_waiting();
     // The last owner must let go on the server's thread.
     const auto owner = std::make_shared<std::shared_ptr<Connection>>(shared_from_this());
-    server_.handler(request, [owner, &io = server_.io](HttpResponse response) {
+    server_.handler(*request, [owner, &io = server_.io](HttpResponse response) {
       asio::dispatch(io, [self = std::move(*owner), out = std::move(response)] { self->write(out); });
     });
   }
 
   void write(const HttpResponse& response) {
+    const bool is_stream = response.more && !framing_.is_head;
+    if (is_stream && server_.streams.size() >= server_.max_streams)
+      return write(unavailable("overloaded", "too many streams are open; try again, or use another gateway"));
+    const std::shared_ptr<HttpRequest> request = std::move(request_);
+    const auto duration = std::chrono::duration_cast<std::chrono::microseconds>(SteadyClock::now() - asked_at_);
+    if (server_.observer) server_.observer(*request, response, duration);
     if (!socket_.is_open()) return;
-    if (response.headers.contains("Content-Length")) is_chunked_ = false;  // a stream that knows its length
-    if (response.more && !is_head_) {
-      if (server_.streams.size() >= server_.max_streams)
-        return write(unavailable("overloaded", "too many streams are open; try again, or use another gateway"));
-      begin_stream(response);
-    }
-    std::string text = head_of(response);
-    if (!is_head_ && !response.body.empty()) text += response.more ? as_chunk(response.body) : response.body;
-    wait_for_client();
-    hold(std::move(text));
-    send_from(0);
-    bound_unsent();
-  }
-
-  std::string head_of(const HttpResponse& response) const {
-    constexpr std::size_t kUsualBytes = 256;
-    std::string head;
-    head.reserve(kUsualBytes + response.body.size());
-    const auto add = [&](std::string_view name, std::string_view value) {
-      head.append(name).append(": ").append(value).append("\r\n");
-    };
-    fmt::format_to(std::back_inserter(head), "HTTP/1.1 {} {}\r\n", response.status, title_of(response.status));
-    add("Content-Type", response.type);
-    add("Cache-Control", "no-store");
-    add("X-Content-Type-Options", "nosniff");
-    add("Breakwater-Slot", std::to_string(response.slot.value_or(server_.slot)));
-    for (const auto& [name, value] : response.headers) add(name, value);
-    if (!keeps_alive_ || !is_chunked_) add("Connection", keeps_alive_ ? "keep-alive" : "close");
-    if (!response.more) add("Content-Length", std::to_string(response.body.size()));
-    else if (is_chunked_) add("Transfer-Encoding", "chunked");
-    return head += "\r\n";
-  }
-
-  std::string as_chunk(const std::string& text) const {
-    return is_chunked_ ? fmt::format("{:x}\r\n{}\r\n", text.size(), text) : text;
+    if (response.headers.contains("Content-Length")) framing_.is_chunked = false;  // a stream that knows its length
+    if (is_stream || server_.stopping_since) framing_.keeps_alive = false;
+    if (is_stream) begin_stream(response);
+    send(response_bytes(response, framing_, response.slot.value_or(server_.slot), server_.date));
   }
 
   // The pending wait keeps the connection alive. A caller that has hung up is noticed at the next text.
   void begin_stream(const HttpResponse& response) {
     more_ = response.more;
-    keeps_alive_ = false;
-    in_ = std::string();
-    server_.open.erase(*std::exchange(open_entry_, std::nullopt));
-    stream_entry_ = server_.streams.insert(server_.streams.end(), this);
+    is_endless_ = response.is_endless;
+    in_.clear();
+    in_.shrink_to_fit();
+    place_.move_to(server_.streams, this);
     Failure ignored;
     static_cast<void>(socket_.set_option(Tcp::socket::send_buffer_size(kKernelBufferOfStream), ignored));
     socket_.async_wait(Tcp::socket::wait_error, [self = shared_from_this()](const Failure&) {
@@ -294,59 +272,111 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
     });
   }
 
+  // The caller misses the last chunk. Without chunks, only a reset tells it that the answer is not whole.
+  void abort_stream() {
+    more_ = nullptr;
+    if (framing_.is_chunked) return send({});
+    reset_on_close();
+    close();
+  }
+
+  // Callers that do not read their responses lose their connections, the oldest first.
+  void send(std::string bytes) {
+    wait_in(server_.waiting);
+    hold(std::move(bytes));
+    send_from(0);
+    while (server_.unsent_bytes > kMaxUnsentBytes) {
+      (*std::ranges::find_if(server_.waiting, [](const Connection* c) { return !c->out_.empty(); }))->close();
+    }
+  }
+
   // No pending operation points into `out_`, so close() can free it at once.
   void send_from(std::size_t sent) {
     Failure failure;
     sent += socket_.write_some(asio::buffer(out_) + sent, failure);
     if (failure && failure != asio::error::would_block) return close();
-    if (sent < out_.size()) {
-      return socket_.async_wait(Tcp::socket::wait_write, [self = shared_from_this(), sent](const Failure& unready) {
-        if (!unready && self->socket_.is_open()) self->send_from(sent);
-      });
-    }
-    hold({});
-    if (more_) {
-      stop_waiting();
-      return asio::post(server_.io, [self = shared_from_this()] { self->pull(); });
-    }
-    if (keeps_alive_) return read();
-    static_cast<void>(socket_.shutdown(Tcp::socket::shutdown_send, failure));
-    drain();
+    if (sent == out_.size()) return on_sent();
+    socket_.async_wait(Tcp::socket::wait_write, [self = shared_from_this(), sent](const Failure& unready) {
+      if (!unready && self->socket_.is_open()) self->send_from(sent);
+    });
   }
 
-  // To close with unread bytes would reset the connection, and the caller might lose the response.
-  void drain() {
-    in_.resize(kMaxHeaderBytes);
-    socket_.async_read_some(asio::buffer(in_), [self = shared_from_this()](const Failure& failure, std::size_t) {
-      if (!failure) return self->drain();
-      Failure ignored;
-      static_cast<void>(self->socket_.cancel(ignored));  // the wait of a stream
-      self->linger();
-    });
+  void on_sent() {
+    hold({});
+    if (reader_) return receive();  // that was status 100
+    if (more_) {
+      wait_.remove();
+      return asio::post(server_.io, [self = shared_from_this()] { self->pull(); });
+    }
+    if (framing_.keeps_alive) {
+      wait_in(in_.size() == 0 ? server_.idle : server_.waiting);
+      return read_request();
+    }
+    // To close with unread bytes would reset the connection, and the caller might lose the response.
+    Failure ignored;
+    static_cast<void>(socket_.shutdown(Tcp::socket::shutdown_send, ignored));
+    is_draining_ = true;
+    receive();
   }
 
   Inner& server_;
   Tcp::socket socket_;
   asio::steady_timer lingering_{server_.io};
-  std::string in_;   // read, and not used yet
-  std::string out_;  // a response; not empty only while it waits for its client
-  bool is_head_ = false, keeps_alive_ = false;
-  bool is_chunked_ = true;  // the caller speaks HTTP/1.1
+  Entry place_, wait_;  // in `open` or `streams`; in `waiting` or `idle`
+  SteadyClock::time_point waiting_since_, asked_at_;
+  boost::beast::flat_buffer in_;           // received, and not used yet
+  std::unique_ptr<RequestReader> reader_;  // until a request is whole
+  std::shared_ptr<HttpRequest> request_;   // from then until it is answered
+  Framing framing_;
+  std::string out_;  // not empty only while it waits for its client
   std::function<std::optional<std::string>()> more_;
-  // Its positions in `open`, `waiting` and `streams`.
-  std::optional<std::list<Connection*>::iterator> open_entry_, waiting_entry_, stream_entry_;
-  std::chrono::steady_clock::time_point until_;
+  bool is_endless_ = false;
+  bool is_draining_ = false;  // it has sent its last response, and drops all input
 };
 
 void HttpServer::Inner::accept() {
+  if (!acceptor.is_open()) return;
   acceptor.async_accept([this](const Failure& failure, Tcp::socket socket) {
-    const bool is_full = failure || open.size() >= max_connections;  // a failure means that no descriptor is free
-    if (is_full && !open.empty()) open.front()->close();
-    if (!failure) std::make_shared<Connection>(*this, std::move(socket))->read();
-    if (!failure) return accept();
+    if (!failure) admit(std::move(socket));
+    if (!failure || !acceptor.is_open()) return accept();
+    evict();  // no descriptor is free
     pause.expires_after(std::chrono::milliseconds(10));
     pause.async_wait([this](const Failure&) { accept(); });
   });
+}
+
+void HttpServer::Inner::admit(Tcp::socket socket) {
+  if (open.size() >= max_connections) evict();
+  std::make_shared<Connection>(*this, std::move(socket))->read_request();
+}
+
+void HttpServer::Inner::evict() {
+  if (!open.empty()) (idle.empty() ? open : idle).front()->close();
+}
+
+// The kernel has already accepted the connections in the backlog, and their callers may have sent requests.
+void HttpServer::Inner::stop_accepting() {
+  stopping_since = SteadyClock::now();
+  Failure failure;
+  static_cast<void>(acceptor.non_blocking(true, failure));
+  for (int i = 0; i <= kBacklog && !failure && open.size() < max_connections; ++i) {
+    Tcp::socket socket = acceptor.accept(failure);
+    if (!failure) admit(std::move(socket));
+  }
+  static_cast<void>(acceptor.close(failure));
+}
+
+void HttpServer::Inner::close_overdue() {
+  const SteadyClock::time_point now = SteadyClock::now();
+  while (!waiting.empty() && waiting.front()->waiting_since() + kTimeout < now) waiting.front()->close();
+  while (!idle.empty() && idle.front()->waiting_since() + kIdleTimeout < now) idle.front()->close();
+  if (!stopping_since) return;
+  for (const Connections& copy : {waiting, idle}) {
+    for (Connection* const connection : copy) {
+      const SteadyClock::time_point since = std::max(*stopping_since, connection->waiting_since());
+      if (since + kIdleTimeoutWhenStopping < now && connection->is_at_rest()) connection->close();
+    }
+  }
 }
 
 // Other callers get their turn in between.
@@ -365,6 +395,11 @@ void HttpServer::wake_streams() {
 }
 
 void HttpServer::post(std::function<void()> work) { asio::post(inner_->io, std::move(work)); }
+
+bool HttpServer::is_stopping() const { return inner_->stopping_since.has_value(); }
+void HttpServer::on_answer(Observer observer) { inner_->observer = std::move(observer); }
+std::size_t HttpServer::open_connections() const { return inner_->open.size(); }
+std::size_t HttpServer::open_streams() const { return inner_->streams.size(); }
 
 void HttpServer::set_slot(std::uint64_t slot) { inner_->slot = slot; }
 
@@ -386,7 +421,7 @@ HttpServer::HttpServer(const std::string& listen, std::size_t own_files)
     // Connections inherit these.
     inner_->acceptor.set_option(Tcp::socket::send_buffer_size(kKernelBufferBytes));
     inner_->acceptor.set_option(Tcp::socket::receive_buffer_size(kKernelBufferBytes));
-    inner_->acceptor.listen(kMaxConnections / 2);  // those that wait here have such buffers too
+    inner_->acceptor.listen(kBacklog);  // those that wait here have such buffers too
   } catch (const boost::system::system_error& refusal) {
     throw UserError(fmt::format("--listen {}: {}; choose another address or port", listen, refusal.code().message()));
   }
@@ -403,14 +438,22 @@ std::string HttpServer::address() const {
 
 bool HttpServer::is_on_loopback() const { return inner_->acceptor.local_endpoint().address().is_loopback(); }
 
-void HttpServer::run(Handler handler, const std::function<bool()>& should_stop) {
-  inner_->handler = std::move(handler);
-  inner_->accept();
-  for (std::uint64_t round = 0; !should_stop(); ++round) {
-    if (round % 10 == 0) wake_streams();
-    inner_->io.run_for(std::chrono::milliseconds(100));
-    std::list<Connection*>& waiting = inner_->waiting;
-    while (!waiting.empty() && waiting.front()->until() < std::chrono::steady_clock::now()) waiting.front()->close();
+void HttpServer::run(Handler handler, const std::function<bool()>& should_stop,
+                     std::chrono::milliseconds handler_timeout) {
+  Inner& inner = *inner_;
+  const auto work = asio::make_work_guard(inner.io);  // all that is left may be a response from another thread
+  inner.handler = std::move(handler);
+  inner.accept();
+  const auto has_stopped = [&, limit = kTimeout + handler_timeout + std::chrono::seconds(2)] {
+    return is_stopping() &&
+           ((inner.open.empty() && inner.streams.empty()) || *inner.stopping_since + limit < SteadyClock::now());
+  };
+  for (std::uint64_t round = 0; !has_stopped(); ++round) {
+    if (round % 10 == 0 || is_stopping()) wake_streams();
+    inner.date = date_now();
+    inner.io.run_for(std::chrono::milliseconds(100));
+    inner.close_overdue();
+    if (should_stop() && !is_stopping()) inner.stop_accepting();
   }
 }
 

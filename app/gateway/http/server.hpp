@@ -1,4 +1,4 @@
-// An HTTP/1.1 server. Boost.Beast takes a minute to compile, so only server.cpp includes it.
+// A server for HTTP/1.1 and HTTP/1.0. Boost takes a minute to compile, so this header hides it.
 #pragma once
 
 #include <chrono>
@@ -14,9 +14,16 @@ namespace breakwater::gateway {
 
 struct HttpRequest {
   std::string method, path, query;
-  std::string host, origin, authorization, fetch_site;  // the headers; empty if absent
-  std::string accept, last_event_id;
+  std::string host;  // in lower case, perhaps with a port; empty if the request names none
   std::string body;
+  std::map<std::string, std::string, std::less<>> headers = {};  // by lower-case name
+  bool is_http_1_0 = false;
+
+  // The values of repeated fields are joined by ", ".
+  std::optional<std::string> header(std::string_view lower_case_name) const {
+    const auto found = headers.find(lower_case_name);
+    return found == headers.end() ? std::nullopt : std::optional(found->second);
+  }
 };
 
 struct HttpResponse {
@@ -28,8 +35,14 @@ struct HttpResponse {
   // returns the next text, which is empty if there is none yet, or nothing at the end.
   // It throws StreamAborted if it cannot reach its end, and the caller then sees a broken answer.
   std::function<std::optional<std::string>()> more = {};
+  std::string reason = {};  // of a problem
+  // A stream that never ends by itself, and whose caller resumes it. The server ends it between two texts when it
+  // stops.
+  bool is_endless = false;
 };
 struct StreamAborted : std::exception {};
+
+std::string to_lower(std::string_view ascii);
 
 // An error in the form of RFC 9457. `members` is an object with more members for it.
 HttpResponse problem(unsigned status, const std::string& reason, const std::string& detail);
@@ -40,18 +53,25 @@ HttpResponse unavailable(const std::string& reason, const std::string& detail);
 // It serves on the thread that calls run(). A connection has one request at a time.
 class HttpServer {
  public:
-  // When there are more connections, the oldest is closed. They get at most two thirds of the callers' files.
+  // When there are more connections, an idle one is closed, or else the oldest. They get at most two thirds of the
+  // callers' files.
   static constexpr std::size_t kMaxConnections = 1024;
   // Streams do not count there. They get the rest of those files. One more gets 503.
   static constexpr std::size_t kMaxStreams = 16384;
   static constexpr int kKernelBufferBytes = 32 * 1024;  // of each connection and direction; Linux doubles it
   static constexpr std::size_t kMaxUnsentBytes = std::size_t{32} << 20;  // of all responses
-  static constexpr std::uint32_t kMaxHeaderBytes = 8 * 1024, kMaxBodyBytes = 16 * 1024;
+  static constexpr std::uint32_t kMaxHeaderBytes = 8 * 1024, kMaxFields = 128, kMaxBodyBytes = 64 * 1024;
   static constexpr std::chrono::seconds kTimeout{10};  // for a whole request, and for taking a response
+  // Between two requests. A request fails if we close its connection just as it is sent. So this is longer than the
+  // time for which pools and load balancers keep an idle connection, which is commonly 60 to 600 seconds.
+  static constexpr std::chrono::seconds kIdleTimeout{620};
 
   // Call it once, from any thread, while the server exists.
   using Respond = std::function<void(HttpResponse)>;
   using Handler = std::function<void(const HttpRequest&, Respond)>;
+  // Sees every answer when its header is written, and the time since the request was whole. If the server refuses a
+  // request that it cannot parse, the method and the path may be empty. HEAD appears as GET.
+  using Observer = std::function<void(const HttpRequest&, const HttpResponse&, std::chrono::microseconds)>;
 
   // `listen` is ADDRESS:PORT; port 0 takes a free one. The callers leave `own_files` to the rest of the process,
   // and at least a quarter of all. Throws UserError.
@@ -60,8 +80,9 @@ class HttpServer {
 
   std::string address() const;  // ADDRESS:PORT
   bool is_on_loopback() const;
-  // Calls `should_stop` ten times a second, and returns once it is true.
-  void run(Handler handler, const std::function<bool()>& should_stop);
+  // Calls `should_stop` ten times a second until it returns. Once that is true, it takes no more connections, answers
+  // the requests that are under way, and returns. That takes at most kTimeout + `handler_timeout` + 2 seconds.
+  void run(Handler handler, const std::function<bool()>& should_stop, std::chrono::milliseconds handler_timeout);
   // For any thread: runs `work` on the server's thread.
   void post(std::function<void()> work);
 
@@ -69,6 +90,10 @@ class HttpServer {
   void set_slot(std::uint64_t slot);
   // Asks all streams for more. They are also asked once a second.
   void wake_streams();
+  bool is_stopping() const;
+  void on_answer(Observer observer);
+  std::size_t open_connections() const;  // without the streams
+  std::size_t open_streams() const;
 
  private:
   struct Inner;
