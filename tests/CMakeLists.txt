@@ -105,20 +105,25 @@ if(CMAKE_BINARY_DIR STREQUAL "${CMAKE_SOURCE_DIR}/build/release")
   set_tests_properties(package PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77)
   add_library(bw_bad_host MODULE observability/bad_host.cpp)
   target_link_libraries(bw_bad_host PRIVATE ${CMAKE_DL_LIBS})
-  foreach(part dashboard doctor gateway host)
+  foreach(part dashboard doctor gateway host verdict)
     add_test(NAME observability_${part} COMMAND Python3::Interpreter -B -m unittest -v ${part}_test
              WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/observability)
     set_tests_properties(observability_${part} PROPERTIES TIMEOUT 900 ENVIRONMENT
       "BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater>;BREAKWATER_BAD_HOST=$<TARGET_FILE:bw_bad_host>")
   endforeach()
-  foreach(part api feed libraries)
+  foreach(part api calls feed hosts http proxy libraries python)
     add_test(NAME api_${part} COMMAND Python3::Interpreter -B -m unittest -v ${part}_test
              WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/api)
     set_tests_properties(api_${part} PROPERTIES TIMEOUT 900 ENVIRONMENT
       "BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater>;BREAKWATER_BUILD=${CMAKE_BINARY_DIR};BREAKWATER_HAS_LIBPQ=${has_libpq}")
   endforeach()
-  add_test(NAME torture COMMAND ${CMAKE_SOURCE_DIR}/scripts/torture --minutes 0.2 --seed 1)
-  set_tests_properties(torture PROPERTIES TIMEOUT 600)
+  set(torture ${CMAKE_SOURCE_DIR}/scripts/torture --minutes 0.1 --parallel 3)
+  add_test(NAME torture_pbft COMMAND ${torture} --seed 1 --byzantine 0=equivocate:from=100)
+  add_test(NAME torture_raft COMMAND ${torture} --seed 2 --engine raft)
+  add_test(NAME history COMMAND Python3::Interpreter -B -m unittest -v checker_test detection_test
+           WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/history)
+  set_tests_properties(torture_pbft torture_raft history PROPERTIES TIMEOUT 600 ENVIRONMENT
+    "BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater>")
 endif()
 
 # Instructions per command, against the committed figure: one compiler and one set of flags has one.

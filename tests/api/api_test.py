@@ -28,7 +28,8 @@ class Bookings(ApiTest):
         first = self.url
         self.start_gateway()
         made = self.put(201, 8841, url=first)
-        self.assertEqual(made, {"booking": 8841, "voyage": "V", "class": "C", "suite": "C-1", "state": "reserved", "slot": self.slot})
+        self.assertEqual(made, {"booking": "8841", "voyage": "V", "voyages": ["V"], "class": "C", "suite": "C-1", "state": "reserved",
+                                "owner": "desk-1", "slot": self.slot})
         self.assertEqual(self.read(200, "/v1/bookings/8841")["suite"], "C-1")
         self.assertEqual(self.put(200, 8841)["suite"], self.put(200, 8841, suite="C-1")["suite"])
         self.open("V", "D", 1)
@@ -42,13 +43,9 @@ class Bookings(ApiTest):
         self.assertEqual(self.call(200, "DELETE", "/v1/bookings/8841")["state"], "cancelled")
         self.assertEqual((self.call(404, "DELETE", "/v1/bookings/8841"), self.read(404, "/v1/bookings/8841")), ("unknown_booking",) * 2)
         self.assertEqual(self.put(404, 4, voyage="W"), "unknown_voyage")
-        for body in ("", "[]", {"voyage": "V"}, {"voyage": "V", "class": "C", "hold": 5}, {"voyage": "", "class": "C"},
-                     {"voyage": "V", "class": "C", "hold_s": -1}, {"voyage": "V", "class": "C", "hold_s": 0}, {"voyage": 1, "class": "C"}):
-            self.assertEqual(self.call(400, "PUT", "/v1/bookings/5", body), "malformed")
-        for value, is_too_deep in (([[]], False), ([[[]]], True)):
-            status, data = self.exchange("PUT", "/v1/bookings/5", {"voyage": value})
-            self.assertEqual((status, b"nested too deeply" in data), (400, is_too_deep))
-        self.put(400, 2**64)
+        for booking in ("x" * 65, "a%20b"):
+            self.assertEqual(self.put(400, booking), "malformed")
+        self.assertEqual(self.put(409, 5, hold_s=8 * 24 * 3600), "malformed")  # beyond max_hold_seconds
         self.assertEqual(self.call(403, "POST", "/v1/voyages/V/close"), "not_permitted")
         self.assertEqual(self.call(403, "DELETE", "/v1/bookings/2", Origin="http://evil.example"), "foreign_origin")
 
@@ -64,11 +61,11 @@ class Bookings(ApiTest):
             self.assertEqual([one["suite"] for one in self.call(status, "POST", "/v1/parties", party)["bookings"]], ["C-1", "C-2", "C-3"])
         self.assertEqual([self.put(201, n, voyage=voyage, wait=True)["place"] for n in (5, 4, 6)], [1, 2, 3])
         self.assertEqual(self.call(409, "POST", "/v1/bookings/5/confirm"), "still_waiting")
-        self.assertEqual(self.call(200, "POST", path + "/suites/C-1/close")["booking"], 1)
+        self.assertEqual(self.call(200, "POST", path + "/suites/C-1/close")["booking"], "1")
         for _ in range(2):
             self.assertEqual(self.call(200, "POST", "/v1/bookings/1/change", {"voyage": "V", "class": "C"})["suite"], "C-1")
         self.assertEqual(self.call(409, "POST", "/v1/bookings/1/change", {"voyage": voyage, "suite": "C-1"}), "suite_closed")
-        self.assertEqual(self.call(200, "POST", path + "/suites/C-1/reopen")["booking"], 5)
+        self.assertEqual(self.call(200, "POST", path + "/suites/C-1/reopen")["booking"], "5")
         self.call(200, "DELETE", "/v1/bookings/2")
         self.assertEqual(self.put(200, 4, voyage=voyage, wait=True)["suite"], "C-2")
         self.assertEqual(self.read(200, path)["classes"], [{"class": "C", "suites": 3, "free": 0, "waiting": 1}])
@@ -108,16 +105,6 @@ class Bookings(ApiTest):
         self.run_words("start", "--detach")
         self.assertEqual(self.reserve(3)["result"]["suite"], "C-3")
 
-    def test_writing_needs_the_token_unless_only_this_machine_can_call(self):
-        self.start()
-        self.start_gateway("--name", "site.example")
-        body, token = {"voyage": "V", "class": "C"}, (self.dir / "gateway-token").read_text().strip()
-        self.assertEqual((self.dir / "gateway-token").stat().st_mode & 0o077, 0)
-        for wrong in ("", "Bearer ", f"Bearer {token}0"):
-            self.call(401, "PUT", "/v1/bookings/1", body, Authorization=wrong)
-        self.call(201, "PUT", "/v1/bookings/1", body, Authorization=f"Bearer {token}")
-        self.read(200, "/v1/bookings/1")
-
     def test_it_is_not_ready_when_its_desk_cannot_write(self):
         self.start()
         self.start_gateway("--as", "desk-2")
@@ -150,7 +137,7 @@ class Bookings(ApiTest):
             def repeat(_):
                 statuses, connection = set(), self.connection()
                 while not rotated.done():
-                    connection.request("PUT", "/v1/bookings/1", '{"voyage": "V", "class": "C"}')
+                    connection.request("PUT", "/v1/bookings/1", '{"voyage": "V", "class": "C"}', {"Authorization": f"Bearer {self.token}"})
                     with connection.getresponse() as response:
                         statuses.add(response.status)
                         response.read()
@@ -231,7 +218,8 @@ class Attacks(ApiTest):
         return self.ask("status", "--wait")["replicas"][0]["counters"]
 
     def wrk(self, path, *words):
-        out = subprocess.check_output([self.need("wrk"), "-t1", "-d2s", "--timeout", "30s", *map(str, words), self.url + path], text=True)
+        out = subprocess.check_output([self.need("wrk"), "-t1", "-d2s", "--timeout", "30s", *map(str, words), self.url + path], text=True,
+                                      env={**os.environ, "BREAKWATER_TOKEN": self.token})
         self.assertNotIn("Socket errors", out)
         return int(re.search(r"(\d+) requests in", out)[1])
 
@@ -258,7 +246,8 @@ class Attacks(ApiTest):
         self.start_gateway("--as", "desk-2")
         trace = self.tmp / "trace.csv"
         trace.write_text("date,action,voyage,class,booking\n" + "".join(f"2026-01-01,reserve,W,C,{number}\n" for number in range(1, 101)))
-        flood = subprocess.Popen([self.need("wrk"), "-t1", "-c1000", "-d600s", "-s", ROOT / "tests/api/book.lua", self.url], stdout=subprocess.DEVNULL)
+        flood = subprocess.Popen([self.need("wrk"), "-t1", "-c1000", "-d600s", "-s", ROOT / "tests/api/book.lua", self.url, "--", "keys"],
+                                 stdout=subprocess.DEVNULL, env={**os.environ, "BREAKWATER_TOKEN": self.token})
         self.addCleanup(lambda: (flood.kill(), flood.wait()))
         wait_until(lambda: self.counters()["requests"] > 20, "the flood has begun")
         self.assertEqual(self.ask("replay", trace, "--desks", 1, "--capacity", "default=100")["accepted"], 100)
@@ -270,24 +259,19 @@ class Attacks(ApiTest):
         self.assertLessEqual(waits[len(waits) // 2], 6)  # a few slots are open when its request arrives; no queue is before it
         self.assertEqual({replica["view"] for replica in self.replicas().values()}, {0})
 
-    def test_no_request_can_be_smuggled_and_slow_callers_are_dropped(self):
+    def test_slow_callers_are_dropped_and_idle_ones_are_kept(self):
         self.start()
         self.start_gateway()
+        pooled = self.connection()
+        pooled.request("GET", "/healthz")
+        pooled.getresponse().read()
         slow = [self.connect() for _ in range(200)]
-        for caller in slow:
-            caller.sendall(b"PUT /v1/bookings/7 HTTP/1.1\r\nHost: localhost\r\nContent-Length: 99\r\n\r\n{")
+        for caller, rest in zip(slow, (b"", b"Content-Length: 99\r\n\r\n{", b"Transfer-Encoding: chunked\r\n\r\n1\r\n{") * 66):
+            caller.sendall(b"PUT /v1/bookings/7 HTTP/1.1\r\nHost: localhost\r\n" + rest)
         self.put(201, 1)
-        good = "GET /healthz HTTP/1.1\r\nHost: localhost\r\n"
-        for header, statuses in (("A: b", [b"200", b"200"]), ("A: b\nC: d", [b"400"]), ("A: b\r\n c", [b"400"]),
-                                 ("Content-Length: 0\r\nContent-Length: 0", [b"400"]), ("Content-Length: x", [b"400"]),
-                                 ("Transfer-Encoding: chunked", [b"411"])):
-            caller = self.connect()
-            caller.sendall(f"{good}{header}\r\n\r\n{good}\r\n".encode())
-            caller.shutdown(socket.SHUT_WR)
-            with caller.makefile("rb") as answers:
-                self.assertEqual(re.findall(rb"HTTP/1.1 (\d+)", answers.read()), statuses, header)
-        self.put(200, 1)
         self.assertEqual({caller.recv(1) for caller in slow}, {b""})
+        pooled.request("GET", "/healthz")
+        self.assertEqual(pooled.getresponse().status, 200)
 
     def test_slow_readers_of_a_long_list_keep_nobody_from_reading(self):
         self.start()
@@ -321,7 +305,7 @@ class Attacks(ApiTest):
         self.put(201, 2)
         for stream in streams:
             text = b""
-            while b'"booking":2,' not in text:
+            while b'"booking":"2",' not in text:
                 text += stream.recv(4096) or self.fail("a stream has ended")
         with open(f"/proc/{self.gateway.pid}/status") as status:
             self.assertLess(int(re.search(r"VmHWM:\s+(\d+)", status.read())[1]), 150 * 1024)

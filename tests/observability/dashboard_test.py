@@ -58,7 +58,7 @@ class Routes(DashboardTest):
 
     def test_a_page_that_others_can_reach_has_no_token(self):
         self.run_words("init", "--desks", 1, "--fault-injection")
-        self.start_dashboard("--name", "watch.example")
+        self.start_dashboard("--no-auth", "--name", "watch.example")
         self.assertTrue(self.dashboard.endswith("#token=" + self.token))
         self.assertNotIn(self.token, get(self.url)[1])
 
@@ -67,7 +67,7 @@ class Routes(DashboardTest):
         (self.dir / "clients/operator").rename(self.tmp / "operator")
         self.start_dashboard()
         wait_until(lambda: "status" in [event["type"] for event in self.events()], "a status comes")
-        self.assertEqual({event["type"] for event in self.events()} - {"audited"}, {"note", "group", "status"})
+        self.assertEqual({event["type"] for event in self.events()} - {"audited", "verdict"}, {"note", "group", "status"})
 
     def test_the_document_has_the_fields_of_each_event(self):
         code = (ROOT / "app/events/event.cpp").read_text()

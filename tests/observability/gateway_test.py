@@ -20,15 +20,6 @@ class Gateway(GatewayTest):
         self.addCleanup(connection.close)
         return connection
 
-    def statuses(self, raw):
-        connection = self.connect()
-        connection.sendall(raw.encode())
-        connection.shutdown(socket.SHUT_WR)
-        answer = b""
-        while piece := connection.recv(65536):
-            answer += piece
-        return [int(status) for status in re.findall(rb"HTTP/1.1 (\d+)", answer)]
-
     def test_the_metrics_agree_with_status_under_both_engines(self):
         self.start("--engine", "raft")
         self.start_gateway()
@@ -69,24 +60,11 @@ class Gateway(GatewayTest):
             query = panel["targets"][0]["expr"].replace("$gateway", self.url.removeprefix("http://")).replace("$__rate_interval", "1m")
             wait_until(lambda: self.query(query), panel["title"] + " has data")
 
-    def test_foreign_pages_and_unclear_requests_are_refused(self):
+    def test_without_a_group_it_is_alive_but_not_ready_and_keeps_its_port(self):
         self.run_words("init", "--desks", 1)
-        self.start_gateway("--name", "watch.example")
-        for headers, status in (({}, 200), ({"Host": "Watch.Example:80"}, 200), ({"Host": "[::1]:80"}, 200), ({"Origin": self.url}, 200),
-                                ({"Host": "evil.example"}, 403), ({"Host": "127.0.0.1.evil.example"}, 403),
-                                ({"Origin": "http://127.0.0.1:1"}, 403), ({"Origin": "null"}, 403),
-                                ({"Sec-Fetch-Site": "cross-site"}, 403), ({"Sec-Fetch-Site": "same-origin"}, 200)):
-            self.assertEqual(get(self.url + "/healthz", **headers)[0], status, headers)
+        self.start_gateway()
+        self.assertEqual(get(self.url + "/healthz")[0], 200)
         self.assertEqual(json.loads(get(self.url + "/readyz")[1])["reason"], "no_quorum")
-        good = "GET /healthz HTTP/1.1\r\nHost: localhost\r\n"
-        longest = (good + "A: ").ljust(8192 - 4, "a")
-        for first, statuses in ((good + "\r\n", [200, 200]), (good.replace("GET", "POST") + "\r\n", [405, 200]),
-                                (good.replace("healthz", "other") + "\r\n", [404, 200]), ("junk\r\n\r\n", [400]),
-                                (good + "Host: other\r\n\r\n", [400]), (good + "Content-Length: 1\r\nContent-Length: 2\r\n\r\nab", [400]),
-                                (good + "Transfer-Encoding: x\r\n\r\n", [411]), (good + "Content-Length: 99999999\r\n\r\n", [413]),
-                                (longest + "\r\n\r\n", [200, 200]), (longest + "a\r\n\r\n", [431]),
-                                (good + "Content-Length: 3\r\n\r\nabc", [200, 200])):
-            self.assertEqual(self.statuses(first + good + "\r\n"), statuses, first[:80])
         self.assertIn("--listen", self.run_words("gateway", "--listen", self.url.removeprefix("http://"), expect=2)[1])
 
     def test_callers_that_read_nothing_take_little_memory(self):

@@ -21,7 +21,7 @@ NO_PROXY = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 def tool(name):
-    return shutil.which(name, path=f"{ROOT}/build/tools/usr/bin:{os.environ['PATH']}")
+    return shutil.which(name, path=f"{ROOT}/build/tools/usr/bin:{ROOT}/build/tools/usr/sbin:{os.environ['PATH']}:/usr/sbin")
 
 
 def free_port():
