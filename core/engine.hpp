@@ -19,6 +19,7 @@
 #include "core/ids.hpp"
 #include "core/reject_reason.hpp"
 #include "core/request.hpp"
+#include "core/request_number.hpp"
 #include "core/timing.hpp"
 #include "core/verified.hpp"
 
@@ -91,8 +92,8 @@ struct Committed {
 // The outcome of applying a slot.
 struct Execution {
   std::optional<Digest> state;  // the root after the slot; present exactly when a checkpoint was due
-  // For the clients in the slot: all request numbers up to this one are now spent, whether they executed or not.
-  std::vector<std::pair<ClientId, RequestNumber>> spent;
+  // For the clients in the slot: the request numbers that are now spent, whether they executed or not.
+  std::vector<std::pair<ClientId, SpentNumbers>> spent;
   // The requests that had not executed before, in their order.
   struct Fresh {
     ClientId client;

@@ -4,31 +4,36 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <ranges>
 #include <set>
 #include <vector>
 
 #include "core/bytes.hpp"
 #include "core/ids.hpp"
 #include "core/request.hpp"
+#include "core/request_number.hpp"
 #include "core/results.hpp"
 
 namespace breakwater {
 
-// How many outstanding numbers a client may have. A number this far below the client's highest is spent, answered or
-// not. Nothing else spends a number that has not executed. Otherwise a client could not know which of its requests may
-// still run.
+// How many outstanding numbers a session may have. A number this far below the session's highest is spent, answered or
+// not. Only this and the eviction of a session spend a number that has not executed. Otherwise a client could not know
+// which of its requests may still run.
 inline constexpr std::uint64_t kSessionWindow = 256;
-// Encoded bytes of results kept for one client. Above this limit, the results of the oldest numbers are dropped, and a
+// The sessions kept for one client, besides the shared one. A new session evicts the least recently used. A client has
+// at most this many connections to a replica (core/admission/shares.hpp), so its running processes all fit.
+inline constexpr std::size_t kMaxSessions = 64;
+// Encoded bytes of results kept for one session. Above this limit, the results of the oldest numbers are dropped, and a
 // repetition of those requests is answered as expired. The results of the newest number stay.
-inline constexpr std::size_t kMaxCachedBytesPerClient = 4 * 1024 * 1024;
+inline constexpr std::size_t kMaxCachedBytesPerSession = 4608 * 1024;
 // Results longer than this get their own leaf, which is encoded, hashed and written once. All other results share the
-// session's leaf, which changes with each request of its client. This limit keeps that leaf within 80 KiB; a usual
+// session's leaf, which changes with each request of that session. This limit keeps that leaf within 80 KiB; a usual
 // result has 40 bytes. Long results of read-only requests are not part of the state. Otherwise every checkpoint would
 // write 4 MiB for each client that reads long lists. A replica keeps them only while it runs, and the state treats them
 // as dropped.
 inline constexpr std::size_t kMaxSharedResultBytes = 256;
 // Limits the long results of all clients in the state. A replica may keep the same amount again outside the state. The
-// clients with most lose results first. Without this limit, a hundred clients that read long lists would take 400 MiB.
+// sessions with most lose results first. Without this limit, a hundred clients that read long lists would take 400 MiB.
 inline constexpr std::size_t kMaxLongBytes = 32 * 1024 * 1024;
 
 // It must be equal on all replicas. So it omits the view: replicas may decide one slot in different views.
@@ -42,19 +47,24 @@ struct CachedResult {
 enum class SessionVerdict { fresh, duplicate, number_reused, expired, key_refused };
 
 // Requests are classified when they are applied, so all replicas agree, whatever they knew when they voted. The table
-// is part of the checkpoint. Leaf "s" + client id (u32, little-endian): floor u64 | count u32 | per cached number,
-// ascending: number u64, request digest 32, sequence u64, length u32 of its results (0: dropped), and these unless they
-// are long. Leaf "s" + client id + number (u64, big-endian): long results. Results: count u32, each a blob.
+// is part of the checkpoint. Its leaves have the key "s" + client id (u32, little-endian), followed by:
+// - nothing for the shared session, or the id (u16, little-endian) of another session: floor u64 | count u32 | per
+//   cached number, ascending: number u64, request digest 32, sequence u64, length u32 of its results (0: dropped), and
+//   these unless they are long.
+// - a number (u64, big-endian): long results. Results: count u32, each a blob.
+// - "e": the highest position (u64) that executed in a session which was evicted since.
 class SessionTable {
  public:
   SessionVerdict classify(ClientId client, RequestNumber number, const Digest& request) const;
   // Returns the record of an executed number that is still within the window.
   std::optional<CachedResult> find(ClientId client, RequestNumber number) const;
   std::size_t result_bytes(ClientId client, RequestNumber number) const;  // as encoded; 0 when none are kept
-  // The client's numbers up to this one are permanently spent; 0 if none is.
-  RequestNumber floor(ClientId client) const;
-  // The highest number of the client that executed; 0 when none did.
-  RequestNumber highest(ClientId client) const;
+  // The client's numbers that are permanently spent.
+  SpentNumbers spent(ClientId client) const;
+  // The position above which a process continues in `session`; 0 if the client is new. For the shared session, that is
+  // its highest executed position. For any other, it is the highest of all the others, so that evicting one of them
+  // spends no new number.
+  std::uint64_t last_position(ClientId client, SessionId session) const;
   // The caller guarantees classify(...) == fresh.
   void remember(ClientId client, RequestNumber number, const CachedResult& result);
   // For long results of a read-only request. They stay outside the state, because losing them does no harm.
@@ -83,8 +93,15 @@ class SessionTable {
     std::size_t local_bytes = 0;
   };
   using RequestId = std::pair<ClientId, RequestNumber>;
+  using SessionKey = std::pair<ClientId, SessionId>;
+  using Sessions = std::map<SessionKey, Session>;
 
+  std::ranges::subrange<Sessions::const_iterator> own_sessions(ClientId client) const;  // all but the shared one
+  std::uint64_t evicted_position(ClientId client) const;
+  RequestNumber floor(const SessionKey& key) const;
   const Cached* held(ClientId client, RequestNumber number) const;
+  Session& open(const SessionKey& key);
+  void evict(Sessions::const_iterator session);
   void move_window(ClientId client, Session& session);
   Session& add(ClientId client, RequestNumber number, Cached cached);
   void limit_state_bytes();
@@ -92,13 +109,16 @@ class SessionTable {
   void evict_local(Session& session, std::size_t limit, std::size_t kept);
   void drop(const RequestId& place, Session& session, Cached& cached);
   void discount(const RequestId& place, Session& session, const Cached& cached);
-  bool load_session(ClientId client, ByteView value);
+  bool load_session(const SessionKey& key, ByteView value);
+  bool load_evicted_position(ClientId client, ByteView value);
   bool load_long_results(const RequestId& place, ByteView value);
   bool join(const RequestId& place, ByteView results);
 
-  std::map<ClientId, Session> sessions_;
+  Sessions sessions_;
+  std::map<ClientId, std::uint64_t> evicted_;     // see evicted_position()
   std::size_t long_bytes_ = 0, local_bytes_ = 0;  // of all sessions
-  std::set<ClientId> changed_;
+  std::set<SessionKey> changed_;
+  std::set<ClientId> changed_evicted_;
   std::set<RequestId> changed_long_;
   std::map<RequestId, Bytes> early_;  // long results that were loaded before their session; leaves load in any order
 };

@@ -15,7 +15,7 @@ bool reads_bodies_only_when_needed() { return !mutant(Mutant::bodies_unasked); }
 }  // namespace
 
 std::optional<RejectReason> PbftEngine::admit(const RequestHead& request) const {
-  if (request.number < config_.lowest_request) return RejectReason::already_executed;
+  if (position_of(request.number) < config_.lowest_request.value) return RejectReason::already_executed;
   return requests_.refusal(request);
 }
 

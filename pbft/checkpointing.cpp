@@ -29,7 +29,7 @@ void PbftEngine::executed(const Committed& slot, const Execution& execution) {
     requests_.served({fresh.client, fresh.number}, was_large, request_clock_.now());
     request_clock_.worked(fresh.work, fresh.extra_work);
   }
-  for (const auto& [client, last] : execution.spent) requests_.spent(client, last);
+  for (const auto& [client, numbers] : execution.spent) requests_.spent(client, numbers);
   cooldown_.executed(sequence, ticks_, requests_.took(execution));
   if (was_behind) adopt_late_proposals();
   deliver();

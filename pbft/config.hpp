@@ -13,7 +13,7 @@ struct Config {
   Digest cluster;               // the configuration's name
   std::optional<Digest> group;  // the id that clients sign, if it differs from that name
   SequenceNumber base;          // the last slot of the previous configuration; it counts as the first stable checkpoint
-  // A restored group has forgotten which of the requests below this number it executed, so it orders none of them.
+  // A restored group has forgotten which requests below this position it executed, so it orders none of them.
   RequestNumber lowest_request{0};
 
   std::uint64_t checkpoint_interval = 128;    // K, slots

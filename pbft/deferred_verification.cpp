@@ -11,11 +11,14 @@ std::size_t bytes_held(const PrePrepare& proposal) {
   constexpr std::size_t kPerRequest = 256;
   return 2 * proposal.batch->encoded.size() + kPerRequest * proposal.batch->requests.size();
 }
+
+// Sessions begin at similar positions. If two requests still meet in one place, the cost is one signature check.
+std::size_t place_in_ring(RequestNumber number) { return (number.value + session_of(number).value) % kSessionWindow; }
 }  // namespace
 
 bool RequestAuthTable::add(ClientId client, KeyVersion key, const RequestAuth& request_auth) {
   ClientState& own = clients_[client];
-  own.ring[request_auth.number.value % kSessionWindow] = {request_auth.fingerprint, request_auth.number, key};
+  own.ring[place_in_ring(request_auth.number)] = {request_auth.fingerprint, request_auth.number, key};
   if (own.unanswered >= 2 * kSessionWindow) return false;
   ++own.unanswered;
   return true;
@@ -29,7 +32,7 @@ void RequestAuthTable::executed(ClientId client) {
 bool RequestAuthTable::covers(const Request& request) const {
   const auto own = clients_.find(request.client);
   if (own == clients_.end()) return false;
-  const Received& received = own->second.ring[request.number.value % kSessionWindow];
+  const Received& received = own->second.ring[place_in_ring(request.number)];
   return received.number == request.number &&
          (received.key == key_version_of(request.body) || mutant(Mutant::notice_of_any_key)) &&
          (received.fingerprint == request_auth_of(request).fingerprint || mutant(Mutant::notice_of_any_body));

@@ -51,7 +51,9 @@ std::optional<RejectReason> PbftEngine::proposal_fault(const Batch& batch) const
   for (const RequestPtr& request : batch.requests) largest = std::max(largest, request->body.size());
   if (batch.encoded.size() > kMaxProposedBytes + largest + kMaxProposalFraming) return RejectReason::oversized;
   if (std::ranges::adjacent_find(batch.keys) != batch.keys.end()) return RejectReason::duplicate_request;
-  const auto is_from_before_restore = [&](const RequestKey& key) { return key.second < config_.lowest_request; };
+  const auto is_from_before_restore = [&](const RequestKey& key) {
+    return position_of(key.second) < config_.lowest_request.value;
+  };
   if (std::ranges::any_of(batch.keys, is_from_before_restore)) return RejectReason::already_executed;
   return std::nullopt;
 }

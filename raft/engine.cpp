@@ -119,7 +119,7 @@ void RaftEngine::executed(const Committed& slot, const Execution& execution) {
   if (slot.batch != nullptr) {
     for (const RequestPtr& request : slot.batch->requests) requests_.executed({request->client, request->number});
   }
-  for (const auto& [client, last] : execution.spent) requests_.spent(client, last);
+  for (const auto& [client, numbers] : execution.spent) requests_.spent(client, numbers);
   cooldown_.executed(sequence, ticks_, requests_.took(execution));
   if (execution.state) {
     checkpoint_ = sequence;

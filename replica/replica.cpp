@@ -349,10 +349,12 @@ Execution Replica::execute(const Committed& slot) {
   if (group().end()) engine_->end_at(*group().end());
   // No primary takes their waiting requests, so no timer may run for them.
   for (const ClientId id : application_.take_invalidated_clients())
-    execution.spent.emplace_back(id, RequestNumber(UINT64_MAX));
+    execution.spent.emplace_back(id, SpentNumbers::all());
+  std::set<ClientId> served;
   for (const Application::Answer& a : answers) {
     if (a.verdict != SessionVerdict::fresh) continue;  // it moves no window and costs no work
-    execution.spent.emplace_back(a.request->client, application_.spent(a.request->client));
+    if (served.insert(a.request->client).second)
+      execution.spent.emplace_back(a.request->client, application_.spent(a.request->client));
     const std::size_t commands = a.results.size();
     const std::size_t usual = std::min(commands, kUsualCommands);
     const std::uint64_t of_lists = kOrderingPerUnit * (a.work - kWorkPerCommand * commands);

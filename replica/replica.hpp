@@ -124,7 +124,9 @@ class Replica final : private EffectHandler {
     return wall_clock_.value == 0 || agreed < wall_clock_.value ? 0 : agreed - wall_clock_.value;
   }
   // The client's highest executed request number, or 0 if there is none.
-  RequestNumber last_request(ClientId client) const { return application_.last_request(client); }
+  std::uint64_t last_position(ClientId client, SessionId session) const {
+    return application_.last_position(client, session);
+  }
   const ReplicaCounters& counters() const { return counters_; }
   // Called with each new piece of evidence, for the log.
   std::function<void(const EvidenceFound&)> on_evidence;

@@ -3,11 +3,18 @@
 #include <algorithm>
 
 #include "core/admission/shares.hpp"
+#include "core/sessions.hpp"
 
 namespace breakwater {
 
-void ClientRoutes::heard(ClientId client, const ClientRoute& route) {
-  std::vector<Recent>& recent = clients_[client].recent;
+static_assert(kMaxSessions >= kClientConnectionLimits.per_key, "each connection of a client may have its own session");
+
+void ClientRoutes::heard(ClientId client, const ClientRoute& route, SessionId session) {
+  std::map<SessionId, Session>& sessions = clients_[client];
+  sessions[session].last_heard = ++frames_;
+  if (sessions.size() > kMaxSessions + 1)
+    sessions.erase(std::ranges::min_element(sessions, {}, [](const auto& other) { return other.second.last_heard; }));
+  std::vector<Recent>& recent = sessions[session].recent;
   const auto known =
       std::ranges::find(recent, route.routing_id, [](const Recent& r) -> const Bytes& { return r.route.routing_id; });
   if (known != recent.end()) {
@@ -18,32 +25,39 @@ void ClientRoutes::heard(ClientId client, const ClientRoute& route) {
   recent.push_back({route});
 }
 
-void ClientRoutes::wants_silence(ClientId client, const ClientRoute& route, bool silence) {
-  heard(client, route);
-  clients_[client].recent.back().wants_silence = silence;
+void ClientRoutes::wants_silence(ClientId client, const ClientRoute& route, bool silence, SessionId session) {
+  heard(client, route, session);
+  clients_[client][session].recent.back().wants_silence = silence;
 }
 
 void ClientRoutes::asked(ClientId client, RequestNumber number, const ClientRoute& route) {
-  heard(client, route);
-  std::map<RequestNumber, ClientRoute>& askers = clients_[client].askers;
+  heard(client, route, session_of(number));
+  std::map<RequestNumber, ClientRoute>& askers = clients_[client][session_of(number)].askers;
   askers.insert_or_assign(number, route);
   if (askers.size() > kNumbersKept) askers.erase(askers.begin());
 }
 
+const ClientRoutes::Session* ClientRoutes::find(ClientId client, RequestNumber number) const {
+  const auto sessions = clients_.find(client);
+  if (sessions == clients_.end()) return nullptr;
+  const auto session = sessions->second.find(session_of(number));
+  return session == sessions->second.end() ? nullptr : &session->second;
+}
+
 bool ClientRoutes::has_route(ClientId client, RequestNumber number) const {
-  const auto known = clients_.find(client);
-  if (known == clients_.end()) return false;
-  return known->second.askers.contains(number) ||
-         std::ranges::any_of(known->second.recent, [](const Recent& recent) { return !recent.wants_silence; });
+  const Session* const known = find(client, number);
+  if (known == nullptr) return false;
+  return known->askers.contains(number) ||
+         std::ranges::any_of(known->recent, [](const Recent& recent) { return !recent.wants_silence; });
 }
 
 std::vector<ClientRoute> ClientRoutes::routes_of(ClientId client, RequestNumber number, std::size_t bytes) const {
-  const auto known = clients_.find(client);
-  if (known == clients_.end()) return {};
-  const auto asker = known->second.askers.find(number);
-  if (asker != known->second.askers.end()) return {asker->second};
+  const Session* const known = find(client, number);
+  if (known == nullptr) return {};
+  const auto asker = known->askers.find(number);
+  if (asker != known->askers.end()) return {asker->second};
   std::vector<ClientRoute> routes;
-  for (const Recent& recent : known->second.recent) {
+  for (const Recent& recent : known->recent) {
     if (!recent.wants_silence) routes.push_back(recent.route);
   }
   if (bytes > kMaxCopiedBytes && routes.size() > 1) return {routes.back()};

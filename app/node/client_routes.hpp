@@ -4,26 +4,28 @@
 #include <map>
 #include <vector>
 
+#include "core/request_number.hpp"
 #include "net/transport/transport.hpp"
 
 namespace breakwater {
 
-// A client may have several connections: its processes share one key, and each may reconnect at any time. Memory is
-// bounded per client, and the transport admits only the clients in the roster. One thread.
+// A client may have several connections: its processes share one key, and each may reconnect at any time. Each session
+// of a client has its own routes. Memory is bounded per client, and the transport admits only the clients in the
+// roster. One thread.
 class ClientRoutes {
  public:
-  static constexpr std::size_t kRecentRoutes = 4;   // per client; a new route replaces the least recently heard
-  static constexpr std::size_t kNumbersKept = 256;  // routes by request number, per client; drops the lowest first
+  static constexpr std::size_t kRecentRoutes = 4;   // per session; a new route replaces the least recently heard
+  static constexpr std::size_t kNumbersKept = 256;  // routes by request number, per session; drops the lowest first
 
   // Records a frame from `client` on `route`. Unrequested answers may go there, unless the route asked for silence.
-  void heard(ClientId client, const ClientRoute& route);
-  void wants_silence(ClientId client, const ClientRoute& route, bool silence);
+  void heard(ClientId client, const ClientRoute& route, SessionId session = kSharedSession);
+  void wants_silence(ClientId client, const ClientRoute& route, bool silence, SessionId session = kSharedSession);
   // Records that `route` sent request `number`. The answer goes to the last route that sent it.
   void asked(ClientId client, RequestNumber number, const ClientRoute& route);
 
   // Returns the route that sent request `number`. A replica also answers requests that the client did not send to it.
-  // For those, returns the client's recent routes that did not ask for silence, oldest first. Returns no route for a
-  // client that was never heard. `bytes` is the size of the answer.
+  // For those, returns the session's recent routes that did not ask for silence, oldest first. Returns no route for a
+  // session that was never heard. `bytes` is the size of the answer.
   std::vector<ClientRoute> routes_of(ClientId client, RequestNumber number, std::size_t bytes = 0) const;
   // Whether routes_of() would return a route.
   bool has_route(ClientId client, RequestNumber number) const;
@@ -33,11 +35,15 @@ class ClientRoutes {
     ClientRoute route;
     bool wants_silence = false;
   };
-  struct Client {
+  struct Session {
     std::vector<Recent> recent;  // the most recently heard comes last
     std::map<RequestNumber, ClientRoute> askers;
+    std::uint64_t last_heard = 0;  // a value of `frames_`
   };
-  std::map<ClientId, Client> clients_;
+  const Session* find(ClientId client, RequestNumber number) const;
+
+  std::map<ClientId, std::map<SessionId, Session>> clients_;
+  std::uint64_t frames_ = 0;
 };
 
 }  // namespace breakwater

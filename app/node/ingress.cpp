@@ -29,7 +29,9 @@ void Node::on_hint(const Principal& principal, const Hint& hint, const ClientRou
       transport().penalize(peer, kMinPenaltyBytes);
       return replica_.count_rejected(RejectReason::throttled);
     }
-    if (!echo->is_answer) parts_.host.message_sender().send_frame(peer, encode_frame(Echo{echo->sent, true}));
+    if (echo->state && quorums_.has(peer)) states_.heard(peer, *echo->state, replica_.executed());
+    if (!echo->is_answer)
+      parts_.host.message_sender().send_frame(peer, encode_frame(Echo{echo->sent, true, states_.latest_root()}));
     return;
   }
   // The transport admits only the connections of the key that the host knows.
@@ -198,11 +200,11 @@ void Node::on_set_link_faults(const FromClient& from, const SetLinkFaults& fault
 }
 
 void Node::on_status_query(const FromClient& from, const StatusQuery& query) {
-  parts_.host.routes().wants_silence(from.client, from.route, query.silence);
+  parts_.host.routes().wants_silence(from.client, from.route, query.silence, query.session);
   const bool is_rate_limited = query.with_state_digest && !parts_.host.has_role(from.client, ClientRole::operator_role);
   StatusReport& report = is_rate_limited ? recent_report_with_digest() : report_of_this_tick(query.with_state_digest);
-  report.last_request =
-      std::max(replica_.last_request(from.client), RequestNumber(parts_.host.latest().protocol.lowest_request));
+  report.last_request = RequestNumber(
+      std::max(replica_.last_position(from.client, query.session), parts_.host.latest().protocol.lowest_request));
   // Events show bookings, and a writer may not see those of the others.
   const bool may_watch = parts_.host.has_role(from.client, ClientRole::operator_role) ||
                          parts_.host.has_role(from.client, ClientRole::reader);
@@ -223,6 +225,7 @@ StatusReport& Node::report_of_this_tick(bool with_state_digest) {
   if (report_ && (!with_state_digest || report_->state_digest != Digest{})) return *report_;
   report_ = make_status_report(sources_, engine_status(), with_state_digest);
   report_->unheard = unheard();
+  states_.report(*report_);
   report_->counters.emplace_back("first_event", trace_buffer_.first());
   const Timing timing = timing_estimator_.timing(parts_.clocks.steady());
   report_->counters.emplace_back("quorum_round_trip_us", timing.round_trip);

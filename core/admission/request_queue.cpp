@@ -152,7 +152,9 @@ void RequestQueue::relay_all() {
 RequestPtr RequestQueue::take_relay(bool large, std::uint64_t now_ticks) {
   const std::optional<ClientId> client = relays_of(large).next();
   if (!client) return nullptr;
-  const Key key{*client, *per_client_.at(*client).of(large).to_relay.begin()};
+  SizeClassQueue& held = per_client_.at(*client).of(large);
+  const Key key{*client, held.relay_order.next_of(held.to_relay)};
+  held.relay_order.took(key.second);
   const RequestPtr request = waiting_.at(key).request;
   relays_of(large).charge(*client, work_of(*request));
   forget_relay(key);
@@ -194,6 +196,12 @@ void RequestQueue::relay_again(std::uint64_t now_ticks, std::uint64_t ticks) {
 
 // --- late requests
 
+// The caller guarantees that the request's timer runs.
+std::uint64_t RequestQueue::start_of_wait(const Waiting& request) const {
+  const SessionTurns& turns = per_client_.at(request.request->client).turns;
+  return *std::max(request.armed, turns.of_others_than(session_of(request.request->number)));
+}
+
 // Calls `visit` for the next unproposed request of each client and kind, if its timer runs. The arguments are the
 // request, the start of its wait, and whether it is in the queue for large requests.
 template <class Visit>
@@ -204,7 +212,8 @@ void RequestQueue::for_each_next_request(const Visit& visit) const {
       if (to_propose.empty()) continue;
       const Waiting& next = waiting_.at({client, *to_propose.begin()});
       if (!next.armed) continue;
-      visit(next, large ? *std::max(next.armed, next.small_turn) : *next.armed, large || has_slow_commands(client));
+      const std::uint64_t start = start_of_wait(next);
+      visit(next, large ? std::max(start, next.small_turn.value_or(0)) : start, large || has_slow_commands(client));
     }
   }
 }
@@ -251,6 +260,7 @@ bool RequestQueue::has_turns(const Waiting& request, std::uint64_t now_ticks, st
 bool RequestQueue::is_late(std::uint64_t now_ticks, std::uint64_t timeout_ticks) const {
   for (const auto& [tick, key] : armed_) {
     if (now_ticks - tick < timeout_ticks) return false;
+    if (now_ticks - start_of_wait(waiting_.at(key)) < timeout_ticks) continue;
     if (!turns_restart_timers() || !has_turns(waiting_.at(key), now_ticks, timeout_ticks)) return true;
   }
   return false;
@@ -368,20 +378,23 @@ std::vector<RequestPtr> RequestQueue::take_batch(const BatchLimits& limits) {
   // Takes the next request of `queue` if it fits. Returns its work, or nothing.
   const auto take = [&](FairScheduler<ClientId>& queue, std::size_t& bytes) -> std::optional<std::uint64_t> {
     const ClientId client = *queue.next();
-    const ClientState& held = per_client_.at(client);
+    ClientState& held = per_client_.at(client);
+    SessionRotation& order = held.of(&queue == &large_).proposal_order;
     // The small requests of a client that takes long wait in the same queue as its large ones. The lower number goes
     // first.
     const std::set<RequestNumber>& small = held.usual.to_propose;
     const std::set<RequestNumber>& large = held.large.to_propose;
-    const bool is_of_large = &queue == &large_ && !large.empty() &&
-                             (!has_slow_commands(client) || small.empty() || *large.begin() < *small.begin());
-    const Key key{client, *held.of(is_of_large).to_propose.begin()};
+    const bool is_of_large =
+        &queue == &large_ && !large.empty() &&
+        (!has_slow_commands(client) || small.empty() || order.precedes(order.next_of(large), order.next_of(small)));
+    const Key key{client, order.next_of(is_of_large ? large : small)};
     const RequestPtr request = waiting_.at(key).request;
     const std::uint64_t cost = cost_of(*request), extra_work = cost - work_of(*request);
     const std::size_t size = request->body.size() + 4 + 8 + Signature::kSize + 4 + extra_work;
     if (bytes > 0 && bytes + size > limits.bytes) return std::nullopt;
     bytes += size;
     batch.push_back(request);
+    order.took(key.second);
     mark_proposed(key);
     queue.charge(client, cost);
     return work_of(*request);
@@ -455,6 +468,8 @@ void RequestQueue::decided(const Key& key) {
 // Only a first execution counts as a turn, because a liar can have old requests decided again and again.
 void RequestQueue::served(const Key& key, bool was_large, std::uint64_t now_ticks) {
   drop_abandoned(key);
+  if (const auto own = per_client_.find(key.first); own != per_client_.end())
+    own->second.turns.served(session_of(key.second), now_ticks);
   if (was_large || has_slow_commands(key.first)) large_served_ = now_ticks;
   note_turn({key.first, turns_must_be_in_order() ? key.second : RequestNumber(0)}, was_large, now_ticks);
 }
@@ -473,13 +488,13 @@ void RequestQueue::note_turn(const Key& key, bool was_large, std::uint64_t tick)
   }
 }
 
-// A correct client never has two outstanding numbers that are a window apart. A faulty client could send a high number
+// A correct session never has two outstanding numbers that are a window apart. A faulty client could send a high number
 // to the backups and keep its window at the primary full of lower numbers. A correct primary would have no capacity for
 // the high number, and the backups would replace that primary.
 void RequestQueue::drop_abandoned(const Key& served) {
-  if (served.second.value > UINT64_MAX - kSessionWindow || !forgets_given_up_requests()) return;
+  if (position_of(served.second) > kMaxPosition - kSessionWindow || !forgets_given_up_requests()) return;
   auto it = waiting_.lower_bound({served.first, RequestNumber(served.second.value + kSessionWindow)});
-  while (it != waiting_.end() && it->first.first == served.first) {
+  for (const auto end = after_session(served); it != end;) {
     if (it->second.armed) forfeit(it++);
     else ++it;
   }
@@ -489,10 +504,10 @@ void RequestQueue::executed(const Key& key) {
   if (const auto it = waiting_.find(key); it != waiting_.end()) erase(it);
 }
 
-void RequestQueue::spent(ClientId client, RequestNumber last) {
-  for (auto it = waiting_.lower_bound({client, RequestNumber(0)});
-       it != waiting_.end() && it->first.first == client && it->first.second <= last;) {
-    forfeit(it++);
+void RequestQueue::spent(ClientId client, const SpentNumbers& numbers) {
+  for (auto it = waiting_.lower_bound({client, RequestNumber(0)}); it != waiting_.end() && it->first.first == client;) {
+    if (numbers.contains(it->first.second)) forfeit(it++);
+    else it = after_session(it->first);
   }
 }
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/admission/fair_scheduler.hpp"
+#include "core/admission/session_rotation.hpp"
 #include "core/engine.hpp"
 #include "core/reject_reason.hpp"
 #include "core/request.hpp"
@@ -24,13 +25,15 @@ inline constexpr std::uint64_t kMaxWaitingWork = std::uint64_t{32} << 20,
 
 // Clients take turns: the client that was served least goes next, with its lowest number. When the queue is full, the
 // client that holds most loses its highest number. So each client's lowest number always has a place. It is proposed
-// after at most one request of every other client, however many requests the others have.
+// after at most one request of every other client, however many requests the others have. If a client has several
+// sessions, they share its turns in rotation.
 //
 // For engines that time requests: a timer starts when a request is relayed to the primary. It stops when that (client,
 // number) is decided, with any body. Progress on other clients' requests does not reset the timer, or a primary could
 // censor one client. Progress on lower numbers of the same client does, because a correct primary takes these first. A
 // group may manage only a few large requests per second in total. So progress on any large request gives all other
-// large requests more time.
+// large requests more time. While the client's other sessions are served, a request is not late: they may have filled
+// the client's window at the primary. It still counts as waiting, so the primary's term ends (has_waited_since).
 //
 // A client may send different requests to different replicas, so that the backups blame a correct primary for a request
 // that it never had capacity for. To prevent this, large requests do not take the places of small ones: each kind has
@@ -116,11 +119,11 @@ class RequestQueue {
   void decided(const Key& key);
   void executed(const Key& key);
   // A request executed for the first time. This counts as a turn for its client and, if the request was large, for the
-  // queue of large requests. The client has given up its requests a window or more above this one, so their timers
-  // stop.
+  // queue of large requests. The client has given up this session's requests a window or more above this one, so
+  // their timers stop.
   void served(const Key& key, bool was_large, std::uint64_t now_ticks);
-  // The client's numbers up to `last` will never execute: no primary or leader accepts them.
-  void spent(ClientId client, RequestNumber last);
+  // These numbers of the client will never execute: no primary or leader accepts them.
+  void spent(ClientId client, const SpentNumbers& numbers);
   // A client owes the cost of the requests that it displaced, gave up or spent by itself. Returns whether it owes any,
   // and takes the cost of `request` off its debt.
   bool pay_debt(const Request& request);
@@ -156,9 +159,11 @@ class RequestQueue {
     std::uint64_t work = 0;   // of the waiting requests
     std::size_t relayed = 0;  // how many of them are relayed and not yet proposed
     std::set<RequestNumber> to_propose = {}, to_relay = {};
+    SessionRotation proposal_order = {}, relay_order = {};
   };
   struct ClientState {
     SizeClassQueue usual = {}, large = {};
+    SessionTurns turns = {};
 
     SizeClassQueue& of(bool are_large) { return are_large ? large : usual; }
     const SizeClassQueue& of(bool are_large) const { return are_large ? large : usual; }
@@ -190,6 +195,10 @@ class RequestQueue {
   std::optional<Key> eviction_candidate_for(const RequestHead& request, bool is_admitted = false) const;
   template <class Visit>
   void for_each_next_request(const Visit& visit) const;
+  Requests::iterator after_session(const Key& key) {
+    return waiting_.upper_bound({key.first, end_of_session(key.second)});
+  }
+  std::uint64_t start_of_wait(const Waiting& request) const;
   void note_turn(const Key& key, bool was_large, std::uint64_t tick);
   bool has_turns(const Waiting& request, std::uint64_t now_ticks, std::uint64_t timeout_ticks) const;
   void drop_abandoned(const Key& served);

@@ -150,7 +150,7 @@ std::expected<ReplicaAnswer, RejectReason> read(const wire::client::StatusReport
 }
 
 StatusQuery read(const wire::client::StatusQuery& in) {
-  StatusQuery query{in.with_state_digest(), in.silence()};
+  StatusQuery query{in.with_state_digest(), in.silence(), {}, SessionId(in.session())};
   if (in.events_after().has_value()) query.events = {*in.events_after(), in.with_suites()};
   return query;
 }
@@ -194,7 +194,7 @@ Bytes encode_frame(const StatusQuery& query) {
   if (query.events) after = query.events->after;
   return seal(builder, Kind::StatusQuery,
               wire::client::CreateStatusQuery(builder, query.with_state_digest, query.silence, after,
-                                              query.events && query.events->with_suites));
+                                              query.events && query.events->with_suites, query.session.value));
 }
 
 Bytes encode_frame(const SetLinkFaults& faults) {

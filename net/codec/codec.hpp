@@ -12,6 +12,7 @@
 
 #include "core/reject_reason.hpp"
 #include "core/reply.hpp"
+#include "core/request_number.hpp"
 #include "core/transfer_messages.hpp"
 #include "net/transport/transport.hpp"
 #include "pbft/limits.hpp"
@@ -44,9 +45,14 @@ bool is_chain_frame(ByteView frame);
 std::expected<ChainMessage::Body, RejectReason> decode_chain_frame(ByteView frame);
 
 // Hints, on any connection. Losing them costs only time.
+struct StateRoot {
+  SequenceNumber slot;
+  Digest root;  // of the state after that slot
+};
 struct Echo {
   std::uint64_t sent = 0;  // microseconds on the steady clock of the side that asks
   bool is_answer = false;
+  std::optional<StateRoot> state = {};  // a recent state of the replica that sends it; only monitoring uses it
 };
 using Hint = std::variant<Echo, RequestAuth>;
 Bytes encode_frame(const Echo& echo);
@@ -64,6 +70,7 @@ struct StatusQuery {
   bool with_state_digest = true;
   bool silence = false;  // from now on, answer only the requests that arrive on this connection
   std::optional<EventQuery> events = {};
+  SessionId session = kSharedSession;  // of the asker; `silence` and the report's `last_request` apply to it
 };
 struct LinkFault {
   static constexpr std::uint32_t kAllLost = 1'000'000, kMaxDelayMs = 60'000;
@@ -92,7 +99,7 @@ struct StatusReport {
   std::uint64_t uptime_s = 0, rss_bytes = 0;
   std::vector<std::pair<std::string, std::uint64_t>> counters;  // metrics by name
   std::set<ReplicaId> cut_off, slowed;                          // by a SetLinkFaults
-  RequestNumber last_request;                                   // the asking client's highest executed request number
+  RequestNumber last_request;                                   // the asker's session continues above this position
   std::set<ReplicaId> unheard;                                  // replicas that have been silent for some seconds
   std::uint32_t configuration = 0;                              // the number of the latest configuration that it knows
   std::string version;                                          // of its program

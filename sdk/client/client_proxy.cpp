@@ -101,7 +101,7 @@ void ClientProxy::announce() {
   announce_again();
 }
 
-void ClientProxy::announce_again() { send_to_all(encode_frame(StatusQuery{false})); }
+void ClientProxy::announce_again() { send_to_all(encode_frame(StatusQuery{false, false, {}, session_})); }
 
 std::optional<RequestNumber> ClientProxy::spent() const {
   if (last_requests_.size() < quorums_.quorum) return std::nullopt;
@@ -322,7 +322,7 @@ void ClientProxy::note_due(const Pending& pending) {
 
 void ClientProxy::announce_repliers() {
   for (const ReplicaId id : quorums_.ids()) {
-    transport_.send(id, encode_frame(StatusQuery{false, !repliers_.is_wanted(id)}));
+    transport_.send(id, encode_frame(StatusQuery{false, !repliers_.is_wanted(id), {}, session_}));
   }
 }
 
@@ -342,7 +342,7 @@ void ClientProxy::try_make_receipt(Pending& pending) const {
 void ClientProxy::drive(Clock::time_point now) {
   if (!request_auths_.empty() && now >= request_auths_due_) send_request_auths();
   if (!pending_.empty() && routing_policy_->is_searching_leader() && now >= next_leader_search_) {
-    send_to_all(encode_frame(StatusQuery{false}));
+    send_to_all(encode_frame(StatusQuery{false, false, {}, session_}));
     next_leader_search_ = now + kLeaderSearchPause;
   }
   if (now < next_due_) return;

@@ -75,15 +75,17 @@ class ClientProxy {
   // Makes this client known to all replicas, so that each can answer it, and asks them for their view and for spent().
   // Without it the first request waits for its retransmission.
   void announce();
+  // Names the session of the next numbers. It takes effect with the next question to the replicas.
+  void use_session(SessionId session) { session_ = session; }
   // Asks again, and keeps the answers received so far.
   void announce_again();
   // How many replicas have answered since the last announce().
   std::size_t announce_replies() const { return last_requests_.size(); }
-  // Returns this client's highest executed request number: a weak quorum knows of one at least that high. Returns
+  // Returns the position above which the session continues: a weak quorum knows of one at least that high. Returns
   // nothing until a quorum has answered since the last announce().
   std::optional<RequestNumber> spent() const;
 
-  // Sends the commands under `number`, which the caller has reserved durably (sdk/client/request_numbers.hpp). The
+  // Sends the commands under `number`, which the caller has reserved (sdk/client/number_source.hpp). The
   // request goes to the presumed primary or leader. It goes to all replicas if that replica is unknown, is slow to
   // answer, or has often been slow lately. Every retry sends the same bytes. Calls `done` once.
   void submit(RequestNumber number, const std::vector<Bytes>& commands, Clock::time_point now, Clock::duration timeout,
@@ -145,6 +147,7 @@ class ClientProxy {
   void send_to_all(const Bytes& frame);
 
   ClientIdentity identity_;
+  SessionId session_ = kSharedSession;
   std::unique_ptr<RoutingPolicy> routing_policy_;
   Quorums quorums_;
   ReplierSelector repliers_;

@@ -3,9 +3,15 @@
 #include <algorithm>
 #include <tuple>
 
+#include "sdk/client/private_numbers.hpp"
+#include "sdk/client/request_numbers.hpp"
 #include "sdk/client/routing_policies.hpp"
 
 namespace breakwater {
+
+namespace {
+std::uint64_t secure_random() { return Reader(SigningKey::random_seed().view()).u64(); }
+}  // namespace
 
 ClusterClient::ClusterClient(const ClusterDir& cluster, const std::string& name, const std::shared_ptr<ClientIo>& io,
                              std::uint64_t numbers)
@@ -25,15 +31,15 @@ ClusterClient::ClusterClient(const ClusterDir& cluster, const std::string& name,
       ClientTransport::open({io, keys.channel(), servers_of(cluster.config), limits_, cluster.quorums().weak - 1});
   if (!transport) throw UserError(transport.error().message);
   transport_ = std::move(*transport);
-  const std::uint64_t nonce = Reader(SigningKey::random_seed().view()).u64();
-  const ClientIdentity identity{id, cluster.config.cluster, nonce, entry.version};
+  const ClientIdentity identity{id, cluster.config.cluster, secure_random(), entry.version};
   client_ = std::make_unique<ClientProxy>(identity, routing_policy_of(cluster.config, bench_), *transport_, *signer_);
   client_->send_hints();
   client_->on_reconfigurations = [this](const ChainResponse& answer) {
     std::ignore = chain_.follow(answer.reconfigurations);  // a false reconfiguration changes nothing
     must_save_chain_ |= chain_.latest().configuration.number != followed_;
   };
-  numbers_ = std::make_unique<RequestNumbers>(cluster.client_dir(name), numbers);
+  if (numbers == kPrivate) numbers_ = std::make_unique<PrivateNumbers>(secure_random);
+  else numbers_ = std::make_unique<RequestNumbers>(cluster.client_dir(name), numbers);
   session_ = std::make_unique<ClientSession>(*client_, *numbers_);
 }
 

@@ -9,7 +9,6 @@
 #include <cerrno>
 #include <charconv>
 #include <cstring>
-#include <limits>
 #include <thread>
 
 #include "core/sessions.hpp"
@@ -101,8 +100,6 @@ std::int64_t seconds_now() {
   return std::chrono::duration_cast<std::chrono::seconds>(since_epoch).count();
 }
 
-constexpr std::uint64_t kLastNumber = std::numeric_limits<off_t>::max() - 1;
-
 }  // namespace
 
 RequestNumbers::RequestNumbers(std::filesystem::path client_directory, std::uint64_t block)
@@ -147,7 +144,7 @@ std::expected<std::optional<RequestNumber>, std::string> RequestNumbers::take_lo
   const bool is_usable = next_ <= last_ && next_ > spent && *counter >= last_ && *counter < next_ + kSessionWindow;
   if (!is_usable) {
     const std::uint64_t first = std::max({*counter, last_, spent}) + 1;
-    if (first == 0 || first > kLastNumber + 1 - block_) {
+    if (first == 0 || first > kMaxPosition + 1 - block_) {
       return fault(file, "this client's request numbers are used up; make a new client");
     }
     const std::optional<std::uint64_t> oldest = oldest_in_use(first);

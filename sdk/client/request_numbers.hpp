@@ -8,36 +8,36 @@
 #include <set>
 #include <string>
 
-#include "core/ids.hpp"
+#include "sdk/client/number_source.hpp"
 
 namespace breakwater {
 
-// A group remembers a window of numbers per client (core/sessions.hpp). A request whose number leaves the window
-// can no longer execute, and nobody can tell whether it did before. So a number is in use from take() to release(), and
-// take() never moves the window past a number that any process is using. A process that exits releases its numbers. A
-// suspended process blocks the others for at most kLongestUse; when it resumes, it learns that its request expired.
+// These are the numbers of the client's shared session. take() never moves the window past a number that any process
+// of this directory is using. A process that exits releases its numbers. A suspended process blocks the others for at
+// most kLongestUse; when it resumes, it learns that its request expired.
 // Only a process that is suspended while changing the counter blocks the others until it resumes.
 //
 // The directory holds `counter`, the last number taken, and `counter.lock`. A process locks byte 0 of `counter.lock` to
 // change the counter, and byte n to use number n. That file also records when each number of the window was taken. One
 // thread; other objects, in any process, may use the same directory.
-class RequestNumbers {
+class RequestNumbers final : public NumberSource {
  public:
   static constexpr std::chrono::seconds kLongestUse{60};
 
   // Takes `block` numbers from the counter at a time, because each update costs a sync. Takes single numbers if the
   // window cannot hold a block. Numbers left over at the end are never used.
   RequestNumbers(std::filesystem::path client_directory, std::uint64_t block);
-  ~RequestNumbers();
+  ~RequestNumbers() override;
   RequestNumbers(const RequestNumbers&) = delete;
   RequestNumbers& operator=(const RequestNumbers&) = delete;
 
   // Returns a number above `spent` that is handed out only once; this is on disk before the call returns. Returns
   // nothing if the number would be too far above one in use, or if another process holds the counter for longer than a
   // disk write takes. The error is one line that includes the fix.
-  std::expected<std::optional<RequestNumber>, std::string> take(RequestNumber spent);
-  // Call this when the request is answered or given up. The caller guarantees that `number` is in use.
-  void release(RequestNumber number);
+  std::expected<std::optional<RequestNumber>, std::string> take(RequestNumber spent) override;
+  void release(RequestNumber number) override;
+  SessionId session() const override { return kSharedSession; }
+  void collided(RequestNumber) override {}
 
  private:
   static constexpr std::chrono::milliseconds kLockTimeout{500};

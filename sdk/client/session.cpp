@@ -15,12 +15,15 @@ void ClientSession::submit(std::vector<Bytes> commands, Clock::time_point now, C
 }
 
 std::expected<void, std::string> ClientSession::drive(Clock::time_point now) {
-  give_up_late(now);
+  give_up(now, now);
   if (waiting_.empty()) return {};
   if (!spent_) ask_for_spent(now);
   while (spent_ && !waiting_.empty()) {
     const auto number = numbers_.take(*spent_);
-    if (!number) return std::unexpected(number.error());
+    if (!number) {
+      give_up(now, Clock::time_point::max());
+      return std::unexpected(number.error());
+    }
     if (!*number) break;
     Waiting request = std::move(waiting_.front());
     waiting_.pop_front();
@@ -41,10 +44,10 @@ void ClientSession::ask_for_spent(Clock::time_point now) {
   }
 }
 
-void ClientSession::give_up_late(Clock::time_point now) {
+void ClientSession::give_up(Clock::time_point now, Clock::time_point latest_deadline) {
   std::vector<Waiting> late;
   for (auto it = waiting_.begin(); it != waiting_.end();) {
-    if (now < it->deadline) {
+    if (latest_deadline < it->deadline) {
       ++it;
       continue;
     }
@@ -65,7 +68,11 @@ void ClientSession::send(RequestNumber number, Waiting request, Clock::time_poin
   client_.submit(number, commands, now, left, [this, number, request = std::move(request)](const Outcome& outcome) {
     numbers_.release(number);
     const bool is_reused = outcome.status == ReplyStatus::number_reused;
-    if (is_reused || outcome.status == ReplyStatus::expired) spent_.reset();  // others used more numbers than we knew
+    if (is_reused || outcome.status == ReplyStatus::expired) {  // others used more numbers than we knew
+      numbers_.collided(number);
+      client_.use_session(numbers_.session());
+      spent_.reset();
+    }
     if (is_reused) return waiting_.push_front(request);
     --outstanding_;
     request.done(outcome);

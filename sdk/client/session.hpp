@@ -4,31 +4,34 @@
 #include <deque>
 
 #include "sdk/client/client_proxy.hpp"
-#include "sdk/client/request_numbers.hpp"
+#include "sdk/client/number_source.hpp"
 
 namespace breakwater {
 
-// Before its first request, the session asks the group for the highest executed number, so that a counter restored from
-// a copy does no harm. It asks again whenever a number turns out to be spent. A request with a reused number has not
-// run and never will, so the session silently retries it with the next number. An expired request may have run, so the
-// caller gets "expired" as its outcome.
+// Before its first request, the session asks the group for the highest executed position, so that it needs no counter,
+// and a counter restored from a copy does no harm. It asks again whenever a number turns out to be spent. A request
+// with a reused number has not run and never will, so the session silently retries it with the next number. An expired
+// request may have run, so the caller gets "expired" as its outcome.
 //
 // A request waits here until the group has answered that question, and while its number would move the window past one
-// in use (sdk/client/request_numbers.hpp). One thread. The ClientProxy and its parts must outlive the session.
+// in use (sdk/client/number_source.hpp). One thread. The ClientProxy and its parts must outlive the session.
 class ClientSession {
  public:
   using Clock = ClientProxy::Clock;
 
-  ClientSession(ClientProxy& client, RequestNumbers& numbers) : client_(client), numbers_(numbers) {}
+  ClientSession(ClientProxy& client, NumberSource& numbers) : client_(client), numbers_(numbers) {
+    client_.use_session(numbers_.session());
+  }
 
   // `done` is called once, from drive() or ClientProxy::receive(); it may submit again. When a request was given up
   // before it was sent, its outcome has the number 0: it did not run.
   void submit(std::vector<Bytes> commands, Clock::time_point now, Clock::duration timeout, ClientProxy::Done done);
   // Sends the requests that are ready and gives up those that timed out. It is cheap; call it every few milliseconds,
-  // with ClientProxy::drive(). Returns a one-line error if it cannot take request numbers.
+  // with ClientProxy::drive(). Returns a one-line error if it cannot take request numbers; the waiting requests then
+  // end as not sent.
   std::expected<void, std::string> drive(Clock::time_point now);
 
-  // Makes the session ask the group again before its next request.
+  // Makes the session ask the group again before its next request. The group may have evicted an idle session.
   void forget_spent() { spent_.reset(); }
 
   // Requests without an outcome.
@@ -41,11 +44,11 @@ class ClientSession {
     ClientProxy::Done done;
   };
   void ask_for_spent(Clock::time_point now);
-  void give_up_late(Clock::time_point now);
+  void give_up(Clock::time_point now, Clock::time_point latest_deadline);
   void send(RequestNumber number, Waiting request, Clock::time_point now);
 
   ClientProxy& client_;
-  RequestNumbers& numbers_;
+  NumberSource& numbers_;
   std::deque<Waiting> waiting_;  // in sending order
   std::size_t outstanding_ = 0;
   bool is_asking_ = false;  // asking the group which numbers are spent

@@ -1,4 +1,6 @@
 // Clients: their mistakes, and lies told to them (hazards 35 to 38).
+#include <boost/test/data/monomorphic.hpp>
+#include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 
 #include "tests/hazards/fixture.hpp"
@@ -11,13 +13,13 @@ BOOST_AUTO_TEST_SUITE(clients)
 BOOST_AUTO_TEST_CASE(hazard_35_client_skips_to_the_last_number) {
   Fixture fixture(group_of(4));
   fixture.open(4);
-  const auto send_to_all = [&](std::uint64_t number, booking::BookingNumber booking) {
+  const auto send_to_all = [&](std::uint64_t number, std::uint64_t booking) {
     const RequestPtr request = fixture.reserve_request(5, number, booking);
     for (std::uint32_t id = 0; id < 4; ++id) fixture.send_request(request, ReplicaId(id));
     fixture.run_for(1000);
   };
-  for (const std::uint64_t n : {std::uint64_t{1'000'000}, ~std::uint64_t{0}}) {
-    send_to_all(n, 500 + n % 10);
+  for (const std::uint64_t n : {std::uint64_t{1'000'000}, ~std::uint64_t{0}, kMaxPosition}) {
+    send_to_all(n, 500 + n % 100);
     BOOST_TEST(fixture.has_executed(1, ClientId(5), n));
   }
   // The client harms only itself: every replica treats its lower numbers as spent for ever.
@@ -67,7 +69,7 @@ BOOST_AUTO_TEST_CASE(hazard_37_flood_of_well_signed_requests) {
   Fixture fixture(group_of(4));
   fixture.open(64);
   std::uint64_t number = 0;
-  booking::BookingNumber booking = 0;
+  std::uint64_t booking = 0;
   for (int i = 0; i < 1000; ++i) {  // ten seconds: five time-outs
     for (std::uint32_t id = 0; id < 4; ++id) {
       for (int k = 0; k < 80; ++k) fixture.send_request(fixture.reserve_request(9, ++number, 5000), ReplicaId(id));
@@ -82,8 +84,8 @@ BOOST_AUTO_TEST_CASE(hazard_37_flood_of_well_signed_requests) {
 }
 
 // A client sends two backups a request with a number far above those that it sends to the primary. Whenever the backups
-// might relay that request, the client fills its window at the primary.
-BOOST_AUTO_TEST_CASE(hazard_37_request_that_the_primary_is_kept_from) {
+// might relay that request, the client fills its window at the primary. The request may belong to another session.
+BOOST_DATA_TEST_CASE(hazard_37_request_that_the_primary_is_kept_from, boost::unit_test::data::make({0, 7}), session) {
   Fixture fixture(group_of(4));
   fixture.open(64);
   std::uint64_t sent = 0;
@@ -99,7 +101,8 @@ BOOST_AUTO_TEST_CASE(hazard_37_request_that_the_primary_is_kept_from) {
     }
   };
   fill_for(20);
-  const RequestPtr kept = fixture.reserve_request(9, 1'000'000'000, 5000);
+  const RequestNumber number = number_in(SessionId(static_cast<std::uint16_t>(session)), 1'000'000'000);
+  const RequestPtr kept = fixture.reserve_request(9, number.value, 5000);
   for (const std::uint32_t backup : {2u, 3u}) fixture.send_request(kept, ReplicaId(backup));
   for (int quarter = 0; quarter < 4; ++quarter) {
     fill_for(20);

@@ -28,7 +28,7 @@ BOOST_AUTO_TEST_CASE(sessions_outside_digest) {
   fixture.settles();
   const std::size_t first = fixture.reserve(1, 8841);
   fixture.settles();
-  fixture.cluster.submit(1, booking::Cancel{8841});
+  fixture.cluster.submit(1, booking::Cancel{"8841"});
   for (std::uint64_t i = 0; i < 8; ++i) {
     fixture.reserve(2, 100 + i);
     fixture.settles();
@@ -48,7 +48,7 @@ static void propose_before_and_after_a_restart(bool loses_transaction) {
   ClusterOptions options;
   options.byzantine[0] = Fixture::kScripted;
   Fixture fixture(options);
-  const auto propose = [&](booking::BookingNumber booking) {
+  const auto propose = [&](std::uint64_t booking) {
     const BatchPtr batch = fixture.batch(1, booking);
     fixture.send_as(
         0, {1}, std::make_shared<PrePrepare>(fixture.sign(StatementKind::pre_prepare, 0, 0, 1, batch->digest), batch));
@@ -89,11 +89,34 @@ BOOST_AUTO_TEST_CASE(re_execute) {
   fixture.settles();
   const std::size_t first = fixture.reserve(1, 8841);
   fixture.settles();
-  fixture.cluster.submit(1, booking::Cancel{8841});
+  fixture.cluster.submit(1, booking::Cancel{"8841"});
   fixture.settles();
   fixture.cluster.send_request(fixture.cluster.call(first).request, ReplicaId(0));
   fixture.cluster.run_for(500);
-  fixture.cluster.submit(2, booking::Show{{}, {}, 8841});
+  fixture.cluster.submit(2, booking::Show{{}, {}, "8841"});
+  fixture.check_safe_and_live();
+}
+
+// So many sessions begin that the group evicts the first. The replicas restart, and its request comes again.
+BOOST_AUTO_TEST_CASE(evicted_session_forgotten) {
+  Fixture fixture({});
+  fixture.open_voyage();
+  fixture.settles();
+  const auto send = [&](std::uint16_t session, const booking::Command& command) {
+    const std::uint64_t number = number_in(SessionId(session), session).value;
+    const RequestPtr request = fixture.cluster.make_signed_request(1, number, command);
+    fixture.cluster.send_request(request, ReplicaId(0));
+    fixture.cluster.run_for(100);
+    return request;
+  };
+  const RequestPtr first = send(1, booking::Reserve{{{"V"}, {}, "A"}, "8841"});
+  for (std::uint16_t session = 2; session < 2 * kMaxSessions; ++session) send(session, booking::Cancel{"8841"});
+  for (std::uint32_t id = 0; id < 4; ++id) fixture.cluster.crash(id);
+  for (std::uint32_t id = 0; id < 4; ++id) fixture.cluster.restart(id);
+  fixture.cluster.run_for(1000);
+  for (std::uint32_t id = 0; id < 4; ++id) fixture.cluster.send_request(first, ReplicaId(id));
+  fixture.cluster.run_for(1000);
+  fixture.cluster.submit(2, booking::Show{{}, {}, "8841"});
   fixture.check_safe_and_live();
 }
 
@@ -103,7 +126,7 @@ BOOST_AUTO_TEST_CASE(request_without_nonce) {
   fixture.open_voyage();
   fixture.reserve(1, 8841);
   fixture.settles();
-  const std::size_t cancelled = fixture.cluster.submit(1, booking::Cancel{8841});
+  const std::size_t cancelled = fixture.cluster.submit(1, booking::Cancel{"8841"});
   fixture.settles();
   fixture.cluster.restore_counter(1, 0);
   const std::size_t again = fixture.reserve(1, 8841);
@@ -124,8 +147,8 @@ BOOST_AUTO_TEST_CASE(results_spend_numbers) {
     fixture.cluster.submit(0, booking::Open{"W", name, 1, {}});
     fixture.settles();
   }
-  const RequestPtr booking = fixture.cluster.make_signed_request(1, 1, booking::Reserve{{"V", {}, "A"}, 8841});
-  const std::vector<Bytes> refused(kMaxCommandsPerRequest, booking::encode(booking::Reserve{{"W", {}, "D"}, 8842}));
+  const RequestPtr booking = fixture.cluster.make_signed_request(1, 1, booking::Reserve{{{"V"}, {}, "A"}, "8841"});
+  const std::vector<Bytes> refused(kMaxCommandsPerRequest, booking::encode(booking::Reserve{{{"W"}, {}, "D"}, "8842"}));
   for (std::uint64_t n = 2; n <= 20; ++n) {
     const RequestPtr later = fixture.cluster.make_signed_request(1, n, refused);
     for (std::uint32_t id = 0; id < 4; ++id) fixture.cluster.send_request(later, ReplicaId(id));
@@ -133,7 +156,7 @@ BOOST_AUTO_TEST_CASE(results_spend_numbers) {
   }
   for (std::uint32_t id = 0; id < 4; ++id) fixture.cluster.send_request(booking, ReplicaId(id));
   fixture.cluster.run_for(1000);
-  const std::size_t asked = fixture.cluster.submit(2, booking::Show{{}, {}, 8841});
+  const std::size_t asked = fixture.cluster.submit(2, booking::Show{{}, {}, "8841"});
   fixture.settles();
   if (!fixture.cluster.call(asked).result || !fixture.cluster.call(asked).result->accepted) {
     BOOST_ERROR("violated: liveness: a request within its client's window is never executed");

@@ -210,7 +210,10 @@ BOOST_AUTO_TEST_CASE(a_restored_group_orders_no_request_from_before) {
   rig.config.lowest_request = RequestNumber(1000);
   rig.restart();
   BOOST_TEST((rig.engine->admit(*rig.request(1, 999)) == RejectReason::already_executed));
+  const RequestPtr of_a_gateway = rig.request(1, number_in(SessionId(7), 999).value);
+  BOOST_TEST((rig.engine->admit(*of_a_gateway) == RejectReason::already_executed));
   const AgreedTime now(EngineRig::kNowUs);
+  rig.step(rig.pre_prepare(0, 3, make_batch(now, {of_a_gateway})));
   rig.step(rig.pre_prepare(0, 1, make_batch(now, {rig.request(1, 1000), rig.request(2, 999)})));
   BOOST_TEST(rig.sent_of<Prepare>().empty());
   rig.step(rig.pre_prepare(0, 2, make_batch(now, {rig.request(1, 1000)})));

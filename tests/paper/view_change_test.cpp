@@ -60,7 +60,7 @@ BOOST_AUTO_TEST_CASE(a_request_that_is_spent_times_nobody) {
   EngineRig rig(1);
   rig.submit(rig.request(7, 1));
   rig.submit(rig.request(8, 1));
-  rig.spent = {{ClientId(7), RequestNumber(1)}};
+  rig.spent = {{ClientId(7), SpentNumbers{{RequestNumber(1)}}}};
   rig.decide(0, 1, make_batch(AgreedTime(EngineRig::kNowUs), {rig.request(8, 1)}));
   rig.tick(rig.config.view_change_timeout_ticks * 2);
   BOOST_TEST(rig.sent_of<ViewChange>().empty());

@@ -23,7 +23,7 @@ namespace {
 
 constexpr const char* kStartOverHint =
     "To give that one up, with any keys that were made for it, remove restore.pending and restore.own";
-constexpr std::uint64_t kRequestsPerSecond = 1'000'000;  // more than a client can make
+constexpr std::uint64_t kRequestsPerSecond = 50'000;  // more than a client sustains; positions last until 2148
 
 // A replica keeps its directory until a restore is signed. The keys of its successor wait here.
 std::filesystem::path successor_keys_dir(const ClusterDir& cluster, ReplicaId id) {
@@ -68,8 +68,8 @@ void expect_group_stopped(const ClusterDir& cluster, bool only_here) {
 // The group forgets the requests after the checkpoint. A client must never use their numbers again.
 std::uint64_t next_lowest_request(std::uint64_t before) {
   const auto now =
-      std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch());
-  return std::max(before + kRequestsPerSecond, static_cast<std::uint64_t>(now.count()));
+      std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch());
+  return std::max(before + kRequestsPerSecond, static_cast<std::uint64_t>(now.count()) * (kRequestsPerSecond / 1000));
 }
 
 // A replica that began anew under keys that have voted would not remember its promises.

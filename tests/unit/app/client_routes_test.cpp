@@ -3,6 +3,7 @@
 
 #include "app/node/client_routes.hpp"
 #include "core/admission/shares.hpp"
+#include "core/sessions.hpp"
 
 namespace breakwater::client_routes_test {
 namespace {
@@ -93,6 +94,14 @@ BOOST_AUTO_TEST_CASE(a_long_answer_is_sent_once) {
   BOOST_TEST(names(routes.routes_of(kClient, RequestNumber(1), kMaxCopiedBytes)) == "1 2 3 ");
   BOOST_TEST(names(routes.routes_of(kClient, RequestNumber(1), kMaxCopiedBytes + 1)) == "3 ");
   BOOST_TEST(names(routes.routes_of(kClient, RequestNumber(2), kMaxCopiedBytes + 1)) == "4 ");
+}
+
+BOOST_AUTO_TEST_CASE(each_session_gets_only_its_own_answers) {
+  ClientRoutes routes;
+  for (std::uint8_t i = 0; i <= kMaxSessions + 1; ++i) routes.wants_silence(kClient, route(i), false, SessionId(i));
+  BOOST_TEST(!routes.has_route(kClient, number_in(SessionId(0), 1)));  // one too many, and least recently heard
+  for (std::uint8_t i = 1; i <= kMaxSessions + 1; ++i)
+    BOOST_TEST(names(routes.routes_of(kClient, number_in(SessionId(i), 1))) == std::to_string(i) + " ");
 }
 
 BOOST_AUTO_TEST_SUITE_END()

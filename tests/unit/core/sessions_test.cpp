@@ -4,14 +4,13 @@
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
-#include <limits>
 #include <map>
 #include <numeric>
 
 namespace breakwater::sessions_test {
 namespace {
 
-constexpr std::uint64_t kLast = std::numeric_limits<std::uint64_t>::max();
+constexpr std::uint64_t kLast = kMaxPosition;
 constexpr ClientId kClient(7);
 const Digest kBody{{1}};
 const Digest kOtherBody{{2}};
@@ -113,7 +112,7 @@ BOOST_AUTO_TEST_CASE(what_is_cached_is_bounded_by_the_window) {
 // A client that asks for long listings must not fill every replica's memory, and must not lose its requests in flight.
 BOOST_AUTO_TEST_CASE(what_is_cached_is_bounded_in_bytes) {
   SessionTable table;
-  const CachedResult large{kBody, SequenceNumber(1), {Bytes(kMaxCachedBytesPerClient / 4 - 8, 7)}};
+  const CachedResult large{kBody, SequenceNumber(1), {Bytes(kMaxCachedBytesPerSession / 4 - 8, 7)}};
   for (std::uint64_t n = 1; n <= 9; ++n) table.remember(kClient, RequestNumber(2 * n), large);
   SessionTable restored;
   for (const Bytes& key : table.take_changed()) {
@@ -126,7 +125,7 @@ BOOST_AUTO_TEST_CASE(what_is_cached_is_bounded_in_bytes) {
     BOOST_TEST(classified(*each, 1) == "fresh");
     BOOST_TEST(classified(*each, 9) == "fresh");
   }
-  table.remember(kClient, RequestNumber(30), {kBody, SequenceNumber(1), {Bytes(2 * kMaxCachedBytesPerClient, 7)}});
+  table.remember(kClient, RequestNumber(30), {kBody, SequenceNumber(1), {Bytes(2 * kMaxCachedBytesPerSession, 7)}});
   BOOST_TEST(classified(table, 30) == "duplicate");  // the newest stays, whatever its size
   BOOST_TEST(classified(table, 18) == "expired");
 }
@@ -344,7 +343,7 @@ BOOST_AUTO_TEST_CASE(long_results_of_all_clients_are_bounded) {
 BOOST_AUTO_TEST_CASE(listings_are_not_part_of_the_state) {
   SessionTable table = table_with({1});
   for (std::uint64_t n = 2; n <= 6; ++n) {
-    table.remember_locally(kClient, RequestNumber(n), long_result(kMaxCachedBytesPerClient / 4 - 100));
+    table.remember_locally(kClient, RequestNumber(n), long_result(kMaxCachedBytesPerSession / 4 - 100));
   }
   BOOST_TEST((table.take_changed() == std::vector<Bytes>{key_of(kClient)}));
   BOOST_TEST((classified(table, 2) == "expired" && classified(table, 3) == "duplicate"));

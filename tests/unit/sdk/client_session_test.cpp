@@ -3,8 +3,11 @@
 #include "sdk/client/session.hpp"
 
 #include <boost/test/unit_test.hpp>
+#include <fstream>
 
 #include "core/sessions.hpp"
+#include "sdk/client/private_numbers.hpp"
+#include "sdk/client/request_numbers.hpp"
 #include "tests/support/client_rig.hpp"
 #include "tests/support/scratch.hpp"
 
@@ -16,6 +19,8 @@ using testing::ClientRig;
 using testing::kCommands;
 
 struct SessionRig : ClientRig {
+  explicit SessionRig(NumberSource* source = nullptr) : session(client, source != nullptr ? *source : numbers) {}
+
   void ask(ClientProxy::Clock::duration timeout = 30s) {
     session.submit(kCommands, now, timeout, [this](const Outcome& o) { outcomes.push_back(o); });
     drive();
@@ -56,7 +61,7 @@ struct SessionRig : ClientRig {
 
   testing::Scratch scratch;
   RequestNumbers numbers{scratch.path(), 1};
-  ClientSession session{client, numbers};
+  ClientSession session;
 };
 
 using Numbers = std::vector<std::uint64_t>;
@@ -144,6 +149,53 @@ BOOST_AUTO_TEST_CASE(what_was_never_sent_is_told_apart) {
   BOOST_TEST(rig.outcomes[0].number.value == 0u);
   BOOST_TEST(rig.sent() == Numbers{});
   BOOST_TEST(rig.session.outstanding() == 0u);
+}
+
+BOOST_AUTO_TEST_CASE(with_a_damaged_counter_nothing_is_sent) {
+  SessionRig rig;
+  rig.ask();
+  rig.report({0, 0, 0, 0});
+  rig.sent();
+  std::ofstream(rig.scratch.path() / "counter") << "x\n";
+  rig.session.submit(kCommands, rig.now, 30s, [&](const Outcome& o) { rig.outcomes.push_back(o); });
+  BOOST_TEST(!rig.session.drive(rig.now).has_value());
+  BOOST_REQUIRE(rig.outcomes.size() == 1u);
+  BOOST_TEST(rig.outcomes[0].number.value == 0u);
+  BOOST_TEST(rig.sent() == Numbers{});
+}
+
+BOOST_AUTO_TEST_CASE(a_process_that_meets_another_in_its_session_moves_to_a_new_one) {
+  PrivateNumbers numbers([draws = std::uint64_t{0}]() mutable { return draws++; });
+  SessionRig rig(&numbers);
+  const auto asked_for = [&] {
+    return std::get<StatusQuery>(decode_client_frame(rig.transport.sent.back().second).value()).session.value;
+  };
+  const auto in = [](std::uint16_t session, std::uint64_t position) {
+    return number_in(SessionId(session), position).value;
+  };
+  rig.ask();
+  rig.ask();
+  BOOST_TEST(asked_for() == 1);
+  rig.report({40, 40, 40, 40});
+  BOOST_TEST(rig.sent() == (Numbers{in(1, 41), in(1, 42)}));
+  rig.answer(in(1, 41), ReplyStatus::number_reused);
+  rig.answer(in(1, 42), ReplyStatus::number_reused);
+  BOOST_TEST(asked_for() == 2);
+  rig.report({900, 900, 900, 900});
+  BOOST_TEST(rig.sent() == (Numbers{in(2, 901), in(2, 902)}));
+  BOOST_TEST(!rig.concluded());
+}
+
+BOOST_AUTO_TEST_CASE(private_numbers_stay_in_their_window_and_their_session) {
+  PrivateNumbers numbers([] { return UINT64_MAX; });
+  BOOST_TEST((numbers.session() != kSharedSession));
+  const RequestNumber oldest = numbers.take(RequestNumber(0)).value().value();
+  BOOST_TEST(!numbers.take(RequestNumber(kSessionWindow)).value().has_value());
+  BOOST_TEST(position_of(numbers.take(RequestNumber(kSessionWindow - 1)).value().value()) == kSessionWindow);
+  BOOST_TEST(!numbers.take(RequestNumber(0)).value().has_value());
+  numbers.release(oldest);
+  BOOST_TEST(position_of(numbers.take(RequestNumber(0)).value().value()) == kSessionWindow + 1);
+  BOOST_TEST(!numbers.take(RequestNumber(kMaxPosition)).has_value());
 }
 
 BOOST_AUTO_TEST_SUITE_END()

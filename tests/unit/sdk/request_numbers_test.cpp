@@ -150,7 +150,7 @@ BOOST_AUTO_TEST_CASE(a_counter_that_cannot_be_opened_is_refused) {
 
 BOOST_AUTO_TEST_CASE(numbers_run_out_without_wrapping) {
   const Scratch scratch;
-  constexpr std::uint64_t kLast = std::numeric_limits<std::int64_t>::max() - 1;  // what a lock can name
+  constexpr std::uint64_t kLast = kMaxPosition;  // the next number belongs to another session
   std::ofstream(scratch.path() / "counter") << kLast - 2 << "\n";
   BOOST_TEST(!taken(scratch.path(), 3).has_value());
   BOOST_TEST(allocated(scratch.path(), 2) == kLast - 1);

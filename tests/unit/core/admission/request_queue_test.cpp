@@ -515,7 +515,7 @@ BOOST_AUTO_TEST_CASE(a_client_owes_what_it_made_useless) {
   for (std::uint64_t n = 1000; n > 1000 - kSessionWindow - 5; --n) offer(queue, request(1, n));
   BOOST_TEST(debt_of(1) == 5u);  // displaced
   queue.executed(key(1, 740));
-  queue.spent(ClientId(1), RequestNumber(743));
+  queue.spent(ClientId(1), SpentNumbers{{RequestNumber(743)}});
   BOOST_TEST(debt_of(1) == 3u);
   queue.arm_all(0);
   queue.served(key(1, 730), false, 1);
@@ -549,7 +549,7 @@ BOOST_AUTO_TEST_CASE(what_ends_leaves_nothing_behind) {
   queue.decided(key(1, 1));
   BOOST_TEST(queue.size() == 6u);
   queue.executed(key(1, 1));
-  queue.spent(ClientId(1), RequestNumber(5));
+  queue.spent(ClientId(1), SpentNumbers{{RequestNumber(5)}});
   BOOST_TEST(queue.size() == 1u);
   BOOST_TEST(queue.unproposed() == 1u);
   queue.executed(key(1, 6));

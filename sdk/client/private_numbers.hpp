@@ -1,0 +1,31 @@
+// Request numbers in a session that belongs to this object alone.
+#pragma once
+
+#include <functional>
+#include <set>
+
+#include "sdk/client/number_source.hpp"
+
+namespace breakwater {
+
+// It draws its session at random and needs no file, so it does not depend on any other process of its client, on this
+// host or another. It draws a new session when it meets another process in its own.
+class PrivateNumbers final : public NumberSource {
+ public:
+  explicit PrivateNumbers(std::function<std::uint64_t()> random);
+
+  SessionId session() const override { return session_; }
+  std::expected<std::optional<RequestNumber>, std::string> take(RequestNumber spent) override;
+  void release(RequestNumber number) override { in_use_.erase(number); }
+  void collided(RequestNumber number) override;
+
+ private:
+  void draw_session();
+
+  std::function<std::uint64_t()> random_;
+  SessionId session_;
+  std::uint64_t last_ = 0;  // the last position taken, in any session; so this object never repeats a number
+  std::set<RequestNumber> in_use_;
+};
+
+}  // namespace breakwater
