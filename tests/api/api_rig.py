@@ -8,6 +8,8 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests/observability"), str(ROOT / "tests/oracle"), str(ROOT / "sdk/python")]
 from observability_rig import PROGRAM, GatewayTest, free_port, wait_until  # noqa: E402,F401
 
+import breakwater  # noqa: E402
+
 
 class Books:
     """Who has which suite. It fails on any event that cannot follow from the earlier ones."""
@@ -18,16 +20,17 @@ class Books:
             self.take(event)
 
     def take(self, event):
-        kind, booking, suite = event["type"], event.get("booking"), (event.get("voyage"), event.get("suite"))
+        kind, booking = event["type"], event.get("booking")
+        suites = [(voyage, event["suite"]) for voyage in event["voyages"]] if booking else []
         if kind == "changed":
-            assert self.suites.pop((event["from_voyage"], event["from_suite"])) == booking, event
-        if kind in ("reserved", "held", "changed", "confirmed"):
-            assert self.suites.setdefault(suite, booking) == booking, event
-            self.states[booking] = self.states[booking] if kind == "changed" else kind
+            assert all(self.suites.pop((voyage, event["from_suite"])) == booking for voyage in event["from_voyages"]), event
+        if kind in ("reserved", "held", "changed", "prolonged", "confirmed"):
+            assert all(self.suites.setdefault(suite, booking) == booking for suite in suites), event
+            self.states[booking] = self.states[booking] if kind in ("changed", "prolonged") else kind
         elif kind in ("cancelled", "hold_expired") and event["suite"]:
-            assert self.suites.pop(suite) == booking, event
+            assert all(self.suites.pop(suite) == booking for suite in suites), event
         elif kind == "closed":
-            self.suites = {key: number for key, number in self.suites.items() if key[0] != event["voyage"]}
+            self.suites = {key: other for key, other in self.suites.items() if key[0] != event["voyage"]}
 
     def occupied(self):
         return {suite: (booking, self.states[booking]) for suite, booking in self.suites.items()}
@@ -37,12 +40,24 @@ class ApiTest(GatewayTest):
     def open(self, voyage, suite_class, suites):
         self.run_words("book", "--as", "operator", "open", "--voyage", voyage, "--class", suite_class, "--suites", suites)
 
+    @property
+    def token(self):
+        """The first gateway makes the file."""
+        file = self.dir / "gateway-token"
+        return file.read_text().strip() if file.exists() else ""
+
+    def site(self, *urls, **more):
+        return breakwater.Client(*(urls or [self.url]), token=self.token, **more)
+
     def connection(self, url=None):
         connection = http.client.HTTPConnection((url or self.url).removeprefix("http://"), timeout=120)
         self.addCleanup(connection.close)
         return connection
 
     def exchange(self, method, path, body=None, url=None, **headers):
+        """A write carries the token, unless Authorization is None. In a header's name, _ stands for -."""
+        headers = {"Authorization": None if method in ("GET", "HEAD") else f"Bearer {self.token}", **headers}
+        headers = {name.replace("_", "-"): value for name, value in headers.items() if value is not None}
         connection = self.connection(url)
         connection.request(method, path, body if body is None or isinstance(body, str) else json.dumps(body), headers)
         self.response = connection.getresponse()
@@ -58,9 +73,9 @@ class ApiTest(GatewayTest):
         self.assertEqual(self.response.getheader("Content-Type"), "application/json" if status < 400 else "application/problem+json")
         return json.loads(data) if status < 400 else json.loads(data)["reason"]
 
-    def put(self, status, number, url=None, **members):
-        body = {"voyage": "V", **({} if "suite" in members else {"class": members.pop("of", "C")}), **members}
-        return self.call(status, "PUT", f"/v1/bookings/{number}", body, url=url)
+    def put(self, status, booking, url=None, key=None, **members):
+        body = {**({} if "voyages" in members else {"voyage": "V"}), **({} if "suite" in members else {"class": members.pop("of", "C")}), **members}
+        return self.call(status, "PUT", f"/v1/bookings/{booking}", body, url=url, Idempotency_Key=key)
 
     def read(self, status, path):
         return self.call(status, "GET", f"{path}?after={self.slot}")

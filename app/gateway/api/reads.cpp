@@ -1,6 +1,8 @@
 #include "app/gateway/api/reads.hpp"
 
+#include "app/gateway/api/request_fields.hpp"
 #include "app/gateway/api/responses.hpp"
+#include "app/gateway/http/body.hpp"
 #include "app/gateway/http/shared_bodies.hpp"
 
 namespace breakwater::gateway {
@@ -10,10 +12,8 @@ namespace {
 using Query = std::function<HttpResponse(const booking::BookingMachine&, std::uint64_t slot)>;
 
 void query_when_fresh(ReadReplica& read_replica, const Call& call, Query query) {
-  const std::optional<std::string> given = call.parameter("after");
-  const std::optional<std::uint64_t> after = given ? feed::parse_number(*given) : 0;
-  if (!after) return call.respond(problem(400, "malformed", "ask with ?after=SLOT"));
-  const auto answer = [&read_replica, slot = *after](const Query& at_state) {
+  const std::uint64_t after = slot_to_await(call);
+  const auto answer = [&read_replica, slot = after](const Query& at_state) {
     return read_replica.learner().booking_state().inspect(
         [&](const booking::BookingMachine& machine, std::uint64_t now) {
           // A learner that has just restarted may be behind the progress that it reported earlier.
@@ -21,8 +21,8 @@ void query_when_fresh(ReadReplica& read_replica, const Call& call, Query query) 
                                                                          : at_state(machine, now);
         });
   };
-  if (read_replica.has(*after)) return call.respond(answer(query));
-  read_replica.await(*after, [answer, later = std::move(query), respond = call.respond](bool is_fresh) {
+  if (read_replica.has(after)) return call.respond(answer(query));
+  read_replica.await(after, [answer, later = std::move(query), respond = call.respond](bool is_fresh) {
     respond(is_fresh ? answer(later) : ReadReplica::stale_response());
   });
 }
@@ -49,13 +49,13 @@ class VoyageListCache {
     std::string voyages = "[";
     for (const auto& [name, at] : machine.inventory().voyages())
       feed::add_item(voyages, voyage_json(machine.inventory().voyage(at)));
-    return read_response(feed::JsonObject().raw("voyages", voyages + "]").close(), slot);
+    return object_response(feed::JsonObject().raw("voyages", voyages + "]").close(), slot);
   }
   static HttpResponse one(const std::string& name, const booking::BookingMachine& machine, std::uint64_t slot) {
     const booking::Result shown = machine.show({name, {}, {}});
     const auto* const suites = std::get_if<booking::VoyageView>(&shown.view);
-    if (suites == nullptr) return not_found_response(shown, slot);
-    return read_response(voyage_json(*machine.inventory().find_voyage(name), suites), slot);
+    if (suites == nullptr) return not_found_response(shown.reason, slot);
+    return object_response(voyage_json(*machine.inventory().find_voyage(name), suites), slot);
   }
 
   std::pair<std::uint64_t, std::uint64_t> cached_for_;
@@ -64,16 +64,21 @@ class VoyageListCache {
 };
 
 void get_booking(ReadReplica& read_replica, const Call& call) {
-  const auto number = booking_number(call.words[0], call.respond);
-  if (!number) return;
-  query_when_fresh(read_replica, call, [number](const booking::BookingMachine& machine, std::uint64_t slot) {
-    const booking::Result shown = machine.show({{}, {}, number});
-    const std::optional<BookingDetails> booked = BookingDetails::of(shown, machine);
-    return booked ? read_response(booked->json(), slot) : not_found_response(shown, slot);
+  const booking::Show show{{}, {}, checked_id(call.words[0])};
+  query_when_fresh(read_replica, call, [&read_replica, show](const auto& machine, std::uint64_t slot) {
+    const booking::Result shown = machine.show(show);
+    const std::optional<ClientId> owner = owner_in(shown);
+    return booking_response(shown, owner ? read_replica.learner().client_name(*owner).value_or("") : "", slot);
   });
 }
 
 }  // namespace
+
+std::uint64_t slot_to_await(const Call& call) {
+  const std::optional<std::uint64_t> after = feed::parse_number(call.parameter("after").value_or("0"));
+  if (!after) throw BadRequest("ask with ?after=SLOT");
+  return *after;
+}
 
 std::vector<Route> read_routes(ReadReplica& read_replica) {
   const auto get_list = [&read_replica, lists = std::make_shared<VoyageListCache>()](const Call& call) {
@@ -83,9 +88,9 @@ std::vector<Route> read_routes(ReadReplica& read_replica) {
                        return lists->of(name, machine, slot, read_replica.progress().span.timeline);
                      });
   };
-  return {{"GET", "/v1/bookings/*", [&read_replica](const Call& call) { get_booking(read_replica, call); }},
-          {"GET", "/v1/voyages", get_list},
-          {"GET", "/v1/voyages/*", get_list}};
+  return {
+      read_route("/v1/bookings/*", {"after"}, [&read_replica](const Call& call) { get_booking(read_replica, call); }),
+      read_route("/v1/voyages", {"after"}, get_list), read_route("/v1/voyages/*", {"after"}, get_list)};
 }
 
 }  // namespace breakwater::gateway

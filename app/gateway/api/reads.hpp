@@ -6,6 +6,9 @@
 
 namespace breakwater::gateway {
 
+// The parameter `after`, or 0. Throws BadRequest.
+std::uint64_t slot_to_await(const Call& call);
+
 // `read_replica` must outlive the use of the routes. They throw nothing. feed_routes() itself may throw UserError.
 std::vector<Route> read_routes(ReadReplica& read_replica);
 std::vector<Route> feed_routes(ReadReplica& read_replica);

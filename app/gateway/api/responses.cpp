@@ -1,5 +1,7 @@
 #include "app/gateway/api/responses.hpp"
 
+#include <fmt/format.h>
+
 #include <nlohmann/json.hpp>
 
 #include "app/feed/event_text.hpp"
@@ -11,68 +13,105 @@ namespace {
 std::pair<unsigned, const char*> meaning_of(booking::Reason reason) {
   using enum booking::Reason;
   switch (reason) {
-    case not_permitted: return {403, "another client of the group made this booking"};
-    case malformed:
-      return {400, "a value is beyond the group's limits, or the group's rules are older than this request"};
+    case not_permitted: return {403, "this booking belongs to another client of the group"};
     case unknown_voyage: return {404, "there is no such voyage; an operator must open it first"};
     case unknown_suite: return {404, "the voyage has no such suite or class"};
-    case unknown_booking: return {404, "no booking has this number now"};
-    case booking_exists: return {409, "this number belongs to a booking of something else"};
+    case unknown_booking: return {404, "no booking has this id now"};
+    case booking_exists: return {409, "a different booking, or another client's, has this id; use another id"};
+    case booking_cancelled:
+      return {409, "a booking with this id was cancelled recently; use another id, or send an Idempotency-Key"};
     case hold_expired: return {409, "the hold's time ran out, and it lost its suite"};
+    case not_held: return {409, "the booking is not a hold, and does not expire"};
+    case hold_is_longer: return {409, "the hold lasts longer than that already"};
     case suite_taken: return {409, "another booking has that suite"};
     case sold_out: return {409, "too few suites of that class are free"};
     case too_many_holds: return {409, "the gateway's client has as many holds as max_holds_per_client allows"};
+    case voyage_exists: return {409, "the class has other suites already, and a class never loses a suite"};
     case voyage_closed: return {409, "that voyage is closed for good"};
     case suite_closed: return {409, "that suite is closed"};
     case still_waiting: return {409, "the booking is on a waitlist, and has no suite yet"};
     case waitlist_full: return {409, "the waitlists of that voyage are full"};
+    case crowded_number: return {409, "too many ids of this client hash alike; use another id"};
+    case too_many_tombstones: return {503, "this client has cancelled too many bookings recently; try again later"};
+    case too_much_at_once: return {503, "the group had no time for it, and did nothing; try again later"};
     default: return {409, "the group refused it"};
   }
 }
 
-}  // namespace
-
-std::optional<BookingDetails> BookingDetails::of(const booking::Result& result,
-                                                 const booking::BookingMachine& machine) {
-  if (const auto* waits = std::get_if<booking::WaitView>(&result.view))
-    return BookingDetails{waits->booking, waits->voyage, waits->suite_class, "", "waiting", 0, waits->place};
-  const auto* const view = std::get_if<booking::BookingView>(&result.view);
-  if (view == nullptr) return std::nullopt;
-  const booking::Voyage* const voyage = machine.inventory().find_voyage(view->voyage);
-  const auto suite = voyage == nullptr ? std::nullopt : voyage->find_suite(view->suite);
-  return BookingDetails{view->booking,
-                        view->voyage,
-                        suite ? voyage->suite_class(voyage->suite(*suite).suite_class).name : "",
-                        view->suite,
-                        name_of(view->state.value_or(booking::SuiteState::free)),
-                        view->hold_expires_us.value_or(0)};
+// The gateway has checked the request's form, so the group can only object to what its settings or its state forbid.
+const char* exceeded_limit(const booking::Command& command) {
+  if (std::holds_alternative<booking::Open>(command) || std::holds_alternative<booking::Extend>(command))
+    return "a suite's name is taken or longer than 64 bytes, or the class or the voyage would have too many suites";
+  return "a value is beyond the group's limits; hold_s must not exceed the setting max_hold_seconds";
 }
 
-std::string BookingDetails::json() const {
+HttpResponse refusal_response(const booking::Command& command, bool has_key, const booking::Result& result,
+                              std::uint64_t slot) {
+  const std::string reason(name_of(result.reason));
+  auto [status, detail] = meaning_of(result.reason);
+  if (result.reason == booking::Reason::malformed) detail = exceeded_limit(command);
+  if (status == 503 && !has_key) return unavailable(reason, detail);
+  Json members = Json::object({{"slot", slot}});
+  if (const auto* has = std::get_if<booking::ClassesView>(&result.view)) members["classes"] = has->classes;
+  // Under a key, every refusal is the call's final outcome.
+  HttpResponse response = status == 503 ? problem(409, reason, fmt::format("{}, with a new key", detail), members)
+                                        : problem(status, reason, detail, members);
+  response.slot = slot;
+  return response;
+}
+
+// A booking that waits has no suite, but a `place`.
+std::string booking_json(const booking::BookingView& view, std::string_view state, std::string_view owner,
+                         std::uint32_t place = 0) {
   feed::JsonObject out;
-  out.number("booking", number).text("voyage", voyage).text_or_null("class", suite_class).text_or_null("suite", suite);
-  out.text("state", state);
-  if (hold_expires_us != 0) out.text("hold_expires", feed::iso_time(hold_expires_us));
-  if (place != 0) out.number("place", place);
+  out.text("booking", view.booking).text("voyage", view.voyages.at(0)).texts("voyages", view.voyages);
+  out.text("class", view.suite_class).text_or_null("suite", view.suite).text("state", state).text("owner", owner);
+  if (state == "held" && view.hold_expires_us) out.text("hold_expires", feed::iso_time(*view.hold_expires_us));
+  if (state == "waiting") out.number("place", place);
   return out.close();
 }
 
-Json BookingDetails::to_json() const {
-  const auto or_null = [](const std::string& text) { return text.empty() ? Json() : Json(text); };
-  Json out = {{"booking", number},
-              {"voyage", voyage},
-              {"class", or_null(suite_class)},
-              {"suite", or_null(suite)},
-              {"state", state}};
-  if (hold_expires_us != 0) out["hold_expires"] = feed::iso_time(hold_expires_us);
-  if (place != 0) out["place"] = place;
-  return out;
-}
-
-static std::string suite_json(const booking::SuiteView& suite) {
+std::string suite_json(const booking::SuiteView& suite) {
   feed::JsonObject out;
   out.text("suite", suite.suite).text("class", suite.suite_class).text("state", name_of(suite.state));
-  return out.raw("booking", suite.booking ? std::to_string(*suite.booking) : "null").close();
+  return out.text_or_null("booking", suite.booking.value_or("")).close();
+}
+
+// Returns nothing if the result describes no booking and no inventory.
+std::optional<std::string> result_json(const booking::Result& result, std::string_view owner, bool is_cancelled) {
+  feed::JsonObject out;
+  if (const auto* one = std::get_if<booking::BookingView>(&result.view))
+    return booking_json(*one, is_cancelled ? "cancelled" : name_of(one->state), owner);
+  if (const auto* waits = std::get_if<booking::WaitView>(&result.view)) {
+    return booking_json({waits->booking, {waits->voyage}, "", waits->suite_class, waits->owner},
+                        is_cancelled ? "cancelled" : "waiting", owner, waits->place);
+  }
+  if (const auto* party = std::get_if<booking::PartyView>(&result.view)) {
+    std::string list = "[";
+    for (const booking::BookingView& one : party->bookings)
+      feed::add_item(list, booking_json(one, name_of(one.state), owner));
+    return out.raw("bookings", list + "]").close();
+  }
+  if (const auto* voyage = std::get_if<booking::VoyageView>(&result.view)) return suite_json(voyage->suites.at(0));
+  if (const auto* open = std::get_if<booking::OpenView>(&result.view))
+    return out.text("voyage", open->voyage).text("class", open->suite_class).number("suites", open->suites).close();
+  if (const auto* closed = std::get_if<booking::ClosedView>(&result.view))
+    return out.text("voyage", closed->voyage).number("bookings", closed->bookings).close();
+  return std::nullopt;
+}
+
+template <class C>
+constexpr bool kCreates =
+    std::is_same_v<C, booking::Reserve> || std::is_same_v<C, booking::Hold> || std::is_same_v<C, booking::Wait> ||
+    std::is_same_v<C, booking::Party> || std::is_same_v<C, booking::Open>;
+
+}  // namespace
+
+std::optional<ClientId> owner_in(const booking::Result& result) {
+  if (const auto* one = std::get_if<booking::BookingView>(&result.view)) return one->owner;
+  if (const auto* waits = std::get_if<booking::WaitView>(&result.view)) return waits->owner;
+  if (const auto* party = std::get_if<booking::PartyView>(&result.view)) return party->bookings.at(0).owner;
+  return std::nullopt;
 }
 
 std::string voyage_json(const booking::Voyage& voyage, const booking::VoyageView* suites) {
@@ -90,38 +129,57 @@ std::string voyage_json(const booking::Voyage& voyage, const booking::VoyageView
   return out.raw("suites", lines + "]").close();
 }
 
-HttpResponse read_response(std::string object, std::uint64_t slot) {
+HttpResponse object_response(std::string object, std::uint64_t slot) {
   object.pop_back();
   object.append(",\"slot\":").append(std::to_string(slot)).append("}\n");
   return {200, "application/json", std::move(object), {}, slot};
 }
 
-HttpResponse write_response(unsigned status, Json object, std::uint64_t slot) {
-  object["slot"] = slot;
-  return {status, "application/json", serialize(object) + "\n", {}, slot};
+HttpResponse booking_response(const booking::Result& result, std::string_view owner, std::uint64_t slot) {
+  if (!result.accepted) return not_found_response(result.reason, slot);
+  return object_response(result_json(result, owner, false).value(), slot);
 }
 
-HttpResponse refusal_response(const booking::Result& result, std::uint64_t slot) {
-  if (result.reason == booking::Reason::too_much_at_once)
-    return unavailable("overloaded", "the group had no time for it, and did nothing; try again");
-  const auto [status, detail] = meaning_of(result.reason);
-  Json members = Json::object();
-  if (const auto* has = std::get_if<booking::ClassesView>(&result.view)) members["classes"] = has->classes;
-  HttpResponse response = problem(status, std::string(name_of(result.reason)), detail, members);
+HttpResponse not_found_response(booking::Reason reason, std::uint64_t slot) {
+  HttpResponse response = problem(404, std::string(name_of(reason)), meaning_of(reason).second);
   response.slot = slot;
   return response;
 }
 
-HttpResponse not_found_response(const booking::Result& result, std::uint64_t slot) {
-  HttpResponse response = problem(404, std::string(name_of(result.reason)), meaning_of(result.reason).second);
-  response.slot = slot;
+HttpResponse write_response(const booking::Command& command, bool has_key, const booking::Result& result,
+                            std::string_view owner, std::uint64_t slot) {
+  // booking_exists has a view only if the booking is this client's, and exactly what it asks for.
+  std::optional<std::string> json = result_json(result, owner, std::holds_alternative<booking::Cancel>(command));
+  if (!json || (!result.accepted && result.reason != booking::Reason::booking_exists))
+    return refusal_response(command, has_key, result, slot);
+  HttpResponse response = object_response(std::move(*json), slot);
+  if (result.accepted && std::visit([]<class C>(const C&) { return kCreates<C>; }, command)) response.status = 201;
   return response;
 }
 
-std::optional<booking::BookingNumber> booking_number(std::string_view text, const HttpServer::Respond& respond) {
-  const auto number = feed::parse_number(text);
-  if (!number) respond(problem(400, "malformed", "a booking's number has only digits, and is below 2^64"));
-  return number;
+HttpResponse failure_response(const Client::Answer& answer) {
+  if (answer.status != Client::Status::not_sent)
+    return problem(504, "unknown", "it may have happened, or may still happen; repeat it with the same headers");
+  const std::string reason(name_of(answer.error));
+  const auto not_now = [&](const char* why) {
+    return unavailable(reason, fmt::format("{}, so this attempt did nothing; try again", why));
+  };
+  switch (answer.error) {
+    case ErrorCode::idempotency_key_reused:
+      return problem(422, reason,
+                     "an earlier, different request had this Idempotency-Key; use a new key for each call");
+    case ErrorCode::deadline_passed:
+      return problem(412, reason,
+                     fmt::format("the Breakwater-Deadline has passed, and {}; if that is a surprise, check your clock",
+                                 answer.call.idempotency_key.empty()
+                                     ? "this attempt did nothing"
+                                     : "no attempt with this key has executed within the idempotency_window"));
+    case ErrorCode::idempotency_table_full: return not_now("the group cannot remember another Idempotency-Key now");
+    case ErrorCode::overloaded: return not_now("too many requests wait");
+    case ErrorCode::stopping: return not_now("the gateway is stopping");
+    case ErrorCode::no_key: return not_now("the gateway's key or its cluster directory cannot be used");
+    default: return not_now("too few replicas answer");
+  }
 }
 
 }  // namespace breakwater::gateway

@@ -3,34 +3,27 @@
 
 #include "app/gateway/http/server.hpp"
 #include "booking/booking_machine.hpp"
+#include "breakwater/client.hpp"
 
 namespace breakwater::gateway {
 
-// A booking, as `show` or `cancel` returns it.
-struct BookingDetails {
-  booking::BookingNumber number;
-  std::string voyage, suite_class, suite;  // no suite while it waits
-  std::string_view state;
-  std::uint64_t hold_expires_us = 0;
-  std::uint32_t place = 0;  // on the waitlist
-
-  // Returns nothing for a refusal. The class is empty if `machine` does not have that suite.
-  static std::optional<BookingDetails> of(const booking::Result& result, const booking::BookingMachine& machine);
-  std::string json() const;  // for reads, the hot path
-  Json to_json() const;      // the same members, for the answer to a write
-};
+// The client that owns the bookings in `result`, if it has any.
+std::optional<ClientId> owner_in(const booking::Result& result);
 
 // With `suites`, it lists them all.
 std::string voyage_json(const booking::Voyage& voyage, const booking::VoyageView* suites = nullptr);
+// Adds the member "slot" to a JSON object.
+HttpResponse object_response(std::string object, std::uint64_t slot);
 
-// Both add the member "slot" to the object.
-HttpResponse read_response(std::string object, std::uint64_t slot);
-HttpResponse write_response(unsigned status, Json object, std::uint64_t slot);
-HttpResponse refusal_response(const booking::Result& result, std::uint64_t slot);
+// The answer to a read of one booking. `owner` is the name of owner_in(result).
+HttpResponse booking_response(const booking::Result& result, std::string_view owner, std::uint64_t slot);
 // The refusal of a read. Its status is always 404.
-HttpResponse not_found_response(const booking::Result& result, std::uint64_t slot);
+HttpResponse not_found_response(booking::Reason reason, std::uint64_t slot);
 
-// Answers 400 unless `text` is a booking number.
-std::optional<booking::BookingNumber> booking_number(std::string_view text, const HttpServer::Respond& respond);
+// The answer to a write that has a result. It depends on nothing else, so all attempts of a call get the same.
+HttpResponse write_response(const booking::Command& command, bool has_key, const booking::Result& result,
+                            std::string_view owner, std::uint64_t slot);
+// The answer to a request that has no result.
+HttpResponse failure_response(const Client::Answer& answer);
 
 }  // namespace breakwater::gateway

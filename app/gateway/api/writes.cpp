@@ -2,247 +2,221 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <nlohmann/json.hpp>
-
+#include "app/gateway/api/reads.hpp"
+#include "app/gateway/api/request_fields.hpp"
 #include "app/gateway/api/responses.hpp"
 #include "app/gateway/http/body.hpp"
+#include "crypto/digest.hpp"
 
 namespace breakwater::gateway {
 
 namespace {
 
-HttpResponse without_outcome(const Client::Answer& answer) {
-  if (answer.status != Client::Status::not_sent)
-    return problem(504, "unknown", "it may have happened, or may still happen; repeat the same request");
-  const char* const why = answer.error == ErrorCode::overloaded ? "too many requests wait"
-                          : answer.error == ErrorCode::no_key
-                              ? "the gateway's key or its cluster directory cannot be used"
-                              : "too few replicas answer";
-  return unavailable(std::string(name_of(answer.error)), fmt::format("{}, so nothing was sent; try again", why));
+// --- Each of these turns a request into its command, or throws BadRequest.
+
+std::vector<std::string> voyages_in(const Body& body) {
+  std::vector<std::string> voyages = body.names("voyages", booking::kMaxVoyagesPerBooking);
+  const std::optional<std::string> one = body.name("voyage");
+  if (one && !voyages.empty()) throw BadRequest("give either voyage or voyages, not both");
+  if (one) voyages.push_back(*one);
+  return voyages;
 }
 
-// What a caller wants a new booking to be.
-struct RequestedBooking {
-  booking::BookingNumber number;
-  booking::Target target;
-  bool is_hold = false, may_wait = false;
+// Without a key, a PUT may be a late attempt of a call whose booking was cancelled since.
+booking::Guard guard_of_new_booking(const Call& call) {
+  return {.unless_cancelled = !call.request.header("idempotency-key")};
+}
 
-  // It may have been confirmed since, or have got its suite from the waitlist.
-  bool is(const std::optional<BookingDetails>& booked) const {
-    if (!booked || booked->voyage != target.voyage) return false;
-    if (target.suite ? booked->suite != *target.suite : booked->suite_class != *target.suite_class) return false;
-    if (booked->state == "waiting") return may_wait;
-    return booked->state == "confirmed" || (booked->state == "held") == is_hold;
+void expect_no_body(const Call& call) { const Body empty(call.request.body, {}); }
+
+booking::Command put_booking(const Call& call) {
+  const booking::BookingId id = checked_id(call.words[0]);
+  const Body body(call.request.body, {"voyage", "voyages", "class", "suite", "hold_s", "wait"});
+  const booking::Target target{voyages_in(body), body.name("suite"), body.name("class")};
+  const std::optional<std::uint64_t> ttl = body.number("hold_s", booking::kMaxTtlSeconds);
+  const booking::Guard guard = guard_of_new_booking(call);
+  if (target.voyages.empty()) throw BadRequest("give voyage or voyages");
+  if (!target.is_valid()) throw BadRequest("give either a suite or a class");
+  if (body.flag("wait")) {
+    if (ttl || target.suite || target.voyages.size() > 1)
+      throw BadRequest("wait goes with one voyage and a class, and without hold_s");
+    return booking::Wait{target.voyages[0], *target.suite_class, id, guard};
   }
-};
+  if (ttl) return booking::Hold{target, id, *ttl, guard};
+  return booking::Reserve{target, id, guard};
+}
 
+booking::Command post_party(const Call& call) {
+  const Body body(call.request.body, {"voyage", "voyages", "bookings", "class", "suites", "hold_s"});
+  booking::Party party{voyages_in(body),
+                       body.ids("bookings", booking::kMaxPartySize),
+                       body.name("class"),
+                       body.names("suites", booking::kMaxPartySize),
+                       body.number("hold_s", booking::kMaxTtlSeconds),
+                       guard_of_new_booking(call)};
+  if (party.voyages.empty()) throw BadRequest("give voyage or voyages");
+  if (!party.is_valid()) throw BadRequest("give bookings, and either a class or one suite for each booking");
+  return party;
+}
+
+booking::Command post_change(const Call& call) {
+  const Body body(call.request.body, {"voyage", "voyages", "class", "suite"});
+  booking::ChangeSuite change{checked_id(call.words[0]), voyages_in(body), body.name("suite"), body.name("class")};
+  if (!change.is_valid()) throw BadRequest("give either a suite or a class");
+  return change;
+}
+
+booking::Command post_prolong(const Call& call) {
+  const std::optional<std::uint64_t> ttl =
+      Body(call.request.body, {"hold_s"}).number("hold_s", booking::kMaxTtlSeconds);
+  if (!ttl) throw BadRequest("give hold_s, the seconds from now until the hold expires");
+  return booking::Prolong{checked_id(call.words[0]), *ttl};
+}
+
+booking::Command post_confirm(const Call& call) {
+  expect_no_body(call);
+  return booking::Confirm{checked_id(call.words[0])};
+}
+
+booking::Command delete_booking(const Call& call) {
+  expect_no_body(call);
+  return booking::Cancel{.booking = checked_id(call.words[0]), .tombstone = true};
+}
+
+booking::Command put_class(const Call& call) {
+  const Body body(call.request.body, {"suites", "names"});
+  booking::Open open{checked_name(call.words[0], "a voyage"), checked_name(call.words[1], "a class"),
+                     static_cast<std::uint32_t>(body.number("suites", booking::kMaxSuitesPerClass).value_or(0)),
+                     body.names("names", booking::kMaxNamesPerOpen)};
+  if ((open.suites == 0) == open.names.empty()) throw BadRequest("give either suites or names");
+  return open;
+}
+
+template <class Command>
+booking::Command post_suite(const Call& call) {
+  expect_no_body(call);
+  return Command{checked_name(call.words[0], "a voyage"), checked_name(call.words[1], "a suite")};
+}
+
+booking::Command post_close_voyage(const Call& call) {
+  expect_no_body(call);
+  return booking::CloseVoyage{checked_name(call.words[0], "a voyage")};
+}
+
+// --- Sending
+
+// Who may carry out a route's command.
+enum class Sender { desk, desk_or_operator, operator_only };
+
+// A second call needs a key of its own. This one is not ASCII, so no caller can choose it.
+std::string key_for_extend(const std::string& key) {
+  return key.empty() ? "" : "\u2192" + to_hex(hash("key for extend", as_bytes(key)).bytes);
+}
+
+// For the server's thread.
 class WriteHandler {
  public:
   explicit WriteHandler(WriteContext context) : context_(std::move(context)) {}
 
-  void put_booking(const Call& call) const {
-    const auto number = booking_number(call.words[0], call.respond);
-    if (!number) return;
-    const Body body(call.request.body, {"voyage", "class", "suite", "hold_s", "wait"});
-    const std::optional<std::uint64_t> ttl = body.number("hold_s");
-    const RequestedBooking requested{*number,
-                                     {body.name("voyage"), body.optional_name("suite"), body.optional_name("class")},
-                                     ttl.has_value(),
-                                     body.flag("wait")};
-    if (!requested.target.is_valid()) throw BadRequest("name either a suite or a class");
-    if (requested.may_wait && (ttl || requested.target.suite))
-      throw BadRequest("wait goes with a class, and without hold_s");
-    booking::Command command = booking::Reserve{requested.target, *number};
-    if (ttl) command = booking::Hold{requested.target, *number, *ttl};
-    if (requested.may_wait) command = booking::Wait{requested.target.voyage, *requested.target.suite_class, *number};
-    create(command, {requested}, call.respond);
-  }
-
-  void post_party(const Call& call) const {
-    const Body body(call.request.body, {"voyage", "bookings", "class", "suites", "hold_s"});
-    const booking::Party party{body.name("voyage"), body.numbers("bookings"), body.optional_name("class"),
-                               body.names("suites"), body.number("hold_s")};
-    if (!party.is_valid())
-      throw BadRequest("give 1 to 16 different bookings, and either a class or as many different suites");
-    std::vector<RequestedBooking> requested;
-    for (const booking::BookingNumber number : party.bookings) {
-      const auto suite = party.suite_class ? std::nullopt : std::optional(party.suites[requested.size()]);
-      requested.push_back({number, {party.voyage, suite, party.suite_class}, party.ttl_seconds.has_value()});
+  // Every write goes as the desk first. So the desk's keys cover all routes, and one key cannot serve two requests.
+  void begin(const Call& call, booking::Command (*command_of)(const Call&), Sender sender) const {
+    if (sender == Sender::operator_only && context_.operator_client == nullptr) {
+      return call.respond(
+          problem(403, "not_permitted", "only a gateway that was started with --operator NAME may open and close"));
     }
-    create(party, requested, call.respond);
-  }
-
-  void confirm(const Call& call) const {
-    if (const auto number = booking_number(call.words[0], call.respond))
-      alter(booking::Confirm{*number}, *number, call.respond);
-  }
-  void cancel(const Call& call) const {
-    if (const auto number = booking_number(call.words[0], call.respond))
-      alter(booking::Cancel{*number}, *number, call.respond);
-  }
-  void change(const Call& call) const {
-    const auto number = booking_number(call.words[0], call.respond);
-    if (!number) return;
-    const Body body(call.request.body, {"voyage", "class", "suite"});
-    const booking::ChangeSuite command{*number, body.optional_name("voyage"), body.optional_name("suite"),
-                                       body.optional_name("class")};
-    if (!command.is_valid()) throw BadRequest("name either a suite or a class");
-    alter(command, *number, call.respond);
+    send({command_of(call), identity_of(call.request), &context_.writer,
+          sender == Sender::desk ? nullptr : context_.operator_client, call.respond});
   }
 
   // A receipt shows a whole request. So it comes from a request of its own, which says nothing of other customers.
   void get_receipt(const Call& call) const {
-    const auto number = booking_number(call.words[0], call.respond);
-    if (!number) return;
-    context_.receipt_client.send(
-        {booking::encode(show(*number))},
-        [name = std::to_string(*number), respond = call.respond](const Client::Answer& answer) {
-          const std::optional<booking::Result> result = answer.result();
-          if (!result) return respond(without_outcome(answer));
-          if (!result->accepted) return respond(not_found_response(*result, answer.slot.value));
-          if (answer.receipt.empty())
-            return respond(problem(404, "no_signatures",
-                                   "a Raft group signs nothing; in a PBFT group, too few replicas signed in time"));
-          respond({200,
-                   "application/octet-stream",
-                   std::string(as_text(answer.receipt)),
-                   {{"Content-Disposition", fmt::format("attachment; filename=\"booking-{}.bwr\"", name)}},
-                   answer.slot.value});
-        });
-  }
-
-  void put_class(const Call& call) const {
-    const Body body(call.request.body, {"suites", "names"});
-    const std::uint64_t count = body.number("suites").value_or(0);
-    const booking::Open open{checked_name(call.words[0], "a voyage"), checked_name(call.words[1], "a class"),
-                             static_cast<std::uint32_t>(count), body.names("names")};
-    if (count > booking::kMaxSuitesPerClass || open.names.size() > booking::kMaxNamesPerOpen ||
-        (count == 0) == open.names.empty())
-      throw BadRequest("give either suites, from 1 to 10000, or 1 to 48 names");
-    submit(*context_.operator_client, {open}, call.respond,
-           [this, open, respond = call.respond](const Results& results, std::uint64_t slot) {
-             if (results[0].reason != booking::Reason::voyage_exists)
-               return respond(admin_response(results[0], 201, slot));
-             administer(booking::Extend{open.voyage, open.suite_class, open.suites, open.names}, respond);
-           });
-  }
-  template <class Command>
-  void set_suite(const Call& call) const {
-    administer(Command{checked_name(call.words[0], "a voyage"), checked_name(call.words[1], "a suite")}, call.respond);
-  }
-  void close_voyage(const Call& call) const {
-    administer(booking::CloseVoyage{checked_name(call.words[0], "a voyage")}, call.respond);
-  }
-
-  bool admits(const Call& call, bool needs_operator) const {
-    if (context_.token && !has_token(call, *context_.token,
-                                     "send the token from the gateway's token file, as Authorization: Bearer TOKEN"))
-      return false;
-    if (!needs_operator || context_.operator_client != nullptr) return true;
-    call.respond(
-        problem(403, "not_permitted", "only a gateway that was started with --operator NAME may open and close"));
-    return false;
+    const auto fetch = [this, id = checked_id(call.words[0]), respond = call.respond] {
+      context_.receipt_client.send({booking::encode(booking::Show{{}, {}, id})},
+                                   [id, respond, desk = context_.writer_id](const Client::Answer& answer) {
+                                     respond(receipt_file_response(id, desk, answer));
+                                   });
+    };
+    const std::uint64_t after = slot_to_await(call);
+    if (after == 0) return fetch();
+    context_.read_replica.await(after, [fetch, respond = call.respond](bool is_fresh) {
+      is_fresh ? fetch() : respond(ReadReplica::stale_response());
+    });
   }
 
  private:
-  using Results = std::vector<booking::Result>;
-  using OnResults = std::function<void(const Results&, std::uint64_t slot)>;
-  using Bookings = std::vector<std::optional<BookingDetails>>;
+  struct Write {
+    booking::Command command;
+    breakwater::Call identity;
+    Client* sender;
+    Client* fallback;  // sends it again if `sender` is not permitted to; may be null
+    HttpServer::Respond respond;
+  };
 
-  static booking::Command show(booking::BookingNumber number) { return booking::Show{{}, {}, number}; }
-
-  // Calls `then` on the server's thread, if the outcome is known. Otherwise it answers.
-  void submit(Client& client, const std::vector<booking::Command>& commands, const HttpServer::Respond& respond,
-              OnResults then) const {
-    std::vector<Bytes> encoded;
-    encoded.reserve(commands.size());
-    for (const booking::Command& command : commands) encoded.push_back(booking::encode(command));
-    client.send(std::move(encoded),
-                [&server = context_.server, respond, later = std::move(then)](const Client::Answer& answer) {
-                  Results results;
-                  while (auto result = answer.result(results.size())) results.push_back(std::move(*result));
-                  if (results.empty() || results.size() != answer.results.size())
-                    return respond(without_outcome(answer));
-                  server.post([later, known = std::move(results), slot = answer.slot.value] { later(known, slot); });
-                });
+  void send(Write write) const {
+    const auto shared = std::make_shared<Write>(std::move(write));
+    shared->sender->send(
+        {booking::encode(shared->command)}, shared->identity, [this, &server = context_.server, shared](auto answer) {
+          server.post([this, shared, known = std::move(answer)] { on_answer(std::move(*shared), known); });
+        });
   }
 
-  // A result names no class. The read replica knows it, unless the suite is newer than its state.
-  void with_classes(const Results& results, std::uint64_t slot,
-                    const std::function<void(const Bookings&, bool has_classes)>& then) const {
-    const auto describe = [&read_replica = context_.read_replica, results] {
-      Bookings all;
-      read_replica.learner().booking_state().inspect([&](const booking::BookingMachine& machine, std::uint64_t) {
-        for (const booking::Result& result : results) all.push_back(BookingDetails::of(result, machine));
-      });
-      return all;
-    };
-    const auto has_classes = [](const Bookings& all) {
-      return std::ranges::none_of(all, [](const auto& booked) { return booked && booked->suite_class.empty(); });
-    };
-    if (const Bookings all = describe(); has_classes(all)) return then(all, true);
-    context_.read_replica.await(slot, [=](bool) {
-      const Bookings all = describe();
-      then(all, has_classes(all));
-    });
-  }
-
-  void create(const booking::Command& command, const std::vector<RequestedBooking>& requested,
-              const HttpServer::Respond& respond) const {
-    std::vector<booking::Command> commands{command};
-    for (const RequestedBooking& one : requested) commands.push_back(show(one.number));
-    const bool is_party = std::holds_alternative<booking::Party>(command);
-    submit(context_.writer, commands, respond, [=, this](const Results& results, std::uint64_t slot) {
-      const booking::Result& first = results[0];
-      if (!first.accepted && first.reason != booking::Reason::booking_exists)
-        return respond(refusal_response(first, slot));
-      with_classes({results.begin() + 1, results.end()}, slot, [=](const Bookings& all, bool has_classes) {
-        if (!first.accepted && !has_classes && requested[0].target.suite_class)
-          return respond(without_outcome({Client::Status::unknown}));
-        if (!first.accepted && !std::ranges::equal(requested, all, &RequestedBooking::is))
-          return respond(refusal_response(first, slot));
-        Json list = Json::array();
-        for (const std::optional<BookingDetails>& booked : all) list.push_back(booked.value().to_json());
-        Json json = is_party ? Json::object({{"bookings", list}}) : list.at(0);
-        respond(write_response(first.accepted ? 201 : 200, std::move(json), slot));
-      });
-    });
-  }
-
-  void alter(const booking::Command& command, booking::BookingNumber number, const HttpServer::Respond& respond) const {
-    submit(context_.writer, {command, show(number)}, respond, [=, this](const Results& results, std::uint64_t slot) {
-      if (!results[0].accepted) return respond(refusal_response(results[0], slot));
-      const bool is_gone = !results[1].accepted;
-      with_classes({results[is_gone ? 0 : 1]}, slot, [=](const Bookings& all, bool) {
-        BookingDetails booked = all[0].value();
-        if (is_gone) booked = {booked.number, booked.voyage, booked.suite_class, booked.suite, "cancelled"};
-        respond(write_response(200, booked.to_json(), slot));
-      });
-    });
-  }
-
-  void administer(const booking::Command& command, const HttpServer::Respond& respond) const {
-    submit(*context_.operator_client, {command}, respond,
-           [respond](const Results& results, std::uint64_t slot) { respond(admin_response(results[0], 200, slot)); });
-  }
-
-  static HttpResponse admin_response(const booking::Result& result, unsigned status, std::uint64_t slot) {
-    Json json;
-    if (const auto* one = std::get_if<booking::VoyageView>(&result.view)) {
-      const booking::SuiteView& suite = one->suites.at(0);
-      json = {{"suite", suite.suite},
-              {"class", suite.suite_class},
-              {"state", name_of(suite.state)},
-              {"booking", suite.booking ? Json(*suite.booking) : Json()}};
-    } else if (const auto* open = std::get_if<booking::OpenView>(&result.view)) {
-      json = {{"voyage", open->voyage}, {"class", open->suite_class}, {"suites", open->suites}};
-    } else if (const auto* closed = std::get_if<booking::ClosedView>(&result.view)) {
-      json = {{"voyage", closed->voyage}, {"bookings", closed->bookings}};
-    } else {
-      return refusal_response(result, slot);
+  // Two refusals lead to another call. The group remembers them under the key, so all attempts take the same path.
+  void on_answer(Write write, const Client::Answer& answer) const {
+    context_.monitor.note_write(answer, write.sender == &context_.writer);
+    const std::optional<booking::Result> result = answer.result();
+    if (!result) return finish(write, answer.is_repeat, failure_response(answer));
+    if (result->reason == booking::Reason::not_permitted && write.fallback != nullptr) {
+      write.sender = std::exchange(write.fallback, nullptr);
+      return send(std::move(write));
     }
-    return write_response(status, std::move(json), slot);
+    const auto* const open = std::get_if<booking::Open>(&write.command);
+    if (result->reason == booking::Reason::voyage_exists && open != nullptr) {
+      write.command = booking::Extend{open->voyage, open->suite_class, open->suites, open->names};
+      write.identity.idempotency_key = key_for_extend(write.identity.idempotency_key);
+      return send(std::move(write));
+    }
+    answer_with(std::move(write), *result, answer.slot.value, answer.is_repeat);
+  }
+
+  // An operator may change the booking of a client that is newer than the read replica's state.
+  void answer_with(Write write, const booking::Result& result, std::uint64_t slot, bool is_repeat) const {
+    if (const std::optional<std::string> owner = owner_name(result))
+      return finish(write, is_repeat, response_to(write, result, *owner, slot));
+    context_.read_replica.await(slot, [this, later = std::move(write), result, slot, is_repeat](bool) {
+      const std::optional<std::string> owner = owner_name(result);
+      if (!owner) return later.respond(failure_response({Client::Status::unknown}));
+      finish(later, is_repeat, response_to(later, result, *owner, slot));
+    });
+  }
+
+  std::optional<std::string> owner_name(const booking::Result& result) const {
+    const ClientId owner = owner_in(result).value_or(context_.writer_id);
+    return owner == context_.writer_id ? context_.writer_name : context_.read_replica.learner().client_name(owner);
+  }
+
+  static HttpResponse response_to(const Write& write, const booking::Result& result, std::string_view owner,
+                                  std::uint64_t slot) {
+    return write_response(write.command, !write.identity.idempotency_key.empty(), result, owner, slot);
+  }
+
+  static void finish(const Write& write, bool is_repeat, HttpResponse response) {
+    if (is_repeat) response.headers["Idempotent-Replayed"] = "true";
+    write.respond(std::move(response));
+  }
+
+  static HttpResponse receipt_file_response(const booking::BookingId& id, ClientId desk, const Client::Answer& answer) {
+    const std::optional<booking::Result> result = answer.result();
+    if (!result) return failure_response(answer);
+    if (!result->accepted) return not_found_response(result->reason, answer.slot.value);
+    if (owner_in(*result) != desk) return not_found_response(booking::Reason::not_permitted, answer.slot.value);
+    if (answer.receipt.empty())
+      return problem(404, "no_signatures",
+                     "a Raft group signs nothing; in a PBFT group, too few replicas signed in time");
+    return {200,
+            "application/octet-stream",
+            std::string(as_text(answer.receipt)),
+            {{"Content-Disposition", fmt::format("attachment; filename=\"booking-{}.bwr\"", id)}},
+            answer.slot.value};
   }
 
   WriteContext context_;
@@ -252,25 +226,25 @@ class WriteHandler {
 
 std::vector<Route> write_routes(const WriteContext& context) {
   const auto handler = std::make_shared<const WriteHandler>(context);
-  const auto with = [&](void (WriteHandler::*handle)(const Call&) const, bool needs_operator = false) {
-    return [=](const Call& call) {
-      try {
-        if (handler->admits(call, needs_operator)) ((*handler).*handle)(call);
-      } catch (const BadRequest& mistake) {
-        call.respond(problem(400, "malformed", mistake.what()));
-      }
+  const auto write = [&](const char* method, const char* pattern, booking::Command (*command_of)(const Call&),
+                         Sender sender = Sender::desk) {
+    Route route = write_route(method, pattern, [=](const Call& call) { handler->begin(call, command_of, sender); });
+    route.handler = [auth = context.auth, admitted = std::move(route.handler)](const Call& call) {
+      if (auth.admits(call)) admitted(call);
     };
+    return route;
   };
-  return {{"PUT", "/v1/bookings/*", with(&WriteHandler::put_booking)},
-          {"DELETE", "/v1/bookings/*", with(&WriteHandler::cancel)},
-          {"POST", "/v1/bookings/*/confirm", with(&WriteHandler::confirm)},
-          {"POST", "/v1/bookings/*/change", with(&WriteHandler::change)},
-          {"GET", "/v1/bookings/*/receipt", [handler](const Call& call) { handler->get_receipt(call); }},
-          {"POST", "/v1/parties", with(&WriteHandler::post_party)},
-          {"PUT", "/v1/voyages/*/classes/*", with(&WriteHandler::put_class, true)},
-          {"POST", "/v1/voyages/*/suites/*/close", with(&WriteHandler::set_suite<booking::CloseSuite>, true)},
-          {"POST", "/v1/voyages/*/suites/*/reopen", with(&WriteHandler::set_suite<booking::ReopenSuite>, true)},
-          {"POST", "/v1/voyages/*/close", with(&WriteHandler::close_voyage, true)}};
+  return {write("PUT", "/v1/bookings/*", put_booking),
+          write("DELETE", "/v1/bookings/*", delete_booking, Sender::desk_or_operator),
+          write("POST", "/v1/bookings/*/confirm", post_confirm),
+          write("POST", "/v1/bookings/*/prolong", post_prolong),
+          write("POST", "/v1/bookings/*/change", post_change),
+          write("POST", "/v1/parties", post_party),
+          write("PUT", "/v1/voyages/*/classes/*", put_class, Sender::operator_only),
+          write("POST", "/v1/voyages/*/suites/*/close", post_suite<booking::CloseSuite>, Sender::operator_only),
+          write("POST", "/v1/voyages/*/suites/*/reopen", post_suite<booking::ReopenSuite>, Sender::operator_only),
+          write("POST", "/v1/voyages/*/close", post_close_voyage, Sender::operator_only),
+          read_route("/v1/bookings/*/receipt", {"after"}, [handler](const Call& call) { handler->get_receipt(call); })};
 }
 
 }  // namespace breakwater::gateway

@@ -2,20 +2,24 @@
 #pragma once
 
 #include "app/gateway/api/read_replica.hpp"
+#include "app/gateway/api/write_monitor.hpp"
 #include "app/gateway/http/call.hpp"
 #include "breakwater/client.hpp"
 
 namespace breakwater::gateway {
 
-// The gateway remembers no request. Each write comes with a `show` in the same slot, and the answer follows from those
-// two results alone. So any gateway of the same client answers a repeated request alike.
+// The gateway remembers no request. A write is one command, and the answer follows from that command and its result
+// alone. So any gateway of the same client answers a repeated request alike.
 struct WriteContext {
   HttpServer& server;
   ReadReplica& read_replica;
   Client& writer;
-  Client& receipt_client;            // the same client, with receipts
-  Client* operator_client;           // an operator; null unless this gateway may open and close
-  std::optional<std::string> token;  // that callers need
+  Client& receipt_client;   // the same client, with receipts
+  Client* operator_client;  // an operator; null unless this gateway may open and close
+  WriteAuth auth;
+  ClientId writer_id;
+  std::string writer_name;
+  WriteMonitor& monitor;
 };
 
 // The parts must outlive the use of the routes.

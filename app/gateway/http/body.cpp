@@ -4,77 +4,115 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
+#include <cmath>
+#include <set>
 
 #include "booking/names.hpp"
+#include "breakwater/booking_results.hpp"
 
 namespace breakwater::gateway {
+
+namespace {
+
+// Beyond it, the caller's JSON library may have rounded the number (RFC 7493, §2.2).
+constexpr std::uint64_t kMaxExactInteger = (std::uint64_t{1} << 53) - 1;
+
+// `max` is at most kMaxExactInteger.
+std::optional<std::uint64_t> whole_number(const Json& value, std::uint64_t max) {
+  const double number = value.is_number() ? value.get<double>() : -1;
+  if (number < 0 || number > static_cast<double>(max) || std::trunc(number) < number) return std::nullopt;
+  return static_cast<std::uint64_t>(number);
+}
+
+std::string name_in(const Json& value, const std::string& what) {
+  if (!value.is_string()) throw BadRequest(what + " must be a string");
+  return checked_name(value.get_ref<const std::string&>(), what);
+}
+
+std::string id_in(const Json& value, const std::string& what) {
+  if (value.is_string()) return checked_id(value.get_ref<const std::string&>());
+  const std::optional<std::uint64_t> number = whole_number(value, kMaxExactInteger);
+  if (!number) throw BadRequest(what + " must be a string, or a whole number from 0 to 2^53-1");
+  return std::to_string(*number);
+}
+
+}  // namespace
 
 std::string checked_name(const std::string& text, const std::string& what) {
   if (!booking::is_name(text)) throw BadRequest(what + " must have 1 to 64 bytes of UTF-8, without control characters");
   return text;
 }
 
+std::string checked_id(const std::string& text) {
+  if (!booking::is_booking_id(text))
+    throw BadRequest("a booking's id must have 1 to 64 characters of A-Z, a-z, 0-9, '.', '_' and '-'");
+  return text;
+}
+
 Body::Body(const std::string& text, std::initializer_list<std::string_view> known) {
-  using nlohmann::json;
-  const auto refuse_depth = [](int depth, json::parse_event_t, json&) {
-    if (depth > 2) throw BadRequest("the body is nested too deeply");
+  if (text.empty()) return;
+  std::set<std::string> seen;
+  const auto check = [&](int depth, Json::parse_event_t event, Json& parsed) {
+    using enum Json::parse_event_t;
+    if ((event == object_start && depth > 0) || (event == array_start && depth > 1))
+      throw BadRequest("the body is nested too deeply");
+    if (event != key) return true;
+    const auto& member = parsed.get_ref<const std::string&>();
+    if (known.size() == 0) throw BadRequest("this request takes no body");
+    if (std::ranges::find(known, member) == known.end())
+      throw BadRequest(fmt::format("the body has an unknown member; it may have {}", fmt::join(known, ", ")));
+    if (!seen.insert(member).second) throw BadRequest(fmt::format("the body has {} twice", member));
     return true;
   };
-  const json object = json::parse(text, refuse_depth, false);
-  if (!object.is_object()) throw BadRequest("the body must be a JSON object");
-  for (const auto& [key, value] : object.items()) {
-    if (std::ranges::find(known, key) == known.end()) {
-      throw BadRequest(fmt::format("the body has an unknown member; it may have {}", fmt::join(known, ", ")));
-    }
-    if (value.is_null()) continue;
-    auto& member = members_[key];
-    if (value.is_boolean()) member = value.get<bool>();
-    else if (value.is_number_unsigned()) member = value.get<std::uint64_t>();
-    else if (value.is_string()) member = value.get<std::string>();
-    else if (!value.is_array()) continue;
-    else if (std::all_of(value.begin(), value.end(), std::mem_fn(&json::is_string)))
-      member = value.get<std::vector<std::string>>();
-    else if (std::all_of(value.begin(), value.end(), std::mem_fn(&json::is_number_unsigned)))
-      member = value.get<std::vector<std::uint64_t>>();
+  if (!text.contains('\0')) object_ = Json::parse(text, check, false);
+  if (!object_.is_object()) throw BadRequest("the body must be a JSON object");
+}
+
+const Json* Body::find(const std::string& key) const {
+  const auto member = object_.find(key);
+  return member == object_.end() || member->is_null() ? nullptr : &*member;
+}
+
+std::vector<std::string> Body::list(const std::string& key, std::size_t max_size,
+                                    std::string (*item_of)(const Json&, const std::string&)) const {
+  const Json* const given = find(key);
+  if (given == nullptr) return {};
+  if (!given->is_array() || given->empty() || given->size() > max_size)
+    throw BadRequest(fmt::format("{} must be a list of 1 to {} items", key, max_size));
+  std::vector<std::string> items;
+  for (const Json& value : *given) {
+    std::string item = item_of(value, "each of " + key);
+    if (std::ranges::find(items, item) != items.end()) throw BadRequest(fmt::format("{} has {} twice", key, item));
+    items.push_back(std::move(item));
   }
+  return items;
 }
 
-template <class T>
-std::optional<T> Body::get(const std::string& key, const char* kind) const {
-  const auto member = members_.find(key);
-  if (member == members_.end()) return std::nullopt;
-  if (!std::holds_alternative<T>(member->second)) throw BadRequest(fmt::format("{} must be {}", key, kind));
-  return std::get<T>(member->second);
+std::optional<std::string> Body::name(const std::string& key) const {
+  const Json* const given = find(key);
+  return given == nullptr ? std::nullopt : std::optional(name_in(*given, key));
 }
 
-std::string Body::name(const std::string& key) const {
-  const std::optional<std::string> given = optional_name(key);
-  if (!given) throw BadRequest(key + " is missing");
-  return *given;
+std::vector<std::string> Body::names(const std::string& key, std::size_t max_size) const {
+  return list(key, max_size, name_in);
 }
 
-std::optional<std::string> Body::optional_name(const std::string& key) const {
-  std::optional<std::string> given = get<std::string>(key, "a string");
-  if (given) checked_name(*given, key);
-  return given;
+std::vector<std::string> Body::ids(const std::string& key, std::size_t max_size) const {
+  return list(key, max_size, id_in);
 }
 
-std::vector<std::string> Body::names(const std::string& key) const {
-  std::vector<std::string> given =
-      get<std::vector<std::string>>(key, "a list of strings").value_or(std::vector<std::string>());
-  for (const std::string& one : given) checked_name(one, "each of " + key);
-  return given;
+std::optional<std::uint64_t> Body::number(const std::string& key, std::uint64_t max) const {
+  const Json* const given = find(key);
+  if (given == nullptr) return std::nullopt;
+  const std::optional<std::uint64_t> number = whole_number(*given, max);
+  if (number.value_or(0) == 0) throw BadRequest(fmt::format("{} must be a whole number from 1 to {}", key, max));
+  return number;
 }
 
-std::optional<std::uint64_t> Body::number(const std::string& key) const {
-  return get<std::uint64_t>(key, "a whole number, not below 0");
+bool Body::flag(const std::string& key) const {
+  const Json* const given = find(key);
+  if (given != nullptr && !given->is_boolean()) throw BadRequest(key + " must be true or false");
+  return given != nullptr && given->get<bool>();
 }
-
-std::vector<std::uint64_t> Body::numbers(const std::string& key) const {
-  return get<std::vector<std::uint64_t>>(key, "a list of whole numbers").value_or(std::vector<std::uint64_t>());
-}
-
-bool Body::flag(const std::string& key) const { return get<bool>(key, "true or false").value_or(false); }
 
 }  // namespace breakwater::gateway
