@@ -216,7 +216,7 @@ void add_bench_command(Subcommand app, const GlobalOptions& options) {
   command.add_option("--outstanding", choice.outstanding, "custom cases: total commands in flight")
       .comma_separated()
       .range(1, 4096);
-  command.add_option("--payload", choice.payloads, "custom cases: average bytes per command")
+  command.add_option("--payload", choice.payloads, "custom cases: average bytes per command, without the booking's id")
       .comma_separated()
       .range(bench::Workload::kMinPayload, bench::Workload::kMaxPayload);
   command.add_option("--round-trip-ms", choice.round_trips_ms, "custom cases: the round-trip time of every link")
