@@ -300,6 +300,7 @@ Learner::Sources Learner::sources() const {
   for (const auto& [id, source] : sources_) {
     if (!source.heard || source.has_left) continue;
     ++count.heard;
+    if (ticks_ - *source.heard <= 5 * kPollTicks) ++count.recent;
     if (source.executed <= executed_ && executed_ >= parts_.chain.latest().base) ++count.not_ahead;
   }
   return count;

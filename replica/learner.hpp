@@ -41,6 +41,7 @@ class Learner final : public Engine {
   const MembershipRecord& membership() const { return parts_.membership; }
   struct Sources {
     std::size_t heard = 0, not_ahead = 0;  // those that answer, and those of them that claim no later slot
+    std::size_t recent = 0;                // those that have answered within the last five polls
   };
   Sources sources() const;
 

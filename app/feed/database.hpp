@@ -9,18 +9,37 @@
 #include <string>
 #include <vector>
 
+#include "sdk/config/user_error.hpp"
+
 namespace breakwater::feed {
 
-// All values travel as text. Every function throws UserError. One thread at a time.
+struct DatabaseError : UserError {
+  enum class Kind : std::uint8_t {
+    permanent,
+    transient,       // the same transaction may succeed later, on a new connection
+    cannot_connect,  // a mistake in the address looks like an outage
+  };
+  DatabaseError(Kind of_kind, const std::string& what_failed, const std::string& fix)
+      : UserError(what_failed + "; " + fix), kind(of_kind), cause(what_failed) {}
+
+  Kind kind;
+  std::string cause;  // the message without the fix
+};
+
+// All values travel as text. Every function throws DatabaseError. One thread at a time.
 class Database {
  public:
   using Value = std::optional<std::string>;                                  // nothing: NULL
   using OnRow = std::function<bool(std::span<const std::string_view> row)>;  // returns whether to go on
 
   virtual ~Database() = default;
-  // Runs one statement with the parameters $1, $2 ... Each text is prepared once.
+  // Runs one statement with the parameters $1, $2 ...
   virtual void run(const std::string& sql, const std::vector<Value>& parameters = {},
                    const OnRow& on_row = nullptr) = 0;
+  // Begins a transaction in which each statement sees what others have committed. The statement COMMIT ends it.
+  virtual void begin_write() = 0;
+  // Makes other callers of this function wait until the transaction ends.
+  virtual void lock_schema() = 0;
 };
 
 std::unique_ptr<Database> open_sqlite(const std::filesystem::path& file);

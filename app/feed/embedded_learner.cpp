@@ -85,7 +85,13 @@ class EmbeddedLearner::Inner {
     const std::lock_guard lock(mutex_);
     return progress_;
   }
+  std::chrono::steady_clock::duration state_age() const { return Clock::now() - current_at_.load(); }
   const LockedMachine& booking_state() const { return booking_state_; }
+  std::optional<std::string> client_name(ClientId id) const {
+    const std::lock_guard lock(mutex_);
+    const auto name = names_.find(id);
+    return name == names_.end() ? std::nullopt : std::optional(name->second);
+  }
   std::filesystem::path journal_file() const { return data_dir_ / "events.sqlite"; }
   FileStamp cluster_file_stamp() const { return stamp_of(cluster_file_); }
 
@@ -106,6 +112,11 @@ class EmbeddedLearner::Inner {
     EventId id;  // slot 0 until its slot has ended
     AgreedTime time;
     booking::Event event;
+  };
+
+  struct AgeMark {
+    std::uint64_t slot;  // the group was there at that time
+    Clock::time_point time;
   };
 
   void lock_data_dir() {
@@ -134,7 +145,8 @@ class EmbeddedLearner::Inner {
   // The booking state may hold half of a slot.
   void clear_state() {
     booking_state_.clear();
-    next_.is_connected = next_.has_caught_up = next_.is_isolated = false;
+    age_mark_.reset();
+    next_.is_connected = next_.has_caught_up = next_.is_isolated = next_.hears_quorum = next_.is_stalled = false;
     publish();
     booking_state_.commit_slot(0);
   }
@@ -199,7 +211,7 @@ class EmbeddedLearner::Inner {
     if (const auto admitted = host.admit(replica.group()); !admitted) throw UserError(admitted.error());
     if (const auto error = host.transport().listen()) throw UserError(error->message);
     Metrics metrics(kSystemClocks);
-    heard_at_ = Clock::now();
+    heard_at_ = advanced_at_ = Clock::now();
     const auto stop_signal = [&] { return should_continue(reconfigurator) ? std::nullopt : std::optional(0); };
     Node node({kSelf, cluster_.config, cluster_.cluster_file(), *store_, host, reconfigurator, kSystemClocks,
                stop_signal, *log, metrics, booking_state_, false});
@@ -258,6 +270,7 @@ class EmbeddedLearner::Inner {
     const Journal::Span now{std::max(next_.span.pruned_to, last - std::min(last, kept)), last, next_.span.timeline};
     journal_->append(lines, next_.span, now);
     next_.span = now;
+    advanced_at_ = Clock::now();
     if (!lines.empty()) next_.last_event_slot = lines.back().id.slot;
   }
 
@@ -271,7 +284,8 @@ class EmbeddedLearner::Inner {
     const std::optional<AgreedTime> expiry = booking_state_.next_expiry();
     if (expiry_client_ && next_.has_caught_up && next_.is_connected && expiry && *expiry < kSystemClocks.wall_time()) {
       next_try_ = now + kRetryInterval;
-      expiry_client_->send({booking::encode(booking::CheckFence{"end of a hold", 0})}, [](const Client::Answer&) {});
+      expiry_client_->send({booking::encode(booking::CheckFence{"end of a hold", 0})}, Call{},
+                           [](const Client::Answer&) {});
     }
     if (!next_.is_isolated) return true;
     next_try_ = now + kRetryInterval;
@@ -297,17 +311,23 @@ class EmbeddedLearner::Inner {
   }
 
   // A liar can claim any slot. So it has caught up when n-f members claim no later one. If fewer answer, it trusts them
-  // after the others had time to answer.
+  // after the others had time to answer, but not if they say that the group has no history.
   void update_sync_status(const Reconfigurator& reconfigurator, Clock::time_point now) {
-    const auto [heard, not_ahead] = reconfigurator.learner()->sources();
+    const auto [heard, not_ahead, recent] = reconfigurator.learner()->sources();
     const Quorums quorums = reconfigurator.chain().latest().configuration.quorums();
     if (heard > 0 && !next_.is_connected) connected_at_ = now;
     if (heard > 0) heard_at_ = now;
     next_.is_connected = heard > 0;
     next_.is_isolated = now - heard_at_ > kIsolationTimeout;
-    next_.has_caught_up |=
-        not_ahead >= quorums.n - quorums.f || (heard > 0 && not_ahead == heard && now - connected_at_ > kAnswerTimeout);
+    next_.hears_quorum = recent >= quorums.quorum;
+    next_.is_stalled = !next_.hears_quorum && now - advanced_at_ > kIsolationTimeout;
+    const bool trusts_few = heard > 0 && not_ahead == heard && now - connected_at_ > kAnswerTimeout &&
+                            (next_.hears_quorum || next_.span.last > 0);
+    next_.has_caught_up |= not_ahead >= quorums.n - quorums.f || trusts_few;
     next_.group_slot = reconfigurator.replica().status().chosen.value;
+    // Under load it never has the very latest slot. So it measures when it reaches one that it has heard of.
+    if (age_mark_ && next_.span.last >= age_mark_->slot) current_at_ = std::exchange(age_mark_, std::nullopt)->time;
+    if (!age_mark_ && next_.hears_quorum) age_mark_ = AgeMark{next_.group_slot, now};
   }
 
   void publish() {
@@ -333,7 +353,9 @@ class EmbeddedLearner::Inner {
   std::vector<PendingEvent> events_;
   std::size_t ended_ = 0;  // how many of them have their id
   Progress next_;
-  Clock::time_point heard_at_, connected_at_, next_try_;
+  Clock::time_point heard_at_, connected_at_, advanced_at_, next_try_;
+  std::optional<AgeMark> age_mark_;
+  std::atomic<Clock::time_point> current_at_ = Clock::now();
   std::optional<Client> expiry_client_;
   std::function<void()> on_progress_;
   mutable std::mutex mutex_;  // for the next two; the learner's own thread reads them without it
@@ -348,7 +370,9 @@ EmbeddedLearner::EmbeddedLearner(ClusterDir cluster, Options options)
 EmbeddedLearner::~EmbeddedLearner() = default;
 void EmbeddedLearner::start(std::function<void()> on_progress) { inner_->start(std::move(on_progress)); }
 EmbeddedLearner::Progress EmbeddedLearner::progress() const { return inner_->progress(); }
+std::chrono::steady_clock::duration EmbeddedLearner::state_age() const { return inner_->state_age(); }
 const LockedMachine& EmbeddedLearner::booking_state() const { return inner_->booking_state(); }
+std::optional<std::string> EmbeddedLearner::client_name(ClientId id) const { return inner_->client_name(id); }
 std::filesystem::path EmbeddedLearner::journal_file() const { return inner_->journal_file(); }
 FileStamp EmbeddedLearner::cluster_file_stamp() const { return inner_->cluster_file_stamp(); }
 EmbeddedLearner::Checkpoint EmbeddedLearner::checkpoint() const { return inner_->checkpoint(); }

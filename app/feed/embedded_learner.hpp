@@ -37,10 +37,15 @@ class EmbeddedLearner {
     bool is_connected = false;     // a member answers
     bool has_caught_up = false;    // at some moment since it began
     bool is_isolated = false;      // no member has answered for two seconds
+    bool hears_quorum = false;     // so many members answer now
+    bool is_stalled = false;       // it hears no quorum, and has got no slot for two seconds
     bool operator==(const Progress&) const = default;
   };
   Progress progress() const;
+  // Since it last had every slot that a quorum of members reported. If it never had, since it began.
+  std::chrono::steady_clock::duration state_age() const;
   const LockedMachine& booking_state() const;
+  std::optional<std::string> client_name(ClientId id) const;  // if the client is in that state
   std::filesystem::path journal_file() const;
   FileStamp cluster_file_stamp() const;  // asks the disk
 

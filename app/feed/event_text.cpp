@@ -9,10 +9,10 @@
 namespace breakwater::feed {
 
 namespace {
-constexpr std::array kTypeNames = {"opened",     "extended",     "reserved",       "held",
-                                   "confirmed",  "changed",      "cancelled",      "hold_expired",
-                                   "waitlisted", "suite_closed", "suite_reopened", "closed"};
-static_assert(kTypeNames.size() == static_cast<std::size_t>(booking::Event::Type::closed) + 1);
+constexpr std::array kTypeNames = {"opened",         "extended",  "reserved",     "held",       "confirmed",
+                                   "changed",        "cancelled", "hold_expired", "waitlisted", "suite_closed",
+                                   "suite_reopened", "closed",    "prolonged"};
+static_assert(kTypeNames.size() == static_cast<std::size_t>(booking::Event::Type::prolonged) + 1);
 }  // namespace
 
 JsonObject& JsonObject::text(std::string_view key, std::string_view value) { return raw(key, json_text(value)); }
@@ -31,6 +31,12 @@ std::string json_text(std::string_view text) {
     out += static_cast<unsigned char>(c) < ' ' ? ' ' : c;
   }
   return out += '"';
+}
+
+JsonObject& JsonObject::texts(std::string_view key, std::span<const std::string> values) {
+  std::string array = "[";
+  for (const std::string& value : values) add_item(array, json_text(value));
+  return raw(key, array += ']');
 }
 
 std::string iso_time(std::uint64_t us) {
@@ -62,15 +68,15 @@ std::string event_json(const booking::Event& event, EventId id, AgreedTime time,
   JsonObject json;
   json.text_or_null("id", id.index == EventId::kEnd ? "" : id.text()).number("slot", id.slot);
   json.text("time", iso_time(time.value)).text("type", kTypeNames[static_cast<std::size_t>(event.type)]);
-  json.text("voyage", event.voyage).text_or_null("class", event.suite_class).text_or_null("suite", event.suite);
-  json.raw("booking", event.booking ? std::to_string(*event.booking) : "null").text_or_null("client", client);
+  json.text("voyage", event.voyages.at(0)).texts("voyages", event.voyages);
+  json.text_or_null("class", event.suite_class).text_or_null("suite", event.suite);
+  json.text_or_null("booking", event.booking.value_or("")).text_or_null("client", client);
   if (event.hold_expires_us != 0) json.text("hold_expires", iso_time(event.hold_expires_us));
-  if (!event.from_suite.empty()) json.text("from_voyage", event.from_voyage).text("from_suite", event.from_suite);
-  if (!event.suites.empty()) {
-    std::string suites = "[";
-    for (const std::string& suite : event.suites) add_item(suites, json_text(suite));
-    json.raw("suites", suites + "]");
+  if (!event.from_suite.empty()) {
+    json.text("from_voyage", event.from_voyages.at(0)).texts("from_voyages", event.from_voyages);
+    json.text("from_suite", event.from_suite);
   }
+  if (!event.suites.empty()) json.texts("suites", event.suites);
   return json.close();
 }
 

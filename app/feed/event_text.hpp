@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <compare>
+#include <span>
 #include <string>
 
 #include "booking/event.hpp"
@@ -17,6 +18,7 @@ class JsonObject {
   JsonObject& text_or_null(std::string_view key, std::string_view value) {
     return value.empty() ? raw(key, "null") : text(key, value);
   }
+  JsonObject& texts(std::string_view key, std::span<const std::string> values);
   JsonObject& number(std::string_view key, std::uint64_t value) { return raw(key, std::to_string(value)); }
   JsonObject& raw(std::string_view key, std::string_view json);
   std::string close() { return std::move(out_ += '}'); }

@@ -1,31 +1,50 @@
-// Voyages, suites and bookings as SQL tables, kept from the events. docs/booking-site.md describes the tables.
+// Keeps the SQL tables of app/feed/tables.hpp up to date, through outages of the database.
 #pragma once
+
+#include <chrono>
 
 #include "app/feed/database.hpp"
 
 namespace breakwater::feed {
 
-// Each transaction holds whole slots, and the number of the last one. So a process that is killed leaves no gap and no
-// repeat. Every function throws UserError; do not use the object after that. One thread.
+// Each transaction holds whole slots, and moves the position in the table `progress` only if that is where it was
+// expected. So no event is lost or applied twice: not when the process is killed, not when the outcome of a commit is
+// unknown, and not when several processes write. Nothing outlives a transaction in the database's session.
+//
+// Every function tries again while the database is unavailable, and says so on stderr. It throws UserError for any
+// other error, or when the timeout ends. After an interrupt, it returns early. One thread.
 class ReadModel {
  public:
-  // `target` is sqlite:FILE or postgresql:URL. Creates the tables if they are missing. `group` is the group's id.
-  ReadModel(const std::string& target, const std::string& group);
+  // `target` is sqlite:FILE or postgresql:URL. `group` is the group's id. Without `timeout`, it never gives up. It
+  // creates the tables if they are missing. If the first connection fails, it throws at once.
+  ReadModel(std::string target, std::string group, std::optional<std::chrono::milliseconds> timeout);
 
   // Hex digits that stay with this database, whatever its address is.
   const std::string& name() const { return name_; }
-  std::uint64_t slot() const { return slot_; }
-  std::uint64_t timeline() const { return timeline_; }  // of that slot (app/feed/restore_history.hpp)
+  struct Position {
+    std::uint64_t slot = 0, timeline = 0;  // app/feed/restore_history.hpp explains timelines
+    bool operator==(const Position&) const = default;
+  };
+  // As last seen. Another process may move it forward, and a failover of the database may move it back.
+  Position position() const { return position_; }
+  void refresh();
 
-  // Applies the events after slot(), up to `slot`. They are lines of JSON.
-  void advance(const std::vector<std::string_view>& events, std::uint64_t slot, std::uint64_t timeline);
+  // Applies the events after position(), up to `end`. They are lines of JSON. Returns false if the database was
+  // elsewhere; the caller then goes on from the new position().
+  bool advance(const std::vector<std::string_view>& events, Position end);
 
  private:
-  void apply(std::string_view json, std::size_t place);
+  void with_retries(const std::function<void()>& work);
+  void connect();
+  void read_position();
+  bool try_advance(const std::vector<std::string_view>& events, Position from, Position end);
 
-  std::unique_ptr<Database> database_;
+  const std::string target_, group_;
+  const std::optional<std::chrono::milliseconds> timeout_;
+  std::unique_ptr<Database> database_;  // null during an outage
+  bool has_connected_ = false;
   std::string name_;
-  std::uint64_t slot_ = 0, timeline_ = 0;
+  Position position_;
 };
 
 }  // namespace breakwater::feed

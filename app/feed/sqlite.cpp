@@ -5,7 +5,6 @@
 #include <map>
 
 #include "app/feed/database.hpp"
-#include "sdk/config/user_error.hpp"
 
 namespace breakwater::feed {
 
@@ -39,6 +38,9 @@ class Sqlite final : public Database {
     if (code != SQLITE_DONE) throw failure();
   }
 
+  void begin_write() override { run("BEGIN IMMEDIATE", {}, nullptr); }
+  void lock_schema() override {}  // a writer locks the whole file
+
  private:
   struct Close {
     void operator()(sqlite3* connection) const { sqlite3_close(connection); }
@@ -55,8 +57,10 @@ class Sqlite final : public Database {
     known.reset(made);
     return made;
   }
-  UserError failure() const {
-    return UserError(fmt::format("{}: {}; check that file and its disk", file_, sqlite3_errmsg(connection_.get())));
+  DatabaseError failure() const {
+    using enum DatabaseError::Kind;
+    return {sqlite3_errcode(connection_.get()) == SQLITE_BUSY ? transient : permanent,
+            fmt::format("{}: {}", file_, sqlite3_errmsg(connection_.get())), "check that file and its disk"};
   }
 
   std::string file_;

@@ -28,16 +28,24 @@ void print_event(std::string_view line) {
   std::cout << (event["id"].is_null() ? "state" : event["id"].get<std::string>()) << "  "
             << event["type"].get<std::string>();
   for (const auto& [key, value] : event.items()) {
-    if (key == "suites") std::cout << " suites=" << value.size();
-    else if (!value.is_null() && key != "id" && key != "slot" && key != "type")
-      std::cout << " " << key << "=" << as_word(value);
+    if (value.is_null() || key == "id" || key == "slot" || key == "type" || key.ends_with("voyages")) continue;
+    std::cout << " " << key << "=";
+    if (key == "suites") {
+      std::cout << value.size();
+    } else if (key.ends_with("voyage")) {  // all of them, as the option --voyage takes them
+      const char* comma = "";
+      for (const Json& name : event.at(key + "s")) std::cout << std::exchange(comma, ",") << as_word(name);
+    } else {
+      std::cout << as_word(value);
+    }
   }
   std::cout << "\n";
 }
 
-std::optional<feed::ReadModel> open_model(const ClusterDir& cluster, const std::string& target) {
-  if (target.empty()) return std::nullopt;
-  return feed::ReadModel(target, to_hex(cluster.config.cluster.view()));
+std::optional<feed::ReadModel> open_model(const ClusterDir& cluster, const ChangesArguments& a,
+                                          std::chrono::milliseconds timeout) {
+  if (a.to.empty()) return std::nullopt;
+  return feed::ReadModel(a.to, to_hex(cluster.config.cluster.view()), a.follow ? std::nullopt : std::optional(timeout));
 }
 
 class ChangeReader {
@@ -47,9 +55,9 @@ class ChangeReader {
       : options_(options),
         a_(arguments),
         at_(after),
-        model_(open_model(cluster, a_.to)),
+        model_(open_model(cluster, a_, options.timeout_or(30))),
         learner_(cluster, {model_ ? "database-" + model_->name() : "changes", a_.as, a_.follow}) {
-    if (model_) at_ = {model_->slot(), (model_->timeline() + 1) * feed::RestoreHistory::kIndexes - 1};
+    if (model_) at_ = model_position();
   }
 
   // Until now a signal ends the process at once, because opening a locked database may take for ever.
@@ -61,7 +69,7 @@ class ChangeReader {
       return fail(kUnknown, "too few replicas answer, or those that do lack the next slot; see 'breakwater status'");
     if (was_interrupted()) return a_.follow ? kDone : kUnknown;
     const std::uint64_t end = learner_.progress().span.last;
-    if (a_.checkpoint) take_checkpoint();
+    if (a_.checkpoint && !model_) take_checkpoint();
     while (!was_interrupted() && std::cout.good()) {
       const feed::EmbeddedLearner::Progress now = learner_.progress();
       if (now.restores.is_from_later_restore(at_))
@@ -77,6 +85,10 @@ class ChangeReader {
                                           empty_database_hint()));
       }
       const bool has_more = *position < feed::EventId{now.span.last};
+      if (has_more && a_.checkpoint && model_ && at_.slot == 0) {
+        take_checkpoint();
+        continue;
+      }
       if (has_more && !take_page(*position, now.restores)) {
         return fail(kRefused,
                     fmt::format("history is gone up to slot {}; begin from the present state with --checkpoint{}",
@@ -89,6 +101,7 @@ class ChangeReader {
             kUnknown,
             "the output is incomplete: the group was restored, or this follower started over; run the command again");
       emit_heartbeat(now.restores.end_of(now.span.last), now.is_connected);
+      refresh_model();
       std::this_thread::sleep_for(kPause);
     }
     if (model_ && options_.json) print_json({{"slot", at_.slot}, {"events", events_}});
@@ -135,7 +148,6 @@ class ChangeReader {
   }
 
   void take_checkpoint() {
-    if (model_ && model_->slot() > 0) return;
     const feed::EmbeddedLearner::Checkpoint state = learner_.checkpoint();
     std::vector<std::string_view> lines;
     for (std::string_view rest = state.lines; !rest.empty(); rest.remove_prefix(lines.back().size() + 1))
@@ -160,14 +172,30 @@ class ChangeReader {
   }
 
   void take(const std::vector<std::string_view>& lines, feed::EventId end) {
-    events_ += lines.size();
+    if (model_) {
+      if (model_->advance(lines, {end.slot, end.index / feed::RestoreHistory::kIndexes})) events_ += lines.size();
+      at_ = model_position();
+      return;
+    }
     at_ = end;
-    if (model_) return model_->advance(lines, end.slot, end.index / feed::RestoreHistory::kIndexes);
     for (const std::string_view line : lines) {
       if (options_.json) std::cout << line << "\n";
       else print_event(line);
     }
     std::cout.flush();
+  }
+
+  feed::EventId model_position() const {
+    const auto [slot, timeline] = model_->position();
+    return {slot, (timeline + 1) * feed::RestoreHistory::kIndexes - 1};
+  }
+
+  // A database that fails over may lose its last commits, also while no slot comes.
+  void refresh_model() {
+    if (!model_ || Clock::now() < next_refresh_) return;
+    model_->refresh();
+    at_ = model_position();
+    next_refresh_ = Clock::now() + feed::kHeartbeatInterval;
   }
 
   void emit_heartbeat(feed::EventId end, bool is_connected) {
@@ -181,7 +209,7 @@ class ChangeReader {
   const ChangesArguments& a_;
   feed::EventId at_;
   std::uint64_t events_ = 0;
-  Clock::time_point next_heartbeat_;
+  Clock::time_point next_heartbeat_, next_refresh_;
   std::optional<feed::ReadModel> model_;
   feed::EmbeddedLearner learner_;
   feed::Journal journal_{learner_.journal_file()};

@@ -1,0 +1,16 @@
+// Voyages, suites and bookings as SQL tables, and what each event does to them. docs/booking-site.md describes them.
+#pragma once
+
+#include "app/feed/database.hpp"
+
+namespace breakwater::feed {
+
+// Raise it whenever the tables change.
+inline constexpr const char* kTablesVersion = "2";
+
+// The caller has begun a transaction. Both throw UserError.
+void create_tables(Database& database);
+// `json` is a line of the feed. `place` orders the events of one slot.
+void apply_event(Database& database, std::string_view json, std::size_t place);
+
+}  // namespace breakwater::feed
