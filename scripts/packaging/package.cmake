@@ -1,6 +1,7 @@
 # Defines the installed files and the Debian package that CPack builds from them (scripts/package).
 install(TARGETS breakwater RUNTIME DESTINATION bin)
-install(FILES scripts/packaging/breakwater-replica@.service DESTINATION lib/systemd/system)
+install(FILES scripts/packaging/breakwater-replica@.service scripts/packaging/breakwater-gateway.service
+        DESTINATION lib/systemd/system)
 install(FILES scripts/packaging/sysusers.conf DESTINATION lib/sysusers.d RENAME breakwater.conf)
 install(FILES scripts/packaging/tmpfiles.conf DESTINATION lib/tmpfiles.d RENAME breakwater.conf)
 # The program writes its own manual pages and completion scripts.
@@ -24,7 +25,7 @@ set(CPACK_PACKAGE_CONTACT "Breakwater <root@localhost>")
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "Byzantine-fault-tolerant booking authority")
 string(CONCAT CPACK_DEBIAN_PACKAGE_DESCRIPTION
        "Replicas, one per host, agree on who got which suite, even if some of them lie. Installs the program, "
-       "the unit breakwater-replica@.service and its user, and starts nothing.")
+       "the units breakwater-replica@.service and breakwater-gateway.service and their users, and starts nothing.")
 set(CPACK_DEBIAN_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)

@@ -16,11 +16,16 @@ import unittest
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 SKIPPED = 77
 TOOLS = {"dpkg-deb": "dpkg", "dpkg-shlibdeps": "dpkg-dev", "file": "file"}
-UNIT = "usr/lib/systemd/system/breakwater-replica@.service"
 # Exit code 2 needs the operator, so a restart would not help. SIGTERM is a clean stop.
-SETTINGS = {"Type": "notify", "Restart": "on-failure", "RestartPreventExitStatus": "2", "KillSignal": "SIGTERM", "User": "breakwater",
-            "StateDirectory": "breakwater", "NoNewPrivileges": "yes", "ProtectSystem": "strict", "CapabilityBoundingSet": "",
-            "ExecStart": "/usr/bin/breakwater replica --dir /var/lib/breakwater --id %i"}
+COMMON = {"Type": "notify", "Restart": "on-failure", "RestartPreventExitStatus": "2", "KillSignal": "SIGTERM",
+          "NoNewPrivileges": "yes", "ProtectSystem": "strict", "CapabilityBoundingSet": ""}
+UNITS = {
+    "usr/lib/systemd/system/breakwater-replica@.service": {
+        **COMMON, "User": "breakwater", "StateDirectory": "breakwater",
+        "ExecStart": "/usr/bin/breakwater replica --dir /var/lib/breakwater --id %i"},
+    "usr/lib/systemd/system/breakwater-gateway.service": {
+        **COMMON, "User": "breakwater-gateway", "StateDirectory": "breakwater-gateway",
+        "ExecStart": "/usr/bin/breakwater gateway --dir /var/lib/breakwater-gateway $GATEWAY_OPTIONS"}}
 BOUNDS = ("MemoryMax", "LimitNOFILE", "TimeoutStopSec", "RestartSec", "StartLimitBurst")
 
 
@@ -31,10 +36,10 @@ def run(*words):
     return done.stdout
 
 
-def unit_faults(text):
-    """The settings and bounds above that a unit file lacks."""
+def unit_faults(text, wanted):
+    """The wanted settings and the bounds that a unit file lacks."""
     settings = dict(line.split("=", 1) for line in text.splitlines() if "=" in line and not line.startswith("#"))
-    wrong = [name for name, value in SETTINGS.items() if settings.get(name) != value]
+    wrong = [name for name, value in wanted.items() if settings.get(name) != value]
     return wrong + [name for name in BOUNDS if not re.match(r"[1-9]", settings.get(name, ""))]
 
 
@@ -75,7 +80,7 @@ class Package(unittest.TestCase):
         documents |= {f"usr/share/man/man1/breakwater{name}.1.gz" for name in ["", *(f"-{c}" for c in commands)]}
         documents |= {"usr/share/bash-completion/completions/breakwater", "usr/share/zsh/vendor-completions/_breakwater",
                       "usr/share/fish/vendor_completions.d/breakwater.fish"}
-        self.assertEqual(set(modes), documents | {"usr/bin/breakwater", UNIT, "usr/lib/sysusers.d/breakwater.conf",
+        self.assertEqual(set(modes), documents | {"usr/bin/breakwater", *UNITS, "usr/lib/sysusers.d/breakwater.conf",
                                                   "usr/lib/tmpfiles.d/breakwater.conf"})
         self.assertEqual({name for name, mode in modes.items() if mode != "-rw-r--r--"}, {"usr/bin/breakwater"})
         self.assertEqual(modes["usr/bin/breakwater"], "-rwxr-xr-x")
@@ -86,28 +91,33 @@ class Package(unittest.TestCase):
         cluster = pathlib.Path(self.scratch.name) / "cluster"
         run(program, "init", "--dir", cluster, "--desks", "1")
         self.assertTrue((cluster / "cluster.toml").exists())
-        # Run the unit's command line. Its options must be known, and a missing cluster must give exit code 2.
-        words = SETTINGS["ExecStart"].replace("%i", "0").split()[1:]
-        words[words.index("--dir") + 1] = str(cluster.parent / "nothing")
-        refused = subprocess.run([program, *words], capture_output=True, text=True)
-        self.assertEqual(refused.returncode, 2)
-        self.assertIn("cluster.toml", refused.stderr)
+        # Run each unit's command line. Its options must be known, and a missing cluster must give exit code 2.
+        for wanted in UNITS.values():
+            words = wanted["ExecStart"].replace("%i", "0").replace("$GATEWAY_OPTIONS", "").split()[1:]
+            words[words.index("--dir") + 1] = str(cluster.parent / "nothing")
+            refused = subprocess.run([program, *words], capture_output=True, text=True)
+            self.assertEqual(refused.returncode, 2)
+            self.assertIn("cluster.toml", refused.stderr)
 
-    def test_the_unit(self):
-        text = (self.root / UNIT).read_text()
-        self.assertEqual(unit_faults(text), [])
-        for name in [*SETTINGS, *BOUNDS]:  # and each fault is found
-            self.assertEqual(unit_faults(re.sub(rf"^{name}=.*\n", "", text, flags=re.MULTILINE)), [name])
-        documentation = re.search(r"^Documentation=file:/(.*)$", text, re.MULTILINE).group(1)
-        self.assertTrue((self.root / documentation).exists(), documentation)
+    def test_the_units(self):
+        for unit, wanted in UNITS.items():
+            text = (self.root / unit).read_text()
+            self.assertEqual(unit_faults(text, wanted), [])
+            for name in [*wanted, *BOUNDS]:  # and each fault is found
+                self.assertEqual(unit_faults(re.sub(rf"^{name}=.*\n", "", text, flags=re.MULTILINE), wanted), [name])
+            documentation = re.search(r"^Documentation=file:/(.*)$", text, re.MULTILINE).group(1)
+            self.assertTrue((self.root / documentation).exists(), documentation)
+            self.assertIn(f"\nu {wanted['User']} ", (self.root / "usr/lib/sysusers.d/breakwater.conf").read_text())
+            self.assertIn(f"\nd /var/lib/{wanted['StateDirectory']} 0750 {wanted['User']} ",
+                          (self.root / "usr/lib/tmpfiles.d/breakwater.conf").read_text())
 
-    def test_the_unit_as_systemd_reads_it(self):
+    def test_the_units_as_systemd_reads_them(self):
         if shutil.which("systemd-analyze") is None:
             self.skipTest("there is no systemd-analyze")
-        unit = pathlib.Path(self.scratch.name) / "breakwater-replica@0.service"
-        program = f"{self.root}/usr/bin/breakwater"
-        unit.write_text((self.root / UNIT).read_text().replace("/usr/bin/breakwater", program))
-        said = subprocess.run(["systemd-analyze", "verify", "--man=no", unit], capture_output=True, text=True)
+        copies = [pathlib.Path(self.scratch.name) / pathlib.Path(unit.replace("@", "@0")).name for unit in UNITS]
+        for unit, copy in zip(UNITS, copies):
+            copy.write_text((self.root / unit).read_text().replace("/usr/bin/breakwater", f"{self.root}/usr/bin/breakwater"))
+        said = subprocess.run(["systemd-analyze", "verify", "--man=no", *copies], capture_output=True, text=True)
         own = [line for line in said.stderr.splitlines() if "breakwater" in line]  # others here may be faulty
         self.assertEqual(own, [])
 
