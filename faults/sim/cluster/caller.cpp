@@ -20,7 +20,7 @@ LateCall draw_late_call(const FaultEvent& fault) {
   call.held_ms = random.below(5000);
   call.retry_ms = random.between(100, 1500);
   if (random.percent(60)) call.timeout_ms = random.between(50, 4000);
-  call.fills_table = random.percent(15);
+  call.fills_table = random.percent(8);
   switch (random.below(5)) {
     case 0:  // a PUT without a key, and then a DELETE
       call.key.clear();
@@ -63,16 +63,16 @@ std::vector<Bytes> Caller::make_attempt() const {
   return {encode(header), booking::encode(call_.command)};
 }
 
-// A client may use half of the smallest table, which is less than these keys take.
+// A client may use half of the table. Under the lowest setting, that holds about 220 such calls.
 void Caller::fill_table() {
-  std::vector<Bytes> commands;
-  while (commands.size() < kMaxCommandsPerRequest) {
-    std::string key = fmt::format("{}-{}-", start_ms_, commands.size());
-    key.resize(kMaxIdempotencyKeyBytes, 'x');
-    commands.push_back(encode(CallHeader{.key = key}));
-    commands.push_back(booking::encode(booking::Confirm{"none"}));
+  for (int request = 0; request < 2; ++request) {
+    std::vector<Bytes> commands;
+    while (commands.size() < kMaxCommandsPerRequest) {
+      commands.push_back(encode(CallHeader{.key = fmt::format("{}-{}-{}", start_ms_, request, commands.size())}));
+      commands.push_back(booking::encode(booking::Confirm{"none"}));
+    }
+    world_.submit_commands(call_.client, commands);
   }
-  world_.submit_commands(call_.client, commands);
 }
 
 void Caller::act() {

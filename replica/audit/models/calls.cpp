@@ -2,11 +2,17 @@
 
 #include <fmt/format.h>
 
-#include "core/printable.hpp"
-
 namespace breakwater::audit {
 
 namespace {
+
+// Any table needs so much to tell keys apart. It may drop long results, so only short ones count.
+std::uint64_t min_table_bytes(std::span<const Bytes> results) {
+  constexpr std::uint64_t kKeyDigestBytes = 16, kShortResultBytes = 4096;
+  std::uint64_t bytes = 0;
+  for (const Bytes& result : results) bytes += result.size();
+  return kKeyDigestBytes + (bytes <= kShortResultBytes ? bytes : 0);
+}
 
 Digest digest_of_parts(const auto& parts) {
   Writer out;
@@ -39,7 +45,7 @@ std::vector<CallViolation> CallModel::note(const Application::Answer& answer, Cl
     const std::optional<CallHeader> header = call_at(commands.subspan(i));
     if (!header) continue;
     const auto report = [&](std::string_view what) {
-      const std::string call = header->key.empty() ? "a call" : fmt::format("the call '{}'", printable(header->key));
+      const std::string call = header->key.empty() ? "a call" : fmt::format("the call {:?}", header->key);
       violations.push_back({sequence_, client, fmt::format("{} {}", call, what)});
     };
     const std::optional<CallResult> result = decode_call_result(results[i]);
@@ -49,22 +55,24 @@ std::vector<CallViolation> CallModel::note(const Application::Answer& answer, Cl
     const bool ran = result->status == CallStatus::executed;
     if (ran && header->deadline != AgreedTime() && header->deadline < now_) report("executed after its deadline");
     if (header->key.empty() || role == ClientRole::reader || result->status == CallStatus::busy) continue;
-    Outcome attempt{digest_of_parts(commands.subspan(first, header->commands)), std::nullopt, sequence_};
-    if (ran) attempt.results = digest_of_parts(results.subspan(first, header->commands));
+    const std::span<const Bytes> own_results = results.subspan(first, header->commands);
+    const Outcome attempt{digest_of_parts(commands.subspan(first, header->commands)),
+                          ran ? std::optional(digest_of_parts(own_results)) : std::nullopt, sequence_,
+                          min_table_bytes(own_results)};
     if (const auto wrong = note_attempt({client, header->key}, attempt, *result)) report(*wrong);
   }
   return violations;
 }
 
 std::optional<std::string> CallModel::note_attempt(const CallId& id, const Outcome& attempt, const CallResult& result) {
-  if (const auto known = calls_.find(id); known != calls_.end()) return compare(known->second.first, attempt, result);
+  if (const auto known = calls_.find(id); known != calls_.end()) return compare(known->second, attempt, result);
   if (result.status == CallStatus::table_full) return std::nullopt;
   if (result.status != CallStatus::executed && result.status != CallStatus::deadline_passed)
     return fmt::format("got '{}' without an earlier attempt", name_of(result.status));
-  const std::uint64_t bytes = id.second.size();
-  by_end_us_.emplace(now_.value + window_us_, calls_.emplace(id, Remembered{attempt, bytes}).first);
-  bytes_ += bytes;
-  if (bytes_ > max_bytes_) return fmt::format("made the table exceed {} bytes", max_bytes_);
+  const bool was_full = bytes_ >= max_bytes_;
+  by_end_us_.emplace(now_.value + window_us_, calls_.emplace(id, attempt).first);
+  bytes_ += attempt.bytes;
+  if (was_full) return fmt::format("was added to a full table of {} bytes", max_bytes_);
   return std::nullopt;
 }
 

@@ -26,7 +26,7 @@ struct CallViolation {
 // - a call executes after its deadline;
 // - within the window, a call executes twice, or an attempt gets another outcome than the first;
 // - an attempt gets the outcome of a call that its client never made;
-// - the keys of the calls within the window take more bytes than the table may have.
+// - the table takes a call although those within the window need all of its bytes already.
 // A reader changes nothing, so its calls may execute again. One thread.
 class CallModel {
  public:
@@ -41,10 +41,7 @@ class CallModel {
     Digest commands;
     std::optional<Digest> results;  // nothing if the deadline had passed
     SequenceNumber sequence;
-  };
-  struct Remembered {
-    Outcome first;
-    std::uint64_t bytes;  // the least that a table needs for it
+    std::uint64_t bytes;  // the least that a table needs to remember it
   };
 
   std::optional<std::string> note_attempt(const CallId& id, const Outcome& attempt, const CallResult& result);
@@ -53,7 +50,7 @@ class CallModel {
   SequenceNumber sequence_;
   AgreedTime now_;
   std::uint64_t window_us_ = 0, max_bytes_ = 0, bytes_ = 0;
-  std::map<CallId, Remembered> calls_;
+  std::map<CallId, Outcome> calls_;                                     // the first of each
   std::multimap<std::uint64_t, decltype(calls_)::iterator> by_end_us_;  // the last moment of the window of each
 };
 
