@@ -6,7 +6,7 @@ import tomllib
 import zipfile
 
 
-def build_wheel(wheel_directory, config_settings=None, metadata_directory=None):
+def build_wheel(wheel_directory: str, config_settings: object = None, metadata_directory: str | None = None) -> str:
     project = tomllib.loads(pathlib.Path("pyproject.toml").read_text())["project"]
     stem = f"{project['name']}-{project['version']}"
     files = {path.as_posix(): path.read_bytes() for path in sorted(pathlib.Path(project["name"]).iterdir()) if path.is_file()}

@@ -166,6 +166,7 @@ class Bookings(ApiTest):
         self.run_words("stop")
         self.dir.rename(self.tmp / "former")
         self.start()
+        (self.tmp / "former/gateway-token").rename(self.dir / "gateway-token")
         self.assertEqual(self.put(503, 1), "no_key")
         for path in ("/readyz", "/metrics", "/receipt"):
             self.assertEqual(self.exchange("GET", path)[0], 503, path)

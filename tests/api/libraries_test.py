@@ -150,12 +150,17 @@ class Libraries(ApiTest):
         self.start()
         self.start_gateway()
         script = (f"import sys; sys.path.insert(0, '{self.tmp / 'site'}'); import breakwater, json\n"
-                  f"site = breakwater.Client('http://127.0.0.1:{free_port()}', '{self.url}')\n"
-                  "site.reserve(1, 'V', suite_class='C', hold_s=600); site.change(1, suite='C-9'); site.confirm(1); site.cancel(2)\n"
+                  f"site = breakwater.Client('http://127.0.0.1:{free_port()}', '{self.url}', token='{self.token}')\n"
+                  "site.reserve(1, 'V', suite_class='C', hold_s=600); site.prolong(1, 900)\n"
+                  "site.change(1, suite='C-9'); site.confirm(1); site.cancel(2)\n"
                   "print(json.dumps([site.booking(1).suite, [event['type'] for event in site.changes(follow=False)]]))")
-        self.assertEqual(json.loads(run(sys.executable, "-c", script)), ["C-9", ["opened", "held", "changed", "confirmed"]])
+        self.assertEqual(json.loads(run(sys.executable, "-c", script)), ["C-9", ["opened", "held", "prolonged", "changed", "confirmed"]])
         with self.assertRaises(breakwater.NotSent):
             breakwater.Client(f"http://127.0.0.1:{free_port()}", timeout_s=0.2).confirm(1)
         self.gateway.send_signal(signal.SIGSTOP)
         with self.assertRaises(breakwater.Unknown):
-            breakwater.Client(self.url, timeout_s=0.2).confirm(1)
+            self.site(timeout_s=0.2).cancel(1)
+        self.gateway.send_signal(signal.SIGCONT)
+        parties = [self.site().reserve_party(["a", 2], ["V"], suite_class="C", idempotency_key="party") for _ in range(2)]
+        self.assertEqual([[one.id for one in party] for party in parties], [["a", "2"]] * 2)
+        self.assertEqual(self.site().confirm(1).owner, "desk-1")  # the attempts that waited in the gateway came too late

@@ -1,0 +1,28 @@
+"""What a call raises if it does not succeed."""
+from typing import Any
+
+Json = dict[str, Any]
+
+
+class Error(Exception):
+    """The base of all errors of this library. `idempotency_key` is that of the write, or None for a read."""
+
+    idempotency_key: str | None = None
+
+
+class Refused(Error):
+    """The call was refused, and no attempt of it takes effect. `reason` is a word such as "sold_out"."""
+
+    def __init__(self, problem: Json) -> None:
+        super().__init__(f"{problem['reason']}: {problem['detail']}")
+        self.reason: str = problem["reason"]
+        self.problem = problem
+
+
+class NotSent(Error):
+    """The call did not reach the group in time. It has done nothing, and never will. Try again with a new key."""
+
+
+class Unknown(Error):
+    """The write may have happened. To find out, make the same call with this error's `idempotency_key`, within the
+    group's idempotency_window. If it had not happened, it happens then."""

@@ -1,0 +1,163 @@
+"""Sends a request to the gateways in turn, until one of them gives a definite answer."""
+import dataclasses
+import datetime
+import http.client
+import json
+import random
+import threading
+import time
+import urllib.parse
+import uuid
+from collections.abc import Callable, Iterator, Sequence
+
+from .errors import Error, Json, NotSent, Refused, Unknown
+
+BROKEN = (OSError, http.client.HTTPException)
+_SILENCE_S = 30  # a gateway answers within ten seconds, and a stream has a heartbeat every five
+_READY_AGE_S = 10  # /readyz may rely on work of the last five seconds, so it knows the slots that are older than this
+
+
+@dataclasses.dataclass
+class Answer:
+    """The end of one attempt. `status` is 0 unless a gateway answered: a proxy's own answer tells nothing."""
+
+    text: str  # for messages
+    may_have_executed: bool
+    status: int = 0
+    slot: int = 0
+    data: bytes = b""
+    problem: Json = dataclasses.field(default_factory=dict)
+    is_replayed: bool = False
+    stream: http.client.HTTPResponse | None = None
+
+    @property
+    def reason(self) -> str:
+        return str(self.problem.get("reason"))
+
+    @property
+    def is_refused_by_the_group(self) -> bool:
+        """Only such a refusal also tells the outcome of earlier attempts."""
+        return "slot" in self.problem or (self.status in (404, 409, 422) and self.reason != "unknown_path")
+
+
+class Gateways:
+    """Threads may share it."""
+
+    def __init__(self, urls: Sequence[str], token: str | None, timeout_s: float, window_s: float) -> None:
+        self._urls = [urllib.parse.urlsplit(url) for url in urls]
+        if any(url.scheme not in ("http", "https") for url in self._urls):
+            raise ValueError("a gateway's address begins with http:// or https://")
+        self._headers = {"Connection": "close", **({"Authorization": f"Bearer {token.strip()}"} if token else {})}
+        self.timeout_s = timeout_s
+        self._window_s = window_s
+        self._turn = 0
+        self._written = 0  # the slot of the last write
+        self._written_at = 0.0  # when it rose
+        self._lock = threading.Lock()
+
+    def try_another(self) -> None:
+        self._turn += 1
+
+    def write(self, method: str, path: str, body: Json | None, given_key: str | None) -> tuple[Json, str]:
+        """Returns the answer and the idempotency key. Raises Refused, NotSent or Unknown."""
+        key = str(uuid.uuid4()) if given_key is None else given_key
+        if not (0 < len(key) <= 255 and key.isascii() and key.isprintable()):
+            raise ValueError("an idempotency key has 1 to 255 printable ASCII characters")
+        try:
+            return json.loads(self._write(method, path, body, key, was_tried=given_key is not None)), key
+        except Error as error:
+            error.idempotency_key = key
+            raise
+
+    def read(self, path: str, *, follows_writes: bool = True, is_stream: bool = False) -> Answer:
+        """Raises Refused or NotSent."""
+        others = len(self._urls) - 1  # that may still have the history
+        for url in self._turns(self.timeout_s):
+            written = self._written
+            answer = self._attempt(url, "GET", path + (f"?after={written}" if follows_writes else ""), is_stream=is_stream)
+            if follows_writes and answer.reason == "behind" and time.monotonic() > self._written_at + _READY_AGE_S:
+                ready = self._attempt(url, "GET", "/readyz")
+                if ready.status == 200 and ready.slot < written:
+                    self._note_write(ready.slot, written)
+                    answer = self._attempt(url, "GET", f"{path}?after={self._written}")
+            if answer.status == 200:
+                return answer
+            if answer.reason == "history_gone" and others > 0:
+                others -= 1
+            elif 400 <= answer.status < 500:
+                raise Refused(answer.problem)
+        raise NotSent(answer.text)
+
+    def _write(self, method: str, path: str, body: Json | None, key: str, was_tried: bool) -> bytes:
+        """`was_tried` says that an earlier call may have sent this key."""
+        began = time.time()
+        timeout_s = min(self.timeout_s, self._window_s / 2)  # no attempt may execute after the group forgets the key
+        deadline = datetime.datetime.fromtimestamp(began + timeout_s, datetime.UTC)
+        headers = {"Idempotency-Key": json.dumps(key), "Breakwater-Deadline": deadline.isoformat()}
+        is_in_doubt, turned_away = False, 0
+        # After the deadline no attempt executes, and the group says whether one has. So each gateway gets one more chance.
+        for url in self._turns(timeout_s, extra=lambda: len(self._urls) if is_in_doubt else 0):
+            written = self._written
+            answer = self._attempt(url, method, path, body, headers)
+            if 200 <= answer.status < 300:
+                self._note_write(max(answer.slot, written) if answer.is_replayed else answer.slot, written)
+                return answer.data
+            if answer.is_refused_by_the_group:
+                self._note_write(max(answer.slot, written), written)
+                raise Refused(answer.problem)
+            if answer.reason == "deadline_passed":
+                if is_in_doubt and time.time() > began + self._window_s:
+                    raise Unknown("the group no longer remembers this call; the change feed says what happened")
+                raise NotSent(answer.text)
+            if 400 <= answer.status < 500:
+                if not is_in_doubt and (answer.status == 400 or not was_tried):
+                    raise Refused(answer.problem)
+                turned_away += 1
+                if not is_in_doubt and turned_away >= len(self._urls):
+                    break
+            is_in_doubt = is_in_doubt or answer.may_have_executed
+        raise (Unknown if is_in_doubt or was_tried else NotSent)(answer.text)
+
+    def _turns(self, timeout_s: float, extra: Callable[[], int] = lambda: 0) -> Iterator[urllib.parse.SplitResult]:
+        """Yields the gateway for each attempt, after a growing pause: until the timeout, and then `extra()` more times."""
+        end, pause_s, turn, late = time.monotonic() + timeout_s, 0.05, self._turn, 0
+        while True:
+            yield self._urls[turn % len(self._urls)]
+            self._turn = turn = turn + 1
+            time.sleep(pause_s * random.uniform(0.5, 1))
+            pause_s = min(2 * pause_s, 1)
+            late += time.monotonic() > end
+            if late > extra():
+                return
+
+    def _attempt(self, url: urllib.parse.SplitResult, method: str, path: str, body: Json | None = None,
+                 headers: dict[str, str] | None = None, *, is_stream: bool = False) -> Answer:
+        kind = http.client.HTTPSConnection if url.scheme == "https" else http.client.HTTPConnection
+        connection = kind(url.netloc, timeout=min(_SILENCE_S, self.timeout_s))
+        headers = {**self._headers, **(headers or {}), **({"Content-Type": "application/json"} if body else {})}
+        text, is_connected = json.dumps(body) if body else None, False
+        try:
+            connection.connect()
+            is_connected = True
+            connection.request(method, url.path.rstrip("/") + path, text, headers)
+            response = connection.getresponse()
+            status, slot = response.status, response.getheader("Breakwater-Slot")
+            if is_stream and slot and status == 200:
+                return Answer("", False, status, int(slot), stream=response)
+            data = response.read()
+            connection.close()
+            if not slot:
+                return Answer(f"{url.netloc}: status {status}, but not from a gateway", True)
+            problem = json.loads(data) if status >= 400 else {}
+            return Answer(f"{url.netloc}: {problem.get('reason')}: {problem.get('detail')}", status >= 500 and status != 503,
+                          status, int(slot), data, problem, response.getheader("Idempotent-Replayed") == "true")
+        except (*BROKEN, json.JSONDecodeError) as error:
+            connection.close()
+            return Answer(f"{url.netloc}: {error}", is_connected)
+
+    def _note_write(self, slot: int, known_before: int) -> None:
+        """Slots only fall when the group was restored from a backup. Reads must then not wait for the lost ones."""
+        with self._lock:
+            if slot > self._written:
+                self._written_at = time.monotonic()
+            self._written = slot if self._written == known_before else max(self._written, slot)
