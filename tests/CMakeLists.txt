@@ -111,14 +111,14 @@ if(CMAKE_BINARY_DIR STREQUAL "${CMAKE_SOURCE_DIR}/build/release")
     set_tests_properties(observability_${part} PROPERTIES TIMEOUT 900 ENVIRONMENT
       "BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater>;BREAKWATER_BAD_HOST=$<TARGET_FILE:bw_bad_host>")
   endforeach()
-  foreach(part api calls feed hosts http proxy libraries python)
+  foreach(part api calls feed sql readiness hosts http proxy libraries python)
     add_test(NAME api_${part} COMMAND Python3::Interpreter -B -m unittest -v ${part}_test
              WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/api)
     set_tests_properties(api_${part} PROPERTIES TIMEOUT 900 ENVIRONMENT
       "BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater>;BREAKWATER_BUILD=${CMAKE_BINARY_DIR};BREAKWATER_HAS_LIBPQ=${has_libpq}")
   endforeach()
   set(torture ${CMAKE_SOURCE_DIR}/scripts/torture --minutes 0.1 --parallel 3)
-  add_test(NAME torture_pbft COMMAND ${torture} --seed 1 --byzantine 0=equivocate:from=100)
+  add_test(NAME torture_pbft COMMAND ${torture} --seed 212 --byzantine 0=equivocate:from=30)
   add_test(NAME torture_raft COMMAND ${torture} --seed 2 --engine raft)
   add_test(NAME history COMMAND Python3::Interpreter -B -m unittest -v checker_test detection_test
            WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/history)
