@@ -118,9 +118,13 @@ const Case kCases[] = {
     {leave, {"book", "assign-shard", "--shard", "H", "--owner", "A"}, "--expect-epoch"},
     {leave, {"book", "bump-epoch", "--expect", "many"}, "--expect"},
     {leave, {"book", "show", "--job", "nightly", "--epoch"}, "--job"},
-    {leave, {"book", "cancel", "--booking", "0x10"}, "--booking: '0x10' is not a whole number"},
-    {leave, {"book", "cancel", "--booking", "18446744073709551616"}, "18446744073709551616"},
-    {leave, {"book", "cancel", "--booking", "1e3"}, "1e3"},
+    {leave, {"book", "confirm", "--booking", "1", "--epoch", "0x10"}, "--epoch: '0x10' is not a whole number"},
+    {leave, {"book", "bump-epoch", "--expect", "18446744073709551616"}, "18446744073709551616"},
+    {leave, {"book", "cancel", "--booking", std::string(65, '7')}, "is not a booking id; use 1 to 64"},
+    {leave, {"book", "show", "--booking", "a\nb"}, "'a?b' is not a booking id"},
+    {leave, {"book", "party", "--voyage", "V", "--class", "A", "--bookings", "1,a/b"}, "--bookings: 'a/b'"},
+    {leave, {"book", "reserve", "--voyage", "V,W,V", "--class", "A", "--booking", "1"}, "'V' is there twice"},
+    {leave, {"book", "change", "--voyage", std::string(128, ','), "--class", "A", "--booking", "1"}, "at most 128"},
     {leave, {"book", "cancel", "--booking", " 7"}, "' 7'"},
     {leave, {"book", "hold", "--voyage", "V", "--class", "A", "--booking", "1", "--ttl", "0x3"}, "--ttl"},
     {leave, {"book", "bump-epoch", "--expect", "0x2"}, "--expect"},
@@ -142,7 +146,7 @@ const Case kCases[] = {
     {leave, {"replay", "/no/such/trace.csv"}, "/no/such/trace.csv"},
     {leave, {"replay", "/tmp"}, "/tmp is a directory"},
     {leave, {"book", "cancel", "--booking", "1", "--receipt", ""}, "--receipt"},
-    {leave, {"book", "show", "--voyage", std::string(5000, 'V')}, "4096"},
+    {leave, {"book", "show", "--voyage", std::string(20000, 'V')}, "16384"},
     {leave, {"log", "--replica", "0", "--from", "5", "--to", "3"}, "--to 3 is before --from 5"},
     {leave, {"status", "--nonsense"}, "--nonsense"},
     {leave, {"status", "--timeout", "soon"}, "soon"},
@@ -171,8 +175,8 @@ const TraceCase kTraces[] = {
     {"cut within the last number", std::string(kHeader) + kLine + "2030-01-01,confirm,V,C,1", 3},
     {"no header", std::string(kLine) + kLine, 1},
     {"an unknown action", std::string(kHeader) + kLine + "2030-01-01,steal,V,C,12\n" + kLine, 3},
-    {"a booking that is not a number", std::string(kHeader) + "2030-01-01,reserve,V,C,twelve\n", 2},
-    {"a negative booking", std::string(kHeader) + "2030-01-01,reserve,V,C,-1\n", 2},
+    {"a booking that is not an id", std::string(kHeader) + "2030-01-01,reserve,V,C,12/b\n", 2},
+    {"a stay that is too long", "booked,arrival,nights,class\n2030-01-01,2030-02-01,129,C\n", 2},
     {"a field too many", std::string(kHeader) + kLine + kLine + "2030-01-01,reserve,V,C,12,13\n", 4},
     {"a nameless voyage", std::string(kHeader) + "2030-01-01,reserve,,C,12\n", 2},
     {"empty", "", 0},
@@ -342,13 +346,14 @@ BOOST_AUTO_TEST_CASE(a_replica_that_lost_its_store_stays_out) {
   BOOST_TEST(audit.json()["missing_stores"] == Json::array({3}));
 }
 
-// The number must not be read as octal, which would name another booking.
+// A number must not be read as octal. An id is text, so its zeros count.
 BOOST_AUTO_TEST_CASE(a_number_with_zeros_before_it_is_that_number) {
   const ClusterRig rig;
   rig.start();
   rig.ask({"book", "--as", "operator", "open", "--voyage", "V", "--class", "C", "--suites", "012"});
   rig.ask({"book", "reserve", "--voyage", "V", "--class", "C", "--booking", "010"});
-  BOOST_TEST(rig.ask({"book", "show", "--booking", "10"})["result"]["booking"] == 10);
+  BOOST_TEST(rig.ask({"book", "show", "--booking", "010"})["result"]["booking"] == "010");
+  BOOST_TEST(rig.run({"book", "show", "--booking", "10"}).exit_code == 1);
   BOOST_TEST(rig.ask({"book", "show", "--voyage", "V"})["result"]["suites"].size() == 12u);
 }
 

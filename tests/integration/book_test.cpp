@@ -66,7 +66,7 @@ BOOST_AUTO_TEST_CASE(a_suspended_replica_is_reported_as_suspended) {
   BOOST_TEST(status["voting"] == 3, status);
   BOOST_TEST(status["spare"] == 0, status);
   BOOST_TEST(status["replicas"][3]["process"] == "suspended", status);
-  BOOST_TEST(shown.out.contains("NO SPARE"), shown);
+  BOOST_TEST(shown.out.contains("DEGRADED: the group works, and survives no further fault"), shown);
   BOOST_TEST(shown.out.contains("kill -CONT " + std::to_string(pid)), shown);
 }
 
@@ -96,15 +96,48 @@ BOOST_AUTO_TEST_CASE(an_interrupt_says_whether_it_was_sent) {
   BOOST_TEST(result.out.contains("nothing has happened: interrupted"), result);
 }
 
-BOOST_AUTO_TEST_CASE(a_missing_class_is_answered_with_those_that_exist) {
+BOOST_AUTO_TEST_CASE(answers_name_the_booking_and_refusals_name_the_fix) {
   const ClusterRig rig;
   rig.start();
-  for (const char* name : {"A", "D"}) {
-    rig.ask({"book", "--as", "operator", "open", "--voyage", "V", "--class", name, "--suites", "2"});
-  }
-  const ProcessResult result = rig.run({"book", "reserve", "--voyage", "V", "--class", "C", "--booking", "1"});
-  BOOST_TEST(result.exit_code == 1, result);
-  BOOST_TEST(result.out.contains("refused: unknown_suite: voyage V has the classes A, D"), result);
+  for (const char* voyage : {"V", "W", "X", "Y", "Oslo, May"})
+    rig.ask({"book", "--as", "operator", "open", "--voyage", voyage, "--class", "A", "--suites", "2"});
+  rig.ask({"book", "--as", "operator", "open", "--voyage", "V", "--class", "D", "--suites", "2"});
+  const auto expect = [&](Words words, int exit_code, const std::string& text) {
+    words.insert(words.begin(), "book");
+    const ProcessResult result = rig.run(words);
+    BOOST_TEST(result.exit_code == exit_code, result);
+    BOOST_TEST(result.out.contains(text), result);
+  };
+  expect({"reserve", "--voyage", "V", "--class", "C", "--booking", "1"}, 1,
+         "refused: unknown_suite: voyage V has the classes A, D");
+  expect({"reserve", "--voyage", "Oslo, May", "--class", "A", "--booking", "1"}, 1, "write it as '\\,'");
+
+  const std::string id = "9007199254740993";  // a double cannot hold it
+  const Words hold = {"hold", "--voyage", "W,V,X,Y,Oslo\\, May", "--class", "A", "--booking", id, "--ttl", "600"};
+  Json held = book(rig, hold)["result"];
+  const Json expiry = held["hold_expires_us"];
+  held.erase("hold_expires_us");
+  const Json expected = {{"booking", id},    {"voyage", "W"}, {"voyages", {"W", "V", "X", "Y", "Oslo, May"}},
+                         {"suite", "A-1"},   {"class", "A"},  {"state", "held"},
+                         {"owner", "desk-2"}};
+  BOOST_TEST(held == expected);
+  expect(hold, 1, "booking_exists: the id belongs to a different booking, or to another client");
+  Words again = hold;
+  again.insert(again.begin(), {"--as", "desk-2"});
+  expect(again, 1, "booking_exists: it is already exactly that: booking " + id);
+  again.insert(again.begin(), {"book", "--json"});
+  const Json repeated = rig.run(again).json();
+  BOOST_TEST((repeated["result"].is_null() && repeated["existing"]["suite"] == "A-1"), repeated);
+
+  BOOST_TEST(book(rig, {"prolong", "--booking", id, "--ttl", "900"})["result"]["hold_expires_us"] > expiry);
+  expect({"--as", "desk-2", "prolong", "--booking", id, "--ttl", "60"}, 1,
+         "hold_is_longer: the hold already lasts longer");
+  book(rig, {"confirm", "--booking", id});
+  expect({"--as", "desk-2", "prolong", "--booking", id, "--ttl", "60"}, 1, "not_held: only a hold can be prolonged");
+  expect({"show", "--booking", id}, 0,
+         "voyages W,...,\"Oslo, May\" (5), suite A-1, confirmed, owner desk-2\n    W V X Y \"Oslo, May\"\n");
+  BOOST_TEST(book(rig, {"cancel", "--booking", id, "--tombstone"})["result"]["state"] == "free");
+  BOOST_TEST(book(rig, hold)["outcome"] == "accepted");
 }
 
 BOOST_AUTO_TEST_CASE(a_group_on_ipv6) {

@@ -123,8 +123,9 @@ BOOST_AUTO_TEST_CASE(epochs_shards_and_tokens_survive_a_restart) {
   BOOST_TEST((command(1) == Json{{"kind", "assign-shard"}, {"shard", "H"}, {"owner", "A"}, {"expect_epoch", 0}}));
   BOOST_TEST((command(3) == Json{{"kind", "bump-epoch"}, {"expect", 0}}));
   BOOST_TEST((command(4) == Json{{"kind", "acquire"}, {"job", "nightly"}, {"candidate", "A"}, {"ttl", 3600}}));
-  const Json expected = {{"kind", "reserve"}, {"voyage", "V"},        {"class", "C"},
-                         {"booking", 1},      {"fence", "nightly:1"}, {"epoch", 1}};
+  const Json expected = {{"kind", "reserve"}, {"voyage", "V"},  {"voyages", Json::array({"V"})},
+                         {"class", "C"},      {"booking", "1"}, {"fence", "nightly:1"},
+                         {"epoch", 1}};
   BOOST_TEST((command(slots.size() - 1) == expected), command(slots.size() - 1).dump());
 }
 

@@ -132,7 +132,7 @@ class Site:
 
     def bookings(self):
         suites = self.counter.ask("book", "show", "--voyage", "V")["result"]["suites"]
-        return {suite["booking"] for suite in suites if suite["state"] != "free"}
+        return {int(suite["booking"]) for suite in suites if suite["state"] != "free"}
 
     def audit(self):
         """Stops all replicas, and audits copies of their stores on the operator's machine."""

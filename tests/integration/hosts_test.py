@@ -211,7 +211,7 @@ def audit_stores(group, program):
     audit = gathered.ask("audit")
     assert audit["verdict"] == "safe" and audit["state_digests_equal"] and not audit["double_sold"], audit
     assert not audit["accused"] and not audit["missing_stores"] and not audit["damage"], audit
-    promised = {seed * 1000 + i for seed in group.seeds for i in range(LOAD)}
+    promised = {str(seed * 1000 + i) for seed in group.seeds for i in range(LOAD)}
     logs = {number: gathered.ask("log", "--replica", str(number))["slots"] for number in range(group.n)}
     # A replica that fetched a checkpoint has no earlier slots. Its state was compared above.
     whole = {number: slots for number, slots in logs.items() if slots[0]["sequence"] == 1}

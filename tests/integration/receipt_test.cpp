@@ -58,7 +58,8 @@ BOOST_AUTO_TEST_CASE(a_sale_is_proved_offline_and_its_file_is_canonical) {
   BOOST_TEST(proof["commands"][0]["kind"] == "reserve");
   BOOST_TEST(proof["results"][0]["outcome"] == "accepted");
   BOOST_TEST(proof["results"][0]["result"]["suite"] == "S12");
-  BOOST_TEST(proof["results"][0]["result"]["booking"] == 8841);
+  BOOST_TEST(proof["results"][0]["result"]["booking"] == "8841");
+  BOOST_TEST(proof["results"][0]["result"]["owner"] == "desk-1");
   BOOST_TEST(proof["signers"].size() == 2u);
 
   const std::string original = read_file(file);

@@ -232,7 +232,7 @@ class Changes(ClusterTest):
         self.change("--engine", "raft")
         self.expect_bookings()
         self.stop_load()
-        last = f'"booking":{max(self.sold)}'
+        last = f'"booking":"{max(self.sold)}"'
         wait_until(lambda: last in self.run_words("log", "--replica", 100, "--json", expect=None)[0],
                    "the learner has the last booking")
         self.assertEqual(self.ask("status")["n"], 4)

@@ -1,4 +1,4 @@
-// Plays the next release: this program with one more rule. Under rules 4, nobody may book under the number 13.
+// Plays the next release: this program with one more rule. Under its rules, nobody may book under the id 13.
 #include "booking/booking_machine.hpp"
 #include "breakwater/server.hpp"
 
@@ -13,7 +13,7 @@ class WithOneRuleMore final : public StateMachine {
   Applied apply(ByteView command, const CommandContext& context) override {
     const std::optional<booking::Command> decoded = booking::decode_command(command);
     const auto* const reserve = decoded ? std::get_if<booking::Reserve>(&*decoded) : nullptr;
-    const bool is_refused = context.rules_version >= 4 && reserve != nullptr && reserve->booking == 13;
+    const bool is_refused = context.rules_version > kLatestRules && reserve != nullptr && reserve->booking == "13";
     return machine_.apply(is_refused ? ByteView() : command, context);
   }
   std::uint64_t extra_work(ByteView command, const CommandContext& context) const override {
@@ -37,4 +37,4 @@ std::unique_ptr<StateMachine> make_service(std::uint64_t seed) { return std::mak
 
 }  // namespace
 
-int main(int argc, char** argv) { return run(argc, argv, {kBookingService, 4, make_service}); }
+int main(int argc, char** argv) { return run(argc, argv, {kBookingService, kLatestRules + 1, make_service}); }

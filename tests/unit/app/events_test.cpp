@@ -69,6 +69,31 @@ BOOST_AUTO_TEST_CASE(a_live_replica_traces_one_slot_a_second_however_many_there_
   BOOST_TEST((emitted == std::vector<std::uint64_t>{1, 1001, 2001}));
 }
 
+BOOST_AUTO_TEST_CASE(a_call_is_traced_without_its_header_and_books_only_when_it_runs) {
+  const Bytes reserve = booking::encode(booking::Reserve{{{"V1", "V2"}, std::nullopt, "C"}, "b-1"});
+  const booking::BookingView view{"b-1", {"V1", "V2"}, "C-1", "C", ClientId(1)};
+  const Bytes booked = booking::encode(booking::Result{true, booking::Reason::none, view});
+  const auto request = std::make_shared<Request>(
+      make_request(ClientId(1), RequestNumber(1), encode_commands({encode(CallHeader{.key = "k"}), reserve}), {}));
+  const auto trace = [&](const CallResult& call, const Bytes& result) {
+    Texts texts;
+    Tracer tracer(
+        kOne, Tracer::Slots::all, [] { return 0u; },
+        [&](const Event& event) {
+          if (event.type == "booked") texts.push_back(event.text("voyage"));
+          if (event.type != "executed") return;
+          BOOST_TEST(event.number("commands") == 1u);
+          texts.push_back(std::get<Texts>(event.fields.at("what")).at(0));
+        });
+    tracer.executed({SequenceNumber(2), ViewNumber(0), make_batch(AgreedTime(1), {request}), false},
+                    {{request, SessionVerdict::fresh, SequenceNumber(2), {encode(call), result}}});
+    return texts;
+  };
+  BOOST_TEST(trace({}, booked) == (Texts{"V2", "V1", "C-1 → b-1"}));
+  BOOST_TEST(trace({CallStatus::repeated, SequenceNumber(1), {booked}}, {}) == Texts{"b-1: repeats an earlier call"});
+  BOOST_TEST(trace({CallStatus::deadline_passed}, {}) == Texts{"b-1: did not run, deadline passed"});
+}
+
 BOOST_AUTO_TEST_CASE(a_replica_is_believed_only_about_itself_and_what_was_dropped_is_counted) {
   RingBuffer ring({.usual = 2, .notable = 2, .bytes = 1000});
   gateway::ReportReader report_reader(kOne);

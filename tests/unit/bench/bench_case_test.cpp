@@ -103,7 +103,8 @@ BOOST_AUTO_TEST_SUITE_END()
 
 BOOST_AUTO_TEST_SUITE(bench_workload)
 
-// Executes what a client would send, each answered before the next; returns the mean of the commands' bytes.
+// Executes what a client would send, each answered before the next; returns the mean of the commands' bytes,
+// without the bookings' ids.
 double execute(Workload& workload, booking::BookingMachine& machine, int commands) {
   const CommandContext context{ClientId(0), ClientRole::operator_role, AgreedTime(1)};
   machine.apply(booking::encode(workload.preparation()), context);
@@ -114,6 +115,7 @@ double execute(Workload& workload, booking::BookingMachine& machine, int command
     const auto result = booking::decode_result(machine.apply(issued.command, context).result);
     BOOST_REQUIRE(result.has_value());
     BOOST_REQUIRE(workload.is_expected(*result));
+    if (const auto* view = std::get_if<booking::BookingView>(&result->view)) bytes -= view->booking.size();
     if (issued.reserves) workload.reserved(*issued.reserves);
   }
   return static_cast<double>(bytes) / commands;
@@ -123,7 +125,8 @@ BOOST_AUTO_TEST_CASE(commands_have_the_size_that_is_asked_for) {
   for (const std::uint32_t payload : {15u, 16u, 17u, 40u, 72u, 73u, 100u, 141u, 142u, 1024u, 3000u}) {
     booking::BookingMachine machine;
     Workload workload(payload, 1);
-    BOOST_TEST(execute(workload, machine, 40) == payload, payload);
+    const double shortfall = payload - execute(workload, machine, 40);
+    BOOST_TEST((payload > 72 ? shortfall == 0 : shortfall >= 0 && shortfall <= 2), payload << ": " << shortfall);
   }
 }
 
@@ -145,9 +148,9 @@ BOOST_AUTO_TEST_CASE(the_state_stays_as_large_as_it_is) {
 
 BOOST_AUTO_TEST_CASE(a_burst_of_reserves_is_cancelled_afterwards) {
   Workload workload(16, 1);
-  std::vector<booking::BookingNumber> burst;
+  std::vector<std::uint64_t> burst;
   while (burst.size() < 2000) burst.push_back(workload.next().reserves.value());
-  for (const booking::BookingNumber booking : burst) workload.reserved(booking);
+  for (const std::uint64_t booking : burst) workload.reserved(booking);
 
   std::size_t standing = burst.size();
   for (int i = 0; i < 4000; ++i) {

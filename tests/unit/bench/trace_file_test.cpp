@@ -17,6 +17,7 @@ namespace fs = std::filesystem;
 
 const std::string kHeader = "date,action,voyage,class,booking\n";
 const std::string kGood = "2026-01-02,reserve,V1,Inside,7\n";
+const std::string kStays = "booked,arrival,nights,class\n";
 
 // A temporary trace file.
 class Trace {
@@ -54,7 +55,7 @@ std::string fault_of(const std::string& text) {
 BOOST_AUTO_TEST_SUITE(trace_file)
 
 const std::string kEvents = kHeader + "2026-01-02,reserve,V1,Inside,7\n" + ",confirm,V1,Inside,7\n" +
-                            "2026-01-03,cancel,V\xc3\xa9,Deck 9,18446744073709551615\n";
+                            "2026-01-03,cancel,V\xc3\xa9,Deck 9,Ab-0.7_z\n";
 
 std::string with_crlf(const std::string& text) {
   std::string out;
@@ -68,16 +69,27 @@ BOOST_DATA_TEST_CASE(a_good_file_is_read_in_order, kSpellings, text) {
   const Trace trace(text);
   const std::vector<TraceEvent> events = read_trace(trace.path());
   BOOST_REQUIRE(events.size() == 3u);
-  const booking::Reserve reserve{{"V1", std::nullopt, "Inside"}, 7};
+  const booking::Reserve reserve{{{"V1"}, std::nullopt, "Inside"}, "7"};
   BOOST_TEST((events[0].command == booking::Command(reserve)));
-  BOOST_TEST((events[1].command == booking::Command(booking::Confirm{7})));
-  BOOST_TEST((events[2].command == booking::Command(booking::Cancel{18446744073709551615u})));
-  BOOST_TEST(events[1].voyage == "V1");
+  BOOST_TEST((events[1].command == booking::Command(booking::Confirm{"7"})));
+  BOOST_TEST((events[2].command == booking::Command(booking::Cancel{"Ab-0.7_z"})));
+  BOOST_TEST(events[1].voyages.at(0) == "V1");
   BOOST_TEST(events[1].suite_class == "Inside");
-  BOOST_TEST(events[2].voyage == "V\xc3\xa9");
+  BOOST_TEST(events[2].voyages.at(0) == "V\xc3\xa9");
   BOOST_TEST(events[2].suite_class == "Deck 9");
-  BOOST_TEST(events[0].booking == 7u);
-  BOOST_TEST(events[2].booking == 18446744073709551615u);
+  BOOST_TEST(events[0].booking == "7");
+  BOOST_TEST(events[2].booking == "Ab-0.7_z");
+}
+
+BOOST_AUTO_TEST_CASE(a_stay_reserves_one_voyage_for_each_night) {
+  const Trace trace(kStays + "2015-04-03,2016-02-28,3,A\n" + "2015-04-03,2016-12-31,128,B\n");
+  const std::vector<TraceEvent> events = read_trace(trace.path());
+  BOOST_REQUIRE(events.size() == 2u);
+  const booking::Reserve first{{{"2016-02-28", "2016-02-29", "2016-03-01"}, std::nullopt, "A"}, "1"};
+  BOOST_TEST((events[0].command == booking::Command(first)));
+  BOOST_TEST(events[1].booking == "2");
+  BOOST_TEST(events[1].voyages.size() == 128u);
+  BOOST_TEST(events[1].voyages.back() == "2017-05-07");
 }
 
 BOOST_AUTO_TEST_CASE(a_header_alone_is_a_trace_of_nothing) {
@@ -106,12 +118,18 @@ const Fault kFaults[] = {
     {"four fields", kHeader + kGood + "d,reserve,V1,7\n", ":3: a line must have the five fields"},
     {"six fields", kHeader + "d,reserve,V1,C,7,\n", ":2: a line must have the five fields"},
     {"an empty line", kHeader + kGood + "\n" + kGood, ":3: a line must have the five fields"},
-    {"a letter for a number", kHeader + "d,reserve,V1,C,x\n", ":2: the booking must be a number"},
-    {"a number and a letter", kHeader + kGood + kGood + "d,cancel,V1,C,7x\n", ":4: the booking must be a number"},
-    {"no number", kHeader + "d,confirm,V1,C,\n", ":2: the booking must be a number"},
-    {"a negative number", kHeader + "d,reserve,V1,C,-7\n", ":2: the booking must be a number"},
-    {"a number with a blank", kHeader + "d,reserve,V1,C, 7\n", ":2: the booking must be a number"},
-    {"a number of 65 bits", kHeader + "d,reserve,V1,C,18446744073709551616\n", ":2: the booking must be a number"},
+    {"no id", kHeader + "d,confirm,V1,C,\n", ":2: the booking must be 1 to 64 characters"},
+    {"an id with a blank", kHeader + kGood + kGood + "d,reserve,V1,C, 7\n", ":4: the booking must be"},
+    {"an id that is too long", kHeader + "d,reserve,V1,C," + std::string(65, '7') + "\n", ":2: the booking must be"},
+    {"a stay of five fields", kStays + kGood, ":2: a line must have the four fields"},
+    {"a stay that is too long", kStays + "2016-01-01,2016-02-01,129,A\n",
+     ":2: this stay has 129 nights, but the limit is 128; split"},
+    {"no night", kStays + "2016-01-01,2016-02-01,0,A\n", ":2: nights must be a whole number from 1 to 128"},
+    {"half a night", kStays + "2016-01-01,2016-02-01,1.5,A\n", ":2: nights must be"},
+    {"a day that does not exist", kStays + "2016-01-01,2017-02-29,1,A\n", ":2: arrival must be a date"},
+    {"a date with slashes", kStays + "2016-01-01,2017/02/01,1,A\n", ":2: arrival must be a date"},
+    {"no day of booking", kStays + ",2017-02-01,1,A\n", ":2: booked must be a date"},
+    {"a stay without a class", kStays + "2016-01-01,2017-02-01,1,\n", ":2: the class must be a name"},
     {"an unknown action", kHeader + "d,hold,V1,C,7\n", ":2: the action must be reserve, confirm or cancel"},
     {"an action in capitals", kHeader + "d,Reserve,V1,C,7\n", ":2: the action must be"},
     {"no action", kHeader + "d,,V1,C,7\n", ":2: the action must be"},

@@ -1,4 +1,4 @@
-// The public client, while no replica runs. tests/api/libraries_test.py uses it with a running cluster.
+// The public client, while no replica runs. tests/integration/calls_test.cpp uses it with a running cluster.
 #include "breakwater/client.hpp"
 
 #include <boost/test/unit_test.hpp>
@@ -37,7 +37,7 @@ BOOST_AUTO_TEST_CASE(a_request_from_a_callback_is_answered_while_the_client_stop
 BOOST_AUTO_TEST_CASE(the_longest_timeout_does_not_end_at_once) {
   options.timeout = std::chrono::milliseconds::max();
   Client client(options);
-  const Client::Answer answer = client.execute(booking::Confirm{1}, std::chrono::milliseconds(300));
+  const Client::Answer answer = client.execute(booking::Confirm{"1"}, std::chrono::milliseconds(300));
   BOOST_TEST((answer.status == Client::Status::unknown));
 }
 

@@ -279,8 +279,8 @@ const Fault kFaults[] = {
     {"role = \"desk\"", "role = \"admin\"", "client[1].role must be"},
     {"name = \"desk-1\"", "name = \"operator\"", "client[1].name is given twice"},
     {"service = \"booking\"", "service = \"Two words\"", "cluster.service must have"},
-    {"rules = 3", "rules = 2", "has rules 2, and this program runs only rules 3 and later"},
-    {"rules = 3\n", "", "cluster.rules is missing"},
+    {"rules = 4", "rules = 3", "has rules 3, and this program runs only rules 4 and later"},
+    {"rules = 4\n", "", "cluster.rules is missing"},
     {"id = 1\nname", "id = 0\nname", "client[1].id is given twice"},
     {"replicas = 4", "replicas = 7", "lists 4 of the group's 7 replicas; take the group's whole cluster.toml"},
 };
