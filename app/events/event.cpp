@@ -51,7 +51,7 @@ const std::map<std::string, Type, std::less<>>& types() {
                                {"members", numbers}, {"keys", texts}, {"first", number}, {"quorum", number},
                                {"faults", number}}}},
     {"audited", {watcher, false, {{"verdict", text}, {"from", number}, {"to", number}, {"sold_twice", number},
-                                  {"detail", text}}}},
+                                  {"accused", numbers}, {"detail", text}}}},
     {"verdict", {watcher, false, {{"verdict", text}, {"summary", text}, {"findings", texts}, {"convicted", numbers}}}},
     {"contrast", {watcher, true, {{"strategy", text}, {"state", text}, {"raft", number}, {"pbft", number},
                                   {"detail", text}}}},

@@ -6,21 +6,16 @@
 #include <utility>
 
 #include "app/admin/health/health_check.hpp"
-#include "app/gateway/metrics.hpp"
 #include "core/printable.hpp"
 
 namespace breakwater::gateway {
 
-HttpResponse measure_metrics(const ClusterDir& known, std::chrono::milliseconds timeout) {
-  ClusterDir cluster = open_again(known);
-  const GroupStatus group = ask_and_follow_group(cluster, timeout, false);
-  return {200, "text/plain; version=0.0.4; charset=utf-8", metrics_text(cluster.config, group)};
-}
-
 HttpResponse measure_readiness(const ClusterDir& known, std::chrono::milliseconds timeout) {
-  if (send_probe(open_again(known), timeout) == ProbeResult::answered) return {200, "text/plain", "ready\n"};
+  if (send_probe(open_again(known), timeout) == ProbeResult::answered) return ready_response();
   return unavailable("no_quorum", "a command was not answered in time; run 'breakwater doctor'");
 }
+
+HttpResponse ready_response(std::optional<std::uint64_t> slot) { return {200, "text/plain", "ready\n", {}, slot}; }
 
 HealthProbe::HealthProbe(std::function<HttpResponse()> measure)
     : measure_(std::move(measure)), thread_([this] { work(); }) {}

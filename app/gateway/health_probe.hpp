@@ -11,11 +11,12 @@
 
 namespace breakwater::gateway {
 
-// These read cluster.toml each time, because the keys may have changed. `timeout` is for each step that waits for
-// replicas. They throw UserError.
-HttpResponse measure_metrics(const ClusterDir& known, std::chrono::milliseconds timeout);
-// 200 only if the group has just ordered a command.
+// 200 only if the group has just ordered a command. It reads cluster.toml each time, because the keys may have changed.
+// Throws UserError.
 HttpResponse measure_readiness(const ClusterDir& known, std::chrono::milliseconds timeout);
+
+// The answer of /readyz when all is well.
+HttpResponse ready_response(std::optional<std::uint64_t> slot = {});
 
 // Each answer is measured after its question came. All who wait share one measurement, and the health probe rests
 // between two of them. So no number of callers loads the group more than a few do. Any thread may ask.

@@ -41,8 +41,11 @@ std::string seconds(double us) {
 
 class MetricsWriter {
  public:
-  MetricsWriter(const Configuration& configuration, const GroupStatus& group)
-      : configuration_(configuration), quorums_(configuration.quorums()), group_(group) {}
+  explicit MetricsWriter(const HealthCheck& health_check)
+      : configuration_(health_check.cluster.config),
+        quorums_(configuration_.quorums()),
+        group_(health_check.group),
+        diagnosis_(diagnose(health_check)) {}
 
   std::string text() && {
     add_group();
@@ -87,9 +90,11 @@ class MetricsWriter {
   }
 
   void add_group() {
-    begin("faults_left", "gauge", "How many more replicas may fail. -1 if no working quorum is seen.");
-    const std::optional<std::uint32_t> spare = group_.spare(quorums_);
-    put("", spare ? std::to_string(*spare) : "-1");
+    begin("verdict", "gauge", "1 for the group's present verdict, and 0 for the others.");
+    for (const std::string_view name : kVerdictNames)
+      put(label("verdict", std::string(name)), name == name_of(diagnosis_.verdict));
+    begin("faults_left", "gauge", "How many more replicas may fail. -1 if no working quorum is seen, or after a fork.");
+    put("", diagnosis_.faults_left ? std::to_string(*diagnosis_.faults_left) : "-1");
     begin("faults_tolerated", "gauge", "How many replicas of a whole group may fail.");
     put("", quorums_.n - quorums_.quorum);
     begin("configuration", "gauge", "The number of the group's latest configuration.");
@@ -100,6 +105,8 @@ class MetricsWriter {
     of_members("up", "1 if the replica answered the gateway.", group_.reports);
     of_members("voting", "1 if the replica takes part in decisions.", group_.voting());
     of_members("convicted", "1 if enough replicas hold proof that this one lied.", group_.proven_faulty(quorums_));
+    of_members("distrusted", "1 if the replica is convicted, or its state has differed from the others'.",
+               diagnosis_.distrusted);
     of_members("clock_astray", "1 if the replica's clock is too far from the others'.", group_.skewed_clocks);
     begin("replica_info", "gauge", "The replica's role and its program's version.");
     for (const auto& [id, r] : group_.reports)
@@ -179,13 +186,12 @@ class MetricsWriter {
   const Configuration& configuration_;
   const Quorums quorums_;
   const GroupStatus& group_;
+  const Diagnosis diagnosis_;
   std::string out_, name_;
 };
 
 }  // namespace
 
-std::string metrics_text(const Configuration& configuration, const GroupStatus& group) {
-  return MetricsWriter(configuration, group).text();
-}
+std::string metrics_text(const HealthCheck& health_check) { return MetricsWriter(health_check).text(); }
 
 }  // namespace breakwater::gateway

@@ -7,6 +7,7 @@
 #include "app/node/engines/engine_config.hpp"
 #include "app/node/monitoring/systemd.hpp"
 #include "app/node/startup/first_start.hpp"
+#include "core/printable.hpp"
 #include "sdk/config/suggested_commands.hpp"
 
 namespace breakwater {
@@ -84,6 +85,7 @@ void Node::enter_configuration() {
   timing_estimator_ = TimingEstimator(quorums_, peers);
   parts_.metrics.begin_configuration(std::move(peers), replica_.executed());
   trace_buffer_.tracer().begin_configuration(replica_.executed());
+  states_.begin_configuration(parts_.reconfigurator.chain().latest().name, parts_.store);
 }
 
 void Node::watch_replica() {
@@ -94,6 +96,7 @@ void Node::watch_replica() {
         admission_queue_.refund_penalty(Principal::of(a.request->client), kPenaltyRefundPerRequest);
     }
     parts_.metrics.executed(slot.sequence);
+    if (votes()) states_.executed(slot);
     timing_estimator_.slot_cost().slot_executed();
     trace_buffer_.tracer().executed(slot, answers);
     events_.executed(slot.sequence, answers, parts_.host.clients());
@@ -273,8 +276,10 @@ std::expected<void, StoreError> Node::tick() {
     bootstrap_.reset();
   }
   if (auto kept = keep_rules(); !kept) return kept;
-  if (const auto echo = timing_estimator_.tick(parts_.clocks.steady()); echo && votes())
+  if (auto echo = timing_estimator_.tick(parts_.clocks.steady()); echo && votes()) {
+    echo->second.state = states_.next_root(replica_.executed());
     parts_.host.message_sender().send_frame(echo->first, encode_frame(echo->second));
+  }
   replica_.verify_deferred(parts_.host.adapter().authenticator());
   parts_.reconfigurator.tick(parts_.clocks.wall_time());
   auto done = perform();
@@ -283,7 +288,9 @@ std::expected<void, StoreError> Node::tick() {
   events_.observe(status, replica_.counters(), parts_.clocks.steady());
   parts_.metrics.observe(status);
   trace_buffer_.tracer().observe(status);
-  return {};
+  if (status.quarantined && !status.old_copy) states_.add_mismatch(parts_.self, status.executed);
+  if (replica_.is_paused()) return {};
+  return states_.save(parts_.store);
 }
 
 std::set<ReplicaId> Node::unheard() const {
@@ -313,16 +320,18 @@ void Node::report_health() {
   const Clock::time_point now = parts_.clocks.steady();
   if (now < next_health_) return;
   next_health_ = now + kHealthCheckInterval;
-  const EngineStatus status = engine_status();
+  StatusReport report = make_brief_report(sources_, engine_status());
   // Under Raft, only a leader hears everybody. A new one has not heard the others for a long time.
-  const std::set<ReplicaId> silent = parts_.host.latest().kind().needs_a_leader ? std::set<ReplicaId>() : unheard();
-  events_.observe_silence(silent);
-  const Health health = health_of(status, silent, quorums_);
-  health_listener_.answer(health);
-  if (now < next_systemd_status_ || health.line == last_systemd_status_) return;
+  if (!parts_.host.latest().kind().needs_a_leader) report.unheard = unheard();
+  states_.report(report);
+  events_.observe_silence(report.unheard);
+  health_listener_.answer(report);
+  std::string line = describe_replica(report);
+  if (!report.waiting_for.empty()) line += "; waits for " + printable(report.waiting_for);
+  if (now < next_systemd_status_ || line == last_systemd_status_) return;
   next_systemd_status_ = now + std::chrono::seconds(1);
-  last_systemd_status_ = health.line;
-  report_to_systemd("STATUS=" + health.line);
+  last_systemd_status_ = line;
+  report_to_systemd("STATUS=" + line);
 }
 
 int Node::stop_after(const StoreError& failure) {

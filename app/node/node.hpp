@@ -11,6 +11,7 @@
 #include "app/node/chain_service.hpp"
 #include "app/node/monitoring/event_log.hpp"
 #include "app/node/monitoring/health.hpp"
+#include "app/node/monitoring/state_comparison.hpp"
 #include "app/node/monitoring/status_report.hpp"
 #include "app/node/monitoring/trace_buffer.hpp"
 #include "app/node/serving_time.hpp"
@@ -127,6 +128,7 @@ class Node {
   std::uint64_t ticks_waited_ = 0;      // spent waiting to begin
   EventLog events_;
   TraceBuffer trace_buffer_;
+  StateComparison states_{[this] { return replica_.state_digest(); }};
   HealthListener health_listener_;
   Clock::time_point next_health_, next_systemd_status_;
   std::string last_systemd_status_;

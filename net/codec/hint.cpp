@@ -20,7 +20,11 @@ Bytes seal(flatbuffers::FlatBufferBuilder& builder, wire::hint::Message kind, fl
 
 Bytes encode_frame(const Echo& echo) {
   flatbuffers::FlatBufferBuilder builder(kMaxBytes);
-  return seal(builder, wire::hint::Message::Echo, wire::hint::CreateEcho(builder, echo.sent, echo.is_answer));
+  const StateRoot state = echo.state.value_or(StateRoot{});
+  const wire::Digest32 root = wire::to_wire(state.root);
+  return seal(
+      builder, wire::hint::Message::Echo,
+      wire::hint::CreateEcho(builder, echo.sent, echo.is_answer, state.slot.value, echo.state ? &root : nullptr));
 }
 
 Bytes encode_frame(const RequestAuth& request_auth) {
@@ -38,7 +42,11 @@ std::optional<Hint> decode_hint_frame(ByteView frame) {
   const wire::AlignedFrame aligned(frame);
   const auto in = wire::open_envelope<wire::hint::Envelope>(aligned, wire::hint::EnvelopeIdentifier(), 2);
   if (!in) return std::nullopt;
-  if (const auto* echo = (*in)->message_as_Echo()) return Echo{echo->sent(), echo->is_answer()};
+  if (const auto* echo = (*in)->message_as_Echo()) {
+    Echo read{echo->sent(), echo->is_answer()};
+    if (echo->root() != nullptr) read.state = StateRoot{SequenceNumber(echo->slot()), wire::from_wire(*echo->root())};
+    return read;
+  }
   const auto* request_auth = (*in)->message_as_RequestAuth();
   if (request_auth == nullptr) return std::nullopt;
   return RequestAuth{RequestNumber(request_auth->number()), wire::from_wire(*request_auth->fingerprint())};

@@ -290,6 +290,13 @@ bool LmdbDisk::is_low_on_space() const {
 
 std::string LmdbDisk::where() const { return environment_->directory.string(); }
 
+// Without MDB_CP_COMPACT: a compacted copy restarts the transaction ids, which the check of a store takes for damage.
+std::expected<void, StoreError> LmdbDisk::copy_to(const std::filesystem::path& directory) const {
+  const int status = mdb_env_copy(environment_->env, directory.c_str());
+  if (status == 0) return {};
+  return std::unexpected(environment_->error(fmt::format("cannot copy it to {}", directory.string()), status));
+}
+
 const std::optional<Salvaged>& LmdbDisk::salvaged() const { return environment_->salvaged; }
 
 std::expected<std::unique_ptr<LmdbDisk>, StoreError> LmdbDisk::open(const std::filesystem::path& directory,

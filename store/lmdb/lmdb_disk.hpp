@@ -57,6 +57,9 @@ class LmdbDisk final : public Disk {
   bool is_low_on_space() const override;
   std::expected<std::unique_ptr<FrozenTable>, StoreError> freeze(Table table) override;
   std::string where() const override;
+  // Writes data.mdb into `directory`, as of the last commit. A writer in another process goes on meanwhile,
+  // but cannot reuse pages until the copy is done.
+  std::expected<void, StoreError> copy_to(const std::filesystem::path& directory) const;
   // Describes the copy that was made at opening, if a sync had failed.
   const std::optional<Salvaged>& salvaged() const;
   // Gets the duration of each commit that succeeded.

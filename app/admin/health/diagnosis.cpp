@@ -4,7 +4,9 @@
 
 #include <algorithm>
 
+#include "app/admin/health/disputes.hpp"
 #include "app/admin/process/hosts.hpp"
+#include "sdk/config/named_replicas.hpp"
 
 namespace breakwater {
 
@@ -24,9 +26,12 @@ class Diagnoser {
       : health_check_(health_check),
         cluster_(health_check.cluster),
         group_(health_check.group),
-        quorums_(cluster_.quorums()) {}
+        quorums_(cluster_.quorums()),
+        disputes_(group_, cluster_.config),
+        is_forked_(group_.conflict || disputes_.exceed_fault_bound()) {}
 
   Diagnosis run() {
+    check_states();
     check_this_machine();
     for (const auto& [id, member] : cluster_.config.replicas) {
       const auto report = group_.reports.find(id);
@@ -38,31 +43,38 @@ class Diagnoser {
     check_injected_faults(&StatusReport::slowed, "slow_link", "slows down, or loses messages on,");
     check_injected_faults(&StatusReport::cut_off, "link", "has cut");
     const std::uint32_t slow = check_laggards();
-    if (health_check_.probe == ProbeResult::answered) {
-      const std::optional<std::uint32_t> spare = group_.spare(quorums_);
-      const bool is_whole = findings_.empty() && spare == quorums_.n - quorums_.quorum;
-      if (!is_whole && findings_.empty()) {
+    if (is_forked_) return conclude(Verdict::forked, describe_fork());
+    std::set<ReplicaId> distrusted;
+    for (const auto& [id, why] : distrusted_) distrusted.insert(id);
+    const std::optional<std::uint32_t> spare = group_.spare(quorums_, distrusted);
+    const ProbeResult probe = health_check_.probe;
+    if (probe == ProbeResult::answered || (probe == ProbeResult::not_tried && spare)) {
+      if (findings_.empty() && spare != quorums_.n - quorums_.quorum)
         find("changing", {}, "the replicas were not all in one view just now", "run this command again");
-      }
-      return {is_whole ? Verdict::healthy : Verdict::degraded,
-              spare.value_or(0) - std::min(spare.value_or(0), slow),
-              {},
-              findings_};
+      const std::uint32_t left = spare.value_or(0) - std::min(spare.value_or(0), slow);
+      const std::string faults =
+          left == 0 ? "no further fault" : fmt::format("{} more fault{}", left, left == 1 ? "" : "s");
+      return conclude(findings_.empty() ? Verdict::healthy : Verdict::degraded,
+                      "the group works, and survives " + faults, left);
     }
     if (is_stuck()) {
       check_agreement();
-      return {Verdict::stuck, {}, open_slot(), findings_};
+      return conclude(Verdict::stuck, "the group decides nothing");
     }
     if (health_check_.has_progressed) {
       find("busy", {}, fmt::format("the group decides, but did not answer {} in time", health_check_.client),
            "run this with a longer --timeout");
     }
-    return {Verdict::cannot_tell, {}, {}, findings_};
+    return conclude(Verdict::cannot_tell, "the group did not answer, but it may work for others");
   }
 
  private:
   using Verdict = Diagnosis::Verdict;
 
+  Diagnosis conclude(Verdict verdict, std::string summary, std::optional<std::uint32_t> faults_left = {}) const {
+    return {verdict,   std::move(summary), faults_left, verdict == Verdict::stuck ? open_slot() : std::nullopt,
+            findings_, distrusted_};
+  }
   void find(std::string cause, std::optional<ReplicaId> id, std::string what, std::string fix) {
     findings_.push_back({std::move(cause), id, std::move(what), std::move(fix)});
   }
@@ -85,6 +97,46 @@ class Diagnoser {
   std::string replacement_of(const Member& member) const {
     if (is_here(member)) return command_for(cluster_.dir, fmt::format("group change --replace {}", member.id.value));
     return fmt::format("on {}: breakwater {}", member.host, lost_store_request(member.id));
+  }
+
+  // An audit needs all stores in one directory.
+  std::string audit_advice() const {
+    if (std::ranges::all_of(cluster_.config.replicas, [&](const auto& member) { return is_here(member.second); }))
+      return command_for(cluster_.dir, "audit");
+    return "on each host: breakwater store copy --replica N stores; merge those directories on one machine, and there: "
+           "breakwater audit --dir stores";
+  }
+
+  std::string describe_fork() const {
+    if (group_.conflict)
+      return fmt::format("agreement is broken: slot {} was decided twice", group_.conflict->slot.value);
+    if (disputes_.show_fork()) return "agreement is broken: the replicas have reached different states";
+    return "agreement may be broken: more replicas are faulty than the group survives";
+  }
+
+  // After a fork, the minority may be the correct replicas. So no replica is blamed for its state then.
+  void check_states() {
+    const auto stop_and_audit = "take no more bookings, and find out if a suite was sold twice; " + audit_advice();
+    for (const ReplicaId id : quorums_.ids()) {
+      std::set<ReplicaId> others = disputes_.differing_from(id);
+      if (!is_forked_ && disputes_.is_outvoted(id)) {
+        distrusted_[id] = "its state has differed from the others'";
+        find("state_differs", id,
+             fmt::format("the state of {} has differed from the others': it is faulty, or they have deceived it",
+                         named(id)),
+             audit_advice() + "; if that says safe, " + replacement_of(cluster_.config.replicas.at(id)));
+        continue;
+      }
+      std::erase_if(others,
+                    [&](ReplicaId other) { return other < id || (!is_forked_ && disputes_.is_outvoted(other)); });
+      if (others.empty()) continue;
+      find(is_forked_ ? "fork" : "state_differs", {},
+           fmt::format("the state of {} differed from that of {} after slot {}", named(id), named_replicas(others),
+                       disputes_.states.at({id, *others.begin()}).value),
+           is_forked_ ? stop_and_audit : audit_advice());
+    }
+    if (is_forked_ && findings_.empty())
+      find("fork", {}, "clients may have been told different things", stop_and_audit);
   }
 
   void check_this_machine() {
@@ -136,6 +188,9 @@ class Diagnoser {
     if (report.role == "paused") {
       find("full_disk", id, fmt::format("the disk of {} is full", named(id)),
            host + "free space; the replica then goes on by itself");
+    } else if (report.role == "quarantined" && is_forked_) {
+      find("not_voting", id, named(id) + " has stopped voting, because it saw that agreement is at risk",
+           "keep its store: the audit needs it");
     } else if (report.role == "quarantined") {
       find("wrong_state", id, fmt::format("the state of {} is wrong{}", named(id), waits),
            "if that lasts, " + replacement_of(member));
@@ -164,12 +219,12 @@ class Diagnoser {
   void check_accusations(const Member& member) {
     const ReplicaId id = member.id;
     const std::size_t accusers = count([&](const StatusReport& report) { return report.suspects.contains(id); });
-    const std::string audit = command_for(cluster_.dir, "audit");
     if (group_.proven_faulty(quorums_).contains(id)) {
+      distrusted_[id] = "it was proved to lie";
       find("liar", id, named(id) + " was proved to lie",
-           audit + " writes the proof; then move the replica to a host that you trust");
+           audit_advice() + " writes the proof; then move the replica to a host that you trust");
     } else if (accusers > 0) {
-      find("accusation", {}, fmt::format("too few replicas to be sure say that {} lied", named(id)), audit);
+      find("accusation", {}, fmt::format("too few replicas to be sure say that {} lied", named(id)), audit_advice());
     }
     if (has_other_rules(id)) {
       find("old_cluster_file", id, named(id) + " has other rules than the group: its cluster.toml differs",
@@ -288,11 +343,27 @@ class Diagnoser {
   const ClusterDir& cluster_;
   const GroupStatus& group_;
   const Quorums quorums_;
+  const Disputes disputes_;
+  const bool is_forked_;
   std::vector<Finding> findings_;
+  std::map<ReplicaId, std::string> distrusted_;
 };
 
 }  // namespace
 
 Diagnosis diagnose(const HealthCheck& health_check) { return Diagnoser(health_check).run(); }
+
+std::optional<std::string> problem_of(const StatusReport& report, const Diagnosis& diagnosis, const Quorums& quorums) {
+  if (diagnosis.verdict == Diagnosis::Verdict::forked) return diagnosis.summary;
+  if (const auto why = diagnosis.distrusted.find(report.replica); why != diagnosis.distrusted.end()) return why->second;
+  const std::string& role = report.role;
+  const bool follows = role == "follower" || role == "learner";
+  const bool has_active_role = follows || role == "primary" || role == "backup" || role == "leader";
+  const bool is_isolated = report.unheard.size() > quorums.n - quorums.quorum;
+  const bool is_without_source = follows && !report.waiting_for.empty() && report.executed >= report.chosen;
+  if (has_active_role && !is_isolated && !is_without_source && counter(report, "fetches_state") == 0)
+    return std::nullopt;
+  return report.waiting_for.empty() ? "it takes no part in decisions" : "waits for " + report.waiting_for;
+}
 
 }  // namespace breakwater

@@ -1,5 +1,8 @@
-// Turns a health check into one verdict, and into findings that each say how to fix them.
+// Turns a health check into one verdict, and into findings that each say how to fix them. `status`, `doctor`, `health`,
+// /readyz, the metrics and the dashboard all take their verdict from here.
 #pragma once
+
+#include <array>
 
 #include "app/admin/health/health_check.hpp"
 
@@ -12,16 +15,25 @@ struct Finding {
 };
 
 struct Diagnosis {
-  enum class Verdict { healthy, degraded, stuck, cannot_tell } verdict;
-  std::optional<std::uint32_t> faults_left;  // set if the group works
+  // `forked`: agreement is broken, or more replicas are faulty than it survives. Such a group may still answer.
+  enum class Verdict { healthy, degraded, stuck, cannot_tell, forked } verdict;
+  std::string summary;                       // one sentence, without the verdict
+  std::optional<std::uint32_t> faults_left;  // set if the group is healthy or degraded
   std::optional<OpenSlot> open;              // of a stuck group, if a weak quorum names the same one
   std::vector<Finding> findings;
+  std::map<ReplicaId, std::string> distrusted;  // why: it is convicted, or its state was outvoted
 };
+inline constexpr std::array<std::string_view, 5> kVerdictNames = {"healthy", "degraded", "stuck", "cannot_tell",
+                                                                  "forked"};
+inline std::string_view name_of(Diagnosis::Verdict verdict) { return kVerdictNames[static_cast<std::size_t>(verdict)]; }
 
 // It believes what a replica says about itself, and what a weak quorum says about another. Any other claim is shown as
-// one replica's word. So a liar can make a working group look degraded, but never stuck, and it cannot make a stuck
-// group look healthy.
+// one replica's word. So f liars can make a working group look degraded, but never forked. If a probe was sent, they
+// can neither make it look stuck, nor make a stuck group look healthy.
 Diagnosis diagnose(const HealthCheck& health_check);
+
+// The verdict on one replica, which may be a learner. Returns why it is unhealthy, or nothing.
+std::optional<std::string> problem_of(const StatusReport& report, const Diagnosis& diagnosis, const Quorums& quorums);
 
 // A disk is slow if most of its last writes took this long.
 inline constexpr std::uint64_t kSlowSyncMs = 100;

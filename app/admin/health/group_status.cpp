@@ -18,8 +18,9 @@ namespace breakwater {
 
 namespace {
 
-bool is_healthy(const ClusterDir& cluster, const GroupStatus& group) {
-  const EngineKind& kind = cluster.config.kind();
+bool has_working_quorum(const Configuration& configuration, const GroupStatus& group) {
+  const EngineKind& kind = configuration.kind();
+  const Quorums quorums = configuration.quorums();
   std::map<ViewNumber, std::set<ReplicaId>> leading, working;
   for (const ReplicaId id : group.voting()) {
     const StatusReport& report = group.reports.at(id);
@@ -28,7 +29,7 @@ bool is_healthy(const ClusterDir& cluster, const GroupStatus& group) {
   }
   return std::ranges::any_of(working, [&](const auto& view) {
     const auto& [number, ids] = view;
-    return group.largest_connected_subset(ids, cluster.quorums()).size() >= cluster.quorums().quorum &&
+    return group.largest_connected_subset(ids, quorums).size() >= quorums.quorum &&
            (leading.contains(number) || !kind.needs_a_leader);
   });
 }
@@ -72,6 +73,11 @@ std::string asking_client(const ClusterDir& cluster) {
       fmt::format("no client key under {}; copy one there to ask the group", (cluster.dir / "clients").string()));
 }
 
+std::optional<std::string> log_reading_client(const ClusterDir& cluster) {
+  const auto reader = local_client_name(cluster.dir, cluster.config.clients, ClientRole::reader);
+  return reader ? reader : local_client_name(cluster.dir, cluster.config.clients, ClientRole::operator_role);
+}
+
 std::uint64_t counter(const StatusReport& report, std::string_view name) {
   const auto found = std::ranges::find(report.counters, name, &std::pair<std::string, std::uint64_t>::first);
   return found == report.counters.end() ? 0 : found->second;
@@ -107,6 +113,25 @@ bool is_stopped(const ClusterDir& cluster) {
   return std::ranges::all_of(cluster.config.replicas, [&](const auto& replica) {
     return process_of(cluster, replica.second) == ReplicaProcess::gone;
   });
+}
+
+void GroupStatus::add(StatusReport report) {
+  if (const std::uint64_t clock = counter(report, "clock_ms"); clock != 0)
+    clocks_ahead[report.replica] = std::chrono::milliseconds(clock) - now_ms();
+  for (std::string* text : {&report.role, &report.byzantine, &report.waiting_for, &report.version})
+    *text = on_one_line(std::move(*text));
+  if (report.open) report.open->phase = on_one_line(std::move(report.open->phase));
+  for (auto& [name, value] : report.counters) name = on_one_line(std::move(name));
+  const ReplicaId id = report.replica;
+  reports[id] = std::move(report);
+}
+
+void GroupStatus::evaluate(const Configuration& configuration) {
+  find_skewed_clocks(configuration.quorums(), std::chrono::milliseconds(configuration.protocol.max_clock_skew_ms));
+  follows_any_clock = configuration.kind().needs_a_leader;
+  if (configuration.kind().needs_a_leader) unheard = unheard_by_leader(configuration.kind(), *this);
+  else find_disconnected(configuration.quorums());
+  quorum_healthy = has_working_quorum(configuration, *this);
 }
 
 // A clock is skewed if it is far from more than f other clocks, because at least one of those is correct.
@@ -176,6 +201,8 @@ std::set<ReplicaId> GroupStatus::proven_faulty(const Quorums& quorums) const {
   for (const auto& [id, count] : accusers) {
     if (count >= quorums.weak) ids.insert(id);
   }
+  if (!conflict) return ids;
+  for (const pbft::Evidence& evidence : conflict->evidence) ids.insert(evidence.accused());
   return ids;
 }
 
@@ -200,12 +227,13 @@ std::set<ReplicaId> GroupStatus::behind(const Quorums& quorums) const {
   return ids;
 }
 
-std::optional<std::uint32_t> GroupStatus::spare(const Quorums& quorums) const {
+std::optional<std::uint32_t> GroupStatus::spare(const Quorums& quorums, const std::set<ReplicaId>& distrusted) const {
   const std::set<ReplicaId> here = voting(), faulty = proven_faulty(quorums), lagging = behind(quorums);
   if (!quorum_healthy || here.size() < quorums.quorum) return std::nullopt;
   std::set<ReplicaId> sound = here;
-  std::erase_if(
-      sound, [&](ReplicaId id) { return faulty.contains(id) || lagging.contains(id) || skewed_clocks.contains(id); });
+  std::erase_if(sound, [&](ReplicaId id) {
+    return faulty.contains(id) || distrusted.contains(id) || lagging.contains(id) || skewed_clocks.contains(id);
+  });
   const auto reliable = static_cast<std::uint32_t>(largest_connected_subset(sound, quorums).size());
   return reliable > quorums.quorum ? reliable - quorums.quorum : 0;
 }
@@ -237,16 +265,8 @@ GroupStatus ask_group(const ClusterDir& cluster, std::chrono::milliseconds timeo
       if (!answer) return;
       auto* report = std::get_if<StatusReport>(&*answer);
       if (report == nullptr || report->replica != from) return;
-      if (const std::uint64_t clock = counter(*report, "clock_ms"); clock != 0) {
-        group.clocks_ahead[from] = std::chrono::milliseconds(clock) - now_ms();
-      }
-      for (std::string* text : {&report->role, &report->byzantine, &report->waiting_for, &report->version}) {
-        *text = on_one_line(std::move(*text));
-      }
-      if (report->open) report->open->phase = on_one_line(std::move(report->open->phase));
-      for (auto& [name, value] : report->counters) name = on_one_line(std::move(name));
       group.late.erase(from);
-      group.reports[from] = std::move(*report);
+      group.add(std::move(*report));
     });
     client.drive(ClientProxy::Clock::now());
     if (client.chain().latest().configuration.number == cluster.config.number) continue;
@@ -256,11 +276,7 @@ GroupStatus ask_group(const ClusterDir& cluster, std::chrono::milliseconds timeo
     if (!group.later) group.later = client.chain();
     return group;
   }
-  group.find_skewed_clocks(cluster.quorums(), std::chrono::milliseconds(cluster.config.protocol.max_clock_skew_ms));
-  group.follows_any_clock = cluster.config.kind().needs_a_leader;
-  if (cluster.config.kind().needs_a_leader) group.unheard = unheard_by_leader(cluster.config.kind(), group);
-  else group.find_disconnected(cluster.quorums());
-  group.quorum_healthy = is_healthy(cluster, group);
+  group.evaluate(cluster.config);
   return group;
 }
 
@@ -270,8 +286,8 @@ GroupStatus ask_and_follow_group(ClusterDir& cluster, std::chrono::milliseconds 
   return group;
 }
 
-GroupStatus GroupPoller::poll() {
-  GroupStatus group = ask_group(cluster_, timeout_, false);
+GroupStatus GroupPoller::poll(bool with_state_digest) {
+  GroupStatus group = ask_group(cluster_, timeout_, with_state_digest);
   if (group.voting().size() < cluster_.quorums().quorum) timeout_ = std::min(2 * timeout_, kLongest);
   return group;
 }

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "net/codec/codec.hpp"
+#include "pbft/evidence/evidence.hpp"
 #include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater {
@@ -34,6 +35,13 @@ inline bool misses(const EngineKind& kind, const StatusReport& report, ReplicaId
   return report.unheard.contains(peer) && (!kind.needs_a_leader || report.role == kind.leading_role);
 }
 
+// Two valid commit certificates for one slot, with different batches.
+struct ProvenConflict {
+  SequenceNumber slot;
+  std::vector<pbft::Evidence> evidence;  // against each replica that signed both in one view
+};
+
+// What was observed. app/admin/health/diagnosis.hpp turns it into a verdict.
 struct GroupStatus {
   std::optional<Chain> later;  // set if the group has moved on; all else is then about its latest configuration
   std::map<ReplicaId, StatusReport> reports;  // from the replicas that answered
@@ -50,6 +58,12 @@ struct GroupStatus {
   std::map<ReplicaId, std::chrono::milliseconds> clocks_ahead;
   std::map<ReplicaId, std::chrono::milliseconds> skewed_clocks;  // how far ahead of most other clocks
   bool follows_any_clock = false;                                // a skewed replica votes, but does not lead
+  std::optional<ProvenConflict> conflict;
+
+  // Takes a report that has just arrived, and makes its texts safe to print.
+  void add(StatusReport report);
+  // Derives the other fields from `reports` and `clocks_ahead`. Call it once, after the last add().
+  void evaluate(const Configuration& configuration);
 
   // Fills `skewed_clocks` from `clocks_ahead`. Two clocks may differ by up to `max_skew`.
   void find_skewed_clocks(const Quorums& quorums, std::chrono::milliseconds max_skew);
@@ -66,20 +80,23 @@ struct GroupStatus {
   std::set<ReplicaId> voting() const;
   // How many of the group do not vote.
   std::uint32_t absent(const Quorums& quorums) const { return quorums.n - static_cast<std::uint32_t>(voting().size()); }
-  // Returns the replicas that a weak quorum reports as proven liars. They may stop voting at any time.
+  // Returns the replicas that a weak quorum reports as proven liars, or that `conflict` convicts. They may stop voting
+  // at any time.
   std::set<ReplicaId> proven_faulty(const Quorums& quorums) const;
   // Returns the highest slot that a weak quorum, and so at least one correct replica, has reached. Ignores `but`.
   SequenceNumber reached(const Quorums& quorums, SequenceNumber StatusReport::* by,
                          std::optional<ReplicaId> but = std::nullopt) const;
   // Returns the replicas that are far behind a weak quorum. They vote, but the group would have to wait for them.
   std::set<ReplicaId> behind(const Quorums& quorums) const;
-  // Returns how many more replicas may stop while the group still decides, without relying on liars or on replicas that
-  // are behind. Returns nothing if the group already cannot decide.
-  std::optional<std::uint32_t> spare(const Quorums& quorums) const;
+  // Returns how many more replicas may stop while the group still decides, without relying on liars, on `distrusted` or
+  // on replicas that are behind. Returns nothing if the group already cannot decide.
+  std::optional<std::uint32_t> spare(const Quorums& quorums, const std::set<ReplicaId>& distrusted = {}) const;
 };
 
 // Returns the name of a client whose key is on this machine. Throws UserError.
 std::string asking_client(const ClusterDir& cluster);
+// The same for a reader, or else an operator. Only these may read the log and the events.
+std::optional<std::string> log_reading_client(const ClusterDir& cluster);
 
 // Asks all replicas, and waits until all have answered or `timeout` has passed. Does not wait for a replica whose
 // process is known to be gone (local, no pid) or suspended.
@@ -93,7 +110,7 @@ GroupStatus ask_and_follow_group(ClusterDir& cluster, std::chrono::milliseconds 
 class GroupPoller {
  public:
   explicit GroupPoller(const ClusterDir& cluster) : cluster_(cluster) {}
-  GroupStatus poll();
+  GroupStatus poll(bool with_state_digest = false);
 
  private:
   static constexpr std::chrono::milliseconds kLongest{2000};

@@ -1,7 +1,11 @@
 #include "app/admin/health/health_check.hpp"
 
+#include <algorithm>
+#include <ranges>
 #include <thread>
 
+#include "app/admin/health/conflict_search.hpp"
+#include "app/admin/health/disputes.hpp"
 #include "app/admin/interrupts.hpp"
 #include "app/admin/process/hosts.hpp"
 #include "breakwater/booking.hpp"
@@ -9,12 +13,13 @@
 
 namespace breakwater {
 
+Bytes probe_command() { return booking::encode(booking::Release{"breakwater-probe", UINT64_MAX}); }
+
 ProbeResult send_probe(const ClusterDir& cluster, std::chrono::milliseconds timeout) {
   if (is_stopped(cluster)) return ProbeResult::not_sent;
   ClusterClient client(cluster, asking_client(cluster), nullptr, ClusterClient::kOne);
   std::optional<Outcome> outcome;
-  client.submit({booking::encode(booking::Release{"breakwater-probe", UINT64_MAX})}, timeout,
-                [&](const Outcome& o) { outcome = o; });
+  client.submit({probe_command()}, timeout, [&](const Outcome& o) { outcome = o; });
   while (!outcome && !was_interrupted()) pump({&client});
   if (!outcome || outcome->number == RequestNumber(0)) return ProbeResult::not_sent;
   if (outcome->status == ReplyStatus::key_refused) return ProbeResult::key_refused;
@@ -37,12 +42,30 @@ static std::set<ReplicaId> laggards_after(GroupStatus& group, SequenceNumber slo
   }
 }
 
+HealthCheck HealthChecker::check(const ClusterDir& cluster, GroupStatus group, std::chrono::milliseconds timeout) {
+  if (configuration_ != cluster.config.number) *this = {};
+  configuration_ = cluster.config.number;
+  const Disputes disputes(group, cluster.config);
+  if (const auto begun = ClientProxy::Clock::now(); !conflict_ && !disputes.states.empty() && begun >= next_search_) {
+    conflict_ = find_conflict(cluster, group.joined(), std::ranges::min(std::views::values(disputes.states)), timeout);
+    next_search_ = begun + 20 * (ClientProxy::Clock::now() - begun);
+  }
+  group.conflict = conflict_;
+  HealthCheck health_check{
+      cluster, cluster.config.number, asking_client(cluster), ProbeResult::not_tried, false, std::move(group), {}, {}};
+  for (const auto& [id, member] : cluster.config.replicas) {
+    if (health_check.group.reports.contains(id)) continue;
+    health_check.processes[id] = process_of(cluster, member);
+    if (is_known_to_be_local(member.host) && is_listening(member)) health_check.listening.insert(id);
+  }
+  return health_check;
+}
+
 HealthCheck run_health_check(const std::filesystem::path& dir, std::chrono::milliseconds timeout) {
   ClusterDir cluster = open_cluster(dir);
   const std::uint32_t on_file = cluster.config.number;
-  const auto poll = [&] {
-    return ask_and_follow_group(cluster, std::min<std::chrono::milliseconds>(timeout, std::chrono::seconds(3)), true);
-  };
+  const auto poll_timeout = std::min<std::chrono::milliseconds>(timeout, std::chrono::seconds(3));
+  const auto poll = [&] { return ask_and_follow_group(cluster, poll_timeout, true); };
   const GroupStatus before = poll();
   const ProbeResult probe = send_probe(cluster, timeout);
   GroupStatus group = poll();
@@ -50,13 +73,11 @@ HealthCheck run_health_check(const std::filesystem::path& dir, std::chrono::mill
   const bool has_progressed = before.reports.size() >= cluster.quorums().weak && reached(group) > reached(before);
   const std::set<ReplicaId> laggards =
       probe == ProbeResult::answered ? laggards_after(group, reached(group), poll) : std::set<ReplicaId>();
-  HealthCheck health_check{cluster, on_file, asking_client(cluster), probe, has_progressed, std::move(group), {},
-                           {},      laggards};
-  for (const auto& [id, member] : cluster.config.replicas) {
-    if (health_check.group.reports.contains(id)) continue;
-    health_check.processes[id] = process_of(cluster, member);
-    if (is_known_to_be_local(member.host) && is_listening(member)) health_check.listening.insert(id);
-  }
+  HealthCheck health_check = HealthChecker().check(cluster, std::move(group), poll_timeout);
+  health_check.configuration_on_file = on_file;
+  health_check.probe = probe;
+  health_check.has_progressed = has_progressed;
+  health_check.laggards = laggards;
   return health_check;
 }
 

@@ -1,4 +1,4 @@
-// Examines a running group: sends it a harmless command, and collects what its replicas say.
+// Examines a running group: collects what its replicas say, and may send it a harmless command.
 #pragma once
 
 #include "app/admin/health/group_status.hpp"
@@ -7,8 +7,10 @@ namespace breakwater {
 
 // The outcome of the probe, a command that the group always refuses: it releases a lease that nobody can hold. It needs
 // a slot and the disks like a booking. A read would not, under Raft.
-enum class ProbeResult { answered, unanswered, not_sent, key_refused };
+// With `not_tried`, the reports alone say whether the group works.
+enum class ProbeResult { answered, unanswered, not_sent, key_refused, not_tried };
 
+Bytes probe_command();
 // Throws UserError.
 ProbeResult send_probe(const ClusterDir& cluster, std::chrono::milliseconds timeout);
 
@@ -24,7 +26,20 @@ struct HealthCheck {
   std::set<ReplicaId> laggards = {};              // more than a second after the probe, they still lacked its slot
 };
 
-// Throws UserError.
+// Turns the replicas' reports into a check without a probe. If states differ, it also searches for proof of a fork. It
+// keeps that proof, and spends at most a twentieth of its time on searches that find none. One thread.
+class HealthChecker {
+ public:
+  // `cluster` is in the configuration that `group` is about. `timeout` limits the search. Throws UserError.
+  HealthCheck check(const ClusterDir& cluster, GroupStatus group, std::chrono::milliseconds timeout);
+
+ private:
+  std::uint32_t configuration_ = 0;  // of the next two
+  std::optional<ProvenConflict> conflict_;
+  std::chrono::steady_clock::time_point next_search_;
+};
+
+// A check with a probe. Throws UserError.
 HealthCheck run_health_check(const std::filesystem::path& dir, std::chrono::milliseconds timeout);
 
 }  // namespace breakwater

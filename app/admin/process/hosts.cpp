@@ -6,6 +6,7 @@
 
 #include <future>
 #include <map>
+#include <mutex>
 #include <set>
 
 #include "net/transport/detached_call.hpp"
@@ -52,6 +53,8 @@ bool is_loopback(const std::string& host) { return host == "localhost" || host.s
 // The first call for a host waits a moment for the answer. Nobody waits for the thread.
 std::shared_future<bool> lookup_of(const std::string& host) {
   static std::map<std::string, std::shared_future<bool>> lookups;
+  static std::mutex mutex;
+  const std::lock_guard lock(mutex);
   std::shared_future<bool>& lookup = lookups[host];
   if (lookup.valid()) return lookup;
   const auto look_up = [host] { return is_interface_address(host); };

@@ -6,7 +6,7 @@
 namespace breakwater {
 
 // True for loopback, and for a name or address of one of this machine's interfaces. A process looks up each name once,
-// and waits as long as the name server takes. One thread.
+// and waits as long as the name server takes. Any thread.
 bool is_local(const std::string& host);
 // The same for callers with a deadline: false while a lookup takes longer than a moment.
 bool is_known_to_be_local(const std::string& host);

@@ -1,5 +1,6 @@
 // audit: reads every store of the cluster and checks it all.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -137,6 +138,9 @@ Json report_json(const audit::Report& report, const std::vector<EvidenceFile>& f
   for (const auto& [id, number] : accused_before(report))
     replaced.push_back({{"replica", id.value}, {"configuration", number}});
   for (const SequenceNumber n : report.checkpoints_in_conflict) checkpoints.push_back(n.value);
+  Json call_violations = Json::array();
+  for (const audit::CallViolation& v : report.call_violations)
+    call_violations.push_back({{"sequence", v.sequence.value}, {"client", v.client.value}, {"what", v.what}});
   for (const audit::Damage& d : report.damage) damage.push_back({{"replica", d.replica.value}, {"what", d.what}});
   return {{"verdict", name_of(report.verdict)},
           {"doubts", report.uncertainties},
@@ -151,6 +155,7 @@ Json report_json(const audit::Report& report, const std::vector<EvidenceFile>& f
           {"conflicts", conflicts_json(report)},
           {"checkpoints_in_conflict", std::move(checkpoints)},
           {"double_sold", sales_json(report.double_sold)},
+          {"call_violations", std::move(call_violations)},
           {"sales_are_known", report.sales_are_known},
           {"certificates",
            {{"checked", report.signatures.certificates_checked}, {"invalid", report.signatures.certificates_invalid}}},
@@ -311,16 +316,24 @@ void print_report(const audit::Report& report, const std::vector<EvidenceFile>& 
   print_rest(report.conflicts.size(), "slots");
   for (const audit::DoubleSale& sale :
        std::span(report.double_sold).first(std::min(kListed, report.double_sold.size()))) {
-    std::cout << "  voyage " << sale.suite.voyage << ", suite " << sale.suite.suite << " was sold to";
-    for (const booking::BookingNumber b : sale.bookings) std::cout << " " << b;
+    std::cout << "  voyage " << sale.suite.voyage << ", suite " << sale.suite.suite << " was sold to bookings "
+              << fmt::format("{}", fmt::join(sale.bookings, ", "));
     if (!audited_chain(report).reconfigurations().empty()) std::cout << ", last in slot " << sale.sequence.value;
     std::cout << "\n";
   }
   print_rest(report.double_sold.size(), "suites");
+  std::size_t calls_listed = 0;
+  for (const audit::CallViolation& v : report.call_violations) {
+    if (calls_listed++ == kListed) break;
+    std::cout << "  slot " << v.sequence.value << ", client " << v.client.value << ": " << v.what << "\n";
+  }
+  print_rest(report.call_violations.size(), "calls");
   print_checks(report);
   for (const audit::Damage& d : report.damage)
     std::cout << "  replica " << d.replica.value << ": " << printable(d.what) << "\n";
   for (const ReplicaId id : report.missing) std::cout << "  replica " << id.value << " has no store here\n";
+  if (!report.missing.empty())
+    std::cout << "  to fetch a store, run this on its host: breakwater store copy --replica N stores\n";
   print_accountability(report);
   print_accused(report, files, cluster);
 }

@@ -12,36 +12,21 @@
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/status_output.hpp"
 #include "breakwater/version.hpp"
+#include "sdk/config/named_replicas.hpp"
 
 namespace breakwater::cli {
 
 namespace {
 
-std::string word_for(Diagnosis::Verdict verdict) {
-  constexpr const char* kWords[] = {"healthy", "degraded", "stuck", "cannot_tell"};
-  return kWords[static_cast<int>(verdict)];
-}
-
-std::string first_line(const Diagnosis& diagnosis) {
-  if (diagnosis.verdict == Diagnosis::Verdict::stuck) return "STUCK: the group decided nothing while the doctor waited";
-  if (!diagnosis.faults_left) return "CANNOT TELL: the group did not answer, but it may work for others";
-  const std::uint32_t left = *diagnosis.faults_left;
-  const std::string faults =
-      left == 0 ? "no further fault" : fmt::format("{} more fault{}", left, left == 1 ? "" : "s");
-  return fmt::format("{}: the group works, and survives {}",
-                     diagnosis.verdict == Diagnosis::Verdict::healthy ? "healthy" : "DEGRADED", faults);
-}
-
 void print_diagnosis(const HealthCheck& health_check, const Diagnosis& diagnosis) {
-  std::cout << first_line(diagnosis) << "\n";
+  std::cout << verdict_line(diagnosis) << "\n";
   if (health_check.configuration_on_file != health_check.cluster.config.number) {
     std::cout << "  cluster.toml was old: it named configuration " << health_check.configuration_on_file
               << ", and the group is in " << health_check.cluster.config.number << "\n";
   }
   if (const std::optional<OpenSlot>& open = diagnosis.open) {
     std::cout << "  slot " << open->slot.value << " waits in the phase " << open->phase;
-    if (!open->missing.empty()) std::cout << ", for replica";
-    for (const ReplicaId id : open->missing) std::cout << " " << id.value;
+    if (!open->missing.empty()) std::cout << ", for " << named_replicas(open->missing);
     std::cout << "\n";
   }
   const std::vector<Finding>& findings = diagnosis.findings;
@@ -65,7 +50,8 @@ Json diagnosis_json(const HealthCheck& health_check, const Diagnosis& diagnosis)
     open = {{"slot", diagnosis.open->slot.value}, {"phase", diagnosis.open->phase}, {"missing", Json::array()}};
     for (const ReplicaId id : diagnosis.open->missing) open["missing"].push_back(id.value);
   }
-  return {{"verdict", word_for(diagnosis.verdict)},
+  return {{"verdict", name_of(diagnosis.verdict)},
+          {"summary", diagnosis.summary},
           {"faults_left", diagnosis.faults_left ? Json(*diagnosis.faults_left) : Json(nullptr)},
           {"configuration", health_check.cluster.config.number},
           {"configuration_on_file", health_check.configuration_on_file},
@@ -98,7 +84,7 @@ void write_report(const std::filesystem::path& file, const HealthCheck& health_c
     const std::filesystem::path data_dir = cluster.replica_dir(id);
     std::error_code no_space, no_store;
     const std::filesystem::space_info space = std::filesystem::space(data_dir, no_space);
-    const std::uintmax_t bytes = std::filesystem::file_size(data_dir / "store" / "data.mdb", no_store);
+    const std::uintmax_t bytes = std::filesystem::file_size(cluster.store_file(id), no_store);
     if (no_space) continue;
     local_replicas[std::to_string(id.value)] = {{"free_bytes", space.available},
                                                 {"store_bytes", no_store ? Json(nullptr) : Json(bytes)},
@@ -108,7 +94,7 @@ void write_report(const std::filesystem::path& file, const HealthCheck& health_c
                        {"time_s", std::time(nullptr)},
                        {"machine", fmt::format("{} {} {}", machine.sysname, machine.release, machine.machine)},
                        {"diagnosis", diagnosis_json(health_check, diagnosis)},
-                       {"status", status_json(cluster, health_check.group)},
+                       {"status", status_json(health_check, diagnosis)},
                        {"replicas_here", std::move(local_replicas)},
                        {"cluster_toml", to_toml(cluster.config)}};
   if (const auto written = write_new_file(

@@ -2,6 +2,7 @@
 #include <iostream>
 #include <memory>
 
+#include "app/admin/health/diagnosis.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/output.hpp"
 #include "app/node/monitoring/health.hpp"
@@ -25,20 +26,47 @@ std::set<ReplicaId> replicas_here(const ClusterDir& cluster) {
   return ids;
 }
 
+// A replica's report also says whose states differ from its own. So the reports of one host can show a fork.
+Diagnosis diagnose_from_here(const ClusterDir& cluster, GroupStatus group) {
+  std::erase_if(group.reports, [&](const auto& report) { return cluster.config.member(report.first) == nullptr; });
+  group.evaluate(cluster.config);
+  HealthCheck health_check{cluster, cluster.config.number, "", ProbeResult::not_tried, false, std::move(group), {}, {}};
+  for (const auto& [id, member] : cluster.config.replicas) {
+    if (!health_check.group.reports.contains(id)) health_check.processes[id] = ReplicaProcess::elsewhere;
+  }
+  return diagnose(health_check);
+}
+
 int check_health(const GlobalOptions& options, std::optional<std::uint32_t> only) {
   const ClusterDir cluster = open_cluster(options.cluster());
+  const std::set<ReplicaId> ids = only ? std::set{ReplicaId(*only)} : replicas_here(cluster);
+  GroupStatus group;
+  for (const ReplicaId id : ids) {
+    const std::optional<pid_t> pid = running_replica(cluster.dir, id.value);
+    std::optional<StatusReport> report = pid ? ask_health(*pid, options.timeout_or(3)) : std::nullopt;
+    if (!report) {
+      if (pid) group.late.insert(id);
+      continue;
+    }
+    report->replica = id;
+    group.add(std::move(*report));
+  }
+  const Diagnosis diagnosis = diagnose_from_here(cluster, group);
   Json replicas = Json::array();
   bool are_healthy = true;
-  for (const ReplicaId id : only ? std::set{ReplicaId(*only)} : replicas_here(cluster)) {
-    const std::optional<pid_t> pid = running_replica(cluster.dir, id.value);
-    const Health silent{false,
-                        pid ? "its process runs, but does not answer: it is starting, or it hangs" : "it does not run"};
-    const Health health = pid ? ask_health(*pid, options.timeout_or(3)).value_or(silent) : silent;
-    are_healthy = are_healthy && health.is_healthy;
-    replicas.push_back({{"id", id.value}, {"well", health.is_healthy}, {"says", health.line}});
+  for (const ReplicaId id : ids) {
+    bool is_healthy = false;
+    std::string line = group.late.contains(id) ? "its process runs, but does not answer: it is starting, or it hangs"
+                                               : "it does not run";
+    if (const auto report = group.reports.find(id); report != group.reports.end()) {
+      const std::optional<std::string> problem = problem_of(report->second, diagnosis, cluster.quorums());
+      is_healthy = !problem;
+      line = describe_replica(report->second) + (problem ? "; " + *problem : "");
+    }
+    are_healthy = are_healthy && is_healthy;
+    replicas.push_back({{"id", id.value}, {"well", is_healthy}, {"says", line}});
     if (!options.json)
-      std::cout << "replica " << id.value << (health.is_healthy ? " is healthy: " : " is UNHEALTHY: ") << health.line
-                << "\n";
+      std::cout << "replica " << id.value << (is_healthy ? " is healthy: " : " is UNHEALTHY: ") << line << "\n";
   }
   if (options.json) print_json({{"well", are_healthy}, {"replicas", std::move(replicas)}});
   return are_healthy ? kDone : kRefused;

@@ -77,7 +77,7 @@ sim::PlanOptions plan_options(const SimArguments& a, const Program& program) {
   const auto profile = sim::profile_named(a.profile);
   if (!profile)
     throw UserError(fmt::format(
-        "--profile {}: choose mixed, calm, brutal, colluders, twins, costly, changes or reconfig", a.profile));
+        "--profile {}: choose mixed, calm, brutal, colluders, twins, costly, changes, reconfig or retries", a.profile));
   sim::PlanOptions options;
   options.profile = *profile;
   options.commands = a.commands;
@@ -110,9 +110,31 @@ std::string rerun_command(const SimArguments& a, std::uint64_t seed) {
                      a.commands, a.profile, byzantine_flags, seed);
 }
 
+// True if --byzantine or the profile gives the group more liars than it survives.
+bool has_too_many_liars(const SimArguments& a) {
+  if (a.engine == "raft") return !a.byzantine.empty() || a.profile == "twins";
+  return a.replicas != "mixed" &&
+         a.byzantine.size() > Quorums::byzantine(static_cast<std::uint32_t>(std::stoul(replicas_of(a)))).f;
+}
+
+// Colluders may break agreement. That fails no seed, as long as the audit reports it and accuses only liars.
+std::optional<std::string> expected_violation(const sim::FaultCounts& faults) {
+  const auto slots = faults.find("slot-decided-twice");
+  if (slots == faults.end()) return std::nullopt;
+  return fmt::format("{} {} decided twice, because more replicas lied than the group survives", slots->second,
+                     slots->second == 1 ? "slot was" : "slots were");
+}
+
+nlohmann::json expected_violations_json(const std::optional<std::string>& detail) {
+  nlohmann::json violations = nlohmann::json::array();
+  if (detail) violations.push_back({{"property", "agreement"}, {"detail", *detail}});
+  return violations;
+}
+
 void show_violation(const SimArguments& a, const sim::FailedSeed& failure) {
   std::cout << "VIOLATED " << failure.property << " with seed " << failure.seed << ": " << failure.detail
             << "\n  rerun: " << rerun_command(a, failure.seed) << "\n";
+  if (has_too_many_liars(a)) std::cout << "  a violation was expected: more replicas lie than this group survives\n";
 }
 
 void show_faults(const sim::FaultCounts& faults) {
@@ -133,12 +155,14 @@ int run_one(const GlobalOptions& options, const SimArguments& a, std::uint64_t s
     outcome = sim::run(plan);
   }
   if (!a.trace.empty()) write_sim_trace(a.trace, seed, plan);
+  const auto expected = plan.is_beyond_budget ? expected_violation(outcome.faults) : std::nullopt;
   if (options.json) {
     nlohmann::json violations = nlohmann::json::array();
     if (outcome.violation) {
       violations.push_back({{"seed", seed},
                             {"property", outcome.violation->property},
                             {"detail", outcome.violation->detail},
+                            {"expected", has_too_many_liars(a)},
                             {"shrunk", sim::describe(plan)},
                             {"rerun", rerun_command(a, seed)}});
     }
@@ -147,6 +171,7 @@ int run_one(const GlobalOptions& options, const SimArguments& a, std::uint64_t s
                 {"replicas", plan.options.replicas},
                 {"seeds", 1},
                 {"violations", violations},
+                {"expected_violations", expected_violations_json(expected)},
                 {"faults", outcome.faults},
                 {"commands", outcome.commands},
                 {"simulated_seconds", static_cast<double>(outcome.simulated_ms) / 1000},
@@ -159,7 +184,11 @@ int run_one(const GlobalOptions& options, const SimArguments& a, std::uint64_t s
       show_violation(a, {seed, outcome.violation->property, outcome.violation->detail});
       std::cout << "  this is the smallest schedule found that still violates it\n";
     } else {
-      std::cout << "seed " << seed << ": nothing violated; " << outcome.slots << " slots, " << outcome.commands
+      const std::string result = expected ? "agreement was violated, as expected: " + *expected
+                                 : plan.is_beyond_budget
+                                     ? "a violation was expected, but the liars got no slot decided twice"
+                                     : "nothing violated";
+      std::cout << "seed " << seed << ": " << result << "; " << outcome.slots << " slots, " << outcome.commands
                 << " commands, " << outcome.simulated_ms / 1000 << " simulated seconds\n";
     }
     if (!a.trace.empty()) std::cout << "see it in a browser: breakwater gateway --play " << a.trace << "\n";
@@ -178,12 +207,16 @@ int run_many(const GlobalOptions& options, const SimArguments& a) {
   progress.reset();
   if (!ran) throw UserError(ran.error());
   const sim::Totals& totals = *ran;
+  const auto expected = totals.failures.empty() ? expected_violation(totals.faults) : std::nullopt;
   const double seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - started).count();
   if (options.json) {
     nlohmann::json violations = nlohmann::json::array();
     for (const sim::FailedSeed& f : totals.failures) {
-      violations.push_back(
-          {{"seed", f.seed}, {"property", f.property}, {"detail", f.detail}, {"rerun", rerun_command(a, f.seed)}});
+      violations.push_back({{"seed", f.seed},
+                            {"property", f.property},
+                            {"detail", f.detail},
+                            {"expected", has_too_many_liars(a)},
+                            {"rerun", rerun_command(a, f.seed)}});
     }
     const nlohmann::json replicas =
         a.replicas == "mixed" ? nlohmann::json("mixed") : nlohmann::json(std::stoul(replicas_of(a)));
@@ -192,6 +225,7 @@ int run_many(const GlobalOptions& options, const SimArguments& a) {
                 {"replicas", replicas},
                 {"seeds", totals.seeds},
                 {"violations", violations},
+                {"expected_violations", expected_violations_json(expected)},
                 {"faults", totals.faults},
                 {"commands", totals.commands},
                 {"simulated_seconds", static_cast<double>(totals.simulated_ms) / 1000},
@@ -200,9 +234,11 @@ int run_many(const GlobalOptions& options, const SimArguments& a) {
   } else {
     for (const sim::FailedSeed& f : totals.failures) show_violation(a, f);
     std::cout << fmt::format(
-        "{} seeds, {} violations; {} commands, {:.1f} simulated hours in {:.1f} s ({:.1f} seeds a minute)\n",
-        totals.seeds, totals.failures.size(), totals.commands, static_cast<double>(totals.simulated_ms) / 3'600'000,
-        seconds, static_cast<double>(totals.seeds) * 60 / seconds);
+        "{} seeds, {} {}violations; {} commands, {:.1f} simulated hours in {:.1f} s ({:.1f} seeds a minute)\n",
+        totals.seeds, totals.failures.size(), expected ? "unexpected " : "", totals.commands,
+        static_cast<double>(totals.simulated_ms) / 3'600'000, seconds,
+        static_cast<double>(totals.seeds) * 60 / seconds);
+    if (expected) std::cout << "  agreement was violated, as expected: " << *expected << "\n";
     show_faults(totals.faults);
   }
   return totals.failures.empty() ? kDone : kRefused;
@@ -221,7 +257,7 @@ void add_sim_command(Subcommand app, const GlobalOptions& options) {
   command.add_option("--commands", a->commands, "commands per seed").range(1u, 100000u).show_default();
   command
       .add_option("--profile", a->profile,
-                  "the kind of faults: mixed, calm, brutal, colluders, twins, costly, changes or reconfig")
+                  "the kind of faults: mixed, calm, brutal, colluders, twins, costly, changes, reconfig or retries")
       .show_default();
   command.add_option("--byzantine", a->byzantine, "ID=STRATEGY: make this replica lie; the seed then picks no liars");
   command.add_option("--jobs", a->jobs, "how many processes to use; 0 means one per processor").show_default();

@@ -21,23 +21,20 @@ struct StatusArguments {
   bool watch = false, wait = false;
 };
 
-struct StatusSnapshot {
-  ClusterDir cluster;
-  GroupStatus group;
-
-  int exit_code() const { return group.reports.size() >= cluster.quorums().quorum ? kDone : kUnknown; }
-};
-
-// It reads cluster.toml each time, because the keys may have changed.
-StatusSnapshot poll_group(const GlobalOptions& options, std::chrono::milliseconds timeout) {
-  StatusSnapshot snapshot{open_cluster(options.cluster()), {}};
-  snapshot.group = ask_and_follow_group(snapshot.cluster, timeout, true);
-  return snapshot;
+int exit_code_of(const HealthCheck& snapshot) {
+  return snapshot.group.reports.size() >= snapshot.cluster.quorums().quorum ? kDone : kUnknown;
 }
 
-void print_snapshot(const GlobalOptions& options, const StatusSnapshot& snapshot) {
-  if (options.json) print_json(status_json(snapshot.cluster, snapshot.group));
-  else print_status(std::cout, snapshot.cluster, snapshot.group);
+// It reads cluster.toml each time, because the keys may have changed.
+HealthCheck poll_group(const GlobalOptions& options, HealthChecker& checker, std::chrono::milliseconds timeout) {
+  ClusterDir cluster = open_cluster(options.cluster());
+  GroupStatus group = ask_and_follow_group(cluster, timeout, true);
+  return checker.check(cluster, std::move(group), timeout);
+}
+
+void print_snapshot(const GlobalOptions& options, const HealthCheck& snapshot) {
+  if (options.json) print_json(status_json(snapshot, diagnose(snapshot)));
+  else print_status(std::cout, snapshot, diagnose(snapshot));
 }
 
 // Under load the replicas are never at one slot. So each must reach what the group had decided at an earlier poll.
@@ -45,17 +42,19 @@ int wait_until_in_sync(const GlobalOptions& options) {
   constexpr std::chrono::milliseconds kPollTimeout{3000}, kPause{100};
   const auto deadline = ClientProxy::Clock::now() + options.timeout_or(60);
   std::optional<SequenceNumber> mark;
+  HealthChecker checker;
   for (;; std::this_thread::sleep_for(kPause)) {
-    const StatusSnapshot snapshot = poll_group(options, std::min(kPollTimeout, options.timeout_or(60)));
+    const HealthCheck snapshot = poll_group(options, checker, std::min(kPollTimeout, options.timeout_or(60)));
     const Quorums quorums = snapshot.cluster.quorums();
-    const bool all_vote = snapshot.group.quorum_healthy && snapshot.group.voting().size() == quorums.n;
+    const bool is_forked = diagnose(snapshot).verdict == Diagnosis::Verdict::forked;
+    const bool all_vote = !is_forked && snapshot.group.quorum_healthy && snapshot.group.voting().size() == quorums.n;
     const bool is_in_sync = all_vote && mark && std::ranges::all_of(snapshot.group.reports, [&](const auto& report) {
                               return report.second.executed >= *mark;
                             });
-    if (is_in_sync || ClientProxy::Clock::now() >= deadline) {
+    if (is_in_sync || is_forked || ClientProxy::Clock::now() >= deadline) {
       print_snapshot(options, snapshot);
       if (!is_in_sync)
-        std::cerr << "breakwater: the replicas are not in sync yet; see " << command_for(snapshot.cluster.dir, "doctor")
+        std::cerr << "breakwater: the replicas are not in sync; see " << command_for(snapshot.cluster.dir, "doctor")
                   << "\n";
       return is_in_sync ? kDone : kUnknown;
     }
@@ -87,21 +86,22 @@ void redraw(const std::string& frame, const winsize& window) {
 
 int watch_group(const GlobalOptions& options) {
   StatusHistory history;
+  HealthChecker checker;
   for (;; std::this_thread::sleep_for(std::chrono::seconds(1))) {
-    const StatusSnapshot snapshot = poll_group(options, options.timeout_or(1));
+    const HealthCheck snapshot = poll_group(options, checker, options.timeout_or(1));
     if (options.json) {
       print_snapshot(options, snapshot);
     } else {
       history.add(snapshot.cluster, snapshot.group, ClientProxy::Clock::now(), time_of_day());
       std::ostringstream frame;
       frame << time_of_day() << "  " << snapshot.cluster.dir.string() << "\n";
-      print_status(frame, snapshot.cluster, snapshot.group);
+      print_status(frame, snapshot, diagnose(snapshot));
       history.print(frame);
       winsize window{};
       if (::ioctl(STDOUT_FILENO, TIOCGWINSZ, &window) == 0) redraw(frame.str(), window);
       else std::cout << frame.str() << "\n";
     }
-    if (!std::cout.flush()) return snapshot.exit_code();  // the reader of the output is gone
+    if (!std::cout.flush()) return exit_code_of(snapshot);  // the reader of the output is gone
   }
 }
 
@@ -117,9 +117,10 @@ void add_status_command(Subcommand app, const GlobalOptions& options) {
     if (a->watch && a->wait) throw UserError("--watch never ends, so it cannot --wait; give one of them");
     if (a->watch) return watch_group(options);
     if (a->wait) return wait_until_in_sync(options);
-    const StatusSnapshot snapshot = poll_group(options, options.timeout_or(3));
+    HealthChecker checker;
+    const HealthCheck snapshot = poll_group(options, checker, options.timeout_or(3));
     print_snapshot(options, snapshot);
-    return snapshot.exit_code();
+    return exit_code_of(snapshot);
   });
 }
 

@@ -1,9 +1,11 @@
-// store: works on one replica's store, offline. `store check` shows which parts are sound.
+// store: works on one replica's store. `store check` shows which parts are sound, and `store copy` is for audits.
 #include <fmt/format.h>
 #include <iostream>
 #include <memory>
 
+#include "app/admin/stores/isolated_read.hpp"
 #include "app/admin/stores/offline_store.hpp"
+#include "app/admin/stores/store_copy.hpp"
 #include "app/admin/stores/store_files.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/output.hpp"
@@ -17,6 +19,7 @@ namespace {
 
 struct StoreArguments {
   std::uint32_t replica = 0;
+  std::string directory;
 };
 
 Json optional_number(const std::optional<SequenceNumber>& n) { return n ? Json(n->value) : Json(nullptr); }
@@ -118,15 +121,32 @@ int check(const GlobalOptions& options, const StoreArguments& arguments) {
   return problems.empty() ? kDone : kRefused;
 }
 
+int copy_for_audit(const GlobalOptions& options, const StoreArguments& arguments) {
+  continue_in_child_process();
+  const ClusterDir cluster = open_cluster(options.cluster());
+  const ReplicaId id = known_replica(cluster, arguments.replica);
+  copy_stores(cluster, id, arguments.directory);
+  if (options.json) print_json({{"replica", id.value}, {"dir", arguments.directory}});
+  else
+    std::cout << fmt::format("copied the store of replica {} to {}; add those of the other replicas, then run: {}\n",
+                             id.value, arguments.directory, command_for(arguments.directory, "audit"));
+  return kDone;
+}
+
 }  // namespace
 
 void add_store_command(Subcommand app, const GlobalOptions& options) {
-  Subcommand command = app.add_subcommand("store", "check, export or import one replica's store");
+  Subcommand command = app.add_subcommand("store", "check, copy, export or import one replica's store");
   command.needs_subcommand();
   const auto a = std::make_shared<StoreArguments>();
   Subcommand checking = command.add_subcommand("check", "check a store for damage; exit code 1 if it is damaged");
   checking.add_option("--replica", a->replica, "the replica whose store to check").required();
   checking.runs([&options, a] { return check(options, *a); });
+  Subcommand copying =
+      command.add_subcommand("copy", "copy a store for an audit on another machine; the replica may run");
+  copying.add_option("DIRECTORY", a->directory, "it gets cluster.toml and replica-N").required();
+  copying.add_option("--replica", a->replica, "the replica whose store to copy").required();
+  copying.runs([&options, a] { return copy_for_audit(options, *a); });
   add_store_file_commands(command, options);
 }
 

@@ -38,7 +38,7 @@ std::string described(const CheckpointFile& file) {
   } else if (!file.certificate) {
     return text + "; unsigned: its configuration's replicas sign nothing, so nothing proves it";
   }
-  text += ", certified by";
+  text += ", certified by replicas";
   for (const std::uint32_t id : signers_of(file)) text += fmt::format(" {}", id);
   return text;
 }

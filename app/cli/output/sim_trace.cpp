@@ -130,7 +130,8 @@ void write_sim_trace(const std::filesystem::path& file, std::uint64_t seed, cons
   for (const std::string& line : sim::describe(plan)) out.note(kStartMs, "plan: " + line);
   SimTracer sim_tracer(out);
   const sim::Outcome outcome = sim::run(plan, [&](sim::Cluster& world) { sim_tracer.watch(world); });
-  std::string detail = plan.is_beyond_budget ? "more replicas lie here than the group survives." : "";
+  std::string detail =
+      plan.is_beyond_budget ? "a violation was expected: more replicas lie here than the group survives." : "";
   if (outcome.violation) detail = fmt::format("{}: {}", outcome.violation->property, outcome.violation->detail);
   // Beyond the fault budget, a slot may be decided twice although no check fails.
   const bool is_violated = outcome.violation || outcome.faults.contains("slot-decided-twice");

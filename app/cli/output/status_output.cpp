@@ -6,6 +6,7 @@
 #include "app/admin/process/hosts.hpp"
 #include "app/events/event.hpp"
 #include "app/node/os/process_table.hpp"
+#include "sdk/config/named_replicas.hpp"
 
 namespace breakwater::cli {
 
@@ -60,12 +61,6 @@ Json replica_json(const ClusterDir& cluster, const Member& replica, const GroupS
           {"counters", std::move(counters)}};
 }
 
-std::string spaced(const auto& ids) {
-  std::string text;
-  for (const ReplicaId id : ids) text += (text.empty() ? "" : " ") + std::to_string(id.value);
-  return text;
-}
-
 // Describes a replica that did not answer.
 std::string silent_replica_text(const ClusterDir& cluster, const Member& replica) {
   if (replica.is_vacant() && !is_known_to_be_local(replica.host))
@@ -102,17 +97,16 @@ void print_replica(std::ostream& out, const ClusterDir& cluster, const StatusRep
   else if (group.not_receiving.contains(r.replica)) {
     note("it hears too few others: check its firewall, and restart the others if its address has changed");
   } else if (const auto others = group.disconnected_peers.find(r.replica); others != group.disconnected_peers.end()) {
-    note(fmt::format("it and replica {} have heard nothing from each other for some seconds", spaced(others->second)));
+    note(fmt::format("it and {} have heard nothing from each other for some seconds", named_replicas(others->second)));
   }
   if (!r.byzantine.empty()) note("BYZANTINE: " + r.byzantine);
-  if (!r.cut_off.empty()) note("CUT OFF from " + spaced(r.cut_off));
-  if (!r.slowed.empty()) note("SLOWED to " + spaced(r.slowed));
+  if (!r.cut_off.empty()) note("CUT OFF from " + named_replicas(r.cut_off));
+  if (!r.slowed.empty()) note("SLOWED to " + named_replicas(r.slowed));
   const std::set<ReplicaId> proven_faulty = group.proven_faulty(cluster.quorums());
   std::set<ReplicaId> convicted, claimed;  // one replica's word may be a lie
   for (const ReplicaId suspect : r.suspects) (proven_faulty.contains(suspect) ? convicted : claimed).insert(suspect);
-  if (!convicted.empty()) note("convicted: " + spaced(convicted));
-  if (!claimed.empty())
-    note(fmt::format("claims that replica {} lied; 'breakwater audit' checks that", spaced(claimed)));
+  if (!convicted.empty()) note("holds proof against " + named_replicas(convicted));
+  if (!claimed.empty()) note(fmt::format("claims that {} lied; an audit checks that", named_replicas(claimed)));
   if (!r.waiting_for.empty()) note("waits for " + r.waiting_for);
   const std::uint64_t ahead_ms = counter(r, "agreed_time_ahead_ms");
   constexpr std::uint64_t kReportThresholdMs = 60'000;
@@ -122,35 +116,25 @@ void print_replica(std::ostream& out, const ClusterDir& cluster, const StatusRep
   }
 }
 
-// Describes in one line how many more faults the group survives.
-std::string quorum_summary(const GroupStatus& group, const Quorums& q) {
-  const std::string votes = fmt::format("{} of {} vote", group.voting().size(), q.n);
-  const std::optional<std::uint32_t> spare = group.spare(q);
-  if (!spare && group.voting().size() >= q.quorum) return votes + ", but no quorum in one view: nothing is decided";
-  if (!spare && group.voting().size() + q.n - group.reports.size() >= q.quorum) {
-    return fmt::format(
-        "{}, and a quorum needs {}: nothing is decided, unless the silent ones are only out of reach or slow (try "
-        "--timeout)",
-        votes, q.quorum);
-  }
-  if (!spare) return fmt::format("{}, and a quorum needs {}: nothing is decided", votes, q.quorum);
-  const std::set<ReplicaId> proven_faulty = group.proven_faulty(q);
-  std::string besides = proven_faulty.empty() ? "" : fmt::format(", replica {} proved to lie", spaced(proven_faulty));
-  if (const std::set<ReplicaId> late = group.behind(q); !late.empty())
-    besides += fmt::format(", replica {} far behind", spaced(late));
-  if (*spare == 0) return fmt::format("{}{}: NO SPARE, the group stops if one more replica stops", votes, besides);
-  return fmt::format("{}{}: {} more may stop", votes, besides, *spare);
-}
-
 }  // namespace
 
-void print_status(std::ostream& out, const ClusterDir& cluster, const GroupStatus& group) {
+std::string verdict_line(const Diagnosis& diagnosis) {
+  std::string word(name_of(diagnosis.verdict));
+  if (diagnosis.verdict != Diagnosis::Verdict::healthy)
+    std::ranges::transform(word, word.begin(),
+                           [](char c) { return c == '_' ? ' ' : static_cast<char>(std::toupper(c)); });
+  return fmt::format("{}: {}", word, diagnosis.summary);
+}
+
+void print_status(std::ostream& out, const HealthCheck& health_check, const Diagnosis& diagnosis) {
+  const ClusterDir& cluster = health_check.cluster;
+  const GroupStatus& group = health_check.group;
   const Quorums q = cluster.quorums();
   out << "cluster " << to_hex(cluster.config.cluster.view()).substr(0, 16) << "  configuration "
       << cluster.config.number << "  engine " << cluster.config.engine << "  n " << q.n << "  "
       << survives(cluster.config.kind(), q) << "\n"
-      << "quorum " << q.quorum << " " << (group.quorum_healthy ? "healthy" : "NOT HEALTHY") << "  "
-      << quorum_summary(group, q) << "\n";
+      << fmt::format("{}; {} of {} vote, and a quorum needs {}\n", verdict_line(diagnosis), group.voting().size(), q.n,
+                     q.quorum);
   if (const std::string warning = cluster.config.bench.warning(); !warning.empty()) {
     out << "*** " << warning << " ***\n";
   }
@@ -161,25 +145,25 @@ void print_status(std::ostream& out, const ClusterDir& cluster, const GroupStatu
     if (it != group.reports.end()) print_replica(out, cluster, it->second, group);
     else out << silent_replica_text(cluster, replica) << "\n";
   }
-  for (const auto& [id, report] : group.reports) {
-    const auto other = std::ranges::find_if(group.reports, [&](const auto& r) {
-      return r.first < id && r.second.executed == report.executed && r.second.state_digest != report.state_digest;
-    });
-    if (other == group.reports.end()) continue;
-    out << "WARNING: replicas " << other->first.value << " and " << id.value << " report different states after slot "
-        << report.executed.value << "; run 'breakwater audit'\n";
+  for (const Finding& finding : diagnosis.findings) {  // the table shows the other causes
+    if (finding.cause == "fork" || finding.cause == "state_differs" || finding.cause == "liar")
+      out << "WARNING: " << finding.what << "\n";
   }
   const bool is_any_gone = std::ranges::any_of(cluster.config.replicas, [&](const auto& replica) {
     return !group.reports.contains(replica.first) && process_of(cluster, replica.second) == ReplicaProcess::gone;
   });
   if (is_any_gone) out << "Start the stopped replicas: " << start_command(cluster) << "\n";
+  else if (diagnosis.verdict != Diagnosis::Verdict::healthy)
+    out << "For causes and fixes: " << command_for(cluster.dir, "doctor") << "\n";
   out << std::flush;
 }
 
-Json status_json(const ClusterDir& cluster, const GroupStatus& group) {
+Json status_json(const HealthCheck& health_check, const Diagnosis& diagnosis) {
+  const ClusterDir& cluster = health_check.cluster;
+  const GroupStatus& group = health_check.group;
   const Quorums q = cluster.quorums();
   const std::string warning = cluster.config.bench.warning();
-  const std::optional<std::uint32_t> spare = group.spare(q);
+  const std::optional<std::uint32_t> spare = diagnosis.faults_left;
   Json replicas = Json::array();
   for (const auto& [id, replica] : cluster.config.replicas) replicas.push_back(replica_json(cluster, replica, group));
   Json convicted = Json::array();
@@ -189,7 +173,8 @@ Json status_json(const ClusterDir& cluster, const GroupStatus& group) {
           {"n", q.n},
           {"f", q.f},
           {"quorum", q.quorum},
-          {"quorum_healthy", group.quorum_healthy},
+          {"verdict", name_of(diagnosis.verdict)},
+          {"quorum_healthy", spare.has_value()},
           {"cluster", to_hex(cluster.config.cluster.view())},
           {"survives", survives(cluster.config.kind(), q)},
           {"voting", group.voting().size()},

@@ -3,13 +3,15 @@
 
 #include <ostream>
 
-#include "app/admin/health/group_status.hpp"
+#include "app/admin/health/diagnosis.hpp"
 #include "app/cli/output/output.hpp"
 
 namespace breakwater::cli {
 
-// The caller has moved `cluster` to the configuration that `group` is about.
-void print_status(std::ostream& out, const ClusterDir& cluster, const GroupStatus& group);
-Json status_json(const ClusterDir& cluster, const GroupStatus& group);
+// "healthy: …", or another verdict in capitals.
+std::string verdict_line(const Diagnosis& diagnosis);
+
+void print_status(std::ostream& out, const HealthCheck& health_check, const Diagnosis& diagnosis);
+Json status_json(const HealthCheck& health_check, const Diagnosis& diagnosis);
 
 }  // namespace breakwater::cli

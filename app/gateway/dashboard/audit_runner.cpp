@@ -76,6 +76,7 @@ void AuditRunner::emit_audit(const Job::End& end) {
   event.fields = {{"verdict", report.at("verdict").get<std::string>()},
                   {"from", report.at("from").get<std::uint64_t>()},
                   {"to", to},
+                  {"accused", report.at("accused").get<events::Numbers>()},
                   {"sold_twice", std::uint64_t{report.at("double_sold").size()}}};
   event_buffer_.add(event);
 }

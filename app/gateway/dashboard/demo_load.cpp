@@ -43,7 +43,7 @@ DemoLoad::DemoLoad(const ClusterDir& cluster, std::uint32_t suites, std::chrono:
 void DemoLoad::race() {
   ++raced_;
   for (std::uint32_t place = 2 * raced_; place < 2 * raced_ + 2; ++place) {
-    const booking::Reserve request{{voyage_, fmt::format("S-{}", raced_), std::nullopt}, first_booking_ + place};
+    const booking::Reserve request{{{voyage_}, fmt::format("S-{}", raced_)}, std::to_string(first_booking_ + place)};
     ClusterClient& writer = all_.size() == 1 ? *all_.front() : *all_[1 + place % (all_.size() - 1)];
     ++waiting_;
     writer.submit({booking::encode(request)}, kReplyTimeout, [this](const Outcome& outcome) {

@@ -62,7 +62,13 @@ std::string dashboard_page(const std::string& settings, const std::string& event
   return fill_template(files.at("index.html"), parts);
 }
 
-std::string receipt_page(const Chain& trusted) {
+std::string receipt_page(const ClusterConfig& cluster) {
+  const Chain trusted = cluster.chain();
+  Json desks = Json::object();
+  for (const auto& [id, client] : cluster.clients) {
+    if (client.role == ClientRole::writer || client.role == ClientRole::coordinator)
+      desks[std::to_string(id.value)] = client.name;
+  }
   Json configurations = Json::array();
   for (const ChainEntry& entry : trusted.entries()) {
     Json keys = Json::object();
@@ -74,7 +80,8 @@ std::string receipt_page(const Chain& trusted) {
                               {"engine", entry.configuration.engine},
                               {"keys", keys}});
   }
-  const std::string trust = serialize({{"settings", all_settings().size()}, {"configurations", configurations}});
+  const std::string trust =
+      serialize({{"settings", all_settings().size()}, {"configurations", configurations}, {"desks", desks}});
   return fill_template(dashboard_files().at("receipt.html"),
                        {{"nonce", to_hex(random_bytes(16))}, {"trust", for_script(trust)}});
 }

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "replica/reconfig/chain.hpp"
+#include "sdk/config/cluster_config.hpp"
 
 namespace breakwater::gateway {
 
@@ -15,7 +15,7 @@ std::map<std::string_view, std::string_view> dashboard_files();
 // `settings` is a JSON object for app/gateway/web/main.js. An exported page has its `events` inside, as lines.
 std::string dashboard_page(const std::string& settings, const std::string& events = "");
 
-// app/gateway/web/receipt.html, with the public keys of `trusted` inside.
-std::string receipt_page(const Chain& trusted);
+// app/gateway/web/receipt.html, with the public keys of the replicas and the names of the desks inside.
+std::string receipt_page(const ClusterConfig& cluster);
 
 }  // namespace breakwater::gateway

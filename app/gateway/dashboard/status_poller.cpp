@@ -6,14 +6,13 @@
 #include <numeric>
 #include <tuple>
 
-#include "app/admin/health/group_status.hpp"
-#include "app/events/event_fields.hpp"
+#include "app/admin/health/diagnosis.hpp"
+#include "app/events/tracer.hpp"
 #include "app/gateway/dashboard/audit_runner.hpp"
 #include "app/gateway/dashboard/report_reader.hpp"
 #include "core/printable.hpp"
 #include "sdk/client/cluster_client.hpp"
 #include "sdk/client/routing_policies.hpp"
-#include "sdk/config/key_files.hpp"
 
 namespace breakwater::gateway {
 
@@ -42,10 +41,10 @@ class PollLoop {
 
  private:
   using Clock = ClientProxy::Clock;
+  static constexpr std::size_t kMaxFindingsShown = 8;
   struct PolledReplica {
     ReportReader report_reader;
     Clock::time_point heard_at = Clock::now();
-    std::optional<StatusReport> report = {};  // absent if it is down
     bool is_down = false;
   };
 
@@ -60,8 +59,7 @@ class PollLoop {
     // The file may be older than the configurations that were emitted. The liars of an ended configuration must not be
     // asked again.
     if (known_ && known_->named(cluster_.config.chain().latest().name) != nullptr) cluster_.config.move_to(*known_);
-    auto name = local_client_name(cluster_.dir, cluster_.config.clients, ClientRole::reader);
-    if (!name) name = local_client_name(cluster_.dir, cluster_.config.clients, ClientRole::operator_role);
+    const std::optional<std::string> name = log_reading_client(cluster_);
     if (!std::exchange(is_writer_, !name) && is_writer_)
       event_buffer_.note("The gateway has only a desk's key, so it sees no votes and no bookings.");
     client_.emplace(cluster_, name ? *name : asking_client(cluster_));
@@ -78,6 +76,9 @@ class PollLoop {
       known_ = chain;
     }
     std::erase_if(replicas_, [&](const auto& entry) { return !cluster_.config.replicas.contains(entry.first); });
+    for (ReplicaId id; id.value < kMaxReplicas; id = id.next()) {
+      if (!cluster_.config.replicas.contains(id)) forget_report(id);
+    }
     for (const auto& [id, member] : cluster_.config.replicas) replicas_.try_emplace(id, ReportReader(id));
   }
 
@@ -101,6 +102,7 @@ class PollLoop {
     }
     for (const ReplicaId id : awaited) note_silence(id);
     flush_events();
+    emit_verdict();
     run_audit();
     // Our key may have been rotated or revoked. A replica that has missed this, or lies, still answers.
     const std::size_t answers = replicas_.size() - awaited.size();
@@ -116,8 +118,8 @@ class PollLoop {
     std::set<ReplicaId> asked;
     const std::optional<ReplicaId> for_suites = most_trusted();
     for (const auto& [id, polled] : replicas_) {
-      client_->transport().send(
-          id, encode_frame(StatusQuery{false, true, polled.report_reader.question(id == for_suites)}));
+      client_->transport().send(id,
+                                encode_frame(StatusQuery{true, true, polled.report_reader.question(id == for_suites)}));
       asked.insert(id);
     }
     return asked;
@@ -126,16 +128,12 @@ class PollLoop {
   // A replica that is up to date, and that the fewest suspect.
   std::optional<ReplicaId> most_trusted() const {
     std::optional<std::tuple<std::size_t, bool, ReplicaId>> best;
-    const SequenceNumber reached = status().reached(cluster_.quorums(), &StatusReport::executed);
-    for (const auto& [id, polled] : replicas_) {
-      if (!polled.report) continue;
-      const auto suspects_it = [&, it = id](const auto& w) {
-        return w.second.report && w.second.report->suspects.contains(it);
-      };
+    const SequenceNumber reached = group_.reached(cluster_.quorums(), &StatusReport::executed);
+    for (const auto& [id, report] : group_.reports) {
+      const auto suspects_it = [&, it = id](const auto& other) { return other.second.suspects.contains(it); };
       const std::tuple<std::size_t, bool, ReplicaId> rank(
-          std::ranges::count_if(replicas_, suspects_it) + (polled.report->byzantine.empty() ? 0 : 1),
-          polled.report->executed.plus(AuditRunner::kBusySlotsPerPoll) < reached || !polled.report->cut_off.empty(),
-          id);
+          std::ranges::count_if(group_.reports, suspects_it) + (report.byzantine.empty() ? 0 : 1),
+          report.executed.plus(AuditRunner::kBusySlotsPerPoll) < reached || !report.cut_off.empty(), id);
       if (!best || rank < *best) best = rank;
     }
     return best ? std::optional(std::get<ReplicaId>(*best)) : std::nullopt;
@@ -150,7 +148,7 @@ class PollLoop {
     if (report->configuration != cluster_.config.number) report->suspects.clear();
     polled.report_reader.take(*report, wall_ms(), pending_events_);
     report->events.clear();
-    polled.report = std::move(*report);
+    group_.add(std::move(*report));
     polled.heard_at = Clock::now();
     polled.is_down = false;
     return true;
@@ -164,7 +162,7 @@ class PollLoop {
     if (!polled.is_down && !is_late && process_of(cluster_, cluster_.config.replicas.at(id)) != ReplicaProcess::gone)
       return;
     polled.is_down = true;
-    polled.report.reset();
+    forget_report(id);
     pending_events_.push_back({"down", wall_ms(), id});
   }
 
@@ -177,21 +175,51 @@ class PollLoop {
     pending_events_.clear();
   }
 
-  GroupStatus status() const {
-    GroupStatus group;
-    for (const auto& [id, polled] : replicas_) {
-      if (polled.report) group.reports.emplace(id, *polled.report);
+  void forget_report(ReplicaId id) {
+    group_.reports.erase(id);
+    group_.clocks_ahead.erase(id);
+  }
+
+  // Emits the verdict when it changes, and now and then, because the buffer drops old events.
+  void emit_verdict() {
+    const auto is_known = [&](const auto& r) { return r.second.is_down || group_.reports.contains(r.first); };
+    if (!std::ranges::all_of(replicas_, is_known)) return;
+    GroupStatus group = group_;
+    group.evaluate(cluster_.config);
+    const HealthCheck health_check = checker_.check(cluster_, std::move(group), StatusPoller::kDownTimeout / 2);
+    const Diagnosis diagnosis = diagnose(health_check);
+    const std::set<ReplicaId> convicted = health_check.group.proven_faulty(cluster_.quorums());
+    events::Texts findings;
+    for (const Finding& finding : diagnosis.findings) {
+      if (findings.size() < kMaxFindingsShown) findings.push_back(finding.what);  // a fix may name paths
     }
-    return group;
+    const std::map<std::string, events::Value> fields = {{"verdict", std::string(name_of(diagnosis.verdict))},
+                                                         {"summary", diagnosis.summary},
+                                                         {"findings", std::move(findings)},
+                                                         {"convicted", events::numbers_of(convicted)}};
+    if (std::exchange(verdict_, fields) == fields && Clock::now() < repeat_verdict_at_) return;
+    repeat_verdict_at_ = Clock::now() + std::chrono::minutes(1);
+    if (health_check.group.conflict) emit_evidence(*health_check.group.conflict, convicted);
+    event_buffer_.add({"verdict", wall_ms(), std::nullopt, fields});
+  }
+
+  // The browser checks these signatures itself, so it does not matter which replica seems to report them.
+  void emit_evidence(const ProvenConflict& conflict, const std::set<ReplicaId>& convicted) {
+    const auto reporter = std::ranges::find_if(replicas_, [&](const auto& r) { return !convicted.contains(r.first); });
+    if (reporter == replicas_.end() ||
+        std::exchange(evidence_emitted_in_, cluster_.config.number) == cluster_.config.number)
+      return;
+    events::Tracer tracer(reporter->first, events::Tracer::Slots::all, wall_ms,
+                          [this](const events::Event& event) { event_buffer_.add(event); });
+    for (const pbft::Evidence& evidence : conflict.evidence) tracer.convicted(pbft::encode(evidence));
   }
 
   void run_audit() {
-    const GroupStatus group = status();
     std::set<std::string> strategies;
-    for (const auto& [id, report] : group.reports) {
+    for (const auto& [id, report] : group_.reports) {
       if (!report.byzantine.empty()) strategies.insert(report.byzantine);
     }
-    audit_runner_.poll(cluster_, group.reached(cluster_.quorums(), &StatusReport::executed), strategies);
+    audit_runner_.poll(cluster_, group_.reached(cluster_.quorums(), &StatusReport::executed), strategies);
   }
 
   ClusterDir cluster_;
@@ -204,6 +232,11 @@ class PollLoop {
   std::set<Digest> configurations_emitted_;
   std::optional<Chain> known_;  // up to the last of those
   std::map<ReplicaId, PolledReplica> replicas_;
+  GroupStatus group_;  // the latest reports of the replicas that are not down
+  HealthChecker checker_;
+  std::map<std::string, events::Value> verdict_;  // the last one emitted
+  Clock::time_point repeat_verdict_at_;
+  std::uint32_t evidence_emitted_in_ = 0;  // a configuration
   std::vector<events::Event> pending_events_;
   std::string last_error_;  // the last one logged
 };

@@ -85,7 +85,8 @@ export function drawEvidence(model) {
   const [first] = model.convictions, lies = model.convictions.filter((lie) => lie.group === first.group);
   show(byId("lie-hint"), first && `what ${replicas(lies.map((lie) => lie.accused))} signed`);
   const reported = model.reportedLiars.length > 0 && "The replicas report a lie, but the gateway has not got the proof. Start it with a reader's key.";
-  const nobody = model.isSigned ? reported || `Nobody has been caught in a lie${model.groups.size > 1 ? " in this configuration" : ""}.` : "Under Raft nothing is signed, so nobody can be caught in a lie.";
+  const unknown = model.isForked && "More replicas are faulty than this group survives, but this page has seen no signed proof. “breakwater audit” looks for it.";
+  const nobody = model.isSigned ? reported || unknown || `Nobody has been caught in a lie${model.groups.size > 1 ? " in this configuration" : ""}.` : "Under Raft nothing is signed, so nobody can be caught in a lie.";
   show(byId("evidence"), first ? lies.flatMap((lie) => drawLie(model, lie)) : html("p", { class: "why" }, nobody));
   show(byId("contrast"), drawContrast(model));
 }

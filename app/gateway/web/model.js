@@ -14,7 +14,7 @@ export const primaryOf = ({ members, first }, view) => members[(members.indexOf(
 
 export class Model {
   constructor(isLive) {
-    Object.assign(this, { isLive, t: 0, begun: null, group: null, audit: null, contrast: null, newsView: 0, askedAt: 0 });
+    Object.assign(this, { isLive, t: 0, begun: null, group: null, audit: null, verdict: null, contrast: null, newsView: 0, askedAt: 0 });
     Object.assign(this, { groups: new Map(), reporters: new Map(), lies: new Map(), points: new Map(), news: [], messages: [] });
   }
 
@@ -57,8 +57,12 @@ export class Model {
   }
   // Enough replicas say that they have proof against these, but the page has seen none. A desk's key gets no events.
   get reportedLiars() {
-    const isNamed = (id) => this.members.filter((member) => member.status?.suspects.includes(id)).length >= this.witnesses;
-    return this.isLive && this.isSigned ? this.group.members.filter((id) => isNamed(id) && !this.isLiar(id)) : [];
+    return (this.verdict?.convicted ?? []).filter((id) => !this.isLiar(id));
+  }
+  get isForked() { return this.verdict?.verdict === "forked"; }
+  // An audit also reads the view changes, so after a fork it may convict more than the replicas have.
+  get auditedLiars() {
+    return this.isForked ? (this.audit?.accused ?? []).filter((id) => !this.isLiar(id) && !this.reportedLiars.includes(id)) : [];
   }
   isLiar(id) { return this.convictions.some((lie) => lie.accused === id && lie.group === this.group); }
 
@@ -70,6 +74,7 @@ export class Model {
     if (this.group) this.addNews(event, `Configuration ${event.configuration} begins: ${event.engine.toUpperCase()}, with ${replicas(event.members)}.`);
     this.group = event;
     this.newsView = 0;
+    this.verdict = null;
     for (const reporter of this.reporters.values()) reporter.slots.clear();  // the liars of two configurations must not add up
     for (const { status, id } of this.reporters.values()) if (status) this.reporter(id).status = { ...status, view: 0, suspects: [] };
     for (const [key, lie] of this.lies) if (!lie.isBelieved) this.lies.delete(key);  // other replicas may lie from now on
@@ -174,6 +179,10 @@ export class Model {
   on_audited(event) {
     if (event.verdict !== this.audit?.verdict) this.addNews(event, `The audit's verdict: ${event.verdict}. ${event.detail}`);
     this.audit = event;
+  }
+  on_verdict(event) {
+    if (event.verdict === "forked" && this.verdict?.verdict !== "forked") this.addNews(event, capital(event.summary) + ".");
+    this.verdict = event;
   }
   on_contrast(event) { this.contrast = event; }
   on_note(event) { this.addNews(event, capital(event.text)); }

@@ -6,11 +6,14 @@ function tagsOf(model, { id, status, isDown }) {
   const isPresent = lie?.group === model.group, where = said?.kind.includes("view") ? `in view ${said.view}` : `in slot ${said?.slot}`;
   const peers = (ids) => model.group.members.filter((member) => ids.includes(member));
   const quoted = (text) => `“${text.slice(0, 80)}”`;
+  const isWitness = model.isForked && status?.role === "quarantined" && !isPresent;
   const notes = isDown || !status ? [] : [
     status.strategy && `Told to lie: ${quoted(status.strategy)}.`,
     peers(status.cut).length > 0 && `Cut off from ${replicas(peers(status.cut))}.`,
     peers(status.slow).length > 0 && `Slow links to ${replicas(peers(status.slow))}.`,
-    status.waits_for && status.role !== "primary" && status.role !== "backup" && `Waits for ${quoted(status.waits_for)}.`,
+    isWitness && "It has stopped voting, because it saw that agreement is at risk.",
+    model.auditedLiars.includes(id) && "The audit convicts it.",
+    !isWitness && status.waits_for && status.role !== "primary" && status.role !== "backup" && `Waits for ${quoted(status.waits_for)}.`,
     status.missed > 0 && `${number(status.missed)} of its events were missed.`,
   ];
   if (lie && !isPresent) notes.unshift(`A replica with this number lied in configuration ${lie.group.configuration}.`);

@@ -23,6 +23,7 @@ function aboutLies(model) {
   if (model.convictions.some((other) => other.group === lie.group && isUnproved(other))) return `This recording says that ${replicas(liars)} lied.`;
   if (lie.group !== model.group) return `In an earlier configuration, ${replicas(liars)} lied.`;
   if (liars.length > model.group.faults) return `${who}, which is more than this group survives.`;
+  if (model.isForked) return `${who}.`;
   const unwitnessed = model.convictions.filter((other) => other.group === lie.group && !other.isWitnessed);
   if (unwitnessed.length > 0) return unwitnessed.every(({ event }) => event.proof.isProof) ? `${who}. Your browser has checked the proof.` : `${who}.`;
   if (liars.length > 1) return `${who}. The others have proof.`;
@@ -32,8 +33,9 @@ function aboutLies(model) {
   return `${who}. The others ${time === null ? "noticed" : "noticed after " + duration(time)}${isReplaced ? " and replaced it" : ""}.`;
 }
 
-function aboutReports({ reportedLiars }) {
-  return reportedLiars.length > 0 ? `The others say that ${replicas(reportedLiars)} lied. This page has not seen their proof.` : "";
+function aboutReports({ reportedLiars, auditedLiars }) {
+  return [reportedLiars.length > 0 && `The others say that ${replicas(reportedLiars)} lied. This page has not seen their proof.`,
+    auditedLiars.length > 0 && `The audit convicts ${replicas(auditedLiars)}.`].filter(Boolean).join(" ");
 }
 
 function aboutFaults(model) {
@@ -54,9 +56,24 @@ function aboutFaults(model) {
   return `${absent}, but ${quorum} of ${n} are enough.`;
 }
 
+// After a fork, it does not matter who answers, and the replicas that disagree may be the honest ones.
+function aboutFork(model) {
+  return model.isForked ? capital(model.verdict.summary.split(":")[0]) + "." : "";
+}
+
+function drawVerdict({ verdict }, isStale) {
+  const line = byId("verdict");
+  line.hidden = !verdict || isStale;
+  if (line.hidden) return;
+  show(line, html("b", { class: verdict.verdict === "healthy" ? "good" : "bad" }, capital(verdict.verdict.replace("_", " ")) + ": "),
+    [verdict.summary, ...verdict.findings.map(capital)].join(". ") + ".");
+}
+
 function aboutHealthyGroup(model) {
   const owner = model.logOwner;
   if (owner) return `The log of replica ${owner.id} has reached slot ${number(owner.status.executed)}.`;
+  if (model.isLive && !model.verdict) return "Asking the replicas …";
+  if (model.isLive && !["healthy", "degraded"].includes(model.verdict.verdict)) return capital(model.verdict.summary) + ".";
   return `All ${model.members.length} replicas are up, and replica ${model.leader} leads.`;
 }
 
@@ -64,7 +81,8 @@ function aboutSales(model) {
   const { audit } = model;
   if (!audit) return "";
   if (audit.sold_twice > 0) return `${counted(audit.sold_twice, "suite")} ${audit.sold_twice === 1 ? "was" : "were"} sold twice.`;
-  if (audit.verdict === "violated") return "A promise was broken.";
+  if (audit.verdict === "violated") return aboutFork(model) ? "Suites may have been sold twice." : "A promise was broken.";
+  if (aboutFork(model)) return "";  // the audit may be older than the fork
   if (audit.verdict !== "safe") return "The audit cannot tell if a suite was sold twice.";
   if (audit.to < audit.from) return "";
   if (audit.from > 1 && audit.from === audit.to) return `No suite was sold twice in slot ${number(audit.to)}.`;
@@ -74,7 +92,9 @@ function aboutSales(model) {
 
 // `staleWarning` takes the place of the sentences if they may be out of date.
 export function drawSummary(model, staleWarning) {
-  const sentences = [[aboutLies(model), aboutReports(model), aboutFaults(model)].filter(Boolean).join(" ") || aboutHealthyGroup(model), aboutSales(model)];
+  const trouble = [aboutFork(model), aboutLies(model), aboutReports(model), !aboutFork(model) && aboutFaults(model)];
+  const sentences = [trouble.filter(Boolean).join(" ") || aboutHealthyGroup(model), aboutSales(model)];
+  drawVerdict(model, Boolean(staleWarning));
   show(byId("headline"), staleWarning || sentences.filter(Boolean).join(" "));
   const { members, faults, quorum } = model.group, rate = [...model.points.values()].at(-1)?.rate;
   const survives = model.isSigned ? `${faults} may lie` : `${faults} may crash, but none may lie`;

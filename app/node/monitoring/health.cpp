@@ -4,32 +4,23 @@
 #include <unistd.h>
 
 #include "app/node/os/unix_address.hpp"
-#include "core/printable.hpp"
+#include "sdk/config/named_replicas.hpp"
 
 namespace breakwater {
 
 namespace {
 
 constexpr int kMaxPendingQueries = 32;
-constexpr std::size_t kMaxHealthBytes = 1024;
+constexpr std::size_t kMaxHealthBytes = 16 * 1024;
 
 UnixAddress health_address(pid_t pid) { return UnixAddress(fmt::format("@breakwater-health-{}", pid)); }
 
 }  // namespace
 
-Health health_of(const EngineStatus& status, const std::set<ReplicaId>& unheard, const Quorums& quorums) {
-  const std::string& role = status.role;
-  const bool has_active_role =
-      role == "primary" || role == "backup" || role == "leader" || role == "follower" || role == "learner";
-  const bool is_isolated = unheard.size() > quorums.n - quorums.quorum;
-  const bool is_without_source =
-      (role == "learner" || role == "follower") && !status.waiting_for.empty() && status.executed >= status.chosen;
-  Health health{has_active_role && !is_isolated && !is_without_source && !status.fetches_state,
-                fmt::format("{}, view {}, executed {}", role, status.view.value, status.executed.value)};
-  if (!unheard.empty()) health.line += "; hears nothing from replica";
-  for (const ReplicaId id : unheard) health.line += fmt::format(" {}", id.value);
-  if (!health.is_healthy && !status.waiting_for.empty()) health.line += "; waits for " + printable(status.waiting_for);
-  return health;
+std::string describe_replica(const StatusReport& report) {
+  std::string line = fmt::format("{}, view {}, executed {}", report.role, report.view.value, report.executed.value);
+  if (!report.unheard.empty()) line += "; hears nothing from " + named_replicas(report.unheard);
+  return line;
 }
 
 HealthListener::HealthListener() : listener_(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)) {
@@ -45,18 +36,18 @@ HealthListener::~HealthListener() {
   if (is_open()) ::close(listener_);
 }
 
-void HealthListener::answer(const Health& health) const {
+void HealthListener::answer(const StatusReport& report) const {
   for (int i = 0; is_open() && i < kMaxPendingQueries; ++i) {
     const int asker = ::accept4(listener_, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (asker < 0) return;
-    const std::string packet = (health.is_healthy ? '+' : '-') + health.line.substr(0, kMaxHealthBytes - 1);
+    const Bytes packet = encode_frame(report);
     ::send(asker, packet.data(), packet.size(), MSG_NOSIGNAL);
     ::close(asker);
   }
 }
 
 // Anybody can take an abstract name, so it checks which process listens there.
-std::optional<Health> ask_health(pid_t pid, std::chrono::milliseconds timeout) {
+std::optional<StatusReport> ask_health(pid_t pid, std::chrono::milliseconds timeout) {
   const int fd = ::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
   if (fd < 0) return std::nullopt;
   const timeval socket_timeout{timeout.count() / 1000, timeout.count() % 1000 * 1000};
@@ -67,11 +58,14 @@ std::optional<Health> ask_health(pid_t pid, std::chrono::milliseconds timeout) {
   socklen_t size = sizeof peer;
   const bool is_it = ::connect(fd, address.get(), address.size()) == 0 &&
                      ::getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0 && peer.pid == pid;
-  char packet[kMaxHealthBytes];
-  const ssize_t got = is_it ? ::recv(fd, packet, sizeof packet, 0) : 0;
+  Bytes packet(kMaxHealthBytes);
+  const ssize_t got = is_it ? ::recv(fd, packet.data(), packet.size(), 0) : 0;
   ::close(fd);
   if (got <= 0) return std::nullopt;
-  return Health{packet[0] == '+', printable(std::string(packet + 1, packet + got))};
+  packet.resize(static_cast<std::size_t>(got));
+  const auto answer = decode_answer_frame(packet);
+  const auto* const report = answer ? std::get_if<StatusReport>(&*answer) : nullptr;
+  return report == nullptr ? std::nullopt : std::optional(*report);
 }
 
 }  // namespace breakwater

@@ -5,20 +5,15 @@
 
 #include <chrono>
 
-#include "core/engine.hpp"
-#include "core/quorum.hpp"
+#include "net/codec/codec.hpp"
 
 namespace breakwater {
 
-struct Health {
-  bool is_healthy = false;  // about this replica alone, not about the group
-  std::string line;
-};
+// Describes the replica in one line. app/admin/health/diagnosis.hpp judges it.
+std::string describe_replica(const StatusReport& report);
 
-Health health_of(const EngineStatus& status, const std::set<ReplicaId>& unheard, const Quorums& quorums);
-
-// Any user of the host may ask, and learns only that line. The event loop answers, so a replica that hangs is silent.
-// One thread; one for each process.
+// Any user of the host may ask, so the report holds no events and no figures of the load. The event loop answers, so a
+// replica that hangs is silent. One thread; one for each process.
 class HealthListener {
  public:
   HealthListener();
@@ -28,13 +23,13 @@ class HealthListener {
 
   bool is_open() const { return listener_ >= 0; }
   // Answers a few waiting connections. It never blocks, and reads nothing from them.
-  void answer(const Health& health) const;
+  void answer(const StatusReport& report) const;
 
  private:
   int listener_;
 };
 
 // Asks the replica that runs as that process. Returns nothing if it has not answered in time.
-std::optional<Health> ask_health(pid_t pid, std::chrono::milliseconds timeout);
+std::optional<StatusReport> ask_health(pid_t pid, std::chrono::milliseconds timeout);
 
 }  // namespace breakwater

@@ -54,22 +54,28 @@ void add_rejections(NamedCounts& out, const ReplicaCounters& c) {
 
 }  // namespace
 
-StatusReport make_status_report(const ReportSources& sources, EngineStatus status, bool with_state_digest) {
+StatusReport make_brief_report(const ReportSources& sources, EngineStatus status) {
   StatusReport report;
   report.replica = sources.self;
   report.engine = sources.host.latest().engine;
   report.configuration = sources.host.latest().number;
-  report.version = version();
-  report.open = sources.replica.open_slot();
   report.role = std::move(status.role);
   report.view = status.view;
   report.chosen = status.chosen;
   report.executed = sources.replica.executed();
   report.stable_checkpoint = status.stable_checkpoint;
-  if (with_state_digest) report.state_digest = sources.replica.state_digest();
   report.suspects = {status.suspects.begin(), status.suspects.end()};
-  report.byzantine = sources.host.byzantine();
   report.waiting_for = std::move(status.waiting_for);
+  report.counters.emplace_back("fetches_state", status.fetches_state);
+  return report;
+}
+
+StatusReport make_status_report(const ReportSources& sources, EngineStatus status, bool with_state_digest) {
+  StatusReport report = make_brief_report(sources, std::move(status));
+  report.version = version();
+  report.open = sources.replica.open_slot();
+  if (with_state_digest) report.state_digest = sources.replica.state_digest();
+  report.byzantine = sources.host.byzantine();
   const auto uptime = sources.clocks.steady() - sources.started;
   report.uptime_s = static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::seconds>(uptime).count());
   report.rss_bytes = resident_bytes();
@@ -85,7 +91,6 @@ StatusReport make_status_report(const ReportSources& sources, EngineStatus statu
   add_transport(report.counters, sources.host.transport().counters());
   add_rejections(report.counters, sources.replica.counters());
   add_links(report.counters, sources.host.transport());
-  report.counters.emplace_back("fetches_state", status.fetches_state);
   sources.metrics.report(report.counters);
   return report;
 }

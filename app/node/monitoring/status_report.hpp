@@ -22,6 +22,9 @@ struct ReportSources {
   const Metrics& metrics;
 };
 
+// Only the replica's role, its progress, its suspects and what it waits for. It is cheap.
+StatusReport make_brief_report(const ReportSources& sources, EngineStatus status);
+
 // Counters are named for metrics: "frames_in", "slots", "rejected_bad_signature", ... A rejection that never happened
 // is left out. The state digest costs a Merkle update, and is zero unless requested. Call this on the replica's thread.
 StatusReport make_status_report(const ReportSources& sources, EngineStatus status, bool with_state_digest);

@@ -1,0 +1,92 @@
+#include "app/admin/health/conflict_search.hpp"
+
+#include <algorithm>
+
+#include "app/admin/interrupts.hpp"
+#include "pbft/validation.hpp"
+#include "replica/audit/audited_group.hpp"
+#include "sdk/client/cluster_client.hpp"
+#include "sdk/config/key_files.hpp"
+
+namespace breakwater {
+
+namespace {
+
+using CertificatesBySlot = std::map<SequenceNumber, std::map<ReplicaId, Certificate>>;  // unchecked
+
+CertificatesBySlot fetch_certificates(ClusterClient& client, const std::set<ReplicaId>& replicas, SequenceNumber after,
+                                      SequenceNumber last, std::chrono::milliseconds timeout) {
+  CertificatesBySlot certificates;
+  std::map<ReplicaId, SequenceNumber> asked;
+  const auto ask = [&](ReplicaId id, SequenceNumber from) {
+    client.transport().send(id, encode_chain_frame(CatchUpRequest{asked[id] = from, true}));
+  };
+  for (const ReplicaId id : replicas) ask(id, after);
+  const auto deadline = ClientProxy::Clock::now() + timeout;
+  while (!asked.empty() && ClientProxy::Clock::now() < deadline && !was_interrupted()) {
+    client.transport().poll(std::chrono::milliseconds(20), [&](ReplicaId from, ByteView frame) {
+      if (!asked.contains(from) || !is_chain_frame(frame)) return;
+      const auto body = decode_chain_frame(frame);
+      const auto* const answer = body ? std::get_if<CatchUpResponse>(&*body) : nullptr;
+      if (answer == nullptr || !answer->slots) return;
+      SequenceNumber slot = asked.extract(from).mapped();
+      for (const Bytes& record : *answer->slots) {
+        slot = slot.next();
+        const std::optional<audit::DecidedSlot> decided = audit::decode_pbft_slot(record);
+        if (!decided || !decided->commits || decided->commits->statement.sequence != slot) return;
+        certificates[slot].emplace(from, *decided->commits);
+      }
+      if (!answer->slots->empty() && slot < last) ask(from, slot);
+    });
+  }
+  return certificates;
+}
+
+bool is_valid_commit(const Certificate& commits, const audit::SignedGroup& group) {
+  return pbft::is_commit_certificate(commits, group.config) &&
+         std::ranges::all_of(commits.entries, [&](const Certificate::Entry& entry) {
+           return group.checker.verifies(commits.signed_by(entry));
+         });
+}
+
+// Certificates of different views convict nobody by themselves. An audit also reads the view changes between them.
+std::vector<pbft::Evidence> evidence_in(const Certificate& one, const Certificate& other) {
+  std::vector<pbft::Evidence> evidence;
+  for (const Certificate::Entry& entry : one.entries) {
+    const auto again = std::ranges::find(other.entries, entry.signer, &Certificate::Entry::signer);
+    if (again == other.entries.end()) continue;
+    if (auto found = pbft::contradiction(one.signed_by(entry), other.signed_by(*again), {}))
+      evidence.push_back(std::move(*found));
+  }
+  return evidence;
+}
+
+}  // namespace
+
+std::optional<ProvenConflict> find_conflict(const ClusterDir& cluster, const std::set<ReplicaId>& replicas,
+                                            SequenceNumber last, std::chrono::milliseconds timeout) {
+  const std::optional<std::string> name = log_reading_client(cluster);
+  const audit::AuditedGroup group(cluster.config.chain(), cluster.config.clients);
+  const std::optional<audit::SignedGroup>& signatures = group.latest().signatures;
+  if (!name || !signatures) return std::nullopt;
+  const SequenceNumber window_start(last.value -
+                                    std::min<std::uint64_t>(last.value, cluster.config.protocol.log_window));
+  ClusterClient client(cluster, *name);
+  std::optional<ProvenConflict> conflict;
+  for (auto& [slot, held] :
+       fetch_certificates(client, replicas, std::max(group.latest().base(), window_start), last, timeout)) {
+    const auto differs = [&held = held](const auto& c) {
+      return c.second.statement.digest != held.begin()->second.statement.digest;
+    };
+    if (std::ranges::none_of(held, differs)) continue;
+    std::erase_if(held, [&](const auto& c) { return !is_valid_commit(c.second, *signatures); });
+    const auto other = std::ranges::find_if(held, differs);
+    if (other == held.end()) continue;
+    if (!conflict) conflict = ProvenConflict{slot, {}};
+    conflict->evidence = evidence_in(held.begin()->second, other->second);
+    if (!conflict->evidence.empty()) break;
+  }
+  return conflict;
+}
+
+}  // namespace breakwater

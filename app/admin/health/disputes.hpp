@@ -1,0 +1,30 @@
+// The contradictions among the replicas' reports. In each of them, at least one of the two replicas is faulty, or else
+// agreement is broken. A liar can only add disputes that it is a party to.
+#pragma once
+
+#include "app/admin/health/group_status.hpp"
+
+namespace breakwater {
+
+struct Disputes {
+  using Pair = std::pair<ReplicaId, ReplicaId>;  // the lower id first; the same twice if a replica faults itself
+
+  // Takes the reports that are about `configuration`.
+  Disputes(const GroupStatus& group, const Configuration& configuration);
+
+  // True if no set of replicas that the group tolerates has a party to each dispute.
+  bool exceed_fault_bound() const;
+  // The same for differences between two states. Then two correct replicas hold different states, or more than f lie
+  // about theirs.
+  bool show_fork() const;
+  // The other replicas whose states have differed from this one's.
+  std::set<ReplicaId> differing_from(ReplicaId id) const;
+  // True if its state was wrong, provided that the disputes do not exceed the fault bound.
+  bool is_outvoted(ReplicaId id) const { return states.contains({id, id}) || differing_from(id).size() > tolerated; }
+
+  std::uint32_t tolerated;                // how many replicas may lie or compute wrongly; none under Raft
+  std::map<Pair, SequenceNumber> states;  // their states differed after this slot
+  std::set<Pair> accusations;             // one says that it holds evidence against the other
+};
+
+}  // namespace breakwater

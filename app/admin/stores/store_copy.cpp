@@ -1,0 +1,53 @@
+#include "app/admin/stores/store_copy.hpp"
+
+#include <fmt/format.h>
+
+#include "app/node/startup/first_start.hpp"
+#include "app/node/startup/former_stores.hpp"
+#include "store/lmdb/lmdb_disk.hpp"
+
+namespace breakwater {
+
+namespace {
+
+// Nobody writes to a former store. It is copied byte by byte, so that the audit also sees its damage.
+void copy_one_store(const std::filesystem::path& from, const std::filesystem::path& to, bool is_in_use) {
+  const std::filesystem::path file = from / "data.mdb";
+  if (!std::filesystem::is_regular_file(std::filesystem::symlink_status(file))) return;
+  std::filesystem::create_directory(to);
+  mark_old_copy(to);
+  if (!is_in_use) return static_cast<void>(std::filesystem::copy_file(file, to / "data.mdb"));
+  const auto disk = LmdbDisk::open(from, OpenMode::read_only);
+  if (!disk) throw UserError(disk.error().message);
+  if (const auto copied = (*disk)->copy_to(to); !copied) throw UserError(copied.error().message);
+}
+
+}  // namespace
+
+void copy_stores(const ClusterDir& cluster, ReplicaId id, const std::filesystem::path& to) {
+  const ClusterDir copy{to, cluster.config};
+  const std::filesystem::path from = cluster.replica_dir(id), target = copy.replica_dir(id);
+  const FormerStores former = former_stores(from);
+  if (!former.incomplete.empty()) throw UserError(former.incomplete);
+  if (!cluster.has_store(id) && former.found.empty())
+    throw UserError(fmt::format("replica {} has no store in {}; run this on its host", id.value, from.string()));
+  if (std::filesystem::exists(target))
+    throw UserError(fmt::format("{} exists; remove it, or name another directory", target.string()));
+  if (std::filesystem::exists(copy.cluster_file())) open_cluster(to, cluster.id());  // it must not be another group's
+  std::filesystem::create_directories(target);
+  try {
+    std::filesystem::permissions(target, std::filesystem::perms::owner_all);  // a store holds all bookings
+    copy_one_store(from / "store", target / "store", true);
+    for (const FormerDirectory& store : former.found) copy_one_store(store.path, target / store.path.filename(), false);
+    for (const auto& file : std::filesystem::directory_iterator(cluster.dir)) {  // also those from before a restore
+      const std::string name = file.path().filename().string();
+      if (name == "cluster.toml" || name.starts_with("cluster.toml.given-up-at-"))
+        std::filesystem::copy_file(file, to / name, std::filesystem::copy_options::skip_existing);
+    }
+  } catch (const std::runtime_error&) {   // UserError, or a file
+    std::filesystem::remove_all(target);  // an audit would call half a copy damaged
+    throw;
+  }
+}
+
+}  // namespace breakwater

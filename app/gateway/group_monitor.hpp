@@ -1,0 +1,40 @@
+// The group's verdict, for /metrics and /readyz.
+#pragma once
+
+#include <atomic>
+#include <mutex>
+
+#include "app/admin/health/health_check.hpp"
+
+namespace breakwater::gateway {
+
+// It sends no command. It reads cluster.toml for each poll, because the keys may have changed. Any thread; the polls
+// block, and throw UserError.
+class GroupMonitor {
+ public:
+  // `timeout` is for each step that waits for replicas.
+  GroupMonitor(ClusterDir known, std::chrono::milliseconds timeout) : known_(std::move(known)), timeout_(timeout) {}
+
+  // Polls the group, and returns the text for Prometheus.
+  std::string metrics();
+  // Polls the group, unless a poll has ended within the last second. It does not wait long for a minority.
+  void refresh();
+  // True if a poll has seen a fork in the latest configuration.
+  bool is_forked() const { return is_forked_; }
+
+ private:
+  HealthCheck check(const ClusterDir& cluster, GroupStatus group);
+
+  const ClusterDir known_;
+  const std::chrono::milliseconds timeout_;
+  std::atomic<bool> is_forked_ = false;
+  std::mutex checker_mutex_;  // for the next two
+  HealthChecker checker_;
+  std::optional<std::uint32_t> forked_in_;  // a configuration
+  std::mutex refresh_mutex_;                // for the rest
+  ClusterDir polled_;
+  GroupPoller poller_{polled_};
+  std::chrono::steady_clock::time_point fresh_until_;
+};
+
+}  // namespace breakwater::gateway

@@ -1,0 +1,56 @@
+// Notices that this replica's state differs from a peer's. Only monitoring uses it: the protocol never does.
+//
+// Under load, two replicas are rarely at the same slot. So each keeps the roots of some recent states, and its echoes
+// carry the latest. All choose the same slots: checkpoints, the first slot of a second that had no checkpoint before
+// it, and the slot at which they rest.
+#pragma once
+
+#include <functional>
+#include <map>
+
+#include "core/engine.hpp"
+#include "net/codec/codec.hpp"
+#include "store/store.hpp"
+
+namespace breakwater {
+
+// The counter of a status report that holds the first slot after which the states differed. If `peer` is the reporting
+// replica itself, the counter holds the slot at which it was quarantined.
+std::string mismatch_counter(ReplicaId peer);
+
+// A mismatch stays until the configuration ends, because a state transfer repairs the state, but not what clients were
+// told. A liar can cause only one, which names that liar. Its memory is bounded. One thread.
+class StateComparison {
+ public:
+  // `root` computes the root of the replica's present state.
+  explicit StateComparison(std::function<Digest()> root) : root_(std::move(root)) {}
+
+  // Loads the mismatches that `store` holds for this configuration.
+  void begin_configuration(const Digest& name, const Store& store);
+  void executed(const Committed& slot);
+  // Returns the root for the next echo. Call it once for each round of echoes.
+  std::optional<StateRoot> next_root(SequenceNumber executed);
+  std::optional<StateRoot> latest_root() const;
+  void heard(ReplicaId peer, const StateRoot& theirs, SequenceNumber executed);
+  void add_mismatch(ReplicaId with, SequenceNumber slot);
+
+  // Writes new mismatches. On a full disk, it leaves them for a later call. An error means fail-stop.
+  std::expected<void, StoreError> save(Store& store);
+  // Appends a counter for each mismatch.
+  void report(StatusReport& out) const;
+
+ private:
+  void keep_root(SequenceNumber slot);
+  void compare(ReplicaId peer, const StateRoot& theirs);
+
+  std::function<Digest()> root_;
+  Digest configuration_;
+  std::map<SequenceNumber, Digest> roots_;
+  std::map<ReplicaId, StateRoot> awaited_;  // of peers that are ahead
+  std::map<ReplicaId, SequenceNumber> mismatches_;
+  bool is_saved_ = true;
+  std::uint64_t second_ = 0, checkpoint_second_ = 0;  // of agreed time
+  SequenceNumber at_last_echo_;
+};
+
+}  // namespace breakwater
