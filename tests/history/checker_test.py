@@ -67,6 +67,8 @@ HELD = [FIRST, hold(2, "b", "C-2", 10)]
 UNANSWERED = reserve(0, None, "a", None)
 CONFIRMED = (200, booking("b", "C-2", "confirmed"))
 PROLONGED = (200, booking("b", "C-2", "held", until=24))
+CLOSED = call(2, 3, "POST voyages/V/suites/C-1/close", None,
+              (200, {"suite": "C-1", "class": "C", "state": "closed", "booking": "a"}), "operator")
 PARTY = {"voyage": "V", "class": "C", "bookings": ["b", "c"]}
 # Each row has what must hold, the first calls, an end that is legal, and an end that is not.
 CASES = [
@@ -117,9 +119,11 @@ CASES = [
     ("a suite is free on all voyages", [FIRST], reserve(2, 3, "b", "C-2", "W+V"), reserve(2, 3, "b", "C-1", "W+V")),
     ("a party gets all or nothing", [FIRST, call(2, 3, "POST parties", PARTY, "sold_out")], reserve(4, 5, "d", "C-2"),
      read(4, "b", "C-2")),
-    ("a closed suite is not sold", [call(0, 1, "POST voyages/V/suites/C-1/close", None,
-                                         (200, {"suite": "C-1", "class": "C", "state": "closed"}), "operator")],
-     reserve(2, 3, "a", "C-2"), reserve(2, 3, "a", "C-1")),
+    ("a closed suite is not sold", [FIRST, CLOSED, cancel(4, "a", "C-1")], reserve(6, 7, "b", "C-2"),
+     reserve(6, 7, "b", "C-1")),
+    ("a change by class leaves a closed suite", [FIRST, CLOSED],
+     call(4, 5, "POST a/change", {"class": "C"}, (200, booking("a", "C-2"))),
+     call(4, 5, "POST a/change", {"class": "C"}, (200, booking("a", "C-1")))),
     ("a refused change does not happen later", [*FULL, call(4, 5, "POST a/change", {"suite": "C-2"}, "suite_taken"),
                                                 cancel(6, "b", "C-2")],
      reserve(8, 9, "c", "C-2"), reserve(8, 9, "c", "C-1")),

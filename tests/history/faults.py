@@ -42,12 +42,13 @@ class FaultInjector:
             name, inject, *arguments = self.planned.pop()
             if inject(*arguments):
                 self.counts[name] += 1
-            self.next_fault = time.monotonic() + self.random.uniform(0.1, min(3, self.longest_fault_s))
+            self.next_fault = time.monotonic() + self.random.uniform(0.1, max(1, self.longest_fault_s / 2))
 
     def heal(self):
         """Ends all faults."""
         while self.due:
             self.due.pop()[1]()
+        wait_until(self.heal_links, "the replicas do not confirm that their links are healed")
         wait_until(self.has_change_ended, "a group change does not end")
 
     def later(self, action):
@@ -92,10 +93,16 @@ class FaultInjector:
 
     def set_links(self, *words):
         self.later(self.heal_links)
-        return "error" not in self.cluster.ask("links", *words, "--timeout", 0.5)
+        return bool(self.confirmed_by(*words))
 
     def heal_links(self):
-        self.cluster.ask("links", "--timeout", 0.5)
+        """A paused replica may miss this, and then keeps its faults until the next time."""
+        self.cluster.expect_alive()
+        return self.confirmed_by() | {self.cluster.liar} >= set(range(len(self.cluster.replicas)))
+
+    def confirmed_by(self, *words):
+        ids = set(range(len(self.cluster.replicas)))
+        return ids - set(self.cluster.ask("links", *words, "--timeout", 0.5).get("not_told", ids))
 
     def change_group(self):
         """The change goes on beside the next faults, and may fail because of them."""

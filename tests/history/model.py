@@ -277,5 +277,8 @@ class Operation:
 
     def change(self, inventory, booking):
         suite, voyages = self.body.get("suite"), voyages_in(self.body) or booking.voyages
-        if not self.fits(booking, suite, voyages):
-            inventory.update(booking.id, **inventory.choose(suite, self.body.get("class"), voyages, booking.id))
+        if self.fits(booking, suite, voyages) and not inventory.obstacles(booking.suite, voyages, booking.id):
+            return
+        needed = voyages - booking.voyages if suite == booking.suite else voyages  # it may keep a closed suite by name
+        chosen = inventory.choose(suite, self.body.get("class"), needed, booking.id)
+        inventory.update(booking.id, **chosen | {"voyages": voyages})
