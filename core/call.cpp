@@ -8,7 +8,7 @@ namespace breakwater {
 
 namespace {
 
-constexpr std::uint8_t kCallHeader = 0x85;  // begins no UTF-8 text, no booking command and no group command
+constexpr std::uint8_t kCallHeader = 0x85;  // no UTF-8 text and no other command begins with it
 constexpr std::array<std::string_view, 7> kCallStatuses = {
     "executed", "repeated", "results_dropped", "deadline_passed", "key_reused", "table_full", "busy"};
 

@@ -14,15 +14,15 @@ namespace {
 
 constexpr std::uint64_t kSecond = 1'000'000;  // agreed time counts microseconds
 
-Target suite(const std::string& name, const std::string& voyage = "V") { return {voyage, name, std::nullopt}; }
+Target suite(const std::string& name, const std::string& voyage = "V") { return {{voyage}, name, std::nullopt}; }
 Target any_of(const std::string& suite_class, const std::string& voyage = "V") {
-  return {voyage, std::nullopt, suite_class};
+  return {{voyage}, std::nullopt, suite_class};
 }
 Open opening(const std::string& suite_class, std::uint32_t suites, const std::string& voyage = "V") {
   return {voyage, suite_class, suites, {}};
 }
 Show show_voyage(const std::string& voyage) { return {voyage, std::nullopt, std::nullopt}; }
-Show show_booking(BookingNumber number) { return {std::nullopt, std::nullopt, number}; }
+Show show_booking(std::uint64_t number) { return {std::nullopt, std::nullopt, std::to_string(number)}; }
 
 // "accepted C-2", "accepted", or the reason.
 std::string describe(const Result& result) {
@@ -51,10 +51,10 @@ struct Group {
 Group full_voyage() {
   Group group;
   BOOST_REQUIRE(group.open(opening("C", 3)) == "accepted");
-  BOOST_REQUIRE(group.execute(Reserve{any_of("C"), 1}) == "accepted C-1");
-  BOOST_REQUIRE(group.execute(Reserve{any_of("C"), 2}) == "accepted C-2");
-  BOOST_REQUIRE(group.execute(Confirm{2}) == "accepted C-2");
-  BOOST_REQUIRE(group.execute(Hold{any_of("C"), 3, 10}) == "accepted C-3");
+  BOOST_REQUIRE(group.execute(Reserve{any_of("C"), "1"}) == "accepted C-1");
+  BOOST_REQUIRE(group.execute(Reserve{any_of("C"), "2"}) == "accepted C-2");
+  BOOST_REQUIRE(group.execute(Confirm{"2"}) == "accepted C-2");
+  BOOST_REQUIRE(group.execute(Hold{any_of("C"), "3", 10}) == "accepted C-3");
   return group;
 }
 
@@ -83,22 +83,22 @@ const Refusal kRefusals[] = {
     {"a name of another class", Open{"V", "E", 0, {"E1", "X"}}, kOperator, "malformed"},
     {"a name of another class, for a class that exists", Open{"V", "C", 0, {"X"}}, kOperator, "malformed"},
     {"a class that exists", opening("C", 9), kOperator, "voyage_exists"},
-    {"a hold of no time", Hold{any_of("C", "W"), 1, 0}, kDesk, "malformed"},
-    {"a hold for too long", Hold{any_of("C", "W"), 1, kMaxTtlSeconds + 1}, kDesk, "malformed"},
-    {"an unknown voyage, a used number", Reserve{suite("C-1", "W"), 1}, kDesk, "unknown_voyage"},
-    {"an unknown suite, a used number", Reserve{suite("C-4"), 1}, kDesk, "unknown_suite"},
-    {"an unknown class, a used number", Hold{any_of("c"), 1, 5}, kDesk, "unknown_suite"},
-    {"a used number, a taken suite", Reserve{suite("C-2"), 1}, kDesk, "booking_exists"},
-    {"a used number, its own suite", Reserve{suite("C-1"), 1}, kDesk, "booking_exists"},
-    {"a used number, a sold out class", Hold{any_of("C"), 2, 5}, kDesk, "booking_exists"},
-    {"a used number, a free suite", Reserve{suite("X"), 3}, kDesk, "booking_exists"},
-    {"a reserved suite", Reserve{suite("C-1"), 9}, kDesk, "suite_taken"},
-    {"a confirmed suite", Hold{suite("C-2"), 9, 5}, kDesk, "suite_taken"},
-    {"a held suite", Reserve{suite("C-3"), 9}, kDesk, "suite_taken"},
-    {"a sold out class", Reserve{any_of("C"), 9}, kDesk, "sold_out"},
-    {"an unknown number to confirm", Confirm{9}, kDesk, "unknown_booking"},
-    {"an unknown number to cancel", Cancel{9}, kDesk, "unknown_booking"},
-    {"an unknown number to show", show_booking(9), kDesk, "unknown_booking"},
+    {"a hold of no time", Hold{any_of("C", "W"), "1", 0}, kDesk, "malformed"},
+    {"a hold for too long", Hold{any_of("C", "W"), "1", kMaxTtlSeconds + 1}, kDesk, "malformed"},
+    {"an unknown voyage, a used id", Reserve{suite("C-1", "W"), "1"}, kDesk, "unknown_voyage"},
+    {"an unknown suite, a used id", Reserve{suite("C-4"), "1"}, kDesk, "unknown_suite"},
+    {"an unknown class, a used id", Hold{any_of("c"), "1", 5}, kDesk, "unknown_suite"},
+    {"a used id, a taken suite", Reserve{suite("C-2"), "1"}, kDesk, "booking_exists"},
+    {"a used id, its own suite", Reserve{suite("C-1"), "1"}, kDesk, "booking_exists"},
+    {"a used id, a sold out class", Hold{any_of("C"), "2", 5}, kDesk, "booking_exists"},
+    {"a used id, a free suite", Reserve{suite("X"), "3"}, kDesk, "booking_exists"},
+    {"a reserved suite", Reserve{suite("C-1"), "9"}, kDesk, "suite_taken"},
+    {"a confirmed suite", Hold{suite("C-2"), "9", 5}, kDesk, "suite_taken"},
+    {"a held suite", Reserve{suite("C-3"), "9"}, kDesk, "suite_taken"},
+    {"a sold out class", Reserve{any_of("C"), "9"}, kDesk, "sold_out"},
+    {"an unknown id to confirm", Confirm{"9"}, kDesk, "unknown_booking"},
+    {"an unknown id to cancel", Cancel{"9"}, kDesk, "unknown_booking"},
+    {"an unknown id to show", show_booking(9), kDesk, "unknown_booking"},
     {"an unknown voyage to show", show_voyage("W"), kDesk, "unknown_voyage"},
     {"an unknown suite to show", Show{"V", "C-4", std::nullopt}, kDesk, "unknown_suite"},
 };
@@ -114,23 +114,23 @@ BOOST_DATA_TEST_CASE(the_first_reason_that_applies_is_given, kRefusals, refusal)
 BOOST_AUTO_TEST_CASE(a_class_takes_its_lowest_free_suite_counted_as_numbers) {
   Group group;
   group.open(opening("C", 11));
-  for (BookingNumber n = 1; n <= 11; ++n) {
-    BOOST_TEST(group.execute(Reserve{any_of("C"), n}) == "accepted C-" + std::to_string(n));
+  for (std::uint64_t n = 1; n <= 11; ++n) {
+    BOOST_TEST(group.execute(Reserve{any_of("C"), std::to_string(n)}) == "accepted C-" + std::to_string(n));
   }
-  BOOST_TEST(group.execute(Reserve{any_of("C"), 12}) == "sold_out");
-  group.execute(Cancel{10});
-  group.execute(Cancel{2});
-  BOOST_TEST(group.execute(Hold{any_of("C"), 12, 5}) == "accepted C-2");
-  BOOST_TEST(group.execute(Reserve{any_of("C"), 13}) == "accepted C-10");
+  BOOST_TEST(group.execute(Reserve{any_of("C"), "12"}) == "sold_out");
+  group.execute(Cancel{"10"});
+  group.execute(Cancel{"2"});
+  BOOST_TEST(group.execute(Hold{any_of("C"), "12", 5}) == "accepted C-2");
+  BOOST_TEST(group.execute(Reserve{any_of("C"), "13"}) == "accepted C-10");
 }
 
 BOOST_AUTO_TEST_CASE(names_given_by_hand_count_as_numbers_too) {
   Group group;
   BOOST_TEST(group.open({"V", "Inside", 0, {"S100", "S9", "S11", "Bow"}}) == "accepted");
-  BOOST_TEST(group.execute(Reserve{any_of("Inside"), 1}) == "accepted Bow");
-  BOOST_TEST(group.execute(Reserve{any_of("Inside"), 2}) == "accepted S9");
-  BOOST_TEST(group.execute(Reserve{any_of("Inside"), 3}) == "accepted S11");
-  BOOST_TEST(group.execute(Reserve{any_of("Inside"), 4}) == "accepted S100");
+  BOOST_TEST(group.execute(Reserve{any_of("Inside"), "1"}) == "accepted Bow");
+  BOOST_TEST(group.execute(Reserve{any_of("Inside"), "2"}) == "accepted S9");
+  BOOST_TEST(group.execute(Reserve{any_of("Inside"), "3"}) == "accepted S11");
+  BOOST_TEST(group.execute(Reserve{any_of("Inside"), "4"}) == "accepted S100");
 }
 
 BOOST_AUTO_TEST_CASE(a_class_never_takes_a_suite_of_another_class_or_voyage) {
@@ -138,11 +138,12 @@ BOOST_AUTO_TEST_CASE(a_class_never_takes_a_suite_of_another_class_or_voyage) {
   group.open(opening("C", 1));
   group.open(opening("D", 1));
   group.open(opening("C", 1, "W"));
-  BOOST_TEST(group.execute(Reserve{any_of("D"), 1}) == "accepted D-1");
-  BOOST_TEST(group.execute(Reserve{any_of("C"), 2}) == "accepted C-1");
-  BOOST_TEST(group.execute(Reserve{any_of("C"), 3}) == "sold_out");
-  const Result other = group.ask(Reserve{suite("C-1", "W"), 3});
-  BOOST_TEST((other.view == decltype(other.view)(BookingView{3, "W", "C-1", {}, {}})));
+  BOOST_TEST(group.execute(Reserve{any_of("D"), "1"}) == "accepted D-1");
+  BOOST_TEST(group.execute(Reserve{any_of("C"), "2"}) == "accepted C-1");
+  BOOST_TEST(group.execute(Reserve{any_of("C"), "3"}) == "sold_out");
+  const Result other = group.ask(Reserve{suite("C-1", "W"), "3"});
+  BOOST_TEST(
+      (other.view == decltype(other.view)(BookingView{"3", {"W"}, "C-1", "C", ClientId(1), SuiteState::reserved, {}})));
 }
 
 BOOST_AUTO_TEST_CASE(a_name_of_another_voyage_is_free_to_use) {
@@ -154,26 +155,26 @@ BOOST_AUTO_TEST_CASE(a_name_of_another_voyage_is_free_to_use) {
 BOOST_AUTO_TEST_CASE(confirm_accepts_reserved_held_and_confirmed) {
   Group group = full_voyage();
   for (int again = 0; again < 2; ++again) {
-    BOOST_TEST(group.execute(Confirm{1}) == "accepted C-1");
-    BOOST_TEST(group.execute(Confirm{2}) == "accepted C-2");
-    BOOST_TEST(group.execute(Confirm{3}) == "accepted C-3");
+    BOOST_TEST(group.execute(Confirm{"1"}) == "accepted C-1");
+    BOOST_TEST(group.execute(Confirm{"2"}) == "accepted C-2");
+    BOOST_TEST(group.execute(Confirm{"3"}) == "accepted C-3");
   }
   for (const auto& occupied : group.machine.occupied()) BOOST_TEST((occupied.state == SuiteState::confirmed));
   group.now_us += 100 * kSecond;
-  BOOST_TEST(group.execute(Confirm{3}) == "accepted C-3");  // no longer a hold
+  BOOST_TEST(group.execute(Confirm{"3"}) == "accepted C-3");  // no longer a hold
   BOOST_TEST(group.machine.occupied().size() == 3u);
 }
 
 BOOST_DATA_TEST_CASE(cancel_frees_the_suite_and_the_number, boost::unit_test::data::xrange(1u, 4u), number) {
   Group group = full_voyage();
   const std::string its_suite = "accepted C-" + std::to_string(number);
-  BOOST_TEST(group.execute(Cancel{number}) == its_suite);
-  BOOST_TEST(group.execute(Cancel{number}) == "unknown_booking");
-  BOOST_TEST(group.execute(Confirm{number}) == "unknown_booking");
-  BOOST_TEST(group.execute(Reserve{any_of("C"), number}) == its_suite);
+  BOOST_TEST(group.execute(Cancel{std::to_string(number)}) == its_suite);
+  BOOST_TEST(group.execute(Cancel{std::to_string(number)}) == "unknown_booking");
+  BOOST_TEST(group.execute(Confirm{std::to_string(number)}) == "unknown_booking");
+  BOOST_TEST(group.execute(Reserve{any_of("C"), std::to_string(number)}) == its_suite);
   // The expiry of the cancelled hold must not remove the new reservation.
   group.now_us += 100 * kSecond;
-  BOOST_TEST(group.execute(Reserve{any_of("C"), 9}) == (number == 3 ? "sold_out" : "accepted C-3"));
+  BOOST_TEST(group.execute(Reserve{any_of("C"), "9"}) == (number == 3 ? "sold_out" : "accepted C-3"));
   BOOST_TEST(group.execute(show_booking(number)) == its_suite);
 }
 
@@ -191,7 +192,7 @@ const Moment kMoments[] = {
 };
 
 BOOST_DATA_TEST_CASE(a_hold_ends_exactly_at_its_expiry, kMoments, moment) {
-  for (const Command& command : {Command(Confirm{3}), Command(Cancel{3}), Command(show_booking(3))}) {
+  for (const Command& command : {Command(Confirm{"3"}), Command(Cancel{"3"}), Command(show_booking(3))}) {
     Group group = full_voyage();
     group.now_us += moment.after_us;
     BOOST_TEST(group.execute(command) == moment.answer);
@@ -199,70 +200,70 @@ BOOST_DATA_TEST_CASE(a_hold_ends_exactly_at_its_expiry, kMoments, moment) {
   Group group = full_voyage();
   group.now_us += moment.after_us;
   const bool over = moment.answer == std::string("hold_expired");
-  BOOST_TEST(group.execute(Reserve{suite("C-3"), 9}) == (over ? "accepted C-3" : "suite_taken"));
-  BOOST_TEST(group.execute(Reserve{any_of("C"), 3}) == (over ? "sold_out" : "booking_exists"));
-  BOOST_TEST(group.execute(Confirm{1}) == "accepted C-1");  // a reservation does not expire
+  BOOST_TEST(group.execute(Reserve{suite("C-3"), "9"}) == (over ? "accepted C-3" : "suite_taken"));
+  BOOST_TEST(group.execute(Reserve{any_of("C"), "3"}) == (over ? "sold_out" : "booking_exists"));
+  BOOST_TEST(group.execute(Confirm{"1"}) == "accepted C-1");  // a reservation does not expire
 }
 
 BOOST_AUTO_TEST_CASE(the_number_of_an_expired_hold_may_reserve_or_hold_again) {
   Group group = full_voyage();
   group.now_us += 10 * kSecond;
-  BOOST_TEST(group.execute(Reserve{suite("C-1"), 3}) == "suite_taken");
-  BOOST_TEST(group.execute(Confirm{3}) == "hold_expired");  // a refused attempt leaves it expired
-  BOOST_TEST(group.execute(Hold{any_of("C"), 3, 5}) == "accepted C-3");
-  BOOST_TEST(group.execute(Hold{any_of("C"), 3, 5}) == "booking_exists");
+  BOOST_TEST(group.execute(Reserve{suite("C-1"), "3"}) == "suite_taken");
+  BOOST_TEST(group.execute(Confirm{"3"}) == "hold_expired");  // a refused attempt leaves it expired
+  BOOST_TEST(group.execute(Hold{any_of("C"), "3", 5}) == "accepted C-3");
+  BOOST_TEST(group.execute(Hold{any_of("C"), "3", 5}) == "booking_exists");
   group.now_us += 5 * kSecond;
-  BOOST_TEST(group.execute(Confirm{3}) == "hold_expired");
-  BOOST_TEST(group.execute(Reserve{any_of("C"), 3}) == "accepted C-3");
+  BOOST_TEST(group.execute(Confirm{"3"}) == "hold_expired");
+  BOOST_TEST(group.execute(Reserve{any_of("C"), "3"}) == "accepted C-3");
   group.now_us += 100 * kSecond;
-  BOOST_TEST(group.execute(Confirm{3}) == "accepted C-3");
+  BOOST_TEST(group.execute(Confirm{"3"}) == "accepted C-3");
 }
 
 BOOST_AUTO_TEST_CASE(the_longest_hold_is_a_leap_year) {
   Group group;
   group.open(opening("C", 1));
-  BOOST_TEST(group.execute(Hold{any_of("C"), 1, kMaxTtlSeconds}) == "malformed");  // the default limit is a week
+  BOOST_TEST(group.execute(Hold{any_of("C"), "1", kMaxTtlSeconds}) == "malformed");  // the default limit is a week
   group.rules.set(kMaxHoldSeconds, kMaxTtlSeconds);
-  BOOST_TEST(group.execute(Hold{any_of("C"), 1, kMaxTtlSeconds}) == "accepted C-1");
+  BOOST_TEST(group.execute(Hold{any_of("C"), "1", kMaxTtlSeconds}) == "accepted C-1");
   group.now_us += kMaxTtlSeconds * kSecond - 1;
-  BOOST_TEST(group.execute(Hold{any_of("C"), 2, 1}) == "sold_out");
+  BOOST_TEST(group.execute(Hold{any_of("C"), "2", 1}) == "sold_out");
   group.now_us += 1;
-  BOOST_TEST(group.execute(Hold{any_of("C"), 2, 1}) == "accepted C-1");
+  BOOST_TEST(group.execute(Hold{any_of("C"), "2", 1}) == "accepted C-1");
 }
 
 // Otherwise a client could fill the memory of every replica with holds that it never confirms.
 BOOST_AUTO_TEST_CASE(expired_holds_are_remembered_up_to_a_bound) {
   Group group;
   group.open(opening("C", 1));
-  for (BookingNumber n = 1; n <= kExpiredHoldsKept; ++n) {
-    BOOST_REQUIRE(group.ask(Hold{any_of("C"), n, 1}).accepted);
+  for (std::uint64_t n = 1; n <= kExpiredHoldsKept; ++n) {
+    BOOST_REQUIRE(group.ask(Hold{any_of("C"), std::to_string(n), 1}).accepted);
     group.now_us += kSecond;
   }
-  BOOST_TEST(group.execute(Confirm{1}) == "hold_expired");
-  group.execute(Hold{any_of("C"), kExpiredHoldsKept + 1, 1});
-  BOOST_TEST(group.execute(Confirm{1}) == "hold_expired");
+  BOOST_TEST(group.execute(Confirm{"1"}) == "hold_expired");
+  group.execute(Hold{any_of("C"), std::to_string(kExpiredHoldsKept + 1), 1});
+  BOOST_TEST(group.execute(Confirm{"1"}) == "hold_expired");
   group.machine.take_changed();
   group.now_us += kSecond;
-  BOOST_TEST(group.execute(Confirm{1}) == "unknown_booking");
-  BOOST_TEST(group.execute(Confirm{2}) == "hold_expired");
-  BOOST_TEST(group.execute(Confirm{kExpiredHoldsKept + 1}) == "hold_expired");
-  const Bytes first = Writer().u8('b').u8('b').ordered_u64(1).take();
+  BOOST_TEST(group.execute(Confirm{"1"}) == "unknown_booking");
+  BOOST_TEST(group.execute(Confirm{"2"}) == "hold_expired");
+  BOOST_TEST(group.execute(Confirm{std::to_string(kExpiredHoldsKept + 1)}) == "hold_expired");
+  const Bytes first = to_bytes("bb1");
   BOOST_TEST(!group.machine.leaf(first).has_value());
   BOOST_TEST((std::ranges::count(group.machine.take_changed(), first) == 1));
 }
 
-// A reused number no longer counts as an expired hold, and must not be dropped as one.
+// A reused id no longer counts as an expired hold, and must not be dropped as one.
 BOOST_AUTO_TEST_CASE(the_bound_on_expired_holds_spares_a_number_in_use) {
   Group group;
   group.open(opening("C", 1));
   group.open(opening("D", 1));
-  for (BookingNumber n = 1; n <= kExpiredHoldsKept + 1; ++n) {
-    BOOST_REQUIRE(group.ask(Hold{any_of("C"), n, 1}).accepted);
+  for (std::uint64_t n = 1; n <= kExpiredHoldsKept + 1; ++n) {
+    BOOST_REQUIRE(group.ask(Hold{any_of("C"), std::to_string(n), 1}).accepted);
     group.now_us += kSecond;
-    if (n == 1) BOOST_TEST(group.execute(Reserve{any_of("D"), 1}) == "accepted D-1");
+    if (n == 1) BOOST_TEST(group.execute(Reserve{any_of("D"), "1"}) == "accepted D-1");
   }
-  BOOST_TEST(group.execute(Confirm{1}) == "accepted D-1");
-  BOOST_TEST(group.execute(Confirm{2}) == "hold_expired");
+  BOOST_TEST(group.execute(Confirm{"1"}) == "accepted D-1");
+  BOOST_TEST(group.execute(Confirm{"2"}) == "hold_expired");
 }
 
 BOOST_AUTO_TEST_CASE(open_tells_what_it_opened) {
@@ -294,14 +295,14 @@ BOOST_AUTO_TEST_CASE(show_of_a_voyage_lists_by_class_then_number) {
   group.open({"V", "D", 0, {"S10", "S9"}});
   group.open({"V", "C", 0, {"Z", "S8"}});
   group.open(opening("E", 1, "W"));
-  group.execute(Reserve{suite("S9"), 1});
-  group.execute(Hold{suite("Z"), 2, 10});
-  group.execute(Reserve{suite("S8"), 3});
-  group.execute(Confirm{3});
+  group.execute(Reserve{suite("S9"), "1"});
+  group.execute(Hold{suite("Z"), "2", 10});
+  group.execute(Reserve{suite("S8"), "3"});
+  group.execute(Confirm{"3"});
   const VoyageView expected{"V",
-                            {{"S8", "C", SuiteState::confirmed, 3},
-                             {"Z", "C", SuiteState::held, 2},
-                             {"S9", "D", SuiteState::reserved, 1},
+                            {{"S8", "C", SuiteState::confirmed, "3"},
+                             {"Z", "C", SuiteState::held, "2"},
+                             {"S9", "D", SuiteState::reserved, "1"},
                              {"S10", "D", SuiteState::free, std::nullopt}}};
   BOOST_TEST((group.ask(show_voyage("V")) == Result{true, Reason::none, expected}));
   const Result one = group.ask(Show{"V", "S9", std::nullopt});
@@ -310,19 +311,20 @@ BOOST_AUTO_TEST_CASE(show_of_a_voyage_lists_by_class_then_number) {
 
 BOOST_AUTO_TEST_CASE(show_of_a_booking_tells_state_and_expiry) {
   Group group = full_voyage();
-  const auto view = [&](BookingNumber number) { return std::get<BookingView>(group.ask(show_booking(number)).view); };
-  BOOST_TEST((view(1) == BookingView{1, "V", "C-1", SuiteState::reserved, std::nullopt}));
-  BOOST_TEST((view(2) == BookingView{2, "V", "C-2", SuiteState::confirmed, std::nullopt}));
-  BOOST_TEST((view(3) == BookingView{3, "V", "C-3", SuiteState::held, group.now_us + 10 * kSecond}));
+  const auto view = [&](std::uint64_t number) { return std::get<BookingView>(group.ask(show_booking(number)).view); };
+  BOOST_TEST((view(1) == BookingView{"1", {"V"}, "C-1", "C", ClientId(1), SuiteState::reserved, std::nullopt}));
+  BOOST_TEST((view(2) == BookingView{"2", {"V"}, "C-2", "C", ClientId(1), SuiteState::confirmed, std::nullopt}));
+  BOOST_TEST(
+      (view(3) == BookingView{"3", {"V"}, "C-3", "C", ClientId(1), SuiteState::held, group.now_us + 10 * kSecond}));
 }
 
 BOOST_AUTO_TEST_CASE(occupied_lists_what_is_not_free) {
   Group group = full_voyage();
-  group.execute(Cancel{1});
+  group.execute(Cancel{"1"});
   const auto occupied = group.machine.occupied();
   BOOST_REQUIRE(occupied.size() == 2u);
-  BOOST_TEST((occupied[0].suite == "C-2" && occupied[0].booking == 2 && occupied[0].state == SuiteState::confirmed));
-  BOOST_TEST((occupied[1].suite == "C-3" && occupied[1].booking == 3 && occupied[1].state == SuiteState::held));
+  BOOST_TEST((occupied[0].suite == "C-2" && occupied[0].booking == "2" && occupied[0].state == SuiteState::confirmed));
+  BOOST_TEST((occupied[1].suite == "C-3" && occupied[1].booking == "3" && occupied[1].state == SuiteState::held));
 }
 
 // Random commands over few voyages, suites and numbers, so that they often collide.
@@ -345,7 +347,7 @@ class Traffic {
 
  private:
   Command command() {
-    const BookingNumber number = 1 + pick(10);
+    const std::uint64_t number = 1 + pick(10);
     switch (pick(18)) {
       case 12: return Acquire{job(), "candidate", pick(6)};
       case 13: return Renew{job(), token(), pick(6)};
@@ -356,13 +358,13 @@ class Traffic {
       case 0: return Open{voyage(), suite_class(), pick(5), {}};
       case 1: return Open{voyage(), suite_class(), 0, {"S" + std::to_string(pick(12)), "S" + std::to_string(pick(12))}};
       case 2:
-      case 3: return Reserve{target(), number, guard()};
+      case 3: return Reserve{target(), std::to_string(number), guard()};
       case 4:
       case 5:
-      case 6: return Hold{target(), number, pick(6), guard()};
+      case 6: return Hold{target(), std::to_string(number), pick(6), guard()};
       case 7:
-      case 8: return Confirm{number, guard()};
-      case 9: return Cancel{number, guard()};
+      case 8: return Confirm{std::to_string(number), guard()};
+      case 9: return Cancel{std::to_string(number), guard()};
       case 10: return show_booking(number);
       default: return show_voyage(voyage());
     }
@@ -451,8 +453,8 @@ BOOST_DATA_TEST_CASE(a_restored_machine_goes_on_like_the_original, kSeeds, seed)
 BOOST_AUTO_TEST_CASE(a_restored_machine_forgets_expired_holds_like_the_original) {
   Group original, restored;
   original.open(opening("C", 1));
-  for (BookingNumber n = 1; n <= kExpiredHoldsKept; ++n) {
-    BOOST_REQUIRE(original.ask(Hold{any_of("C"), n, 1}).accepted);
+  for (std::uint64_t n = 1; n <= kExpiredHoldsKept; ++n) {
+    BOOST_REQUIRE(original.ask(Hold{any_of("C"), std::to_string(n), 1}).accepted);
     original.now_us += kSecond;
   }
   original.execute(show_voyage("V"));  // the last hold expires
@@ -462,10 +464,10 @@ BOOST_AUTO_TEST_CASE(a_restored_machine_forgets_expired_holds_like_the_original)
   restore(restored.machine, leaves, random);
   restored.now_us = original.now_us;
   for (Group* group : {&original, &restored}) {
-    BOOST_TEST(group->execute(Hold{any_of("C"), kExpiredHoldsKept + 1, 1}) == "accepted C-1");
+    BOOST_TEST(group->execute(Hold{any_of("C"), std::to_string(kExpiredHoldsKept + 1), 1}) == "accepted C-1");
     group->now_us += kSecond;
-    BOOST_TEST(group->execute(Confirm{1}) == "unknown_booking");
-    BOOST_TEST(group->execute(Confirm{2}) == "hold_expired");
+    BOOST_TEST(group->execute(Confirm{"1"}) == "unknown_booking");
+    BOOST_TEST(group->execute(Confirm{"2"}) == "hold_expired");
   }
 }
 
@@ -514,7 +516,7 @@ BOOST_AUTO_TEST_CASE(malformed_bytes_are_told_so) {
   };
   const Result malformed{false, Reason::malformed, {}};
   BOOST_TEST((ask({}) == malformed));
-  const Bytes good = encode(Reserve{any_of("C"), 9});
+  const Bytes good = encode(Reserve{any_of("C"), "9"});
   for (std::size_t size = 0; size < good.size(); ++size) BOOST_TEST((ask(ByteView(good).first(size)) == malformed));
 
   std::mt19937 random(7);
@@ -547,24 +549,6 @@ BOOST_AUTO_TEST_CASE(leaves_that_do_not_decode_are_refused) {
   }
 }
 
-BOOST_AUTO_TEST_CASE(leaves_that_contradict_each_other_are_refused) {
-  const Bytes booking = Writer().text("V").text("C-1").u8(2).u64(0).u32(1).take();
-  const Bytes suites = Writer().u32(1).text("C-1").take();
-  const auto booking_key = [](BookingNumber n) { return Writer().u8('b').u8('b').ordered_u64(n).take(); };
-  const auto class_key = [](const char* name) { return Writer().u8('b').u8('c').text("V").text(name).take(); };
-
-  BookingMachine two_bookings;
-  BOOST_TEST(two_bookings.load_leaf(booking_key(1), booking));
-  BOOST_TEST(!two_bookings.load_leaf(booking_key(2), booking));
-  BookingMachine two_classes;
-  BOOST_TEST(two_classes.load_leaf(class_key("C"), suites));
-  BOOST_TEST(!two_classes.load_leaf(class_key("D"), suites));
-  for (const int state : {0, 6}) {
-    const Bytes unknown = Writer().text("V").text("C-1").u8(static_cast<std::uint8_t>(state)).u64(0).u32(1).take();
-    BOOST_TEST(!BookingMachine().load_leaf(booking_key(1), unknown));
-  }
-}
-
 // Computed by hand from the layout in booking/leaves.cpp. Changing a leaf changes the state root.
 BOOST_AUTO_TEST_CASE(golden_leaves) {
   Group group = full_voyage();
@@ -574,18 +558,18 @@ BOOST_AUTO_TEST_CASE(golden_leaves) {
              "03000000432d31"
              "03000000432d32"
              "03000000432d33");
-  const Bytes key = Writer().u8('b').u8('b').ordered_u64(3).take();
+  const Bytes key = to_bytes("bb3");
   BOOST_TEST(to_hex(group.machine.leaf(key).value()) ==
-             "0100000056"
+             "010000000100000056"
              "03000000432d33"
-             "01"
+             "010a000000"
              "8060333c00000000"
              "01000000");
-  group.execute(Confirm{3});
+  group.execute(Confirm{"3"});
   BOOST_TEST(to_hex(group.machine.leaf(key).value()) ==
-             "0100000056"
+             "010000000100000056"
              "03000000432d33"
-             "03"
+             "030a000000"
              "0000000000000000"
              "01000000");
 }

@@ -15,7 +15,7 @@
 namespace breakwater::booking::booking_commands_test {
 namespace {
 
-constexpr BookingNumber kLast = std::numeric_limits<BookingNumber>::max();
+constexpr std::uint64_t kLast = std::numeric_limits<std::uint64_t>::max();
 const std::string kLongest(kMaxNameBytes, 'n');
 
 std::vector<std::string> names(std::size_t count) {
@@ -40,20 +40,23 @@ const CommandCase kCommands[] = {
     {"open names", Open{"V", "C", 0, {"S11", "S12"}}},
     {"open as many names as may be", Open{kLongest, kLongest, 0, names(kMaxNamesPerOpen)}},
     {"open beyond what the machine allows", Open{"V", "C", 0xffffffff, {"S"}}},
-    {"reserve a suite", Reserve{{"V", "C-1", std::nullopt}, 7}},
-    {"reserve of a class", Reserve{{"V", std::nullopt, "C"}, kLast}},
-    {"hold a suite", Hold{{"V", "C-1", std::nullopt}, 0, 1}},
-    {"hold of a class", Hold{{"V\xc3\xa9", std::nullopt, kLongest}, 7, kLast}},
-    {"confirm", Confirm{7}},
-    {"cancel", Cancel{kLast}},
+    {"reserve a suite", Reserve{{{"V"}, "C-1", std::nullopt}, "7"}},
+    {"reserve of a class", Reserve{{{"V"}, std::nullopt, "C"}, kLongest}},
+    {"hold a suite", Hold{{{"V"}, "C-1", std::nullopt}, "0", 1}},
+    {"hold of a class", Hold{{{"V\xc3\xa9"}, std::nullopt, kLongest}, "7", kLast}},
+    {"reserve of as many voyages as may be", Reserve{{names(kMaxVoyagesPerBooking), "C-1"}, "a.B_9-"}},
+    {"reserve unless cancelled", Reserve{{{"V"}, "C-1"}, "7", {.unless_cancelled = true}}},
+    {"cancel with a tombstone", Cancel{"7", {}, true}},
+    {"confirm", Confirm{"7"}},
+    {"cancel", Cancel{kLongest}},
     {"show a voyage", Show{"V", std::nullopt, std::nullopt}},
     {"show a suite", Show{"V", "C-1", std::nullopt}},
-    {"show a booking", Show{std::nullopt, std::nullopt, 7}},
-    {"reserve under a token", Reserve{{"V", "C-1", std::nullopt}, 7, fenced("J", 1)}},
-    {"reserve in an epoch", Reserve{{"V", std::nullopt, "C"}, 7, in_epoch(0)}},
-    {"hold under both", Hold{{"V", "C-1", std::nullopt}, 7, 1, fenced(kLongest, kLast, kLast)}},
-    {"confirm under a token", Confirm{7, fenced("J", 0)}},
-    {"cancel in an epoch", Cancel{7, in_epoch(kLast)}},
+    {"show a booking", Show{std::nullopt, std::nullopt, "7"}},
+    {"reserve under a token", Reserve{{{"V"}, "C-1", std::nullopt}, "7", fenced("J", 1)}},
+    {"reserve in an epoch", Reserve{{{"V"}, std::nullopt, "C"}, "7", in_epoch(0)}},
+    {"hold under both", Hold{{{"V"}, "C-1", std::nullopt}, "7", 1, fenced(kLongest, kLast, kLast)}},
+    {"confirm under a token", Confirm{"7", fenced("J", 0)}},
+    {"cancel in an epoch", Cancel{"7", in_epoch(kLast)}},
     {"assign a shard", AssignShard{kLongest, "O", kLast}},
     {"acquire", Acquire{"J", kLongest, kLast}},
     {"renew", Renew{"J", 1, std::nullopt}},
@@ -66,7 +69,7 @@ const CommandCase kCommands[] = {
     {"show the epoch", ShowEpoch{}},
 };
 
-const BookingView kBooking{7, "V", "C-1", std::nullopt, std::nullopt};
+const BookingView kBooking{"7", {"V"}, "C-1", "C", ClientId(1), SuiteState::reserved, std::nullopt};
 
 struct ResultCase {
   const char* what;
@@ -79,11 +82,13 @@ const ResultCase kResults[] = {
     {"refused", {false, Reason::sold_out, {}}},
     {"opened", {true, Reason::none, OpenView{"V", "C", 10}}},
     {"a booking", {true, Reason::none, kBooking}},
-    {"a shown booking", {true, Reason::none, BookingView{7, "V", "C-1", SuiteState::confirmed, std::nullopt}}},
-    {"a shown hold", {true, Reason::none, BookingView{kLast, "V", "C-1", SuiteState::held, kLast}}},
+    {"a shown booking",
+     {true, Reason::none, BookingView{"7", {"V"}, "C-1", "C", ClientId(1), SuiteState::confirmed, std::nullopt}}},
+    {"a shown hold",
+     {true, Reason::none, BookingView{kLongest, {"V"}, "C-1", "C", ClientId(1), SuiteState::held, kLast}}},
     {"a voyage",
      {true, Reason::none,
-      VoyageView{"V", {{"C-1", "C", SuiteState::held, 7}, {"D-1", "D", SuiteState::free, std::nullopt}}}}},
+      VoyageView{"V", {{"C-1", "C", SuiteState::held, "7"}, {"D-1", "D", SuiteState::free, std::nullopt}}}}},
     {"a voyage without suites", {true, Reason::none, VoyageView{"V", {}}}},
     {"a shard", {true, Reason::none, ShardView{"H", "O", 1}}},
     {"a shard without an owner", {true, Reason::none, ShardView{"H", std::nullopt, 0}}},
@@ -135,16 +140,16 @@ BOOST_DATA_TEST_CASE(a_result_has_one_spelling, kResults, c) {
 
 // Written by hand from the layout: signed requests and archived slots hold these bytes for good.
 BOOST_AUTO_TEST_CASE(golden_bytes) {
-  const Hold hold{{"V1", std::nullopt, "C"}, 0x0102, 60};
+  const Hold hold{{{"V1"}, std::nullopt, "C"}, "B2", 60};
   BOOST_TEST(to_hex(encode(hold)) ==
-             "03"                // hold
-             "020000005631"      // voyage
-             "00"                // no suite
-             "010100000043"      // class
-             "0201000000000000"  // booking
-             "3c00000000000000"  // seconds
+             "03"                    // hold
+             "01000000020000005631"  // voyages
+             "00"                    // no suite
+             "010100000043"          // class
+             "020000004232"          // booking
+             "3c00000000000000"      // seconds
   );
-  const Confirm confirm{0x0102, fenced("J", 7, 3)};
+  const Confirm confirm{"B2", fenced("J", 7, 3)};
   BOOST_TEST(to_hex(encode(confirm)) ==
              "07"                // guarded
              "03"                // by a fence and an epoch
@@ -152,9 +157,9 @@ BOOST_AUTO_TEST_CASE(golden_bytes) {
              "0700000000000000"  // token
              "0300000000000000"  // epoch
              "04"                // confirm
-             "0201000000000000"  // booking
+             "020000004232"      // booking
   );
-  BOOST_TEST(to_hex(encode(Confirm{0x0102})) == "040201000000000000");
+  BOOST_TEST(to_hex(encode(Confirm{"B2"})) == "04020000004232");
   const Renew renew{"J", 7, 60};
   BOOST_TEST(to_hex(encode(renew)) ==
              "0a"                // renew
@@ -172,15 +177,17 @@ BOOST_AUTO_TEST_CASE(golden_bytes) {
              "02000000"      // names
              "020000005331"
              "020000005332");
-  const Result held{true, Reason::none, BookingView{7, "V", "S", std::nullopt, 0x0a}};
+  const Result held{true, Reason::none, BookingView{"7", {"V"}, "S", "C", ClientId(1), SuiteState::reserved, 0x0a}};
   BOOST_TEST(to_hex(encode(held)) ==
-             "01"  // accepted
-             "00"  // no reason
-             "02"  // a booking
-             "0700000000000000"
-             "0100000056"
-             "0100000053"
-             "00"                  // no state
+             "01"                  // accepted
+             "00"                  // no reason
+             "02"                  // a booking
+             "0100000037"          // id
+             "010000000100000056"  // voyages
+             "0100000053"          // suite
+             "0100000043"          // class
+             "01000000"            // owner
+             "02"                  // reserved
              "010a00000000000000"  // expiry
   );
 }
@@ -191,13 +198,13 @@ Bytes under_guard(ByteView guard, const Command& command) {
 
 BOOST_AUTO_TEST_CASE(a_guard_has_one_form) {
   const Bytes fence = Writer().u8(1).text("J").u64(7).take(), epoch = Writer().u8(2).u64(3).take();
-  const Command confirm = Confirm{1};
-  BOOST_TEST((decode_command(under_guard(fence, confirm)) == Command(Confirm{1, fenced("J", 7)})));
-  BOOST_TEST((decode_command(under_guard(epoch, confirm)) == Command(Confirm{1, in_epoch(3)})));
+  const Command confirm = Confirm{"1"};
+  BOOST_TEST((decode_command(under_guard(fence, confirm)) == Command(Confirm{"1", fenced("J", 7)})));
+  BOOST_TEST((decode_command(under_guard(epoch, confirm)) == Command(Confirm{"1", in_epoch(3)})));
   BOOST_TEST(!decode_command(under_guard(Writer().u8(0).bytes(), confirm)).has_value());  // an empty guard
-  BOOST_TEST(!decode_command(under_guard(Writer().u8(4).bytes(), confirm)).has_value());
+  BOOST_TEST(!decode_command(under_guard(Writer().u8(8).bytes(), confirm)).has_value());
   BOOST_TEST(!decode_command(under_guard(Writer().u8(1).text("").u64(7).bytes(), confirm)).has_value());
-  BOOST_TEST(!decode_command(under_guard(epoch, Confirm{1, in_epoch(3)})).has_value());  // twice
+  BOOST_TEST(!decode_command(under_guard(epoch, Confirm{"1", in_epoch(3)})).has_value());  // twice
 }
 
 BOOST_DATA_TEST_CASE(only_bookings_are_guarded, kCommands, c) {
@@ -208,7 +215,7 @@ BOOST_DATA_TEST_CASE(only_bookings_are_guarded, kCommands, c) {
   BOOST_TEST(decode_command(bytes).has_value() == (takes_one && !is_guarded));
 }
 
-BOOST_DATA_TEST_CASE(an_unknown_kind_is_refused, boost::unit_test::data::make({0, 17, 18, 255}), kind) {
+BOOST_DATA_TEST_CASE(an_unknown_kind_is_refused, boost::unit_test::data::make({0, 25, 0x85, 255}), kind) {
   for (const CommandCase& c : kCommands) {
     Bytes bytes = encode(c.command);
     bytes[0] = static_cast<std::uint8_t>(kind);
@@ -260,12 +267,12 @@ BOOST_DATA_TEST_CASE(names_are_held_to_their_limits_wherever_they_stand, kNames,
       Open{c.name, "C", 1, {}},
       Open{"V", c.name, 1, {}},
       Open{"V", "C", 0, {"S", c.name}},
-      Reserve{{c.name, "S", std::nullopt}, 1},
-      Reserve{{"V", c.name, std::nullopt}, 1},
-      Hold{{"V", std::nullopt, c.name}, 1, 1},
+      Reserve{{{c.name}, "S", std::nullopt}, "1"},
+      Reserve{{{"V"}, c.name, std::nullopt}, "1"},
+      Hold{{{"V"}, std::nullopt, c.name}, "1", 1},
       Show{c.name, std::nullopt, std::nullopt},
       Show{"V", c.name, std::nullopt},
-      Confirm{1, fenced(c.name, 1)},
+      Confirm{"1", fenced(c.name, 1)},
       AssignShard{c.name, "O", 0},
       AssignShard{"H", c.name, 0},
       Acquire{c.name, "A", 1},
@@ -282,8 +289,8 @@ BOOST_DATA_TEST_CASE(names_are_held_to_their_limits_wherever_they_stand, kNames,
   const decltype(Result::view) views[] = {
       OpenView{c.name, "C", 1},
       OpenView{"V", c.name, 1},
-      BookingView{1, c.name, "S", std::nullopt, std::nullopt},
-      BookingView{1, "V", c.name, std::nullopt, std::nullopt},
+      BookingView{"1", {c.name}, "S", "C", ClientId(1), SuiteState::reserved, std::nullopt},
+      BookingView{"1", {"V"}, c.name, "C", ClientId(1), SuiteState::reserved, std::nullopt},
       VoyageView{c.name, {}},
       VoyageView{"V", {{c.name, "C", SuiteState::free, std::nullopt}}},
       VoyageView{"V", {{"S", c.name, SuiteState::free, std::nullopt}}},
@@ -302,14 +309,24 @@ BOOST_AUTO_TEST_CASE(a_control_character_of_the_second_block_is_refused) {
 }
 
 const CommandCase kNonsense[] = {
-    {"reserve of nothing", Reserve{{"V", std::nullopt, std::nullopt}, 1}},
-    {"reserve of a suite and a class", Reserve{{"V", "C-1", "C"}, 1}},
-    {"hold of nothing", Hold{{"V", std::nullopt, std::nullopt}, 1, 1}},
-    {"hold of a suite and a class", Hold{{"V", "C-1", "C"}, 1, 1}},
+    {"reserve of nothing", Reserve{{{"V"}, std::nullopt, std::nullopt}, "1"}},
+    {"reserve of a suite and a class", Reserve{{{"V"}, "C-1", "C"}, "1"}},
+    {"hold of nothing", Hold{{{"V"}, std::nullopt, std::nullopt}, "1", 1}},
+    {"hold of a suite and a class", Hold{{{"V"}, "C-1", "C"}, "1", 1}},
     {"show of nothing", Show{std::nullopt, std::nullopt, std::nullopt}},
-    {"show of a voyage and a booking", Show{"V", std::nullopt, 1}},
+    {"show of a voyage and a booking", Show{"V", std::nullopt, "1"}},
     {"show of a suite of no voyage", Show{std::nullopt, "C-1", std::nullopt}},
-    {"show of a suite and a booking", Show{std::nullopt, "C-1", 1}},
+    {"show of a suite and a booking", Show{std::nullopt, "C-1", "1"}},
+    {"no voyage", Reserve{{{}, "C-1"}, "1"}},
+    {"a voyage twice", Reserve{{{"V", "W", "V"}, "C-1"}, "1"}},
+    {"more voyages than may be", Hold{{names(kMaxVoyagesPerBooking + 1), "C-1"}, "1", 1}},
+    {"a change to a voyage twice", ChangeSuite{"1", {"V", "W", "V"}, "C-1"}},
+    {"a party with an id twice", Party{{"V"}, {"1", "2", "1"}, "C", {}, {}}},
+    {"an empty id", Confirm{""}},
+    {"an id with a space", Cancel{"a b"}},
+    {"an id with a slash", Prolong{"a/b", 1}},
+    {"an id that is no ASCII", Wait{"V", "C", "\xc3\xa9"}},
+    {"an id that is too long", Show{{}, {}, kLongest + "n"}},
     {"more names than may be", Open{"V", "C", 0, names(kMaxNamesPerOpen + 1)}},
 };
 
@@ -322,7 +339,7 @@ BOOST_AUTO_TEST_CASE(results_that_mean_nothing_are_refused) {
   BOOST_TEST(!decode_result(encode(Result{false, Reason::none, {}})).has_value());
   BOOST_TEST(!decode_result(encode(Result{false, static_cast<Reason>(kReasonCount), {}})).has_value());
   const auto state = static_cast<SuiteState>(kSuiteStateCount);
-  const BookingView booking{1, "V", "S", state, std::nullopt};
+  const BookingView booking{"1", {"V"}, "S", "C", ClientId(1), state, std::nullopt};
   BOOST_TEST(!decode_result(encode(Result{true, Reason::none, booking})).has_value());
   const VoyageView voyage{"V", {{"S", "C", state, std::nullopt}}};
   BOOST_TEST(!decode_result(encode(Result{true, Reason::none, voyage})).has_value());

@@ -44,10 +44,12 @@ struct Group {
   }
 };
 
-Reserve reserve(BookingNumber number, Guard guard = {}, const std::string& suite_class = "C") {
-  return {{"V", std::nullopt, suite_class}, number, std::move(guard)};
+Reserve reserve(std::uint64_t number, Guard guard = {}, const std::string& suite_class = "C") {
+  return {{{"V"}, std::nullopt, suite_class}, std::to_string(number), std::move(guard)};
 }
-Hold hold(BookingNumber number, Guard guard) { return {{"V", std::nullopt, "C"}, number, 10, std::move(guard)}; }
+Hold hold(std::uint64_t number, Guard guard) {
+  return {{{"V"}, std::nullopt, "C"}, std::to_string(number), 10, std::move(guard)};
+}
 Guard fence(Token token, const std::string& job = "J") { return {Fence{job, token}, std::nullopt}; }
 Guard in_epoch(Epoch epoch) { return {std::nullopt, epoch}; }
 
@@ -173,8 +175,8 @@ BOOST_DATA_TEST_CASE(under_a_stale_token_nothing_is_accepted, kStale, stale) {
                               CheckFence{stale.fence.job, stale.fence.token},
                               reserve(2, guard),
                               hold(2, guard),
-                              Confirm{1, guard},
-                              Cancel{1, guard},
+                              Confirm{"1", guard},
+                              Cancel{"1", guard},
                               reserve(2, both)};  // stale_epoch too, which comes after it
   const std::string job = group.execute(ShowJob{"J"});
   for (const Command& command : commands) BOOST_TEST(group.execute(command) == "stale_token", kind_of(command));
@@ -189,8 +191,8 @@ BOOST_AUTO_TEST_CASE(under_a_good_token_everything_is_accepted) {
   BOOST_TEST(group.execute(CheckFence{"J", 2}) == "J 2 B until 10");
   BOOST_TEST(group.execute(reserve(2, fence(2))) == "C-2");
   BOOST_TEST(group.execute(hold(3, {Fence{"J", 2}, 1})) == "C-3");
-  BOOST_TEST(group.execute(Confirm{2, fence(2)}) == "C-2");
-  BOOST_TEST(group.execute(Cancel{3, in_epoch(1)}) == "C-3");
+  BOOST_TEST(group.execute(Confirm{"2", fence(2)}) == "C-2");
+  BOOST_TEST(group.execute(Cancel{"3", in_epoch(1)}) == "C-3");
   BOOST_TEST(group.execute(Renew{"J", 2, 60}) == "J 2 B until 69");
   BOOST_TEST(group.execute(Release{"J", 2}) == "J 2 free");
 }
@@ -201,8 +203,8 @@ BOOST_DATA_TEST_CASE(at_another_epoch_nothing_is_accepted, boost::unit_test::dat
   for (const Guard& guard : {in_epoch(other), Guard{Fence{"J", 2}, other}}) {
     BOOST_TEST(group.execute(reserve(2, guard)) == "stale_epoch");
     BOOST_TEST(group.execute(hold(2, guard)) == "stale_epoch");
-    BOOST_TEST(group.execute(Confirm{1, guard}) == "stale_epoch");
-    BOOST_TEST(group.execute(Cancel{1, guard}) == "stale_epoch");
+    BOOST_TEST(group.execute(Confirm{"1", guard}) == "stale_epoch");
+    BOOST_TEST(group.execute(Cancel{"1", guard}) == "stale_epoch");
   }
   BOOST_TEST(group.machine.occupied().size() == 1u);
 }
@@ -210,20 +212,20 @@ BOOST_DATA_TEST_CASE(at_another_epoch_nothing_is_accepted, boost::unit_test::dat
 // The contract orders the reasons: a stale guard is reported last.
 BOOST_AUTO_TEST_CASE(every_other_reason_comes_before_a_stale_guard) {
   Group group = deposed();
-  group.execute(Hold{{"V", "C-5", std::nullopt}, 5, 1});
+  group.execute(Hold{{{"V"}, "C-5", std::nullopt}, "5", 1});
   group.at(2);
   group.execute(Open{"V", "D", 1, {}}, ClientRole::operator_role);
   group.execute(reserve(6, {}, "D"));
   const Guard stale{Fence{"J", 1}, 0};
-  BOOST_TEST(group.execute(Hold{{"V", "C-2", std::nullopt}, 2, 0, stale}) == "malformed");
-  BOOST_TEST(group.execute(Reserve{{"W", "C-2", std::nullopt}, 2, stale}) == "unknown_voyage");
-  BOOST_TEST(group.execute(Reserve{{"V", "X", std::nullopt}, 2, stale}) == "unknown_suite");
-  BOOST_TEST(group.execute(Confirm{2, stale}) == "unknown_booking");
-  BOOST_TEST(group.execute(Cancel{2, stale}) == "unknown_booking");
+  BOOST_TEST(group.execute(Hold{{{"V"}, "C-2", std::nullopt}, "2", 0, stale}) == "malformed");
+  BOOST_TEST(group.execute(Reserve{{{"W"}, "C-2", std::nullopt}, "2", stale}) == "unknown_voyage");
+  BOOST_TEST(group.execute(Reserve{{{"V"}, "X", std::nullopt}, "2", stale}) == "unknown_suite");
+  BOOST_TEST(group.execute(Confirm{"2", stale}) == "unknown_booking");
+  BOOST_TEST(group.execute(Cancel{"2", stale}) == "unknown_booking");
   BOOST_TEST(group.execute(reserve(1, stale)) == "booking_exists");
-  BOOST_TEST(group.execute(Confirm{5, stale}) == "hold_expired");
-  BOOST_TEST(group.execute(Cancel{5, stale}) == "hold_expired");
-  BOOST_TEST(group.execute(Reserve{{"V", "C-1", std::nullopt}, 2, stale}) == "suite_taken");
+  BOOST_TEST(group.execute(Confirm{"5", stale}) == "hold_expired");
+  BOOST_TEST(group.execute(Cancel{"5", stale}) == "hold_expired");
+  BOOST_TEST(group.execute(Reserve{{{"V"}, "C-1", std::nullopt}, "2", stale}) == "suite_taken");
   BOOST_TEST(group.execute(reserve(2, stale, "D")) == "sold_out");
   BOOST_TEST(group.execute(reserve(2, stale)) == "stale_token");
 }
@@ -234,7 +236,7 @@ BOOST_AUTO_TEST_CASE(a_stale_reserve_of_an_expired_number_changes_nothing) {
   group.execute(hold(5, {}));
   group.at(20);
   BOOST_TEST(group.execute(reserve(5, fence(1))) == "stale_token");
-  BOOST_TEST(group.execute(Confirm{5}) == "hold_expired");
+  BOOST_TEST(group.execute(Confirm{"5"}) == "hold_expired");
   BOOST_TEST(group.execute(reserve(5)) == "C-2");
 }
 
@@ -283,8 +285,8 @@ BOOST_DATA_TEST_CASE(the_model_of_fencing_objects_to_nothing, boost::unit_test::
                                 BumpEpoch{epoch},
                                 AssignShard{job, "A", pick(4)},
                                 reserve(pick(9), guard),
-                                Confirm{pick(9), guard},
-                                Cancel{pick(9), guard}};
+                                Confirm{std::to_string(pick(9)), guard},
+                                Cancel{std::to_string(pick(9)), guard}};
     const Command& command = commands[pick(std::size(commands))];
     const AgreedTime now(group.now_us);
     const Result result = group.machine.apply_command(command, {ClientId(1), ClientRole::coordinator, now});

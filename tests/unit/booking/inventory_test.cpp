@@ -14,7 +14,7 @@ BOOST_AUTO_TEST_SUITE(inventory)
 
 BOOST_DATA_TEST_CASE(free_places_are_a_set_with_a_lowest, boost::unit_test::data::xrange(1u, 9u), seed) {
   std::mt19937 random(seed);
-  const std::uint32_t places = seed < 5 ? 40 : 1000;
+  const std::uint32_t places = seed < 4 ? 40 : seed < 7 ? 1000 : 10000;
   FreeSuites free;
   std::set<std::uint32_t> expected;
   for (int step = 0; step < 5000; ++step) {
@@ -29,8 +29,10 @@ BOOST_DATA_TEST_CASE(free_places_are_a_set_with_a_lowest, boost::unit_test::data
       free.erase(gone);
       expected.erase(gone);
     }
-    BOOST_REQUIRE(free.empty() == expected.empty());
-    if (!expected.empty()) BOOST_REQUIRE(free.lowest() == *expected.begin());
+    for (const std::uint32_t from : {0u, place, places + 70}) {
+      const auto lowest = expected.lower_bound(from);
+      BOOST_REQUIRE((free.lowest_from(from) == (lowest == expected.end() ? std::nullopt : std::optional(*lowest))));
+    }
   }
 }
 
@@ -40,16 +42,16 @@ BOOST_AUTO_TEST_CASE(a_suite_of_no_class_is_not_to_be_found) {
   const SuiteIndex early = voyage.find_or_add_suite("C-2");
   BOOST_TEST(voyage.find_or_add_suite("C-2") == early);
   BOOST_TEST(!voyage.find_suite("C-2"));
-  voyage.occupy(early, 7);
+  voyage.occupy(early, "7");
   BOOST_TEST(voyage.add_class("C", {"C-1", "C-2", "C-3"}));
   BOOST_TEST((voyage.find_suite("C-2") == early));
   const SuiteClass& suites = voyage.suite_class(voyage.find_class("C").value());
   BOOST_TEST(suites.suites.size() == 3u);
-  BOOST_TEST(suites.free.lowest() == 0u);
-  voyage.occupy(suites.suites[0], 8);
-  BOOST_TEST(suites.free.lowest() == 2u);  // the second is taken
+  BOOST_TEST(suites.free.lowest_from(0).value() == 0u);
+  voyage.occupy(suites.suites[0], "8");
+  BOOST_TEST(suites.free.lowest_from(0).value() == 2u);  // the second is taken
   voyage.vacate(early);
-  BOOST_TEST(suites.free.lowest() == 1u);
+  BOOST_TEST(suites.free.lowest_from(0).value() == 1u);
   BOOST_TEST(!voyage.suite(early).booking.has_value());
 }
 
@@ -68,8 +70,8 @@ BOOST_AUTO_TEST_CASE(positions_hold_in_a_copy) {
   BOOST_TEST(inventory.find_or_add("W") == second);
   BOOST_TEST(inventory.voyage(second).add_class("C", {"C-1"}));
   Inventory copy = inventory;
-  copy.voyage(second).occupy(0, 5);
-  BOOST_TEST((copy.voyage(second).suite(0).booking == BookingNumber(5)));
+  copy.voyage(second).occupy(0, "5");
+  BOOST_TEST((copy.voyage(second).suite(0).booking == "5"));
   BOOST_TEST(!inventory.voyage(second).suite(0).booking.has_value());
   BOOST_TEST(inventory.find_voyage("X") == nullptr);
   BOOST_TEST(inventory.voyages().begin()->second == first);  // by name, not by age

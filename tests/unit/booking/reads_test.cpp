@@ -18,17 +18,17 @@ BOOST_AUTO_TEST_SUITE(booking_reads)
 BOOST_AUTO_TEST_CASE(a_read_sees_due_holds_as_over_and_changes_nothing) {
   const std::uint64_t now = 1000 * kSecond, due = now + 10 * kSecond;
   BookingMachine machine;
-  const Target any{"V", std::nullopt, "C"};
+  const Target any{{"V"}, std::nullopt, "C"};
   for (const Command& command :
-       {Command(Open{"V", "C", 3, {}}), Command(Reserve{any, 1, {}}), Command(Hold{any, 3, 10, {}})}) {
+       {Command(Open{"V", "C", 3, {}}), Command(Reserve{any, "1", {}}), Command(Hold{any, "3", 10, {}})}) {
     BOOST_REQUIRE(machine.apply_command(command, context_at(now)).accepted);
   }
   machine.take_changed();
 
   const std::vector<Bytes> questions{
       encode(Show{"V", std::nullopt, std::nullopt}), encode(Show{"V", "C-2", std::nullopt}),
-      encode(Show{std::nullopt, std::nullopt, 1}), encode(Show{std::nullopt, std::nullopt, 3}),
-      encode(Show{std::nullopt, std::nullopt, 4})};
+      encode(Show{std::nullopt, std::nullopt, "1"}), encode(Show{std::nullopt, std::nullopt, "3"}),
+      encode(Show{std::nullopt, std::nullopt, "4"})};
   const auto read_all = [&](std::uint64_t now_us) {
     std::vector<Bytes> answers;
     for (const Bytes& question : questions) answers.push_back(machine.read(question, context_at(now_us)).result);

@@ -23,12 +23,12 @@ constexpr Client kOther{3, ClientRole::writer};
 struct Group {
   Group() {
     execute(kOperator, Open{"V", "C", 9, {}});
-    execute(kOwner, Reserve{any(), 1});
-    execute(kOwner, Reserve{any(), 2});
-    execute(kOwner, Confirm{2});
-    BOOST_REQUIRE(execute(kOwner, Hold{any(), 3, 10}) == "accepted");
+    execute(kOwner, Reserve{any(), "1"});
+    execute(kOwner, Reserve{any(), "2"});
+    execute(kOwner, Confirm{"2"});
+    BOOST_REQUIRE(execute(kOwner, Hold{any(), "3", 10}) == "accepted");
   }
-  static Target any() { return {"V", std::nullopt, "C"}; }
+  static Target any() { return {{"V"}, std::nullopt, "C"}; }
   CommandContext context_of(const Client& client) const {
     return {ClientId(client.id), client.role, AgreedTime(now_us), kMaxExtraWork, rules};
   }
@@ -45,7 +45,7 @@ struct Group {
 BOOST_AUTO_TEST_SUITE(booking_rights)
 
 BOOST_DATA_TEST_CASE(nobody_else_changes_a_booking, boost::unit_test::data::xrange(1u, 4u), number) {
-  for (const Command& command : {Command(Confirm{number}), Command(Cancel{number})}) {
+  for (const Command& command : {Command(Confirm{std::to_string(number)}), Command(Cancel{std::to_string(number)})}) {
     for (const Client& non_owner : {kOther, kCoordinator}) {
       Group group;
       const auto before = group.machine.occupied().size();
@@ -59,31 +59,31 @@ BOOST_DATA_TEST_CASE(nobody_else_changes_a_booking, boost::unit_test::data::xran
 // This reason comes before all others, including a stale guard and an expired hold.
 BOOST_AUTO_TEST_CASE(not_permitted_comes_first) {
   Group group;
-  BOOST_TEST(group.execute(kOther, Cancel{1, {std::nullopt, 7}}) == "not_permitted");
-  BOOST_TEST(group.execute(kOwner, Cancel{1, {std::nullopt, 7}}) == "stale_epoch");
+  BOOST_TEST(group.execute(kOther, Cancel{"1", {std::nullopt, 7}}) == "not_permitted");
+  BOOST_TEST(group.execute(kOwner, Cancel{"1", {std::nullopt, 7}}) == "stale_epoch");
   group.now_us += 10 * kSecond;
-  BOOST_TEST(group.execute(kOther, Confirm{3}) == "not_permitted");
-  BOOST_TEST(group.execute(kOwner, Confirm{3}) == "hold_expired");
-  BOOST_TEST(group.execute(kOther, Confirm{9}) == "unknown_booking");
+  BOOST_TEST(group.execute(kOther, Confirm{"3"}) == "not_permitted");
+  BOOST_TEST(group.execute(kOwner, Confirm{"3"}) == "hold_expired");
+  BOOST_TEST(group.execute(kOther, Confirm{"9"}) == "unknown_booking");
 }
 
-// Booking numbers are cluster-wide. The client that uses a free number owns the new booking.
+// Booking ids are cluster-wide. The client that uses a free number owns the new booking.
 BOOST_AUTO_TEST_CASE(a_number_that_is_free_again_is_anybodys) {
   Group group;
-  BOOST_TEST(group.execute(kOther, Reserve{Group::any(), 1}) == "booking_exists");
-  group.execute(kOwner, Cancel{1});
+  BOOST_TEST(group.execute(kOther, Reserve{Group::any(), "1"}) == "booking_exists");
+  group.execute(kOwner, Cancel{"1"});
   group.now_us += 10 * kSecond;  // the hold of booking 3 expires
-  for (const BookingNumber number : {1u, 3u}) {
-    BOOST_TEST(group.execute(kOther, Reserve{Group::any(), number}) == "accepted");
-    BOOST_TEST(group.execute(kOwner, Cancel{number}) == "not_permitted");
+  for (const std::uint64_t number : {1u, 3u}) {
+    BOOST_TEST(group.execute(kOther, Reserve{Group::any(), std::to_string(number)}) == "accepted");
+    BOOST_TEST(group.execute(kOwner, Cancel{std::to_string(number)}) == "not_permitted");
   }
 }
 
 BOOST_AUTO_TEST_CASE(an_operator_leaves_the_booking_to_its_owner) {
   Group group;
-  BOOST_TEST(group.execute(kOperator, Confirm{1}) == "accepted");
-  BOOST_TEST(group.execute(kOther, Cancel{1}) == "not_permitted");
-  BOOST_TEST(group.execute(kOwner, Cancel{1}) == "accepted");
+  BOOST_TEST(group.execute(kOperator, Confirm{"1"}) == "accepted");
+  BOOST_TEST(group.execute(kOther, Cancel{"1"}) == "not_permitted");
+  BOOST_TEST(group.execute(kOwner, Cancel{"1"}) == "accepted");
 }
 
 BOOST_AUTO_TEST_CASE(an_owner_survives_a_checkpoint) {
@@ -93,24 +93,24 @@ BOOST_AUTO_TEST_CASE(an_owner_survives_a_checkpoint) {
     BOOST_REQUIRE(restored.machine.load_leaf(key, group.machine.leaf(key).value()));
   }
   restored.rules.set(kMaxHoldsPerClient, 1);
-  BOOST_TEST(restored.execute(kOwner, Hold{Group::any(), 4, 10}) == "too_many_holds");
-  BOOST_TEST(restored.execute(kOther, Cancel{3}) == "not_permitted");
-  BOOST_TEST(restored.execute(kOwner, Cancel{3}) == "accepted");
-  BOOST_TEST(restored.execute(kOwner, Hold{Group::any(), 4, 10}) == "accepted");
+  BOOST_TEST(restored.execute(kOwner, Hold{Group::any(), "4", 10}) == "too_many_holds");
+  BOOST_TEST(restored.execute(kOther, Cancel{"3"}) == "not_permitted");
+  BOOST_TEST(restored.execute(kOwner, Cancel{"3"}) == "accepted");
+  BOOST_TEST(restored.execute(kOwner, Hold{Group::any(), "4", 10}) == "accepted");
 }
 
 BOOST_AUTO_TEST_CASE(a_client_cannot_crowd_one_bucket_of_the_state) {
   Group group, restored;
   group.execute(kOperator, Open{"W", "C", 100, {}});
-  BookingNumber number = 100;
+  std::uint64_t number = 100;
   const auto next_in_bucket = [&] {
-    while (BookingMachine::bucket_of(++number) != 0) {
+    while (BookingMachine::bucket_of(std::to_string(++number)) != 0) {
     }
-    return Reserve{{"W", std::nullopt, "C"}, number};
+    return Reserve{{{"W"}, std::nullopt, "C"}, std::to_string(number)};
   };
   for (std::uint64_t i = 0; i < BucketQuota::kMinQuota; ++i)
     BOOST_TEST(group.execute(kOther, next_in_bucket()) == "accepted");
-  const Cancel last{number};
+  const Cancel last{std::to_string(number)};
   restored.machine.clear();
   for (const Bytes& key : group.machine.take_changed())
     restored.machine.load_leaf(key, group.machine.leaf(key).value());
@@ -125,26 +125,26 @@ BOOST_AUTO_TEST_CASE(a_client_cannot_crowd_one_bucket_of_the_state) {
 BOOST_AUTO_TEST_CASE(a_client_has_so_many_holds_at_a_time) {
   Group group;
   group.rules.set(kMaxHoldsPerClient, 2);
-  BOOST_TEST(group.execute(kOwner, Hold{Group::any(), 4, 10}) == "accepted");
-  BOOST_TEST(group.execute(kOwner, Hold{Group::any(), 5, 10}) == "too_many_holds");
-  BOOST_TEST(group.execute(kOwner, Reserve{Group::any(), 5}) == "accepted");  // a reservation is not a hold
-  BOOST_TEST(group.execute(kOther, Hold{Group::any(), 6, 10}) == "accepted");
+  BOOST_TEST(group.execute(kOwner, Hold{Group::any(), "4", 10}) == "accepted");
+  BOOST_TEST(group.execute(kOwner, Hold{Group::any(), "5", 10}) == "too_many_holds");
+  BOOST_TEST(group.execute(kOwner, Reserve{Group::any(), "5"}) == "accepted");  // a reservation is not a hold
+  BOOST_TEST(group.execute(kOther, Hold{Group::any(), "6", 10}) == "accepted");
   // A hold no longer counts once it is confirmed, cancelled or expired.
-  BOOST_TEST(group.execute(kOwner, Confirm{4}) == "accepted");
-  BOOST_TEST(group.execute(kOwner, Hold{Group::any(), 7, 10}) == "accepted");
-  BOOST_TEST(group.execute(kOwner, Hold{Group::any(), 8, 10}) == "too_many_holds");
-  BOOST_TEST(group.execute(kOwner, Cancel{7}) == "accepted");
-  BOOST_TEST(group.execute(kOwner, Hold{Group::any(), 8, 20}) == "accepted");
+  BOOST_TEST(group.execute(kOwner, Confirm{"4"}) == "accepted");
+  BOOST_TEST(group.execute(kOwner, Hold{Group::any(), "7", 10}) == "accepted");
+  BOOST_TEST(group.execute(kOwner, Hold{Group::any(), "8", 10}) == "too_many_holds");
+  BOOST_TEST(group.execute(kOwner, Cancel{"7"}) == "accepted");
+  BOOST_TEST(group.execute(kOwner, Hold{Group::any(), "8", 20}) == "accepted");
   group.now_us += 10 * kSecond;
-  BOOST_TEST(group.execute(kOwner, Hold{Group::any(), 9, 10}) == "accepted");
-  BOOST_TEST(group.execute(kOwner, Hold{Group::any(), 10, 10}) == "too_many_holds");
+  BOOST_TEST(group.execute(kOwner, Hold{Group::any(), "9", 10}) == "accepted");
+  BOOST_TEST(group.execute(kOwner, Hold{Group::any(), "10", 10}) == "too_many_holds");
 }
 
 BOOST_AUTO_TEST_CASE(a_hold_lasts_no_longer_than_the_group_allows) {
   Group group;
   group.rules.set(kMaxHoldSeconds, 60);
-  BOOST_TEST(group.execute(kOwner, Hold{Group::any(), 4, 61}) == "malformed");
-  BOOST_TEST(group.execute(kOwner, Hold{Group::any(), 4, 60}) == "accepted");
+  BOOST_TEST(group.execute(kOwner, Hold{Group::any(), "4", 61}) == "malformed");
+  BOOST_TEST(group.execute(kOwner, Hold{Group::any(), "4", 60}) == "accepted");
 }
 
 BOOST_AUTO_TEST_CASE(a_desk_bars_nobody_from_writing) {
@@ -154,7 +154,7 @@ BOOST_AUTO_TEST_CASE(a_desk_bars_nobody_from_writing) {
                              BumpEpoch{0}};
   for (const Command& command : barring) BOOST_TEST(group.execute(kOther, command) == "not_permitted");
   // A desk may write under another client's lease, and may query.
-  BOOST_TEST(group.execute(kOther, Reserve{Group::any(), 9, {Fence{"J", 1}, 0}}) == "accepted");
+  BOOST_TEST(group.execute(kOther, Reserve{Group::any(), "9", {Fence{"J", 1}, 0}}) == "accepted");
   for (const Command& asking : {Command(CheckFence{"J", 1}), Command(ShowJob{"J"}), Command(ShowEpoch{})}) {
     BOOST_TEST(group.execute(kOther, asking) == "accepted");
   }

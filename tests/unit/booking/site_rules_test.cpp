@@ -17,12 +17,12 @@ struct Site {
     const Result result = decode_result(machine.apply(encode(command), context).result).value();
     occupancy.at_time(now);
     rights.at_time(now);
-    BOOST_REQUIRE(!occupancy.note(command, result));
+    BOOST_REQUIRE(occupancy.note(command, result).empty());
     BOOST_REQUIRE(!rights.note({context.client, role}, command, result));
     return result;
   }
-  std::string suite_of(BookingNumber number) {
-    const Result shown = execute(Show{{}, {}, number});
+  std::string suite_of(std::uint64_t number) {
+    const Result shown = execute(Show{{}, {}, std::to_string(number)});
     return std::holds_alternative<BookingView>(shown.view) ? std::get<BookingView>(shown.view).suite : "";
   }
   // Goes on from its own leaves, as after a restart.
@@ -51,20 +51,20 @@ BOOST_AUTO_TEST_SUITE(site_rules)
 BOOST_FIXTURE_TEST_CASE(a_command_is_malformed_before_its_first_version, Site) {
   execute(Open{"V", "C", 1, {}}, 0);
   rules = Wait::kKind.since_rules - 1;
-  BOOST_TEST((execute(Wait{"V", "C", 1}) == refused(Reason::malformed)));
+  BOOST_TEST((execute(Wait{"V", "C", "1"}) == refused(Reason::malformed)));
   ++rules;
-  BOOST_TEST((execute(Wait{"V", "C", 1}) != refused(Reason::malformed)));
+  BOOST_TEST((execute(Wait{"V", "C", "1"}) != refused(Reason::malformed)));
 }
 
 BOOST_FIXTURE_TEST_CASE(a_refused_change_or_party_changes_nothing, Site) {
   execute(Open{"V", "C", 3, {}}, 0);
-  execute(Party{"V", {1, 2}, "C", {}, {}});
+  execute(Party{{"V"}, {"1", "2"}, "C", {}, {}});
   machine.take_changed();
-  BOOST_TEST((execute(ChangeSuite{1, {}, "C-2", {}}).reason == Reason::suite_taken));
-  BOOST_TEST((execute(ChangeSuite{1, {}, "C-3", {}}, 2).reason == Reason::not_permitted));
-  BOOST_TEST((execute(Party{"V", {3, 4}, "C", {}, {}}).reason == Reason::sold_out));
-  BOOST_TEST((execute(Party{"V", {3, 4}, {}, {"C-3", "C-1"}, {}}).reason == Reason::suite_taken));
-  BOOST_TEST((execute(Party{"V", {3, 2}, "C", {}, {}}).reason == Reason::booking_exists));
+  BOOST_TEST((execute(ChangeSuite{"1", {}, "C-2", {}}).reason == Reason::suite_taken));
+  BOOST_TEST((execute(ChangeSuite{"1", {}, "C-3", {}}, 2).reason == Reason::not_permitted));
+  BOOST_TEST((execute(Party{{"V"}, {"3", "4"}, "C", {}, {}}).reason == Reason::sold_out));
+  BOOST_TEST((execute(Party{{"V"}, {"3", "4"}, {}, {"C-3", "C-1"}, {}}).reason == Reason::suite_taken));
+  BOOST_TEST((execute(Party{{"V"}, {"3", "2"}, "C", {}, {}}).reason == Reason::booking_exists));
   BOOST_TEST(machine.take_changed().empty());
 }
 
@@ -72,29 +72,29 @@ BOOST_FIXTURE_TEST_CASE(every_way_to_free_a_suite_serves_the_waitlist_in_order, 
   execute(Open{"V", "C", 4, {}}, 0);
   execute(Open{"V", "D", 1, {}}, 0);
   execute(CloseSuite{"V", "C-4"}, 0);
-  execute(Party{"V", {1, 2}, "C", {}, {}});
-  execute(Hold{{"V", {}, "C"}, 3, 1});
-  for (const BookingNumber number : {90u, 80u, 70u, 60u, 50u, 40u}) execute(Wait{"V", "C", number}, 2);
+  execute(Party{{"V"}, {"1", "2"}, "C", {}, {}});
+  execute(Hold{{{"V"}, {}, "C"}, "3", 1});
+  for (const std::uint64_t number : {90u, 80u, 70u, 60u, 50u, 40u}) execute(Wait{"V", "C", std::to_string(number)}, 2);
   reload(true);
-  execute(Cancel{1});
-  BOOST_TEST((execute(Reserve{{"V", "C-1", {}}, 1}).reason == Reason::suite_taken));
-  execute(ChangeSuite{2, {}, {}, "D"});
+  execute(Cancel{"1"});
+  BOOST_TEST((execute(Reserve{{{"V"}, "C-1", {}}, "1"}).reason == Reason::suite_taken));
+  execute(ChangeSuite{"2", {}, {}, "D"});
   BOOST_TEST(!machine.is_overdue(now));
   now = AgreedTime(2'000'000);
   BOOST_TEST(machine.is_overdue(now));
   execute(ReopenSuite{"V", "C-4"}, 0);
   execute(Extend{"V", "C", 5, {}}, 0);
-  for (BookingNumber i = 1; i <= 5; ++i) BOOST_TEST(suite_of(100 - 10 * i) == "C-" + std::to_string(i));
-  BOOST_TEST(std::get<WaitView>(execute(Show{{}, {}, 40}).view).place == 1u);
+  for (std::uint64_t i = 1; i <= 5; ++i) BOOST_TEST(suite_of(100 - 10 * i) == "C-" + std::to_string(i));
+  BOOST_TEST(std::get<WaitView>(execute(Show{{}, {}, "40"}).view).place == 1u);
 }
 
 BOOST_FIXTURE_TEST_CASE(a_closed_voyage_leaves_only_its_name, Site) {
   execute(Open{"V", "C", 2, {}}, 0);
-  execute(Hold{{"V", {}, "C"}, 1, 1});
+  execute(Hold{{{"V"}, {}, "C"}, "1", 1});
   now = AgreedTime(2'000'000);
-  execute(Party{"V", {2, 3}, "C", {}, 60});
+  execute(Party{{"V"}, {"2", "3"}, "C", {}, 60});
   execute(CloseSuite{"V", "C-1"}, 0);
-  execute(Wait{"V", "C", 4});
+  execute(Wait{"V", "C", "4"});
   reload(false);
   BOOST_TEST((execute(CloseVoyage{"V"}).reason == Reason::not_permitted));
   BOOST_TEST(std::get<ClosedView>(execute(CloseVoyage{"V"}, 0).view).bookings == 2u);
@@ -106,12 +106,16 @@ BOOST_FIXTURE_TEST_CASE(a_closed_voyage_leaves_only_its_name, Site) {
 BOOST_AUTO_TEST_CASE(the_model_objects_when_a_waiter_is_served_out_of_turn) {
   audit::OccupancyModel model;
   model.note(Open{"V", "C", 1, {}}, accepted(OpenView{"V", "C", 1}));
-  const Result first = accepted(BookingView{1, "V", "C-1", {}, {}});
-  model.note(Reserve{{"V", {}, "C"}, 1}, first);
-  for (const BookingNumber number : {2u, 3u})
-    model.note(Wait{"V", "C", number}, accepted(WaitView{number, "V", "C", 1}));
-  model.note(Cancel{1}, first);
-  BOOST_TEST(model.note(Show{{}, {}, 3}, accepted(BookingView{3, "V", "C-1", {}, {}})).has_value());
+  const Result first = accepted(BookingView{"1", {"V"}, "C-1", "C", ClientId(1), SuiteState::reserved, {}});
+  model.note(Reserve{{{"V"}, {}, "C"}, "1"}, first);
+  for (const std::uint64_t number : {2u, 3u})
+    model.note(Wait{"V", "C", std::to_string(number)},
+               accepted(WaitView{std::to_string(number), "V", "C", ClientId(1), 1}));
+  model.note(Cancel{"1"}, first);
+  BOOST_TEST(
+      model
+          .note(Show{{}, {}, "3"}, accepted(BookingView{"3", {"V"}, "C-1", "C", ClientId(1), SuiteState::reserved, {}}))
+          .size() == 1u);
 }
 
 BOOST_AUTO_TEST_CASE(the_machine_and_the_model_agree_after_every_random_command) {
@@ -124,7 +128,7 @@ BOOST_AUTO_TEST_CASE(the_machine_and_the_model_agree_after_every_random_command)
       site.now = AgreedTime(1000 * planned.at_ms);
       site.execute(planned.command, planned.client);
       if (planned.at_ms % 8 == 0) site.reload(planned.at_ms % 16 == 0);
-      std::map<audit::SuiteId, BookingNumber> occupied;
+      std::map<audit::SuiteId, BookingId> occupied;
       for (const auto& one : site.machine.occupied()) occupied[{one.voyage, one.suite}] = one.booking;
       BOOST_REQUIRE((occupied == site.occupancy.occupied()));
     }

@@ -97,7 +97,7 @@ BOOST_AUTO_TEST_CASE(requests_of_a_desk_in_one_slot_share_a_budget) {
 BOOST_AUTO_TEST_CASE(a_spent_budget_bars_listings_alone) {
   Copy copy;
   copy.open_largest();
-  const booking::Reserve reserve{{"V", std::nullopt, "A"}, 7};
+  const booking::Reserve reserve{{{"V"}, std::nullopt, "A"}, "7"};
   const Copy::Answer answer = copy.ask(kDesk, {kWhole, reserve, kWhole, Show{"V", "A-1", std::nullopt}});
   BOOST_TEST((answer.reasons == std::vector{Reason::none, Reason::none, Reason::too_much_at_once, Reason::none}));
 }
@@ -114,9 +114,9 @@ BOOST_AUTO_TEST_CASE(opening_suites_is_work_too) {
 BOOST_AUTO_TEST_CASE(looking_up_one_thing_costs_one_thing) {
   Copy copy;
   copy.open_largest();
-  const booking::Command each[] = {booking::Reserve{{"V", std::nullopt, "A"}, 7}, Show{"V", "B-10000", std::nullopt},
-                                   Show{std::nullopt, std::nullopt, 7}, Show{"V", "none", std::nullopt},
-                                   Show{"W", std::nullopt, std::nullopt}};
+  const booking::Command each[] = {booking::Reserve{{{"V"}, std::nullopt, "A"}, "7"},
+                                   Show{"V", "B-10000", std::nullopt}, Show{std::nullopt, std::nullopt, "7"},
+                                   Show{"V", "none", std::nullopt}, Show{"W", std::nullopt, std::nullopt}};
   for (const booking::Command& command : each) BOOST_TEST(copy.ask(kDesk, {command}).work == kWorkPerCommand);
 }
 
@@ -130,8 +130,8 @@ BOOST_AUTO_TEST_CASE(an_unknown_suite_is_told_with_the_classes_there_are) {
   ask(Open{"V", "Inside", 2, {}});
   ask(Open{"V", "Balcony", 2, {}});
   const booking::Result expected{false, Reason::unknown_suite, booking::ClassesView{"V", {"Balcony", "Inside"}, 2}};
-  BOOST_TEST((ask(booking::Reserve{{"V", std::nullopt, "balcony"}, 1}) == expected));
-  BOOST_TEST((ask(booking::Reserve{{"V", "Inside-3", std::nullopt}, 1}) == expected));
+  BOOST_TEST((ask(booking::Reserve{{{"V"}, std::nullopt, "balcony"}, "1"}) == expected));
+  BOOST_TEST((ask(booking::Reserve{{{"V"}, "Inside-3", std::nullopt}, "1"}) == expected));
   BOOST_TEST((ask(Show{"V", "Inside-3", std::nullopt}) == expected));
   for (int i = 0; i < 20; ++i) ask(Open{"V", "Z" + std::to_string(i), 1, {}});
   const booking::Result many = ask(Show{"V", "Inside-3", std::nullopt});

@@ -16,9 +16,11 @@ using booking::Reserve;
 
 constexpr std::uint32_t kBundle = 256;
 
-Bytes reservation(std::uint64_t number) { return booking::encode(Reserve{{"V", std::nullopt, "A"}, number, {}}); }
-Bytes cancellation(std::uint64_t number) { return booking::encode(Cancel{number, {}}); }
-Bytes booking_key(std::uint64_t number) { return Writer().u8('b').u8('b').ordered_u64(number).take(); }
+Bytes reservation(std::uint64_t number) {
+  return booking::encode(Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(number), {}});
+}
+Bytes cancellation(std::uint64_t number) { return booking::encode(Cancel{std::to_string(number), {}}); }
+Bytes booking_key(std::uint64_t number) { return to_bytes("bb" + std::to_string(number)); }
 
 // One replica's state. Each slot has one request of client 0, the operator.
 struct Copy {
@@ -54,7 +56,7 @@ struct Copy {
       BOOST_TEST((!record.value || unseal_value(record.table, record.key, *record.value)));
       keys.push_back(record.key);
     }
-    std::erase_if(keys, [](const Bytes& key) { return leaf_key(key).size() != booking_key(0).size(); });
+    std::erase_if(keys, [](const Bytes& key) { return !as_text(leaf_key(key)).starts_with("bb"); });
     return keys;
   }
 
@@ -134,7 +136,7 @@ BOOST_AUTO_TEST_CASE(what_did_not_change_is_not_saved_again) {
 BOOST_AUTO_TEST_CASE(a_list_beside_a_change_is_not_kept) {
   Copy copy;
   const Bytes listing = booking::encode(booking::Show{"V", std::nullopt, std::nullopt});
-  const Bytes own = booking::encode(booking::Show{std::nullopt, std::nullopt, 1});  // not there yet
+  const Bytes own = booking::encode(booking::Show{std::nullopt, std::nullopt, "1"});  // not there yet
   const Request request =
       make_request(ClientId(0), RequestNumber(7), encode_commands({own, reservation(1), listing}), Signature{});
   const auto shared = std::make_shared<const Request>(request);

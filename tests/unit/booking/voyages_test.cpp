@@ -1,0 +1,248 @@
+// One suite over several voyages, repeated commands, longer holds, and tombstones.
+#include <boost/test/data/monomorphic.hpp>
+#include <boost/test/data/test_case.hpp>
+#include <boost/test/unit_test.hpp>
+#include <random>
+
+#include "booking/booking_machine.hpp"
+
+namespace breakwater::booking::voyages_test {
+namespace {
+
+constexpr std::uint64_t kSecond = 1'000'000;
+constexpr std::uint32_t kOperator = 0, kOther = 2;
+using Names = std::vector<std::string>;
+
+Names nights(int first, int count) {
+  Names all;
+  for (int i = first; i < first + count; ++i) all.push_back("N" + std::to_string(i));
+  return all;
+}
+
+// The voyages N1 to N4 have the suites C-1 to C-3.
+struct Hotel {
+  Hotel() {
+    for (const std::string& night : nights(1, 4)) execute(Open{night, "C", 3, {}}, kOperator);
+  }
+  Applied apply(const Command& command, std::uint32_t client = 1, std::uint64_t work = kMaxExtraWork) {
+    const ClientRole role = client == kOperator ? ClientRole::operator_role : ClientRole::writer;
+    return machine.apply(encode(command), {ClientId(client), role, now, work, settings});
+  }
+  Result ask(const Command& command, std::uint32_t client = 1) {
+    return decode_result(apply(command, client).result).value();
+  }
+  // The suite or the reason; "again" marks a refusal that shows the booking.
+  std::string execute(const Command& command, std::uint32_t client = 1) {
+    const Result result = ask(command, client);
+    if (result.reason == Reason::booking_exists && result.view.index() != 0) return "again";
+    if (!result.accepted) return std::string(name_of(result.reason));
+    const auto* const view = std::get_if<BookingView>(&result.view);
+    return view == nullptr ? "accepted" : view->suite;
+  }
+  BookingView show(const BookingId& id) { return std::get<BookingView>(ask(Show{{}, {}, id}).view); }
+  std::string occupied() const {
+    std::string all;
+    for (const auto& one : machine.occupied()) all += one.voyage + "/" + one.suite + "=" + one.booking + " ";
+    return all;
+  }
+  void restart() {
+    for (const Bytes& key : machine.take_changed()) {
+      if (const auto value = machine.leaf(key)) leaves[key] = *value;
+      else leaves.erase(key);
+    }
+    machine.clear();
+    for (const auto& [key, value] : leaves) BOOST_REQUIRE(machine.load_leaf(key, value));
+  }
+  void pass(std::uint64_t seconds) { now = now.plus(seconds * kSecond); }
+
+  BookingMachine machine;
+  AgreedTime now{kSecond};
+  ServiceSettings settings;
+  std::map<Bytes, Bytes> leaves;
+};
+
+BOOST_FIXTURE_TEST_SUITE(booking_voyages, Hotel)
+
+BOOST_AUTO_TEST_CASE(a_stay_takes_one_suite_on_all_nights_or_on_none) {
+  execute(Reserve{{{"N1"}, "C-1"}, "a"});
+  execute(Reserve{{{"N3"}, "C-2"}, "b"});
+  BOOST_TEST(execute(Reserve{{nights(1, 3), "C-2"}, "c"}) == "suite_taken");
+  BOOST_TEST(execute(Reserve{{nights(3, 3), {}, "C"}, "c"}) == "unknown_voyage");
+  BOOST_TEST(execute(Reserve{{nights(1, 3), {}, "C"}, "c"}) == "C-3");
+  BOOST_TEST(execute(Reserve{{nights(1, 3), {}, "C"}, "d"}) == "sold_out");  // though each night has a free suite
+  restart();
+  BOOST_TEST(occupied() == "N1/C-1=a N1/C-3=c N2/C-3=c N3/C-2=b N3/C-3=c ");
+  execute(Cancel{"c"});
+  BOOST_TEST(occupied() == "N1/C-1=a N3/C-2=b ");
+}
+
+BOOST_AUTO_TEST_CASE(an_expired_stay_serves_the_waitlist_of_each_night) {
+  execute(Party{nights(1, 2), {"a", "b", "c"}, "C", {}, 5});
+  execute(Confirm{"a"});
+  execute(Confirm{"c"});
+  execute(Wait{"N2", "C", "w"});
+  pass(5);
+  BOOST_TEST(machine.is_overdue(now));
+  BOOST_TEST(show("w").suite == "C-2");
+  BOOST_TEST(occupied() == "N1/C-1=a N1/C-3=c N2/C-1=a N2/C-2=w N2/C-3=c ");
+}
+
+BOOST_AUTO_TEST_CASE(a_change_may_overlap_the_stay_that_it_replaces) {
+  execute(Reserve{{nights(1, 2), "C-2"}, "a"});
+  execute(Reserve{{{"N1"}, "C-1"}, "b"});
+  execute(Reserve{{{"N4"}, "C-2"}, "c"});
+  BOOST_TEST(execute(ChangeSuite{"a", nights(1, 3), {}, "C"}) == "C-2");  // its own suite is the lowest
+  BOOST_TEST(execute(ChangeSuite{"a", nights(1, 4), "C-2"}) == "suite_taken");
+  BOOST_TEST(show("a").voyages == nights(1, 3));
+  execute(Cancel{"b"});
+  BOOST_TEST(execute(ChangeSuite{"a", {"N3", "N2", "N1"}, {}, "C"}) == "C-2");  // it fits already
+  BOOST_TEST(execute(ChangeSuite{"a", nights(2, 3), {}, "C"}) == "C-1");
+  BOOST_TEST(execute(ChangeSuite{"a", {}, "C-3"}) == "C-3");
+  BOOST_TEST(occupied() == "N2/C-3=a N3/C-3=a N4/C-2=c N4/C-3=a ");
+}
+
+BOOST_AUTO_TEST_CASE(closing_one_voyage_leaves_the_others) {
+  execute(Reserve{{nights(1, 2), {}, "C"}, "a"});
+  execute(Hold{{nights(1, 2), {}, "C"}, "expired", 1});
+  pass(1);
+  restart();
+  execute(CloseVoyage{"N1"}, kOperator);
+  execute(Open{"other", "D", 1, {}}, kOperator);  // it takes the closed voyage's place in memory
+  restart();
+  BOOST_TEST(occupied() == "N2/C-1=a ");
+  BOOST_TEST(execute(Confirm{"expired"}) == "hold_expired");
+  execute(CloseVoyage{"N2"}, kOperator);
+  restart();
+  for (const char* id : {"a", "expired"}) BOOST_TEST(execute(Confirm{id}) == "unknown_booking");
+}
+
+// The voyages have different suites, and a name may have another class on another voyage.
+BOOST_DATA_TEST_CASE(a_class_takes_the_lowest_suite_that_is_free_on_all, boost::unit_test::data::xrange(1u, 9u), seed) {
+  std::mt19937 random(seed);
+  const Names voyages = nights(10, 5);
+  std::map<std::string, std::set<unsigned>> free;
+  for (const std::string& voyage : voyages) {
+    Names of_class, others{"X"};
+    for (unsigned i = 1; i <= 40; ++i) {
+      const auto kind = random() % 12;
+      if (kind == 0) others.push_back("S" + std::to_string(i));
+      if (kind < 2) continue;
+      of_class.push_back("S" + std::to_string(i));
+      free[voyage].insert(i);
+    }
+    execute(Open{voyage, "C", 0, of_class}, kOperator);
+    execute(Open{voyage, "D", 0, others}, kOperator);
+  }
+  for (int id = 0; id < 120; ++id) {
+    Names stay = voyages;
+    std::ranges::shuffle(stay, random);
+    stay.resize(1 + random() % 4);
+    std::string expected = "sold_out";
+    for (unsigned i = 1; i <= 40 && expected == "sold_out"; ++i) {
+      if (!std::ranges::all_of(stay, [&](const std::string& voyage) { return free[voyage].contains(i); })) continue;
+      expected = "S" + std::to_string(i);
+      for (const std::string& voyage : stay) free[voyage].erase(i);
+    }
+    BOOST_REQUIRE_EQUAL(execute(Reserve{{stay, {}, "C"}, std::to_string(id)}), expected);
+  }
+}
+
+BOOST_AUTO_TEST_CASE(a_search_stops_at_the_budget_and_changes_nothing) {
+  for (const char* voyage : {"odd", "even"}) execute(Open{voyage, "C", 201, {}}, kOperator);
+  for (int i = 1; i <= 200; ++i)
+    execute(Reserve{{{i % 2 == 0 ? "even" : "odd"}, "C-" + std::to_string(i)}, std::to_string(i)});
+  machine.take_changed();
+  const Reserve both{{{"odd", "even"}, {}, "C"}, "both"};
+  const Applied stopped = apply(both, 1, 10);
+  BOOST_TEST((stopped.is_over_budget && stopped.extra_work == 10));
+  BOOST_TEST(machine.take_changed().empty());
+  BOOST_TEST(apply(both).extra_work == kWorkPerVoyage + 200 / kSearchStepsPerWork);
+  BOOST_TEST(show("both").suite == "C-201");
+}
+
+BOOST_AUTO_TEST_CASE(only_the_same_command_of_the_owner_counts_as_a_repeat) {
+  const Target stay{nights(1, 2), {}, "C"};
+  execute(Hold{stay, "a", 60});
+  execute(Open{"N1", "D", 1, {}}, kOperator);
+  execute(Open{"N2", "D", 1, {}}, kOperator);
+  for (int confirmed = 0; confirmed < 2; ++confirmed) {
+    restart();
+    BOOST_TEST(execute(Hold{stay, "a", 60}) == "again");
+    BOOST_TEST(execute(Hold{{{"N2", "N1"}, "C-1"}, "a", 60}) == "again");
+    for (const std::uint32_t client : {kOther, kOperator})
+      BOOST_TEST(execute(Hold{stay, "a", 60}, client) == "booking_exists");
+    const Command others[] = {Hold{stay, "a", 900},
+                              Hold{stay, "a", 59},
+                              Reserve{stay, "a"},
+                              Hold{{nights(1, 1), {}, "C"}, "a", 60},
+                              Hold{{nights(1, 3), {}, "C"}, "a", 60},
+                              Hold{{nights(1, 2), "C-2"}, "a", 60},
+                              Hold{{nights(1, 2), {}, "D"}, "a", 60},
+                              Party{nights(1, 2), {"a", "b"}, "C", {}, 60},
+                              Wait{"N1", "C", "a"}};
+    for (const Command& other : others) BOOST_TEST(execute(other) == "booking_exists");
+    execute(Confirm{"a"});
+  }
+  execute(Reserve{{{"N1"}, {}, "D"}, "b"});
+  execute(Wait{"N1", "D", "w"});
+  BOOST_TEST(execute(Wait{"N1", "D", "w"}) == "again");
+  BOOST_TEST(execute(Wait{"N1", "D", "w"}, kOther) == "booking_exists");
+  BOOST_TEST(execute(Wait{"N2", "D", "w"}) == "booking_exists");
+  BOOST_TEST(execute(Reserve{{{"N1"}, {}, "D"}, "w"}) == "booking_exists");
+}
+
+BOOST_AUTO_TEST_CASE(prolong_only_ever_makes_a_hold_longer) {
+  execute(Hold{{nights(1, 2), {}, "C"}, "a", 60});
+  execute(Reserve{{{"N1"}, {}, "C"}, "r"});
+  pass(50);
+  BOOST_TEST(execute(Prolong{"a", 9}) == "hold_is_longer");
+  BOOST_TEST(execute(Prolong{"a", 0}) == "malformed");
+  BOOST_TEST(execute(Prolong{"a", kMaxHoldSeconds.default_value + 1}) == "malformed");
+  BOOST_TEST(execute(Prolong{"a", 100}, kOther) == "not_permitted");
+  BOOST_TEST(execute(Prolong{"r", 100}) == "not_held");
+  restart();
+  BOOST_TEST(execute(Prolong{"a", 100}) == "C-1");
+  pass(99);
+  BOOST_TEST(show("a").hold_expires_us.value() == now.value + kSecond);
+  restart();
+  BOOST_TEST(show("a").hold_expires_us.value() == now.value + kSecond);
+  pass(1);
+  BOOST_TEST(execute(Prolong{"a", 100}) == "hold_expired");
+}
+
+BOOST_AUTO_TEST_CASE(a_tombstone_stops_guarded_commands_for_the_window) {
+  const Target any{{"N1"}, {}, "C"};
+  const Guard guard{.unless_cancelled = true};
+  execute(Reserve{any, "a", guard});
+  execute(Cancel{"a"});
+  BOOST_TEST(execute(Reserve{any, "a", guard}) == "C-1");  // a plain cancel leaves none
+  execute(Cancel{"a", {}, true}, kOperator);
+  BOOST_TEST(execute(Reserve{any, "a"}) == "C-1");
+  execute(Cancel{"a"});
+  pass(kIdempotencyWindow.default_value);
+  restart();
+  const Command late[] = {Reserve{any, "a", guard}, Hold{any, "a", 5, guard}, Wait{"N1", "C", "a", guard},
+                          Party{{"N1"}, {"b", "a"}, "C", {}, {}, guard}};
+  for (const Command& command : late) BOOST_TEST(execute(command) == "booking_cancelled");
+  pass(1);
+  BOOST_TEST(execute(Reserve{any, "a", guard}) == "C-1");
+}
+
+BOOST_AUTO_TEST_CASE(a_cancel_without_room_for_its_tombstone_keeps_the_booking) {
+  settings.set(kIdempotencyTableBytes, 1);
+  for (const char* id : {"a", "b"}) execute(Reserve{{{"N1"}, {}, "C"}, id});
+  BOOST_TEST(execute(Cancel{"a", {}, true}) == "C-1");
+  BOOST_TEST(execute(Cancel{"b", {}, true}) == "too_many_tombstones");
+  pass(kIdempotencyWindow.default_value + 1);
+  BOOST_TEST(execute(Cancel{"b", {}, true}) == "C-2");
+}
+
+BOOST_AUTO_TEST_CASE(a_class_cannot_be_extended_to_fewer_suites) {
+  BOOST_TEST(execute(Extend{"N1", "C", 2, {}}, kOperator) == "voyage_exists");
+  BOOST_TEST(execute(Extend{"N1", "C", 3, {}}, kOperator) == "accepted");
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace
+}  // namespace breakwater::booking::voyages_test

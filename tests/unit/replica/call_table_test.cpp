@@ -1,0 +1,202 @@
+// Calls execute once, whatever request carries them.
+#include "replica/call_table.hpp"
+
+#include <boost/test/unit_test.hpp>
+
+#include "crypto/batch.hpp"
+#include "replica/application.hpp"
+#include "replica/leaf_keys.hpp"
+#include "store/layout.hpp"
+
+namespace breakwater::call_table_test {
+namespace {
+
+constexpr std::uint64_t kSecond = 1'000'000, kWindow = 60, kTableBytes = 1 << 20;
+constexpr ClientId kOne(1), kTwo(2), kReader(3);
+
+// A command is a letter and a number. The result counts the commands that ran. "w7" costs 7 units of work, and "r7"
+// has a result of 7 bytes.
+struct Counter final : StateMachine {
+  Applied apply(ByteView command, const CommandContext& context) override {
+    const std::uint64_t number = std::strtoull(std::string(as_text(command.subspan(1))).c_str(), nullptr, 10);
+    const std::uint64_t work = command[0] == 'w' ? number : 0;
+    if (work > context.extra_work_left) return {to_bytes("too much"), 0, true};
+    ++count;
+    return {command[0] == 'r' ? Bytes(number, 'r') : to_bytes(std::to_string(count)), work};
+  }
+  std::uint64_t extra_work(ByteView, const CommandContext&) const override { return 0; }
+  bool only_reads(ByteView) const override { return false; }
+  Applied read(ByteView, const CommandContext&) const override { return {}; }
+  std::vector<Bytes> take_changed() override { return {}; }
+  std::optional<Bytes> leaf(ByteView) const override { return std::nullopt; }
+  std::size_t changes() const override { return 0; }
+  bool load_leaf(ByteView, ByteView) override { return false; }
+  void clear() override {}
+  int count = 0;
+};
+
+using Commands = std::vector<Bytes>;
+
+Commands call(const std::string& key, const std::string& command = "x", AgreedTime deadline = {}) {
+  return {encode(CallHeader{1, deadline, key}), to_bytes(command)};
+}
+Commands operator+(Commands a, const Commands& b) {
+  a.insert(a.end(), b.begin(), b.end());
+  return a;
+}
+
+struct Group {
+  Group() {
+    for (const ClientId id : {kOne, kTwo, kReader})
+      roster.add_client(id, {PublicKey{}, id == kReader ? ClientRole::reader : ClientRole::writer});
+    GroupRules rules;
+    rules.service.set(kIdempotencyWindow, kWindow).set(kIdempotencyTableBytes, kTableBytes);
+    application.emplace(machine, roster, rules);
+  }
+  // "STATUS:RESULT " for each command, with at most 8 bytes of the result.
+  std::string send(const Commands& commands, ClientId client = kOne) {
+    ++slot;
+    const auto request =
+        std::make_shared<const Request>(make_request(client, RequestNumber(slot), encode_commands(commands), {}));
+    last = application->apply({SequenceNumber(slot), ViewNumber(0), make_batch(now, {request}), false}).at(0).results;
+    std::string text;
+    for (const CommandOutcome& one : outcomes_of(*decode_commands(request->body), last.list()))
+      text += std::string(name_of(one.status)) + ":" + std::string(as_text(one.result).substr(0, 8)) + " ";
+    return text;
+  }
+  // Goes on from a checkpoint, whose leaves come in the order of their buckets. The root must stay.
+  void restart() {
+    const Digest root = application->root();
+    for (const Record& record : application->take_unsaved()) {
+      if (!record.value) leaves.erase(record.key);
+      else leaves[record.key] = to_bytes(as_text(*unseal_value(record.table, record.key, *record.value)));
+    }
+    application->clear();
+    for (const auto& [key, value] : leaves) BOOST_REQUIRE(application->load(leaf_key(key), value));
+    BOOST_REQUIRE((application->root() == root));
+  }
+  // Returns how many calls the table takes.
+  int fill(ClientId client, const std::string& prefix) {
+    int calls = 0;
+    while (send(call(prefix + std::to_string(calls), "r2000"), client).starts_with("executed")) ++calls;
+    return calls;
+  }
+  std::ptrdiff_t pages() const {
+    return std::ranges::count_if(leaves, [](const auto& leaf) { return leaf_key(leaf.first)[0] == 'c'; });
+  }
+
+  Roster roster;
+  Counter machine;
+  std::optional<Application> application;
+  AgreedTime now{kSecond};
+  std::uint64_t slot = 0;
+  Results last;
+  std::map<Bytes, Bytes> leaves;
+};
+
+BOOST_FIXTURE_TEST_SUITE(call_table, Group)
+
+BOOST_AUTO_TEST_CASE(all_attempts_get_the_first_outcome_for_the_window) {
+  BOOST_TEST(send(call("k") + call("k") + call("") + call("")) == "executed:1 repeated:1 executed:2 executed:3 ");
+  BOOST_TEST(send(call("k", "y")) == "key_reused: ");
+  BOOST_TEST(send(call("k"), kTwo) == "executed:4 ");  // each client has its own keys
+  now = now.plus(kWindow * kSecond);
+  restart();
+  BOOST_TEST(send(call("k")) == "repeated:1 ");
+  BOOST_TEST((decode_call_result(last[0])->slot == SequenceNumber(1) && last[1].empty()));
+  now = now.next();
+  BOOST_TEST(send(call("k")) == "executed:5 ");
+  restart();
+  BOOST_TEST(send(call("k")) == "repeated:5 ");
+}
+
+// The page with the older record of the key expires first.
+BOOST_AUTO_TEST_CASE(a_key_that_is_used_again_outlives_its_first_page) {
+  send(call("k"));
+  now = now.plus(kSecond);
+  send(call("filler", "r20000"));
+  now = now.plus((kWindow - 1) * kSecond + 1);
+  BOOST_TEST(send(call("k")) == "executed:3 ");
+  restart();
+  now = now.plus(kSecond);
+  BOOST_TEST(send(call("k")) == "repeated:3 ");
+  restart();
+  BOOST_TEST(pages() == 1);
+}
+
+BOOST_AUTO_TEST_CASE(nothing_executes_after_its_deadline) {
+  const AgreedTime deadline = now;
+  BOOST_TEST(send(call("in time", "x", deadline)) == "executed:1 ");
+  now = now.next();
+  BOOST_TEST(send(call("in time", "x", deadline)) == "repeated:1 ");
+  BOOST_TEST(send(call("", "x", deadline) + call("late", "x", deadline)) == "deadline_passed: deadline_passed: ");
+  BOOST_TEST(send(call("late")) == "deadline_passed: ");  // that refusal was the call's outcome
+  BOOST_TEST(machine.count == 1);
+}
+
+BOOST_AUTO_TEST_CASE(a_full_table_forgets_nothing_and_leaves_room_for_others) {
+  const int first = fill(kOne, "a"), second = fill(kTwo, "a");
+  BOOST_TEST((first > 230 && first < 263));  // half of the table
+  BOOST_TEST((second > first / 2 - 3 && second < first / 2 + 3));
+  restart();
+  BOOST_TEST(send(call("new") + call("a0", "r2000") + call("")).starts_with("table_full: repeated:rrrrrrrr executed:"));
+  now = now.plus(kWindow * kSecond + 1);
+  BOOST_TEST(fill(kTwo, "b") == first);
+  now = now.plus(kWindow * kSecond + 1);
+  for (int i = 0; i < 40; ++i) send({to_bytes("x")});
+  restart();
+  BOOST_TEST(pages() == 0);
+}
+
+BOOST_AUTO_TEST_CASE(a_call_that_meets_a_spent_budget_has_no_outcome_yet) {
+  BOOST_TEST(send(call("a", "w19999") + call("b", "w2") + call("c")) == "executed:1 busy: executed:2 ");
+  BOOST_TEST(send(call("b", "w2")) == "executed:3 ");
+  BOOST_TEST(send(call("d", "w20001")) == "executed:too much ");  // it would never fit
+}
+
+BOOST_AUTO_TEST_CASE(repeats_of_long_results_stay_within_the_budget) {
+  send(call("long", "r200000") + call("too long", "r300000"));
+  BOOST_TEST(send(call("too long", "r300000")) == "results_dropped: ");
+  Commands many;
+  for (int i = 0; i < 128; ++i) many = many + call("long", "r200000");
+  BOOST_TEST(send(many).ends_with("busy: "));
+  std::size_t bytes = 0;
+  for (const Bytes& result : last) bytes += result.size();
+  BOOST_TEST((bytes > 2'000'000 && bytes < kMaxCachedBytesPerSession));
+  BOOST_TEST(machine.count == 2);
+}
+
+BOOST_AUTO_TEST_CASE(a_reader_leaves_nothing_in_the_table) {
+  send(call("k"), kReader);
+  restart();
+  BOOST_TEST(pages() == 0);
+}
+
+BOOST_AUTO_TEST_CASE(a_header_without_its_commands_or_inside_a_call_is_an_ordinary_command) {
+  const Bytes of_two = encode(CallHeader{2, {}, "k"});
+  BOOST_TEST(send({of_two, to_bytes("x")}) == "executed:1 executed:2 ");
+  for (const char* expected : {"executed:3 executed:4 ", "repeated:3 repeated:4 "})
+    BOOST_TEST(send(Commands{of_two} + call("inner")) == expected);
+}
+
+BOOST_AUTO_TEST_CASE(golden_bytes) {
+  BOOST_TEST(to_hex(encode(CallHeader{2, AgreedTime(0x0a), "k"})) == "8502000a00000000000000010000006b");
+  BOOST_TEST(to_hex(encode(CallResult{CallStatus::repeated, SequenceNumber(7), {{0xff}}})) ==
+             "0107000000000000000100000001000000ff");
+}
+
+BOOST_AUTO_TEST_CASE(pages_that_do_not_decode_are_refused) {
+  ExpiringTable table("c");
+  table.add(kOne, {}, to_bytes("value"), now);
+  const Bytes key = table.take_changed().at(0), page = table.leaf(key).value();
+  for (std::size_t size = 0; size < page.size(); ++size)
+    BOOST_TEST(!ExpiringTable("c").load_leaf(key, ByteView(page).first(size)));
+  BOOST_TEST(!ExpiringTable("c").load_leaf(ByteView(key).first(5), page));
+  BOOST_TEST(!table.load_leaf(key, page));  // twice
+  BOOST_TEST(ExpiringTable("c").load_leaf(key, page));
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace
+}  // namespace breakwater::call_table_test
