@@ -9,8 +9,15 @@ groups:
         annotations:
           summary: "Prometheus cannot reach the gateway, so no other alert can fire."
           runbook: monitoring.md#breakwatergatewaydown
+      - alert: BreakwaterForked
+        expr: breakwater_verdict{verdict="forked"} == 1
+        for: 0s
+        labels: {severity: critical}
+        annotations:
+          summary: "Agreement is broken, so suites may be sold twice."
+          runbook: monitoring.md#breakwaterforked
       - alert: BreakwaterGroupStuck
-        expr: breakwater_faults_left < 0
+        expr: breakwater_faults_left < 0 unless on (instance) breakwater_verdict{verdict="forked"} == 1
         for: 30s
         labels: {severity: critical}
         annotations:
@@ -79,3 +86,47 @@ groups:
         annotations:
           summary: "Replica {{ $labels.replica }} hears nothing from replica {{ $labels.peer }}, which runs."
           runbook: monitoring.md#breakwaterlinksilent
+  - name: breakwater-gateway
+    rules:
+      - alert: BreakwaterGatewayCannotWrite
+        expr: breakwater_gateway_ready{for="writes"} == 0 unless on (instance) breakwater_faults_left < 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Gateway {{ $labels.instance }} cannot book, although a quorum answers."
+          runbook: monitoring.md#breakwatergatewaycannotwrite
+      - alert: BreakwaterGatewayCannotRead
+        expr: breakwater_gateway_ready{for="reads"} == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "Gateway {{ $labels.instance }} has no state to answer reads from."
+          runbook: monitoring.md#breakwatergatewaycannotread
+      - alert: BreakwaterGatewayStale
+        expr: breakwater_gateway_state_age_seconds > 30 unless on (instance) breakwater_faults_left < 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Gateway {{ $labels.instance }} answers reads from an old state."
+          runbook: monitoring.md#breakwatergatewaystale
+      - alert: BreakwaterWritesFailing
+        expr: rate(breakwater_gateway_writes_total{outcome=~"unknown|not_sent"}[2m]) / on (instance) group_left sum by (instance) (rate(breakwater_gateway_writes_total[2m])) > 0.01
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: "Over 1% of the writes at gateway {{ $labels.instance }} end as {{ $labels.outcome }}."
+          runbook: monitoring.md#breakwaterwritesfailing
+      - alert: BreakwaterWritesSlow
+        expr: histogram_quantile(0.99, sum by (instance, le) (rate(breakwater_gateway_answer_seconds_bucket{method=~"PUT|POST|DELETE"}[5m]))) > 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Over 1% of the writes at gateway {{ $labels.instance }} take more than a second."
+          runbook: monitoring.md#breakwaterwritesslow
+      - alert: BreakwaterGatewayCrowded
+        expr: breakwater_gateway_connections > 900 or breakwater_gateway_streams > 15000
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Gateway {{ $labels.instance }} is near its limit of connections or streams."
+          runbook: monitoring.md#breakwatergatewaycrowded

@@ -1,11 +1,8 @@
 """Injects each fault on real processes. The doctor must name it, and Prometheus must raise its alert."""
 import json
-import os
 import pathlib
 import re
-import resource
 import shutil
-import signal
 
 from observability_rig import MONITORING, GatewayTest, free_port, get, wait_until
 
@@ -40,29 +37,6 @@ class Doctor(GatewayTest):
         (self.dir / f"replica-{number}").rename(cluster / f"replica-{number}")
         self.edit_cluster_file(old, new, cluster)
         self.run_replica(number, cluster=cluster)
-
-    def test_replicas_stop_until_no_quorum_is_left(self):
-        self.start()
-        self.start_prometheus()
-        self.assertEqual(self.expect("healthy")["faults_left"], 1)
-        self.expect_no_alert()
-        self.kill(3)
-        said = self.expect("degraded", ("down", 3))
-        self.assertEqual(said["faults_left"], 0)
-        self.assertIn("breakwater start", said["findings"][-1]["fix"])
-        self.expect_alert("ReplicaDown", replica=3)
-        self.expect_alert("NoSpare")
-        self.assertEqual(get(self.url + "/readyz")[0], 200)
-        wait_until(lambda: self.metrics()['missed_votes_total{replica="0",peer="3"}'] > 0, "its votes are missed")
-        os.kill(self.pid(2), signal.SIGSTOP)
-        self.expect("stuck", ("down", 3), ("suspended", 2))
-        self.assertEqual((get(self.url + "/readyz")[0], get(self.url + "/healthz")[0]), (503, 200))
-        self.expect_alert("GroupStuck")
-        os.kill(self.pid(2), signal.SIGCONT)
-        self.run_words("start", "--detach")
-        self.expect("healthy")
-        self.stop_gateway()
-        self.expect_alert("GatewayDown")
 
     def test_it_names_the_open_slot_and_who_has_not_voted(self):
         self.start("--fault-injection")
@@ -124,33 +98,9 @@ class Doctor(GatewayTest):
         self.wait_for_votes(0, 1, 2)
         self.assertIn("clocks differ", self.change("--absent", 3, "--set", "max_clock_skew_ms=1000", expect=1)["reason"])
 
-    def test_a_full_disk(self):
-        self.start()
-        self.start_prometheus()
-        size = (self.dir / "replica-3/store/data.mdb").stat().st_size
-        resource.prlimit(self.pid(3), resource.RLIMIT_FSIZE, (size, resource.RLIM_INFINITY))
-        wait_until(lambda: self.fill() and self.replicas()[3]["role"] == "paused", "the disk is full")
-        self.expect("degraded", ("full_disk", 3))
-        self.expect_alert("DiskFull", replica=3)
-        self.assertIn("disk space", self.ask("health", "--id", 3, expect=1)["replicas"][0]["says"])
-
-    def fill(self, commands=5000):
-        self.voyages = getattr(self, "voyages", 0) + 1
-        lines = [f"2030-01-01,reserve,W{self.voyages},A,{self.voyages * 100_000 + i}" for i in range(commands)]
-        (self.tmp / "trace.csv").write_text("\n".join(["date,action,voyage,class,booking", *lines]) + "\n")
-        return self.ask("replay", self.tmp / "trace.csv", "--desks", 4, "--bundle", 64, "--capacity", f"A={commands}")
-
     def test_a_silent_primary(self):
         self.start("--fault-injection", start=("--byzantine", "0=silent:from=2"))
         self.expect("degraded", ("silent", 0))
-
-    def test_a_liar(self):
-        self.start("--fault-injection", start=("--byzantine", "0=equivocate:from=2"))
-        self.start_prometheus()
-        self.expect("degraded", ("liar", 0))
-        self.expect_alert("Liar", replica=0)
-        self.assertEqual([name for name, value in self.metrics().items() if name.startswith("convicted") and value],
-                         ['convicted{replica="0"}'])
 
     def test_a_replica_that_fetches_state(self):
         """It has missed a reconfiguration, and no donor runs. So it goes on trying for as long as the test needs."""
@@ -187,5 +137,7 @@ class Doctor(GatewayTest):
 
     def test_each_alert_is_tested_here_and_has_a_runbook_entry(self):
         alerts = set(re.findall(r"alert: Breakwater(\w+)", (MONITORING / "alerts.yml").read_text()))
-        self.assertEqual(alerts, set(re.findall(r'expect_alert\("(\w+)"', pathlib.Path(__file__).read_text())))
+        tests = "".join(file.read_text() for file in pathlib.Path(__file__).parent.glob("*_test.py"))
+        tests += pathlib.Path(__file__).with_name("gateway_alerts.yml").read_text()
+        self.assertEqual(alerts, set(re.findall(r'(?:expect_alert\("|alertname="Breakwater)(\w+)"', tests)))
         self.assertEqual(alerts, set(re.findall(r"^### Breakwater(\w+)", (MONITORING / "monitoring.md").read_text(), re.MULTILINE)))

@@ -55,6 +55,7 @@ class Gateway(GatewayTest):
         self.start_prometheus()
         subprocess.run([promtool, "check", "metrics"], input=get(self.url + "/metrics")[1], text=True, check=True)
         subprocess.run([promtool, "check", "rules", MONITORING / "alerts.yml"], check=True, stdout=subprocess.DEVNULL)
+        subprocess.run([promtool, "test", "rules", Path(__file__).with_name("gateway_alerts.yml")], check=True, stdout=subprocess.DEVNULL)
         self.start_load()
         for panel in json.loads((MONITORING / "dashboard.json").read_text())["panels"]:
             query = panel["targets"][0]["expr"].replace("$gateway", self.url.removeprefix("http://")).replace("$__rate_interval", "1m")

@@ -3,12 +3,15 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <future>
 #include <iostream>
 #include <thread>
 
+#include "app/admin/health/health_check.hpp"
 #include "app/admin/stores/proof_file.hpp"
 #include "app/gateway/api/reads.hpp"
 #include "app/gateway/dashboard/page.hpp"
+#include "app/gateway/health_probe.hpp"
 #include "core/printable.hpp"
 #include "sdk/config/cluster_dir.hpp"
 #include "sdk/config/key_files.hpp"
@@ -31,7 +34,7 @@ HttpResponse receipt_response(const ClusterDir& known) {
   try {
     return {200,
             "text/html; charset=utf-8",
-            receipt_page(open_again(known).config.chain()),
+            receipt_page(open_again(known).config),
             {{"Content-Security-Policy", "frame-ancestors 'none'"}}};
   } catch (const std::runtime_error&) {  // UserError, or a file
     return unavailable("cluster", "the gateway cannot read its cluster directory");
@@ -40,7 +43,8 @@ HttpResponse receipt_response(const ClusterDir& known) {
 
 }  // namespace
 
-BookingApi::BookingApi(HttpServer& server, const Options& options) : probe_timeout_(options.probe_timeout) {
+BookingApi::BookingApi(HttpServer& server, const Options& options)
+    : probe_timeout_(options.probe_timeout), probed_stamp_(stamp_of(options.cluster.cluster_file())) {
   try {
     read_replica_.emplace(server,
                           std::make_unique<feed::EmbeddedLearner>(
@@ -92,24 +96,48 @@ void BookingApi::open_clients(HttpServer& server, const Options& options) {
       throw UserError(fmt::format("--operator {}: that client is not an operator; see 'breakwater client list'",
                                   options.operator_client));
   }
-  std::ranges::move(write_routes({server, *read_replica_, *writer_, *receipt_client_,
-                                  operator_client_ ? &*operator_client_ : nullptr, options.token}),
-                    std::back_inserter(routes_));
+  std::ranges::move(
+      write_routes({server, *read_replica_, *writer_, *receipt_client_, operator_client_ ? &*operator_client_ : nullptr,
+                    options.auth, cluster.config.client_named(writer)->first, writer, monitor_}),
+      std::back_inserter(routes_));
 }
 
 HttpResponse BookingApi::readiness() {
   if (!writer_) return unavailable("no_key", "this gateway takes no bookings; its log says why");
   const auto until = std::chrono::steady_clock::now() + probe_timeout_;
-  const Client::Answer answer = writer_->execute(booking::CheckFence{"breakwater-probe", 0}, probe_timeout_);
-  if (answer.status != Client::Status::executed)
-    return unavailable(std::string(name_of(answer.error)),
-                       "a command of the gateway's desk was not answered; run 'breakwater doctor'");
-  for (;; std::this_thread::sleep_for(std::chrono::milliseconds(5))) {
+  if (needs_probe()) {
+    const Client::Answer answer = probe();
+    monitor_.note_probe(answer);
+    if (answer.status != Client::Status::executed)
+      return unavailable(std::string(name_of(answer.error)),
+                         "a command of the gateway's desk was not answered; run 'breakwater doctor'");
+  }
+  for (const std::uint64_t slot = monitor_.state().slot;; std::this_thread::sleep_for(std::chrono::milliseconds(5))) {
     const feed::EmbeddedLearner::Progress now = read_replica_->learner().progress();
-    if (now.has_caught_up && now.span.last >= answer.slot.value)
-      return HttpResponse{200, "text/plain", "ready\n", {}, answer.slot.value};
+    if (now.has_caught_up && now.span.last >= slot) return ready_response(now.span.last);
     if (std::chrono::steady_clock::now() > until) return ReadReplica::stale_response();
   }
+}
+
+// The learner asks all members ten times a second anyway. A new cluster.toml may revoke the desk's key.
+bool BookingApi::needs_probe() {
+  const FileStamp stamp = read_replica_->learner().cluster_file_stamp();
+  return std::exchange(probed_stamp_, stamp) != stamp || !read_replica_->learner().progress().hears_quorum ||
+         std::chrono::steady_clock::now() >= monitor_.state().proven_until;
+}
+
+// Without an idempotency key, the group spends no memory on it.
+Client::Answer BookingApi::probe() {
+  const auto answer = std::make_shared<std::promise<Client::Answer>>();
+  std::future<Client::Answer> later = answer->get_future();
+  writer_->send({probe_command()}, breakwater::Call{},
+                [answer](Client::Answer given) { answer->set_value(std::move(given)); });
+  if (later.wait_for(probe_timeout_) == std::future_status::ready) return later.get();
+  return {Client::Status::unknown, ErrorCode::no_quorum};
+}
+
+bool BookingApi::expects_to_write() const {
+  return writer_ && !monitor_.state().has_failed && read_replica_->progress().hears_quorum && read_replica_->can_read();
 }
 
 void BookingApi::close_routes(const std::vector<std::string>& methods, const std::string& why) {

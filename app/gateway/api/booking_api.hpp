@@ -14,15 +14,22 @@ class BookingApi {
     ClusterDir cluster;
     std::string writer, reader;   // clients; empty: one whose key is here
     std::string operator_client;  // an operator; empty: it may not open or close
-    std::optional<std::string> token;
+    WriteAuth auth;
     std::chrono::milliseconds timeout, probe_timeout;
   };
   // Create it before any other thread. Throws UserError for a client that was named and cannot be used.
   BookingApi(HttpServer& server, const Options& options);
 
   const std::vector<Route>& routes() const { return routes_; }
-  // 200 if its desk can write, and its state then shows that write. It blocks, and any thread may call it.
+  // Null if it has no key to follow the log.
+  const ReadReplica* read_replica() const { return read_replica_ ? &*read_replica_ : nullptr; }
+  bool takes_writes() const { return writer_.has_value(); }
+  WriteMonitor::State write_state() const { return monitor_.state(); }
+  // 200 if a request of its desk has just executed, and its state shows that. It sends a probe unless a recent request
+  // proves the same. It blocks, so one other thread calls it.
   HttpResponse readiness();
+  // True unless it knows of a reason why a write would fail. It sends nothing.
+  bool expects_to_write() const;
   void tick() {
     if (read_replica_) read_replica_->tick();
   }
@@ -30,8 +37,12 @@ class BookingApi {
  private:
   void open_clients(HttpServer& server, const Options& options);
   void close_routes(const std::vector<std::string>& methods, const std::string& why);
+  bool needs_probe();
+  Client::Answer probe();
 
   std::chrono::milliseconds probe_timeout_;
+  FileStamp probed_stamp_;  // of cluster.toml, at the last call of readiness()
+  WriteMonitor monitor_;
   std::optional<ReadReplica> read_replica_;
   std::optional<Client> writer_, receipt_client_, operator_client_;
   std::vector<Route> routes_;

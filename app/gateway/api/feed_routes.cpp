@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "app/gateway/api/reads.hpp"
+#include "app/gateway/api/request_fields.hpp"
 #include "app/gateway/http/shared_bodies.hpp"
 #include "core/printable.hpp"
 
@@ -115,13 +116,13 @@ HttpResponse gone(Feed& feed, const std::string& reason, const std::string& why)
 
 // A browser sends Last-Event-ID when it connects again, with the address that it first used.
 void get_changes(const std::shared_ptr<Feed>& feed, const Call& call) {
-  const std::string& resumed = call.request.last_event_id;
+  const std::string resumed = call.request.header("last-event-id").value_or("");
   const auto after = feed::EventId::parse(resumed.empty() ? call.parameter("after").value_or("0") : resumed);
   const std::string follow = call.parameter("follow").value_or("true");
   if (!after || (follow != "true" && follow != "false"))
     return call.respond(
         problem(400, "malformed", "ask with ?after=SLOT or ?after=SLOT/INDEX, and perhaps &follow=false"));
-  const bool is_sse = call.request.accept.contains("text/event-stream");
+  const bool is_sse = accepts(call.request, "text/event-stream");
   feed->read_replica.await(0, [=, respond = call.respond](bool is_ready) {
     if (!is_ready) return respond(ReadReplica::stale_response());
     const feed::Journal::Span& span = feed->read_replica.progress().span;
@@ -140,7 +141,9 @@ void get_changes(const std::shared_ptr<Feed>& feed, const Call& call) {
              "",
              {{"X-Accel-Buffering", "no"}},
              {},
-             EventStream(feed, *position, is_sse, follow == "true")});
+             EventStream(feed, *position, is_sse, follow == "true"),
+             "",
+             follow == "true"});
   });
 }
 
@@ -158,8 +161,8 @@ std::vector<Route> feed_routes(ReadReplica& read_replica) {
       respond(is_ready ? checkpoint_of(*feed) : ReadReplica::stale_response());
     });
   };
-  return {{"GET", "/v1/changes", [feed](const Call& call) { get_changes(feed, call); }},
-          {"GET", "/v1/checkpoint", get_checkpoint}};
+  return {read_route("/v1/changes", {"after", "follow"}, [feed](const Call& call) { get_changes(feed, call); }),
+          read_route("/v1/checkpoint", {}, get_checkpoint)};
 }
 
 }  // namespace breakwater::gateway

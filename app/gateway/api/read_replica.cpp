@@ -14,8 +14,10 @@ ReadReplica::ReadReplica(HttpServer& server, std::unique_ptr<feed::EmbeddedLearn
 
 bool ReadReplica::has(std::uint64_t slot) const {
   return progress_.span.last >= slot &&
-         (progress_.has_caught_up || (progress_.is_isolated && progress_.span.last > 0)) && has_read_cluster_file();
+         (progress_.has_caught_up || (progress_.is_stalled && progress_.span.last > 0)) && has_read_cluster_file();
 }
+
+bool ReadReplica::can_read() const { return has(0) && learner_->booking_state().slot() >= progress_.span.last; }
 
 // The file may record a restore. The learner may be busy, or this whole process may have been paused.
 bool ReadReplica::has_read_cluster_file() const {

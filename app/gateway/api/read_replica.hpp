@@ -18,8 +18,10 @@ class ReadReplica {
 
   const feed::EmbeddedLearner& learner() const { return *learner_; }
   const feed::EmbeddedLearner::Progress& progress() const { return progress_; }
-  // A learner that has just started is far behind. Its old state counts only if no member answers.
+  // A learner that has just started is far behind. Its old state counts only if the members cannot give a newer one.
   bool has(std::uint64_t slot) const;
+  // Whether a read without a slot would be answered now.
+  bool can_read() const;
   // Calls `then(true)` as soon as has(slot), or `then(false)` if that takes too long.
   void await(std::uint64_t slot, std::function<void(bool)> then);
   // Call it several times a second.

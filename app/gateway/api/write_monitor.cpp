@@ -1,0 +1,35 @@
+#include "app/gateway/api/write_monitor.hpp"
+
+namespace breakwater::gateway {
+
+void WriteMonitor::note_write(const Client::Answer& answer, bool is_of_desk) {
+  using enum ErrorCode;
+  const bool is_rejected =
+      answer.error == malformed || answer.error == deadline_passed || answer.error == idempotency_key_reused;
+  const std::lock_guard lock(mutex_);
+  if (answer.status == Client::Status::executed) ++state_.executed;
+  else if (answer.status == Client::Status::unknown) ++state_.unknown;
+  else ++(is_rejected ? state_.rejected : state_.not_sent);
+  // A full table is full for all gateways of the desk, so a load balancer gains nothing by avoiding this one.
+  if (is_of_desk && !is_rejected && answer.error != idempotency_table_full) note_evidence(answer);
+}
+
+void WriteMonitor::note_probe(const Client::Answer& answer) {
+  const std::lock_guard lock(mutex_);
+  note_evidence(answer);
+}
+
+WriteMonitor::State WriteMonitor::state() const {
+  const std::lock_guard lock(mutex_);
+  return state_;
+}
+
+void WriteMonitor::note_evidence(const Client::Answer& answer) {
+  state_.has_failed = answer.status != Client::Status::executed;
+  state_.proven_until = {};
+  if (state_.has_failed) return;
+  state_.proven_until = std::chrono::steady_clock::now() + kReadinessLifetime;
+  if (!answer.is_repeat) state_.slot = answer.slot.value;
+}
+
+}  // namespace breakwater::gateway

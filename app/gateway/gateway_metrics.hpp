@@ -1,0 +1,35 @@
+// The gateway's metrics about itself, in the text format of Prometheus. docs/operations/monitoring.md lists them.
+#pragma once
+
+#include <array>
+
+#include "app/gateway/api/booking_api.hpp"
+
+namespace breakwater::gateway {
+
+// Callers choose no label, so the number of series is bounded. For the server's thread.
+class GatewayMetrics {
+ public:
+  // An answer counts for the first of `routes` that fits, or else as "other". `booking_api` may be null.
+  GatewayMetrics(const HttpServer& server, const BookingApi* booking_api, const std::vector<Route>& routes);
+
+  void count(const HttpRequest& request, const HttpResponse& response, std::chrono::microseconds duration);
+  std::string text(bool is_ready_for_writes) const;
+
+ private:
+  static constexpr std::array kBoundsSeconds = {0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1., 2.5, 10.};
+  struct RouteCounts {
+    std::string method, pattern;
+    std::map<unsigned, std::uint64_t> by_status = {};
+    std::array<std::uint64_t, kBoundsSeconds.size() + 1> by_duration = {};  // the last has no bound
+    double seconds = 0;
+  };
+  void add_answers(std::string& out) const;
+  void add_bookings(std::string& out, bool is_ready_for_writes) const;
+
+  const HttpServer& server_;
+  const BookingApi* const booking_api_;
+  std::vector<RouteCounts> routes_;  // the last is "other"
+};
+
+}  // namespace breakwater::gateway

@@ -1,0 +1,73 @@
+# For `promtool test rules`: exactly these alerts fire after twenty minutes. Each series has one value a minute.
+rule_files: [../../docs/operations/alerts.yml]
+tests:
+  - name: a gateway that is not ready
+    interval: 1m
+    input_series:
+      - {series: 'breakwater_gateway_ready{instance="well", for="writes"}', values: 1x20}
+      - {series: 'breakwater_gateway_ready{instance="well", for="reads"}', values: 1x20}
+      - {series: 'breakwater_gateway_ready{instance="no_key", for="writes"}', values: 0x20}
+      - {series: 'breakwater_gateway_ready{instance="empty", for="reads"}', values: 0x20}
+      - {series: 'breakwater_gateway_ready{instance="starting", for="reads"}', values: 1x17 0x2}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="BreakwaterGatewayCannotWrite", instance="no_key"}', value: 1}
+          - {labels: '{alertname="BreakwaterGatewayCannotRead", instance="empty"}', value: 1}
+  - name: an old state, and a stuck group that explains it
+    interval: 1m
+    input_series:
+      - {series: 'breakwater_gateway_state_age_seconds{instance="well"}', values: 0.1x20}
+      - {series: 'breakwater_gateway_state_age_seconds{instance="slow"}', values: 0+60x20}
+      - {series: 'breakwater_gateway_state_age_seconds{instance="stuck"}', values: 0+60x20}
+      - {series: 'breakwater_gateway_ready{instance="stuck", for="writes"}', values: 0x20}
+      - {series: 'breakwater_faults_left{instance="stuck"}', values: -1x20}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="BreakwaterGatewayStale", instance="slow"}', value: 1}
+          - {labels: '{alertname="BreakwaterGroupStuck", instance="stuck"}', value: 1}
+  - name: writes that fail through no fault of their callers
+    interval: 1m
+    input_series:
+      - {series: 'breakwater_gateway_writes_total{instance="well", outcome="executed"}', values: 0+1000x20}
+      - {series: 'breakwater_gateway_writes_total{instance="well", outcome="rejected"}', values: 0+500x20}
+      - {series: 'breakwater_gateway_writes_total{instance="well", outcome="unknown"}', values: 0+1x20}
+      - {series: 'breakwater_gateway_writes_total{instance="once", outcome="unknown"}', values: 0x17 1x2}
+      - {series: 'breakwater_gateway_writes_total{instance="lost", outcome="executed"}', values: 0+100x20}
+      - {series: 'breakwater_gateway_writes_total{instance="lost", outcome="unknown"}', values: 0+5x20}
+      - {series: 'breakwater_gateway_writes_total{instance="closed", outcome="not_sent"}', values: 0+5x20}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="BreakwaterWritesFailing", instance="lost"}', value: 1}
+          - {labels: '{alertname="BreakwaterWritesFailing", instance="closed"}', value: 1}
+  - name: slow writes, but not reads that wait for a slot
+    interval: 1m
+    input_series:
+      - {series: 'breakwater_gateway_answer_seconds_bucket{instance="slow", method="PUT", le="1"}', values: 0+90x20}
+      - {series: 'breakwater_gateway_answer_seconds_bucket{instance="slow", method="PUT", le="2.5"}', values: 0+100x20}
+      - {series: 'breakwater_gateway_answer_seconds_bucket{instance="slow", method="PUT", le="+Inf"}', values: 0+100x20}
+      - {series: 'breakwater_gateway_answer_seconds_bucket{instance="well", method="GET", le="1"}', values: 0+90x20}
+      - {series: 'breakwater_gateway_answer_seconds_bucket{instance="well", method="GET", le="2.5"}', values: 0+100x20}
+      - {series: 'breakwater_gateway_answer_seconds_bucket{instance="well", method="GET", le="+Inf"}', values: 0+100x20}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="BreakwaterWritesSlow", instance="slow"}', value: 1}
+  - name: many callers
+    interval: 1m
+    input_series:
+      - {series: 'breakwater_gateway_connections{instance="well"}', values: 500x20}
+      - {series: 'breakwater_gateway_connections{instance="calls"}', values: 1000x20}
+      - {series: 'breakwater_gateway_streams{instance="feeds"}', values: 16000x20}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="BreakwaterGatewayCrowded", instance="calls"}', value: 1}
+          - {labels: '{alertname="BreakwaterGatewayCrowded", instance="feeds"}', value: 1}
