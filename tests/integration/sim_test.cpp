@@ -28,6 +28,13 @@ BOOST_AUTO_TEST_CASE(the_json_report_has_its_documented_fields) {
   }
 }
 
+BOOST_AUTO_TEST_CASE(a_violation_by_too_many_liars_is_reported_as_expected) {
+  const ProcessResult text = sim({"--profile", "colluders", "--seed", "2"});
+  BOOST_TEST((text.exit_code == 0 && text.out.contains("agreement was violated, as expected")), text);
+  const Json many = sim({"--profile", "colluders", "--seeds", "1..2", "--json"}).json();
+  BOOST_TEST((many["violations"].empty() && many["expected_violations"].size() == 1), many);
+}
+
 BOOST_AUTO_TEST_CASE(the_costly_liar_works_alone_and_under_pbft) {
   BOOST_TEST(sim({"--profile", "costly", "--engine", "raft", "--seed", "1"}).exit_code == 2);
   BOOST_TEST(sim({"--profile", "costly", "--byzantine", "1=silent", "--seed", "1"}).exit_code == 2);

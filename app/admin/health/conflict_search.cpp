@@ -1,6 +1,7 @@
 #include "app/admin/health/conflict_search.hpp"
 
 #include <algorithm>
+#include <ranges>
 
 #include "app/admin/interrupts.hpp"
 #include "pbft/validation.hpp"
@@ -14,8 +15,8 @@ namespace {
 
 using CertificatesBySlot = std::map<SequenceNumber, std::map<ReplicaId, Certificate>>;  // unchecked
 
-CertificatesBySlot fetch_certificates(ClusterClient& client, const std::set<ReplicaId>& replicas, SequenceNumber after,
-                                      SequenceNumber last, std::chrono::milliseconds timeout) {
+CertificatesBySlot fetch_certificates(ClusterClient& client, const std::vector<ReplicaId>& replicas,
+                                      SequenceNumber after, SequenceNumber last, std::chrono::milliseconds timeout) {
   CertificatesBySlot certificates;
   std::map<ReplicaId, SequenceNumber> asked;
   const auto ask = [&](ReplicaId id, SequenceNumber from) {
@@ -63,8 +64,10 @@ std::vector<pbft::Evidence> evidence_in(const Certificate& one, const Certificat
 
 }  // namespace
 
-std::optional<ProvenConflict> find_conflict(const ClusterDir& cluster, const std::set<ReplicaId>& replicas,
-                                            SequenceNumber last, std::chrono::milliseconds timeout) {
+std::optional<ProvenConflict> find_conflict(const ClusterDir& cluster, const Disputes& disputes,
+                                            std::chrono::milliseconds timeout) {
+  if (disputes.states.empty()) return std::nullopt;
+  const SequenceNumber last = std::ranges::min(std::views::values(disputes.states));
   const std::optional<std::string> name = log_reading_client(cluster);
   const audit::AuditedGroup group(cluster.config.chain(), cluster.config.clients);
   const std::optional<audit::SignedGroup>& signatures = group.latest().signatures;
@@ -73,8 +76,8 @@ std::optional<ProvenConflict> find_conflict(const ClusterDir& cluster, const std
                                     std::min<std::uint64_t>(last.value, cluster.config.protocol.log_window));
   ClusterClient client(cluster, *name);
   std::optional<ProvenConflict> conflict;
-  for (auto& [slot, held] :
-       fetch_certificates(client, replicas, std::max(group.latest().base(), window_start), last, timeout)) {
+  for (auto& [slot, held] : fetch_certificates(client, cluster.quorums().ids(),
+                                               std::max(group.latest().base(), window_start), last, timeout)) {
     const auto differs = [&held = held](const auto& c) {
       return c.second.statement.digest != held.begin()->second.statement.digest;
     };

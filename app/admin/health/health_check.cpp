@@ -1,11 +1,9 @@
 #include "app/admin/health/health_check.hpp"
 
 #include <algorithm>
-#include <ranges>
 #include <thread>
 
 #include "app/admin/health/conflict_search.hpp"
-#include "app/admin/health/disputes.hpp"
 #include "app/admin/interrupts.hpp"
 #include "app/admin/process/hosts.hpp"
 #include "breakwater/booking.hpp"
@@ -45,9 +43,9 @@ static std::set<ReplicaId> laggards_after(GroupStatus& group, SequenceNumber slo
 HealthCheck HealthChecker::check(const ClusterDir& cluster, GroupStatus group, std::chrono::milliseconds timeout) {
   if (configuration_ != cluster.config.number) *this = {};
   configuration_ = cluster.config.number;
-  const Disputes disputes(group, cluster.config);
-  if (const auto begun = ClientProxy::Clock::now(); !conflict_ && !disputes.states.empty() && begun >= next_search_) {
-    conflict_ = find_conflict(cluster, group.joined(), std::ranges::min(std::views::values(disputes.states)), timeout);
+  const bool lacks_proof = !conflict_ || conflict_->evidence.empty();
+  if (const auto begun = ClientProxy::Clock::now(); lacks_proof && begun >= next_search_) {
+    if (auto found = find_conflict(cluster, Disputes(group, cluster.config), timeout)) conflict_ = std::move(found);
     next_search_ = begun + 20 * (ClientProxy::Clock::now() - begun);
   }
   group.conflict = conflict_;

@@ -2,6 +2,7 @@
 #include <iostream>
 #include <memory>
 
+#include "app/admin/health/conflict_search.hpp"
 #include "app/admin/health/diagnosis.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/output.hpp"
@@ -27,9 +28,14 @@ std::set<ReplicaId> replicas_here(const ClusterDir& cluster) {
 }
 
 // A replica's report also says whose states differ from its own. So the reports of one host can show a fork.
-Diagnosis diagnose_from_here(const ClusterDir& cluster, GroupStatus group) {
+Diagnosis diagnose_from_here(const ClusterDir& cluster, GroupStatus group, std::chrono::milliseconds timeout) {
   std::erase_if(group.reports, [&](const auto& report) { return cluster.config.member(report.first) == nullptr; });
   group.evaluate(cluster.config);
+  try {
+    group.conflict = find_conflict(cluster, Disputes(group, cluster.config), timeout);
+  } catch (const UserError&) {  // a key is here, but this user may not read it
+    group.conflict.reset();
+  }
   HealthCheck health_check{cluster, cluster.config.number, "", ProbeResult::not_tried, false, std::move(group), {}, {}};
   for (const auto& [id, member] : cluster.config.replicas) {
     if (!health_check.group.reports.contains(id)) health_check.processes[id] = ReplicaProcess::elsewhere;
@@ -51,7 +57,7 @@ int check_health(const GlobalOptions& options, std::optional<std::uint32_t> only
     report->replica = id;
     group.add(std::move(*report));
   }
-  const Diagnosis diagnosis = diagnose_from_here(cluster, group);
+  const Diagnosis diagnosis = diagnose_from_here(cluster, group, options.timeout_or(1));
   Json replicas = Json::array();
   bool are_healthy = true;
   for (const ReplicaId id : ids) {

@@ -191,7 +191,8 @@ class PollLoop {
     const std::set<ReplicaId> convicted = health_check.group.proven_faulty(cluster_.quorums());
     events::Texts findings;
     for (const Finding& finding : diagnosis.findings) {
-      if (findings.size() < kMaxFindingsShown) findings.push_back(finding.what);  // a fix may name paths
+      // The summary describes a fork. A fix may name paths.
+      if (finding.cause != "fork" && findings.size() < kMaxFindingsShown) findings.push_back(finding.what);
     }
     const std::map<std::string, events::Value> fields = {{"verdict", std::string(name_of(diagnosis.verdict))},
                                                          {"summary", diagnosis.summary},

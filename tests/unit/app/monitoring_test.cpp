@@ -8,6 +8,7 @@
 #include "app/gateway/http/shared_bodies.hpp"
 #include "app/gateway/metrics.hpp"
 #include "app/node/monitoring/metrics.hpp"
+#include "app/node/monitoring/state_comparison.hpp"
 
 namespace breakwater::monitoring_test {
 
@@ -100,6 +101,56 @@ BOOST_FIXTURE_TEST_CASE(one_byzantine_replica_gets_nobody_blamed, HealthCheckFix
     BOOST_TEST(finding.replica.value_or(ReplicaId(3)).value == 3u, finding.what);
 }
 
+BOOST_FIXTURE_TEST_CASE(one_replica_with_a_wrong_digest_is_no_fork_but_two_are, HealthCheckFixture) {
+  for (std::uint32_t id = 0; id < 4; ++id) report(id).state_digest.bytes[0] = id == 3 ? 2 : 1;
+  for (std::uint32_t id = 0; id < 4; ++id) report(3).counters.emplace_back(mismatch_counter(ReplicaId(id)), 7);
+  report(3).suspects = {ReplicaId(0), ReplicaId(1), ReplicaId(2)};
+  const Diagnosis diagnosis = diagnose(health_check);
+  BOOST_TEST((diagnosis.verdict == Verdict::degraded && diagnosis.faults_left == 0u));
+  for (std::uint32_t id = 0; id < 4; ++id)
+    BOOST_TEST(problem_of(report(id), diagnosis, Quorums::byzantine(4)).has_value() == (id == 3));
+  report(2).state_digest = report(3).state_digest;
+  BOOST_TEST((diagnose(health_check).verdict == Verdict::forked));
+}
+
+BOOST_FIXTURE_TEST_CASE(more_faulty_replicas_than_f_are_never_fine, HealthCheckFixture) {
+  report(2).suspects = report(3).suspects = {ReplicaId(0)};
+  BOOST_TEST((diagnose(health_check).verdict == Verdict::degraded));
+  report(3).counters = {{mismatch_counter(ReplicaId(3)), 7}};  // it was quarantined once
+  BOOST_TEST((diagnose(health_check).verdict == Verdict::forked));
+  report(3).counters.clear();
+  report(2).suspects = report(3).suspects = {ReplicaId(0), ReplicaId(1)};
+  BOOST_TEST((diagnose(health_check).verdict == Verdict::forked));
+  health_check.cluster.config.number = 2;  // the reports are now about a configuration that has ended
+  BOOST_TEST((diagnose(health_check).verdict != Verdict::forked));
+}
+
+BOOST_AUTO_TEST_CASE(replicas_compare_their_states_though_one_is_always_ahead) {
+  for (const std::uint64_t forks_at : {30, 1000}) {
+    std::uint64_t slot = 0;
+    const auto root_after = [&](std::uint64_t n, bool is_forked) {
+      Digest root;
+      root.bytes[0] = static_cast<std::uint8_t>(n);
+      root.bytes[1] = is_forked && n >= forks_at;
+      return root;
+    };
+    StateComparison ahead([&] { return root_after(slot + 20, true); }), behind([&] { return root_after(slot, false); });
+    while (++slot < 100) {
+      ahead.executed({SequenceNumber(slot + 20), {}, nullptr, (slot + 20) % 8 == 0});
+      behind.executed({SequenceNumber(slot), {}, nullptr, slot % 8 == 0});
+      if (const auto root = ahead.next_root(SequenceNumber(slot + 20)))
+        behind.heard(ReplicaId(0), *root, SequenceNumber(slot));
+      if (const auto root = behind.next_root(SequenceNumber(slot)))
+        ahead.heard(ReplicaId(1), *root, SequenceNumber(slot + 20));
+    }
+    StatusReport of_ahead, of_behind;
+    ahead.report(of_ahead);
+    behind.report(of_behind);
+    BOOST_TEST(counter(of_ahead, mismatch_counter(ReplicaId(1))) == (forks_at == 30 ? 32u : 0u));
+    BOOST_TEST(of_behind.counters.size() == (forks_at == 30 ? 1u : 0u));
+  }
+}
+
 BOOST_FIXTURE_TEST_CASE(silence_means_stuck_only_if_a_weak_quorum_confirms_it, HealthCheckFixture) {
   health_check.probe = ProbeResult::not_sent;
   silence(2);
@@ -129,9 +180,7 @@ BOOST_FIXTURE_TEST_CASE(a_byzantine_replica_chooses_neither_the_open_slot_nor_wh
 }
 
 BOOST_FIXTURE_TEST_CASE(a_byzantine_replica_can_neither_break_the_metrics_nor_add_many_series, HealthCheckFixture) {
-  const auto lines = [&] {
-    return std::ranges::count(gateway::metrics_text(health_check.cluster.config, health_check.group), '\n');
-  };
+  const auto lines = [&] { return std::ranges::count(gateway::metrics_text(health_check), '\n'); };
   const auto honest = lines();
   report(3).role = R"(x"} 1 \)";
   for (int i = 0; i < 500; ++i) {
@@ -139,7 +188,7 @@ BOOST_FIXTURE_TEST_CASE(a_byzantine_replica_can_neither_break_the_metrics_nor_ad
       report(3).counters.emplace_back(prefix + std::to_string(i), 1);
   }
   BOOST_TEST(lines() < honest + 16);
-  BOOST_TEST(gateway::metrics_text(health_check.cluster.config, health_check.group).contains(R"(role="x\"} 1 \\")"));
+  BOOST_TEST(gateway::metrics_text(health_check).contains(R"(role="x\"} 1 \\")"));
 }
 
 BOOST_FIXTURE_TEST_CASE(a_time_limit_must_fit_the_disks_that_a_quorum_needs, HealthCheckFixture) {
