@@ -97,7 +97,7 @@ class Package(unittest.TestCase):
             words[words.index("--dir") + 1] = str(cluster.parent / "nothing")
             refused = subprocess.run([program, *words], capture_output=True, text=True)
             self.assertEqual(refused.returncode, 2)
-            self.assertIn("cluster.toml", refused.stderr)
+            self.assertIn({"replica": "cluster.toml", "gateway": "no cluster at"}[words[0]], refused.stderr)
 
     def test_the_units(self):
         for unit, wanted in UNITS.items():
