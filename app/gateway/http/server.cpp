@@ -187,9 +187,12 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
     Failure ignored;
     static_cast<void>(socket_.set_option(Tcp::socket::linger(true, 0), ignored));
   }
+  // After a reset, which is how HAProxy ends a health check, the kernel still counts the bytes that it has dropped.
   bool kernel_holds_output() {
+    Failure unconnected;
+    static_cast<void>(socket_.remote_endpoint(unconnected));
     int bytes = 0;
-    return socket_.is_open() && ::ioctl(socket_.native_handle(), TIOCOUTQ, &bytes) == 0 && bytes > 0;
+    return !unconnected && ::ioctl(socket_.native_handle(), TIOCOUTQ, &bytes) == 0 && bytes > 0;
   }
   bool has_begun_request() const { return in_.size() > 0 || reader_->has_header(); }
 
