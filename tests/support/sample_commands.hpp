@@ -23,10 +23,14 @@ inline std::vector<Command> sample_commands() {
   for_each_kind([&]<class C>(std::type_identity<C>) {
     C c;
     unsigned n = 0;
+    C::fields(c, [&](const Field& field, auto& value) {
+      if (field.is_required) fill_sample(value, ++n);
+    });
     C::fields(c, [&]<class T>(const Field& field, T& value) {
+      if (field.is_required) return;
       fill_sample(value, ++n);
       if constexpr (requires { c.is_valid(); }) {
-        if (!field.is_required && !c.is_valid()) value = T{};
+        if (!c.is_valid()) value = T{};
       }
     });
     samples.emplace_back(std::move(c));
