@@ -23,7 +23,6 @@ int main(int argc, char** argv) {
     if (!receipt) return refuse(receipt.error());
     std::cout << "slot " << receipt->slot.value << " executed " << receipt->commands.size() << " command(s), signed by "
               << receipt->signers.size() << " replicas\n";
-    if (const std::string& owner = receipt->details[0].owner; !owner.empty()) std::cout << "owner " << owner << "\n";
   } else {
     const auto evidence = verify_evidence(as_bytes(file.view()), argv[3]);
     if (!evidence) return refuse(evidence.error());
