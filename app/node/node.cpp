@@ -85,7 +85,7 @@ void Node::enter_configuration() {
   timing_estimator_ = TimingEstimator(quorums_, peers);
   parts_.metrics.begin_configuration(std::move(peers), replica_.executed());
   trace_buffer_.tracer().begin_configuration(replica_.executed());
-  states_.begin_configuration(parts_.reconfigurator.chain().latest().name, parts_.store);
+  states_.begin_configuration(parts_.reconfigurator.chain().latest(), parts_.store);
 }
 
 void Node::watch_replica() {

@@ -47,7 +47,7 @@ std::expected<ChainMessage::Body, RejectReason> decode_chain_frame(ByteView fram
 // Hints, on any connection. Losing them costs only time.
 struct StateRoot {
   SequenceNumber slot;
-  Digest root;  // of the state after that slot
+  Digest root;  // of the state and the log after that slot
 };
 struct Echo {
   std::uint64_t sent = 0;  // microseconds on the steady clock of the side that asks

@@ -278,3 +278,22 @@ class InBrowser(DashboardTest):
         self.open_export(self.tmp / "log")
         self.see("#evidence", "^Nobody has been caught")
         self.assertEqual(self.browser.complaints(), [])
+
+    def test_the_page_for_receipts_names_the_owner_and_all_voyages(self):
+        self.start()
+        self.run_words("book", "--as", "operator", "open", "--voyage", "W", "--class", "C", "--suites", 2)
+        self.start_dashboard()
+        self.browser.open(self.url + "/receipt")
+        party = "party --voyage W,V --class C --bookings a.1,9007199254740993"
+        for number, (words, pattern) in enumerate((
+                (party, "genuineBooking a.1: voyages W, V, suite C-1, reserved. It belongs to desk-2.Booking 9007199254740993: voyages W, V, suite C-2"),
+                (party, "genuineBooking a.1: voyages W, V, suite C-1, reserved"),
+                ("hold --voyage V --class C --booking h --ttl 600", "genuineBooking h: voyage V, suite C-3, held until .*GMT. It belongs to desk-2"),
+                ("wait --voyage W --class C --booking w", "no suite of yours.*Booking w: voyage W, waitlist of class C, place 1.*desk-2"),
+                ("cancel --booking w --epoch 0", "no suite of yours.*waitlist of class C, cancelled"),
+                ("cancel --booking a.1", "no suite of yours.*suite C-1, cancelled"),
+                ("reserve --voyage V --suite C-3 --booking x", "no suite of yours.*The request was refused"))):
+            self.run_words("book", "--as", "desk-2", "--receipt", self.tmp / f"receipt-{number}", *words.split(), expect=None)
+            chooser, = self.browser.call("/element", {"using": "css selector", "value": "#file"}).values()
+            self.browser.call(f"/element/{chooser}/value", {"text": str(self.tmp / f"receipt-{number}")})
+            self.see("#verdict", f"{pattern}.*at slot {number + 3},")

@@ -193,7 +193,7 @@ class Verdicts(GatewayTest):
     def test_a_fork_whose_one_loser_has_fetched_the_other_state(self):
         """Half of the forks leave one replica against three. By their reports alone, that one might just be faulty."""
         for _ in range(30):
-            if (states := self.let_colluders_fork())[0] == states[1]:
+            if (states := self.let_colluders_fork())[0] == states[1] and states[2] != states[3]:
                 break
             self.run_words("stop")
             shutil.rmtree(self.dir)

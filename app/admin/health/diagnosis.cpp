@@ -110,7 +110,7 @@ class Diagnoser {
   std::string describe_fork() const {
     if (group_.conflict)
       return fmt::format("agreement is broken: slot {} was decided twice", group_.conflict->slot.value);
-    if (disputes_.show_fork()) return "agreement is broken: the replicas have reached different states";
+    if (disputes_.show_fork()) return "agreement is broken: the replicas have different states or logs";
     return "agreement may be broken: more replicas are faulty than the group survives";
   }
 
@@ -131,8 +131,8 @@ class Diagnoser {
                     [&](ReplicaId other) { return other < id || (!is_forked_ && disputes_.is_outvoted(other)); });
       if (others.empty()) continue;
       find(is_forked_ ? "fork" : "state_differs", {},
-           fmt::format("the state of {} differed from that of {} after slot {}", named(id), named_replicas(others),
-                       disputes_.states.at({id, *others.begin()}).value),
+           fmt::format("the state or log of {} differed from that of {} after slot {}", named(id),
+                       named_replicas(others), disputes_.states.at({id, *others.begin()}).value),
            is_forked_ ? stop_and_audit : audit_advice());
     }
     if (is_forked_ && findings_.empty())

@@ -5,23 +5,34 @@
 #include <algorithm>
 #include <utility>
 
+#include "crypto/digest.hpp"
+
 namespace breakwater {
 
 namespace {
-constexpr std::size_t kRootsKept = 256;
+constexpr std::size_t kRootsKept = 256, kHalf = Digest::kSize / 2;
 // In Table::meta. Layout: the configuration's name | for each mismatch: replica u32, slot u64.
 constexpr std::string_view kMismatchesKey = "state mismatches";
+
+bool are_in_conflict(const Digest& one, const Digest& other) {
+  const auto has_log = [](const Digest& d) {
+    return !std::ranges::equal(d.view().last(kHalf), Digest{}.view().last(kHalf));
+  };
+  const std::size_t known = has_log(one) && has_log(other) ? Digest::kSize : kHalf;
+  return !std::ranges::equal(one.view().first(known), other.view().first(known));
+}
 }  // namespace
 
 std::string mismatch_counter(ReplicaId peer) { return fmt::format("state_differs_from_{}", peer.value); }
 
-void StateComparison::begin_configuration(const Digest& name, const Store& store) {
+void StateComparison::begin_configuration(const ChainEntry& entry, const Store& store) {
   *this = StateComparison(std::move(root_));
-  configuration_ = name;
+  configuration_ = entry.name;
+  start_ = entry.base;
   const auto saved = store.get(Table::meta, as_bytes(kMismatchesKey));
   if (!saved || !*saved) return;  // the check of the store reports damage
   Reader in(**saved);
-  if (Digest::from(in.raw(Digest::kSize)) != name) return;
+  if (Digest::from(in.raw(Digest::kSize)) != entry.name) return;
   while (in.remaining() >= sizeof(std::uint32_t) + sizeof(std::uint64_t)) {
     const ReplicaId with(in.u32());
     mismatches_.emplace(with, SequenceNumber(in.u64()));
@@ -29,6 +40,12 @@ void StateComparison::begin_configuration(const Digest& name, const Store& store
 }
 
 void StateComparison::executed(const Committed& slot) {
+  const bool is_first = slot.sequence == start_.next();
+  const bool follows = slot.sequence == std::exchange(last_, slot.sequence).next() && log_ != Digest{};
+  const Digest& batch = slot.batch == nullptr ? kNullDigest : slot.batch->digest;
+  log_ = is_first || follows ? hash("recent slots", Writer().fixed(is_first ? Digest{} : log_).fixed(batch).bytes())
+                             : Digest{};
+  if (slot.checkpoint_due) start_ = slot.sequence;
   const std::uint64_t second = slot.batch == nullptr ? second_ : slot.batch->time.value / 1'000'000;
   const bool begins_second = std::exchange(second_, second) != second;
   if (slot.checkpoint_due) checkpoint_second_ = second;
@@ -48,7 +65,10 @@ std::optional<StateRoot> StateComparison::latest_root() const {
 
 void StateComparison::keep_root(SequenceNumber slot) {
   roots_.erase(roots_.lower_bound(slot), roots_.end());  // a repair may take the replica back
-  roots_.emplace(slot, root_());
+  Digest root = root_();
+  const Digest log = slot == last_ ? log_ : Digest{};
+  std::ranges::copy(log.view().last(kHalf), root.bytes.begin() + kHalf);
+  roots_.emplace(slot, root);
   if (roots_.size() > kRootsKept) roots_.erase(roots_.begin());
   for (const auto& [peer, theirs] : awaited_) compare(peer, theirs);
 }
@@ -61,7 +81,7 @@ void StateComparison::heard(ReplicaId peer, const StateRoot& theirs, SequenceNum
 
 void StateComparison::compare(ReplicaId peer, const StateRoot& theirs) {
   const auto own = roots_.find(theirs.slot);
-  if (own != roots_.end() && own->second != theirs.root) add_mismatch(peer, theirs.slot);
+  if (own != roots_.end() && are_in_conflict(own->second, theirs.root)) add_mismatch(peer, theirs.slot);
 }
 
 void StateComparison::add_mismatch(ReplicaId with, SequenceNumber slot) {

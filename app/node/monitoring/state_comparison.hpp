@@ -3,6 +3,9 @@
 // Under load, two replicas are rarely at the same slot. So each keeps the roots of some recent states, and its echoes
 // carry the latest. All choose the same slots: checkpoints, the first slot of a second that had no checkpoint before
 // it, and the slot at which they rest.
+//
+// Two different batches can lead to the same state. So only the first half of such a root comes from the state. The
+// second half is a digest of the batches since the last checkpoint, or zero if this process has not executed them all.
 #pragma once
 
 #include <functional>
@@ -10,6 +13,7 @@
 
 #include "core/engine.hpp"
 #include "net/codec/codec.hpp"
+#include "replica/reconfig/chain.hpp"
 #include "store/store.hpp"
 
 namespace breakwater {
@@ -26,7 +30,7 @@ class StateComparison {
   explicit StateComparison(std::function<Digest()> root) : root_(std::move(root)) {}
 
   // Loads the mismatches that `store` holds for this configuration.
-  void begin_configuration(const Digest& name, const Store& store);
+  void begin_configuration(const ChainEntry& entry, const Store& store);
   void executed(const Committed& slot);
   // Returns the root for the next echo. Call it once for each round of echoes.
   std::optional<StateRoot> next_root(SequenceNumber executed);
@@ -45,6 +49,8 @@ class StateComparison {
 
   std::function<Digest()> root_;
   Digest configuration_;
+  SequenceNumber start_, last_;  // the last checkpoint or the configuration's base, and the last executed slot
+  Digest log_;                   // of the batches up to `last_`; zero if some are unknown
   std::map<SequenceNumber, Digest> roots_;
   std::map<ReplicaId, StateRoot> awaited_;  // of peers that are ahead
   std::map<ReplicaId, SequenceNumber> mismatches_;

@@ -151,6 +151,24 @@ BOOST_AUTO_TEST_CASE(replicas_compare_their_states_though_one_is_always_ahead) {
   }
 }
 
+BOOST_AUTO_TEST_CASE(different_batches_are_a_mismatch_even_if_they_lead_to_one_state) {
+  const auto mismatches = [](std::uint64_t first_slot, std::uint64_t time) {
+    StateComparison own([] { return Digest{}; }), peer([] { return Digest{}; });
+    for (SequenceNumber slot(1); slot.value <= 4; slot = slot.next()) {
+      own.executed({slot, {}, make_batch(AgreedTime(1), {}), slot.value == 4});
+      if (slot.value >= first_slot)
+        peer.executed({slot, {}, make_batch(AgreedTime(slot.value == 2 ? time : 1), {}), slot.value == 4});
+    }
+    own.heard(ReplicaId(1), peer.latest_root().value(), SequenceNumber(4));
+    StatusReport report;
+    own.report(report);
+    return report.counters.size();
+  };
+  BOOST_TEST(mismatches(1, 1) == 0u);
+  BOOST_TEST(mismatches(1, 2) == 1u);
+  BOOST_TEST(mismatches(3, 1) == 0u);  // the peer has restarted, and does not know the earlier batches
+}
+
 BOOST_FIXTURE_TEST_CASE(silence_means_stuck_only_if_a_weak_quorum_confirms_it, HealthCheckFixture) {
   health_check.probe = ProbeResult::not_sent;
   silence(2);
