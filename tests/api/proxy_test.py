@@ -54,8 +54,9 @@ class Proxies(http_test.SharedCluster):
                 return re.findall(r",(?:\* )?(INI|L\d\w+),", lines.read())
 
     def book(self, url):
-        caller = self.connect(self.put_header(f"Content-Length: {len(WISH)}") + WISH, url)
-        return self.answer_on(caller).status
+        with self.connect(self.put_header(f"Content-Length: {len(WISH)}") + WISH, url) as caller, self.answer_on(caller) as answer:
+            answer.read()
+            return answer.status
 
     def expect_client_works(self, *command):
         urls = [self.url] + [self.start_proxy(name, kind[name], self.url, self.url) for kind in (DEFAULTS, EXAMPLES) for name in kind]
@@ -83,13 +84,11 @@ class Proxies(http_test.SharedCluster):
     def test_with_the_examples_no_call_fails_when_a_gateway_stops(self):
         self.start_gateway("--timeout", 60)
         urls = [self.start_proxy(name, settings, self.url, self.shared.url) for name, settings in EXAMPLES.items()]
-        for round in range(1_000_000):
+        self.assertEqual([self.book(url) for url in urls * 4], [201] * 8)
+        self.gateway.send_signal(signal.SIGTERM)
+        while self.is_listening():
             self.assertEqual([self.book(url) for url in urls], [201, 201])
-            if round == 4:
-                self.gateway.send_signal(signal.SIGTERM)
-            if self.gateway.poll() is not None:
-                break
-        self.assertEqual(self.gateway.returncode, 0)
+        self.assertEqual(self.gateway.wait(120), 0)
         self.assertEqual([self.book(url) for url in urls * 4], [201] * 8)
 
     def start_dying_gateway(self):
