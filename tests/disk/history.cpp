@@ -23,7 +23,7 @@ sim::Plan script() {
   plan.commands.push_back({0, 0, booking::Open{"V", "A", 200, {}}});
   for (std::uint64_t i = 1; i < 200; ++i) {
     const auto desk = static_cast<std::uint32_t>(1 + i % sim::Cluster::kDesks);
-    plan.commands.push_back({i * 35, desk, booking::Reserve{{"V", std::nullopt, "A"}, i}});
+    plan.commands.push_back({i * 35, desk, booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(i)}});
   }
   // The first primary is away until there is a view change, and until it must fetch the state.
   plan.faults.push_back({2'000, sim::FaultKind::isolate, 0, 0, 0});

@@ -14,7 +14,7 @@ static RequestPtr replay_a_cancelled_reservation(Fixture& fixture) {
   fixture.open();
   const std::size_t first = fixture.reserve(1, 101);
   fixture.answered();
-  fixture.submit(1, booking::Cancel{101});
+  fixture.submit(1, booking::Cancel{"101"});
   fixture.answered();
   const RequestPtr old = fixture.call(first).request;
   fixture.broadcast_as(0, fixture.pre_prepare(0, 0, 4, fixture.batch({old})));
@@ -25,7 +25,7 @@ static RequestPtr replay_a_cancelled_reservation(Fixture& fixture) {
 BOOST_AUTO_TEST_CASE(hazard_07_request_replayed_in_a_later_batch) {
   Fixture fixture(group_of(4, {{0, "silent:from=4"}}));
   const RequestPtr old = replay_a_cancelled_reservation(fixture);
-  const std::size_t show = fixture.submit(1, booking::Show{std::nullopt, std::nullopt, 101});
+  const std::size_t show = fixture.submit(1, booking::Show{std::nullopt, std::nullopt, "101"});
   BOOST_TEST(fixture.answered());
   BOOST_TEST(!fixture.call(show).result->accepted);  // still cancelled: the old request did not execute again
   BOOST_TEST(fixture.heals_and_converges());
@@ -42,7 +42,7 @@ BOOST_AUTO_TEST_CASE(hazard_07_request_replayed_in_a_later_batch) {
   }
   BOOST_TEST(decided == 2u);
   const auto occupied = without_sessions.occupied();
-  BOOST_TEST(std::ranges::count(occupied, 101u, &booking::BookingMachine::Occupied::booking) == 1);
+  BOOST_TEST(std::ranges::count(occupied, "101", &booking::BookingMachine::Occupied::booking) == 1);
 }
 
 // Sets the time back by an hour, which would revive an expired hold.

@@ -85,15 +85,23 @@ BOOST_AUTO_TEST_CASE(hazard_20_two_colluders_sell_a_suite_twice_and_are_named) {
 // The halves meet again. A replica whose state differs from the certified state adopts the certified one. It keeps the
 // certificates of its own decisions, so the proof survives.
 BOOST_AUTO_TEST_CASE(hazard_20_the_proof_outlives_the_meeting_of_the_halves) {
-  Fixture fixture(group_of(4, colluding({0, 1})));
-  race_for_a_suite(fixture);
+  // A state is certified only if both liars follow the same branch. That depends on the digests of the batches.
+  std::unique_ptr<Fixture> world;
+  sim::ClusterOptions options = group_of(4, colluding({0, 1}));
+  do {
+    BOOST_REQUIRE(options.seed < 30u);
+    world = std::make_unique<Fixture>(options);
+    race_for_a_suite(*world);
+    ++options.seed;
+  } while (world->replica(0).state_digest() != world->replica(1).state_digest() || world->double_sale().empty());
+  Fixture& fixture = *world;
   BOOST_REQUIRE(fixture.double_sale().find("sold 2 times") != std::string::npos);
   fixture.clear_rule();
   const auto has_given_up = [&] {
     return std::ranges::any_of(fixture.correct(),
                                [&](std::uint32_t id) { return !installed_checkpoints(fixture.store(id))->empty(); });
   };
-  for (booking::BookingNumber booking = 200; booking < 300 && !has_given_up(); ++booking) {
+  for (std::uint64_t booking = 200; booking < 300 && !has_given_up(); ++booking) {
     fixture.reserve(3 + static_cast<std::uint32_t>(booking % 8), booking);
     fixture.run_for(500);
   }
@@ -165,7 +173,7 @@ static void swarm_of_colluders(std::uint32_t replicas, std::uint64_t seeds, std:
     options.duplicate_percent = static_cast<std::uint32_t>(random.below(10));
     Fixture fixture(options);
     fixture.open();
-    booking::BookingNumber booking = 100;
+    std::uint64_t booking = 100;
     for (int round = 0; round < 6; ++round) {
       if (random.below(3) != 0) partition_victims(fixture);
       else fixture.clear_rule();

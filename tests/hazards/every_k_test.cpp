@@ -72,11 +72,12 @@ sim::Plan script(Engines engine) {
   plan.faults_end_ms = kScriptMs;
   plan.commands.push_back({0, 0, booking::Open{"V", "A", kCommands, {}}});
   for (std::uint64_t i = 1; i < kCommands; ++i) {
-    const booking::BookingNumber booking = 1 + i / 2;
+    const std::uint64_t booking = 1 + i / 2;
     const auto desk = static_cast<std::uint32_t>(1 + booking % sim::Cluster::kDesks);
     const std::uint64_t at_ms = command_ms(engine, i);
-    if (i % 2 == 0) plan.commands.push_back({at_ms, desk, booking::Reserve{{"V", std::nullopt, "A"}, booking}});
-    else plan.commands.push_back({at_ms, desk, booking::Confirm{booking}});
+    if (i % 2 == 0)
+      plan.commands.push_back({at_ms, desk, booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(booking)}});
+    else plan.commands.push_back({at_ms, desk, booking::Confirm{std::to_string(booking)}});
   }
   for (std::uint64_t at_ms = kFixMs; at_ms < kScriptMs; at_ms += kFixMs) {
     for (std::uint32_t id = 0; id < plan.options.replicas; ++id) {

@@ -72,12 +72,12 @@ void Fixture::open(std::uint32_t suites) {
   answered();
 }
 
-std::size_t Fixture::reserve(std::uint32_t client, booking::BookingNumber booking) {
-  return submit(client, booking::Reserve{{"V", std::nullopt, "A"}, booking});
+std::size_t Fixture::reserve(std::uint32_t client, std::uint64_t booking) {
+  return submit(client, booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(booking)});
 }
 
-RequestPtr Fixture::reserve_request(std::uint32_t client, std::uint64_t number, booking::BookingNumber booking) {
-  return make_signed_request(client, number, booking::Reserve{{"V", std::nullopt, "A"}, booking});
+RequestPtr Fixture::reserve_request(std::uint32_t client, std::uint64_t number, std::uint64_t booking) {
+  return make_signed_request(client, number, booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(booking)});
 }
 
 bool Fixture::answered(std::uint64_t limit_ms) {

@@ -37,8 +37,8 @@ class Fixture : public sim::Cluster {
   // --- the usual steps
   // Opens suites of class A on voyage V, in slot 1.
   void open(std::uint32_t suites = 8);
-  std::size_t reserve(std::uint32_t client, booking::BookingNumber booking);
-  RequestPtr reserve_request(std::uint32_t client, std::uint64_t number, booking::BookingNumber booking);
+  std::size_t reserve(std::uint32_t client, std::uint64_t booking);
+  RequestPtr reserve_request(std::uint32_t client, std::uint64_t number, std::uint64_t booking);
   bool answered(std::uint64_t limit_ms = 60'000);
   // True once all correct, running replicas have executed the same slots and hold the same state.
   bool converges(std::uint64_t limit_ms = 60'000);

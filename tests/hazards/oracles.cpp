@@ -78,7 +78,7 @@ Bytes Fixture::apply(booking::BookingMachine& machine, const Request& request, A
 
 // Applies each replica's slots to a separate machine. Across all machines, a suite may belong to only one booking.
 std::string Fixture::double_sale() {
-  std::map<std::pair<std::string, std::string>, std::set<booking::BookingNumber>> buyers;
+  std::map<std::pair<std::string, std::string>, std::set<booking::BookingId>> buyers;
   for (const std::uint32_t id : correct()) {
     booking::BookingMachine machine;
     AgreedTime now(0);

@@ -139,7 +139,7 @@ BOOST_AUTO_TEST_CASE(hazard_04_correct_primary_is_not_blamed_for_what_others_kee
     if (replicas == 7) byzantine[5] = "silent";
     Fixture fixture(group_of(replicas, std::move(byzantine)));
     fixture.open(8000);
-    booking::BookingNumber served = 0;
+    std::uint64_t served = 0;
     for (int pauses = 0; pauses < 6; ++pauses) {
       fixture.Cluster::apply({fixture.now_ms(), sim::FaultKind::pause, 2, 0, 1000});
       for (const std::uint64_t end = fixture.now_ms() + 2'500; fixture.now_ms() < end; served += 4) {

@@ -60,7 +60,7 @@ BOOST_AUTO_TEST_CASE(hazard_08_raft_believes_a_backdated_time) {
   const auto is_sold = [](std::int64_t after_the_hold_us) {
     RaftFixture fixture({{0, "silent:from=4"}});
     fixture.open();
-    fixture.world.submit(1, booking::Hold{{"V", "S12", std::nullopt}, 101, 1, {}});
+    fixture.world.submit(1, booking::Hold{{{"V"}, "S12", std::nullopt}, "101", 1, {}});
     BOOST_TEST_REQUIRE(fixture.answered());
     const AgreedTime now(sim::Cluster::kEpochUs + fixture.world.now_ms() * 1000);
     const std::size_t call = fixture.reserve(2, 102);

@@ -38,8 +38,8 @@ void RaftFixture::open() {
   BOOST_TEST_REQUIRE(answered());
 }
 
-std::size_t RaftFixture::reserve(std::uint32_t client, booking::BookingNumber booking, const std::string& suite) {
-  return world.submit(client, booking::Reserve{{"V", suite, std::nullopt}, booking, {}});
+std::size_t RaftFixture::reserve(std::uint32_t client, std::uint64_t booking, const std::string& suite) {
+  return world.submit(client, booking::Reserve{{{"V"}, suite, std::nullopt}, std::to_string(booking), {}});
 }
 
 bool RaftFixture::answered(std::uint64_t limit_ms) {
@@ -74,8 +74,8 @@ std::vector<raft::ArchivedEntry> RaftFixture::archive(std::uint32_t id) {
   return slots;
 }
 
-std::set<booking::BookingNumber> RaftFixture::buyers_of(const std::string& suite) {
-  std::set<booking::BookingNumber> buyers;
+std::set<booking::BookingId> RaftFixture::buyers_of(const std::string& suite) {
+  std::set<booking::BookingId> buyers;
   for (const std::uint32_t id : correct()) {
     booking::BookingMachine machine;
     for (const raft::ArchivedEntry& slot : archive(id)) {

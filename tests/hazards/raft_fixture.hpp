@@ -24,7 +24,7 @@ class RaftFixture {
 
   // Opens suites S11 and S12 on voyage V.
   void open();
-  std::size_t reserve(std::uint32_t client, booking::BookingNumber booking, const std::string& suite = "S12");
+  std::size_t reserve(std::uint32_t client, std::uint64_t booking, const std::string& suite = "S12");
   bool answered(std::uint64_t limit_ms = 30'000);
   bool waits_until_leads(std::uint32_t id);
   std::vector<std::uint32_t> correct() const;
@@ -34,7 +34,7 @@ class RaftFixture {
   // What one replica's archive holds, by slot.
   std::vector<raft::ArchivedEntry> archive(std::uint32_t id);
   // The bookings that hold `suite` when each correct replica's log is applied to a separate machine.
-  std::set<booking::BookingNumber> buyers_of(const std::string& suite);
+  std::set<booking::BookingId> buyers_of(const std::string& suite);
 
  private:
   std::uint32_t replicas_;

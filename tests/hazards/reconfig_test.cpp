@@ -95,12 +95,12 @@ BOOST_AUTO_TEST_CASE(nothing_above_the_last_slot_survives_a_crash) {
 
 BOOST_AUTO_TEST_CASE(a_request_signed_before_a_reconfiguration_executes_and_convicts_nobody) {
   ReconfigCluster world(changing(Engines::pbft));
-  const RequestPtr request = world.make_signed_request(1, 1, booking::Reserve{{"V", std::nullopt, "A"}, 77});
+  const RequestPtr request = world.make_signed_request(1, 1, booking::Reserve{{{"V"}, std::nullopt, "A"}, "77"});
   BOOST_REQUIRE(world.changes({.first = 2}));
   world.send_to_members(request);
   world.run_for(200);
   for (std::uint32_t id = 0; id < 4; ++id) {
-    BOOST_TEST(world.replica(id).last_request(ClientId(1)).value == 1u);
+    BOOST_TEST(world.replica(id).last_position(ClientId(1), kSharedSession) == 1u);
     BOOST_TEST(world.convictions(id).empty());
     BOOST_TEST(world.status(id).view.value == 0u);
   }
@@ -129,7 +129,7 @@ BOOST_AUTO_TEST_CASE(all_are_ready_or_named_as_absent) {
 BOOST_AUTO_TEST_CASE(a_raft_member_with_another_state_takes_the_right_one_into_pbft) {
   ReconfigCluster world(changing(Engines::raft));
   const std::uint32_t leader = world.leader(), odd = (leader + 1) % 3;
-  const RequestPtr other = world.make_signed_request(2, 1, booking::Reserve{{"V", std::nullopt, "A"}, 77});
+  const RequestPtr other = world.make_signed_request(2, 1, booking::Reserve{{{"V"}, std::nullopt, "A"}, "77"});
   world.filter([&](ReplicaId from, ReplicaId to, const Message& m) {
     const auto* const append = dynamic_cast<const raft::AppendEntries*>(&m);
     if (append == nullptr || append->entries.empty() || to.value != odd) return true;
@@ -227,7 +227,7 @@ BOOST_AUTO_TEST_CASE(a_refused_client_takes_no_key_that_was_only_proposed) {
 // next view would need the third backup to take a body whose signature it cannot accept.
 BOOST_AUTO_TEST_CASE(a_badly_signed_request_at_two_backups_does_not_stop_the_next_view) {
   ReconfigCluster world(changing(Engines::pbft, 0));
-  Request badly_signed = *world.make_signed_request(5, 1, booking::Reserve{{"V", std::nullopt, "A"}, 900});
+  Request badly_signed = *world.make_signed_request(5, 1, booking::Reserve{{{"V"}, std::nullopt, "A"}, "900"});
   badly_signed.signature.bytes[0] ^= 1;
   const auto request = std::make_shared<const Request>(badly_signed);
   const BatchPtr batch = make_batch(AgreedTime(sim::Cluster::kEpochUs + world.now_ms() * 1000), {request});

@@ -161,7 +161,7 @@ BOOST_AUTO_TEST_CASE(reads_after_the_end) {
   world.ask_group(reconfigure);
   world.reserve(1);
   world.settles();
-  world.submit(kLateDesk, booking::Show{std::nullopt, std::nullopt, world.last_booking()});
+  world.submit(kLateDesk, booking::Show{std::nullopt, std::nullopt, std::to_string(world.last_booking())});
   world.settles();
   world.check_safe_and_live();
 }

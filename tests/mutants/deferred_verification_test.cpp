@@ -20,8 +20,9 @@ ClusterOptions with_scripted_primary() {
   return options;
 }
 
-RequestPtr reservation(Fixture& fixture, booking::BookingNumber booking) {
-  return fixture.cluster.make_signed_request(kByzantineClient, 1, booking::Reserve{{"V", std::nullopt, "A"}, booking});
+RequestPtr reservation(Fixture& fixture, std::uint64_t booking) {
+  return fixture.cluster.make_signed_request(kByzantineClient, 1,
+                                             booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(booking)});
 }
 
 RequestPtr badly_signed(Fixture& fixture) {
@@ -164,7 +165,7 @@ BOOST_AUTO_TEST_CASE(a_bad_signature_under_a_later_key_hides_no_proof) {
   world.use_key(17, KeyVersion(1));
   std::vector<RequestPtr> requests;
   for (const std::uint32_t client : {17u, 18u}) {
-    Request request = *world.make_signed_request(client, 1, booking::Cancel{1});
+    Request request = *world.make_signed_request(client, 1, booking::Cancel{"1"});
     request.signature.bytes[0] ^= 1;
     requests.push_back(std::make_shared<const Request>(request));
   }

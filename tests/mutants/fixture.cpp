@@ -26,8 +26,8 @@ void Fixture::note(ReplicaId from, const Message& message) {
   }
 }
 
-BatchPtr Fixture::batch(std::uint32_t client, booking::BookingNumber number) {
-  const booking::Reserve command{{"V", std::nullopt, "A"}, number};
+BatchPtr Fixture::batch(std::uint32_t client, std::uint64_t number) {
+  const booking::Reserve command{{{"V"}, std::nullopt, "A"}, std::to_string(number)};
   return make_batch(AgreedTime(Cluster::kEpochUs + cluster.now_ms() * 1000),
                     {cluster.make_signed_request(client, 1, command)});
 }

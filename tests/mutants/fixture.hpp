@@ -31,14 +31,14 @@ class Fixture {
 
   // --- clients
   std::size_t open_voyage() { return cluster.submit(0, booking::Open{"V", "A", 20, {}}); }
-  std::size_t reserve(std::uint32_t client, booking::BookingNumber number) {
-    return cluster.submit(client, booking::Reserve{{"V", std::nullopt, "A"}, number});
+  std::size_t reserve(std::uint32_t client, std::uint64_t number) {
+    return cluster.submit(client, booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(number)});
   }
   bool settles(std::uint64_t limit_ms = 60'000) {
     return cluster.run_until([&] { return cluster.all_answered(); }, limit_ms);
   }
   // A batch with one honest request.
-  BatchPtr batch(std::uint32_t client, booking::BookingNumber number);
+  BatchPtr batch(std::uint32_t client, std::uint64_t number);
 
   // --- what a liar says
   SignedStatement sign(StatementKind kind, std::uint32_t byzantine_id, std::uint64_t view, std::uint64_t sequence,

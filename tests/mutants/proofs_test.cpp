@@ -36,7 +36,7 @@ BOOST_AUTO_TEST_CASE(audit_last_owner) {
   using namespace audit::testing;
   AuditRig cluster;
   cluster[2].decide(2, cluster.reservation(kWriter, 11), {0, 1, 2});
-  cluster[2].decide(3, AuditRig::batch(3, {cluster.keys.request(kWriter, 2, booking::Cancel{11})}), {0, 1, 2});
+  cluster[2].decide(3, AuditRig::batch(3, {cluster.keys.request(kWriter, 2, booking::Cancel{"11"})}), {0, 1, 2});
   cluster[3].decide(2, cluster.reservation(kOtherWriter, 12), {0, 1, 3});
   cluster[3].decide(3, nullptr, {0, 1, 3});
   if (sales(cluster.run_audit().double_sold) != "V/C-1: 11 12;") BOOST_ERROR("violated: a double sale is not shown");

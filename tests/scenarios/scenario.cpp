@@ -66,7 +66,7 @@ class ScenarioRunner {
   static booking::Target target(std::istringstream& words) {
     booking::Target t;
     std::string suite_class;
-    words >> t.voyage >> suite_class;
+    words >> t.voyages.emplace_back() >> suite_class;
     t.suite_class = suite_class;
     return t;
   }
@@ -85,18 +85,18 @@ class ScenarioRunner {
     } else if (verb == "reserve") {
       const std::uint32_t client = replica();
       const booking::Target t = target(words);
-      cluster_->submit(client, booking::Reserve{t, number()});
+      cluster_->submit(client, booking::Reserve{t, std::to_string(number())});
     } else if (verb == "hold") {
       const std::uint32_t client = replica();
       const booking::Target t = target(words);
-      const booking::BookingNumber b = number();
-      cluster_->submit(client, booking::Hold{t, b, number()});
+      const std::uint64_t b = number();
+      cluster_->submit(client, booking::Hold{t, std::to_string(b), number()});
     } else if (verb == "confirm") {
       const std::uint32_t client = replica();
-      cluster_->submit(client, booking::Confirm{number()});
+      cluster_->submit(client, booking::Confirm{std::to_string(number())});
     } else if (verb == "cancel") {
       const std::uint32_t client = replica();
-      cluster_->submit(client, booking::Cancel{number()});
+      cluster_->submit(client, booking::Cancel{std::to_string(number())});
     } else if (verb == "run") {
       cluster_->run_for(number());
     } else if (verb == "answered") {

@@ -70,7 +70,7 @@ struct Group {
     }
     for (std::uint32_t i = 0; i < count; ++i) {
       ++sold;
-      world.submit(1 + sold % 16, booking::Reserve{{"V", std::nullopt, "A"}, sold});
+      world.submit(1 + sold % 16, booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(sold)});
       world.run_for(20);
     }
   }
@@ -234,7 +234,7 @@ BOOST_AUTO_TEST_CASE(reads_take_no_slot) {
   group.sell(3);
   group.expect_answered();
   const SequenceNumber before = group.world.status(*group.leader()).chosen;
-  const std::size_t call = group.world.submit(2, booking::Show{std::nullopt, std::nullopt, 3});
+  const std::size_t call = group.world.submit(2, booking::Show{std::nullopt, std::nullopt, "3"});
   group.expect_answered();
   BOOST_REQUIRE(group.world.call(call).result.has_value());
   BOOST_TEST(group.world.call(call).result->accepted);
@@ -247,7 +247,7 @@ BOOST_AUTO_TEST_CASE(a_burst_of_reads_is_ordered_in_slots) {
   group.sell(3);
   group.expect_answered();
   const SequenceNumber before = group.world.status(*group.leader()).chosen;
-  for (int i = 0; i < 64; ++i) group.world.submit(2, booking::Show{std::nullopt, std::nullopt, 3});
+  for (int i = 0; i < 64; ++i) group.world.submit(2, booking::Show{std::nullopt, std::nullopt, "3"});
   group.expect_answered();
   BOOST_TEST((group.world.status(*group.leader()).chosen > before));
 }
@@ -256,7 +256,7 @@ BOOST_AUTO_TEST_CASE(a_burst_of_reads_is_ordered_in_slots) {
 BOOST_AUTO_TEST_CASE(a_read_knows_what_has_ended_since_the_last_slot) {
   Group group;
   group.sell(1);
-  group.world.submit(1, booking::Hold{{"V", std::nullopt, "A"}, 700, 2});
+  group.world.submit(1, booking::Hold{{{"V"}, std::nullopt, "A"}, "700", 2});
   group.world.submit(2, booking::Acquire{"J", "somebody", 2});
   group.expect_answered();
   const auto show = [&](const booking::Command& command) {
@@ -264,7 +264,7 @@ BOOST_AUTO_TEST_CASE(a_read_knows_what_has_ended_since_the_last_slot) {
     group.expect_answered();
     return *group.world.call(call).result;
   };
-  const booking::Show of_booking{std::nullopt, std::nullopt, 700};
+  const booking::Show of_booking{std::nullopt, std::nullopt, "700"};
   const SequenceNumber before = group.world.status(*group.leader()).chosen;
   BOOST_TEST(show(of_booking).accepted);
   BOOST_TEST((std::get<booking::JobView>(show(booking::ShowJob{"J"}).view).lease.has_value()));
@@ -279,12 +279,12 @@ BOOST_AUTO_TEST_CASE(a_read_knows_what_has_ended_since_the_last_slot) {
 constexpr std::int64_t kYearUs = 365ll * 86400 * 1'000'000;
 
 // Running holds continue, and new holds last as long as they should.
-void expect_time_goes_on(Group& group, booking::BookingNumber running) {
-  group.world.submit(2, booking::Hold{{"V", std::nullopt, "A"}, running + 1, 2});
+void expect_time_goes_on(Group& group, std::uint64_t running) {
+  group.world.submit(2, booking::Hold{{{"V"}, std::nullopt, "A"}, std::to_string(running + 1), 2});
   group.expect_answered();
   group.world.run_for(3'000);
-  const auto outcome_of = [&](booking::BookingNumber number) {
-    const std::size_t call = group.world.submit(3, booking::Show{std::nullopt, std::nullopt, number});
+  const auto outcome_of = [&](std::uint64_t number) {
+    const std::size_t call = group.world.submit(3, booking::Show{std::nullopt, std::nullopt, std::to_string(number)});
     group.expect_answered();
     return *group.world.call(call).result;
   };
@@ -296,7 +296,7 @@ BOOST_AUTO_TEST_CASE(a_leader_whose_clock_jumps_steps_down_and_says_why) {
   for (const std::int64_t ahead_us : {kYearUs, -kYearUs, std::int64_t{6'000'000}}) {
     Group group;
     group.sell(1);
-    group.world.submit(1, booking::Hold{{"V", std::nullopt, "A"}, 700, 600});
+    group.world.submit(1, booking::Hold{{{"V"}, std::nullopt, "A"}, "700", 600});
     group.expect_answered();
     const std::uint32_t skewed = *group.leader();
     group.world.skew_clock(skewed, ahead_us);
@@ -320,7 +320,7 @@ BOOST_AUTO_TEST_CASE(a_leader_whose_clock_jumps_steps_down_and_says_why) {
 BOOST_AUTO_TEST_CASE(a_leader_whose_clock_stands_still_steps_down) {
   Group group;
   group.sell(1);
-  group.world.submit(1, booking::Hold{{"V", std::nullopt, "A"}, 700, 600});
+  group.world.submit(1, booking::Hold{{{"V"}, std::nullopt, "A"}, "700", 600});
   group.expect_answered();
   const std::uint32_t skewed = *group.leader();
   group.world.apply({group.world.now_ms(), FaultKind::freeze_clock, skewed, 0, 0});
@@ -338,7 +338,7 @@ BOOST_AUTO_TEST_CASE(a_group_whose_time_was_driven_ahead_goes_on) {
   for (std::uint32_t id = 0; id < 3; ++id) group.world.skew_clock(id, 0);
   group.sell(3);
   group.expect_answered();
-  const std::size_t call = group.world.submit(1, booking::Hold{{"V", std::nullopt, "A"}, 700, 600});
+  const std::size_t call = group.world.submit(1, booking::Hold{{{"V"}, std::nullopt, "A"}, "700", 600});
   group.expect_answered();
   BOOST_TEST(group.world.call(call).result->accepted);
   group.expect_one_state();
@@ -351,7 +351,7 @@ BOOST_AUTO_TEST_CASE(a_cut_off_leader_answers_no_read) {
   group.expect_answered();
   const std::uint32_t stale = *group.leader();
   group.world.isolate(stale);
-  const std::size_t call = group.world.submit(2, booking::Show{std::nullopt, std::nullopt, 3});
+  const std::size_t call = group.world.submit(2, booking::Show{std::nullopt, std::nullopt, "3"});
   group.world.run_for(250);  // before its client asks the others
   BOOST_TEST(!group.world.call(call).result.has_value());
   group.expect_answered();

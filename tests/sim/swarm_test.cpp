@@ -66,6 +66,11 @@ BOOST_AUTO_TEST_CASE(every_seed_is_safe_and_then_live) {
   for (const char* name : {"message-lost", "message-repeated", "long-delay", "quorum-delayed", "message-clogged"}) {
     BOOST_TEST(sums.faults[name] > 100u, name << " hardly took effect");
   }
+  for (const char* name :
+       {"late-attempt-from-proxy", "late-attempt-from-network", "late-attempt-from-paused-replica",
+        "late-attempt-from-liar", "late-attempt-at-tombstone", "deadline-passed", "call-table-full"}) {
+    BOOST_TEST(sums.faults[name] > 0u, name << " never took effect");
+  }
 }
 
 // More than f replicas lie, and agreement breaks. The audit after each world must report that, and name only liars.

@@ -9,6 +9,7 @@
 #include "net/codec/frame_pack.hpp"
 #include "pbft/evidence/evidence.hpp"
 #include "replica/audit/checkpoint_file.hpp"
+#include "replica/call_table.hpp"
 #include "sdk/config/cluster_config.hpp"
 #include "store/lmdb/lmdb_check.hpp"
 #include "store/lmdb/lmdb_disk.hpp"
@@ -93,29 +94,38 @@ void add_messages(std::vector<Seed>& out) {
 
 void add_state(std::vector<Seed>& out) {
   using namespace booking;  // NOLINT: every name here is its command
-  const booking::Target by_class{"V", std::nullopt, "A"}, by_suite{"V", "A-2", std::nullopt};
+  const booking::Target by_class{{"V"}, std::nullopt, "A"}, by_suite{{"V"}, "A-2", std::nullopt};
   const std::vector<Command> commands = {Open{"V", "A", 3, {}},
                                          Open{"V", "B", 0, {"S11", "S12"}},
-                                         Reserve{by_class, 101},
-                                         Hold{by_suite, 102, 60},
-                                         Confirm{102},
-                                         Reserve{by_class, 103},
-                                         Cancel{103},
+                                         Reserve{by_class, "101"},
+                                         Hold{by_suite, "102", 60},
+                                         Confirm{"102"},
+                                         Reserve{by_class, "103"},
+                                         Cancel{"103"},
                                          Show{"V", std::nullopt, std::nullopt},
-                                         Show{std::nullopt, std::nullopt, 101},
+                                         Show{std::nullopt, std::nullopt, "101"},
                                          Acquire{"J", "A", 60},
                                          Renew{"J", 1, 30},
                                          CheckFence{"J", 1},
                                          BumpEpoch{0},
                                          AssignShard{"H", "O", 0},
-                                         Reserve{by_class, 104, {Fence{"J", 1}, 1}},
-                                         Confirm{104, {Fence{"J", 2}, std::nullopt}},
-                                         Cancel{104, {std::nullopt, 0}},
-                                         Hold{by_class, 105, 60, {std::nullopt, 1}},
+                                         Reserve{by_class, "104", {Fence{"J", 1}, 1}},
+                                         Confirm{"104", {Fence{"J", 2}, std::nullopt}},
+                                         Cancel{"104", {std::nullopt, 0}},
+                                         Hold{by_class, "105", 60, {std::nullopt, 1}},
                                          ShowShard{"H"},
                                          ShowJob{"J"},
                                          ShowEpoch{},
-                                         Release{"J", 1}};
+                                         Release{"J", 1},
+                                         Open{"W", "A", 3, {}},
+                                         Open{"X", "A", 3, {}},
+                                         Cancel{"101", {}, true},
+                                         Hold{{{"W", "X"}, std::nullopt, "A"}, "PNR-7.a_b", 30},
+                                         Prolong{"PNR-7.a_b", 60},
+                                         Reserve{by_class, "101", {.unless_cancelled = true}},
+                                         Party{{"X", "W"}, {"p1", "p2"}, "A", {}, {}},
+                                         Party{{"X", "W"}, {"p1", "p2"}, "A", {}, {}},
+                                         Wait{"W", "A", "w1"}};
   BookingMachine machine;
   std::vector<Bytes> encoded;
   for (const Command& command : commands) {
@@ -149,6 +159,26 @@ void add_state(std::vector<Seed>& out) {
     sessions.remember(ClientId(7), RequestNumber(number), {{}, SequenceNumber(number), {to_bytes("result"), {}}});
     out.push_back({"session_leaf", "up_to_" + std::to_string(number), *sessions.leaf(sessions.take_changed()[0])});
   }
+}
+
+void add_calls(std::vector<Seed>& out) {
+  const CallHeader header{1, AgreedTime(10), "key"};
+  const Bytes confirm = booking::encode(booking::Confirm{"101"});
+  const CallResult repeated{CallStatus::repeated, SequenceNumber(17), {to_bytes("result")}};
+  out.push_back({"call", "header", encode(header)});
+  out.push_back({"call", "header_without_commands", encode(CallHeader{0}), true});
+  out.push_back({"call", "result_repeated", encode(repeated)});
+  out.push_back({"call", "result_table_full", encode(CallResult{CallStatus::table_full})});
+  out.push_back({"call", "one_call", encode_commands({encode(header), confirm})});
+  out.push_back({"call", "late_call", encode_commands({encode(CallHeader{1, AgreedTime(1), "key"}), confirm})});
+  out.push_back({"call", "nested_and_incomplete",
+                 encode_commands({encode(CallHeader{2}), encode(header), confirm, confirm, encode(header)})});
+  CallTable table;
+  const CommandContext context{ClientId(7), ClientRole::writer, AgreedTime(1)};
+  for (const char* key : {"one", "other"}) table.remember({{.key = key}, {}, context}, context, repeated);
+  const Bytes page = *table.records().leaf(table.records().take_changed().at(0));
+  out.push_back({"call_leaf", "two_calls", page});
+  out.push_back({"call_leaf", "truncated", Bytes(page.begin(), page.end() - 1), true});
 }
 
 void add_texts(std::vector<Seed>& out) {
@@ -185,7 +215,7 @@ void add_texts(std::vector<Seed>& out) {
 
 // Receipts for one of three requests in a slot, and for a slot's only request. The signatures are 64 arbitrary bytes.
 void add_receipts(std::vector<Seed>& out) {
-  const Bytes body = encode_commands({booking::encode(booking::Reserve{{"V", "S12", std::nullopt}, 8841})});
+  const Bytes body = encode_commands({booking::encode(booking::Reserve{{{"V"}, "S12", std::nullopt}, "8841"})});
   const std::vector<Bytes> results = {to_bytes("taken")};
   const Digest leaf = result_leaf(ClientId(1), RequestNumber(3), request_body_digest(body), results);
   for (const auto& leaves : {std::vector<Digest>{leaf}, {Digest{{1}}, Digest{{2}}, leaf}}) {
@@ -261,6 +291,7 @@ std::vector<Seed> seeds() {
   std::vector<Seed> out;
   add_messages(out);
   add_state(out);
+  add_calls(out);
   add_texts(out);
   add_receipts(out);
   add_store_files(out);

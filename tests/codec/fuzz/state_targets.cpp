@@ -4,7 +4,10 @@
 
 #include "booking/booking_machine.hpp"
 #include "core/assert.hpp"
+#include "core/call.hpp"
 #include "core/sessions.hpp"
+#include "crypto/batch.hpp"
+#include "replica/application.hpp"
 #include "tests/codec/fuzz/targets.hpp"
 
 namespace breakwater::fuzz {
@@ -25,6 +28,44 @@ bool command(ByteView bytes) {
   const auto answered = booking::decode_result(answer);
   BW_ASSERT(answered.has_value() && (command || answered->reason == booking::Reason::malformed));
   return commands || result || command;
+}
+
+// The input is a header, the result of a header, or a request's body. A body executes twice, so that its calls repeat.
+bool call(ByteView bytes) {
+  const auto header = decode_call_header(bytes);
+  if (header) BW_ASSERT(std::ranges::equal(encode(*header), bytes));
+  const auto result = decode_call_result(bytes);
+  if (result) BW_ASSERT(std::ranges::equal(encode(*result), bytes));
+  const auto commands = decode_commands(bytes);
+  if (!commands) return header || result;
+  std::vector<Bytes> copies;
+  for (const ByteView one : *commands) copies.emplace_back(one.begin(), one.end());
+  static_cast<void>(outcomes_of(*commands, copies));  // as if a receipt gave arbitrary results
+
+  booking::BookingMachine machine;
+  Roster roster(Digest{});
+  roster.add_client(ClientId(1), {{}, ClientRole::writer, "desk"});
+  Application application(machine, roster, {});
+  for (const std::uint64_t n : {1u, 2u}) {
+    const auto request =
+        std::make_shared<const Request>(make_request(ClientId(1), RequestNumber(n), encode_commands(copies), {}));
+    const auto answers =
+        application.apply({SequenceNumber(n), ViewNumber(0), make_batch(AgreedTime(9), {request}), false});
+    const std::vector<CommandOutcome> outcomes = outcomes_of(*commands, answers.at(0).results.list());
+    BW_ASSERT(outcomes.size() == without_call_headers(*commands).size());
+  }
+  return true;
+}
+
+// The input is one page of the call table.
+bool call_leaf(ByteView bytes) {
+  const Bytes key = Writer().u8('c').ordered_u64(0).take();
+  CallTable table;
+  if (!table.records().load_leaf(key, bytes)) return false;
+  BW_ASSERT(std::ranges::equal(table.records().leaf(key).value(), bytes));
+  BW_ASSERT(!table.records().load_leaf(key, bytes));
+  static_cast<void>(table.records().drop_expired_page(AgreedTime(UINT64_MAX)));
+  return true;
 }
 
 bool session_leaf(ByteView bytes) {

@@ -26,6 +26,8 @@ constexpr Target kTargets[] = {
     {"receipt", receipt},
     {"statement", statement},
     {"command", command},
+    {"call", call},
+    {"call_leaf", call_leaf},
     {"session_leaf", session_leaf},
     {"booking_leaf", booking_leaf},
     {"cluster_toml", cluster_toml},

@@ -49,6 +49,8 @@ bool evidence(ByteView bytes);
 bool receipt(ByteView bytes);
 bool statement(ByteView bytes);
 bool command(ByteView bytes);
+bool call(ByteView bytes);
+bool call_leaf(ByteView bytes);
 bool session_leaf(ByteView bytes);
 bool booking_leaf(ByteView bytes);
 bool cluster_toml(ByteView bytes);

@@ -39,7 +39,7 @@ struct Group {
     });
   }
   std::size_t reserve(std::uint32_t client = 1) {
-    return cluster.submit(client, booking::Reserve{{"V", std::nullopt, "A"}, ++booking_});
+    return cluster.submit(client, booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(++booking_)});
   }
   // Sends the calls one by one, so that each gets its own slot.
   void serve(int calls, std::uint32_t client = 1) {
@@ -84,7 +84,7 @@ struct Group {
   std::function<void(const Message&)> on_send;  // per recipient
 
  private:
-  booking::BookingNumber booking_ = 0;
+  std::uint64_t booking_ = 0;
 };
 
 // Lets slots be prepared but not decided, until the group has left a view whose primary is the liar.

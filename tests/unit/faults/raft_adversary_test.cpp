@@ -30,7 +30,7 @@ std::vector<std::string> raft_strategies() {
 void serve(sim::Cluster& world, std::uint32_t calls) {
   world.submit(0, booking::Open{"V", "A", 200, {}});
   for (std::uint32_t i = 1; i <= calls; ++i) {
-    world.submit(1 + i % 16, booking::Reserve{{"V", std::nullopt, "A"}, i, {}});
+    world.submit(1 + i % 16, booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(i), {}});
     world.run_for(20);
   }
   BOOST_TEST(world.run_until([&] { return world.all_answered(); }, 60'000));
@@ -114,7 +114,7 @@ BOOST_AUTO_TEST_CASE(slow_delays_each_answer_and_stays_leader) {
   BOOST_TEST(world.run_until([&] { return world.all_answered(); }, 10'000));
   for (std::uint32_t i = 1; i <= 5; ++i) {
     const std::uint64_t before = world.now_ms();
-    world.submit(i, booking::Reserve{{"V", std::nullopt, "A"}, i, {}});
+    world.submit(i, booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(i), {}});
     BOOST_TEST(world.run_until([&] { return world.all_answered(); }, 10'000));
     BOOST_TEST(world.now_ms() - before >= 400u);
   }
@@ -126,7 +126,7 @@ BOOST_DATA_TEST_CASE(a_liar_lies_the_same_way_again, boost::unit_test::data::mak
     sim::Cluster world(group_of_three(name));
     world.submit(0, booking::Open{"V", "A", 20, {}});
     for (std::uint32_t i = 1; i <= 20; ++i) {
-      world.submit(i % 16, booking::Reserve{{"V", std::nullopt, "A"}, i, {}});
+      world.submit(i % 16, booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(i), {}});
       world.run_for(100);
     }
     return world.trace_hash();

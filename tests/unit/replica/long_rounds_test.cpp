@@ -27,7 +27,8 @@ void come_back_in_long_rounds(sim::Engines engine, std::array<int, 3> order, std
   };
   std::uint64_t installed = 0;
   const auto book = [&](std::uint64_t booking) {
-    world.submit(static_cast<std::uint32_t>(1 + booking % 16), booking::Reserve{{"V", std::nullopt, "A"}, booking});
+    world.submit(static_cast<std::uint32_t>(1 + booking % 16),
+                 booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(booking)});
   };
   world.submit(0, booking::Open{"V", "A", 500, {}});
   BOOST_REQUIRE(world.run_until([&] { return world.all_answered(); }, 10'000));

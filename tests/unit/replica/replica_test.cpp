@@ -79,7 +79,7 @@ BOOST_AUTO_TEST_CASE(a_replica_on_a_full_disk_is_paused_until_there_is_space) {
   cluster.run_for(1000);
   cluster.disk(3).set_full(true);
   for (std::uint32_t desk = 1; desk <= 8; ++desk)
-    cluster.submit(desk, booking::Reserve{{"V", std::nullopt, "C"}, desk});
+    cluster.submit(desk, booking::Reserve{{{"V"}, std::nullopt, "C"}, std::to_string(desk)});
   BOOST_REQUIRE(cluster.run_until([&] { return cluster.replica(3).is_paused(); }, 10'000));
   const std::uint64_t said = cluster.sends(3), answered = cluster.replica(3).counters().replies;
   const SequenceNumber stood_at = cluster.replica(3).executed();

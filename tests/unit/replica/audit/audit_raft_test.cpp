@@ -32,8 +32,8 @@ struct RaftGroup {
     return audit::run_audit(group, stores, [](auto, auto) {});
   }
   BatchPtr race(bool reversed) const {
-    RequestPtr one = keys.request(kWriter, 1, booking::Reserve{{"V", "C-1", std::nullopt}, 8841});
-    RequestPtr other = keys.request(kOtherWriter, 1, booking::Reserve{{"V", "C-1", std::nullopt}, 8849});
+    RequestPtr one = keys.request(kWriter, 1, booking::Reserve{{{"V"}, "C-1", std::nullopt}, "8841"});
+    RequestPtr other = keys.request(kOtherWriter, 1, booking::Reserve{{{"V"}, "C-1", std::nullopt}, "8849"});
     if (reversed) std::swap(one, other);
     return AuditRig::batch(2, {one, other});
   }

@@ -29,12 +29,12 @@ BOOST_AUTO_TEST_CASE(each_replay_has_its_own_secret) {
 BOOST_AUTO_TEST_CASE(a_clean_group_is_safe) {
   AuditRig cluster;
   const auto& keys = cluster.keys;
-  cluster.decide(2, cluster.batch(2, {keys.request(kWriter, 1, booking::Hold{{"V", "C-1", std::nullopt}, 1, 10}),
+  cluster.decide(2, cluster.batch(2, {keys.request(kWriter, 1, booking::Hold{{{"V"}, "C-1", std::nullopt}, "1", 10}),
                                       keys.request(kOtherWriter, 1, reserve_of_class(2))}));
   cluster.decide(3, nullptr);
   // The hold expired, the reservation was cancelled, and a request decided twice counts once. So both suites are free.
   cluster.decide(4, cluster.batch(12, {keys.request(kWriter, 2, reserve_of_class(3)),
-                                       keys.request(kOtherWriter, 2, booking::Cancel{2}),
+                                       keys.request(kOtherWriter, 2, booking::Cancel{"2"}),
                                        keys.request(kOtherWriter, 1, reserve_of_class(2)),
                                        keys.request(kOtherWriter, 3, reserve_of_class(4))}));
   const Report report = cluster.run_audit();
@@ -548,7 +548,7 @@ BOOST_AUTO_TEST_CASE(slots_signed_with_invented_keys_convict_nobody) {
 BOOST_AUTO_TEST_CASE(a_cancelled_sale_was_a_sale) {
   AuditRig cluster;
   cluster[2].decide(2, cluster.reservation(kWriter, 11), {0, 1, 2});
-  cluster[2].decide(3, AuditRig::batch(3, {cluster.keys.request(kWriter, 2, booking::Cancel{11})}), {0, 1, 2});
+  cluster[2].decide(3, AuditRig::batch(3, {cluster.keys.request(kWriter, 2, booking::Cancel{"11"})}), {0, 1, 2});
   cluster[3].decide(2, cluster.reservation(kOtherWriter, 12), {0, 1, 3});
   cluster[3].decide(3, nullptr, {0, 1, 3});
   BOOST_TEST(sales(cluster.run_audit().double_sold) == "V/C-1: 11 12;");
@@ -562,7 +562,7 @@ BOOST_AUTO_TEST_CASE(a_suite_that_passes_on_is_sold_once_at_a_time) {
                     {0, 1, 3});
   const auto& keys = cluster.keys;
   cluster.decide(3, AuditRig::batch(3, {keys.request(kWriter, 1, reserve_of_class(11)),
-                                        keys.request(kWriter, 2, booking::Cancel{11}),
+                                        keys.request(kWriter, 2, booking::Cancel{"11"}),
                                         keys.request(kOtherWriter, 1, reserve_of_class(12))}));
   const Report report = cluster.run_audit({2, 3});
   BOOST_TEST(report.conflicts.size() == 1u);

@@ -27,7 +27,7 @@ struct Fixture {
   std::string release(Token token) { return note(Release{"J", token}, JobView{"J", token, std::nullopt}); }
   std::string check(Token token) { return note(CheckFence{"J", token}, JobView{"J", token, std::nullopt}); }
   std::string confirm(Guard guard) {
-    return note(Confirm{1, std::move(guard)}, BookingView{1, "V", "S", std::nullopt, std::nullopt});
+    return note(Confirm{"1", std::move(guard)}, BookingView{"1", {"V"}, "S", "C", ClientId(1)});
   }
   std::string fenced(Token token) { return confirm({Fence{"J", token}, std::nullopt}); }
 };
