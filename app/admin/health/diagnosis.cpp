@@ -124,7 +124,8 @@ class Diagnoser {
         find("state_differs", id,
              fmt::format("the state of {} has differed from the others': it is faulty, or they have deceived it",
                          named(id)),
-             audit_advice() + "; if that says safe, " + replacement_of(cluster_.config.replicas.at(id)));
+             audit_advice() + "; if that says safe, stop the replica, then " +
+                 replacement_of(cluster_.config.replicas.at(id)));
         continue;
       }
       std::erase_if(others,
