@@ -19,6 +19,8 @@ namespace {
 constexpr int kPauseTicks = 20;
 constexpr std::uint32_t kMaxDrainRounds = 64;
 
+bool is_proposer(const EngineStatus& status) { return status.role == "primary" || status.role == "leader"; }
+
 // The time for one unit of execution work (breakwater/state_machine.hpp). Each replica charges a client for executing
 // its requests, whichever replica they were sent to.
 constexpr std::uint64_t kNanosecondsPerWork = 500;
@@ -149,8 +151,14 @@ std::expected<int, ConfigError> Node::run_until_stopped() {
       return 0;
     }
     const bool drained = take_input();
-    if (auto done = perform(); !done) return stop_after(done.error());
-    if (!tick_is_due(drained)) continue;
+    // A batch gets the time of the last tick. So a primary that was paused ticks before it proposes; otherwise a call
+    // would execute although its deadline has passed during the pause. One tick cannot make it suspect a peer.
+    const bool was_paused = parts_.clocks.steady() - next_tick_ > kPauseTicks * tick_length_;
+    const bool ticks_first = was_paused && is_proposer(replica_.status());
+    if (!ticks_first) {
+      if (auto done = perform(); !done) return stop_after(done.error());
+    }
+    if (!tick_is_due(drained || ticks_first)) continue;
     if (auto done = tick(); !done) return stop_after(done.error());
     if (std::optional<ConfigError> refusal = check_bootstrap()) return std::unexpected(std::move(*refusal));
     if (std::optional<ConfigError> refusal = check_rollback()) return std::unexpected(std::move(*refusal));
