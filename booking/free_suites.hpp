@@ -12,6 +12,11 @@ namespace breakwater::booking {
 // bit per nonzero word. For 10,000 places, the search covers only three words of that level. One thread.
 class FreeSuites {
  public:
+  std::size_t size() const {
+    std::size_t count = 0;
+    for (const std::uint64_t word : bits_) count += static_cast<std::size_t>(std::popcount(word));
+    return count;
+  }
   // Returns the lowest member that is at least `place`.
   std::optional<std::uint32_t> lowest_from(std::uint32_t place) const {
     std::size_t word = place / kBits;
