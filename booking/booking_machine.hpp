@@ -26,9 +26,8 @@ namespace breakwater::booking {
 inline constexpr std::size_t kExpiredHoldsKept = 10000;
 
 // The rules (docs/booking.md explains them; for leases, shards and the epoch, see booking/control_plane.hpp):
-// - Booking ids are cluster-wide. A booking holds at most one suite, the same on each of its voyages. After `cancel`,
-// or
-//   after its hold expired, an id may reserve or hold again.
+// - Booking ids are cluster-wide. A booking holds at most one suite, the same on each of its voyages.
+// - After `cancel`, or after its hold expired, an id may reserve or hold again.
 // - Only operators may `open`. Only operators and coordinators may send commands that can block other writers.
 // - A booking belongs to the client that made it. Only that client or an operator may change it in any way.
 // - A client has a limited number of holds at a time, each of limited length (ServiceSettings).
@@ -143,11 +142,11 @@ class BookingMachine final : public StateMachine {
   Result take_one(const Target& target, const BookingId& id, std::optional<std::uint64_t> hold_seconds,
                   const Guard& guard, const CommandContext& context);
   Result refuse_existing(const NewBookings& asked, const std::vector<Legs>& wanted, ClientId client) const;
-  Reason check_new_bookings(std::span<const BookingId> ids, const Guard& guard, bool are_held,
+  Reason check_new_bookings(std::span<const std::uint16_t> buckets, const Guard& guard, bool are_held,
                             const CommandContext& context) const;
   std::expected<Legs, Reason> lowest_suite_for(const BookingId& id, const Booking& booking, const Legs& classes);
   const Booking* find_live(const BookingId& id) const;
-  Booking& create(const BookingId& id, Legs legs, ClientId owner);
+  Booking& create(const BookingId& id, std::uint16_t bucket, Legs legs, ClientId owner);
   void occupy(const Legs& legs, const BookingId& id);
   void release(const Leg& leg);
   void drop_leg(const BookingId& id, VoyageIndex voyage);

@@ -1,6 +1,7 @@
 // The commands that give suites to bookings: reserve, hold, party and change. Every check comes before the first
 // change, so nothing has to be undone.
 #include <algorithm>
+#include <array>
 
 #include "booking/booking_machine.hpp"
 #include "booking/results.hpp"
@@ -117,13 +118,16 @@ Result BookingMachine::take(const NewBookings& asked, const CommandContext& cont
       return refused(reason);
     }
   }
-  const Reason reason = check_new_bookings(asked.ids, asked.guard, asked.hold_seconds.has_value(), context);
+  std::array<std::uint16_t, kMaxPartySize> buckets{};
+  std::ranges::transform(asked.ids, buckets.begin(), bucket_of);
+  const Reason reason =
+      check_new_bookings({buckets.data(), size}, asked.guard, asked.hold_seconds.has_value(), context);
   if (reason != Reason::none) return refused(reason);
 
   PartyView view;
   for (std::size_t i = 0; i < size; ++i) {
     const BookingId& id = asked.ids[i];
-    Booking& booking = create(id, std::move(wanted[i]), context.client);
+    Booking& booking = create(id, buckets[i], std::move(wanted[i]), context.client);
     occupy(booking.legs, id);
     if (asked.hold_seconds) hold(id, booking, *asked.hold_seconds, context.now);
     emit(asked.hold_seconds ? Event::Type::held : Event::Type::reserved, id, booking);
@@ -148,19 +152,17 @@ Result BookingMachine::refuse_existing(const NewBookings& asked, const std::vect
   return {false, Reason::booking_exists, std::move(view)};
 }
 
-// The last checks before new bookings are made.
-Reason BookingMachine::check_new_bookings(std::span<const BookingId> ids, const Guard& guard, bool are_held,
+// The last checks before new bookings are made. `buckets` has the bucket of each.
+Reason BookingMachine::check_new_bookings(std::span<const std::uint16_t> buckets, const Guard& guard, bool are_held,
                                           const CommandContext& context) const {
   if (const Reason stale = control_.check_guard(guard, context.now); stale != Reason::none) return stale;
   if (are_held && !mutant(Mutant::holds_uncounted)) {
     const auto held = holds_of_.find(context.client);
     const std::uint64_t holds = held == holds_of_.end() ? 0 : held->second;
-    if (holds + ids.size() > context.settings.get(kMaxHoldsPerClient)) return Reason::too_many_holds;
+    if (holds + buckets.size() > context.settings.get(kMaxHoldsPerClient)) return Reason::too_many_holds;
   }
-  const auto has_capacity = [&](const BookingId& id) {
-    return bucket_quota_.has_capacity(context.client, bucket_of(id));
-  };
-  return std::ranges::all_of(ids, has_capacity) ? Reason::none : Reason::crowded_number;
+  const auto has_capacity = [&](std::uint16_t bucket) { return bucket_quota_.has_capacity(context.client, bucket); };
+  return std::ranges::all_of(buckets, has_capacity) ? Reason::none : Reason::crowded_id;
 }
 
 // Returns null also for an expired hold.
@@ -170,11 +172,11 @@ const BookingMachine::Booking* BookingMachine::find_live(const BookingId& id) co
 }
 
 // Replaces an expired hold with that id.
-BookingMachine::Booking& BookingMachine::create(const BookingId& id, Legs legs, ClientId owner) {
-  const auto [booking, is_new] = bookings_.insert(id, {.legs = {}, .owner = owner, .bucket = bucket_of(id)});
+BookingMachine::Booking& BookingMachine::create(const BookingId& id, std::uint16_t bucket, Legs legs, ClientId owner) {
+  const auto [booking, is_new] = bookings_.insert(id, {.legs = {}, .owner = owner, .bucket = bucket});
   if (!is_new) {
     forget(id);
-    return create(id, std::move(legs), owner);
+    return create(id, bucket, std::move(legs), owner);
   }
   booking->legs = std::move(legs);
   bucket_quota_.add(owner, booking->bucket);

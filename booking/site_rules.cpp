@@ -22,10 +22,11 @@ Result BookingMachine::on(const Wait& wait, const CommandContext& context) {
   const auto [at, position] = legs.front();
   Voyage& voyage = inventory_.voyage(at);
   if (voyage.waiting() >= kMaxWaitingPerVoyage) return refused(Reason::waitlist_full);
-  if (const Reason reason = check_new_bookings({&wait.booking, 1}, wait.guard, false, context); reason != Reason::none)
+  const std::uint16_t bucket = bucket_of(wait.booking);
+  if (const Reason reason = check_new_bookings({&bucket, 1}, wait.guard, false, context); reason != Reason::none)
     return refused(reason);
   const std::vector<Waiter>& waitlist = voyage.suite_class(position).waitlist;
-  Booking& booking = create(wait.booking, legs, context.client);
+  Booking& booking = create(wait.booking, bucket, legs, context.client);
   booking.state = BookingState::waiting;
   booking.expires_us = waitlist.empty() ? 1 : waitlist.back().ticket + 1;
   voyage.join_waitlist(position, {booking.expires_us, wait.booking});

@@ -10,7 +10,8 @@ namespace {
 
 constexpr std::uint8_t kCallHeader = 0x85;  // no UTF-8 text and no other command begins with it
 constexpr std::array<std::string_view, 7> kCallStatuses = {
-    "executed", "repeated", "results_dropped", "deadline_passed", "key_reused", "table_full", "busy"};
+    "executed", "repeated", "results_dropped", "deadline_passed", "idempotency_key_reused", "idempotency_table_full",
+    "busy"};
 
 }  // namespace
 

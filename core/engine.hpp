@@ -158,9 +158,8 @@ struct Rejected {
 // - Until installed() is called, the engine hands out no further slot and asks for no other fetch. The next slot
 //   follows the installed state or, if nothing was installed, the slots in `execute`.
 // - The store may have written a newer checkpoint of this replica since the fetch completed. So before it commits, the
-// EffectHandler checks that the state hashes to the root. If it does not, nothing changes, and the engine may ask for
-// the
-//   same state again.
+//   EffectHandler checks that the state hashes to the root. If it does not, nothing changes, and the engine may ask
+//   for the same state again.
 struct Ready {
   PersistToken token;                   // names `persist`, or the last transaction if there is nothing to persist;
                                         // Engine::persisted reports it back

@@ -25,6 +25,12 @@ bool ExpiringTable::make_room(ClientId owner, std::uint64_t capacity, AgreedTime
   return true;
 }
 
+double ExpiringTable::usage(std::uint64_t capacity) const {
+  std::uint64_t most = 0;
+  for (const auto& [owner, memory] : memory_of_) most = std::max(most, memory);
+  return static_cast<double>(most + memory_) / static_cast<double>(capacity);
+}
+
 void ExpiringTable::add(ClientId owner, const Digest& key, ByteView value, AgreedTime expiry) {
   if (pages_.empty()) pages_[0];
   if (auto& [number, last] = *pages_.rbegin(); last.records.size() >= kPageBytes) {

@@ -32,7 +32,9 @@ class ExpiringTable {
   // Thresholds", 1998). So one owner gets half of `capacity`, and always leaves room for others. It drops expired pages
   // if that helps, and never a record that has not expired.
   bool make_room(ClientId owner, std::uint64_t capacity, AgreedTime now);
-  // The caller guarantees make_room().
+  // How near the owner with most records is to its limit: 0 in an empty table, and 1 when it has no room.
+  double usage(std::uint64_t capacity) const;
+  // The caller guarantees that make_room() returned true.
   void add(ClientId owner, const Digest& key, ByteView value, AgreedTime expiry);
   // Drops at most one page, so that it is always quick. Returns false if the oldest page has not expired.
   bool drop_expired_page(AgreedTime now);

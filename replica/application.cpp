@@ -94,17 +94,26 @@ void Application::execute_call(const CallHeader& header, std::span<const ByteVie
     execution.add(std::move(*answer));
     return skip_the_rest();
   }
-  execution.add({encode(CallResult{CallStatus::executed})});
-  // A call must not fail for good because other calls of its client came first in this slot.
+  // A call must not fail for good because other calls of its client came first in this slot. One command can simply
+  // try. Several cannot be undone, so they begin only with half of the budget to spare.
   const bool shares_budget = execution.context.extra_work_left < kMaxExtraWork;
-  Applied first = execute_command(commands.front(), execution);
-  if (first.is_over_budget && shares_budget) {
-    results[at] = encode(CallResult{CallStatus::busy});
-    execution.add({{}, first.extra_work});
-    return skip_the_rest();
+  if (shares_budget && commands.size() > 1) {
+    std::uint64_t work = kMaxExtraWork / 2;
+    for (const ByteView command : commands) work += machine_.extra_work(command, execution.context);
+    if (work > execution.context.extra_work_left) {
+      execution.add({encode(CallResult{CallStatus::busy})});
+      return skip_the_rest();
+    }
   }
-  execution.add(std::move(first));
-  for (const ByteView command : commands.subspan(1)) execution.add(execute_command(command, execution));
+  execution.add({encode(CallResult{CallStatus::executed})});
+  for (const ByteView command : commands) {
+    Applied applied = execute_command(command, execution);
+    if (applied.is_over_budget && shares_budget && commands.size() == 1) {
+      results[at] = encode(CallResult{CallStatus::busy});
+      return execution.add({{}, applied.extra_work});
+    }
+    execution.add(std::move(applied));
+  }
   const auto own = std::span(results).subspan(at + 1);
   calls_.remember(attempt, execution.context, {CallStatus::repeated, execution.slot, {own.begin(), own.end()}});
 }

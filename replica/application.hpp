@@ -55,6 +55,9 @@ class Application {
     return sessions_.last_position(client, session);
   }
 
+  // See ExpiringTable::usage().
+  double call_table_usage() const { return calls_.records().usage(rules_.get(kIdempotencyTableBytes)); }
+
   // True when no command of the request can change anything.
   bool only_reads(const Request& request) const;
   // True when a request lists so little that it hardly delays the next request.

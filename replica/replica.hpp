@@ -123,7 +123,8 @@ class Replica final : private EffectHandler {
     const std::uint64_t agreed = application_.now().value;
     return wall_clock_.value == 0 || agreed < wall_clock_.value ? 0 : agreed - wall_clock_.value;
   }
-  // The client's highest executed request number, or 0 if there is none.
+  double call_table_usage() const { return application_.call_table_usage(); }
+  // See SessionTable::last_position().
   std::uint64_t last_position(ClientId client, SessionId session) const {
     return application_.last_position(client, session);
   }

@@ -31,14 +31,22 @@ target_link_libraries(test_sim PRIVATE ${allocator})  # it measures what the pro
 breakwater_suite(hazards)
 breakwater_suite(disk)
 breakwater_suite(codec)
-breakwater_suite(integration ARGUMENTS --run_test=!rejoin --run_test=!strategies --run_test=!restores)
-add_test(NAME integration_liars COMMAND test_integration --color_output=no --run_test=rejoin,strategies,restores)  # half of it
+# It runs in three parts, so that it does not outlast all other suites.
+set(liars rejoin strategies restores)
+set(faults liar raft_liars raft crash state_transfer contrast_of_fault_models)
+list(TRANSFORM liars PREPEND --run_test=! OUTPUT_VARIABLE not_liars)
+list(TRANSFORM faults PREPEND --run_test=! OUTPUT_VARIABLE not_faults)
+breakwater_suite(integration ARGUMENTS ${not_liars} ${not_faults})
+foreach(part liars faults)
+  list(JOIN ${part} , suites)
+  add_test(NAME integration_${part} COMMAND test_integration --color_output=no --run_test=${suites})
+endforeach()
 breakwater_suite(damage)
 target_sources(test_damage PRIVATE integration/cluster_rig.cpp integration/process.cpp)
 add_dependencies(test_damage breakwater)
 breakwater_suite(mutants TEST mutants_clean)  # without a mutant, each directed scenario passes
 add_dependencies(test_integration breakwater)
-set_tests_properties(integration integration_liars PROPERTIES TIMEOUT 1200)
+set_tests_properties(integration integration_liars integration_faults PROPERTIES TIMEOUT 1200)
 
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME structure COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/structure/structure_test.py)

@@ -325,6 +325,7 @@ class EmbeddedLearner::Inner {
                             (next_.hears_quorum || next_.span.last > 0);
     next_.has_caught_up |= not_ahead >= quorums.n - quorums.f || trusts_few;
     next_.group_slot = reconfigurator.replica().status().chosen.value;
+    next_.call_table_usage = reconfigurator.replica().call_table_usage();
     // Under load it never has the very latest slot. So it measures when it reaches one that it has heard of.
     if (age_mark_ && next_.span.last >= age_mark_->slot) current_at_ = std::exchange(age_mark_, std::nullopt)->time;
     if (!age_mark_ && next_.hears_quorum) age_mark_ = AgeMark{next_.group_slot, now};

@@ -37,8 +37,9 @@ class EmbeddedLearner {
     bool is_connected = false;     // a member answers
     bool has_caught_up = false;    // at some moment since it began
     bool is_isolated = false;      // no member has answered for two seconds
-    bool hears_quorum = false;     // so many members answer now
+    bool hears_quorum = false;     // a quorum of members answers now
     bool is_stalled = false;       // it hears no quorum, and has got no slot for two seconds
+    double call_table_usage = 0;   // see ExpiringTable::usage()
     bool operator==(const Progress&) const = default;
   };
   Progress progress() const;

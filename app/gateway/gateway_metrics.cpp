@@ -37,12 +37,12 @@ void GatewayMetrics::count(const HttpRequest& request, const HttpResponse& respo
   counts.seconds += seconds;
 }
 
-std::string GatewayMetrics::text(bool is_ready_for_writes) const {
+std::string GatewayMetrics::text(bool is_forked, bool is_ready_for_writes) const {
   std::string out;
   add_answers(out);
   begin_metric(out, "connections", "gauge", "Open connections, without the streams.")(server_.open_connections());
   begin_metric(out, "streams", "gauge", "Open streams, such as those of the change feed.")(server_.open_streams());
-  if (booking_api_ != nullptr) add_bookings(out, is_ready_for_writes);
+  if (booking_api_ != nullptr) add_bookings(out, is_forked, is_ready_for_writes);
   return out;
 }
 
@@ -70,12 +70,12 @@ void GatewayMetrics::add_answers(std::string& out) const {
 }
 
 // A gateway that lacks the key for a job has no series about that job, so it raises no alert.
-void GatewayMetrics::add_bookings(std::string& out, bool is_ready_for_writes) const {
+void GatewayMetrics::add_bookings(std::string& out, bool is_forked, bool is_ready_for_writes) const {
   const ReadReplica* const read_replica = booking_api_->read_replica();
   if (read_replica == nullptr) return;
   const auto ready = begin_metric(out, "ready", "gauge", "1 if the gateway can serve reads, or writes.");
-  ready(read_replica->can_read() ? 1 : 0, R"(for="reads")");
-  if (booking_api_->takes_writes()) ready(is_ready_for_writes ? 1 : 0, R"(for="writes")");
+  ready(!is_forked && read_replica->can_read() ? 1 : 0, R"(for="reads")");
+  if (booking_api_->takes_writes()) ready(!is_forked && is_ready_for_writes ? 1 : 0, R"(for="writes")");
 
   const WriteMonitor::State state = booking_api_->write_state();
   const auto writes = begin_metric(out, "writes_total", "counter", "Writes, by what the gateway knows of them.");
@@ -88,6 +88,8 @@ void GatewayMetrics::add_bookings(std::string& out, bool is_ready_for_writes) co
   begin_metric(out, "state_slot", "gauge", "The last slot of the gateway's verified state.")(progress.span.last);
   begin_metric(out, "state_lag_slots", "gauge", "How many later slots the replicas have reported.")(
       progress.group_slot - std::min(progress.group_slot, progress.span.last));
+  begin_metric(out, "idempotency_table_usage", "gauge",
+               "At 1, the busiest client can use no new idempotency key.")(progress.call_table_usage);
   begin_metric(out, "state_age_seconds", "gauge", "Since the state was last known to be up to date.")(
       std::chrono::duration<double>(read_replica->learner().state_age()).count());
 }

@@ -14,7 +14,7 @@ class GatewayMetrics {
   GatewayMetrics(const HttpServer& server, const BookingApi* booking_api, const std::vector<Route>& routes);
 
   void count(const HttpRequest& request, const HttpResponse& response, std::chrono::microseconds duration);
-  std::string text(bool is_ready_for_writes) const;
+  std::string text(bool is_forked, bool is_ready_for_writes) const;
 
  private:
   static constexpr std::array kBoundsSeconds = {0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1., 2.5, 10.};
@@ -25,7 +25,7 @@ class GatewayMetrics {
     double seconds = 0;
   };
   void add_answers(std::string& out) const;
-  void add_bookings(std::string& out, bool is_ready_for_writes) const;
+  void add_bookings(std::string& out, bool is_forked, bool is_ready_for_writes) const;
 
   const HttpServer& server_;
   const BookingApi* const booking_api_;

@@ -31,26 +31,25 @@ Monitoring::Monitoring(HttpServer& server, ClusterDir cluster, BookingApi* booki
 
 std::vector<Route> Monitoring::all_routes() {
   std::vector<Route> routes = booking_api_ != nullptr ? booking_api_->routes() : std::vector<Route>();
-  routes.push_back({"GET", "/metrics", [this](const Call& call) { get_metrics(call); }});
-  routes.push_back({"GET", "/readyz", [this](const Call& call) { get_readiness(call); }});
+  routes.push_back({"GET", "/metrics", [this](const RouteCall& call) { get_metrics(call); }});
+  routes.push_back({"GET", "/readyz", [this](const RouteCall& call) { get_readiness(call); }});
   return routes;
 }
 
 // A scrape sends no command while all is well. After a failure it does, or an idle gateway would never recover.
-void Monitoring::get_metrics(const Call& call) {
+void Monitoring::get_metrics(const RouteCall& call) {
   if (booking_api_ != nullptr && (!was_ready_ || booking_api_->write_state().has_failed))
     readiness_.ask([](const HttpResponse&) {});
   group_metrics_.ask([this, respond = call.respond](HttpResponse of_group) {
     server_.post([this, respond, response = std::move(of_group)]() mutable {
-      const bool is_ready_for_writes =
-          was_ready_ && !group_.is_forked() && booking_api_ != nullptr && booking_api_->expects_to_write();
-      if (response.status == 200) response.body += own_metrics_.text(is_ready_for_writes);
+      const bool is_ready_for_writes = was_ready_ && booking_api_ != nullptr && booking_api_->expects_to_write();
+      if (response.status == 200) response.body += own_metrics_.text(group_.is_forked(), is_ready_for_writes);
       respond(std::move(response));
     });
   });
 }
 
-void Monitoring::get_readiness(const Call& call) {
+void Monitoring::get_readiness(const RouteCall& call) {
   const std::string purpose = call.parameter("for").value_or("writes");
   if (purpose == "writes") return readiness_.ask(call.respond);
   if (purpose != "reads") return call.respond(problem(400, "malformed", "ask with ?for=reads or ?for=writes"));
@@ -68,7 +67,7 @@ HttpResponse Monitoring::measure_write_readiness() {
   if (booking_api_ != nullptr) return booking_api_->readiness();
   if (std::chrono::steady_clock::now() < proven_until_) return ready_response();
   HttpResponse response = measure_readiness(cluster_, timeout_);
-  if (response.status == 200) proven_until_ = std::chrono::steady_clock::now() + kReadinessLifetime;
+  if (response.status == 200) proven_until_ = std::chrono::steady_clock::now() + kWriteProbeInterval;
   return response;
 }
 

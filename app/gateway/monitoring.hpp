@@ -20,8 +20,8 @@ class Monitoring {
 
  private:
   std::vector<Route> all_routes();
-  void get_metrics(const Call& call);
-  void get_readiness(const Call& call);
+  void get_metrics(const RouteCall& call);
+  void get_readiness(const RouteCall& call);
   HttpResponse measure_write_readiness();
 
   HttpServer& server_;

@@ -55,7 +55,7 @@ HttpResponse page_of(const RouteContext& site, bool has_fault_token) {
 Route page_route(const RouteContext& site) {
   return {"GET", "/",
           [for_all = page_of(site, false),
-           for_direct = page_of(site, site.auth.trusts_direct_calls && site.names.empty())](const Call& call) {
+           for_direct = page_of(site, site.auth.trusts_direct_calls && site.names.empty())](const RouteCall& call) {
             call.respond(is_forwarded(call.request) || call.request.is_http_1_0 ? for_all : for_direct);
           }};
 }
@@ -74,8 +74,9 @@ HttpResponse events_for(const HttpRequest& request, EventBuffer& event_buffer) {
           {{"Breakwater-Time", std::to_string(wall_ms())}, {"Breakwater-Run", event_buffer.run()}}};
 }
 
-void post_fault(const Call& call, const RouteContext& site) {
-  if (!has_token(call, site.fault_token, "load the address that the gateway printed when it started, with its #token"))
+void post_fault(const RouteCall& call, const RouteContext& site) {
+  if (!require_token(call, site.fault_token,
+                     "load the address that the gateway printed when it started, with its #token"))
     return;
   auto request = parse_fault_request(call.request.body);
   if (!request) call.respond(problem(400, "malformed", request.error()));
@@ -87,11 +88,11 @@ void post_fault(const Call& call, const RouteContext& site) {
 std::vector<Route> routes_of(const RouteContext& site) {
   std::vector<Route> routes = site.more_routes;
   routes.push_back(page_route(site));
-  routes.push_back({"GET", "/healthz", [](const Call& call) { call.respond({200, "text/plain", "alive\n"}); }});
+  routes.push_back({"GET", "/healthz", [](const RouteCall& call) { call.respond({200, "text/plain", "alive\n"}); }});
   routes.push_back({"GET", "/board/events",
-                    [site](const Call& call) { call.respond(events_for(call.request, site.event_buffer)); }});
+                    [site](const RouteCall& call) { call.respond(events_for(call.request, site.event_buffer)); }});
   if (site.fault_injector != nullptr)
-    routes.push_back({"POST", "/board/play", [site](const Call& call) { post_fault(call, site); }});
+    routes.push_back({"POST", "/board/play", [site](const RouteCall& call) { post_fault(call, site); }});
   return routes;
 }
 

@@ -4,7 +4,7 @@
 #include <set>
 
 #include "app/gateway/dashboard/fault_injector.hpp"
-#include "app/gateway/http/call.hpp"
+#include "app/gateway/http/route.hpp"
 
 namespace breakwater::gateway {
 

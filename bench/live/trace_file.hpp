@@ -1,8 +1,7 @@
 // Booking traces. A trace is a CSV file, and its header tells its format:
 // - date,action,voyage,class,booking: each line reserves, confirms or cancels a booking.
-// - booked,arrival,nights,class: each line reserves one suite for a stay. Each night is a voyage, named by its ISO
-// date.
-//   The booking's id is the number of the line after the header, from 1.
+// - booked,arrival,nights,class: each line reserves one suite for a stay. Each night is a voyage, named by its
+//   ISO date. The booking's id is the number of the line after the header, from 1.
 #pragma once
 
 #include <filesystem>

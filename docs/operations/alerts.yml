@@ -116,6 +116,12 @@ groups:
         annotations:
           summary: "Over 1% of the writes at gateway {{ $labels.instance }} end as {{ $labels.outcome }}."
           runbook: monitoring.md#breakwaterwritesfailing
+      - alert: BreakwaterIdempotencyTableFilling
+        expr: breakwater_gateway_idempotency_table_usage > 0.7 and delta(breakwater_gateway_idempotency_table_usage[2m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A client has used {{ $value | humanizePercentage }} of its room for idempotency keys."
+          runbook: monitoring.md#breakwateridempotencytablefilling
       - alert: BreakwaterWritesSlow
         expr: histogram_quantile(0.99, sum by (instance, le) (rate(breakwater_gateway_answer_seconds_bucket{method=~"PUT|POST|DELETE"}[5m]))) > 1
         for: 10m

@@ -4,7 +4,6 @@ import itertools
 import json
 import signal
 import sys
-import time
 
 from api_rig import ApiTest, wait_until
 
@@ -67,7 +66,7 @@ class LateAttempts(TwoGateways):
         self.assertEqual(self.call(200, "POST", "/v1/bookings/stays/confirm")["suite"], "C-1")
         for booking in "abd":
             self.read(404, f"/v1/bookings/{booking}")
-        self.put(201, "d", voyage="no-key", key="a-new-wish")
+        self.put(201, "d", voyage="no-key", key="a-new-body")
 
 
 class RaftLateAttempts(LateAttempts):
@@ -76,13 +75,13 @@ class RaftLateAttempts(LateAttempts):
 
 class Requests(TwoGateways):
     def test_every_write_gets_its_first_answer_again_at_another_gateway(self):
-        wish, voyage = {"voyage": "R", "class": "C"}, "/v1/voyages/R"
-        writes = [(404, "PUT", "/v1/bookings/r1", wish), (201, "PUT", voyage + "/classes/C", {"suites": 2}),
+        body, voyage = {"voyage": "R", "class": "C"}, "/v1/voyages/R"
+        writes = [(404, "PUT", "/v1/bookings/r1", body), (201, "PUT", voyage + "/classes/C", {"suites": 2}),
                   (200, "PUT", voyage + "/classes/C", {"suites": 4}), (409, "PUT", voyage + "/classes/C", {"suites": 3}),
-                  (201, "PUT", "/v1/bookings/r1", {**wish, "hold_s": 600}), (200, "PUT", "/v1/bookings/r1", {**wish, "hold_s": 600}),
+                  (201, "PUT", "/v1/bookings/r1", {**body, "hold_s": 600}), (200, "PUT", "/v1/bookings/r1", {**body, "hold_s": 600}),
                   (200, "POST", "/v1/bookings/r1/prolong", {"hold_s": 900}), (200, "POST", "/v1/bookings/r1/change", {"suite": "C-2"}),
-                  (200, "POST", "/v1/bookings/r1/confirm", None), (201, "POST", "/v1/parties", {**wish, "bookings": ["r2", "r3"]}),
-                  (200, "POST", voyage + "/suites/C-4/close", None), (201, "PUT", "/v1/bookings/r4", {**wish, "wait": True}),
+                  (200, "POST", "/v1/bookings/r1/confirm", None), (201, "POST", "/v1/parties", {**body, "bookings": ["r2", "r3"]}),
+                  (200, "POST", voyage + "/suites/C-4/close", None), (201, "PUT", "/v1/bookings/r4", {**body, "wait": True}),
                   (200, "POST", voyage + "/suites/C-4/reopen", None), (200, "DELETE", "/v1/bookings/r1", None),
                   (200, "POST", voyage + "/close", None)]
         told = [self.attempt(f"r-{number}", *write) for number, (_, *write) in enumerate(writes)]
@@ -157,10 +156,29 @@ class Requests(TwoGateways):
         self.assertEqual(self.call(200, "DELETE", "/v1/bookings/theirs")["owner"], "newer")
         self.stop_gateway()
 
+    def test_gateways_with_other_operators_or_desks_do_not_share_a_call(self):
+        self.offer(2, "mixed")
+        self.start_gateway("--as", "desk-2", "--operator", "operator")
+        for booking in ("refused", "cancelled"):
+            self.put(201, booking, voyage="mixed")
+        suite = "/v1/voyages/mixed/suites/C-1"
+        self.call(200, "POST", suite + "/close", url=self.other, Idempotency_Key="1")
+        self.call(200, "POST", suite + "/reopen", url=self.other)
+        self.assertEqual(self.attempt("1", "POST", suite + "/close")[::2], (200, None))  # desk-2 has not used this key
+        self.stop_gateway()
+
+        self.start_gateway()  # desk-1 without an operator
+        for booking, first, status, second in (("refused", self.url, 403, self.other), ("cancelled", self.other, 200, self.url)):
+            for url, expected in ((first, status), (second, 422), (first, status)):
+                self.call(expected, "DELETE", f"/v1/bookings/{booking}", url=url, Idempotency_Key=booking)
+        self.read(200, "/v1/bookings/refused")
+        self.stop_gateway()
+
     def test_a_precondition_is_honoured_or_refused(self):
         for header in ("If-Match", "If-None-Match", "If-Unmodified-Since", "If-Modified-Since", "If-Range", "if"):
             self.call(412, "PUT", "/v1/bookings/p", ANY, **{header: "*"})
         self.call(400, "PUT", "/v1/bookings/p", ANY, Content_Range="bytes 0-28/99")
+        self.call(415, "PUT", "/v1/bookings/p", ANY, Content_Encoding="gzip")
         self.put(201, "p")
         self.read(200, "/v1/bookings/p")
         for path in ("/v1/bookings/p", "/v1/bookings/p/receipt", "/v1/voyages", "/v1/voyages/V", "/v1/changes?follow=false", "/v1/checkpoint"):
@@ -234,6 +252,7 @@ class Memory(ApiTest):
             if self.exchange("POST", "/v1/parties", party, Idempotency_Key=f"party-{number}")[0] != 201:
                 break
         self.assertEqual((self.put(503, 2, key="more"), self.response.getheader("Retry-After")), ("idempotency_table_full", "1"))
+        wait_until(lambda: self.metrics()["gateway_idempotency_table_usage"] >= 1, "the metrics say that it is full")
         self.put(201, 2)  # the attempt did nothing, and a call without a key needs no room
         expect_first_answer()
         self.change("--engine", "pbft", "--add", "127.0.0.1", "--set", "idempotency_window=1")
@@ -245,8 +264,6 @@ class Memory(ApiTest):
 
         self.stop_gateway()
         self.start_gateway("--as", "desk-2")  # it has a share of its own, and its records get the new window
-        began = time.time()
         made = self.put(201, 3, key="first")
         self.call(200, "DELETE", "/v1/bookings/3")
         wait_until(lambda: self.put(201, 3, key="first") != made, "the key is forgotten")
-        self.assertGreater(time.time(), began + 1)

@@ -7,7 +7,7 @@ import threading
 
 import http_test
 from api_rig import ROOT, free_port, wait_until
-from http_test import IDS, WISH
+from http_test import IDS, BODY
 
 # The least that makes each proxy work, and HAProxy's default health check.
 DEFAULTS = {
@@ -54,7 +54,7 @@ class Proxies(http_test.SharedCluster):
                 return re.findall(r",(?:\* )?(INI|L\d\w+),", lines.read())
 
     def book(self, url):
-        with self.connect(self.put_header(f"Content-Length: {len(WISH)}") + WISH, url) as caller, self.answer_on(caller) as answer:
+        with self.connect(self.put_header(f"Content-Length: {len(BODY)}") + BODY, url) as caller, self.answer_on(caller) as answer:
             answer.read()
             return answer.status
 
@@ -78,7 +78,7 @@ class Proxies(http_test.SharedCluster):
         self.start_gateway()
         for name, settings in DEFAULTS.items():
             url = self.start_proxy(name, settings, self.url, self.url)
-            self.assertEqual(self.call(401, "PUT", "/v1/bookings/1", WISH, url=url, Authorization=None), "no_token")
+            self.assertEqual(self.call(401, "PUT", "/v1/bookings/1", BODY, url=url, Authorization=None), "no_token")
             self.assertRegex(self.exchange("GET", "/", url=url)[1], rb'id="settings">(?![^<]*"token")')
 
     def test_with_the_examples_no_call_fails_when_a_gateway_stops(self):

@@ -82,7 +82,7 @@ class Python(unittest.TestCase):
     def test_it_reports_failure_only_if_no_attempt_can_have_executed(self):
         for outcome, statuses, key in (
                 (breakwater.Booking, [504, 503, 0, 502, 401, 200], None), (breakwater.Refused, [504, 409], None), (breakwater.Refused, [401], None),
-                (breakwater.NotSent, [503], None), (breakwater.NotSent, [504, "503, then 412"], None),
+                (breakwater.Unknown, [503], None), (breakwater.NotSent, ["503, then 412"], None), (breakwater.NotSent, [504, "503, then 412"], None),
                 *((breakwater.Unknown, [first, then], None) for first in (504, 502, 0) for then in (503, 401, 400)),
                 (breakwater.Unknown, [503], "mine"), (breakwater.Unknown, [401], "mine"), (breakwater.Refused, [400], "mine"),
                 (breakwater.Booking, [200], 'a "b"')):

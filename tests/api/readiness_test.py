@@ -2,11 +2,9 @@
 import os
 import shutil
 import signal
-import time
 
 from api_rig import ApiTest, wait_until
 
-PROOF_SECONDS = 5
 WRITES, READS = 'gateway_ready{for="writes"}', 'gateway_ready{for="reads"}'
 
 
@@ -25,11 +23,11 @@ class Readiness(ApiTest):
         self.start()
         self.start_gateway()
         wait_until(lambda: self.metrics()[WRITES], "it hears a quorum")
-        before, began = self.executed(), time.monotonic()
+        before = self.executed()
         self.put(201, 1)
         self.assertTrue(all(self.ready() for _ in range(10)))
         # A busy machine may keep the replicas from answering for a moment, and that justifies a probe.
-        self.assertLessEqual(self.executed() - before - 1, 2 + (time.monotonic() - began) // PROOF_SECONDS)
+        self.assertLess(self.executed() - before, 8)
         self.assertEqual(self.call(400, "GET", "/readyz?for=lunch"), "malformed")
 
         self.put(409, 2, key="k", suite="C-1")

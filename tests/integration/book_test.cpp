@@ -99,8 +99,10 @@ BOOST_AUTO_TEST_CASE(an_interrupt_says_whether_it_was_sent) {
 BOOST_AUTO_TEST_CASE(answers_name_the_booking_and_refusals_name_the_fix) {
   const ClusterRig rig;
   rig.start();
-  for (const char* voyage : {"V", "W", "X", "Y", "Oslo, May"})
+  for (const char* voyage : {"V", "W", "X", "Y", "Oslo\\, May"})
     rig.ask({"book", "--as", "operator", "open", "--voyage", voyage, "--class", "A", "--suites", "2"});
+  BOOST_TEST(
+      rig.run({"book", "--as", "operator", "open", "--voyage", "P,Q", "--class", "A", "--suites", "2"}).exit_code == 2);
   rig.ask({"book", "--as", "operator", "open", "--voyage", "V", "--class", "D", "--suites", "2"});
   const auto expect = [&](Words words, int exit_code, const std::string& text) {
     words.insert(words.begin(), "book");

@@ -81,7 +81,7 @@ void a_repeat_gets_the_first_outcome(const ClusterRig& rig, Client& client, bool
   BOOST_TEST(!results.front().contains("repeated"));
   BOOST_TEST(
       std::ranges::any_of(results, [&](const Json& r) { return r.value("first_sequence", 0u) == first.slot.value; }));
-  BOOST_TEST(results.back()["reason"] == "key_reused");
+  BOOST_TEST(results.back()["reason"] == "idempotency_key_reused");
   if (!has_receipts) return;
   expect_receipt(rig, first, first);
   expect_receipt(rig, first, again);

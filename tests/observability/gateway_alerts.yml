@@ -71,3 +71,14 @@ tests:
         exp_samples:
           - {labels: '{alertname="BreakwaterGatewayCrowded", instance="calls"}', value: 1}
           - {labels: '{alertname="BreakwaterGatewayCrowded", instance="feeds"}', value: 1}
+  - name: a table that fills, but not one that is left over from a burst
+    interval: 1m
+    input_series:
+      - {series: 'breakwater_gateway_idempotency_table_usage{instance="well"}', values: 0+0.01x20}
+      - {series: 'breakwater_gateway_idempotency_table_usage{instance="idle"}', values: 0.9x20}
+      - {series: 'breakwater_gateway_idempotency_table_usage{instance="busy"}', values: 0+0.04x20}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="BreakwaterIdempotencyTableFilling", instance="busy"}', value: 1}

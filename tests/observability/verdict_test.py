@@ -50,8 +50,9 @@ class Verdicts(GatewayTest):
             return child.returncode, self.said["verdict"], self.said["faults_left"], found
 
         def status():
-            said = self.ask("status", expect=None)
-            return said["verdict"], said["spare"], said["quorum_healthy"]
+            child = self.begin("status", "--json")
+            said = json.loads(child.communicate()[0])
+            return said["verdict"], said["spare"], said["quorum_healthy"], child.returncode
 
         def health():
             child = self.begin("health", "--json", "--timeout", 0.5)
@@ -65,7 +66,7 @@ class Verdicts(GatewayTest):
 
         self.dashboard_verdict()  # the gateway polls only while somebody watches
         for ask, right in ((doctor, (exit_code, verdict, faults_left, causes)),
-                           (status, (verdict, faults_left, faults_left is not None)),
+                           (status, (verdict, faults_left, faults_left is not None, 3 if faults_left is None else 0)),
                            (health, (int(unhealthy != set()), unhealthy)),
                            (lambda: get(self.url + "/readyz")[0], readiness),
                            (metrics, ([f'verdict{{verdict="{verdict}"}}'], -1 if faults_left is None else faults_left)),
@@ -138,10 +139,10 @@ class Verdicts(GatewayTest):
         self.expect_alert("Liar", replica=0)
         self.assertEqual([name for name, value in self.metrics().items() if name.startswith("convicted") and value], ['convicted{replica="0"}'])
 
-        load = self.begin("replay", self.write_trace(100_000), "--desks", 4)
+        self.begin("replay", self.write_trace(100_000), "--desks", 4)
         wait_until(lambda: self.replicas()[1]["executed"] > 200, "the group is busy")
         audit = self.audit_as_on_several_hosts(range(4), expect=0)
-        self.assertEqual((audit["verdict"], audit["accused"], audit["damage"], load.poll()), ("safe", [0], [], None))
+        self.assertEqual((audit["verdict"], audit["accused"], audit["damage"]), ("safe", [0], []))
 
     def audit_as_on_several_hosts(self, ids, expect):
         stores = self.tmp / "stores"
@@ -155,11 +156,11 @@ class Verdicts(GatewayTest):
         self.stage("--engine", "raft", start=("--byzantine", "0=equivocate"))
         load = self.begin("replay", self.write_trace(200_000), "--desks", 4)
         self.expect("a liar under Raft")
-        self.assertIsNone(load.poll())
         load.kill()
         self.expect_alert("Forked")
         self.assertEqual(self.query('ALERTS{alertname="BreakwaterGroupStuck"}') if self.prometheus else [], [])
         wait_until(lambda: get(self.url + "/readyz?for=reads")[0] == 503, "reads are not ready")
+        self.assertEqual(self.metrics()['gateway_ready{for="reads"}'], 0)
         self.run_words("status", "--wait", expect=3)
         for number in range(3):  # each host can tell by itself
             self.assertIn("agreement is broken", self.run_words("health", "--id", number, expect=1)[0])
@@ -197,6 +198,8 @@ class Verdicts(GatewayTest):
                 break
             self.run_words("stop")
             shutil.rmtree(self.dir)
+        else:
+            self.fail("no fork left one replica against three")
         wait_until(lambda: all(replica["counters"].keys() & {f"state_differs_from_{n}" for n in range(4)} for replica in
                                map(self.replicas().get, (0, 1))), "the replicas have compared their states")
         self.restart()

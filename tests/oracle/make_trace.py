@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Generates a booking trace full of cases that are rare in real traces: repeated confirms, cancels after confirms,
-second cancels, duplicate bookings, and numbers reused after a cancel.
+second cancels, duplicate bookings, and ids reused after a cancel.
 
     make_trace.py SEED COMMANDS > trace.csv
 """

@@ -1,7 +1,7 @@
 #include "app/admin/health/conflict_search.hpp"
 
 #include <algorithm>
-#include <ranges>
+#include <set>
 
 #include "app/admin/interrupts.hpp"
 #include "pbft/validation.hpp"
@@ -62,27 +62,14 @@ std::vector<pbft::Evidence> evidence_in(const Certificate& one, const Certificat
   return evidence;
 }
 
-}  // namespace
-
-std::optional<ProvenConflict> find_conflict(const ClusterDir& cluster, const Disputes& disputes,
-                                            std::chrono::milliseconds timeout) {
-  if (disputes.states.empty()) return std::nullopt;
-  const SequenceNumber last = std::ranges::min(std::views::values(disputes.states));
-  const std::optional<std::string> name = log_reading_client(cluster);
-  const audit::AuditedGroup group(cluster.config.chain(), cluster.config.clients);
-  const std::optional<audit::SignedGroup>& signatures = group.latest().signatures;
-  if (!name || !signatures) return std::nullopt;
-  const SequenceNumber window_start(last.value -
-                                    std::min<std::uint64_t>(last.value, cluster.config.protocol.log_window));
-  ClusterClient client(cluster, *name);
+std::optional<ProvenConflict> conflict_in(CertificatesBySlot certificates, const audit::SignedGroup& signatures) {
   std::optional<ProvenConflict> conflict;
-  for (auto& [slot, held] : fetch_certificates(client, cluster.quorums().ids(),
-                                               std::max(group.latest().base(), window_start), last, timeout)) {
+  for (auto& [slot, held] : certificates) {
     const auto differs = [&held = held](const auto& c) {
       return c.second.statement.digest != held.begin()->second.statement.digest;
     };
     if (std::ranges::none_of(held, differs)) continue;
-    std::erase_if(held, [&](const auto& c) { return !is_valid_commit(c.second, *signatures); });
+    std::erase_if(held, [&](const auto& c) { return !is_valid_commit(c.second, signatures); });
     const auto other = std::ranges::find_if(held, differs);
     if (other == held.end()) continue;
     if (!conflict) conflict = ProvenConflict{slot, {}};
@@ -90,6 +77,30 @@ std::optional<ProvenConflict> find_conflict(const ClusterDir& cluster, const Dis
     if (!conflict->evidence.empty()) break;
   }
   return conflict;
+}
+
+}  // namespace
+
+// Each disputed slot gets a search of its own, because a liar may name one that is far from the fork.
+std::optional<ProvenConflict> find_conflict(const ClusterDir& cluster, const Disputes& disputes,
+                                            std::chrono::milliseconds timeout) {
+  if (disputes.states.empty()) return std::nullopt;
+  const std::optional<std::string> name = log_reading_client(cluster);
+  const audit::AuditedGroup group(cluster.config.chain(), cluster.config.clients);
+  const std::optional<audit::SignedGroup>& signatures = group.latest().signatures;
+  if (!name || !signatures) return std::nullopt;
+  ClusterClient client(cluster, *name);
+  std::set<SequenceNumber> slots;
+  for (const auto& [replicas, slot] : disputes.states) slots.insert(slot);
+  for (const SequenceNumber last : slots) {
+    const SequenceNumber window_start(last.value -
+                                      std::min<std::uint64_t>(last.value, cluster.config.protocol.log_window));
+    auto certificates =
+        fetch_certificates(client, cluster.quorums().ids(), std::max(group.latest().base(), window_start), last,
+                           timeout / std::ssize(slots));
+    if (auto conflict = conflict_in(std::move(certificates), *signatures)) return conflict;
+  }
+  return std::nullopt;
 }
 
 }  // namespace breakwater

@@ -89,6 +89,13 @@ std::vector<std::string> split_voyages(const std::vector<std::string>& lists) {
   return names;
 }
 
+// It has the same syntax as a list, so that a list is never taken for a name.
+std::string one_voyage(const std::string& text) {
+  std::vector<std::string> names = split_voyages({text});
+  if (names.size() == 1) return std::move(names[0]);
+  throw UserError("--voyage: this command takes one voyage, so run it once for each; write a comma in a name as '\\,'");
+}
+
 void check_id(const booking::Field& field, const std::string& id) {
   if (booking::is_booking_id(id)) return;
   throw UserError(
@@ -103,9 +110,11 @@ void read_fields(C& c) {
   C::fields(c, []<class T>([[maybe_unused]] const booking::Field& field, [[maybe_unused]] T& value) {
     if constexpr (std::is_same_v<T, std::string>) {
       if (is_named(field, "booking")) check_id(field, value);
+      if (is_named(field, "voyage")) value = one_voyage(value);
     } else if constexpr (std::is_same_v<T, std::optional<std::string>>) {
       if (value && value->empty()) value.reset();
       if (value && is_named(field, "booking")) check_id(field, *value);
+      if (value && is_named(field, "voyage")) value = one_voyage(*value);
     } else if constexpr (std::is_same_v<T, std::vector<std::string>>) {
       if (is_named(field, "bookings")) {
         for (const std::string& id : value) check_id(field, id);

@@ -22,6 +22,7 @@ struct StatusArguments {
 };
 
 int exit_code_of(const HealthCheck& snapshot) {
+  if (diagnose(snapshot).verdict == Diagnosis::Verdict::forked) return kUnknown;
   return snapshot.group.reports.size() >= snapshot.cluster.quorums().quorum ? kDone : kUnknown;
 }
 

@@ -64,13 +64,13 @@ BookingApi::BookingApi(HttpServer& server, const Options& options)
     if (!options.writer.empty() || !options.operator_client.empty()) throw;
     close_routes({"PUT", "POST", "DELETE"}, std::string("/v1 takes no bookings: ") + error.what());
   }
-  routes_.push_back({"GET", "/openapi.json", [](const Call& call) {
+  routes_.push_back({"GET", "/openapi.json", [](const RouteCall& call) {
                        call.respond({200, "application/json", std::string(dashboard_files().at("openapi.json"))});
                      }});
   // Reading cluster.toml takes milliseconds, so the page is made at most once a second.
   routes_.push_back({"GET", "/receipt",
                      [known = options.cluster, page = HttpResponse(),
-                      until = std::chrono::steady_clock::time_point()](const Call& call) mutable {
+                      until = std::chrono::steady_clock::time_point()](const RouteCall& call) mutable {
                        if (std::chrono::steady_clock::now() > until) {
                          page = receipt_response(known);
                          until = std::chrono::steady_clock::now() + std::chrono::seconds(1);
@@ -96,10 +96,10 @@ void BookingApi::open_clients(HttpServer& server, const Options& options) {
       throw UserError(fmt::format("--operator {}: that client is not an operator; see 'breakwater client list'",
                                   options.operator_client));
   }
-  std::ranges::move(
-      write_routes({server, *read_replica_, *writer_, *receipt_client_, operator_client_ ? &*operator_client_ : nullptr,
-                    options.auth, cluster.config.client_named(writer)->first, writer, monitor_}),
-      std::back_inserter(routes_));
+  std::ranges::move(write_routes({server, *read_replica_, *writer_, *receipt_client_,
+                                  operator_client_ ? &*operator_client_ : nullptr, options.operator_client,
+                                  options.auth, cluster.config.client_named(writer)->first, writer, monitor_}),
+                    std::back_inserter(routes_));
 }
 
 HttpResponse BookingApi::readiness() {
@@ -108,6 +108,8 @@ HttpResponse BookingApi::readiness() {
   if (needs_probe()) {
     const Client::Answer answer = probe();
     monitor_.note_probe(answer);
+    if (answer.error == ErrorCode::no_key)
+      return unavailable("no_key", "the gateway's desk was revoked, or its key cannot be used; see its log");
     if (answer.status != Client::Status::executed)
       return unavailable(std::string(name_of(answer.error)),
                          "a command of the gateway's desk was not answered; run 'breakwater doctor'");
@@ -130,8 +132,7 @@ bool BookingApi::needs_probe() {
 Client::Answer BookingApi::probe() {
   const auto answer = std::make_shared<std::promise<Client::Answer>>();
   std::future<Client::Answer> later = answer->get_future();
-  writer_->send({probe_command()}, breakwater::Call{},
-                [answer](Client::Answer given) { answer->set_value(std::move(given)); });
+  writer_->send({probe_command()}, Call{}, [answer](Client::Answer given) { answer->set_value(std::move(given)); });
   if (later.wait_for(probe_timeout_) == std::future_status::ready) return later.get();
   return {Client::Status::unknown, ErrorCode::no_quorum};
 }
@@ -142,7 +143,7 @@ bool BookingApi::expects_to_write() const {
 
 void BookingApi::close_routes(const std::vector<std::string>& methods, const std::string& why) {
   std::cerr << fmt::format("breakwater: {}\n", printable(why));
-  const auto refuse = [](const Call& call) {
+  const auto refuse = [](const RouteCall& call) {
     call.respond(unavailable("no_key", "this gateway cannot serve that; its log says why"));
   };
   for (const std::string& method : methods) {

@@ -115,7 +115,7 @@ HttpResponse gone(Feed& feed, const std::string& reason, const std::string& why)
 }
 
 // A browser sends Last-Event-ID when it connects again, with the address that it first used.
-void get_changes(const std::shared_ptr<Feed>& feed, const Call& call) {
+void get_changes(const std::shared_ptr<Feed>& feed, const RouteCall& call) {
   const std::string resumed = call.request.header("last-event-id").value_or("");
   const auto after = feed::EventId::parse(resumed.empty() ? call.parameter("after").value_or("0") : resumed);
   const std::string follow = call.parameter("follow").value_or("true");
@@ -156,12 +156,12 @@ HttpResponse checkpoint_of(Feed& feed) {
 
 std::vector<Route> feed_routes(ReadReplica& read_replica) {
   const auto feed = std::make_shared<Feed>(Feed{read_replica});
-  const auto get_checkpoint = [feed](const Call& call) {
+  const auto get_checkpoint = [feed](const RouteCall& call) {
     feed->read_replica.await(0, [feed, respond = call.respond](bool is_ready) {
       respond(is_ready ? checkpoint_of(*feed) : ReadReplica::stale_response());
     });
   };
-  return {read_route("/v1/changes", {"after", "follow"}, [feed](const Call& call) { get_changes(feed, call); }),
+  return {read_route("/v1/changes", {"after", "follow"}, [feed](const RouteCall& call) { get_changes(feed, call); }),
           read_route("/v1/checkpoint", {}, get_checkpoint)};
 }
 

@@ -11,7 +11,7 @@ namespace {
 
 using Query = std::function<HttpResponse(const booking::BookingMachine&, std::uint64_t slot)>;
 
-void query_when_fresh(ReadReplica& read_replica, const Call& call, Query query) {
+void query_when_fresh(ReadReplica& read_replica, const RouteCall& call, Query query) {
   const std::uint64_t after = slot_to_await(call);
   const auto answer = [&read_replica, slot = after](const Query& at_state) {
     return read_replica.learner().booking_state().inspect(
@@ -63,7 +63,7 @@ class VoyageListCache {
   SharedBodies texts_;  // also of earlier slots, while callers read them
 };
 
-void get_booking(ReadReplica& read_replica, const Call& call) {
+void get_booking(ReadReplica& read_replica, const RouteCall& call) {
   const booking::Show show{{}, {}, checked_id(call.words[0])};
   query_when_fresh(read_replica, call, [&read_replica, show](const auto& machine, std::uint64_t slot) {
     const booking::Result shown = machine.show(show);
@@ -74,23 +74,23 @@ void get_booking(ReadReplica& read_replica, const Call& call) {
 
 }  // namespace
 
-std::uint64_t slot_to_await(const Call& call) {
+std::uint64_t slot_to_await(const RouteCall& call) {
   const std::optional<std::uint64_t> after = feed::parse_number(call.parameter("after").value_or("0"));
   if (!after) throw BadRequest("ask with ?after=SLOT");
   return *after;
 }
 
 std::vector<Route> read_routes(ReadReplica& read_replica) {
-  const auto get_list = [&read_replica, lists = std::make_shared<VoyageListCache>()](const Call& call) {
+  const auto get_list = [&read_replica, lists = std::make_shared<VoyageListCache>()](const RouteCall& call) {
     query_when_fresh(read_replica, call,
                      [&read_replica, lists, name = call.words.empty() ? "" : call.words[0]](const auto& machine,
                                                                                             std::uint64_t slot) {
                        return lists->of(name, machine, slot, read_replica.progress().span.timeline);
                      });
   };
-  return {
-      read_route("/v1/bookings/*", {"after"}, [&read_replica](const Call& call) { get_booking(read_replica, call); }),
-      read_route("/v1/voyages", {"after"}, get_list), read_route("/v1/voyages/*", {"after"}, get_list)};
+  return {read_route("/v1/bookings/*", {"after"},
+                     [&read_replica](const RouteCall& call) { get_booking(read_replica, call); }),
+          read_route("/v1/voyages", {"after"}, get_list), read_route("/v1/voyages/*", {"after"}, get_list)};
 }
 
 }  // namespace breakwater::gateway

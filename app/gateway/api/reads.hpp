@@ -2,12 +2,12 @@
 #pragma once
 
 #include "app/gateway/api/read_replica.hpp"
-#include "app/gateway/http/call.hpp"
+#include "app/gateway/http/route.hpp"
 
 namespace breakwater::gateway {
 
 // The parameter `after`, or 0. Throws BadRequest.
-std::uint64_t slot_to_await(const Call& call);
+std::uint64_t slot_to_await(const RouteCall& call);
 
 // `read_replica` must outlive the use of the routes. They throw nothing. feed_routes() itself may throw UserError.
 std::vector<Route> read_routes(ReadReplica& read_replica);

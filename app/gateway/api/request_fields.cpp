@@ -22,7 +22,7 @@ std::optional<std::string> parse_idempotency_key(std::string_view text) {
     else if (text[0] < ' ' || text[0] > '~' || text[0] == '"' || text[0] == '\\') return std::nullopt;
     key += text[0];
   }
-  if (key.empty() || key.size() > breakwater::Call::kMaxKeyBytes) return std::nullopt;
+  if (key.empty() || key.size() > Call::kMaxKeyBytes) return std::nullopt;
   return key;
 }
 
@@ -84,7 +84,7 @@ HttpServer::Respond with_preconditions(const HttpRequest& request, const HttpSer
 }
 
 Route refusing_bad_requests(Route route) {
-  route.handler = [handler = std::move(route.handler)](const Call& call) {
+  route.handler = [handler = std::move(route.handler)](const RouteCall& call) {
     try {
       handler(call);
     } catch (const BadRequest& mistake) {
@@ -96,9 +96,9 @@ Route refusing_bad_requests(Route route) {
 
 }  // namespace
 
-breakwater::Call identity_of(const HttpRequest& request) {
+Call identity_of(const HttpRequest& request) {
   using namespace std::chrono;
-  breakwater::Call identity;
+  Call identity;
   if (const auto given = request.header("idempotency-key")) {
     std::optional<std::string> key = parse_idempotency_key(*given);
     if (!key) throw BadRequest("give one Idempotency-Key of 1 to 255 ASCII characters, such as a UUID in quotes");
@@ -106,17 +106,19 @@ breakwater::Call identity_of(const HttpRequest& request) {
   }
   if (const auto given = request.header("breakwater-deadline")) {
     const auto time = parse_date_time(*given);
-    if (!time) throw BadRequest("give one Breakwater-Deadline as in RFC 3339, such as 2030-01-31T12:00:00Z");
+    if (!time) throw BadRequest("give one Breakwater-Deadline as in RFC 3339, such as YYYY-MM-DDT12:00:00Z");
     constexpr sys_time<microseconds> kEarliest = sys_days(1970y / 1 / 2), kLatest = sys_days(2262y / 1 / 1);
     identity.deadline = std::clamp(*time, kEarliest, kLatest);
   }
   return identity;
 }
 
-Route write_route(std::string method, std::string pattern, std::function<void(const Call&)> handler) {
-  const auto checked = [handler = std::move(handler)](const Call& call) {
+Route write_route(std::string method, std::string pattern, std::function<void(const RouteCall&)> handler) {
+  const auto checked = [handler = std::move(handler)](const RouteCall& call) {
     check_query(call.request.query, {});
     if (call.request.header("content-range")) throw BadRequest("a write cannot be partial; leave out Content-Range");
+    if (to_lower(call.request.header("content-encoding").value_or("identity")) != "identity")
+      return call.respond(problem(415, "malformed", "send the body as it is, without Content-Encoding"));
     for (const auto& [name, value] : call.request.headers) {
       if (name == "if" || name.starts_with("if-")) {
         return call.respond(problem(412, "precondition_failed",
@@ -129,8 +131,9 @@ Route write_route(std::string method, std::string pattern, std::function<void(co
   return refusing_bad_requests({std::move(method), std::move(pattern), checked});
 }
 
-Route read_route(std::string pattern, std::vector<std::string> parameters, std::function<void(const Call&)> handler) {
-  const auto checked = [parameters = std::move(parameters), handler = std::move(handler)](const Call& call) {
+Route read_route(std::string pattern, std::vector<std::string> parameters,
+                 std::function<void(const RouteCall&)> handler) {
+  const auto checked = [parameters = std::move(parameters), handler = std::move(handler)](const RouteCall& call) {
     check_query(call.request.query, parameters);
     if (!call.request.body.empty()) throw BadRequest("a read takes no body");
     handler({call.request, call.words, with_preconditions(call.request, call.respond)});

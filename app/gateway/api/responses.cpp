@@ -31,7 +31,7 @@ std::pair<unsigned, const char*> meaning_of(booking::Reason reason) {
     case suite_closed: return {409, "that suite is closed"};
     case still_waiting: return {409, "the booking is on a waitlist, and has no suite yet"};
     case waitlist_full: return {409, "the waitlists of that voyage are full"};
-    case crowded_number: return {409, "too many ids of this client hash alike; use another id"};
+    case crowded_id: return {409, "too many ids of this client hash alike; use another id"};
     case too_many_tombstones: return {503, "this client has cancelled too many bookings recently; try again later"};
     case too_much_at_once: return {503, "the group had no time for it, and did nothing; try again later"};
     default: return {409, "the group refused it"};

@@ -11,12 +11,12 @@ void WriteMonitor::note_write(const Client::Answer& answer, bool is_of_desk) {
   else if (answer.status == Client::Status::unknown) ++state_.unknown;
   else ++(is_rejected ? state_.rejected : state_.not_sent);
   // A full table is full for all gateways of the desk, so a load balancer gains nothing by avoiding this one.
-  if (is_of_desk && !is_rejected && answer.error != idempotency_table_full) note_evidence(answer);
+  if (is_of_desk && !is_rejected && answer.error != idempotency_table_full) note_outcome(answer);
 }
 
 void WriteMonitor::note_probe(const Client::Answer& answer) {
   const std::lock_guard lock(mutex_);
-  note_evidence(answer);
+  note_outcome(answer);
 }
 
 WriteMonitor::State WriteMonitor::state() const {
@@ -24,11 +24,11 @@ WriteMonitor::State WriteMonitor::state() const {
   return state_;
 }
 
-void WriteMonitor::note_evidence(const Client::Answer& answer) {
+void WriteMonitor::note_outcome(const Client::Answer& answer) {
   state_.has_failed = answer.status != Client::Status::executed;
   state_.proven_until = {};
   if (state_.has_failed) return;
-  state_.proven_until = std::chrono::steady_clock::now() + kReadinessLifetime;
+  state_.proven_until = std::chrono::steady_clock::now() + kWriteProbeInterval;
   if (!answer.is_repeat) state_.slot = answer.slot.value;
 }
 

@@ -9,7 +9,7 @@ namespace breakwater::gateway {
 
 // For so long, a request that has executed proves that the next one would. Nothing else shows a fault such as a revoked
 // key, so this is also how long /readyz may miss one.
-inline constexpr std::chrono::seconds kReadinessLifetime{5};
+inline constexpr std::chrono::seconds kWriteProbeInterval{5};
 
 // Any thread may call it.
 class WriteMonitor {
@@ -21,14 +21,14 @@ class WriteMonitor {
   struct State {
     // `rejected`: the call itself was at fault, through its deadline, its idempotency key or its size.
     std::uint64_t executed = 0, rejected = 0, not_sent = 0, unknown = 0;
-    bool has_failed = false;  // the desk's last request did, through no fault of its caller
+    bool has_failed = false;  // the desk's last request failed, and its caller was not at fault
     std::uint64_t slot = 0;   // the latest in which one has executed
     std::chrono::steady_clock::time_point proven_until = {};
   };
   State state() const;
 
  private:
-  void note_evidence(const Client::Answer& answer);
+  void note_outcome(const Client::Answer& answer);
 
   mutable std::mutex mutex_;
   State state_;

@@ -23,13 +23,13 @@ std::vector<std::string> voyages_in(const Body& body) {
 }
 
 // Without a key, a PUT may be a late attempt of a call whose booking was cancelled since.
-booking::Guard guard_of_new_booking(const Call& call) {
+booking::Guard guard_of_new_booking(const RouteCall& call) {
   return {.unless_cancelled = !call.request.header("idempotency-key")};
 }
 
-void expect_no_body(const Call& call) { const Body empty(call.request.body, {}); }
+void expect_no_body(const RouteCall& call) { const Body empty(call.request.body, {}); }
 
-booking::Command put_booking(const Call& call) {
+booking::Command put_booking(const RouteCall& call) {
   const booking::BookingId id = checked_id(call.words[0]);
   const Body body(call.request.body, {"voyage", "voyages", "class", "suite", "hold_s", "wait"});
   const booking::Target target{voyages_in(body), body.name("suite"), body.name("class")};
@@ -46,7 +46,7 @@ booking::Command put_booking(const Call& call) {
   return booking::Reserve{target, id, guard};
 }
 
-booking::Command post_party(const Call& call) {
+booking::Command post_party(const RouteCall& call) {
   const Body body(call.request.body, {"voyage", "voyages", "bookings", "class", "suites", "hold_s"});
   booking::Party party{voyages_in(body),
                        body.ids("bookings", booking::kMaxPartySize),
@@ -59,31 +59,31 @@ booking::Command post_party(const Call& call) {
   return party;
 }
 
-booking::Command post_change(const Call& call) {
+booking::Command post_change(const RouteCall& call) {
   const Body body(call.request.body, {"voyage", "voyages", "class", "suite"});
   booking::ChangeSuite change{checked_id(call.words[0]), voyages_in(body), body.name("suite"), body.name("class")};
   if (!change.is_valid()) throw BadRequest("give either a suite or a class");
   return change;
 }
 
-booking::Command post_prolong(const Call& call) {
+booking::Command post_prolong(const RouteCall& call) {
   const std::optional<std::uint64_t> ttl =
       Body(call.request.body, {"hold_s"}).number("hold_s", booking::kMaxTtlSeconds);
   if (!ttl) throw BadRequest("give hold_s, the seconds from now until the hold expires");
   return booking::Prolong{checked_id(call.words[0]), *ttl};
 }
 
-booking::Command post_confirm(const Call& call) {
+booking::Command post_confirm(const RouteCall& call) {
   expect_no_body(call);
   return booking::Confirm{checked_id(call.words[0])};
 }
 
-booking::Command delete_booking(const Call& call) {
+booking::Command delete_booking(const RouteCall& call) {
   expect_no_body(call);
   return booking::Cancel{.booking = checked_id(call.words[0]), .tombstone = true};
 }
 
-booking::Command put_class(const Call& call) {
+booking::Command put_class(const RouteCall& call) {
   const Body body(call.request.body, {"suites", "names"});
   booking::Open open{checked_name(call.words[0], "a voyage"), checked_name(call.words[1], "a class"),
                      static_cast<std::uint32_t>(body.number("suites", booking::kMaxSuitesPerClass).value_or(0)),
@@ -93,12 +93,12 @@ booking::Command put_class(const Call& call) {
 }
 
 template <class Command>
-booking::Command post_suite(const Call& call) {
+booking::Command post_suite(const RouteCall& call) {
   expect_no_body(call);
   return Command{checked_name(call.words[0], "a voyage"), checked_name(call.words[1], "a suite")};
 }
 
-booking::Command post_close_voyage(const Call& call) {
+booking::Command post_close_voyage(const RouteCall& call) {
   expect_no_body(call);
   return booking::CloseVoyage{checked_name(call.words[0], "a voyage")};
 }
@@ -108,9 +108,14 @@ booking::Command post_close_voyage(const Call& call) {
 // Who may carry out a route's command.
 enum class Sender { desk, desk_or_operator, operator_only };
 
-// A second call needs a key of its own. This one is not ASCII, so no caller can choose it.
-std::string key_for_extend(const std::string& key) {
-  return key.empty() ? "" : "\u2192" + to_hex(hash("key for extend", as_bytes(key)).bytes);
+// Each further call of a write needs a key of its own. These are not ASCII, so no caller can choose them. They depend
+// on the desk, because several desks may share an operator.
+Call next_call(Call call, ClientId desk) {
+  if (!call.idempotency_key.empty()) {
+    const Digest next = hash("next call", Writer().u32(desk.value).bytes(), as_bytes(call.idempotency_key));
+    call.idempotency_key = "\u2192" + to_hex(next.bytes);
+  }
+  return call;
 }
 
 // For the server's thread.
@@ -119,17 +124,16 @@ class WriteHandler {
   explicit WriteHandler(WriteContext context) : context_(std::move(context)) {}
 
   // Every write goes as the desk first. So the desk's keys cover all routes, and one key cannot serve two requests.
-  void begin(const Call& call, booking::Command (*command_of)(const Call&), Sender sender) const {
+  void begin(const RouteCall& call, booking::Command (*command_of)(const RouteCall&), Sender sender) const {
     if (sender == Sender::operator_only && context_.operator_client == nullptr) {
       return call.respond(
           problem(403, "not_permitted", "only a gateway that was started with --operator NAME may open and close"));
     }
-    send({command_of(call), identity_of(call.request), &context_.writer,
-          sender == Sender::desk ? nullptr : context_.operator_client, call.respond});
+    send({command_of(call), identity_of(call.request), &context_.writer, sender != Sender::desk, call.respond});
   }
 
   // A receipt shows a whole request. So it comes from a request of its own, which says nothing of other customers.
-  void get_receipt(const Call& call) const {
+  void get_receipt(const RouteCall& call) const {
     const auto fetch = [this, id = checked_id(call.words[0]), respond = call.respond] {
       context_.receipt_client.send({booking::encode(booking::Show{{}, {}, id})},
                                    [id, respond, desk = context_.writer_id](const Client::Answer& answer) {
@@ -146,33 +150,67 @@ class WriteHandler {
  private:
   struct Write {
     booking::Command command;
-    breakwater::Call identity;
+    Call identity;
     Client* sender;
-    Client* fallback;  // sends it again if `sender` is not permitted to; may be null
+    bool may_escalate;  // to the operator, if the desk is not permitted
     HttpServer::Respond respond;
+    HttpResponse refusal = {};  // of the desk, once it has escalated
   };
 
+  using Step = void (WriteHandler::*)(Write, const Client::Answer&) const;
+
   void send(Write write) const {
+    Bytes command = booking::encode(write.command);
+    send(std::move(write), std::move(command), &WriteHandler::on_answer);
+  }
+  void send(Write write, Bytes command, Step then) const {
     const auto shared = std::make_shared<Write>(std::move(write));
-    shared->sender->send(
-        {booking::encode(shared->command)}, shared->identity, [this, &server = context_.server, shared](auto answer) {
-          server.post([this, shared, known = std::move(answer)] { on_answer(std::move(*shared), known); });
-        });
+    shared->sender->send({std::move(command)}, shared->identity,
+                         [this, &server = context_.server, shared, then](auto answer) {
+                           server.post([this, shared, then, known = std::move(answer)] {
+                             context_.monitor.note_write(known, shared->sender == &context_.writer);
+                             (this->*then)(std::move(*shared), known);
+                           });
+                         });
+  }
+
+  // The gateways of a desk may have different operators, or none. So a call that changes nothing first records this
+  // gateway's operator under the key. Any other then finds the key reused, and neither acts nor reports a refusal.
+  void escalate(Write write, HttpResponse refusal) const {
+    write.may_escalate = false;
+    write.refusal = std::move(refusal);
+    if (write.identity.idempotency_key.empty()) return send_as_operator(std::move(write));
+    write.identity = next_call(std::move(write.identity), context_.writer_id);
+    const booking::CheckFence claim{context_.operator_client == nullptr ? "no operator" : context_.operator_name, 0};
+    send(std::move(write), booking::encode(claim), &WriteHandler::on_claim);
+  }
+  void on_claim(Write write, const Client::Answer& answer) const {
+    if (answer.error == ErrorCode::idempotency_key_reused) {
+      return write.respond(problem(422, std::string(name_of(answer.error)),
+                                   "a gateway with another --operator got this call first; ask it for the outcome"));
+    }
+    if (!answer.result()) return write.respond(failure_response(answer));
+    send_as_operator(std::move(write));
+  }
+  void send_as_operator(Write write) const {
+    if (context_.operator_client == nullptr) return write.respond(std::move(write.refusal));
+    write.sender = context_.operator_client;
+    write.identity = next_call(std::move(write.identity), context_.writer_id);
+    send(std::move(write));
   }
 
   // Two refusals lead to another call. The group remembers them under the key, so all attempts take the same path.
   void on_answer(Write write, const Client::Answer& answer) const {
-    context_.monitor.note_write(answer, write.sender == &context_.writer);
     const std::optional<booking::Result> result = answer.result();
-    if (!result) return finish(write, answer.is_repeat, failure_response(answer));
-    if (result->reason == booking::Reason::not_permitted && write.fallback != nullptr) {
-      write.sender = std::exchange(write.fallback, nullptr);
-      return send(std::move(write));
+    if (!result) return write.respond(marked(failure_response(answer), answer.is_repeat));
+    if (result->reason == booking::Reason::not_permitted && write.may_escalate) {
+      HttpResponse refusal = marked(response_to(write, *result, "", answer.slot.value), answer.is_repeat);
+      return escalate(std::move(write), std::move(refusal));
     }
     const auto* const open = std::get_if<booking::Open>(&write.command);
     if (result->reason == booking::Reason::voyage_exists && open != nullptr) {
       write.command = booking::Extend{open->voyage, open->suite_class, open->suites, open->names};
-      write.identity.idempotency_key = key_for_extend(write.identity.idempotency_key);
+      write.identity = next_call(std::move(write.identity), context_.writer_id);
       return send(std::move(write));
     }
     answer_with(std::move(write), *result, answer.slot.value, answer.is_repeat);
@@ -181,11 +219,11 @@ class WriteHandler {
   // An operator may change the booking of a client that is newer than the read replica's state.
   void answer_with(Write write, const booking::Result& result, std::uint64_t slot, bool is_repeat) const {
     if (const std::optional<std::string> owner = owner_name(result))
-      return finish(write, is_repeat, response_to(write, result, *owner, slot));
+      return write.respond(marked(response_to(write, result, *owner, slot), is_repeat));
     context_.read_replica.await(slot, [this, later = std::move(write), result, slot, is_repeat](bool) {
       const std::optional<std::string> owner = owner_name(result);
       if (!owner) return later.respond(failure_response({Client::Status::unknown}));
-      finish(later, is_repeat, response_to(later, result, *owner, slot));
+      later.respond(marked(response_to(later, result, *owner, slot), is_repeat));
     });
   }
 
@@ -199,9 +237,9 @@ class WriteHandler {
     return write_response(write.command, !write.identity.idempotency_key.empty(), result, owner, slot);
   }
 
-  static void finish(const Write& write, bool is_repeat, HttpResponse response) {
+  static HttpResponse marked(HttpResponse response, bool is_repeat) {
     if (is_repeat) response.headers["Idempotent-Replayed"] = "true";
-    write.respond(std::move(response));
+    return response;
   }
 
   static HttpResponse receipt_file_response(const booking::BookingId& id, ClientId desk, const Client::Answer& answer) {
@@ -226,10 +264,11 @@ class WriteHandler {
 
 std::vector<Route> write_routes(const WriteContext& context) {
   const auto handler = std::make_shared<const WriteHandler>(context);
-  const auto write = [&](const char* method, const char* pattern, booking::Command (*command_of)(const Call&),
+  const auto write = [&](const char* method, const char* pattern, booking::Command (*command_of)(const RouteCall&),
                          Sender sender = Sender::desk) {
-    Route route = write_route(method, pattern, [=](const Call& call) { handler->begin(call, command_of, sender); });
-    route.handler = [auth = context.auth, admitted = std::move(route.handler)](const Call& call) {
+    Route route =
+        write_route(method, pattern, [=](const RouteCall& call) { handler->begin(call, command_of, sender); });
+    route.handler = [auth = context.auth, admitted = std::move(route.handler)](const RouteCall& call) {
       if (auth.admits(call)) admitted(call);
     };
     return route;
@@ -244,7 +283,8 @@ std::vector<Route> write_routes(const WriteContext& context) {
           write("POST", "/v1/voyages/*/suites/*/close", post_suite<booking::CloseSuite>, Sender::operator_only),
           write("POST", "/v1/voyages/*/suites/*/reopen", post_suite<booking::ReopenSuite>, Sender::operator_only),
           write("POST", "/v1/voyages/*/close", post_close_voyage, Sender::operator_only),
-          read_route("/v1/bookings/*/receipt", {"after"}, [handler](const Call& call) { handler->get_receipt(call); })};
+          read_route("/v1/bookings/*/receipt", {"after"},
+                     [handler](const RouteCall& call) { handler->get_receipt(call); })};
 }
 
 }  // namespace breakwater::gateway

@@ -3,19 +3,20 @@
 
 #include "app/gateway/api/read_replica.hpp"
 #include "app/gateway/api/write_monitor.hpp"
-#include "app/gateway/http/call.hpp"
+#include "app/gateway/http/route.hpp"
 #include "breakwater/client.hpp"
 
 namespace breakwater::gateway {
 
-// The gateway remembers no request. A write is one command, and the answer follows from that command and its result
-// alone. So any gateway of the same client answers a repeated request alike.
+// The gateway remembers no request. Its answer follows from the commands and their results alone, so all gateways of a
+// client answer a repeat alike.
 struct WriteContext {
   HttpServer& server;
   ReadReplica& read_replica;
   Client& writer;
   Client& receipt_client;   // the same client, with receipts
   Client* operator_client;  // an operator; null unless this gateway may open and close
+  std::string operator_name;
   WriteAuth auth;
   ClientId writer_id;
   std::string writer_name;

@@ -222,9 +222,9 @@ struct Show {
   bool operator==(const Show&) const = default;
 };
 
-// Moves a booking to a suite, or to the lowest free suite of a class; give one of the two. Without `voyages`, it stays
-// on its own. Its present suite counts as free. It stays as it is if it fits already, or if the command is refused.
-// Only the owner or an operator may send it. The result is a BookingView.
+// Moves a booking to a suite, or to the lowest free suite of a class; give one of the two. Without `voyages`, it
+// keeps its voyages. Its present suite counts as free. It stays as it is if it fits already, or if the command is
+// refused. Only the owner or an operator may send it. The result is a BookingView.
 struct ChangeSuite {
   BookingId booking;
   std::vector<std::string> voyages;

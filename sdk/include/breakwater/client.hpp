@@ -25,7 +25,7 @@ struct ClientOptions {
   std::filesystem::path dir;
   // The name of a [[client]] in cluster.toml, such as "desk-1".
   std::string client;
-  // How long the client tries each request, counted from the call that sends it. More than
+  // How long the client tries each request, counted from send(). More than
   // Client::kMaxTimeout counts as that.
   std::chrono::milliseconds timeout{30'000};
   // Lets requests that wait together share one signature and one RequestNumber, which is much faster under load.
@@ -104,7 +104,7 @@ class Client {
   // It accepts a cluster of any service. Another service answers a booking command, but not with a booking result.
   explicit Client(ClientOptions options);
   // Answers all open requests with ErrorCode::stopping, and waits for the client's thread. No other thread may still be
-  // in a call.
+  // using it.
   ~Client();
 
   // Queues a request, and calls `done` exactly once. It does not wait. A request has 1 to 255 commands of at most 16

@@ -95,8 +95,8 @@ struct CommandContext {
 struct Applied {
   Bytes result;                  // in the service's own encoding; the client gets these bytes, and receipts show them
   std::uint64_t extra_work = 0;  // units beyond kWorkPerCommand; at most CommandContext::extra_work_left
-  bool is_over_budget =
-      false;  // it did nothing, only because too little work was left; a client may then send it again
+  // True if it did nothing, only because too little work was left. A client may then send it again.
+  bool is_over_budget = false;
 };
 
 // A service that the group replicates. Its state is a set of leaves, each a key with a value. The replica hashes,

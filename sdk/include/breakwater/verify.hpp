@@ -18,7 +18,7 @@ namespace breakwater {
 // What a receipt proves: the cluster executed these commands with these results. That holds unless more than f of the
 // configuration's replicas lie, because f+1 of them signed (OSDI '99, §4.1). It is a plain value.
 struct VerifiedReceipt {
-  // More about one of the commands.
+  // Where one command executed, its idempotency key, and its booking's owner.
   struct Detail {
     SequenceNumber slot;          // where it executed
     bool is_repeat;               // an earlier attempt of its call executed it; this request only got that outcome

@@ -149,7 +149,8 @@ class Gateways:
             if not slot:
                 return Answer(f"{url.netloc}: status {status}, but not from a gateway", True)
             problem = json.loads(data) if status >= 400 else {}
-            return Answer(f"{url.netloc}: {problem.get('reason')}: {problem.get('detail')}", status >= 500 and status != 503,
+            # Even a 503 leaves doubt: a proxy may have sent this attempt to another gateway first.
+            return Answer(f"{url.netloc}: {problem.get('reason')}: {problem.get('detail')}", status >= 500,
                           status, int(slot), data, problem, response.getheader("Idempotent-Replayed") == "true")
         except (*BROKEN, json.JSONDecodeError) as error:
             connection.close()

@@ -9,11 +9,11 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.util.UUID;
 
 public class Client {
-  static final byte[] WISH = "{\"voyage\":\"V\",\"class\":\"C\"}".getBytes();
+  static final byte[] BODY = "{\"voyage\":\"V\",\"class\":\"C\"}".getBytes();
   static final HttpClient CLIENT = HttpClient.newHttpClient();  // it asks for an upgrade to HTTP/2
 
   static int putWithHttpClient(String url, String id, String token, boolean expects) throws Exception {
-    var body = HttpRequest.BodyPublishers.ofInputStream(() -> new ByteArrayInputStream(WISH));
+    var body = HttpRequest.BodyPublishers.ofInputStream(() -> new ByteArrayInputStream(BODY));
     var request = HttpRequest.newBuilder(URI.create(url + "/v1/bookings/" + id)).header("Authorization", "Bearer " + token);
     return CLIENT.send(request.expectContinue(expects).PUT(body).build(), BodyHandlers.discarding()).statusCode();
   }
@@ -25,7 +25,7 @@ public class Client {
     connection.setDoOutput(true);
     connection.setChunkedStreamingMode(16);
     try (var body = connection.getOutputStream()) {
-      body.write(WISH);
+      body.write(BODY);
     }
     return connection.getResponseCode();
   }

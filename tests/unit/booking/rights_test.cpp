@@ -115,7 +115,7 @@ BOOST_AUTO_TEST_CASE(a_client_cannot_crowd_one_bucket_of_the_state) {
   for (const Bytes& key : group.machine.take_changed())
     restored.machine.load_leaf(key, group.machine.leaf(key).value());
   for (Group* each : {&group, &restored}) {
-    BOOST_TEST(each->execute(kOther, next_in_bucket()) == "crowded_number");
+    BOOST_TEST(each->execute(kOther, next_in_bucket()) == "crowded_id");
     BOOST_TEST(each->execute(kOwner, next_in_bucket()) == "accepted");
     BOOST_TEST(each->execute(kOperator, last) == "accepted");
     BOOST_TEST(each->execute(kOther, next_in_bucket()) == "accepted");

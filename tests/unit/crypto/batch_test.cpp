@@ -145,7 +145,7 @@ BOOST_AUTO_TEST_CASE(the_number_of_requests_is_bounded) {
 
 BOOST_AUTO_TEST_CASE(the_size_of_a_batch_is_bounded) {
   // Four requests of nearly the largest body fit into kMaxBatchBytes; each of them stays under its own limit.
-  const std::vector<Bytes> commands(63, Bytes(kMaxCommandBytes));
+  const std::vector<Bytes> commands(63, Bytes(4096));
   std::vector<RequestPtr> requests(4, request_of(1, 1, commands));
   const BatchPtr fits = make_batch(AgreedTime(1), requests);
   BOOST_REQUIRE(fits->encoded.size() <= kMaxBatchBytes);

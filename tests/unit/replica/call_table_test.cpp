@@ -17,14 +17,18 @@ constexpr ClientId kOne(1), kTwo(2), kReader(3);
 // A command is a letter and a number. The result counts the commands that ran. "w7" costs 7 units of work, and "r7"
 // has a result of 7 bytes.
 struct Counter final : StateMachine {
+  static std::uint64_t number_in(ByteView command) {
+    return std::strtoull(std::string(as_text(command.subspan(1))).c_str(), nullptr, 10);
+  }
   Applied apply(ByteView command, const CommandContext& context) override {
-    const std::uint64_t number = std::strtoull(std::string(as_text(command.subspan(1))).c_str(), nullptr, 10);
-    const std::uint64_t work = command[0] == 'w' ? number : 0;
+    const std::uint64_t work = extra_work(command, context);
     if (work > context.extra_work_left) return {to_bytes("too much"), 0, true};
     ++count;
-    return {command[0] == 'r' ? Bytes(number, 'r') : to_bytes(std::to_string(count)), work};
+    return {command[0] == 'r' ? Bytes(number_in(command), 'r') : to_bytes(std::to_string(count)), work};
   }
-  std::uint64_t extra_work(ByteView, const CommandContext&) const override { return 0; }
+  std::uint64_t extra_work(ByteView command, const CommandContext&) const override {
+    return command[0] == 'w' ? number_in(command) : 0;
+  }
   bool only_reads(ByteView) const override { return false; }
   Applied read(ByteView, const CommandContext&) const override { return {}; }
   std::vector<Bytes> take_changed() override { return {}; }
@@ -98,7 +102,7 @@ BOOST_FIXTURE_TEST_SUITE(call_table, Group)
 
 BOOST_AUTO_TEST_CASE(all_attempts_get_the_first_outcome_for_the_window) {
   BOOST_TEST(send(call("k") + call("k") + call("") + call("")) == "executed:1 repeated:1 executed:2 executed:3 ");
-  BOOST_TEST(send(call("k", "y")) == "key_reused: ");
+  BOOST_TEST(send(call("k", "y")) == "idempotency_key_reused: ");
   BOOST_TEST(send(call("k"), kTwo) == "executed:4 ");  // each client has its own keys
   now = now.plus(kWindow * kSecond);
   restart();
@@ -139,7 +143,8 @@ BOOST_AUTO_TEST_CASE(a_full_table_forgets_nothing_and_leaves_room_for_others) {
   BOOST_TEST((first > 230 && first < 263));  // half of the table
   BOOST_TEST((second > first / 2 - 3 && second < first / 2 + 3));
   restart();
-  BOOST_TEST(send(call("new") + call("a0", "r2000") + call("")).starts_with("table_full: repeated:rrrrrrrr executed:"));
+  BOOST_TEST(send(call("new") + call("a0", "r2000") + call(""))
+                 .starts_with("idempotency_table_full: repeated:rrrrrrrr executed:"));
   now = now.plus(kWindow * kSecond + 1);
   BOOST_TEST(fill(kTwo, "b") >= first - 8);  // its first calls share a page with expired ones
   now = now.plus(kWindow * kSecond + 1);
@@ -152,6 +157,12 @@ BOOST_AUTO_TEST_CASE(a_call_that_meets_a_spent_budget_has_no_outcome_yet) {
   BOOST_TEST(send(call("a", "w19999") + call("b", "w2") + call("c")) == "executed:1 busy: executed:2 ");
   BOOST_TEST(send(call("b", "w2")) == "executed:3 ");
   BOOST_TEST(send(call("d", "w20001")) == "executed:too much ");  // it would never fit
+}
+
+BOOST_AUTO_TEST_CASE(other_calls_cannot_leave_a_call_half_done) {
+  const Commands pair{encode(CallHeader{2, {}, "pair"}), to_bytes("x"), to_bytes("w15000")};
+  BOOST_TEST(send(call("a", "w9000") + pair) == "executed:1 busy: busy: ");
+  BOOST_TEST(send(pair) == "executed:2 executed:3 ");
 }
 
 BOOST_AUTO_TEST_CASE(repeats_of_long_results_stay_within_the_budget) {

@@ -12,7 +12,7 @@ using namespace testing;
 
 BOOST_AUTO_TEST_SUITE(audit_of_stores)
 
-// A desk that knew the secret could choose booking numbers that make every audit slow.
+// A desk that knew the secret could choose booking ids that make every audit slow.
 BOOST_AUTO_TEST_CASE(each_replay_has_its_own_secret) {
   static std::set<std::uint64_t> secrets;
   const AuditRig cluster;

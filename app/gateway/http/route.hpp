@@ -7,7 +7,7 @@
 
 namespace breakwater::gateway {
 
-struct Call {
+struct RouteCall {
   const HttpRequest& request;
   std::vector<std::string> words;  // the parts of the path that stand for '*', decoded
   const HttpServer::Respond& respond;
@@ -18,7 +18,7 @@ struct Call {
 
 struct Route {
   std::string method, pattern;  // such as "PUT" and "/v1/bookings/*"
-  std::function<void(const Call&)> handler;
+  std::function<void(const RouteCall&)> handler;
 };
 
 // Returns the words for the pattern's stars, or nothing if the path does not fit.
@@ -30,7 +30,7 @@ bool accepts(const HttpRequest& request, std::string_view type);
 // Whether the request has that bearer token. No request has the empty one.
 bool carries_token(const HttpRequest& request, const std::string& token);
 // The same, but otherwise it answers 401, with `advice`.
-bool has_token(const Call& call, const std::string& token, const std::string& advice);
+bool require_token(const RouteCall& call, const std::string& token, const std::string& advice);
 
 // Whether the request has a field that proxies add, such as Forwarded, X-Forwarded-For or Via.
 bool is_forwarded(const HttpRequest& request);
@@ -41,7 +41,7 @@ struct WriteAuth {
   bool trusts_direct_calls = false;  // --no-auth: only forwarded requests need the token
 
   // Whether the call may write. Otherwise it answers 401.
-  bool admits(const Call& call) const;
+  bool admits(const RouteCall& call) const;
 };
 
 }  // namespace breakwater::gateway

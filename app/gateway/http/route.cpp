@@ -1,4 +1,4 @@
-#include "app/gateway/http/call.hpp"
+#include "app/gateway/http/route.hpp"
 
 #include <algorithm>
 #include <array>
@@ -26,7 +26,7 @@ std::string percent_decoded(std::string_view text) {
 
 }  // namespace
 
-std::optional<std::string> Call::parameter(std::string_view name) const {
+std::optional<std::string> RouteCall::parameter(std::string_view name) const {
   for (std::string_view rest = request.query; !rest.empty();) {
     const std::string_view pair = rest.substr(0, rest.find('&'));
     if (pair.starts_with(name) && pair.substr(name.size()).starts_with('='))
@@ -69,7 +69,7 @@ bool carries_token(const HttpRequest& request, const std::string& token) {
          hash("token", as_bytes(std::string_view(field).substr(start))) == hash("token", as_bytes(token));
 }
 
-bool has_token(const Call& call, const std::string& token, const std::string& advice) {
+bool require_token(const RouteCall& call, const std::string& token, const std::string& advice) {
   if (carries_token(call.request, token)) return true;
   HttpResponse refusal = problem(401, "no_token", advice);
   refusal.headers["WWW-Authenticate"] = "Bearer";
@@ -86,12 +86,13 @@ bool is_forwarded(const HttpRequest& request) {
   });
 }
 
-bool WriteAuth::admits(const Call& call) const {
+bool WriteAuth::admits(const RouteCall& call) const {
   if (!trusts_direct_calls)
-    return has_token(call, token, "send the token from the gateway's token file, as Authorization: Bearer TOKEN");
+    return require_token(call, token, "send the token from the gateway's token file, as Authorization: Bearer TOKEN");
   return !is_forwarded(call.request) ||
-         has_token(call, token,
-                   "a forwarded request needs the token even with --no-auth; send it as Authorization: Bearer TOKEN");
+         require_token(
+             call, token,
+             "a forwarded request needs the token even with --no-auth; send it as Authorization: Bearer TOKEN");
 }
 
 }  // namespace breakwater::gateway
