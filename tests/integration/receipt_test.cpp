@@ -64,7 +64,7 @@ BOOST_AUTO_TEST_CASE(a_sale_is_proved_offline_and_its_file_is_canonical) {
 
   const std::string original = read_file(file);
   const std::filesystem::path copy = rig.scratch_path("changed.bwr");
-  for (std::size_t at = 0; at < original.size(); ++at) {
+  for (std::size_t at = 0; at < original.size(); at += 7) {  // tests/unit/crypto/receipt_test.cpp flips every bit
     std::string changed = original;
     changed[at] = static_cast<char>(changed[at] ^ (1 << (at % 8)));
     write_file(copy, changed);

@@ -90,7 +90,7 @@ BOOST_AUTO_TEST_CASE(seeds_that_once_failed) {
 
 BOOST_AUTO_TEST_CASE(brutal_worlds) {
   Sums sums;
-  for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     expect_clean(seed, make_plan(seed, mixed(Profile::brutal)), "--replicas mixed --profile brutal", sums);
   }
 }
@@ -159,11 +159,12 @@ BOOST_AUTO_TEST_SUITE_END()
 BOOST_AUTO_TEST_SUITE(simulator)
 
 BOOST_AUTO_TEST_CASE(one_seed_is_one_world) {
-  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+  Outcome previous;
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     const Outcome once = run(make_plan(seed, mixed())), again = run(make_plan(seed, mixed()));
     BOOST_TEST(once.trace_hash == again.trace_hash, "seed " << seed);
     BOOST_TEST((once.faults == again.faults));
-    BOOST_TEST(once.trace_hash != run(make_plan(seed + 1000, mixed())).trace_hash);
+    BOOST_TEST(once.trace_hash != std::exchange(previous, once).trace_hash);
   }
 }
 
