@@ -368,6 +368,7 @@ SuiteView BookingMachine::line_of(const Voyage& voyage, const Suite& suite, Agre
 
 // Removes the record of a booking whose suite is already free. A booking that was created and removed between two
 // checkpoints does not count as a change.
+// NOLINTNEXTLINE(performance-unnecessary-value-param): the caller's id may lie in a set from which this erases it
 void BookingMachine::forget(BookingId id) {
   const Booking booking = bookings_.extract(id);
   if (booking.state == BookingState::held) end_hold(id, booking);

@@ -48,7 +48,7 @@ class HashMap {
   }
 
   // Adds `value` unless the key is present. Returns the key's value, and whether it was added.
-  std::pair<Value*, bool> insert(const std::string& key, Value value) {
+  std::pair<Value*, bool> insert(const std::string& key, Value&& value) {
     const auto [it, is_new] = values_.try_emplace(key, std::move(value));
     return {&it->second, is_new};
   }

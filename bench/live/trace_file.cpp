@@ -76,6 +76,7 @@ ParsedLine parse_stay(const CsvFields& field, const booking::BookingId& id) {
     return std::unexpected(fmt::format("nights must be a whole number from 1 to {}", booking::kMaxVoyagesPerBooking));
   if (!booking::is_name(suite_class)) return std::unexpected("the class must be a name of 1 to 64 bytes");
   std::vector<std::string> voyages;
+  voyages.reserve(*nights);
   for (unsigned night = 0; night < *nights; ++night) voyages.push_back(iso_date(*arrival + std::chrono::days(night)));
   return TraceEvent{booking::Reserve{{voyages, std::nullopt, suite_class}, id}, voyages, suite_class, id};
 }
