@@ -29,7 +29,7 @@ CsvFields csv_fields(std::string_view line) {
   return fields;
 }
 
-std::optional<unsigned> whole_number(std::string_view text) {
+std::optional<unsigned> parse_count(std::string_view text) {
   unsigned value = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
   return error == std::errc{} && end == text.data() + text.size() ? std::optional(value) : std::nullopt;
@@ -42,7 +42,7 @@ std::string iso_date(std::chrono::year_month_day date) {
 std::optional<std::chrono::sys_days> parse_iso_date(std::string_view text) {
   using namespace std::chrono;
   if (text.size() != 10) return std::nullopt;
-  const auto part = [&](std::size_t at, std::size_t size) { return whole_number(text.substr(at, size)).value_or(0); };
+  const auto part = [&](std::size_t at, std::size_t size) { return parse_count(text.substr(at, size)).value_or(0); };
   const year_month_day date(year(static_cast<int>(part(0, 4))), month(part(5, 2)), day(part(8, 2)));
   return date.ok() && iso_date(date) == text ? std::optional(sys_days(date)) : std::nullopt;
 }
@@ -64,7 +64,7 @@ ParsedLine parse_event(const CsvFields& field) {
 ParsedLine parse_stay(const CsvFields& field, const booking::BookingId& id) {
   if (field.size() != 4) return std::unexpected(fmt::format("a line must have the four fields {}", kStaysHeader));
   const auto arrival = parse_iso_date(field[1]);
-  const auto nights = whole_number(field[2]);
+  const auto nights = parse_count(field[2]);
   const std::string& suite_class = field[3];
   if (!parse_iso_date(field[0])) return std::unexpected("booked must be a date such as 2030-01-31");
   if (!arrival) return std::unexpected("arrival must be a date such as 2030-01-31");

@@ -10,15 +10,15 @@
 namespace breakwater {
 
 namespace {
-constexpr std::size_t kRootsKept = 256, kHalf = Digest::kSize / 2;
+constexpr std::size_t kRootsKept = 256, kHalfRoot = Digest::kSize / 2;
 // In Table::meta. Layout: the configuration's name | for each mismatch: replica u32, slot u64.
 constexpr std::string_view kMismatchesKey = "state mismatches";
 
 bool are_in_conflict(const Digest& one, const Digest& other) {
   const auto has_log = [](const Digest& d) {
-    return !std::ranges::equal(d.view().last(kHalf), Digest{}.view().last(kHalf));
+    return !std::ranges::equal(d.view().last(kHalfRoot), Digest{}.view().last(kHalfRoot));
   };
-  const std::size_t known = has_log(one) && has_log(other) ? Digest::kSize : kHalf;
+  const std::size_t known = has_log(one) && has_log(other) ? Digest::kSize : kHalfRoot;
   return !std::ranges::equal(one.view().first(known), other.view().first(known));
 }
 }  // namespace
@@ -67,7 +67,7 @@ void StateComparison::keep_root(SequenceNumber slot) {
   roots_.erase(roots_.lower_bound(slot), roots_.end());  // a repair may take the replica back
   Digest root = root_();
   const Digest log = slot == last_ ? log_ : Digest{};
-  std::ranges::copy(log.view().last(kHalf), root.bytes.begin() + kHalf);
+  std::ranges::copy(log.view().last(kHalfRoot), root.bytes.begin() + kHalfRoot);
   roots_.emplace(slot, root);
   if (roots_.size() > kRootsKept) roots_.erase(roots_.begin());
   for (const auto& [peer, theirs] : awaited_) compare(peer, theirs);
