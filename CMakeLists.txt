@@ -98,6 +98,8 @@ breakwater_part(server feed -O1 app/feed)
 breakwater_part(server gateway -O1 app/gateway app/gateway/api app/gateway/dashboard)
 breakwater_part(server admin -O0 app/admin app/admin/backup app/admin/health app/admin/process app/admin/reconfig
                 app/admin/stores)
+breakwater_part(server scenario -O0 faults/scenario)
+breakwater_part(server lab -O0 app/scenario)
 breakwater_part(server report -O0 bench/report)
 breakwater_part(server cli -O0 app/cli app/cli/commands app/cli/output)
 breakwater_part(server parser -O0 app/cli/parser)

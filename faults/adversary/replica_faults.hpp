@@ -1,0 +1,45 @@
+// All faults that are injected into one replica's output: a strategy, and the rules of a scenario. The simulator and a
+// real process use this same class.
+#pragma once
+
+#include "faults/adversary/rule.hpp"
+
+namespace breakwater::adversary {
+
+// What the network does with one message to one receiver.
+struct Delivery {
+  std::uint32_t copies = 1;  // 0: it is dropped
+  std::uint64_t delay_ms = 0;
+};
+
+// Strategy and rules may change between any two rounds. It must outlive what decorate() returns. One thread.
+class ReplicaFaults {
+ public:
+  explicit ReplicaFaults(ReplicaId self) : self_(self) {}
+
+  // No value makes the replica follow the protocol again.
+  void set_strategy(std::optional<Strategy> strategy);
+  const std::optional<Strategy>& strategy() const { return strategy_; }
+  // Replaces the rules, and sets their counts to zero. Lies apply only if `byzantine` has this replica.
+  void set_rules(std::vector<Rule> rules, std::set<ReplicaId> byzantine);
+  // No rule fires any more. The counts stay.
+  void end_rules();
+  // For each rule, how many messages of this replica it has changed, counted per receiver.
+  const std::vector<std::uint64_t>& fired() const { return fired_; }
+
+  // These wrap a correct engine or sender, which then lies as strategy and rules say at that moment. `signer` and
+  // `honest` must outlive the result.
+  std::unique_ptr<Engine> decorate(std::unique_ptr<Engine> correct, const pbft::Config& config, Signer& signer);
+  std::unique_ptr<Engine> decorate(std::unique_ptr<Engine> correct, const raft::Config& config);
+  std::unique_ptr<MessageSender> decorate(MessageSender& honest);
+
+  // Applies the network's rules. The caller asks once for each receiver of each message, and carries out the answer.
+  Delivery delivery(ReplicaId to, const Message& message);
+
+ private:
+  const ReplicaId self_;
+  std::optional<Strategy> strategy_;
+  std::vector<std::uint64_t> fired_;
+};
+
+}  // namespace breakwater::adversary

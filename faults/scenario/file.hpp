@@ -1,0 +1,22 @@
+// Scenarios as TOML, and in words.
+#pragma once
+
+#include <expected>
+
+#include "faults/scenario/scenario.hpp"
+
+namespace breakwater::scenario {
+
+// Where a scenario is to run. Real processes cannot play everything that the simulator can.
+enum class Target : std::uint8_t { simulator, live };
+
+// Reads hostile text. The error is one line: "FILE:LINE: what is wrong; how to fix it". `file` is only used there.
+std::expected<Scenario, std::string> parse(std::string_view text, std::string_view file, Target target);
+// Text that parse() turns into the same scenario. It leaves out defaults.
+std::string to_toml(const Scenario& scenario);
+
+// One plain sentence each, such as "replica 0 sends another pre-prepare for slot 5 to replica 3".
+std::string describe(const adversary::Rule& rule);
+std::string describe(const Step& step);
+
+}  // namespace breakwater::scenario

@@ -1,0 +1,1 @@
+#include "faults/scenario/play.hpp"

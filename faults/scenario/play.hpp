@@ -1,0 +1,61 @@
+// Plays a scenario. The same code drives the simulator and real processes.
+#pragma once
+
+#include "faults/scenario/scenario.hpp"
+#include "replica/audit/audit.hpp"
+
+namespace breakwater::scenario {
+
+// A running group that has the scenario's rules, and has executed no request yet. One thread.
+class Testbed {
+ public:
+  virtual ~Testbed() = default;
+
+  virtual std::uint64_t now_ms() const = 0;  // since the start
+  // Lets the group run for a moment, and not beyond `until_ms`. Returns false if the run must end now.
+  virtual bool advance(std::uint64_t until_ms) = 0;
+  // The highest that a correct replica has reached.
+  virtual SequenceNumber executed() = 0;
+  virtual ViewNumber view() = 0;
+
+  // The client repeats the command until it has an answer. Clients 0 to 16 exist.
+  virtual void submit(ClientId client, const booking::Command& command) = 0;
+  virtual std::size_t unanswered() = 0;
+  // Carries out any step but Book, and returns when it has taken effect.
+  virtual void apply(const Step& step) = 0;
+  // Returns how often each rule has fired.
+  virtual std::vector<std::uint64_t> end_rules() = 0;
+
+  // Runs until all commands are answered. Returns nothing then, or says why not after a time in which a correct group
+  // would have answered.
+  virtual std::optional<std::string> check_liveness() = 0;
+  // Stops the group, and audits its stores. The audit is not told who is Byzantine.
+  virtual audit::Report audit() = 0;
+  // A broken promise that the stores do not show, such as an answer that no log backs. Call it after audit().
+  struct Violation {
+    std::string property, detail;
+  };
+  virtual std::optional<Violation> violation() = 0;
+};
+
+struct Verdict {
+  bool safe = false;  // the audit objects to nothing, and there is no violation
+  bool live = false;  // after the rules ended, every command and a new one were answered
+  std::set<ReplicaId> convicted;
+  std::vector<std::uint64_t> fired;  // for each rule
+  std::size_t steps_done = 0;
+  audit::Report audit;
+  std::optional<Testbed::Violation> violation;
+  std::string why_not_live;
+  std::optional<SequenceNumber> stalled_at;  // the load got no further than this while the rules were on
+  SequenceNumber executed;                   // at the end
+  ViewNumber view;
+};
+
+// `progress` gets a line for each step, and for each phase of the run. Throws what the testbed throws.
+Verdict play(const Scenario& scenario, Testbed& testbed, const std::function<void(const std::string&)>& progress = {});
+
+// One sentence for each expectation that failed, rule that never fired, and step that never happened.
+std::vector<std::string> differences(const Scenario& scenario, const Verdict& verdict);
+
+}  // namespace breakwater::scenario

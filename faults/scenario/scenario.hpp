@@ -1,0 +1,81 @@
+// faults/scenario/ reads, writes, plays and shrinks scenario files (docs/scenarios.md). This file: their content.
+#pragma once
+
+#include <variant>
+
+#include "breakwater/booking.hpp"
+#include "faults/adversary/rule.hpp"
+#include "faults/sim/cluster/options.hpp"
+#include "faults/sim/plan/faults.hpp"
+
+namespace breakwater::scenario {
+
+// When a step happens. Steps happen in the order of the file, so a step also waits for the one before it.
+struct Trigger {
+  enum class Kind : std::uint8_t {
+    at_slot,   // a correct replica has executed this slot; 0 is before the first request
+    at_view,   // a correct replica is in this view or term, or is changing to it
+    at_ms,     // since the start
+    after_ms,  // since the step before
+  };
+  Kind kind = Kind::after_ms;
+  std::uint64_t value = 0;
+};
+
+// The process dies at once.
+struct Crash {
+  ReplicaId replica;
+};
+// The process starts again; if it runs, it dies first. With amnesia, a Byzantine replica keeps only its key.
+struct Restart {
+  ReplicaId replica;
+  bool amnesia = false;
+};
+// Replicas hear only their own group; one that is in no group is alone. Clients reach all. If a replica with a twin is
+// named twice, the second is the twin; if once, both are there. It replaces an earlier partition.
+struct Partition {
+  std::vector<std::vector<ReplicaId>> groups;
+};
+// Ends the partition.
+struct Heal {};
+// A Byzantine replica plays this strategy from now on, as --byzantine takes it. "none" ends it.
+struct SetStrategy {
+  ReplicaId replica;
+  std::string name;
+};
+// A second process starts with the key of a Byzantine replica and a copy of its store.
+struct Twin {
+  ReplicaId replica;
+};
+// A client sends a command. The run does not wait for the answer. Client 0 is the operator.
+struct Book {
+  ClientId client;
+  booking::Command command;
+};
+// Every replica that is down restarts, the network heals, and all other faults end. Strategies stay.
+struct Recover {};
+
+struct Step {
+  Trigger when;
+  // A sim::FaultEvent is a fault that only the simulator can inject. Its `at_ms` is not used.
+  std::variant<Crash, Restart, Partition, Heal, SetStrategy, Twin, Book, Recover, sim::FaultEvent> action;
+};
+
+// What is absent is not checked.
+struct Expectation {
+  std::optional<bool> safe, live;
+  std::optional<std::set<ReplicaId>> convicted;
+};
+
+struct Scenario {
+  std::string title, source;  // both may be empty
+  // `engine`, `replicas` and `seed` are keys of the file's top level. All others are in the table [simulator].
+  sim::ClusterOptions options;
+  std::set<ReplicaId> byzantine;  // only these may lie; there may be more than f
+  std::uint64_t slots = 20;       // the load runs until so many are decided; 0: only `book` steps send commands
+  std::vector<adversary::Rule> rules;
+  std::vector<Step> steps;
+  Expectation expect;
+};
+
+}  // namespace breakwater::scenario
