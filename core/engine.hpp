@@ -148,6 +148,7 @@ struct Rejected {
   RejectReason reason;
   std::string_view message;         // the kind of the input; the text lives as long as the program
   std::optional<ReplicaId> sender;  // absent if the engine knows no replica that sent it
+  MessagePtr input = nullptr;       // for traces: the message, if the engine rejected it in step()
 };
 
 // All effects since the last call; core/loop.hpp performs them. One Ready may hold effects of every kind,

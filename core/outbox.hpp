@@ -24,8 +24,11 @@ class Outbox {
     ready_.send.push_back({to, std::move(message), latest_token()});
   }
   void reject(RejectReason reason, std::string_view message, std::optional<ReplicaId> sender) {
-    ready_.rejected.push_back({reason, message, sender});
+    const bool is_input = input_ != nullptr && input_->name() == message && input_->sender() == sender;
+    ready_.rejected.push_back({reason, message, sender, is_input ? input_ : nullptr});
   }
+  // Names the message that the engine is handling, or null, for Rejected::input.
+  void set_input(MessagePtr input) { input_ = std::move(input); }
   // For the other kinds of effects.
   Ready& ready() { return ready_; }
 
@@ -38,6 +41,7 @@ class Outbox {
   PersistToken latest_token() const { return has_records() ? taken_.next() : taken_; }
 
   Ready ready_;
+  MessagePtr input_;
   PersistToken taken_{0};
 };
 

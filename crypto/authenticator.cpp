@@ -18,7 +18,9 @@ bool signature_names_kind(StatementKind kind) {
   return kind != StatementKind::commit || !mutant(Mutant::no_domain_tag);
 }
 
-Authenticated dropped(RejectReason reason) { return {.dropped = reason}; }
+Authenticated dropped(RejectReason reason, const MessagePtr& message) {
+  return {.dropped = reason, .dropped_message = message};
+}
 
 // A statement by a client or another replica must not be accepted as the sender's own.
 bool is_signed_by(const SignedStatement& outer, ReplicaId sender) {
@@ -42,11 +44,11 @@ Authenticated SignatureAuthenticator::authenticate(MessagePtr message, ReplicaId
   BW_ASSERT(message != nullptr);
   const auto* signed_message = dynamic_cast<const SignedMessage*>(message.get());
   if (signed_message == nullptr) {
-    if (message->sender() != channel_sender) return dropped(RejectReason::sender_mismatch);
+    if (message->sender() != channel_sender) return dropped(RejectReason::sender_mismatch, message);
     return {.good = mint(std::move(message))};
   }
   const auto unprovable_fault = [&](RejectReason reason) {
-    Authenticated result = dropped(reason);
+    Authenticated result = dropped(reason, message);
     if (message->sender() == channel_sender) result.unprovable_fault = mint(UnprovableFault{std::move(message)});
     return result;
   };
@@ -58,12 +60,12 @@ Authenticated SignatureAuthenticator::authenticate(MessagePtr message, ReplicaId
   const bool has_outer = !rest.empty() && rest.front().carriage == SignatureScope::outer;
   if (has_outer) {
     const SignedStatement& outer = rest.front().signed_statement;
-    if (!is_signed_by(outer, message->sender())) return dropped(RejectReason::sender_mismatch);
+    if (!is_signed_by(outer, message->sender())) return dropped(RejectReason::sender_mismatch, message);
     if (!verifies(outer)) return unprovable_fault(RejectReason::bad_signature);
     rest = rest.subspan(1);
     if (is_sound_ && !is_sound_(*message)) return {.provable_fault = mint(ProvableFault{std::move(message)})};
   } else if (message->sender() != channel_sender) {
-    return dropped(RejectReason::sender_mismatch);
+    return dropped(RejectReason::sender_mismatch, message);
   }
 
   // A failure under a later key proves nothing to others. It must not hide a proof further on, which a replica that
@@ -78,14 +80,14 @@ Authenticated SignatureAuthenticator::authenticate(MessagePtr message, ReplicaId
     if (may_convict) return {.provable_fault = mint(ProvableFault{std::move(message)})};
     if ((item.carriage != SignatureScope::covered || is_later_key) && !checker_.knows(signer)) {
       // Do not blame a sender for relaying a statement by a signer that we do not know. The sender may know more.
-      unproven =
-          dropped(signer.role == SignerRole::client ? RejectReason::unknown_client : RejectReason::unknown_sender);
+      unproven = dropped(
+          signer.role == SignerRole::client ? RejectReason::unknown_client : RejectReason::unknown_sender, message);
     } else if (item.carriage != SignatureScope::covered) {
-      unproven = dropped(RejectReason::bad_carried_signature);
+      unproven = dropped(RejectReason::bad_carried_signature, message);
     } else if (!has_outer) {  // only the channel identifies the sender, and that proves nothing to others
-      unproven = dropped(RejectReason::bad_nested_signature);
+      unproven = dropped(RejectReason::bad_nested_signature, message);
     } else if (message->sender() != channel_sender) {  // a correct replica may have had its request authenticator
-      unproven = dropped(RejectReason::not_permitted);
+      unproven = dropped(RejectReason::not_permitted, message);
     } else {  // more than f liars could tell a correct replica another key of that version, so this convicts nobody
       unproven = unprovable_fault(RejectReason::bad_nested_signature);
     }
@@ -105,7 +107,7 @@ std::expected<Verified<RequestPtr>, RejectReason> SignatureAuthenticator::authen
 
 Authenticated ChannelAuthenticator::authenticate(MessagePtr message, ReplicaId channel_sender) const {
   BW_ASSERT(message != nullptr);
-  if (message->sender() != channel_sender) return dropped(RejectReason::sender_mismatch);
+  if (message->sender() != channel_sender) return dropped(RejectReason::sender_mismatch, message);
   return {.good = mint(std::move(message))};
 }
 

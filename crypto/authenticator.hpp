@@ -16,7 +16,8 @@ struct Authenticated {
   std::optional<Verified<ProvableFault>> provable_fault = {};
   std::optional<RejectReason> dropped = {};
   std::optional<Verified<UnprovableFault>> unprovable_fault =
-      {};  // set with `dropped` if the channel's replica is to blame
+      {};                                // set with `dropped` if the channel's replica is to blame
+  MessagePtr dropped_message = nullptr;  // for traces; set with `dropped`
 };
 
 // The interface that the gate calls. Any thread, if its dependencies allow it.

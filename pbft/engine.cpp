@@ -25,7 +25,9 @@ std::expected<std::unique_ptr<PbftEngine>, std::string> PbftEngine::create(Confi
 }
 
 void PbftEngine::step(Verified<MessagePtr> message) {
+  outbox_.set_input(*message);
   dispatch(*message);
+  outbox_.set_input(nullptr);
   if (config_.checks_all_invariants) check_invariants();
 }
 

@@ -32,7 +32,9 @@ std::optional<RejectReason> RaftEngine::admit(const RequestHead& request) const 
 }
 
 void RaftEngine::step(Verified<MessagePtr> message) {
+  outbox_.set_input(*message);
   dispatch(*message);
+  outbox_.set_input(nullptr);
   if (config_.checks_all_invariants) check_invariants();
 }
 

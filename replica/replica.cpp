@@ -68,6 +68,14 @@ std::optional<RejectReason> Replica::admit(const RequestHead& request) const {
 
 // Every batch contains correctly signed old requests. A peer must not be able to fill the queue by relaying them again.
 std::expected<MessagePtr, RejectReason> Replica::admit(MessagePtr message, std::optional<ReplicaId> from) const {
+  if (!from || !on_arrival) return screen(std::move(message), from);
+  on_arrival(*from, *message);
+  auto admitted = screen(message, from);
+  if (!admitted && on_refusal) on_refusal(*message, admitted.error());
+  return admitted;
+}
+
+std::expected<MessagePtr, RejectReason> Replica::screen(MessagePtr message, std::optional<ReplicaId> from) const {
   if (is_paused()) return std::unexpected(RejectReason::no_room);
   if (const auto refusal = refusal_of_relay(*message)) return std::unexpected(*refusal);
   if (chain_body<CatchUpRequest>(*message) != nullptr) return message;
@@ -104,6 +112,7 @@ bool Replica::step(Authenticated message) {
   if (message.dropped) count_rejected(*message.dropped);
   else if (is_paused()) count_rejected(RejectReason::no_room);
   if (is_paused()) return false;
+  if (on_refusal && message.dropped_message) on_refusal(*message.dropped_message, *message.dropped);
   if (message.unprovable_fault) engine_->on_unprovable_fault(std::move(*message.unprovable_fault));
   if (message.provable_fault) engine_->convict(std::move(*message.provable_fault));
   return message.good && step(std::move(*message.good));
@@ -563,6 +572,9 @@ void Replica::found(const EvidenceFound& evidence) {
   if (on_evidence) on_evidence(evidence);
 }
 
-void Replica::rejected(const Rejected& r) { count_rejected(r.reason); }
+void Replica::rejected(const Rejected& r) {
+  count_rejected(r.reason);
+  if (on_refusal && r.input) on_refusal(*r.input, r.reason);
+}
 
 }  // namespace breakwater

@@ -129,6 +129,10 @@ class Replica final : private EffectHandler {
     return application_.last_position(client, session);
   }
   const ReplicaCounters& counters() const { return counters_; }
+  // For traces. The first is called by admit() if the channel is known. The second is called when the gate, the
+  // authenticator or the engine rejects a peer's message.
+  std::function<void(ReplicaId from, const Message&)> on_arrival;
+  std::function<void(const Message&, RejectReason)> on_refusal;
   // Called with each new piece of evidence, for the log.
   std::function<void(const EvidenceFound&)> on_evidence;
   // Called with a proposal in which verify_deferred() has found a bad signature, for the log.
@@ -143,6 +147,7 @@ class Replica final : private EffectHandler {
 
  private:
   explicit Replica(const ReplicaParts& parts);
+  std::expected<MessagePtr, RejectReason> screen(MessagePtr message, std::optional<ReplicaId> from) const;
   bool step(Verified<MessagePtr> message);
   std::expected<void, StoreError> restore();
   std::expected<void, StoreError> load_leaves();

@@ -70,7 +70,9 @@ void PbftEngine::convict(Verified<ProvableFault> provable_fault) {
     const bool is_new_view = m != nullptr && m->kind() == MessageKind::new_view;
     reason = is_new_view ? RejectReason::bad_new_view : RejectReason::bad_view_change;
   }
+  outbox_.set_input(message);
   reject(reason, message->name(), message->sender());
+  outbox_.set_input(nullptr);
   if (m == nullptr || m->sender() == config_.self || !config_.knows(m->header.statement.signer)) return;
   Evidence evidence{EvidenceKind::forged_request, m->header, std::nullopt, {}};
   bool accepted_unverified =
