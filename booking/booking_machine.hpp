@@ -133,18 +133,20 @@ class BookingMachine final : public StateMachine {
     const Guard& guard;
   };
   std::expected<Legs, Result> find_suite(std::span<const std::string> voyages, std::string_view name) const;
-  // Each leg has the position of the class in place of a suite.
-  std::expected<Legs, Result> find_class(std::span<const std::string> voyages, std::string_view name) const;
-  std::expected<Legs, Result> find_legs(std::span<const std::string> voyages, const auto& find) const;
-  Legs classes_of(Legs legs) const;
+  std::expected<ClassLegs, Result> find_class(std::span<const std::string> voyages, std::string_view name) const;
+  template <class Found>
+  std::expected<std::vector<Found>, Result> find_legs(std::span<const std::string> voyages, const auto& find) const;
+  ClassLegs classes_of(const Legs& legs) const;
   Reason check_free(const Legs& legs, const BookingId& id) const;
   Result take(const NewBookings& asked, const CommandContext& context);
   Result take_one(const Target& target, const BookingId& id, std::optional<std::uint64_t> hold_seconds,
                   const Guard& guard, const CommandContext& context);
-  Result refuse_existing(const NewBookings& asked, const std::vector<Legs>& wanted, ClientId client) const;
+  Result refuse_existing(const NewBookings& asked, const ClassLegs& classes, const std::vector<Legs>& suites,
+                         ClientId client) const;
   Reason check_new_bookings(std::span<const std::uint16_t> buckets, const Guard& guard, bool are_held,
                             const CommandContext& context) const;
-  std::expected<Legs, Reason> lowest_suite_for(const BookingId& id, const Booking& booking, const Legs& classes);
+  std::expected<Legs, Reason> lowest_suite_for(const BookingId& id, const Booking& booking,
+                                               std::span<const std::string> voyages, const ClassLegs& classes);
   const Booking* find_live(const BookingId& id) const;
   Booking& create(const BookingId& id, std::uint16_t bucket, Legs legs, ClientId owner);
   void occupy(const Legs& legs, const BookingId& id);

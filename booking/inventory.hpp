@@ -27,6 +27,14 @@ struct Leg {
 };
 using Legs = std::vector<Leg>;
 
+// A class on one voyage.
+struct ClassLeg {
+  VoyageIndex voyage;
+  std::uint32_t suite_class;  // position in the voyage
+  bool operator==(const ClassLeg&) const = default;
+};
+using ClassLegs = std::vector<ClassLeg>;
+
 struct Suite {
   static constexpr std::uint32_t kNoClass = UINT32_MAX;
   std::string name;

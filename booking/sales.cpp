@@ -13,37 +13,39 @@ namespace breakwater::booking {
 // --- names and suites
 
 // `find` returns the position of a suite or class in one voyage. An unknown voyage counts before an unknown suite.
-std::expected<Legs, Result> BookingMachine::find_legs(std::span<const std::string> voyages, const auto& find) const {
-  Legs legs;
+template <class Found>
+std::expected<std::vector<Found>, Result> BookingMachine::find_legs(std::span<const std::string> voyages,
+                                                                    const auto& find) const {
+  std::vector<Found> legs;
   legs.reserve(voyages.size());
   for (const std::string& name : voyages) {
     const std::optional<VoyageIndex> at = inventory_.find(name);
     if (!at) return std::unexpected(no_such_voyage(name));
     legs.push_back({*at, 0});
   }
-  for (Leg& leg : legs) {
+  for (Found& leg : legs) {
     const Voyage& voyage = inventory_.voyage(leg.voyage);
     const std::optional<std::uint32_t> found = find(voyage);
     if (!found) return std::unexpected(unknown_suite(voyage));
-    leg.suite = *found;
+    leg = {leg.voyage, *found};
   }
   return legs;
 }
 
 std::expected<Legs, Result> BookingMachine::find_suite(std::span<const std::string> voyages,
                                                        std::string_view name) const {
-  return find_legs(voyages, [&](const Voyage& voyage) { return voyage.find_suite(name); });
+  return find_legs<Leg>(voyages, [&](const Voyage& voyage) { return voyage.find_suite(name); });
 }
 
-std::expected<Legs, Result> BookingMachine::find_class(std::span<const std::string> voyages,
-                                                       std::string_view name) const {
-  return find_legs(voyages, [&](const Voyage& voyage) { return voyage.find_class(name); });
+std::expected<ClassLegs, Result> BookingMachine::find_class(std::span<const std::string> voyages,
+                                                            std::string_view name) const {
+  return find_legs<ClassLeg>(voyages, [&](const Voyage& voyage) { return voyage.find_class(name); });
 }
 
-// Puts the class of each suite in its place, as find_class() does.
-Legs BookingMachine::classes_of(Legs legs) const {
-  for (Leg& leg : legs) leg.suite = inventory_.suite(leg).suite_class;
-  return legs;
+ClassLegs BookingMachine::classes_of(const Legs& legs) const {
+  ClassLegs classes;
+  for (const Leg& leg : legs) classes.push_back({leg.voyage, inventory_.suite(leg).suite_class});
+  return classes;
 }
 
 // Returns why the booking cannot have these suites. It may keep those that it has.
@@ -93,28 +95,29 @@ Result BookingMachine::take_one(const Target& target, const BookingId& id, std::
 Result BookingMachine::take(const NewBookings& asked, const CommandContext& context) {
   if (asked.hold_seconds && !is_hold_length(*asked.hold_seconds, context)) return refused(Reason::malformed);
   const std::size_t size = asked.ids.size();
-  std::vector<Legs> wanted;  // for each booking: its class, or its suite
-  for (std::size_t i = 0; i < size; ++i) {
-    auto legs =
-        asked.suite_class ? find_class(asked.voyages, *asked.suite_class) : find_suite(asked.voyages, asked.suites[i]);
+  const auto classes = asked.suite_class ? find_class(asked.voyages, *asked.suite_class) : ClassLegs();
+  if (!classes) return classes.error();
+  std::vector<Legs> suites(size);  // for each booking
+  for (std::size_t i = 0; i < asked.suites.size(); ++i) {
+    auto legs = find_suite(asked.voyages, asked.suites[i]);
     if (!legs) return legs.error();
-    wanted.push_back(std::move(*legs));
+    suites[i] = std::move(*legs);
   }
   if (std::ranges::any_of(asked.ids, [&](const BookingId& id) { return find_live(id) != nullptr; }))
-    return refuse_existing(asked, wanted, context.client);
+    return refuse_existing(asked, *classes, suites, context.client);
   const auto was_cancelled = [&](const BookingId& id) {
     return tombstones_.find(tombstone_of(id), context.now) && !mutant(Mutant::tombstone_ignored);
   };
   if (asked.guard.unless_cancelled && std::ranges::any_of(asked.ids, was_cancelled))
     return refused(Reason::booking_cancelled);
 
-  SuiteSearch search(inventory_, wanted.back(), search_work_left_);  // the loop replaces that element last
+  SuiteSearch search(inventory_, *classes, search_work_left_);
   for (std::size_t i = 0; i < size; ++i) {
     if (asked.suite_class) {
       auto legs = search.next();
       if (!legs) return refused(legs.error());
-      wanted[i] = std::move(*legs);
-    } else if (const Reason reason = check_free(wanted[i], asked.ids[i]); reason != Reason::none) {
+      suites[i] = std::move(*legs);
+    } else if (const Reason reason = check_free(suites[i], asked.ids[i]); reason != Reason::none) {
       return refused(reason);
     }
   }
@@ -127,7 +130,7 @@ Result BookingMachine::take(const NewBookings& asked, const CommandContext& cont
   PartyView view;
   for (std::size_t i = 0; i < size; ++i) {
     const BookingId& id = asked.ids[i];
-    Booking& booking = create(id, buckets[i], std::move(wanted[i]), context.client);
+    Booking& booking = create(id, buckets[i], std::move(suites[i]), context.client);
     occupy(booking.legs, id);
     if (asked.hold_seconds) hold(id, booking, *asked.hold_seconds, context.now);
     emit(asked.hold_seconds ? Event::Type::held : Event::Type::reserved, id, booking);
@@ -137,15 +140,15 @@ Result BookingMachine::take(const NewBookings& asked, const CommandContext& cont
 }
 
 // The refusal shows the bookings only if the command repeats what made them.
-Result BookingMachine::refuse_existing(const NewBookings& asked, const std::vector<Legs>& wanted,
-                                       ClientId client) const {
+Result BookingMachine::refuse_existing(const NewBookings& asked, const ClassLegs& classes,
+                                       const std::vector<Legs>& suites, ClientId client) const {
   PartyView view;
   for (std::size_t i = 0; i < asked.ids.size(); ++i) {
     const Booking* const booking = find_live(asked.ids[i]);
-    const bool is_same =
-        booking != nullptr && booking->owner == client && booking->state != BookingState::waiting &&
-        booking->hold_seconds == asked.hold_seconds.value_or(0) &&
-        std::ranges::is_permutation(asked.suite_class ? classes_of(booking->legs) : booking->legs, wanted[i]);
+    const bool is_same = booking != nullptr && booking->owner == client && booking->state != BookingState::waiting &&
+                         booking->hold_seconds == asked.hold_seconds.value_or(0) &&
+                         (asked.suite_class ? std::ranges::is_permutation(classes_of(booking->legs), classes)
+                                            : std::ranges::is_permutation(booking->legs, suites[i]));
     if (!is_same) return refused(Reason::booking_exists);
     view.bookings.push_back(view_of(asked.ids[i], *booking));
   }
@@ -188,9 +191,10 @@ BookingMachine::Booking& BookingMachine::create(const BookingId& id, std::uint16
 
 // The booking keeps its suite if that has the class on the same voyages. Otherwise its suite is one of the candidates.
 std::expected<Legs, Reason> BookingMachine::lowest_suite_for(const BookingId& id, const Booking& booking,
-                                                             const Legs& classes) {
+                                                             std::span<const std::string> voyages,
+                                                             const ClassLegs& classes) {
   const std::string& name = inventory_.suite(booking.legs.front()).name;
-  const std::expected<Legs, Result> own = find_suite(voyages_of(classes), name);
+  const std::expected<Legs, Result> own = find_suite(voyages, name);
   const bool own_fits = own && classes_of(*own) == classes && check_free(*own, id) == Reason::none &&
                         std::ranges::none_of(*own, [&](const Leg& leg) { return inventory_.suite(leg).is_closed; });
   if (own_fits && std::ranges::is_permutation(*own, booking.legs)) return *own;
@@ -208,9 +212,16 @@ Result BookingMachine::on(const ChangeSuite& change, const CommandContext& conte
     return refused(reason);
   if (booking->state == BookingState::waiting) return refused(Reason::still_waiting);
   const std::vector<std::string> voyages = change.voyages.empty() ? voyages_of(booking->legs) : change.voyages;
-  const auto wanted = change.suite ? find_suite(voyages, *change.suite) : find_class(voyages, *change.suite_class);
-  if (!wanted) return wanted.error();
-  const auto legs = change.suite ? std::expected<Legs, Reason>(*wanted) : lowest_suite_for(id, *booking, *wanted);
+  std::expected<Legs, Reason> legs;
+  if (change.suite) {
+    const auto named = find_suite(voyages, *change.suite);
+    if (!named) return named.error();
+    legs = *named;
+  } else {
+    const auto classes = find_class(voyages, *change.suite_class);
+    if (!classes) return classes.error();
+    legs = lowest_suite_for(id, *booking, voyages, *classes);
+  }
   if (const Reason reason = legs ? check_free(*legs, id) : legs.error(); reason != Reason::none) return refused(reason);
   if (std::ranges::is_permutation(*legs, booking->legs)) return accepted(view_of(id, *booking));
 

@@ -13,13 +13,13 @@ Result BookingMachine::on(const Wait& wait, const CommandContext& context) {
   const Target target{{wait.voyage}, std::nullopt, wait.suite_class};
   Result taken = take_one(target, wait.booking, std::nullopt, wait.guard, context);
   if (taken.reason != Reason::sold_out && taken.reason != Reason::booking_exists) return taken;
-  const Legs legs = *find_class(target.voyages, wait.suite_class);
+  const auto [at, position] = find_class(target.voyages, wait.suite_class)->front();
+  const Legs legs = {{at, position}};
   if (const Booking* const known = find_live(wait.booking)) {
     if (known->state == BookingState::waiting && known->owner == context.client && known->legs == legs)
       taken.view = wait_view_of(wait.booking, *known);
     return taken;
   }
-  const auto [at, position] = legs.front();
   Voyage& voyage = inventory_.voyage(at);
   if (voyage.waiting() >= kMaxWaitingPerVoyage) return refused(Reason::waitlist_full);
   const std::uint16_t bucket = bucket_of(wait.booking);

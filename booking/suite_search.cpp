@@ -3,7 +3,7 @@
 namespace breakwater::booking {
 
 std::expected<Legs, Reason> SuiteSearch::next() {
-  Legs legs = classes_;
+  Legs legs(classes_.size());
   const std::string* candidate = nullptr;
   for (std::size_t i = 0, agreeing = 0; agreeing < legs.size(); i = (i + 1) % legs.size()) {
     if (candidate != nullptr && ++steps_ % kSearchStepsPerWork == 0) {
@@ -11,11 +11,11 @@ std::expected<Legs, Reason> SuiteSearch::next() {
       --work_left_;
     }
     const Voyage& voyage = inventory_.voyage(classes_[i].voyage);
-    const SuiteClass& suite_class = voyage.suite_class(classes_[i].suite);
-    const std::optional<std::uint32_t> place =
-        suite_class.free.lowest_from(candidate == nullptr ? place_ : voyage.place_of(classes_[i].suite, *candidate));
+    const SuiteClass& suite_class = voyage.suite_class(classes_[i].suite_class);
+    const std::optional<std::uint32_t> place = suite_class.free.lowest_from(
+        candidate == nullptr ? place_ : voyage.place_of(classes_[i].suite_class, *candidate));
     if (!place) return std::unexpected(Reason::sold_out);
-    legs[i].suite = suite_class.suites[*place];
+    legs[i] = {classes_[i].voyage, suite_class.suites[*place]};
     const std::string& name = voyage.suite(legs[i].suite).name;
     agreeing = candidate != nullptr && name == *candidate ? agreeing + 1 : 1;
     candidate = &name;

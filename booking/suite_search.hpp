@@ -11,9 +11,8 @@ namespace breakwater::booking {
 // that is not below the candidate, until all agree (Veldhuizen, "Leapfrog Triejoin", ICDT 2014, §3.1).
 class SuiteSearch {
  public:
-  // `classes` has the position of the class in each leg, in place of a suite. All arguments must outlive the search,
-  // and the inventory must not change. The search takes its cost from `work_left`.
-  SuiteSearch(const Inventory& inventory, const Legs& classes, std::uint64_t& work_left)
+  // All arguments must outlive the search, and the inventory must not change. It takes its cost from `work_left`.
+  SuiteSearch(const Inventory& inventory, const ClassLegs& classes, std::uint64_t& work_left)
       : inventory_(inventory), classes_(classes), work_left_(work_left) {}
 
   // Returns the next such suite in natural order, or else sold_out or too_much_at_once.
@@ -21,7 +20,7 @@ class SuiteSearch {
 
  private:
   const Inventory& inventory_;
-  const Legs& classes_;
+  const ClassLegs& classes_;
   std::uint64_t& work_left_;
   std::uint64_t steps_ = 0;
   std::uint32_t place_ = 0;  // on the first voyage; all suites before it are done

@@ -114,6 +114,7 @@ void Application::execute_call(const CallHeader& header, std::span<const ByteVie
     }
     execution.add(std::move(applied));
   }
+  if (!attempt.key) return;
   const auto own = std::span(results).subspan(at + 1);
   calls_.remember(attempt, execution.context, {CallStatus::repeated, execution.slot, {own.begin(), own.end()}});
 }
