@@ -4,6 +4,7 @@
 #include <array>
 
 #include "app/gateway/api/booking_api.hpp"
+#include "app/gateway/prometheus_writer.hpp"
 
 namespace breakwater::gateway {
 
@@ -24,8 +25,8 @@ class GatewayMetrics {
     std::array<std::uint64_t, kBoundsSeconds.size() + 1> by_duration = {};  // the last has no bound
     double seconds = 0;
   };
-  void add_answers(std::string& out) const;
-  void add_bookings(std::string& out, bool is_forked, bool is_ready_for_writes) const;
+  void add_answers(PrometheusWriter& out) const;
+  void add_bookings(PrometheusWriter& out, bool is_forked, bool is_ready_for_writes) const;
 
   const HttpServer& server_;
   const BookingApi* const booking_api_;

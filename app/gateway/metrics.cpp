@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "app/gateway/prometheus_writer.hpp"
 #include "app/node/monitoring/metrics.hpp"
 
 namespace breakwater::gateway {
@@ -27,27 +28,21 @@ constexpr CounterMetric kCounterMetrics[] = {
     {"fetching_state", "gauge", "1 while the replica fetches the others' state.", "fetches_state"},
 };
 
-// The caller guarantees printable ASCII.
-std::string label(const std::string& name, const std::string& value) {
-  std::string out = name + "=\"";
-  for (const char c : value) out += c == '"' || c == '\\' ? std::string{'\\', c} : std::string(1, c);
-  return out + '"';
-}
-
 std::string seconds(double us) {
   char text[64];
   return {text, std::to_chars(text, text + sizeof text, us / 1e6, std::chars_format::fixed).ptr};
 }
 
-class MetricsWriter {
+class MetricsWriter : PrometheusWriter {
  public:
   explicit MetricsWriter(const HealthCheck& health_check)
-      : configuration_(health_check.cluster.config),
+      : PrometheusWriter("breakwater_"),
+        configuration_(health_check.cluster.config),
         quorums_(configuration_.quorums()),
         group_(health_check.group),
         diagnosis_(diagnose(health_check)) {}
 
-  std::string text() && {
+  std::string write() && {
     add_group();
     add_members();
     add_progress();
@@ -58,19 +53,11 @@ class MetricsWriter {
     for (const CounterMetric& metric : kCounterMetrics)
       of_replicas(metric.name, metric.type, metric.help,
                   [&](const StatusReport& r) { return counter(r, metric.counter); });
-    return std::move(out_);
+    return text();
   }
 
  private:
   static std::string of(ReplicaId id) { return label("replica", std::to_string(id.value)); }
-  void begin(const std::string& name, const std::string& type, const std::string& help) {
-    name_ = "breakwater_" + name;
-    out_ += fmt::format("# HELP {} {}\n# TYPE {} {}\n", name_, help, name_, type);
-  }
-  void put(const std::string& labels, const std::string& value, const std::string& ending = "") {
-    out_ += fmt::format("{}{}{} {}\n", name_, ending, labels.empty() ? "" : fmt::format("{{{}}}", labels), value);
-  }
-  void put(const std::string& labels, std::uint64_t value) { put(labels, std::to_string(value)); }
   void of_replicas(const std::string& name, const std::string& type, const std::string& help,
                    const std::function<std::uint64_t(const StatusReport&)>& value) {
     begin(name, type, help);
@@ -176,10 +163,10 @@ class MetricsWriter {
         count += std::min(counter(report, Histogram::bucket_name(counters, bucket)), UINT64_MAX - count);
         const bool has_bound = bucket < Histogram::kBoundsUs.size();
         const std::string bound = has_bound ? seconds(static_cast<double>(Histogram::kBoundsUs[bucket])) : "+Inf";
-        put(fmt::format("{},{}", of(id), label("le", bound)), std::to_string(count), "_bucket");
+        put(fmt::format("{},{}", of(id), label("le", bound)), count, "_bucket");
       }
       put(of(id), seconds(static_cast<double>(counter(report, counters + "_sum_us"))), "_sum");
-      put(of(id), std::to_string(count), "_count");
+      put(of(id), count, "_count");
     }
   }
 
@@ -187,11 +174,10 @@ class MetricsWriter {
   const Quorums quorums_;
   const GroupStatus& group_;
   const Diagnosis diagnosis_;
-  std::string out_, name_;
 };
 
 }  // namespace
 
-std::string metrics_text(const HealthCheck& health_check) { return MetricsWriter(health_check).text(); }
+std::string metrics_text(const HealthCheck& health_check) { return MetricsWriter(health_check).write(); }
 
 }  // namespace breakwater::gateway

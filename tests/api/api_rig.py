@@ -89,3 +89,23 @@ class ApiTest(GatewayTest):
 
     def changes(self, *words, **more):
         return [json.loads(line) for line in self.run_words("changes", "--json", *words, **more)[0].splitlines()]
+
+
+class SharedCluster(ApiTest):
+    """The cases of a class share the cluster and the gateways that prepare() starts. A case may start more processes."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.shared = ApiTest()
+        cls.shared.setUp()
+        cls.addClassCleanup(cls.shared.doCleanups)
+        cls.prepare(cls.shared)
+
+    def setUp(self):
+        self.tmp, self.dir, self.url, self.children = self.shared.tmp, self.shared.dir, self.shared.url, []
+        self.addCleanup(self.end)
+
+    def end(self):
+        for child in self.children:
+            child.kill()
+            child.communicate()

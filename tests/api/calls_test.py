@@ -5,29 +5,23 @@ import json
 import signal
 import sys
 
-from api_rig import ApiTest, wait_until
+from api_rig import ApiTest, SharedCluster, wait_until
 
 PAST, FUTURE = "2001-01-01T00:00:00Z", "2201-01-01T00:00:00Z"
 ANY = {"voyage": "V", "class": "C"}
 
 
-class TwoGateways(ApiTest):
+class TwoGateways(SharedCluster):
     """The cases of a class share a cluster and two gateways of desk-1. Each case has voyages and ids of its own."""
 
     engine = "pbft"
 
     @classmethod
-    def setUpClass(cls):
-        cls.shared = shared = ApiTest()
-        shared.setUp()
-        cls.addClassCleanup(shared.doCleanups)
+    def prepare(cls, shared):
         shared.start("--engine", cls.engine)
         shared.start_gateway("--operator", "operator", "--timeout", 60)
         cls.other, cls.other_gateway = shared.url, shared.gateway
         shared.start_gateway("--operator", "operator", "--timeout", 60)
-
-    def setUp(self):
-        self.tmp, self.dir, self.url, self.children = self.shared.tmp, self.shared.dir, self.shared.url, self.shared.children
 
     def offer(self, suites, *voyages):
         for voyage in voyages:
@@ -94,6 +88,12 @@ class Requests(TwoGateways):
                 self.assertEqual(self.call(412, *write, If_Match='"x"'), "precondition_failed")
                 self.call(400, write[0], write[1] + "?dry_run=true", write[2])
                 self.call(400, *write[:2], {**(write[2] or {}), "if_suite": "C-1"})
+
+    def test_a_write_that_takes_several_calls_is_counted_once(self):
+        executed = 'gateway_writes_total{outcome="executed"}'
+        before = self.metrics()[executed]
+        self.call(201, "PUT", "/v1/voyages/counted/classes/C", {"suites": 1}, Idempotency_Key="counted")
+        self.assertEqual(self.metrics()[executed], before + 1)
 
     def test_a_key_is_quoted_or_bare(self):
         confirm = "POST", "/v1/bookings/nobody/confirm"

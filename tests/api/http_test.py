@@ -10,7 +10,7 @@ import signal
 import socket
 import unittest.mock
 
-from api_rig import ApiTest, wait_until
+from api_rig import SharedCluster, wait_until
 
 BODY = '{"voyage":"V","class":"C"}'
 GOOD = "GET /healthz HTTP/1.1\r\nHost: localhost\r\n"
@@ -21,26 +21,12 @@ def chunked(*pieces, trailers=""):
     return "".join(f"{len(piece):X}\r\n{piece}\r\n" for piece in pieces) + f"0\r\n{trailers}\r\n"
 
 
-class SharedCluster(ApiTest):
-    """All cases of a class use one cluster and one gateway. A case may start more gateways."""
-
+class OneGateway(SharedCluster):
     @classmethod
-    def setUpClass(cls):
+    def prepare(cls, shared):
         cls.enterClassContext(unittest.mock.patch.dict(os.environ, BREAKWATER_NO_AUTH=""))
-        cls.shared = ApiTest()
-        cls.shared.setUp()
-        cls.addClassCleanup(cls.shared.doCleanups)
-        cls.shared.start("--fault-injection")
-        cls.shared.start_gateway("--name", "Site.Example", "--timeout", 60)
-
-    def setUp(self):
-        self.tmp, self.dir, self.url, self.children = self.shared.tmp, self.shared.dir, self.shared.url, []
-        self.addCleanup(self.end)
-
-    def end(self):
-        for child in self.children:
-            child.kill()
-            child.communicate()
+        shared.start("--fault-injection")
+        shared.start_gateway("--name", "Site.Example", "--timeout", 60)
 
     def connect(self, raw="", url=None):
         caller = socket.create_connection(("127.0.0.1", int((url or self.url).rsplit(":", 1)[1])), timeout=120)
@@ -67,7 +53,7 @@ class SharedCluster(ApiTest):
         return True
 
 
-class Http(SharedCluster):
+class Http(OneGateway):
     def rest_of(self, caller):
         with caller.makefile("rb") as answers:
             return answers.read()

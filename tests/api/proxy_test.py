@@ -22,7 +22,7 @@ DEFAULTS = {
 EXAMPLES = {"nginx": (ROOT / "docs/operations/nginx.conf").read_text(), "haproxy": (ROOT / "docs/operations/haproxy.cfg").read_text()}
 
 
-class Proxies(http_test.SharedCluster):
+class Proxies(http_test.OneGateway):
     def start_proxy(self, name, settings, *gateways):
         """Returns its URL. Only the addresses in `settings` change."""
         url, home = f"http://127.0.0.1:{free_port()}", self.tmp / next(IDS)

@@ -2,16 +2,21 @@
 
 namespace breakwater::gateway {
 
-void WriteMonitor::note_write(const Client::Answer& answer, bool is_of_desk) {
+WriteMonitor::Outcome WriteMonitor::note_call(const Client::Answer& answer, bool is_of_desk) {
   using enum ErrorCode;
   const bool is_rejected =
       answer.error == malformed || answer.error == deadline_passed || answer.error == idempotency_key_reused;
   const std::lock_guard lock(mutex_);
-  if (answer.status == Client::Status::executed) ++state_.executed;
-  else if (answer.status == Client::Status::unknown) ++state_.unknown;
-  else ++(is_rejected ? state_.rejected : state_.not_sent);
   // A full table is full for all gateways of the desk, so a load balancer gains nothing by avoiding this one.
   if (is_of_desk && !is_rejected && answer.error != idempotency_table_full) note_outcome(answer);
+  if (answer.status == Client::Status::executed) return Outcome::executed;
+  if (answer.status == Client::Status::unknown) return Outcome::unknown;
+  return is_rejected ? Outcome::rejected : Outcome::not_sent;
+}
+
+void WriteMonitor::count_write(Outcome outcome) {
+  const std::lock_guard lock(mutex_);
+  ++state_.writes[static_cast<std::size_t>(outcome)];
 }
 
 void WriteMonitor::note_probe(const Client::Answer& answer) {

@@ -1,6 +1,7 @@
 // What the answers to a gateway's requests say about the next one.
 #pragma once
 
+#include <array>
 #include <mutex>
 
 #include "breakwater/client.hpp"
@@ -14,15 +15,18 @@ inline constexpr std::chrono::seconds kWriteProbeInterval{5};
 // Any thread may call it.
 class WriteMonitor {
  public:
-  // Takes the answer to a caller's write. One of another client than the gateway's desk is only counted.
-  void note_write(const Client::Answer& answer, bool is_of_desk);
+  // A write may take several calls. Its outcome is that of the last one.
+  // `rejected`: the call itself was at fault, through its deadline, its idempotency key or its size.
+  enum class Outcome : std::uint8_t { executed, rejected, not_sent, unknown };
+  // Takes the answer to one call of a write. Only those of the gateway's desk say something about the next write.
+  Outcome note_call(const Client::Answer& answer, bool is_of_desk);
+  void count_write(Outcome outcome);
   void note_probe(const Client::Answer& answer);
 
   struct State {
-    // `rejected`: the call itself was at fault, through its deadline, its idempotency key or its size.
-    std::uint64_t executed = 0, rejected = 0, not_sent = 0, unknown = 0;
-    bool has_failed = false;  // the desk's last request failed, and its caller was not at fault
-    std::uint64_t slot = 0;   // the latest in which one has executed
+    std::array<std::uint64_t, 4> writes = {};  // by Outcome
+    bool has_failed = false;                   // the desk's last request failed, and its caller was not at fault
+    std::uint64_t slot = 0;                    // the latest in which one has executed
     std::chrono::steady_clock::time_point proven_until = {};
   };
   State state() const;

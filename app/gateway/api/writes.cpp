@@ -154,7 +154,8 @@ class WriteHandler {
     Client* sender;
     bool may_escalate;  // to the operator, if the desk is not permitted
     HttpServer::Respond respond;
-    HttpResponse refusal = {};  // of the desk, once it has escalated
+    HttpResponse refusal = {};           // of the desk, once it has escalated
+    WriteMonitor::Outcome outcome = {};  // of its latest call
   };
 
   using Step = void (WriteHandler::*)(Write, const Client::Answer&) const;
@@ -168,10 +169,15 @@ class WriteHandler {
     shared->sender->send({std::move(command)}, shared->identity,
                          [this, &server = context_.server, shared, then](auto answer) {
                            server.post([this, shared, then, known = std::move(answer)] {
-                             context_.monitor.note_write(known, shared->sender == &context_.writer);
+                             shared->outcome = context_.monitor.note_call(known, shared->sender == &context_.writer);
                              (this->*then)(std::move(*shared), known);
                            });
                          });
+  }
+
+  void finish(const Write& write, HttpResponse response) const {
+    context_.monitor.count_write(write.outcome);
+    write.respond(std::move(response));
   }
 
   // The gateways of a desk may have different operators, or none. So a call that changes nothing first records this
@@ -186,14 +192,14 @@ class WriteHandler {
   }
   void on_claim(Write write, const Client::Answer& answer) const {
     if (answer.error == ErrorCode::idempotency_key_reused) {
-      return write.respond(problem(422, std::string(name_of(answer.error)),
+      return finish(write, problem(422, std::string(name_of(answer.error)),
                                    "a gateway with another --operator got this call first; ask it for the outcome"));
     }
-    if (!answer.result()) return write.respond(failure_response(answer));
+    if (!answer.result()) return finish(write, failure_response(answer));
     send_as_operator(std::move(write));
   }
   void send_as_operator(Write write) const {
-    if (context_.operator_client == nullptr) return write.respond(std::move(write.refusal));
+    if (context_.operator_client == nullptr) return finish(write, write.refusal);
     write.sender = context_.operator_client;
     write.identity = next_call(std::move(write.identity), context_.writer_id);
     send(std::move(write));
@@ -202,7 +208,7 @@ class WriteHandler {
   // Two refusals lead to another call. The group remembers them under the key, so all attempts take the same path.
   void on_answer(Write write, const Client::Answer& answer) const {
     const std::optional<booking::Result> result = answer.result();
-    if (!result) return write.respond(marked(failure_response(answer), answer.is_repeat));
+    if (!result) return finish(write, marked(failure_response(answer), answer.is_repeat));
     if (result->reason == booking::Reason::not_permitted && write.may_escalate) {
       HttpResponse refusal = marked(response_to(write, *result, "", answer.slot.value), answer.is_repeat);
       return escalate(std::move(write), std::move(refusal));
@@ -219,11 +225,11 @@ class WriteHandler {
   // An operator may change the booking of a client that is newer than the read replica's state.
   void answer_with(Write write, const booking::Result& result, std::uint64_t slot, bool is_repeat) const {
     if (const std::optional<std::string> owner = owner_name(result))
-      return write.respond(marked(response_to(write, result, *owner, slot), is_repeat));
+      return finish(write, marked(response_to(write, result, *owner, slot), is_repeat));
     context_.read_replica.await(slot, [this, later = std::move(write), result, slot, is_repeat](bool) {
       const std::optional<std::string> owner = owner_name(result);
-      if (!owner) return later.respond(failure_response({Client::Status::unknown}));
-      later.respond(marked(response_to(later, result, *owner, slot), is_repeat));
+      if (!owner) return finish(later, failure_response({Client::Status::unknown}));
+      finish(later, marked(response_to(later, result, *owner, slot), is_repeat));
     });
   }
 
