@@ -69,9 +69,8 @@ std::optional<RejectReason> Replica::admit(const RequestHead& request) const {
 // Every batch contains correctly signed old requests. A peer must not be able to fill the queue by relaying them again.
 std::expected<MessagePtr, RejectReason> Replica::admit(MessagePtr message, std::optional<ReplicaId> from) const {
   if (!from || !on_arrival) return screen(std::move(message), from);
-  on_arrival(*from, *message);
   auto admitted = screen(message, from);
-  if (!admitted && on_refusal) on_refusal(*message, admitted.error());
+  on_arrival(*from, *message, admitted ? std::nullopt : std::optional(admitted.error()));
   return admitted;
 }
 

@@ -129,9 +129,9 @@ class Replica final : private EffectHandler {
     return application_.last_position(client, session);
   }
   const ReplicaCounters& counters() const { return counters_; }
-  // For traces. The first is called by admit() if the channel is known. The second is called when the gate, the
-  // authenticator or the engine rejects a peer's message.
-  std::function<void(ReplicaId from, const Message&)> on_arrival;
+  // For traces. admit() calls the first with its verdict, if it knows the channel. The second is called when the
+  // authenticator or the engine rejects a message that was admitted.
+  std::function<void(ReplicaId from, const Message&, std::optional<RejectReason>)> on_arrival;
   std::function<void(const Message&, RejectReason)> on_refusal;
   // Called with each new piece of evidence, for the log.
   std::function<void(const EvidenceFound&)> on_evidence;
