@@ -1,11 +1,11 @@
 // Suggesting the nearest known word for a misspelt one.
-#include "app/cli/parser/spelling.hpp"
+#include "core/spelling.hpp"
 
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 
-namespace breakwater::cli::spelling_test {
+namespace breakwater::spelling_test {
 namespace {
 
 const std::vector<std::string> kCommands = {"start", "stop", "status", "book", "replay", "log", "reserve", "renew"};
@@ -29,4 +29,4 @@ BOOST_DATA_TEST_CASE(nearest_word, boost::unit_test::data::make(kCases), c) {
 
 BOOST_AUTO_TEST_SUITE_END()
 
-}  // namespace breakwater::cli::spelling_test
+}  // namespace breakwater::spelling_test

@@ -1,13 +1,15 @@
-#include "app/cli/parser/spelling.hpp"
+// Suggests the nearest known word for a misspelt word.
+#pragma once
 
 #include <algorithm>
+#include <optional>
+#include <string>
+#include <vector>
 
-namespace breakwater::cli {
-
-namespace {
+namespace breakwater {
 
 // Counts the letters to change, remove, add or swap with a neighbour to turn `a` into `b` (optimal string alignment).
-std::size_t distance(const std::string& a, const std::string& b) {
+inline std::size_t edit_distance(const std::string& a, const std::string& b) {
   std::vector<std::vector<std::size_t>> d(a.size() + 1, std::vector<std::size_t>(b.size() + 1));
   for (std::size_t i = 0; i <= a.size(); ++i) d[i][0] = i;
   for (std::size_t j = 0; j <= b.size(); ++j) d[0][j] = j;
@@ -21,13 +23,13 @@ std::size_t distance(const std::string& a, const std::string& b) {
   return d[a.size()][b.size()];
 }
 
-}  // namespace
-
-std::optional<std::string> nearest(const std::string& word, const std::vector<std::string>& known) {
+// Returns the entry of `known` that is closest to `word`. At most a third of the word's letters may be changed,
+// removed, added or swapped. In a tie, the first entry wins.
+inline std::optional<std::string> nearest(const std::string& word, const std::vector<std::string>& known) {
   std::optional<std::string> best;
   std::size_t best_distance = (word.size() + 2) / 3 + 1;
   for (const std::string& candidate : known) {
-    const std::size_t changes = candidate.starts_with(word + "-") ? 1 : distance(word, candidate);  // --delay(-ms)
+    const std::size_t changes = candidate.starts_with(word + "-") ? 1 : edit_distance(word, candidate);  // --delay(-ms)
     if (changes >= best_distance) continue;
     best_distance = changes;
     best = candidate;
@@ -35,4 +37,4 @@ std::optional<std::string> nearest(const std::string& word, const std::vector<st
   return best;
 }
 
-}  // namespace breakwater::cli
+}  // namespace breakwater

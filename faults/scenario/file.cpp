@@ -1,0 +1,151 @@
+// The top level of a scenario file, and its expectations.
+#include "faults/scenario/file.hpp"
+
+#include <fmt/ranges.h>
+
+#include "core/printable.hpp"
+#include "faults/scenario/file_parts.hpp"
+#include "replica/reconfig/engine_kind.hpp"
+
+namespace breakwater::scenario {
+
+namespace {
+
+constexpr std::uint32_t kMaxFileReplicas = 31;  // with a twin each, they still fit a set of 64 bits
+constexpr std::uint64_t kMaxFileSlots = 10'000;
+constexpr std::size_t kMaxLineBytes = 4096;
+
+const EngineKind& engine_of_file(const Scenario& scenario) {
+  return *engine_kind(scenario.options.engine == sim::Engines::raft ? "raft" : "pbft");
+}
+
+std::vector<TableReader> tables_of(const std::optional<FileValue>& value) {
+  std::vector<TableReader> tables;
+  if (!value) return tables;
+  for (const FileValue& item : value->items(true)) {
+    if (!value->node->is_array() || !item.node->is_table())
+      item.fail(fmt::format("'{0}' is not a list of tables; write [[{0}]] above each {0}", value->key));
+    tables.emplace_back(*item.node->as_table(), "a " + value->key);
+  }
+  return tables;
+}
+
+Expectation read_expectation(TableReader table, const Scenario& scenario) {
+  Expectation expect;
+  if (const auto safe = table.find("safe")) expect.safe = safe->flag();
+  if (const auto live = table.find("live")) expect.live = live->flag();
+  if (const auto convicted = table.find("convicted")) expect.convicted = read_replicas(*convicted, scenario, true);
+  table.finish();
+  return expect;
+}
+
+Scenario read_scenario(TableReader top, Target target) {
+  Scenario scenario;
+  sim::ClusterOptions& options = scenario.options;
+  if (const auto title = top.find("title", "name")) scenario.title = printable(title->text());
+  if (const auto source = top.find("source")) scenario.source = printable(source->text());
+  if (const auto engine = top.find("engine"))
+    options.engine = static_cast<sim::Engines>(engine->choice({"pbft", "raft"}, "an engine"));
+  const auto replicas = top.find("replicas"), byzantine = top.find("byzantine");
+  if (const auto slots = top.find("slots")) scenario.slots = slots->number(0, kMaxFileSlots);
+  if (const auto seed = top.find("seed")) options.seed = seed->number(0, UINT64_MAX);
+  const auto rules = top.find("rule"), steps = top.find("step");
+  const auto expect = top.find("expect"), simulator = top.find("simulator");
+  top.finish();
+
+  const EngineKind& engine = engine_of_file(scenario);
+  options.replicas = engine.default_replicas;
+  if (replicas) options.replicas = static_cast<std::uint32_t>(replicas->number(engine.min_replicas, kMaxFileReplicas));
+  if (simulator) read_simulator_table(TableReader(*simulator), scenario, target);
+  if (byzantine) scenario.byzantine = read_replicas(*byzantine, scenario, true);
+  for (const TableReader& rule : tables_of(rules)) scenario.rules.push_back(read_rule(rule, scenario));
+  scenario.steps = read_steps(tables_of(steps), scenario, target);
+  if (expect) scenario.expect = read_expectation(TableReader(*expect), scenario);
+  return scenario;
+}
+
+}  // namespace
+
+std::expected<Scenario, std::string> parse(std::string_view text, std::string_view file, Target target) {
+  const auto error = [&](std::size_t line, std::string_view what) {
+    return std::unexpected(printable(fmt::format("{}:{}: {}", file, line, what)));
+  };
+  for (std::size_t line = 1, begin = 0; begin < text.size(); ++line) {
+    const std::size_t end = std::min(text.find('\n', begin), text.size());
+    if (end - begin > kMaxLineBytes)
+      return error(line, fmt::format("this line has more than {} bytes; split it", kMaxLineBytes));
+    begin = end + 1;
+  }
+  try {
+    const toml::table root = toml::parse(text);
+    return read_scenario(TableReader(root, "the top level"), target);
+  } catch (const toml::parse_error& bad) {
+    return error(std::max<std::size_t>(1, bad.source().begin.line),
+                 fmt::format("this is not TOML ({}); write key = value, each key once, with words and ranges in quotes",
+                             bad.description()));
+  } catch (const FileMistake& mistake) {
+    return error(mistake.line, mistake.what());
+  }
+}
+
+std::string to_toml(const Scenario& scenario) {
+  std::string text;
+  const auto key = [&](std::string_view name, const auto& value) { text += fmt::format("{} = {}\n", name, value); };
+  if (!scenario.title.empty()) key("title", toml_string(scenario.title));
+  if (!scenario.source.empty()) key("source", toml_string(scenario.source));
+  key("engine", toml_string(engine_of_file(scenario).name));
+  key("replicas", scenario.options.replicas);
+  if (!scenario.byzantine.empty()) key("byzantine", toml_list(id_texts(scenario.byzantine)));
+  key("slots", scenario.slots);
+  if (scenario.options.seed != Scenario().options.seed) key("seed", toml_number(scenario.options.seed));
+  if (const std::string keys = simulator_keys(scenario.options); !keys.empty()) text += "\n[simulator]\n" + keys;
+  for (const adversary::Rule& rule : scenario.rules) text += "\n[[rule]]\n" + rule_keys(rule);
+  for (const Step& step : scenario.steps) text += "\n[[step]]\n" + step_keys(step, scenario);
+  const Expectation& expect = scenario.expect;
+  if (expect.safe || expect.live || expect.convicted) text += "\n[expect]\n";
+  if (expect.safe) key("safe", *expect.safe);
+  if (expect.live) key("live", *expect.live);
+  if (expect.convicted) key("convicted", toml_list(id_texts(*expect.convicted)));
+  return text;
+}
+
+std::set<ReplicaId> read_replicas(const FileValue& value, const Scenario& scenario, bool may_be_empty) {
+  std::set<ReplicaId> ids;
+  for (const FileValue& item : value.items(may_be_empty)) {
+    const ReplicaId id = item.replica(scenario.options.hosts());
+    if (!ids.insert(id).second) item.fail(fmt::format("'{}' has replica {} twice; name it once", value.key, id.value));
+  }
+  return ids;
+}
+
+void require_byzantine(const FileValue& value, ReplicaId id, const Scenario& scenario, std::string_view deed) {
+  if (scenario.byzantine.contains(id)) return;
+  value.fail(fmt::format("replica {0} is correct, so it cannot {1}; add {0} to 'byzantine' at the top of the file",
+                         id.value, deed));
+}
+
+adversary::ProtocolKind engine_protocol(const Scenario& scenario) {
+  return scenario.options.engine == sim::Engines::raft ? adversary::ProtocolKind::raft : adversary::ProtocolKind::pbft;
+}
+
+std::string toml_string(std::string_view text) {
+  std::string quoted = "\"";
+  for (const char c : printable(std::string(text))) {
+    if (c == '"' || c == '\\') quoted += '\\';
+    quoted += c;
+  }
+  return quoted + '"';
+}
+
+std::string toml_number(std::uint64_t number) {
+  return number > kMaxTomlInteger ? toml_string(std::to_string(number)) : std::to_string(number);
+}
+
+std::string toml_list(const std::vector<std::string>& items) { return fmt::format("[{}]", fmt::join(items, ", ")); }
+
+std::string listed(const std::vector<std::string>& words, std::string_view last) {
+  if (words.size() < 2) return words.empty() ? "" : words[0];
+  return fmt::format("{} {} {}", fmt::join(words.begin(), words.end() - 1, ", "), last, words.back());
+}
+
+}  // namespace breakwater::scenario

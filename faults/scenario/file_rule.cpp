@@ -1,0 +1,169 @@
+// A [[rule]] of a scenario file.
+#include <algorithm>
+
+#include "faults/scenario/file_parts.hpp"
+
+namespace breakwater::scenario {
+
+namespace {
+
+using adversary::Action, adversary::MessageType, adversary::Range, adversary::Rule;
+
+const std::vector<std::string> kRuleActions = {"drop", "delay", "duplicate", "equivocate", "mutate"};  // as in Action
+
+Range read_range(const FileValue& value) {
+  const std::string fix = R"(write one number, or a range in quotes such as "3..7" or "3..")";
+  if (!value.node->is_integer() && !value.node->is_string())
+    value.fail(fmt::format("'{}' is neither a number nor a range; {}", value.key, fix));
+  const std::string text = value.node->is_string() ? value.text() : std::to_string(value.number(0, kMaxTomlInteger));
+  const std::size_t dots = text.find("..");
+  const std::string from = text.substr(0, dots), to = dots == std::string::npos ? from : text.substr(dots + 2);
+  const auto first = from.empty() ? Range().first : whole_number(from);
+  const auto last = to.empty() ? Range().last : whole_number(to);
+  if (!first || !last || (from.empty() && to.empty())) value.fail(fmt::format("'{}' is not a range; {}", text, fix));
+  if (*first > *last) value.fail(fmt::format("the range '{}' is empty; write \"{}..{}\"", text, *last, *first));
+  return {*first, *last};
+}
+
+std::string range_value(const Range& range) {
+  if (range.first == range.last) return toml_number(range.first);
+  return fmt::format("\"{}..{}\"", range.first, range.last == Range().last ? "" : std::to_string(range.last));
+}
+
+std::string range_in_words(std::string_view noun, const Range& range) {
+  if (range.first == range.last) return fmt::format("{} {}", noun, range.first);
+  if (range.last == Range().last) return fmt::format("{} {} or later", noun, range.first);
+  return fmt::format("{}s {} to {}", noun, range.first, range.last);
+}
+
+// The fields that at least one of the types has.
+std::vector<std::string> mutable_fields_of(const std::vector<MessageType>& types) {
+  std::set<std::string> fields;
+  for (const MessageType& type : types) {
+    for (const std::string_view field : type.mutable_fields) fields.emplace(field);
+  }
+  return {fields.begin(), fields.end()};
+}
+
+void read_mutation(TableReader& table, Rule& rule) {
+  const auto by = table.find("by"), value = table.find("value");
+  table.finish();
+  if (by && value) value->fail("a mutation has both 'by' and 'value'; remove one");
+  if (!by && !value) table.fail("a mutation needs 'by' or 'value'; add a line such as by = 1");
+  if (value) rule.value = value->number(0, UINT64_MAX);
+  if (by) rule.by = by->signed_number(kMaxTomlInteger);
+  if (by && rule.by == 0) by->fail("by = 0 changes nothing; use another number, such as 1 or -1");
+}
+
+// A rule must be able to match each kind of message that it names.
+void check_message(const FileValue& message, const MessageType& type, const Rule& rule) {
+  const auto lacks = [&](std::string_view key) {
+    message.fail(fmt::format("'{0}' has no {1}, so this rule cannot match it; remove '{1}', or name another message",
+                             type.name, key));
+  };
+  if (rule.view && !type.has_view) lacks("view");
+  if (rule.slot && !type.has_slot) lacks("slot");
+  if (rule.action == Action::equivocate && !type.can_equivocate)
+    message.fail(fmt::format("'{}' names no batch to equivocate about; use \"mutate\" or \"drop\"", type.name));
+  if (rule.action == Action::mutate && type.mutable_fields.empty())
+    message.fail(fmt::format("'{}' has no field to mutate; use \"drop\", or name another message", type.name));
+}
+
+// Returns the types that the rule names, or all if it names none.
+std::vector<MessageType> read_messages(const std::optional<FileValue>& value, const Scenario& scenario, Rule& rule) {
+  const auto all = adversary::message_types(engine_protocol(scenario));
+  if (!value) return {all.begin(), all.end()};
+  std::vector<std::string> names;
+  for (const MessageType& type : all) names.emplace_back(type.name);
+  const bool is_raft = scenario.options.engine == sim::Engines::raft;
+  std::vector<MessageType> types;
+  for (const FileValue& item : value->items()) {
+    types.push_back(all[item.choice(names, is_raft ? "a message of Raft" : "a message of PBFT")]);
+    check_message(item, types.back(), rule);
+    rule.messages.emplace(types.back().name);
+  }
+  return types;
+}
+
+// The papers have several names for the view and the slot.
+std::string read_field(const FileValue& value, const std::vector<MessageType>& types) {
+  const std::vector<std::string> fields = mutable_fields_of(types);
+  for (const std::set<std::string>& same : {std::set<std::string>{"view", "term"}, {"slot", "sequence", "index"}}) {
+    if (!same.contains(value.text()) || std::ranges::count(fields, value.text()) > 0) continue;
+    for (const std::string& field : fields) {
+      if (same.contains(field)) return field;
+    }
+  }
+  return fields[value.choice(fields, types.size() == 1 ? fmt::format("a field of '{}'", types[0].name) : "a field")];
+}
+
+}  // namespace
+
+Rule read_rule(TableReader table, const Scenario& scenario) {
+  Rule rule;
+  const auto from = table.find("from"), to = table.find("to"), message = table.find("message", "messages");
+  if (from) rule.from = read_replicas(*from, scenario);
+  if (to) rule.to = read_replicas(*to, scenario);
+  if (const auto view = table.find("view", "term")) rule.view = read_range(*view);
+  if (const auto slot = table.find("slot", "index")) rule.slot = read_range(*slot);
+  const FileValue action = table.require("action", "\"drop\"");
+  rule.action = static_cast<Action>(action.choice(kRuleActions, "an action of a rule"));
+  const std::string& verb = kRuleActions[static_cast<std::size_t>(rule.action)];
+  table.rename(fmt::format("a rule with action \"{}\"", verb));
+  if (rule.action == Action::delay) rule.ms = table.require("ms", "500").number(1, kMaxScenarioMs);
+  const auto field = rule.action == Action::mutate ? std::optional(table.require("field", "\"view\"")) : std::nullopt;
+  if (field) read_mutation(table, rule);
+  table.finish();
+
+  const std::vector<MessageType> types = read_messages(message, scenario, rule);
+  if (field) rule.field = read_field(*field, types);
+  for (const MessageType& type : types) {
+    if (field && message && std::ranges::count(type.mutable_fields, rule.field) == 0)
+      field->fail(fmt::format("'{}' has no field '{}'; give it a rule of its own", type.name, rule.field));
+  }
+  if (!rule.is_lie()) return rule;
+  for (const ReplicaId id : rule.from) require_byzantine(*from, id, scenario, verb);
+  if (scenario.byzantine.empty())
+    action.fail(fmt::format("only a Byzantine replica can {}; add byzantine = [0] at the top of the file", verb));
+  return rule;
+}
+
+std::string rule_keys(const Rule& rule) {
+  std::string text;
+  const auto key = [&](std::string_view name, const auto& value) { text += fmt::format("{} = {}\n", name, value); };
+  if (!rule.from.empty()) key("from", toml_list(id_texts(rule.from)));
+  if (!rule.to.empty()) key("to", toml_list(id_texts(rule.to)));
+  std::vector<std::string> messages(rule.messages.size());
+  std::ranges::transform(rule.messages, messages.begin(), toml_string);
+  if (!messages.empty()) key("message", messages.size() == 1 ? messages[0] : toml_list(messages));
+  if (rule.view) key("view", range_value(*rule.view));
+  if (rule.slot) key("slot", range_value(*rule.slot));
+  key("action", toml_string(kRuleActions[static_cast<std::size_t>(rule.action)]));
+  if (rule.action == Action::delay) key("ms", rule.ms);
+  if (rule.action != Action::mutate) return text;
+  key("field", toml_string(rule.field));
+  if (rule.value) key("value", toml_number(*rule.value));
+  else key("by", rule.by);
+  return text;
+}
+
+std::string describe(const Rule& rule) {
+  std::string what = rule.messages.empty() ? "message" : listed({rule.messages.begin(), rule.messages.end()});
+  if (rule.slot) what += " for " + range_in_words("slot", *rule.slot);
+  if (rule.view) what += " in " + range_in_words("view", *rule.view);
+  if (!rule.is_lie() && !rule.from.empty()) what += " from " + replicas_in_words(rule.from);
+  if (!rule.to.empty()) what += " to " + replicas_in_words(rule.to);
+  const std::string liar = rule.from.empty() ? "each Byzantine replica" : replicas_in_words(rule.from);
+  const std::string_view s = rule.from.size() > 1 ? "" : "s";
+  switch (rule.action) {
+    case Action::drop: return "the network drops every " + what;
+    case Action::delay: return fmt::format("the network delays every {} by {} ms", what, rule.ms);
+    case Action::duplicate: return "the network duplicates every " + what;
+    case Action::equivocate: return fmt::format("{} send{} a conflicting {}", liar, s, what);
+    case Action::mutate: break;
+  }
+  if (rule.value) return fmt::format("{} set{} '{}' to {} in every {}", liar, s, rule.field, *rule.value, what);
+  return fmt::format("{} change{} '{}' by {:+} in every {}", liar, s, rule.field, rule.by, what);
+}
+
+}  // namespace breakwater::scenario

@@ -1,0 +1,238 @@
+// What only the simulator can play: the table [simulator] of a scenario file, and the steps with its own faults.
+#include <algorithm>
+
+#include "faults/scenario/file_parts.hpp"
+#include "replica/reconfig/settings.hpp"
+
+namespace breakwater::scenario {
+
+namespace {
+
+using sim::FaultKind;
+
+// Calls flag(key, member) or number(key, member, low, high) for each option.
+void for_each_option(auto& o, const auto& flag, const auto& number) {
+  constexpr std::uint64_t kMaxDelayMs = 60'000, kMaxTicks = 60'000, kMaxSlots = 1'000'000;
+  number("min_delay_ms", o.min_delay_ms, 1, kMaxDelayMs);
+  number("max_delay_ms", o.max_delay_ms, 1, kMaxDelayMs);
+  number("tail_percent", o.tail_percent, 0, 100);
+  number("tail_ms", o.tail_ms, 0, kMaxDelayMs);
+  number("drop_percent", o.drop_percent, 0, 100);
+  number("duplicate_percent", o.duplicate_percent, 0, 100);
+  number("quorum_delay_ms", o.quorum_delay_ms, 0, kMaxDelayMs);
+  number("checkpoint_interval", o.checkpoint_interval, 1, kLongestLogWindow / 2);
+  number("log_window", o.log_window, 1, kLongestLogWindow);
+  number("archive_retention", o.archive_retention, 1, kMaxSlots);
+  number("max_batch_requests", o.max_batch_requests, 1, kMaxRequestsPerBatch);
+  number("sessions", o.sessions, 1, 4);
+  number("view_change_timeout_ticks", o.view_change_timeout_ticks, 5, kMaxTicks);
+  number("view_change_timeout_cap_ticks", o.view_change_timeout_cap_ticks, 5, kMaxTicks);
+  number("rollback_detection_ticks", o.rollback_detection_ticks, 0, kMaxTicks);
+  number("election_timeout_ticks", o.election_timeout_ticks, 11, kMaxTicks);  // more than two heartbeats
+  number("snapshot_lag", o.snapshot_lag, 1, kMaxSlots);
+  number("spare_hosts", o.spare_hosts, 0, 8);
+  number("operators_needed", o.operators_needed, 1, 2);
+  number("max_lag", o.max_lag, 1, kMaxSlots);
+  number("search_adversary", o.search_adversary, 0, o.replicas - 1);
+  number("weakened_quorum", o.weakened_quorum, 2, o.replicas);
+  number("reconfiguration_schedule", o.reconfiguration_schedule, 0, UINT32_MAX);
+  flag("any_first_leader", o.any_first_leader);
+  flag("measures_distance", o.measures_distance);
+  flag("whole_rounds", o.whole_rounds);
+  flag("has_processor", o.has_processor);
+  flag("real_crypto", o.real_crypto);
+  flag("checks_all_invariants", o.checks_all_invariants);
+  flag("may_change", o.may_change);
+  flag("falsifies_chain", o.falsifies_chain);
+}
+
+constexpr ServiceSetting kServiceKeys[] = {booking::kMaxHoldSeconds, booking::kMaxHoldsPerClient, kIdempotencyWindow,
+                                           kIdempotencyTableBytes};
+
+// The options as keys with their values. An option without a value is left out.
+std::vector<std::string> option_lines(const sim::ClusterOptions& options) {
+  std::vector<std::string> lines;
+  const auto add = [&](std::string_view key, const auto& value, auto...) {
+    if constexpr (requires { value.has_value(); }) {
+      if (value) lines.push_back(fmt::format("{} = {}\n", key, *value));
+    } else {
+      lines.push_back(fmt::format("{} = {}\n", key, value));
+    }
+  };
+  for_each_option(options, add, add);
+  for (const ServiceSetting& setting : kServiceKeys) add(setting.name, options.service.get(setting));
+  return lines;
+}
+
+void check_options(const TableReader& table, const sim::ClusterOptions& o, Target target) {
+  const bool is_raft = o.engine == sim::Engines::raft;
+  if (o.min_delay_ms > o.max_delay_ms) table.fail("min_delay_ms is above max_delay_ms; raise max_delay_ms");
+  if (o.view_change_timeout_ticks > o.view_change_timeout_cap_ticks)
+    table.fail("view_change_timeout_ticks is above its cap; raise view_change_timeout_cap_ticks");
+  const std::uint64_t min_intervals = is_raft && target == Target::simulator ? 1 : 2;
+  if (o.log_window % o.checkpoint_interval != 0 || o.log_window < min_intervals * o.checkpoint_interval)
+    table.fail("log_window does not fit checkpoint_interval; make it a multiple, at least twice as large");
+  if (o.archive_retention && *o.archive_retention < o.log_window)
+    table.fail("archive_retention is below log_window; raise it");
+  if (!o.may_change && (o.spare_hosts > 0 || o.falsifies_chain || o.operators_needed > 1))
+    table.fail("spare_hosts, falsifies_chain and operators_needed need a group that changes; add may_change = true");
+  if (o.reconfiguration_schedule && (is_raft || o.replicas != 4 || o.spare_hosts == 0))
+    table.fail("reconfiguration_schedule does not fit this group; use four PBFT replicas, and add spare_hosts = 1");
+  if (o.search_adversary && (is_raft || o.may_change || !o.has_processor))
+    table.fail("search_adversary needs a PBFT group with processors; add has_processor = true, and no may_change");
+}
+
+// How a fault of the simulator is written: the keys for its place, its other place and its value.
+struct FaultForm {
+  FaultKind kind;
+  std::string_view action, place, other, value;
+};
+constexpr FaultForm kFaultForms[] = {
+    // The first two are the same as the steps of these names.
+    {FaultKind::crash, "crash", "replica", "", ""},
+    {FaultKind::heal, "heal", "", "", ""},
+    {FaultKind::restart, "restart-all", "", "", ""},
+    {FaultKind::kill_all, "kill-all", "", "", ""},
+    {FaultKind::crash_at_send, "crash-at-send", "replica", "", "skip"},
+    {FaultKind::crash_at_commit, "crash-at-commit", "replica", "", "skip"},
+    {FaultKind::commit_error, "commit-error", "replica", "", "skip"},
+    {FaultKind::sync_error, "sync-error", "replica", "", "skip"},
+    {FaultKind::disk_full, "disk-full", "replica", "", "skip"},
+    {FaultKind::disk_freed, "free-disk", "replica", "", ""},
+    {FaultKind::flip_bit, "flip-bit", "replica", "", "seed"},
+    {FaultKind::wipe_disk, "wipe-disk", "replica", "", ""},
+    {FaultKind::pause, "pause", "replica", "", "ms"},
+    {FaultKind::isolate, "isolate", "replica", "", ""},
+    {FaultKind::split, "split", "", "", "groups"},
+    {FaultKind::one_way, "cut-link", "from", "to", ""},
+    {FaultKind::clog, "clog", "from", "to", "ms"},
+    {FaultKind::swizzle, "swizzle", "replica", "", "ms"},
+    {FaultKind::replay_old, "replay", "", "", "messages"},
+    {FaultKind::skew_clock, "skew-clock", "replica", "", "by_ms"},
+    {FaultKind::freeze_clock, "freeze-clock", "replica", "", ""},
+    {FaultKind::byzantine_client, "lying-client", "", "", "seed"},
+    {FaultKind::impersonate, "impersonate", "", "", "seed"},
+    {FaultKind::change_group, "change-group", "", "operator", "seed"},
+    {FaultKind::change_client, "change-client", "", "operator", "seed"},
+    {FaultKind::leak_keys, "leak-keys", "", "", ""},
+    {FaultKind::late_attempt, "late-attempt", "replica", "", "seed"},
+};
+static_assert(std::size(kFaultForms) == sim::kFaultKinds);
+
+const FaultForm& form_of(FaultKind kind) { return *std::ranges::find(kFaultForms, kind, &FaultForm::kind); }
+
+// The places on one side of a split.
+std::vector<ReplicaId> side_of(std::uint64_t sides, bool side, std::uint32_t places) {
+  std::vector<ReplicaId> ids;
+  for (std::uint32_t place = 0; place < places; ++place) {
+    if (((sides >> place & 1) != 0) == side) ids.emplace_back(place);
+  }
+  return ids;
+}
+
+std::uint64_t read_split(const FileValue& groups, const Scenario& scenario) {
+  const std::vector<FileValue> sides = groups.items();
+  if (sides.size() != 2) groups.fail("a split needs two groups; write it like [[0, 1], [2, 3]]");
+  std::set<ReplicaId> all = read_replicas(sides[0], scenario, true);
+  const std::size_t first_side = all.size();
+  const std::set<ReplicaId> second = read_replicas(sides[1], scenario, true);
+  all.insert(second.begin(), second.end());
+  if (all.size() != scenario.options.hosts() || all.size() != first_side + second.size())
+    groups.fail("a split needs each replica in one group; name each once");
+  std::uint64_t bits = 0;
+  for (const ReplicaId id : second) bits |= std::uint64_t{1} << id.value;
+  return bits;
+}
+
+std::uint64_t read_fault_value(TableReader& table, const std::string& key, const Scenario& scenario) {
+  constexpr std::int64_t kMaxSkewMs = 1'000'000'000;
+  if (key == "groups") return read_split(table.require(key, "[[0, 1], [2, 3]]"), scenario);
+  if (key == "by_ms") return table.require(key, "-5000", "ms").signed_number(kMaxSkewMs) * 1000;
+  if (key == "ms" || key == "messages") return table.require(key, "100").number(1, kMaxScenarioMs);
+  const auto value = table.find(key);
+  return value ? value->number(0, UINT64_MAX) : 0;
+}
+
+std::string fault_value(const sim::FaultEvent& fault) {
+  if (fault.kind != FaultKind::skew_clock) return toml_number(fault.value);
+  return std::to_string(static_cast<std::int64_t>(fault.value) / 1000);
+}
+
+}  // namespace
+
+void read_simulator_table(TableReader table, Scenario& scenario, Target target) {
+  sim::ClusterOptions& options = scenario.options;
+  const auto find = [&](const std::string& key) {
+    const auto value = table.find(key);
+    if (value && target == Target::live && key != "checkpoint_interval" && key != "log_window")
+      value->fail(fmt::format("only the simulator can use '{}'; remove it, or run without --live", key));
+    return value;
+  };
+  const auto flag = [&](const char* key, bool& member) {
+    if (const auto value = find(key)) member = value->flag();
+  };
+  const auto number = [&]<class T>(const char* key, T& member, std::uint64_t low, std::uint64_t high) {
+    const auto value = find(key);
+    if (!value) return;
+    if constexpr (std::is_integral_v<T>) member = static_cast<T>(value->number(low, high));
+    else member = static_cast<T::value_type>(value->number(low, high));
+  };
+  for_each_option(options, flag, number);
+  for (const ServiceSetting& setting : kServiceKeys) {
+    const Setting& limits = *std::ranges::find(all_settings(), setting.name, &Setting::name);
+    // A reconfiguration accepts only valid settings. Other groups may have a table that a few calls fill.
+    if (const auto value = find(std::string(setting.name)))
+      options.service.set(setting, value->number(options.may_change ? limits.low : 1, limits.high));
+  }
+  table.finish();
+  check_options(table, options, target);
+}
+
+std::string simulator_keys(const sim::ClusterOptions& options) {
+  const std::vector<std::string> defaults = option_lines(Scenario().options);
+  std::string text;
+  for (const std::string& line : option_lines(options)) {
+    if (std::ranges::count(defaults, line) == 0) text += line;
+  }
+  return text;
+}
+
+std::vector<std::string> simulator_actions() {
+  std::vector<std::string> actions;
+  for (const FaultForm& form : std::span(kFaultForms).subspan(2)) actions.emplace_back(form.action);
+  return actions;
+}
+
+sim::FaultEvent read_simulator_fault(TableReader& table, std::string_view action, const Scenario& scenario) {
+  const FaultForm& form = *std::ranges::find(kFaultForms, action, &FaultForm::action);
+  const auto replica = [&](std::string_view key) {
+    return table.require(std::string(key), "1").replica(scenario.options.hosts()).value;
+  };
+  sim::FaultEvent fault;
+  fault.kind = form.kind;
+  if (!form.place.empty()) fault.place = replica(form.place);
+  if (form.other == "to") fault.other = replica(form.other);
+  if (const auto which = form.other == "operator" ? table.find("operator") : std::nullopt)
+    fault.other = static_cast<std::uint32_t>(which->number(0, 1));
+  if (!form.value.empty()) fault.value = read_fault_value(table, std::string(form.value), scenario);
+  if ((form.other == "operator" || form.kind == FaultKind::leak_keys) && !scenario.options.may_change)
+    table.fail(fmt::format("\"{}\" needs a group that changes; add may_change = true to [simulator]", action));
+  return fault;
+}
+
+std::string simulator_fault_keys(const sim::FaultEvent& fault, const Scenario& scenario) {
+  const FaultForm& form = form_of(fault.kind);
+  std::string text = fmt::format("action = \"{}\"\n", form.action);
+  const auto key = [&](std::string_view name, const auto& value) {
+    if (!name.empty()) text += fmt::format("{} = {}\n", name, value);
+  };
+  key(form.place, fault.place);
+  key(form.other, fault.other);
+  const auto side = [&](bool which) {
+    return toml_list(id_texts(side_of(fault.value, which, scenario.options.hosts())));
+  };
+  key(form.value, fault.kind == FaultKind::split ? toml_list({side(false), side(true)}) : fault_value(fault));
+  return text;
+}
+
+}  // namespace breakwater::scenario
