@@ -124,6 +124,7 @@
   X(no_retransmission, "what was dropped is not sent again")                            \
   /* raft */                                                                            \
   X(raft_commits_prior_term, "entries of earlier terms are committed by counting")      \
+  X(raft_commits_in_minority, "an entry is committed one replica short of a majority")  \
   X(raft_vote_cleared, "a candidate that steps down within its term votes again")       \
   X(raft_vote_not_persisted, "a restart loses the vote")                                \
   X(raft_any_clock_leads, "a leader's clock need not agree with those of others")       \

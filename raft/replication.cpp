@@ -11,6 +11,9 @@ namespace breakwater::raft {
 namespace {
 Bytes archive_key(SequenceNumber n) { return Writer().ordered_u64(n.value).take(); }
 bool asks_before_offering_snapshot() { return !mutant(Mutant::raft_needless_snapshot); }
+std::size_t copies_needed(const Quorums& quorums) {
+  return quorums.quorum - (mutant(Mutant::raft_commits_in_minority) ? 1 : 0);
+}
 bool may_commit_by_counting(std::optional<ViewNumber> entry_term, ViewNumber current_term) {
   return entry_term == current_term || mutant(Mutant::raft_commits_prior_term);
 }
@@ -289,7 +292,7 @@ void RaftEngine::advance_commit() {
   std::vector<SequenceNumber> durable = {durable_};
   for (const auto& [peer, progress] : progress_) durable.push_back(progress.match);
   std::ranges::sort(durable, std::greater{});
-  const SequenceNumber n = durable[config_.quorums.quorum - 1];
+  const SequenceNumber n = durable[copies_needed(config_.quorums) - 1];
   if (n <= commit_) return;
   if (!may_commit_by_counting(log_.term_at(n), term_)) return;
   commit_up_to(n);
