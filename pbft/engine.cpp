@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include "core/assert.hpp"
 #include "core/mutant.hpp"
+#include "core/plural.hpp"
 #include "pbft/limits.hpp"
 
 namespace breakwater::pbft {
@@ -146,7 +147,7 @@ EngineStatus PbftEngine::status() const {
   } else if (delivered_ < highest_decided()) {
     status.waiting_for = fmt::format("decided slot {}", delivered_.value + 1);
   } else if (requests_.size() > 0) {
-    status.waiting_for = fmt::format("{} requests to execute", requests_.size());
+    status.waiting_for = plural(requests_.size(), "request") + " to execute";
   }
   return status;
 }

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include "core/assert.hpp"
 #include "core/mutant.hpp"
+#include "core/plural.hpp"
 
 namespace breakwater::raft {
 
@@ -200,7 +201,7 @@ EngineStatus RaftEngine::status() const {
   } else if (!leader_) {
     status.waiting_for = "a leader";
   } else if (role_ == Role::leader && requests_.size() > 0) {
-    status.waiting_for = fmt::format("{} requests to execute", requests_.size());
+    status.waiting_for = plural(requests_.size(), "request") + " to execute";
   }
   return status;
 }

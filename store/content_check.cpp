@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <algorithm>
 
+#include "core/plural.hpp"
 #include "store/layout.hpp"
 
 namespace breakwater {
@@ -41,10 +42,12 @@ std::vector<std::string> ContentCheck::problems() const {
     for (const Bytes& key : table.damaged_keys)
       lines.push_back(fmt::format("the value of {}/{} is damaged", name, to_hex(key)));
     if (table.damaged > table.damaged_keys.size()) {
-      lines.push_back(fmt::format("{} more values of {} are damaged", table.damaged - table.damaged_keys.size(), name));
+      lines.push_back(fmt::format("table {} has {}", name,
+                                  plural(table.damaged - table.damaged_keys.size(), "more damaged value")));
     }
     if (!table.complete) {
-      lines.push_back(fmt::format("table {} holds {} records that do not match the store's head", name, table.records));
+      lines.push_back(fmt::format("table {} holds {} not match the store's head", name,
+                                  plural(table.records, "record that does", "records that do")));
     }
   }
   return lines;

@@ -15,6 +15,7 @@
 #include "app/admin/temporary_directory.hpp"
 #include "app/node/os/ports.hpp"
 #include "app/node/program.hpp"
+#include "core/plural.hpp"
 #include "crypto/digest.hpp"
 #include "sdk/config/cluster_dir.hpp"
 #include "sdk/config/host_name.hpp"
@@ -35,14 +36,8 @@ std::string host_of(const InitArguments& a, std::size_t id) {
   return a.hosts.empty() ? "127.0.0.1" : a.hosts.size() == 1 ? a.hosts[0] : a.hosts.at(id);
 }
 
-// The caller guarantees that the arguments passed check().
-ClusterConfig make_config(const InitArguments& a, const std::filesystem::path& dir) {
-  ClusterConfig config;
-  config.cluster = hash("cluster id", SigningKey::random_seed().view());
-  config.service = a.service;
-  config.engine = a.engine;
-  config.rules = this_program().latest_rules;
-  config.fault_injection = a.fault_injection;
+std::map<ReplicaId, Member> make_members(const InitArguments& a, const std::filesystem::path& dir) {
+  std::map<ReplicaId, Member> members;
   const std::uint32_t replicas = *a.replicas;
   std::vector<std::uint16_t> ports;
   for (std::uint32_t i = 0; i < 2 * replicas && a.base_port != 0; ++i) {
@@ -52,10 +47,23 @@ ClusterConfig make_config(const InitArguments& a, const std::filesystem::path& d
   for (std::uint32_t id = 0; id < replicas; ++id) {
     const NewKeys keys = new_keys();
     const std::size_t port = std::size_t{2} * id;
-    config.replicas[ReplicaId(id)] = {ReplicaId(id),   host_of(a, id), ports[port],
-                                      ports[port + 1], keys.key,       keys.curve_key};
+    members[ReplicaId(id)] = {ReplicaId(id), host_of(a, id), ports[port], ports[port + 1], keys.key, keys.curve_key};
     write_keys(dir / fmt::format("replica-{}", id), keys.secret);
   }
+  return members;
+}
+
+// The caller guarantees that the arguments passed check().
+ClusterConfig make_config(const InitArguments& a, const std::filesystem::path& dir) {
+  ClusterConfig config;
+  config.cluster = hash("cluster id", SigningKey::random_seed().view());
+  config.service = a.service;
+  config.engine = a.engine;
+  config.rules = this_program().latest_rules;
+  config.fault_injection = a.fault_injection;
+  config.replicas = a.members.empty() ? make_members(a, dir) : a.members;
+  if (const auto error = a.members.empty() ? std::nullopt : validation_error(config))
+    throw UserError("--request: " + *error);
   for (std::uint32_t id = 0; id <= a.desks.value_or(kDefaultDesks); ++id) {
     const NewKeys keys = new_keys();
     const std::string name = id == 0 ? "operator" : fmt::format("desk-{}", id);
@@ -70,14 +78,16 @@ ClusterConfig make_config(const InitArguments& a, const std::filesystem::path& d
 }
 
 void check(const InitArguments& a, const EngineKind& kind) {
+  if (!a.members.empty() && a.members.rbegin()->first.value + 1 != a.members.size())
+    throw UserError("--request: a new group has the ids 0, 1, 2 and so on; give one request for each");
   const std::uint32_t replicas = *a.replicas;
   if (replicas < kind.min_replicas || replicas > kMaxReplicas) {
     throw UserError(fmt::format("--replicas {}: a {} group has {} to {} replicas ({})", replicas, a.engine,
                                 kind.min_replicas, kMaxReplicas, kind.sizes));
   }
   if (a.hosts.size() > 1 && a.hosts.size() != replicas) {
-    throw UserError(fmt::format("--hosts names {} hosts for {} replicas; name one for all, or one for each",
-                                a.hosts.size(), replicas));
+    throw UserError(fmt::format("--hosts names {} hosts for {}; name one for all, or one for each", a.hosts.size(),
+                                plural(replicas, "replica")));
   }
   for (const std::string& host : a.hosts) {
     if (!is_host(host))

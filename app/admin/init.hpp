@@ -16,6 +16,8 @@ struct InitArguments {
   std::optional<std::uint32_t> desks;  // absent: 64
   bool fault_injection = false;
   std::string_view service = kBookingService;
+  // Replicas whose hosts have made their own keys. They replace `replicas`, `base_port` and `hosts`.
+  std::map<ReplicaId, Member> members = {};
 };
 
 // The keys of a replica or a client.

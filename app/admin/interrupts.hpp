@@ -1,6 +1,9 @@
 // Handles Ctrl-C, a closed terminal and a closed output pipe.
 #pragma once
 
+#include <chrono>
+#include <string>
+
 namespace breakwater {
 
 // From now on, a stop signal only sets a flag, so that the caller can finish or clean up first. A closed output pipe
@@ -9,5 +12,8 @@ void catch_interrupts();
 bool was_interrupted();
 // From now on, SIGINT, SIGTERM or SIGQUIT ends the process at once, with exit code 128 + the signal's number.
 void exit_on_next_interrupt();
+// After `time`, writes `line` to stderr and acts like Ctrl-C: it sets the flag if interrupts are caught, and otherwise
+// ends the process with `exit_code`. Call it once.
+void interrupt_after(std::chrono::milliseconds time, const std::string& line, int exit_code);
 
 }  // namespace breakwater

@@ -4,11 +4,13 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cmath>
 #include <csignal>
 #include <cstdlib>
 #include <iostream>
 
+#include "app/admin/interrupts.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "app/node/default_dir.hpp"
 #include "app/node/monitoring/systemd.hpp"
@@ -38,6 +40,10 @@ With a replica that lies:
   breakwater init --dir trial --fault-injection
   breakwater start --dir trial --detach --byzantine 0=equivocate
 
+What Byzantine tolerance costs on this machine:
+
+  breakwater bench
+
 'breakwater --help' lists all commands; each has its own --help.
 )";
 
@@ -65,11 +71,29 @@ void occupy_standard_descriptors() {
   }
 }
 
+// A name also stands for the commands under it.
+constexpr std::string_view kWithoutCluster[] = {"scenario", "contrast", "sim", "completion", "manual"};
+constexpr std::string_view kWaitingForGroup[] = {
+    "start",      "stop",          "replica",       "status",        "doctor",       "health",      "gateway",
+    "group show", "group change",  "group lead",    "group approve", "group cancel", "rejoin",      "client list",
+    "client add", "client rotate", "client revoke", "book",          "send",         "changes",     "replay",
+    "load",       "bench",         "fault set",     "fault clear",   "links",        "store export"};
+
+// Every command takes the global options, and none may ignore one.
+void apply_global_options(const GlobalOptions& options, const std::string& command) {
+  const auto names_it = [&](std::string_view name) { return (command + " ").starts_with(std::string(name) + " "); };
+  if (!options.dir.empty() && std::ranges::any_of(kWithoutCluster, names_it))
+    throw UserError(fmt::format("'{}' does not work on a cluster directory; leave --dir out", command));
+  if (std::ranges::none_of(kWaitingForGroup, names_it)) options.limit_duration();
+}
+
 void add_commands(Subcommand app, GlobalOptions& options) {
   app.add_option("--dir", options.dir, "the cluster directory (default: $BREAKWATER_DIR, then ./cluster)")
       .not_empty("must name a directory");
   app.add_flag("--json", options.json, "print one JSON document on one line of stdout");
-  app.add_option("--timeout", options.timeout_s, "how long to wait for the group, in seconds").range(0.001, 1e6);
+  app.add_option("--timeout", options.timeout_s,
+                 "how many seconds to wait for the group; a command that needs no group stops after so many")
+      .range(0.001, 1e6);
   app.has_version(fmt::format("breakwater {} (commit {}, rules up to {}, store format {})", version(), source_commit(),
                               options.program.latest_rules, kStoreFormat));
   add_init_command(app, options);
@@ -79,28 +103,37 @@ void add_commands(Subcommand app, GlobalOptions& options) {
   add_status_command(app, options);
   add_doctor_command(app, options);
   add_health_command(app, options);
-  add_gateway_command(app, options);
-  add_group_commands(app, options);
-  add_client_command(app, options);
+  app.list_under("Run a cluster");
   if (options.program.books()) {
     add_book_command(app, options);
     add_changes_command(app, options);
     add_replay_command(app, options);
+    add_load_command(app, options);
   } else {
     add_send_command(app, options);
   }
+  add_gateway_command(app, options);
+  app.list_under("Use it");
+  add_group_commands(app, options);
+  add_client_command(app, options);
+  add_store_command(app, options);
+  app.list_under("Change and repair it");
   add_log_command(app, options);
   add_audit_command(app, options);
   add_evidence_command(app, options);
   add_receipt_command(app, options);
+  app.list_under("Check what it decided");
+  add_fault_command(app, options);
   add_links_command(app, options);
+  add_sim_command(app, options);
   if (options.program.books()) {
+    add_scenario_command(app, options);
     add_contrast_command(app, options);
     add_bench_command(app, options);
   }
-  add_store_command(app, options);
-  add_sim_command(app, options);
+  app.list_under("Attack and measure");
   add_help_commands(app, options);
+  app.list_under("Set up your shell");
 }
 
 }  // namespace
@@ -128,6 +161,25 @@ void GlobalOptions::expect_own_service(const ClusterConfig& config, const std::f
                   file.string(), config.service, program.service));
 }
 
+std::filesystem::path GlobalOptions::roster(const std::string& given) const {
+  if (given.empty()) return cluster() / "cluster.toml";
+  std::error_code missing;
+  if (!std::filesystem::equivalent(given, std::filesystem::path(dir) / "cluster.toml", missing) && !missing)
+    note_unused_dir("--roster names the public keys");
+  return given;
+}
+
+void GlobalOptions::note_unused_dir(const std::string& reason) const {
+  if (!dir.empty()) std::cerr << "breakwater: --dir is not used, because " << reason << "\n";
+}
+
+void GlobalOptions::limit_duration() const {
+  if (!timeout_s) return;
+  interrupt_after(timeout_or(0),
+                  fmt::format("breakwater: stopping after --timeout {} s; give a longer one, or none\n", *timeout_s),
+                  kUnknown);
+}
+
 std::chrono::milliseconds GlobalOptions::timeout_or(double seconds) const {
   return std::chrono::milliseconds(std::llround(timeout_s.value_or(seconds) * 1000));
 }
@@ -150,7 +202,9 @@ int breakwater::run(int argc, char** argv, const Program& program) {
   int exit_code = kDone;
   try {
     if (const auto failure = start_crypto()) throw *failure;
-    exit_code = run_command_line(argc, argv, [&](Subcommand app) { add_commands(app, options); });
+    exit_code = run_command_line(
+        argc, argv, [&](Subcommand app) { add_commands(app, options); },
+        [&](const std::string& command) { apply_global_options(options, command); });
   } catch (const UserError& error) {
     return fail_with(error.what());
   } catch (const std::filesystem::filesystem_error& error) {

@@ -28,7 +28,13 @@ struct GlobalOptions {
   std::filesystem::path cluster() const;
   // Throws UserError if `config`, which came from `file`, names another service than the program's.
   void expect_own_service(const ClusterConfig& config, const std::filesystem::path& file) const;
+  // Returns `given`, the value of --roster, or else the cluster's cluster.toml.
+  std::filesystem::path roster(const std::string& given) const;
+  // For a command that has another source than the cluster directory: tells the user that --dir does not count.
+  void note_unused_dir(const std::string& reason) const;
   std::chrono::milliseconds timeout_or(double seconds) const;
+  // For a command that never waits for a group: makes --timeout, if given, limit the whole command.
+  void limit_duration() const;
 
  private:
   mutable bool is_service_checked_ = false;  // a large cluster.toml is slow to read

@@ -10,6 +10,7 @@
 #include "app/cli/receipt_writer.hpp"
 #include "booking/command_kind.hpp"
 #include "booking/limits.hpp"
+#include "core/plural.hpp"
 #include "sdk/verify/proofs.hpp"
 
 namespace breakwater::cli {
@@ -126,7 +127,7 @@ std::string booking_line(const booking::BookingView& view) {
 std::string view_text(const booking::BookingView& view) { return booking_line(view) + voyage_lines(view.voyages); }
 
 std::string view_text(const booking::OpenView& view) {
-  return fmt::format("{} suites of class {} on voyage {}", view.suites, view.suite_class, view.voyage);
+  return fmt::format("{} of class {} on voyage {}", plural(view.suites, "suite"), view.suite_class, view.voyage);
 }
 
 std::string view_text(const booking::VoyageView& view) {
@@ -150,7 +151,7 @@ std::string view_text(const booking::WaitView& view) {
 }
 
 std::string view_text(const booking::ClosedView& view) {
-  return fmt::format("voyage {} is closed; {} bookings had a suite on it", view.voyage, view.bookings);
+  return fmt::format("voyage {} is closed; {} had a suite on it", view.voyage, plural(view.bookings, "booking"));
 }
 
 // Only refusals have these.

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "core/plural.hpp"
+
 namespace breakwater::audit {
 
 namespace {
@@ -34,7 +36,7 @@ void Findings::add(std::string line) {
 
 std::vector<std::string> Findings::lines() const {
   std::vector<std::string> lines = lines_;
-  if (more_ != 0) lines.push_back(fmt::format("and {} more findings in this store", more_));
+  if (more_ != 0) lines.push_back(fmt::format("and {} in this store", plural(more_, "more finding")));
   return lines;
 }
 

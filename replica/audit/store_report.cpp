@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <algorithm>
 
+#include "core/plural.hpp"
 #include "crypto/merkle.hpp"
 #include "pbft/journal_records.hpp"
 #include "pbft/validation.hpp"
@@ -101,7 +102,9 @@ class StoreInspector {
     signatures_.read_evidence(group_, store_, findings_);
     report_.evidence = signatures_.evidence().size();
     if (signatures_.counts().evidence_rejected != 0) {
-      problem(fmt::format("{} pieces of evidence convict nobody", signatures_.counts().evidence_rejected));
+      problem(
+          plural(signatures_.counts().evidence_rejected, "piece of evidence convicts", "pieces of evidence convict") +
+          " nobody");
     }
   }
 

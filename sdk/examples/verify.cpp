@@ -21,8 +21,9 @@ int main(int argc, char** argv) {
   if (kind == "receipt") {
     const auto receipt = verify_receipt(as_bytes(file.view()), argv[3]);
     if (!receipt) return refuse(receipt.error());
-    std::cout << "slot " << receipt->slot.value << " executed " << receipt->commands.size() << " command(s), signed by "
-              << receipt->signers.size() << " replicas\n";
+    std::cout << "slot " << receipt->slot.value << " executed " << receipt->commands.size()
+              << (receipt->commands.size() == 1 ? " command" : " commands") << ", signed by " << receipt->signers.size()
+              << " replicas\n";
   } else {
     const auto evidence = verify_evidence(as_bytes(file.view()), argv[3]);
     if (!evidence) return refuse(evidence.error());

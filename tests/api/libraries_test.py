@@ -100,7 +100,7 @@ class Libraries(ApiTest):
         slot = self.ask("book", "reserve", "--voyage", "V", "--class", "C", "--booking", 1, "--receipt", self.tmp / "receipt")["sequence"]
         self.run_words("stop")
         proofs = {"receipt": (self.tmp / "receipt").read_bytes(), "evidence": pathlib.Path(evidence_files()[0]).read_bytes()}
-        self.assertEqual(verify("receipt", proofs["receipt"], expect=0), f"slot {slot} executed 1 command(s), signed by 2 replicas\n")
+        self.assertEqual(verify("receipt", proofs["receipt"], expect=0), f"slot {slot} executed 1 command, signed by 2 replicas\n")
         self.assertRegex(verify("evidence", proofs["evidence"], expect=0), "^convicts replica 0: ")
         self.run_words("init", cluster=self.tmp / "other")
         for kind, proof in proofs.items():

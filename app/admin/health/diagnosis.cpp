@@ -6,6 +6,7 @@
 
 #include "app/admin/health/disputes.hpp"
 #include "app/admin/process/hosts.hpp"
+#include "core/plural.hpp"
 #include "sdk/config/named_replicas.hpp"
 
 namespace breakwater {
@@ -52,8 +53,7 @@ class Diagnoser {
       if (findings_.empty() && spare != quorums_.n - quorums_.quorum)
         find("changing", {}, "the replicas were not all in one view just now", "run this command again");
       const std::uint32_t left = spare.value_or(0) - std::min(spare.value_or(0), slow);
-      const std::string faults =
-          left == 0 ? "no further fault" : fmt::format("{} more fault{}", left, left == 1 ? "" : "s");
+      const std::string faults = left == 0 ? "no further fault" : plural(left, "more fault");
       return conclude(findings_.empty() ? Verdict::healthy : Verdict::degraded,
                       "the group works, and survives " + faults, left);
     }
@@ -164,7 +164,9 @@ class Diagnoser {
     if (member.is_vacant()) {
       find("no_keys", id, named(id) + " has no keys of this configuration", replacement_of(member));
     } else if (process == ReplicaProcess::gone) {
-      find("down", id, named(id) + " does not run", start_command(cluster_));
+      find("down", id, named(id) + " does not run",
+           is_stopped(cluster_) ? start_command(cluster_)
+                                : command_for(cluster_.dir, fmt::format("start --detach --id {}", id.value)));
     } else if (process == ReplicaProcess::suspended) {
       find("suspended", id, named(id) + " is suspended",
            fmt::format("kill -CONT $(cat {})", shell_word((cluster_.replica_dir(id) / "pid").string())));

@@ -50,15 +50,16 @@ std::optional<int> exit_status_of(pid_t pid) {
 
 }  // namespace
 
-StartedReplicas::StartedReplicas(const ClusterDir& cluster, const std::map<ReplicaId, std::string>& byzantine)
-    : cluster_(cluster) {
+StartedReplicas::StartedReplicas(const ClusterDir& cluster, const std::set<ReplicaId>& only,
+                                 const std::map<ReplicaId, std::string>& byzantine)
+    : cluster_(cluster), only_(only) {
   std::set<std::string> elsewhere;
   for (const auto& [id, replica] : cluster.config.replicas) {
-    if (replica.is_vacant()) continue;
+    if (replica.is_vacant() || !(only.empty() || only.contains(id))) continue;
     if (!is_local(replica.host)) elsewhere.insert(replica.host);
     else local_.insert(id);
   }
-  const std::set<ReplicaId> leavers = stopped_leavers(cluster);
+  const std::set<ReplicaId> leavers = only.empty() ? stopped_leavers(cluster) : std::set<ReplicaId>();
   if (local_.empty() && leavers.empty()) {
     throw UserError(
         fmt::format("no replica of {} lives on this machine; they are on {}; run 'breakwater replica --id N' there, or "
@@ -72,7 +73,8 @@ StartedReplicas::StartedReplicas(const ClusterDir& cluster, const std::map<Repli
     if (is_absent(process)) {
       to_start.insert(id);
     } else if (byzantine.contains(id)) {
-      throw UserError(fmt::format("replica {} is running already; stop it before it can lie", id.value));
+      throw UserError(fmt::format("replica {} is running already; use 'breakwater fault set', or first run: {}",
+                                  id.value, command_for(cluster.dir, fmt::format("stop --id {}", id.value))));
     } else {
       ran_.insert(id);
     }
@@ -122,7 +124,7 @@ void StartedReplicas::stop() {
 }
 
 void StartedReplicas::adopt_restarted() {
-  for (const ReplicaId id : cluster_.data_dir_ids()) {
+  for (const ReplicaId id : only_.empty() ? cluster_.data_dir_ids() : only_) {
     if (pids_.contains(id) || ran_.contains(id) || leavers_.contains(id)) continue;
     const std::optional<pid_t> pid = running_replica(cluster_.dir, id.value);
     if (!pid) continue;
@@ -157,27 +159,28 @@ bool StartedReplicas::is_absent(ReplicaProcess process) {
   return process == ReplicaProcess::gone || process == ReplicaProcess::elsewhere;
 }
 
-void wait_for_remaining_replicas(const ClusterDir& cluster, StartedReplicas& started,
-                                 std::vector<std::string>& exit_messages) {
+std::set<ReplicaId> wait_for_remaining_replicas(const ClusterDir& cluster, StartedReplicas& started,
+                                                std::vector<std::string>& exit_messages) {
   const auto deadline = ClientProxy::Clock::now() + kRemainingReplicasTimeout;
-  std::set<ReplicaId> joined;
+  GroupStatus group;
   GroupPoller poller(cluster);
   while (ClientProxy::Clock::now() < deadline && !was_interrupted()) {
     started.restart_exited();
     for (const ReplicaId id : started.reap_exited()) exit_messages.push_back(started.describe_exit(id));
-    const GroupStatus group = poller.poll();
-    joined = group.joined();
+    group = poller.poll();
+    const std::set<ReplicaId> joined = group.joined();
     const bool all = std::ranges::all_of(cluster.config.replicas, [&](const auto& replica) {
       return !started.runs(replica.first) || joined.contains(replica.first);
     });
-    if (all && group.quorum_healthy) return;
+    if (all && group.quorum_healthy) return group.voting();
     std::this_thread::sleep_for(std::chrono::milliseconds(20));
   }
-  if (started.hidden() && !joined.contains(*started.hidden())) exit_messages.push_back(started.advice());
+  if (started.hidden() && !group.joined().contains(*started.hidden())) exit_messages.push_back(started.advice());
+  return group.voting();
 }
 
-bool wait_for_quorum(const ClusterDir& cluster, StartedReplicas& started, std::chrono::milliseconds timeout,
-                     std::vector<std::string>& exit_messages) {
+bool wait_for_answers(const ClusterDir& cluster, StartedReplicas& started, std::chrono::milliseconds timeout,
+                      std::vector<std::string>& exit_messages) {
   const Quorums quorums = cluster.quorums();
   const auto deadline = ClientProxy::Clock::now() + timeout;
   GroupPoller poller(cluster);
@@ -188,7 +191,11 @@ bool wait_for_quorum(const ClusterDir& cluster, StartedReplicas& started, std::c
       started.stop();
       throw UserError(exit_messages[0]);
     }
-    if (poller.poll().voting().size() >= quorums.quorum) return true;
+    const GroupStatus group = poller.poll();
+    const auto is_settled = [&](ReplicaId id) { return group.reports.contains(id) || !started.runs(id); };
+    if (started.only().empty() ? group.voting().size() >= quorums.quorum
+                               : std::ranges::all_of(started.only(), is_settled))
+      return true;
     std::this_thread::sleep_for(std::chrono::milliseconds(20));
   }
   return false;

@@ -9,9 +9,11 @@ namespace breakwater {
 
 class StartedReplicas {
  public:
-  // Also starts the members that left at the last reconfiguration and still have their keys: they may be the only ones
-  // that hold its slot. Throws UserError when no replica lives on this machine.
-  StartedReplicas(const ClusterDir& cluster, const std::map<ReplicaId, std::string>& byzantine);
+  // Starts the members in `only`, or else all local ones. All includes the members that left at the last
+  // reconfiguration and still have their keys: they may be the only ones that hold its slot. The caller guarantees that
+  // `only` and `byzantine` name local members. Throws UserError when no replica lives on this machine.
+  StartedReplicas(const ClusterDir& cluster, const std::set<ReplicaId>& only,
+                  const std::map<ReplicaId, std::string>& byzantine);
   // A replica that was already running may have been about to exit. Once it has exited, start it, but only once.
   void restart_exited();
   // The replicas that ended since the last call.
@@ -25,6 +27,8 @@ class StartedReplicas {
   // What to do when the group does not come up.
   std::string advice() const;
   std::optional<ReplicaId> hidden() const { return hidden_; }
+  const std::set<ReplicaId>& only() const { return only_; }
+  const std::set<ReplicaId>& found_running() const { return ran_; }
   // True if this command started the replica or found it running.
   bool runs(ReplicaId id) const { return pids_.contains(id) || ran_.contains(id); }
 
@@ -32,7 +36,7 @@ class StartedReplicas {
   static bool is_absent(ReplicaProcess process);
 
   const ClusterDir& cluster_;
-  std::set<ReplicaId> local_, ran_, failed_;
+  std::set<ReplicaId> only_, local_, ran_, failed_;
   std::map<ReplicaId, pid_t> pids_;
   std::map<ReplicaId, pid_t> leavers_;  // they end by themselves, which is not a failure
   std::optional<ReplicaId> hidden_;     // an unknown process listens on this replica's port
@@ -40,14 +44,15 @@ class StartedReplicas {
 
 // Waits until each running replica takes part or has exited, and until there is a leader if the engine needs one. A
 // replica needs a moment to learn that it must refuse to start. A new Raft group needs all its members until its first
-// election.
-void wait_for_remaining_replicas(const ClusterDir& cluster, StartedReplicas& started,
-                                 std::vector<std::string>& exit_messages);
+// election. Returns the replicas that vote.
+std::set<ReplicaId> wait_for_remaining_replicas(const ClusterDir& cluster, StartedReplicas& started,
+                                                std::vector<std::string>& exit_messages);
 
-// Waits until a quorum answers; returns false on timeout. Lists the replicas that cannot start in `exit_messages`. If
-// there are too many, it stops everything that it started and throws UserError.
-bool wait_for_quorum(const ClusterDir& cluster, StartedReplicas& started, std::chrono::milliseconds timeout,
-                     std::vector<std::string>& exit_messages);
+// Waits until a quorum answers, or each replica of StartedReplicas::only(); returns false on timeout. Lists the
+// replicas that cannot start in `exit_messages`. If there are too many, it stops everything that it started and throws
+// UserError.
+bool wait_for_answers(const ClusterDir& cluster, StartedReplicas& started, std::chrono::milliseconds timeout,
+                      std::vector<std::string>& exit_messages);
 
 // A replica reads its whole store before it works. All do so at once, perhaps from one slow disk.
 std::uint32_t seconds_to_read_stores(const ClusterDir& cluster);

@@ -183,7 +183,7 @@ ConfigDraft draft_of(const ClusterDir& cluster, const ChangeOptions& options) {
   return DraftBuilder(cluster).build(options);
 }
 
-Member address_of(const ClusterDir& cluster, ReplicaId id, const std::string& text, const std::string& option) {
+Member parse_address(ReplicaId id, const std::string& text, const std::string& option) {
   const std::size_t colon = is_host(text) ? std::string::npos : text.rfind(':');
   std::string host = text.substr(0, colon);
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
@@ -191,10 +191,17 @@ Member address_of(const ClusterDir& cluster, ReplicaId id, const std::string& te
   if (!is_host(host) || (colon != std::string::npos && (!port || *port == 0 || *port >= UINT16_MAX))) {
     throw UserError(fmt::format("{} '{}': write HOST or HOST:PORT, with a port from 1 to 65534", option, text));
   }
+  if (!port) return {id, host, 0, 0, {}, {}};
+  return {id, host, static_cast<std::uint16_t>(*port), static_cast<std::uint16_t>(*port + 1), {}, {}};
+}
+
+Member address_of(const ClusterDir& cluster, ReplicaId id, const std::string& text, const std::string& option) {
+  Member given = parse_address(id, text, option);
+  if (given.replica_port != 0) return given;
+  const std::string& host = given.host;
   const auto at = [&](std::uint64_t first, std::uint64_t second) {
     return Member{id, host, static_cast<std::uint16_t>(first), static_cast<std::uint16_t>(second), {}, {}};
   };
-  if (port) return at(*port, *port + 1);
   const auto is_taken = [&](const Member& m) {
     return std::ranges::any_of(cluster.config.replicas, [&](const auto& entry) {
       const Member& other = entry.second;

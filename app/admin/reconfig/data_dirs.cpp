@@ -4,6 +4,7 @@
 
 #include <cstring>
 
+#include "app/admin/init.hpp"
 #include "app/admin/ownership.hpp"
 #include "app/admin/process/process.hpp"
 #include "app/admin/reconfig/change_options.hpp"
@@ -22,6 +23,13 @@ namespace {
 KeyFiles keys_to_change(const ClusterDir& cluster, const std::filesystem::path& directory) {
   open_again(cluster);
   return KeyFiles(directory);
+}
+
+void act_as_owner_of(const std::filesystem::path& dir) {
+  if (const int error = become_owner_of(dir); error != 0) {
+    throw UserError(fmt::format("cannot act as the owner of {}: {}; run this as that user, as with 'runuser -u'",
+                                dir.string(), std::strerror(error)));
+  }
 }
 }  // namespace
 
@@ -94,13 +102,32 @@ Member prepare_request(const ClusterDir& cluster, ReplicaId id, const std::strin
   return member;
 }
 
+Member prepare_founding_request(const std::filesystem::path& dir, ReplicaId id, const std::string& address) {
+  Member member = parse_address(id, address, "--host");
+  if (member.replica_port == 0) throw UserError(fmt::format("--host {}: a new group needs HOST:PORT", address));
+  const ClusterDir cluster{dir, {}};
+  if (std::filesystem::exists(cluster.cluster_file()) || cluster.has_store(id))
+    throw UserError(dir.string() + " belongs to a group already; leave --new out, or name another --dir");
+  std::filesystem::create_directories(dir);
+  act_as_owner_of(dir);
+  const std::filesystem::path data_dir = cluster.replica_dir(id);
+  if (std::filesystem::create_directory(data_dir))
+    std::filesystem::permissions(data_dir, std::filesystem::perms::owner_all);
+  std::optional<SecretKeys> keys = KeyFiles(data_dir).current();
+  if (!keys) {
+    keys = new_keys().secret;
+    if (const auto written = write_secret_keys(data_dir / "key", *keys); !written)
+      throw UserError(written.error().message);
+  }
+  member.key = keys->public_keys().key;
+  member.curve_key = keys->public_keys().curve_key;
+  return member;
+}
+
 ClusterLock::ClusterLock(const std::filesystem::path& dir) {
   expect_supported_lmdb();
   open_cluster(dir);
-  if (const int error = become_owner_of(dir); error != 0) {
-    throw UserError(fmt::format("cannot act as the owner of {}: {}; run this as that user, as with 'runuser -u'",
-                                dir.string(), std::strerror(error)));
-  }
+  act_as_owner_of(dir);
   if (!lock_.emplace(dir / kKeysLock).take()) {
     throw refused("another command is changing this cluster; see 'breakwater group show' when it has ended");
   }

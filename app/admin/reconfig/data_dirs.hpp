@@ -18,6 +18,10 @@ std::optional<std::filesystem::path> clear_data_dir(const ClusterDir& cluster, R
 // On a host: makes the keys that a request names. `address` is HOST[:PORT], or empty for the replica's present one.
 Member prepare_request(const ClusterDir& cluster, ReplicaId id, const std::string& address, bool is_lost);
 
+// The same for a group that does not exist yet; `dir` will be the cluster directory. It keeps the keys of an earlier
+// call. A process of root belongs to the owner of `dir` afterwards.
+Member prepare_founding_request(const std::filesystem::path& dir, ReplicaId id, const std::string& address);
+
 // Keeps other commands from changing this cluster's keys meanwhile. A process of root belongs to the cluster's owner
 // afterwards. Throws GroupCommandError if another command has the lock.
 class ClusterLock {

@@ -12,27 +12,29 @@ namespace breakwater {
 
 namespace {
 
-void write_lines(const std::filesystem::path& file, const ClusterDir& cluster, const std::string& who,
+constexpr const char* kNewCluster = "new";  // in place of a cluster's id
+
+void write_lines(const std::filesystem::path& file, const std::string& cluster, const std::string& who,
                  const PublicKeys& keys) {
-  const std::string text =
-      fmt::format("breakwater-request 1\ncluster {}\n{}\nkey {}\ncurve_key {}\n", to_hex(cluster.config.cluster.view()),
-                  who, to_hex(keys.key.view()), to_hex(keys.curve_key.view()));
+  const std::string text = fmt::format("breakwater-request 1\ncluster {}\n{}\nkey {}\ncurve_key {}\n", cluster, who,
+                                       to_hex(keys.key.view()), to_hex(keys.curve_key.view()));
   if (const auto written = write_new_file(file, to_bytes(text)); !written) throw UserError(written.error());
 }
 
 // The file comes from a host that may lie. So it must be exactly what write_lines() makes.
 class RequestLines {
  public:
-  RequestLines(const std::filesystem::path& file, const ClusterDir& cluster, std::string maker)
+  RequestLines(const std::filesystem::path& file, const std::string& cluster, std::string maker)
       : file_(file.string()), maker_(std::move(maker)) {
     constexpr std::size_t kLongest = 1024;
     const auto bytes = read_proof_file(file, kLongest);
     if (!bytes) throw UserError(fmt::format("{}: {}", file_, bytes.error()));
     in_.str(std::string(bytes->begin(), bytes->end()));
     if (text("breakwater-request") != "1") fail();
-    if (text("cluster") != to_hex(cluster.config.cluster.view())) {
-      throw UserError(file_ + " is a request to another group; give its host this group's cluster.toml");
-    }
+    if (text("cluster") == cluster) return;
+    if (cluster == kNewCluster)
+      throw UserError(file_ + " is a request to an existing group; make one with 'breakwater group request --new'");
+    throw UserError(file_ + " is a request to another group; give its host this group's cluster.toml");
   }
 
   std::string text(const std::string& name) {
@@ -67,21 +69,14 @@ class RequestLines {
   std::istringstream in_;
 };
 
-}  // namespace
-
-void write_request(const std::filesystem::path& file, const ClusterDir& cluster, const Member& m) {
+void write_member(const std::filesystem::path& file, const std::string& cluster, const Member& m) {
   write_lines(file, cluster,
               fmt::format("replica {}\nhost {}\nreplica_port {}\nclient_port {}", m.id.value, m.host, m.replica_port,
                           m.client_port),
               m.keys());
 }
 
-void write_request(const std::filesystem::path& file, const ClusterDir& cluster, const std::string& client,
-                   const PublicKeys& keys) {
-  write_lines(file, cluster, "client " + client, keys);
-}
-
-Member read_member_request(const std::filesystem::path& file, const ClusterDir& cluster) {
+Member read_member(const std::filesystem::path& file, const std::string& cluster) {
   RequestLines in(file, cluster, "group");
   Member member{
       ReplicaId(in.number("replica")), in.text("host"), in.number("replica_port"), in.number("client_port"), {}, {}};
@@ -91,9 +86,30 @@ Member read_member_request(const std::filesystem::path& file, const ClusterDir& 
   return member;
 }
 
+}  // namespace
+
+void write_request(const std::filesystem::path& file, const ClusterDir& cluster, const Member& member) {
+  write_member(file, cluster.id(), member);
+}
+
+void write_request(const std::filesystem::path& file, const ClusterDir& cluster, const std::string& client,
+                   const PublicKeys& keys) {
+  write_lines(file, cluster.id(), "client " + client, keys);
+}
+
+Member read_member_request(const std::filesystem::path& file, const ClusterDir& cluster) {
+  return read_member(file, cluster.id());
+}
+
+void write_founding_request(const std::filesystem::path& file, const Member& member) {
+  write_member(file, kNewCluster, member);
+}
+
+Member read_founding_request(const std::filesystem::path& file) { return read_member(file, kNewCluster); }
+
 PublicKeys read_client_request(const std::filesystem::path& file, const ClusterDir& cluster,
                                const std::string& client) {
-  RequestLines in(file, cluster, "client");
+  RequestLines in(file, cluster.id(), "client");
   const std::string name = in.text("client");
   if (name != client)
     throw UserError(fmt::format("{} is a request for the client {}, not for {}", file.string(), name, client));

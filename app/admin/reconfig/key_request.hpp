@@ -10,6 +10,9 @@ void write_request(const std::filesystem::path& file, const ClusterDir& cluster,
 void write_request(const std::filesystem::path& file, const ClusterDir& cluster, const std::string& client,
                    const PublicKeys& keys);
 Member read_member_request(const std::filesystem::path& file, const ClusterDir& cluster);
+// The same for a member of a group that does not exist yet.
+void write_founding_request(const std::filesystem::path& file, const Member& member);
+Member read_founding_request(const std::filesystem::path& file);
 PublicKeys read_client_request(const std::filesystem::path& file, const ClusterDir& cluster, const std::string& client);
 
 // A few digits that the host's owner and the operator can compare over the telephone.

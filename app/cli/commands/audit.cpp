@@ -12,6 +12,7 @@
 #include "app/admin/stores/isolated_read.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/output.hpp"
+#include "core/plural.hpp"
 #include "core/printable.hpp"
 
 namespace breakwater::cli {
@@ -194,9 +195,9 @@ void print_checks(const audit::Report& report) {
   }
   const auto signs = [](const ChainEntry& chain_entry) { return chain_entry.configuration.kind().signs; };
   if (std::ranges::any_of(audited_chain(report).entries(), signs)) {
-    std::cout << "  " << counts.certificates_checked << " commit certificates checked, " << counts.certificates_invalid
-              << " invalid; " << counts.requests_checked << " client signatures checked, " << counts.requests_forged
-              << " forged\n";
+    std::cout << "  " << plural(counts.certificates_checked, "commit certificate") << " checked, "
+              << counts.certificates_invalid << " invalid; " << plural(counts.requests_checked, "client signature")
+              << " checked, " << counts.requests_forged << " forged\n";
     for (const ChainEntry& chain_entry : audited_chain(report).entries()) {
       if (!signs(chain_entry))
         std::cout << "  configuration " << chain_entry.configuration.number
@@ -206,8 +207,8 @@ void print_checks(const audit::Report& report) {
     std::cout << "  nothing here is signed, so the audit can compare the logs, but cannot identify a liar\n";
   }
   if (counts.requests_unchecked != 0) {
-    std::cout << "  " << counts.requests_unchecked
-              << " client signatures were not checked, because cluster.toml lacks their keys\n";
+    std::cout << "  " << plural(counts.requests_unchecked, "client signature was", "client signatures were")
+              << " not checked, because cluster.toml lacks their keys\n";
   }
   for (const std::string& line : report.former_damage) {
     std::cout << "  a former store is damaged, and may have held slots that contradict the others: " << printable(line)
@@ -217,8 +218,8 @@ void print_checks(const audit::Report& report) {
     std::cout << "  this verdict is about the history that was given up at checkpoint " << report.abandoned_at->value
               << "; to audit the present one, move the stores store.given-up-at-* out of the cluster directory\n";
   } else if (report.abandoned > 0 && !report.violated()) {
-    std::cout << "  " << report.abandoned
-              << " stores are from before the group was restored from a checkpoint: this verdict "
+    std::cout << "  " << plural(report.abandoned, "store is", "stores are")
+              << " from before the group was restored from a checkpoint: this verdict "
               << "does not cover their slots\n";
   }
   for (const SequenceNumber n : report.checkpoints_in_conflict) {
@@ -235,8 +236,8 @@ void print_checks(const audit::Report& report) {
 
 // A long list shows only this many entries.
 constexpr std::size_t kListed = 20;
-void print_rest(std::size_t all, const char* what) {
-  if (all > kListed) std::cout << "  and " << all - kListed << " more " << what << "; --json lists all\n";
+void print_rest(std::size_t all, const std::string& what) {
+  if (all > kListed) std::cout << "  and " << plural(all - kListed, "more " + what) << "; --json lists all\n";
 }
 
 // Explains why the verdict begins after a reconfiguration.
@@ -262,14 +263,14 @@ void print_verdict(const audit::Report& report) {
   };
   const auto stores = std::ranges::count_if(latest.replicas, is_here);
   const std::string from = std::to_string(report.from.value);
-  std::string range = fmt::format("{} slots", report.slots);
+  std::string range = plural(report.slots, "slot");
   if (report.to < report.from) {
     if (report.verdict == audit::Verdict::safe && report.slots > 0)
       range = fmt::format("slots from {} on (none yet)", from);
   } else if (!report.violated() && (report.from.value > 1 || report.to.value < report.slots)) {
     range = fmt::format("slots {} to {}", from, report.to.value);
   }
-  const std::string slots = fmt::format("{} in {} stores of a {} group", range, stores, latest.engine);
+  const std::string slots = fmt::format("{} in {} of a {} group", range, plural(stores, "store"), latest.engine);
   switch (report.verdict) {
     case audit::Verdict::safe: std::cout << "safe: " << slots; break;
     case audit::Verdict::violated: std::cout << "VIOLATED: " << slots; break;
@@ -313,7 +314,7 @@ void print_report(const audit::Report& report, const std::vector<EvidenceFile>& 
   for (const audit::Conflict& c : std::span(report.conflicts).first(std::min(kListed, report.conflicts.size()))) {
     std::cout << "  slot " << c.sequence.value << " was decided in " << c.replicas.size() << " ways\n";
   }
-  print_rest(report.conflicts.size(), "slots");
+  print_rest(report.conflicts.size(), "slot");
   for (const audit::DoubleSale& sale :
        std::span(report.double_sold).first(std::min(kListed, report.double_sold.size()))) {
     std::cout << "  voyage " << sale.suite.voyage << ", suite " << sale.suite.suite << " was sold to bookings "
@@ -321,13 +322,13 @@ void print_report(const audit::Report& report, const std::vector<EvidenceFile>& 
     if (!audited_chain(report).reconfigurations().empty()) std::cout << ", last in slot " << sale.sequence.value;
     std::cout << "\n";
   }
-  print_rest(report.double_sold.size(), "suites");
+  print_rest(report.double_sold.size(), "suite");
   std::size_t calls_listed = 0;
   for (const audit::CallViolation& v : report.call_violations) {
     if (calls_listed++ == kListed) break;
     std::cout << "  slot " << v.sequence.value << ", client " << v.client.value << ": " << v.what << "\n";
   }
-  print_rest(report.call_violations.size(), "calls");
+  print_rest(report.call_violations.size(), "call");
   print_checks(report);
   for (const audit::Damage& d : report.damage)
     std::cout << "  replica " << d.replica.value << ": " << printable(d.what) << "\n";

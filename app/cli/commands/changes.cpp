@@ -128,7 +128,7 @@ class ChangeReader {
     }
   }
 
-  // The timeout counts only while no slot comes.
+  // The timeout counts only while no slot comes. With --follow it has no default.
   bool catch_up() {
     std::optional<ProgressLine> line;
     std::uint64_t reached = 0;
@@ -136,7 +136,7 @@ class ChangeReader {
       const feed::EmbeddedLearner::Progress now = learner_.progress();
       if (now.has_caught_up) return true;
       if (std::exchange(reached, now.span.last) != now.span.last) moved = Clock::now();
-      if (!a_.follow && Clock::now() - moved > options_.timeout_or(30)) break;
+      if ((!a_.follow || options_.timeout_s) && Clock::now() - moved > options_.timeout_or(30)) break;
       if (now.is_isolated && !now.restores.place_of(at_)) return true;  // the caller can report that without a member
       // A heartbeat would look like the end of an empty checkpoint.
       if (a_.follow && now.is_isolated && !a_.checkpoint)

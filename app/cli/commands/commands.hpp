@@ -10,7 +10,8 @@ struct InitArguments;
 
 namespace breakwater::cli {
 
-void add_init_options(Subcommand command, InitArguments& arguments);
+// Returns the options that say where the replicas are.
+std::vector<Option> add_init_options(Subcommand command, InitArguments& arguments);
 void add_init_command(Subcommand app, const GlobalOptions& options);
 void add_start_command(Subcommand app, const GlobalOptions& options);
 void add_stop_command(Subcommand app, const GlobalOptions& options);
@@ -27,16 +28,19 @@ void add_book_command(Subcommand app, const GlobalOptions& options);
 void add_send_command(Subcommand app, const GlobalOptions& options);
 void add_changes_command(Subcommand app, const GlobalOptions& options);
 void add_replay_command(Subcommand app, const GlobalOptions& options);
+void add_load_command(Subcommand app, const GlobalOptions& options);
 void add_log_command(Subcommand app, const GlobalOptions& options);
 void add_audit_command(Subcommand app, const GlobalOptions& options);
 void add_evidence_command(Subcommand app, const GlobalOptions& options);
 void add_receipt_command(Subcommand app, const GlobalOptions& options);
 std::uint32_t parse_loss(const std::string& text);  // in parts per million; throws UserError
+void add_fault_command(Subcommand app, const GlobalOptions& options);
 void add_links_command(Subcommand app, const GlobalOptions& options);
 void add_contrast_command(Subcommand app, const GlobalOptions& options);
 void add_bench_command(Subcommand app, const GlobalOptions& options);
 void add_store_command(Subcommand app, const GlobalOptions& options);
 void add_store_file_commands(Subcommand store, const GlobalOptions& options);
+void add_scenario_command(Subcommand app, const GlobalOptions& options);
 void add_sim_command(Subcommand app, const GlobalOptions& options);
 
 }  // namespace breakwater::cli

@@ -31,7 +31,7 @@ Json statement_json(const SignedStatement& s) {
 }
 
 int verify(const GlobalOptions& options, const EvidenceArguments& arguments) {
-  auto config = load_cluster_config(arguments.roster);
+  auto config = load_cluster_config(options.roster(arguments.roster));
   if (!config) throw UserError(config.error().message);
   Chain chain = config->chain();
 
@@ -87,7 +87,8 @@ void add_evidence_command(Subcommand app, const GlobalOptions& options) {
   Subcommand command = evidence.add_subcommand("verify", "check an evidence file offline, using only public keys");
   const auto a = std::make_shared<EvidenceArguments>();
   command.add_option("file", a->file, "the evidence file").required();
-  command.add_option("--roster", a->roster, "a cluster.toml with the public keys").required();
+  command.add_option("--roster", a->roster,
+                     "a cluster.toml with the public keys (default: the one in the cluster directory)");
   command.runs([&options, a] { return verify(options, *a); });
 }
 

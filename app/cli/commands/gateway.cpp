@@ -173,6 +173,8 @@ int run_gateway(const GlobalOptions& options, const GatewayArguments& a) {
     throw UserError("--export needs --play FILE; for a group that runs, give the directory of one of its replicas");
   catch_interrupts();
   if (a.play.empty()) return serve_group(options, a);
+  options.note_unused_dir("--play names the recording");
+  if (!a.page.empty()) options.limit_duration();
   const std::unique_ptr<gateway::EventBuffer> event_buffer = read_recording(a.play);
   if (!a.page.empty()) return export_page(options, a, *event_buffer);
   gateway::HttpServer server(a.listen);
@@ -185,27 +187,33 @@ void add_gateway_command(Subcommand app, const GlobalOptions& options) {
   Subcommand command =
       app.add_subcommand("gateway", "serve bookings, the change feed, the dashboard and metrics over HTTP");
   const auto a = std::make_shared<GatewayArguments>();
-  command.add_option("--listen", a->listen, "ADDRESS:PORT; port 0 chooses a free port").show_default();
-  command.add_option("--name", a->names, "a host name under which callers may reach it").one_value_each_time();
-  command.add_option("--as", a->as,
-                     "the desk that sends the bookings; use the same for all gateways of a site (default: the first "
-                     "whose key is here)");
-  command.add_option("--reader", a->reader,
-                     "the client that follows the log (default: a reader here, or else an operator)");
-  command.add_option("--operator", a->operator_client,
-                     "the operator whose key lets callers open and close voyages and suites");
-  command
-      .add_option("--token-file", a->token_file,
-                  "writes need the token in this file; a missing file is created (default: gateway-token in the "
-                  "cluster directory)")
-      .not_empty("name a file");
-  command.add_flag("--no-auth", a->no_auth,
-                   "on loopback, let callers write without the token, unless a proxy says that it forwarded them; "
-                   "BREAKWATER_NO_AUTH=1 does the same");
-  command.add_option("--play", a->play, "show a recording instead: a file written by --trace, or a replica's directory")
-      .not_empty("name a file");
+  const Option listen =
+      command.add_option("--listen", a->listen, "ADDRESS:PORT; port 0 chooses a free port").show_default();
+  const Option name =
+      command.add_option("--name", a->names, "a host name under which callers may reach it").one_value_each_time();
+  const Option no_auth =
+      command.add_flag("--no-auth", a->no_auth,
+                       "on loopback, let callers write without the token, unless a proxy says that it forwarded them; "
+                       "BREAKWATER_NO_AUTH=1 does the same");
+  const Option play = command.add_option(
+      "--play", a->play, "show a recording instead: a file written by --trace, or a replica's directory");
   command.add_option("--export", a->page, "with --play: write the recording as one self-contained HTML page, and exit")
-      .not_empty("name a file");
+      .excludes(listen)
+      .excludes(name)
+      .excludes(no_auth);
+  const auto add_for_bookings = [&](const char* option, std::string& value, const char* help) {
+    if (options.program.books()) command.add_option(option, value, help).excludes(play);
+  };
+  add_for_bookings("--as", a->as,
+                   "the desk that sends the bookings; use the same for all gateways of a site (default: the first "
+                   "whose key is here)");
+  add_for_bookings("--reader", a->reader,
+                   "the client that follows the log (default: a reader here, or else an operator)");
+  add_for_bookings("--operator", a->operator_client,
+                   "the operator whose key lets callers open and close voyages and suites");
+  add_for_bookings("--token-file", a->token_file,
+                   "writes need the token in this file; a missing file is created (default: gateway-token in the "
+                   "cluster directory)");
   command.runs([&options, a] { return run_gateway(options, *a); });
 }
 

@@ -22,7 +22,7 @@ struct GroupArguments {
   ChangeOptions change_options;
   std::string as, file, proposal, host;
   std::uint32_t id = 0;
-  bool dry_run = false, is_lost = false;
+  bool dry_run = false, is_lost = false, is_new = false;
 };
 
 void print_changed(const GlobalOptions& options, const ChangeResult& changed) {
@@ -128,19 +128,30 @@ int approve(const GlobalOptions& options, const GroupArguments& a) {
   });
 }
 
+void print_request(const GlobalOptions& options, const GroupArguments& a, const Member& made) {
+  if (options.json)
+    return print_json({{"file", a.file},
+                       {"fingerprint", fingerprint(made.keys())},
+                       {"member", member_json(made, a.is_new ? "votes" : "learns")}});
+  std::cout << a.file << " asks for replica " << a.id << " at " << address_text(made)
+            << ", with the keys of fingerprint " << fingerprint(made.keys()) << "\nGive it to an operator, for "
+            << (a.is_new ? "'breakwater init --request FILE'. Afterwards, copy the operator's cluster.toml here.\n"
+                         : "'breakwater group change --request FILE', and start the replica.\n");
+}
+
 int request(const GlobalOptions& options, const GroupArguments& a) {
   return run_group_command(options, [&] {
+    if (a.is_new) {
+      const Member made = prepare_founding_request(options.cluster(), ReplicaId(a.id), a.host);
+      write_founding_request(a.file, made);
+      return print_request(options, a, made);
+    }
     const ClusterLock lock(options.cluster());
     if (const auto possible = can_write_new_file(a.file); !possible) throw UserError(possible.error());
     const ClusterDir cluster = open_cluster(options.cluster());
     const Member made = prepare_request(cluster, ReplicaId(a.id), a.host, a.is_lost);
     write_request(a.file, cluster, made);
-    if (options.json)
-      return print_json(
-          {{"file", a.file}, {"fingerprint", fingerprint(made.keys())}, {"member", member_json(made, "learns")}});
-    std::cout << a.file << " asks for replica " << a.id << " at " << address_text(made)
-              << ", with the keys of fingerprint " << fingerprint(made.keys())
-              << "\nGive it to an operator, for 'breakwater group change --request FILE', and start the replica.\n";
+    print_request(options, a, made);
   });
 }
 
@@ -249,10 +260,14 @@ void add_group_commands(Subcommand app, const GlobalOptions& options) {
   command = group.add_subcommand("request", "on a host: make keys for a replica, and a request file for an operator");
   command.add_option("FILE", a->file, "the request file to write; it holds no secret").required();
   command.add_option("--id", a->id, "the replica's id").required().range(0, kMaxReplicas - 1);
-  command.add_option("--host", a->host, "HOST[:PORT] of this host (default: where that replica is now)");
-  command.add_flag(
+  const Option host =
+      command.add_option("--host", a->host, "HOST[:PORT] of this host (default: where that replica is now)");
+  const Option lost = command.add_flag(
       "--lost", a->is_lost,
       "the replica's store is lost or damaged: stop the replica, erase its keys, and move the store aside");
+  command.add_flag("--new", a->is_new, "the group does not exist yet; 'init --request' will create it")
+      .needs(host)
+      .excludes(lost);
   command.runs([&options, a] { return request(options, *a); });
 
   command =

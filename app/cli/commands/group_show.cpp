@@ -7,6 +7,7 @@
 #include "app/admin/reconfig/key_request.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/group_output.hpp"
+#include "core/plural.hpp"
 #include "sdk/config/key_files.hpp"
 
 namespace breakwater::cli {
@@ -90,8 +91,8 @@ void print_group(OperatorSession& session, const GroupView& view) {
     print_member_line(member, role);
   }
   const auto revoked = std::ranges::count_if(view.clients, [](const auto& client) { return client.second.is_revoked; });
-  std::cout << std::ssize(view.clients) - revoked << " clients, " << revoked << " revoked; operators_needed is "
-            << present.protocol.operators_needed << "\n";
+  std::cout << plural(std::ssize(view.clients) - revoked, "client") << ", " << revoked
+            << " revoked; operators_needed is " << present.protocol.operators_needed << "\n";
   if (view.pending_changes.plan) {
     std::cout << "\nA change is approved, but not made. 'breakwater group approve "
               << short_name(*view.pending_changes.plan) << "' continues it; 'breakwater group cancel' cancels it.\n";

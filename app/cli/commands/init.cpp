@@ -6,8 +6,10 @@
 
 #include "app/admin/init.hpp"
 #include "app/admin/process/hosts.hpp"
+#include "app/admin/reconfig/key_request.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/output.hpp"
+#include "core/plural.hpp"
 #include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater::cli {
@@ -32,40 +34,65 @@ void print_steps_for_hosts(const ClusterDir& cluster) {
             << "next: " << command_for(cluster.dir, "status --wait") << "\n";
 }
 
+void print_steps_after_requests(const ClusterDir& cluster) {
+  for (const auto& [id, member] : cluster.config.replicas) {
+    std::cout << fmt::format("  replica {} on {}, ports {} and {}, has the keys of fingerprint {}\n", id.value,
+                             member.host, member.replica_port, member.client_port, fingerprint(member.keys()));
+  }
+  std::cout << "Compare the fingerprints with the hosts' owners. Then copy cluster.toml to each host, and start all "
+               "replicas together.\nnext: "
+            << command_for(cluster.dir, "status --wait") << "\n";
+}
+
 }  // namespace
 
-void add_init_options(Subcommand command, InitArguments& a) {
+std::vector<Option> add_init_options(Subcommand command, InitArguments& a) {
   std::string sizes, names;
   for (const EngineKind& kind : kEngineKinds) {
     sizes += fmt::format("{}{}: {} when not given, {}", sizes.empty() ? "" : "; ", kind.name, kind.default_replicas,
                          kind.sizes);
     names += fmt::format("{}{}", names.empty() ? "" : " or ", kind.name);
   }
-  command.add_option("--replicas", a.replicas, fmt::format("how many replicas ({})", sizes));
+  const Option replicas = command.add_option("--replicas", a.replicas, fmt::format("how many replicas ({})", sizes));
   command.add_option("--engine", a.engine, names).show_default("pbft");
-  command.add_option("--base-port", a.base_port, "the first port (default: any free ports)").range(1, 65535);
-  command.add_option("--hosts", a.hosts, "one host for all replicas, or one for each").comma_separated();
+  const Option base_port =
+      command.add_option("--base-port", a.base_port, "the first port (default: any free ports)").range(1, 65535);
+  const Option hosts =
+      command.add_option("--hosts", a.hosts, "one host for all replicas, or one for each").comma_separated();
   command.add_option("--desks", a.desks, "how many booking clients to create, named desk-1 to desk-N")
       .range(1, 10000)
       .show_default(std::to_string(kDefaultDesks));
   command.add_flag("--fault-injection", a.fault_injection, "allow Byzantine replicas, for experiments");
+  return {replicas, base_port, hosts};
 }
 
 void add_init_command(Subcommand app, const GlobalOptions& options) {
   Subcommand command = app.add_subcommand("init", "create a cluster directory, with keys and cluster.toml");
   const auto a = std::make_shared<InitArguments>();
   a->service = options.program.service;
-  add_init_options(command, *a);
-  command.runs([&options, a] {
+  const std::vector<Option> placement = add_init_options(command, *a);
+  const auto requests = std::make_shared<std::vector<std::string>>();
+  const Option request = command.add_option(
+      "--request", *requests,
+      "a host's file from 'group request --new'; give one for each replica, and no replica's key is made here");
+  for (const Option other : placement) request.excludes(other);
+  command.runs([&options, a, requests] {
+    for (const std::string& file : *requests) {
+      const Member member = read_founding_request(file);
+      if (!a->members.emplace(member.id, member).second)
+        throw UserError(
+            fmt::format("{} is a second request for replica {}; give each host its own --id", file, member.id.value));
+    }
     const ClusterConfig made = init_cluster(options.cluster(), *a);
     const std::size_t replicas = made.replicas.size(), desks = made.clients.size() - 1;  // without the operator
     if (options.json) {
       print_json({{"dir", options.cluster().string()}, {"replicas", replicas}, {"desks", desks}});
     } else {
-      std::cout << "made " << options.cluster().string() << ": " << made.engine << ", " << replicas
-                << " replicas, operator and " << desks << " desks\n";
+      std::cout << "made " << options.cluster().string() << ": " << made.engine << ", " << plural(replicas, "replica")
+                << ", operator and " << plural(desks, "desk") << "\n";
       const auto is_here = [](const auto& member) { return is_known_to_be_local(member.second.host); };
-      if (std::ranges::all_of(made.replicas, is_here))
+      if (!requests->empty()) print_steps_after_requests({options.cluster(), made});
+      else if (std::ranges::all_of(made.replicas, is_here))
         std::cout << "next: " << command_for(options.cluster(), "start --detach") << "\n";
       else print_steps_for_hosts({options.cluster(), made});
     }

@@ -130,9 +130,10 @@ void print_proved(const OpenedReceipt& opened, const std::vector<Line>& lines, c
 }
 
 int verify(const GlobalOptions& options, const ReceiptArguments& arguments) {
-  const auto config = load_cluster_config(arguments.roster);
+  const std::filesystem::path roster = options.roster(arguments.roster);
+  const auto config = load_cluster_config(roster);
   if (!config) throw UserError(config.error().message);
-  options.expect_own_service(*config, arguments.roster);  // only its own service can decode the commands
+  options.expect_own_service(*config, roster);  // only its own service can decode the commands
   Chain chain = config->chain();
   const std::expected<OpenedReceipt, std::string> receipt = read_receipt(arguments.file, *config, chain);
   std::string why_not = receipt ? "" : receipt.error();
@@ -157,7 +158,8 @@ void add_receipt_command(Subcommand app, const GlobalOptions& options) {
   Subcommand command = receipt.add_subcommand("verify", "check a receipt offline, using only public keys");
   const auto a = std::make_shared<ReceiptArguments>();
   command.add_option("file", a->file, "the receipt file").required();
-  command.add_option("--roster", a->roster, "a cluster.toml with the public keys").required();
+  command.add_option("--roster", a->roster,
+                     "a cluster.toml with the public keys (default: the one in the cluster directory)");
   command.runs([&options, a] { return verify(options, *a); });
 }
 

@@ -1,4 +1,4 @@
-// start: starts every local replica of the cluster that is not running.
+// start: starts the local replicas of the cluster that are not running.
 #include <fmt/format.h>
 #include <iostream>
 #include <memory>
@@ -7,12 +7,14 @@
 #include "app/admin/file_lock.hpp"
 #include "app/admin/init.hpp"
 #include "app/admin/interrupts.hpp"
+#include "app/admin/process/hosts.hpp"
 #include "app/admin/process/start.hpp"
 #include "app/admin/stores/supported_lmdb.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/output.hpp"
 #include "app/node/engines/engine_adapter.hpp"
 #include "sdk/client/client_proxy.hpp"
+#include "sdk/config/named_replicas.hpp"
 
 namespace breakwater::cli {
 
@@ -21,23 +23,42 @@ namespace {
 struct StartArguments {
   InitArguments init;
   bool detach = false;
+  std::vector<std::uint32_t> ids;
   std::vector<std::string> byzantine;
 };
 
-// Parses items such as "0=equivocate:from=20", which makes replica 0 lie. Runs before anything is started.
-std::map<ReplicaId, std::string> parse_byzantine(const ClusterDir& cluster, const std::vector<std::string>& given) {
+// `option` is what named the replica, for the error.
+ReplicaId startable_member(const ClusterDir& cluster, std::uint32_t id, const std::string& option) {
+  const Member* const member = cluster.config.member(ReplicaId(id));
+  if (member == nullptr)
+    throw UserError(fmt::format("{}: this cluster has replicas {}", option, ids_of(cluster.config)));
+  if (!is_local(member->host))
+    throw UserError(fmt::format("{}: replica {} lives on {}; start it there", option, id, member->host));
+  if (member->is_vacant()) {
+    throw UserError(fmt::format("{}: replica {} has no keys of this configuration; run: {}", option, id,
+                                command_for(cluster.dir, fmt::format("group change --replace {}", id))));
+  }
+  return member->id;
+}
+
+// Parses items such as "0=equivocate:from=20", which makes replica 0 lie. If `only` has one replica, "0=" may be left
+// out. Runs before anything is started.
+std::map<ReplicaId, std::string> parse_byzantine(const ClusterDir& cluster, const std::set<ReplicaId>& only,
+                                                 const std::vector<std::string>& given) {
   std::map<ReplicaId, std::string> out;
-  for (const std::string& item : given) {
+  for (std::string item : given) {
+    const std::string option = fmt::format("--byzantine '{}'", item);
+    if (only.size() == 1 && item.find_first_of("0123456789") != 0)
+      item = fmt::format("{}={}", only.begin()->value, item);
     const std::size_t equals = item.find('=');
     const std::string id_text = item.substr(0, equals);
     if (equals == std::string::npos || id_text.empty() || id_text.size() > 4 ||
         id_text.find_first_not_of("0123456789") != std::string::npos) {
-      throw UserError(fmt::format("--byzantine '{}': write it as ID=STRATEGY[:key=value,...]", item));
+      throw UserError(option + ": write it as ID=STRATEGY[:key=value,...]");
     }
-    const ReplicaId id(static_cast<std::uint32_t>(std::stoul(id_text)));
-    if (!cluster.config.replicas.contains(id)) {
-      throw UserError(fmt::format("--byzantine '{}': this cluster has replicas {}", item, ids_of(cluster.config)));
-    }
+    const ReplicaId id = startable_member(cluster, static_cast<std::uint32_t>(std::stoul(id_text)), option);
+    if (!only.empty() && !only.contains(id))
+      throw UserError(fmt::format("{}: this command does not start that replica; add --id {}", option, id.value));
     const auto strategy = parse_strategy(cluster.config, item.substr(equals + 1));
     if (!strategy) throw UserError("--byzantine: " + strategy.error());
     if (!cluster.config.fault_injection) {
@@ -62,6 +83,23 @@ void expect_matching_options(const ClusterDir& cluster, const InitArguments& wan
                   cluster.dir.string(), cluster.config.engine, cluster.config.replicas.size(), options));
 }
 
+// A replica may be started alone, so a missing quorum is then not a failure.
+void print_started(const GlobalOptions& options, const ClusterDir& cluster, const StartedReplicas& started,
+                   std::size_t voting) {
+  const Quorums quorums = cluster.quorums();
+  const bool is_ready = started.only().empty() || voting >= quorums.quorum;
+  if (!started.only().empty()) {
+    for (const ReplicaId id : started.found_running())
+      std::cerr << "breakwater: replica " << id.value << " was running already\n";
+  }
+  if (options.json)
+    return print_json({{"ready", is_ready}, {"started", started.count()}, {"dir", cluster.dir.string()}});
+  if (is_ready) std::cout << "ready" << std::endl;
+  else
+    std::cout << "running, but the group has no quorum: it needs " << quorums.quorum << " replicas that vote, and has "
+              << voting << std::endl;
+}
+
 int start(const GlobalOptions& options, const StartArguments& arguments) {
   expect_supported_lmdb();
   if (!std::filesystem::exists(options.cluster() / "cluster.toml")) {
@@ -76,7 +114,9 @@ int start(const GlobalOptions& options, const StartArguments& arguments) {
   }
   const ClusterDir cluster = open_cluster(options.cluster());
   expect_matching_options(cluster, arguments.init);
-  const std::map<ReplicaId, std::string> byzantine = parse_byzantine(cluster, arguments.byzantine);
+  std::set<ReplicaId> only;
+  for (const std::uint32_t id : arguments.ids) only.insert(startable_member(cluster, id, fmt::format("--id {}", id)));
+  const std::map<ReplicaId, std::string> byzantine = parse_byzantine(cluster, only, arguments.byzantine);
   catch_interrupts();
   FileLock lock(cluster.dir / "start.lock");  // two commands would each start some replicas, and miss the rest
   const auto deadline = ClientProxy::Clock::now() + options.timeout_or(30);
@@ -85,28 +125,24 @@ int start(const GlobalOptions& options, const StartArguments& arguments) {
       throw UserError("another 'breakwater start' of this cluster is still running");
     std::this_thread::sleep_for(std::chrono::milliseconds(20));
   }
-  StartedReplicas started(cluster, byzantine);
+  StartedReplicas started(cluster, only, byzantine);
   std::vector<std::string> exit_messages;
-  const bool ready =
-      wait_for_quorum(cluster, started, options.timeout_or(30 + seconds_to_read_stores(cluster)), exit_messages);
-  if (ready) wait_for_remaining_replicas(cluster, started, exit_messages);
+  const bool have_answered =
+      wait_for_answers(cluster, started, options.timeout_or(30 + seconds_to_read_stores(cluster)), exit_messages);
+  const std::size_t voting = have_answered ? wait_for_remaining_replicas(cluster, started, exit_messages).size() : 0;
   lock.release();
   for (const ReplicaId id : started.reap_exited()) exit_messages.push_back(started.describe_exit(id));
   for (const std::string& message : exit_messages) std::cerr << "breakwater: " << message << "\n";
-  if (!ready) {
+  if (!have_answered) {
     if (!arguments.detach || was_interrupted()) started.stop();
-    if (was_interrupted()) {
-      std::cerr << "breakwater: interrupted before a quorum answered; the started replicas were stopped\n";
-      return kUnknown;
-    }
-    std::cerr << "breakwater: no quorum answered in time; " << started.advice() << "\n";
+    const std::string who = only.empty() ? "no quorum answered" : named_replicas(only) + " did not answer";
+    if (was_interrupted()) std::cerr << "breakwater: interrupted; the started replicas were stopped\n";
+    else std::cerr << "breakwater: " << who << " in time; " << started.advice() << "\n";
+    if (options.json) print_json({{"ready", false}, {"started", started.count()}, {"dir", cluster.dir.string()}});
     return kUnknown;
   }
-  if (options.json) {
-    print_json({{"ready", true}, {"started", started.count()}, {"dir", cluster.dir.string()}});
-  } else {
-    std::cout << "ready" << std::endl;
-  }
+  if (!only.empty() && std::ranges::none_of(only, [&](ReplicaId id) { return started.runs(id); })) return kUserError;
+  print_started(options, cluster, started, voting);
   if (arguments.detach) return exit_messages.empty() ? kDone : kUserError;
   // If the reader of "ready" is gone, nobody else would stop the replicas.
   for (std::uint64_t round = 0; !was_interrupted() && std::cout; ++round) {
@@ -128,13 +164,15 @@ void add_start_command(Subcommand app, const GlobalOptions& options) {
       app.add_subcommand("start", "start the replicas of this machine; create the cluster directory if needed");
   const auto a = std::make_shared<StartArguments>();
   a->init.service = options.program.service;
-  add_init_options(command, a->init);
+  command.add_option("--id", a->ids, "start only this replica, and do not insist on a quorum; repeat it for several")
+      .comma_separated();
   command.add_flag("--detach", a->detach, "leave the replicas in the background, and return when a quorum answers");
   command
       .add_option("--byzantine", a->byzantine,
-                  "ID=STRATEGY[:key=value,...]: make this replica lie, for example 0=equivocate; docs/threat-model.md "
-                  "lists the strategies")
+                  "ID=STRATEGY[:key=value,...]: make this replica lie, for example 0=equivocate; 'fault list' "
+                  "explains the strategies")
       .one_value_each_time();
+  add_init_options(command, a->init);
   command.runs([&options, a] { return start(options, *a); });
 }
 

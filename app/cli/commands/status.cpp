@@ -21,8 +21,8 @@ struct StatusArguments {
   bool watch = false, wait = false;
 };
 
-int exit_code_of(const HealthCheck& snapshot) {
-  if (diagnose(snapshot).verdict == Diagnosis::Verdict::forked) return kUnknown;
+int exit_code_of(const HealthCheck& snapshot, const Diagnosis& diagnosis) {
+  if (diagnosis.verdict == Diagnosis::Verdict::forked) return kUnknown;
   return snapshot.group.reports.size() >= snapshot.cluster.quorums().quorum ? kDone : kUnknown;
 }
 
@@ -33,9 +33,9 @@ HealthCheck poll_group(const GlobalOptions& options, HealthChecker& checker, std
   return checker.check(cluster, std::move(group), timeout);
 }
 
-void print_snapshot(const GlobalOptions& options, const HealthCheck& snapshot) {
-  if (options.json) print_json(status_json(snapshot, diagnose(snapshot)));
-  else print_status(std::cout, snapshot, diagnose(snapshot));
+void print_snapshot(const GlobalOptions& options, const HealthCheck& snapshot, const Diagnosis& diagnosis) {
+  if (options.json) print_json(status_json(snapshot, diagnosis));
+  else print_status(std::cout, snapshot, diagnosis);
 }
 
 // Under load the replicas are never at one slot. So each must reach what the group had decided at an earlier poll.
@@ -46,14 +46,15 @@ int wait_until_in_sync(const GlobalOptions& options) {
   HealthChecker checker;
   for (;; std::this_thread::sleep_for(kPause)) {
     const HealthCheck snapshot = poll_group(options, checker, std::min(kPollTimeout, options.timeout_or(60)));
+    const Diagnosis diagnosis = diagnose(snapshot);
     const Quorums quorums = snapshot.cluster.quorums();
-    const bool is_forked = diagnose(snapshot).verdict == Diagnosis::Verdict::forked;
+    const bool is_forked = diagnosis.verdict == Diagnosis::Verdict::forked;
     const bool all_vote = !is_forked && snapshot.group.quorum_healthy && snapshot.group.voting().size() == quorums.n;
     const bool is_in_sync = all_vote && mark && std::ranges::all_of(snapshot.group.reports, [&](const auto& report) {
                               return report.second.executed >= *mark;
                             });
     if (is_in_sync || is_forked || ClientProxy::Clock::now() >= deadline) {
-      print_snapshot(options, snapshot);
+      print_snapshot(options, snapshot, diagnosis);
       if (!is_in_sync)
         std::cerr << "breakwater: the replicas are not in sync; see " << command_for(snapshot.cluster.dir, "doctor")
                   << "\n";
@@ -90,19 +91,20 @@ int watch_group(const GlobalOptions& options) {
   HealthChecker checker;
   for (;; std::this_thread::sleep_for(std::chrono::seconds(1))) {
     const HealthCheck snapshot = poll_group(options, checker, options.timeout_or(1));
+    const Diagnosis diagnosis = diagnose(snapshot);
     if (options.json) {
-      print_snapshot(options, snapshot);
+      print_snapshot(options, snapshot, diagnosis);
     } else {
       history.add(snapshot.cluster, snapshot.group, ClientProxy::Clock::now(), time_of_day());
       std::ostringstream frame;
       frame << time_of_day() << "  " << snapshot.cluster.dir.string() << "\n";
-      print_status(frame, snapshot, diagnose(snapshot));
+      print_status(frame, snapshot, diagnosis);
       history.print(frame);
       winsize window{};
       if (::ioctl(STDOUT_FILENO, TIOCGWINSZ, &window) == 0) redraw(frame.str(), window);
       else std::cout << frame.str() << "\n";
     }
-    if (!std::cout.flush()) return exit_code_of(snapshot);  // the reader of the output is gone
+    if (!std::cout.flush()) return exit_code_of(snapshot, diagnosis);  // the reader of the output is gone
   }
 }
 
@@ -120,8 +122,9 @@ void add_status_command(Subcommand app, const GlobalOptions& options) {
     if (a->wait) return wait_until_in_sync(options);
     HealthChecker checker;
     const HealthCheck snapshot = poll_group(options, checker, options.timeout_or(3));
-    print_snapshot(options, snapshot);
-    return exit_code_of(snapshot);
+    const Diagnosis diagnosis = diagnose(snapshot);
+    print_snapshot(options, snapshot, diagnosis);
+    return exit_code_of(snapshot, diagnosis);
   });
 }
 

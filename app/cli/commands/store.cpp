@@ -9,6 +9,7 @@
 #include "app/admin/stores/store_files.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/output.hpp"
+#include "core/plural.hpp"
 #include "core/printable.hpp"
 #include "replica/audit/store_report.hpp"
 #include "store/repair.hpp"
@@ -56,11 +57,11 @@ Json report_json(const audit::StoreReport& report) {
 
 void print_check(const FileCheck& check, const std::optional<audit::StoreReport>& report) {
   std::cout << "pages     " << check.pages << ", of them " << check.free_pages << " free\n";
-  if (check.content.head) std::cout << "writes    " << check.content.head->transactions << " transactions\n";
+  if (check.content.head) std::cout << "writes    " << plural(check.content.head->transactions, "transaction") << "\n";
   for (std::size_t t = 0; t < kTableCount && !check.fault; ++t) {
     const TableCheck& table = check.content.tables[t];
-    std::cout << fmt::format("{:<12}{} records, {} bytes{}\n", name_of(static_cast<Table>(t)), table.records,
-                             table.bytes, table.sound() ? "" : "  DAMAGED");
+    std::cout << fmt::format("{:<12}{}, {}{}\n", name_of(static_cast<Table>(t)), plural(table.records, "record"),
+                             plural(table.bytes, "byte"), table.sound() ? "" : "  DAMAGED");
   }
   if (!report) return;
   if (report->checkpoint) {
@@ -73,9 +74,9 @@ void print_check(const FileCheck& check, const std::optional<audit::StoreReport>
               << " kept with a good certificate\n";
   }
   if (const std::uint64_t forged = report->signatures.requests_forged; forged != 0)
-    std::cout << forged
-              << " decided requests lack a good signature; the store is not the cause: run 'breakwater audit'\n";
-  if (report->evidence != 0) std::cout << report->evidence << " pieces of evidence\n";
+    std::cout << plural(forged, "decided request lacks", "decided requests lack")
+              << " a good signature; the store is not the cause: run 'breakwater audit'\n";
+  if (report->evidence != 0) std::cout << plural(report->evidence, "piece") << " of evidence\n";
 }
 
 // Returns the last slot that the replica's next start drops, if that alone repairs the store (store/repair.hpp).

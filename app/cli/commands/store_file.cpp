@@ -6,6 +6,7 @@
 #include "app/admin/backup/backup.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/output.hpp"
+#include "core/plural.hpp"
 
 namespace breakwater::cli {
 
@@ -29,9 +30,9 @@ std::vector<std::uint32_t> signers_of(const CheckpointFile& file) {
 }
 
 std::string described(const CheckpointFile& file) {
-  std::string text = fmt::format("checkpoint {} of cluster {}, {} leaves, root {}", file.sequence.value,
-                                 to_hex(file.cluster.view()).substr(0, 16), file.leaves.size(),
-                                 to_hex(file.root.view()).substr(0, 16));
+  std::string text = fmt::format("checkpoint {} of cluster {}, {}, root {}", file.sequence.value,
+                                 to_hex(file.cluster.view()).substr(0, 16),
+                                 plural(file.leaves.size(), "leaf", "leaves"), to_hex(file.root.view()).substr(0, 16));
   if (const Reconfiguration* const reconfiguration = file.reconfiguration()) {
     text += fmt::format(", the first state of configuration {}", reconfiguration->next.number);
     if (reconfiguration->is_restore) return text + " after a restore";
@@ -75,8 +76,7 @@ int run_import(const GlobalOptions& options, const FileArguments& a) {
 }
 
 int verify_checkpoint(const GlobalOptions& options, const FileArguments& a) {
-  const auto config =
-      load_cluster_config(a.roster.empty() ? options.cluster() / "cluster.toml" : std::filesystem::path(a.roster));
+  const auto config = load_cluster_config(options.roster(a.roster));
   if (!config) throw UserError(config.error().message);
   const ClusterDir cluster{options.cluster(), *config};
   const CheckpointFile file = read_verified_checkpoint(a.file, cluster);

@@ -6,6 +6,7 @@
 #include "app/admin/reconfig/data_dirs.hpp"
 #include "app/admin/reconfig/discovery.hpp"
 #include "app/admin/reconfig/key_request.hpp"
+#include "core/plural.hpp"
 #include "core/printable.hpp"
 #include "sdk/config/key_files.hpp"
 
@@ -142,7 +143,7 @@ Json clients_json(const Clients& clients) {
 }
 
 std::string summary(const Configuration& c) {
-  return fmt::format("{}, {} replicas, rules {}; {}", c.engine, c.replicas.size(), c.rules,
+  return fmt::format("{}, {}, rules {}; {}", c.engine, plural(c.replicas.size(), "replica"), c.rules,
                      survives(c.kind(), c.quorums()));
 }
 

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <cmath>
 
+#include "core/plural.hpp"
+
 namespace breakwater::cli {
 
 namespace {
@@ -60,7 +62,8 @@ void StatusHistory::print(std::ostream& out) const {
   if (!rates_.empty()) {
     const double highest = std::ranges::max(rates_);
     out << "\n"
-        << std::llround(rates_.back()) << " commands a second; at most " << std::llround(highest) << " lately\n";
+        << plural(std::llround(rates_.back()), "command") << " a second; at most " << std::llround(highest)
+        << " lately\n";
     for (const double rate : rates_) out << kBars[highest == 0 ? 0 : static_cast<int>(std::ceil(rate / highest * 7))];
     out << "\n";
   }

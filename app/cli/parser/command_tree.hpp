@@ -1,4 +1,4 @@
-// The commands and options as plain data. The shells' completion and the manual pages are made from it.
+// The commands and options as plain data. The help, the completion and the manual pages are made from it.
 #pragma once
 
 #include <string>
@@ -11,13 +11,20 @@ struct OptionNode {
   std::string help, default_value;
   bool takes_value = false, is_required = false;
   std::vector<std::string> values;  // empty if it takes any value
+  std::string placeholder;          // stands for the value: "N", "FILE", "pbft|raft"
 };
 
 struct CommandNode {
   std::string name, help;
+  std::string heading;              // --help lists the command under it
   std::vector<OptionNode> options;  // its own; it also takes those of the commands above it
   std::vector<CommandNode> commands;
 };
+
+std::string to_upper(std::string text);
+
+// What --help prints for the command at `path`, such as {"group", "change"}. The caller guarantees that it exists.
+std::string help_text(const CommandNode& root, const std::vector<std::string>& path);
 
 // `words` are what follows the program's name; the last one is being typed. Returns lines of "WORD<tab>HELP". No line
 // means that the shell should offer files.

@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 #include <algorithm>
+#include <utility>
 
 #include "app/cli/parser/command_tree.hpp"
 #include "breakwater/version.hpp"
@@ -16,18 +17,9 @@ std::string roff(const std::string& text) {
   return out;
 }
 
-std::string to_upper(std::string text) {
-  std::ranges::transform(text, text.begin(), [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
-  return text;
-}
-
 std::string usage_of(const OptionNode& option) {
-  std::string value;
-  for (const std::string& word : option.values) value += (value.empty() ? "" : "|") + word;
-  const bool has_dashes = option.name.starts_with('-');
-  if (value.empty()) value = has_dashes ? "VALUE" : to_upper(option.name);
-  value = fmt::format("\\fI{}\\fR", roff(value));
-  if (!has_dashes) return value;
+  const std::string value = fmt::format("\\fI{}\\fR", roff(option.placeholder));
+  if (!option.name.starts_with('-')) return value;
   return fmt::format("\\fB{}\\fR{}", roff(option.name), option.takes_value ? " " + value : "");
 }
 
@@ -61,6 +53,11 @@ std::string commands_in_roff(const std::string& path, const CommandNode& command
 
 }  // namespace
 
+std::string to_upper(std::string text) {
+  std::ranges::transform(text, text.begin(), [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
+  return text;
+}
+
 std::string manual_page(const CommandNode& root, const CommandNode* command) {
   const CommandNode& subject = command == nullptr ? root : *command;
   const std::string title = root.name + (command == nullptr ? "" : "-" + command->name);
@@ -73,8 +70,11 @@ std::string manual_page(const CommandNode& root, const CommandNode* command) {
     return out + ".SH SEE ALSO\n.BR breakwater (1)\nhas the exit codes, and the options that every command takes.\n";
   }
   out += ".SH COMMANDS\n";
-  for (const CommandNode& under : root.commands)
+  std::string heading;
+  for (const CommandNode& under : root.commands) {
+    if (std::exchange(heading, under.heading) != under.heading) out += fmt::format(".SS {}\n", roff(heading));
     out += fmt::format(".TP\n.BR {} (1)\n{}\n", roff(fmt::format("{}-{}", root.name, under.name)), roff(under.help));
+  }
   return out +
          ".SH EXIT STATUS\n"
          ".TP\n0\ndone\n"
