@@ -25,6 +25,11 @@ struct Type {
 const std::map<std::string, Type, std::less<>>& types() {
   using enum Source;
   static const Value number = std::uint64_t{0}, text = std::string(), numbers = Numbers(), texts = Texts();
+  const auto message_with = [](std::map<std::string, Value> more) {
+    for (const char* name : {"peer", "author", "view", "slot"}) more.emplace(name, number);
+    more.insert({{"kind", text}, {"digest", text}, {"detail", text}, {"slots", numbers}, {"digests", texts}});
+    return more;
+  };
   // clang-format off
   static const std::map<std::string, Type, std::less<>> kTypes = {
     {"proposed", {replica, false, {{"slot", number}, {"view", number}, {"digest", text}, {"commands", number},
@@ -37,16 +42,20 @@ const std::map<std::string, Type, std::less<>>& types() {
     {"suites", {replica, false, {{"slot", number}, {"voyage", text}, {"suites", texts}, {"bookings", texts},
                                  {"more", number}}}},
     {"view_left", {replica, false, {{"view", number}, {"next", number}, {"why", text}}}},
+    {"sent", {replica, false, message_with({{"lie", text}, {"fault", text}})}},
+    {"lost", {replica, false, message_with({{"why", text}})}},
+    {"arrived", {replica, false, message_with({})}},
+    {"refused", {replica, false, message_with({{"why", text}, {"stage", text}})}},
+    {"quorum", {replica, false, {{"kind", text}, {"view", number}, {"slot", number}, {"digest", text}}}},
     {"heard", {replica, true, {{"slot", number}, {"digest", text}, {"commands", number}, {"what", texts},
                                {"stamp_us", text}}}},
-    {"convicted", {replica, true, {{"accused", number}, {"kind", text}, {"statements", texts},
-                                   {"signatures", texts}}}},
+    {"convicted", {replica, true, {{"accused", number}, {"kind", text}, {"view", number}, {"slot", number},
+                                   {"statements", texts}, {"signatures", texts}}}},
     {"status", {watcher_of_replica, false, {{"role", text}, {"view", number}, {"chosen", number},
                                             {"executed", number}, {"commands", number}, {"latency_us", number},
                                             {"waits_for", text}, {"strategy", text}, {"cut", numbers},
                                             {"slow", numbers}, {"suspects", numbers}, {"missed", number}}}},
     {"down", {watcher_of_replica, false, {}}},
-    {"sent", {watcher_of_replica, false, {{"to", numbers}, {"what", text}}}},
     {"group", {watcher, true, {{"configuration", number}, {"name", text}, {"engine", text}, {"base", number},
                                {"members", numbers}, {"keys", texts}, {"first", number}, {"quorum", number},
                                {"faults", number}}}},

@@ -16,9 +16,6 @@ constexpr std::size_t kMaxTracedSlots = 256, kMaxEventsPerSlot = 16, kMaxReceive
 constexpr std::size_t kMaxOutcomes = 4;      // of a live slot
 constexpr std::uint64_t kMinBetweenMs = 50;  // between two live slots, whatever times a primary proposes
 
-// Enough to tell two digests apart, and the same as `log` shows.
-std::string short_hex(const Digest& digest) { return to_hex(digest.view().first(6)); }
-
 // Calls `visit` with the slot, view, digest and batch of each proposal in the message.
 void for_each_proposal(const Message& message, const auto& visit) {
   const std::optional<Step> step = message.step();
@@ -40,7 +37,16 @@ void Tracer::emit(const std::string& type, std::map<std::string, Value> fields) 
   emit_({type, clock_(), self_, std::move(fields)});
 }
 
+void Tracer::watch(Replica& replica) {
+  replica.on_arrival = [this](ReplicaId from, const Message& message, std::optional<RejectReason> refusal) {
+    if (!refusal && message.sender() == from) heard(message);
+    messages_.arrived(from, message, refusal);
+  };
+  replica.on_refusal = [this](const Message& message, RejectReason reason) { messages_.refused(message, reason); };
+}
+
 void Tracer::begin_configuration(SequenceNumber executed) {
+  messages_.clear();
   executed_ = executed;
   traced_.clear();
   newest_ = {};
@@ -58,6 +64,7 @@ void Tracer::sample_slot(SequenceNumber slot, ViewNumber view, const BatchPtr& b
     chosen_at_ = clock_();
   }
   traced_.try_emplace(slot);
+  messages_.trace({Topic::Kind::slot, slot.value});
   if (traced_.size() <= kMaxTracedSlots) return;
   traced_.erase(traced_.begin()->first <= executed_ ? traced_.begin() : std::prev(traced_.end()));
 }
@@ -118,6 +125,7 @@ void Tracer::decided(SequenceNumber slot) {
 void Tracer::executed(const Committed& slot, const std::vector<Application::Answer>& answers) {
   if (slots_ == Slots::all) sample_slot(slot.sequence, slot.view, slot.batch);
   executed_ = slot.sequence;
+  messages_.executed(slot);
   if (!traced_.contains(slot.sequence)) return;
   decided(slot.sequence);
   std::map<std::string, Value> fields = fields_of(slot.batch);
@@ -171,6 +179,10 @@ void Tracer::convicted(ByteView bytes) {
       !convictions_.emplace(evidence->first.statement.cluster, evidence->accused(), pbft::name_of(evidence->kind))
            .second)
     return;
+  const Statement& first = evidence->first.statement;
+  const bool is_of_slot = first.kind != StatementKind::view_change && first.kind != StatementKind::new_view;
+  messages_.trace(is_of_slot ? Topic{Topic::Kind::slot, first.sequence.value}
+                             : Topic{Topic::Kind::view_change, first.view.value});
   Texts statements, signatures;
   for (const std::optional<SignedStatement>& s : {std::optional(evidence->first), evidence->second}) {
     if (!s) continue;
@@ -187,6 +199,8 @@ void Tracer::convicted(ByteView bytes) {
   }
   emit("convicted", {{"accused", std::uint64_t{evidence->accused().value}},
                      {"kind", std::string(pbft::name_of(evidence->kind))},
+                     {"view", first.view.value},
+                     {"slot", is_of_slot ? first.sequence.value : 0},
                      {"statements", statements},
                      {"signatures", signatures}});
 }

@@ -6,25 +6,35 @@
 #include <set>
 
 #include "app/events/event_fields.hpp"
+#include "app/events/message_tracer.hpp"
+#include "replica/replica.hpp"
 
 namespace breakwater::events {
 
 // Its memory is bounded. One thread.
 class Tracer {
  public:
-  // A live replica traces only the first slot of each second of agreed time. So all replicas choose the same slots
-  // without a message, and the cost does not grow with the load.
+  // A live replica traces the first slot of each second of agreed time. So all replicas choose the same slots without
+  // a message, and the cost does not grow with the load. It also traces view changes, and slots with a conviction.
   enum class Slots : std::uint8_t { one_a_second, all };
-  using Clock = std::function<std::uint64_t()>;  // milliseconds since 1970
-  using Sink = std::function<void(const Event&)>;
+  using Clock = MessageTracer::Clock;
+  using Sink = MessageTracer::Sink;
 
   Tracer(ReplicaId self, Slots slots, Clock clock, Sink emit)
-      : self_(self), slots_(slots), clock_(std::move(clock)), emit_(std::move(emit)) {}
+      : self_(self),
+        slots_(slots),
+        clock_(std::move(clock)),
+        emit_(std::move(emit)),
+        messages_(self, slots == Slots::all, clock_, emit_) {}
+
+  // Traces the messages that reach this replica. The tracer must not move, and must outlive these callbacks.
+  void watch(Replica& replica);
 
   // Views count from 0 again, and a slot after the reconfiguration may be proposed anew.
   void begin_configuration(SequenceNumber executed);
-  void heard(const Message& message);  // a message that came from its sender
   void sent(const Message& message);
+  // Call sent() first, and then tell this what happens to each copy.
+  MessageTracer& messages() { return messages_; }
   void executed(const Committed& slot, const std::vector<Application::Answer>& answers);
   void observe(const EngineStatus& status);
   // Emits the evidence and the proposals in it that this replica received, once for each configuration, liar and kind.
@@ -42,6 +52,7 @@ class Tracer {
     std::weak_ptr<const Batch> batch;
   };
 
+  void heard(const Message& message);
   void sample_slot(SequenceNumber slot, ViewNumber view, const BatchPtr& batch);
   bool mark_emitted(SequenceNumber slot, std::string what);
   void proposed(SequenceNumber slot, ViewNumber view, const Digest& digest, const BatchPtr& batch);
@@ -54,6 +65,7 @@ class Tracer {
   const Slots slots_;
   Clock clock_;
   Sink emit_;
+  MessageTracer messages_;
   std::map<SequenceNumber, TracedSlot> traced_;
   std::pair<ViewNumber, SequenceNumber> newest_;  // proposal
   SequenceNumber executed_;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "breakwater/booking.hpp"
+#include "core/plural.hpp"
 #include "sdk/config/key_files.hpp"
 
 namespace breakwater::gateway {
@@ -11,6 +12,7 @@ namespace {
 
 constexpr std::size_t kMaxDesks = 4, kMaxWaiting = 32;
 constexpr std::chrono::seconds kReplyTimeout{120};  // the viewer may break the group meanwhile, and fix it
+constexpr std::uint32_t kSuitesPerRace = 12;
 constexpr std::uint64_t kBookingsPerVoyage = 10'000;
 
 bool is_accepted(const Outcome& outcome) {
@@ -40,10 +42,12 @@ DemoLoad::DemoLoad(const ClusterDir& cluster, std::uint32_t suites, std::chrono:
                        });
 }
 
-void DemoLoad::race() {
-  ++raced_;
-  for (std::uint32_t place = 2 * raced_; place < 2 * raced_ + 2; ++place) {
-    const booking::Reserve request{{{voyage_}, fmt::format("S-{}", raced_)}, std::to_string(first_booking_ + place)};
+void DemoLoad::offer_suite() {
+  ++offered_;
+  const bool is_race = offered_ <= races_until_ || offered_ % kSuitesPerRace == 0;
+  for (int buyer = 0; buyer < (is_race ? 2 : 1); ++buyer) {
+    const std::uint32_t place = ++asked_;
+    const booking::Reserve request{{{voyage_}, fmt::format("S-{}", offered_)}, std::to_string(first_booking_ + place)};
     ClusterClient& writer = all_.size() == 1 ? *all_.front() : *all_[1 + place % (all_.size() - 1)];
     ++waiting_;
     writer.submit({booking::encode(request)}, kReplyTimeout, [this](const Outcome& outcome) {
@@ -52,18 +56,24 @@ void DemoLoad::race() {
       unknown_ += outcome.status ? 0 : 1;
     });
   }
-  next_race_ = ClientProxy::Clock::now() + pause_;
+  next_offer_ = ClientProxy::Clock::now() + pause_;
+}
+
+void DemoLoad::wait_for_answers(std::chrono::milliseconds timeout) {
+  const auto end = ClientProxy::Clock::now() + timeout;
+  while (waiting_ > 0 && ClientProxy::Clock::now() < end) pump(all_, std::chrono::milliseconds(20));
 }
 
 std::optional<std::string> DemoLoad::step() {
-  const auto has_more = [&] { return is_open_ && unknown_ == 0 && raced_ < suites_; };
-  while (has_more() && waiting_ < kMaxWaiting && ClientProxy::Clock::now() >= next_race_) race();
+  const auto has_more = [&] { return is_open_ && unknown_ == 0 && offered_ < suites_; };
+  while (has_more() && waiting_ < kMaxWaiting && ClientProxy::Clock::now() >= next_offer_) offer_suite();
   pump(all_, std::chrono::milliseconds(20));
   if (waiting_ > 0 || has_more()) return std::nullopt;
   if (!is_open_)
     return fmt::format("The group did not confirm that voyage {} is open, so no booking was sent.", voyage_);
-  return fmt::format("Voyage {}: {} of {} bookings got a suite{}", voyage_, sold_, 2 * raced_,
-                     unknown_ == 0 ? "." : fmt::format("; {} outcomes are unknown.", unknown_));
+  return fmt::format(
+      "Voyage {}: {} of {} got a suite{}", voyage_, sold_, plural(asked_, "booking"),
+      unknown_ == 0 ? "." : fmt::format("; {} unknown.", plural(unknown_, "outcome is", "outcomes are")));
 }
 
 }  // namespace breakwater::gateway

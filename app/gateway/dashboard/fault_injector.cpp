@@ -35,7 +35,8 @@ class ActionRunner {
     if (!cluster.config.fault_injection) throw UserError("this cluster no longer allows fault injection");
     if (kReplicaActions.contains(action) && !cluster.config.replicas.contains(request.replica))
       throw UserError("the group has replicas " + ids_of(cluster.config));
-    if (action == "lie" || action == "restart" || action == "kill") inject_process_fault(cluster, request);
+    if (action == "lie") start_lie(cluster, request);
+    else if (action == "restart" || action == "kill") inject_process_fault(cluster, request);
     else if (action == "cut" || action == "slow" || action == "heal") inject_link_fault(cluster, request);
     else if (action == "book" || action == "rush") start_load(cluster, action == "rush");
     else change(cluster, request);
@@ -66,12 +67,19 @@ class ActionRunner {
   }
 
  private:
-  // A replica gets its strategy when it starts.
+  void start_lie(const ClusterDir& cluster, const FaultRequest& request) {
+    if (const auto parsed = parse_strategy(cluster.config, request.strategy); !parsed) throw UserError(parsed.error());
+    if (!load_ || !load_->can_race()) start_load(cluster, false);  // in an idle group, there is nothing to lie about
+    load_->wait_for_answers(10s);
+    const bool is_confirmed = set_strategy(cluster, request.replica, request.strategy, 5s);
+    event_buffer_.note(fmt::format("Replica {} was told to lie (fault set {} {}){}", request.replica.value,
+                                   request.replica.value, request.strategy,
+                                   is_confirmed ? "." : ", but did not confirm that."));
+    load_->race_next();
+  }
+
   void inject_process_fault(const ClusterDir& cluster, const FaultRequest& request) {
     const std::string name = fmt::format("Replica {}", request.replica.value);
-    const std::string strategy = request.action == "lie" ? request.strategy : "";
-    if (const auto parsed = parse_strategy(cluster.config, strategy); request.action == "lie" && !parsed)
-      throw UserError(parsed.error());
     if (!cluster.has_store(request.replica)) throw UserError(name + " has no store on this machine");
     const std::optional<pid_t> pid = running_replica(cluster.dir, request.replica.value);
     if (request.action == "kill") {
@@ -79,10 +87,8 @@ class ActionRunner {
       return event_buffer_.note(name + " was killed (kill -9).");
     }
     if (pid) stop_processes({*pid}, 5s);
-    children_.push_back(spawn_replica(cluster, request.replica, strategy));
-    event_buffer_.note(fmt::format("{} was started again, and told to {}", name,
-                                   strategy.empty() ? "be honest." : fmt::format("lie (--byzantine {}).", strategy)));
-    if (!strategy.empty() && !load_) start_load(cluster, false);  // in an idle group, there is nothing to lie about
+    children_.push_back(spawn_replica(cluster, request.replica, ""));
+    event_buffer_.note(name + " was started again, and follows the protocol.");
   }
 
   void inject_link_fault(const ClusterDir& cluster, const FaultRequest& request) {
@@ -105,7 +111,7 @@ class ActionRunner {
           fmt::format("The sale of voyage {} ends here; its last outcomes are unknown.", load_->voyage()));
     load_.reset();
     load_ = std::make_unique<DemoLoad>(cluster, is_rush ? 4000 : 48, is_rush ? 0ms : 1000ms);
-    event_buffer_.note(fmt::format("Two desks race for each suite of voyage {}.", load_->voyage()));
+    event_buffer_.note(fmt::format("The desks sell the suites of voyage {}.", load_->voyage()));
   }
 
   void change(const ClusterDir& cluster, const FaultRequest& request) {

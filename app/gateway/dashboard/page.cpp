@@ -43,9 +43,7 @@ std::string fill_template(std::string_view rest, const std::map<std::string_view
   return page.append(rest);
 }
 
-}  // namespace
-
-std::string dashboard_page(const std::string& settings, const std::string& events) {
+std::string page_with_events(std::string_view html, const std::string& settings, const std::string& events) {
   const auto files = dashboard_files();
   Json modules = Json::object();
   for (const auto& [name, text] : files) {
@@ -59,7 +57,17 @@ std::string dashboard_page(const std::string& settings, const std::string& event
       {"modules", serialize(Json::object({{"imports", modules}}))},
       {"settings", for_script(settings)},
       {"events", for_script(events)}};
-  return fill_template(files.at("index.html"), parts);
+  return fill_template(files.at(html), parts);
+}
+
+}  // namespace
+
+std::string dashboard_page(const std::string& settings, const std::string& events) {
+  return page_with_events("index.html", settings, events);
+}
+
+std::string report_page(const std::string& report, const std::string& events) {
+  return page_with_events("report.html", report, events);
 }
 
 std::string receipt_page(const ClusterConfig& cluster) {

@@ -1,4 +1,4 @@
-// Makes the dashboard's page, and the page for receipts. Neither needs any other address.
+// Makes the dashboard's page, a scenario's report, and the page for receipts. None needs any other address.
 #pragma once
 
 #include <map>
@@ -14,6 +14,9 @@ std::map<std::string_view, std::string_view> dashboard_files();
 
 // `settings` is a JSON object for app/gateway/web/main.js. An exported page has its `events` inside, as lines.
 std::string dashboard_page(const std::string& settings, const std::string& events = "");
+
+// `report` is a JSON object for app/gateway/web/report.js, and `events` are lines.
+std::string report_page(const std::string& report, const std::string& events);
 
 // app/gateway/web/receipt.html, with the public keys of the replicas and the names of the desks inside.
 std::string receipt_page(const ClusterConfig& cluster);

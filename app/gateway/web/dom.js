@@ -24,6 +24,7 @@ export function show(parent, ...children) {
   kept.forEach((child, at) => parent.childNodes[at] === child || parent.insertBefore(child, parent.childNodes[at] ?? null));
 }
 
+export const primaryOf = ({ members, first }, view) => members[(members.indexOf(first) + Number(view)) % members.length];
 export const colourOf = (replica, isLiar) => `--own: var(${isLiar ? "--bad" : "--r" + (replica % 7)})`;
 export const number = (value) => Math.round(value).toLocaleString("en");
 export const counted = (count, thing) => `${number(count)} ${thing}${count === 1 ? "" : "s"}`;

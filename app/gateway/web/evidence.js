@@ -27,6 +27,8 @@ function differenceOf(contents) {
   if (!a || !b) return contents.map((c) => c && { said: c.what[0], detail: c.commands > 1 ? `and ${number(c.commands - 1)} more` : "" });
   const at = [0, 1, 2, 3].find((place) => a.what[place] !== b.what[place]);
   return contents.map((c) => {
+    const isSwapped = c.commands === 2 && a.what[0] === b.what[1] && a.what[1] === b.what[0];
+    if (at !== undefined && isSwapped) return { said: `${c.what[0]} first`, detail: `second: ${c.what[1]}` };
     if (at !== undefined) return { said: c.what[at] ?? "Nothing", detail: `command ${at + 1} of ${c.commands}` };
     if (a.commands !== b.commands) return { said: counted(c.commands, "command"), detail: `the first: ${c.what[0]}` };
     if (a.stamp_us === b.stamp_us) return { said: c.what[0], detail: "and other commands, which differ" };
@@ -70,7 +72,7 @@ function drawContrast(model) {
   const { audit, contrast, isSigned } = model;
   if (!contrast && !(audit?.sold_twice > 0)) return [];
   const kind = (signs) => (signs ? "PBFT: made for liars" : "Raft: made for crashes only");
-  const sold = (count, signs) => (count > 0 && !signs ? "suites sold twice, and nobody can prove who lied" : "suites sold twice");
+  const sold = (count, signs) => `${count === 1 ? "suite" : "suites"} sold twice${count > 0 && !signs ? ", and nobody can prove who lied" : ""}`;
   const own = audit && (audit.verdict === "safe" || audit.sold_twice > 0) ? audit.sold_twice : null;
   const other = contrast?.state === "done" ? contrast[isSigned ? "raft" : "pbft"] : null;
   return [

@@ -5,7 +5,7 @@ import { drawSuites } from "dashboard/suites.js";
 import { byId, clock, html, show } from "dashboard/dom.js";
 import { drawSummary } from "dashboard/summary.js";
 import { drawEvidence } from "dashboard/evidence.js";
-import { drawMessages } from "dashboard/messages.js";
+import { makeDiagramPanel } from "dashboard/diagram_panel.js";
 import { makeFaultControls } from "dashboard/fault_controls.js";
 import { drawReplicas } from "dashboard/replicas.js";
 import { drawSlots } from "dashboard/slots.js";
@@ -18,6 +18,7 @@ const inAddress = (name) => new URLSearchParams(location.hash.slice(1)).get(name
 const timeline = new Timeline(settings.live);
 const say = (text) => show(byId("latest"), text);
 const offerChoices = settings.strategies && makeFaultControls({ ...settings, token: settings.token ?? inAddress("token") }, say);
+const drawDiagram = makeDiagramPanel(byId("messages"));
 let isRunning = settings.live, isLost = false, gatewayTime = 0, player = null, lastNews = null;
 
 function staleWarning() {
@@ -35,7 +36,8 @@ function draw() {
   byId("when").className = settings.live && (staleWarning() || !isRunning) ? "bad" : "";
   document.body.className = isNow ? "running" : "";
   drawSummary(model, staleWarning());
-  for (const part of [drawReplicas, drawSlots, drawEvidence, drawSuites, drawCharts, drawMessages]) part(model);
+  for (const part of [drawReplicas, drawSlots, drawEvidence, drawSuites, drawCharts]) part(model);
+  drawDiagram(model.diagramContext);
   show(byId("news"), model.news.map(({ n, t, text }) => html("li", { "data-n": n }, html("time", {}, time(t)), " ", text)));
   const news = model.latest;
   if (news?.n !== lastNews) say(html("span", { "aria-hidden": "true" }, news?.text));  // the log reads it aloud

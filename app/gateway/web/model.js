@@ -1,7 +1,8 @@
 // What the events say up to one moment. Each replica's words are kept apart, so a liar can spoil only its own.
-import { capital, replicas } from "dashboard/dom.js";
+import { capital, primaryOf, replicas } from "dashboard/dom.js";
+import { MessageLog } from "dashboard/message_log.js";
 
-const MAX_SLOTS = 40, MAX_NEWS = 12, MAX_MESSAGES = 16, MAX_POINTS = 900, MAX_HEARD = 64;
+const MAX_SLOTS = 40, MAX_NEWS = 12, MAX_POINTS = 900, MAX_HEARD = 64;
 const WORKING = ["primary", "backup", "leader", "follower"];
 
 function keepLast(items, max) {
@@ -10,18 +11,17 @@ function keepLast(items, max) {
 }
 const median = (values) => values.sort((a, b) => a - b)[Math.floor((values.length - 1) / 2)] ?? null;
 
-export const primaryOf = ({ members, first }, view) => members[(members.indexOf(first) + Number(view)) % members.length];
-
 export class Model {
   constructor(isLive) {
     Object.assign(this, { isLive, t: 0, begun: null, group: null, audit: null, verdict: null, contrast: null, newsView: 0, askedAt: 0 });
-    Object.assign(this, { groups: new Map(), reporters: new Map(), lies: new Map(), points: new Map(), news: [], messages: [] });
+    Object.assign(this, { groups: new Map(), reporters: new Map(), lies: new Map(), points: new Map(), news: [], log: new MessageLog(isLive) });
   }
 
   apply(event) {
     this.begun ??= event.t;
     this.t = Math.max(this.t, event.t);
     this["on_" + event.type]?.(event, "replica" in event ? this.reporter(event.replica) : null);
+    this.log.add(event);
   }
   reporter(id) {
     if (!this.reporters.has(id)) this.reporters.set(id, { id, status: null, isDown: false, slots: new Map(), inventories: new Map(), heard: [] });
@@ -65,6 +65,12 @@ export class Model {
     return this.isForked ? (this.audit?.accused ?? []).filter((id) => !this.isLiar(id) && !this.reportedLiars.includes(id)) : [];
   }
   isLiar(id) { return this.convictions.some((lie) => lie.accused === id && lie.group === this.group); }
+  // A liar can report that it decided something else. So it takes a verdict to show that agreement broke.
+  get diagramContext() {
+    const guilty = this.group.members.filter((id) => this.isLiar(id) || this.auditedLiars.includes(id));
+    return { log: this.log, group: this.group, witnesses: this.isLive ? this.witnesses : 1, guilty, byzantine: guilty,
+      isBroken: this.isForked || this.audit?.verdict === "violated" };
+  }
 
   // --- one method for each type of event
 
@@ -73,6 +79,7 @@ export class Model {
     this.groups.set(event.name, event);
     if (this.group) this.addNews(event, `Configuration ${event.configuration} begins: ${event.engine.toUpperCase()}, with ${replicas(event.members)}.`);
     this.group = event;
+    this.log = new MessageLog(this.isLive);  // views count from 0 again
     this.newsView = 0;
     this.verdict = null;
     for (const reporter of this.reporters.values()) reporter.slots.clear();  // the liars of two configurations must not add up
@@ -130,10 +137,6 @@ export class Model {
     if (!/^[a-z' ]{1,40}$/.test(event.why) || reporter.left >= event.t - 1000 || !this.group) return;
     reporter.left = event.t;
     this.addNews(event, `Replica ${reporter.id} leaves ${this.isSigned ? "view" : "term"} ${event.view}. Its reason: “${event.why}”.`);
-  }
-  on_sent(event) {
-    if (event.what !== "status") this.messages.push(event);
-    keepLast(this.messages, MAX_MESSAGES);
   }
 
   // A live replica sends all its suites. A recording adds each class, and then each booking.

@@ -14,7 +14,7 @@ function tagsOf(model, { id, status, isDown }) {
     isWitness && "It has stopped voting, because it saw that agreement is at risk.",
     model.auditedLiars.includes(id) && "The audit convicts it.",
     !isWitness && status.waits_for && status.role !== "primary" && status.role !== "backup" && `Waits for ${quoted(status.waits_for)}.`,
-    status.missed > 0 && `${number(status.missed)} of its events were missed.`,
+    status.missed > 0 && `${number(status.missed)} of its events ${status.missed === 1 ? "was" : "were"} missed.`,
   ];
   if (lie && !isPresent) notes.unshift(`A replica with this number lied in configuration ${lie.group.configuration}.`);
   return [isPresent && html("span", { class: "bad" }, lie.isSure || lie.event.proof.areInConflict ? `Lied ${where}. Convicted. ` : `Accused of a lie ${where}. `), notes.filter(Boolean).join(" ")];

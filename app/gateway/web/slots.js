@@ -1,6 +1,5 @@
 // The last slots, each with its votes.
-import { byId, colourOf, counted, html, number, show } from "dashboard/dom.js";
-import { primaryOf } from "dashboard/model.js";
+import { byId, colourOf, counted, html, number, primaryOf, show } from "dashboard/dom.js";
 
 const SHOWN = 7;
 

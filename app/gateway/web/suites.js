@@ -1,5 +1,5 @@
 // The suites of the voyage that was booked last.
-import { byId, html, number, show } from "dashboard/dom.js";
+import { byId, counted, html, number, show } from "dashboard/dom.js";
 
 const MAX_SUITES = 240;
 
@@ -17,8 +17,8 @@ export function drawSuites(model) {
   const suites = [...inventory.suites].slice(0, MAX_SUITES).map(([name, { booking, until }]) => [name, until > 0 && until <= model.t ? "" : booking]);
   const more = inventory.more + inventory.suites.size - suites.length, taken = suites.filter(([, booking]) => booking).length;
   show(byId("voyage"), `Voyage ${inventory.voyage.slice(0, 64)}`);
-  show(byId("suites-hint"), `${taken} of ${more > 0 ? "the first " : ""}${suites.length} suites taken, says replica ${inventory.reporter}`,
-    more > 0 && ` · ${number(more)} more are not drawn`);
+  show(byId("suites-hint"), `${taken} of ${more > 0 ? "the first " : ""}${counted(suites.length, "suite")} taken, says replica ${inventory.reporter}`,
+    more > 0 && ` · ${number(more)} more ${more === 1 ? "is" : "are"} not drawn`);
   show(byId("suites"), suites.map(([name, booking]) =>
     html("li", { class: booking ? "suite taken" : "suite" }, html("b", {}, name.slice(0, 64)), " ", (booking.length > 20 ? booking.slice(0, 19) + "…" : booking) || "free")));
 }

@@ -1,6 +1,5 @@
 // The sentences on top. Each says only what the events show.
-import { byId, capital, counted, duration, html, number, replicas, show } from "dashboard/dom.js";
-import { primaryOf } from "dashboard/model.js";
+import { byId, capital, counted, duration, html, number, primaryOf, replicas, show } from "dashboard/dom.js";
 
 // Each replica's own clock measures the time from the proposal to its proof. The median lies between two honest times
 // only if 2f+1 replicas give one. With fewer, f+1 must agree within a second.

@@ -2,15 +2,22 @@
 
 namespace breakwater {
 
-TraceBuffer::TraceBuffer(ReplicaId self, Clocks clocks, const StateMachine& machine)
+TraceBuffer::TraceBuffer(ReplicaId self, Clocks clocks, const StateMachine& machine, const std::filesystem::path& file)
     : self_(self),
       clocks_(clocks),
       bookings_(dynamic_cast<const booking::BookingMachine*>(&machine)),
       first_(now_ms() * 1000),
       ring_({.usual = kMaxEventsInReport * 3 / 4, .notable = kMaxEventsInReport / 8, .bytes = kMaxEventBytes / 3}),
+      file_(file, std::ios::in | std::ios::ate),  // this mode creates no file
       tracer_(
-          self, events::Tracer::Slots::one_a_second, [this] { return now_ms(); },
-          [this](const events::Event& event) { ring_.add(event, ++last_); }) {}
+          self, file_.is_open() ? events::Tracer::Slots::all : events::Tracer::Slots::one_a_second,
+          [this] { return now_ms(); }, [this](const events::Event& event) { add(event); }) {}
+
+// Each line is written at once, because a scenario kills the process.
+void TraceBuffer::add(const events::Event& event) {
+  ring_.add(event, ++last_);
+  if (file_.is_open()) file_ << events::line_of(event, last_) << std::endl;
+}
 
 std::uint64_t TraceBuffer::now_ms() const {
   return std::chrono::duration_cast<std::chrono::milliseconds>(clocks_.wall().time_since_epoch()).count();

@@ -1,6 +1,9 @@
 // The latest events of a live replica, for a gateway that asks for them with the status.
 #pragma once
 
+#include <filesystem>
+#include <fstream>
+
 #include "app/events/ring_buffer.hpp"
 #include "app/events/tracer.hpp"
 #include "app/node/os/clocks.hpp"
@@ -11,7 +14,10 @@ namespace breakwater {
 // One thread. `machine` must outlive it.
 class TraceBuffer {
  public:
-  TraceBuffer(ReplicaId self, Clocks clocks, const StateMachine& machine);
+  static constexpr const char* kFileName = "trace.jsonl";  // in a replica's data directory
+
+  // If `file` exists, the replica traces every slot, and also appends each event to that file.
+  TraceBuffer(ReplicaId self, Clocks clocks, const StateMachine& machine, const std::filesystem::path& file);
   TraceBuffer(const TraceBuffer&) = delete;
   TraceBuffer& operator=(const TraceBuffer&) = delete;
 
@@ -23,6 +29,7 @@ class TraceBuffer {
 
  private:
   std::uint64_t now_ms() const;
+  void add(const events::Event& event);
 
   const ReplicaId self_;
   Clocks clocks_;
@@ -30,6 +37,7 @@ class TraceBuffer {
   const std::uint64_t first_;
   std::uint64_t last_ = first_ - 1;
   events::RingBuffer ring_;
+  std::ofstream file_;
   events::Tracer tracer_;
 };
 

@@ -1,0 +1,220 @@
+#include "app/events/message_tracer.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <ranges>
+
+#include "pbft/messages.hpp"
+#include "raft/messages.hpp"
+
+namespace breakwater::events {
+
+namespace {
+
+constexpr std::size_t kMaxTopics = 512, kMaxUntracedRecords = 1024, kMaxCarriedSlots = 16;
+constexpr std::size_t kMaxEventsPerPeer = 24, kMaxEventsPerPeerOfAll = 256;  // of one topic
+constexpr std::uint64_t kMaxUnsampledTopicsPerSecond = 3, kMinMsBetweenLies = 10'000;
+
+bool is_about_view_change(std::string_view kind) {
+  return kind.starts_with("view-change") || kind == "new-view" || kind == "pre-vote" ||
+         kind.starts_with("request-vote");
+}
+
+// The batch that the message proposes, votes for, or reports as decided.
+std::optional<Digest> batch_digest_in(const Message& message, std::uint64_t slot) {
+  if (const auto* m = dynamic_cast<const pbft::StatementMessage*>(&message))
+    return m->kind() == pbft::MessageKind::checkpoint ? std::nullopt : std::optional(m->digest());
+  if (const auto* m = dynamic_cast<const raft::AppendEntries*>(&message)) {
+    const std::uint64_t at = slot - m->previous_index.value - 1;
+    return at < m->entries.size() ? std::optional(raft::digest_of(m->entries[at])) : std::nullopt;
+  }
+  if (const auto* m = dynamic_cast<const pbft::DecidedSlot*>(&message)) return m->commits.statement.digest;
+  if (const auto* m = dynamic_cast<const raft::CommittedSlot*>(&message)) return raft::digest_of(m->archived.entry);
+  return std::nullopt;
+}
+
+// A few words about the rest of the message.
+std::string detail_in(const Message& message) {
+  const std::string_view kind = message.name();
+  Numbers signers;
+  if (kind == "append-entries-result")
+    return static_cast<const raft::AppendEntriesResult&>(message).success ? "stored" : "not stored";
+  if (kind == "request-vote-result") {
+    const auto& result = static_cast<const raft::RequestVoteResult&>(message);
+    return std::string(result.pre_vote ? "pre-vote " : "") + (result.granted ? "granted" : "denied");
+  }
+  if (kind == "new-view") {
+    for (const auto& m : static_cast<const pbft::NewView&>(message).body.view_changes)
+      signers.push_back(m->sender().value);
+  } else if (kind == "decided-slot") {
+    for (const auto& entry : static_cast<const pbft::DecidedSlot&>(message).commits.entries)
+      signers.push_back(entry.signer.value);
+  }
+  return signers.empty() ? "" : fmt::format("{}", fmt::join(signers, " "));
+}
+
+// The last slots that a view-change reports as prepared, or that a new-view proposes again.
+std::vector<std::pair<SequenceNumber, Digest>> slots_carried_by(const Message& message) {
+  std::vector<std::pair<SequenceNumber, Digest>> slots;
+  if (const auto* view_change = dynamic_cast<const pbft::ViewChange*>(&message)) {
+    for (const auto& p : view_change->body.prepared | std::views::reverse | std::views::take(kMaxCarriedSlots))
+      slots.emplace_back(p.sequence(), p.digest());
+  } else if (const auto* new_view = dynamic_cast<const pbft::NewView*>(&message)) {
+    for (const auto& p : new_view->body.pre_prepares | std::views::reverse | std::views::take(kMaxCarriedSlots))
+      slots.emplace_back(p.statement.sequence, p.statement.digest);
+  }
+  std::ranges::reverse(slots);
+  return slots;
+}
+
+}  // namespace
+
+std::string short_hex(const Digest& digest) { return to_hex(digest.view().first(6)); }
+
+void MessageTracer::trace(Topic topic) {
+  const auto [entry, is_new] = traced_.try_emplace(topic);
+  if (!is_new) return;
+  for (const Record& record : untraced_) {
+    if (record.topic == topic) emit(record, entry->second);
+  }
+  traced_order_.push_back(topic);
+  if (traced_order_.size() <= kMaxTopics) return;
+  traced_.erase(traced_order_.front());
+  traced_order_.pop_front();
+}
+
+// A liar can make a Raft replica begin any number of terms.
+void MessageTracer::trace_unsampled(Topic topic) {
+  if (traced_.contains(topic)) return;
+  if (const std::uint64_t second = clock_() / 1000; std::exchange(second_, second) != second) traced_in_second_ = 0;
+  if (traced_in_second_++ < kMaxUnsampledTopicsPerSecond) trace(topic);
+}
+
+void MessageTracer::clear() {
+  traced_.clear();
+  traced_order_.clear();
+  untraced_.clear();
+  led_term_.reset();
+}
+
+void MessageTracer::sent(ReplicaId to, const Message& message, const adversary::Delivery& delivery) {
+  const char* const action = delivery.copies == 0 ? "dropped" : delivery.delay_ms > 0 ? "delayed" : "duplicated";
+  const std::string fault = delivery.rule == 0 ? "" : fmt::format("{} by rule {}", action, delivery.rule);
+  add({.type = "sent", .peer = to, .lie = delivery.lie, .fault = delivery.copies == 0 ? "" : fault}, message);
+  if (delivery.copies == 0) lost(to, message, fault);
+}
+
+void MessageTracer::lost(ReplicaId to, const Message& message, const std::string& why) {
+  add({.type = "lost", .peer = to, .fault = why}, message);
+}
+
+void MessageTracer::arrived(ReplicaId from, const Message& message, std::optional<RejectReason> refusal) {
+  if (refusal) add({.type = "refused", .peer = from, .why = name_of(*refusal), .stage = "admission"}, message);
+  else add({.type = "arrived", .peer = from}, message);
+}
+
+void MessageTracer::refused(const Message& message, RejectReason reason) {
+  if (message.sender().value >= Quorums::kIdLimit) return;  // it is only a claim
+  add({.type = "refused", .peer = message.sender(), .why = name_of(reason), .stage = "processing"}, message);
+}
+
+void MessageTracer::executed(const Committed& slot) {
+  add({.type = "quorum",
+       .peer = self_,
+       .kind = "committed",
+       .view = slot.view.value,
+       .topic = {Topic::Kind::slot, slot.sequence.value},
+       .digest = slot.batch != nullptr ? slot.batch->digest : kNullDigest});
+}
+
+// An engine sends a commit when it is prepared, a new-view when it has a quorum of view-changes, and an append when
+// it is elected. So these marks show what the engine did, and not what the paper says.
+void MessageTracer::add_quorum(std::string_view kind, const Record& cause) {
+  if (cause.type != "sent" || cause.author != self_ || !cause.lie.empty()) return;
+  add({.type = "quorum",
+       .peer = self_,
+       .kind = kind,
+       .view = cause.view,
+       .topic = cause.topic,
+       .digest = cause.digest});
+}
+
+void MessageTracer::add(Record record, const Message& message) {
+  record.kind = message.name();
+  if (record.kind == "status") return;
+  const adversary::Subject subject = adversary::subject_of(message);
+  record.author = message.sender();
+  record.view = subject.view.value_or(0);
+  record.detail = detail_in(message);
+  const bool is_sent = record.type == "sent";
+  if (is_about_view_change(record.kind)) {
+    record.topic = {Topic::Kind::view_change, record.view};
+    record.carried = slots_carried_by(message);
+    if (is_sent) trace_unsampled(record.topic);
+    if (record.kind == "new-view") add_quorum("view-change", record);
+    return add(std::move(record));
+  }
+  if (is_sent && record.kind == "append-entries" && record.lie.empty() &&
+      std::exchange(led_term_, record.view) != record.view) {
+    record.topic = {Topic::Kind::view_change, record.view};
+    add_quorum("election", record);
+  }
+  if (!subject.slots) return;
+  const std::uint64_t first = std::max<std::uint64_t>(subject.slots->first, 1), last = subject.slots->last;
+  if (first > last) return;
+  for (std::uint64_t before = std::min<std::uint64_t>(last - first, raft::kMaxEntriesPerAppend - 1) + 1;
+       before-- > 0;) {
+    record.topic = {Topic::Kind::slot, last - before};
+    record.digest = batch_digest_in(message, last - before);
+    if (!record.lie.empty() && (!lie_traced_at_ || clock_() - *lie_traced_at_ >= kMinMsBetweenLies)) {
+      lie_traced_at_ = clock_();
+      trace(record.topic);
+    }
+    if (record.kind == "commit") add_quorum("prepared", record);
+    add(record);
+  }
+}
+
+void MessageTracer::add(Record record) {
+  record.ms = clock_();
+  if (traces_all_) trace(record.topic);
+  if (const auto found = traced_.find(record.topic); found != traced_.end()) return emit(record, found->second);
+  untraced_.push_back(std::move(record));
+  if (untraced_.size() > kMaxUntracedRecords) untraced_.pop_front();
+}
+
+void MessageTracer::emit(const Record& r, Emitted& emitted) const {
+  std::set<std::size_t>& of_peer = emitted[r.peer];
+  if (of_peer.size() >= (traces_all_ ? kMaxEventsPerPeerOfAll : kMaxEventsPerPeer)) return;
+  const std::string digest = r.digest ? short_hex(*r.digest) : "";
+  std::string key = fmt::format("{} {} {} {} {} {} {} {} {} {}", r.type, r.kind, r.author.value, r.view, digest,
+                                r.detail, r.lie, r.fault, r.why, r.stage);
+  Numbers slots;
+  Texts digests;
+  for (const auto& [slot, its_digest] : r.carried) {
+    slots.push_back(slot.value);
+    key += digests.emplace_back(short_hex(its_digest));
+  }
+  if (!of_peer.insert(std::hash<std::string>()(key)).second) return;
+  Event event{std::string(r.type),
+              r.ms,
+              self_,
+              {{"kind", std::string(r.kind)},
+               {"view", r.view},
+               {"slot", r.topic.kind == Topic::Kind::slot ? r.topic.number : 0},
+               {"digest", digest}}};
+  if (r.type == "quorum") return emit_(event);
+  event.fields.insert({{"peer", std::uint64_t{r.peer.value}},
+                       {"author", std::uint64_t{r.author.value}},
+                       {"detail", r.detail},
+                       {"slots", std::move(slots)},
+                       {"digests", std::move(digests)}});
+  if (r.type == "sent") event.fields.insert({{"lie", r.lie}, {"fault", r.fault}});
+  if (r.type == "lost") event.fields.emplace("why", r.fault);
+  if (r.type == "refused") event.fields.insert({{"why", std::string(r.why)}, {"stage", std::string(r.stage)}});
+  emit_(event);
+}
+
+}  // namespace breakwater::events

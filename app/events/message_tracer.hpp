@@ -1,0 +1,80 @@
+// Emits what happens to the messages of one replica, for the slots and view changes that are traced.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <set>
+
+#include "app/events/event.hpp"
+#include "faults/adversary/replica_faults.hpp"
+
+namespace breakwater::events {
+
+// What one message diagram shows.
+struct Topic {
+  enum class Kind : std::uint8_t { slot, view_change } kind;
+  std::uint64_t number;  // of the slot, or of the view that is to begin
+  auto operator<=>(const Topic&) const = default;
+};
+
+// Enough to tell two digests apart, and the same as `log` shows.
+std::string short_hex(const Digest& digest);
+
+// Equal events are emitted once, so retransmissions add none. Messages without a slot or view change, such as
+// heartbeats, give none. Its memory, and the events of each topic and peer, are bounded. One thread.
+class MessageTracer {
+ public:
+  using Clock = std::function<std::uint64_t()>;  // milliseconds since 1970
+  using Sink = std::function<void(const Event&)>;
+
+  MessageTracer(ReplicaId self, bool traces_all, Clock clock, Sink emit)
+      : self_(self), traces_all_(traces_all), clock_(std::move(clock)), emit_(std::move(emit)) {}
+
+  // Also emits the latest events of this topic that came before the call.
+  void trace(Topic topic);
+  void clear();
+
+  void sent(ReplicaId to, const Message& message, const adversary::Delivery& delivery);
+  // Call it after sent(), unless a rule dropped the message.
+  void lost(ReplicaId to, const Message& message, const std::string& why);
+  // `refusal` is the verdict of the cheap checks.
+  void arrived(ReplicaId from, const Message& message, std::optional<RejectReason> refusal);
+  // The authenticator or the engine has rejected a message that had arrived.
+  void refused(const Message& message, RejectReason reason);
+  void executed(const Committed& slot);
+
+ private:
+  // An event before it costs any text. The views are literals.
+  struct Record {
+    std::string_view type;
+    ReplicaId peer;
+    std::string_view why = {}, stage = {};
+    std::string lie = {}, fault = {};
+    std::string_view kind = {};
+    ReplicaId author = {};
+    std::uint64_t ms = 0, view = 0;
+    Topic topic = {};
+    std::optional<Digest> digest = {};
+    std::string detail = {};
+    std::vector<std::pair<SequenceNumber, Digest>> carried = {};
+  };
+  using Emitted = std::map<ReplicaId, std::set<std::size_t>>;  // for each peer, the hashes of the events
+
+  void add(Record record, const Message& message);
+  void add(Record record);
+  void add_quorum(std::string_view kind, const Record& cause);
+  void trace_unsampled(Topic topic);
+  void emit(const Record& record, Emitted& emitted) const;
+
+  const ReplicaId self_;
+  const bool traces_all_;
+  Clock clock_;
+  Sink emit_;
+  std::map<Topic, Emitted> traced_;
+  std::deque<Topic> traced_order_;
+  std::deque<Record> untraced_;  // the latest
+  std::optional<std::uint64_t> led_term_, lie_traced_at_;
+  std::uint64_t second_ = 0, traced_in_second_ = 0;  // limits trace_unsampled()
+};
+
+}  // namespace breakwater::events

@@ -1,0 +1,75 @@
+// A message diagram with its chooser, and the button that saves it.
+import { drawDiagram } from "dashboard/diagram.js";
+import { html, number, show } from "dashboard/dom.js";
+
+const SAVED_WIDTH = 960, SAVED_LANE = 140;
+
+// Returns a rank and a few words. The first topic of the highest rank opens.
+function interestOf(topic, facts, { group, isBroken }) {
+  if (facts.hasConflict && isBroken) return [6, "decided twice"];
+  if (facts.hasLie) return [5, "a lie"];
+  if (facts.spansViews) return [4, group.engine === "raft" ? "more than one term" : "more than one view"];
+  if (facts.hasRule) return [3, "a rule fired"];
+  if (topic.slot === 0) return [facts.isComplete && (group.engine !== "raft" || topic.view > 1) ? 2 : -1, facts.isComplete ? "" : "not completed"];
+  return facts.hasLoss ? [1, "lost messages"] : [facts.isComplete ? 0 : -1, ""];
+}
+
+function choicesOf(context) {
+  const { log, group, witnesses } = context;
+  return [...log.topics.values()].map((topic) => ({ topic, facts: log.factsOf(topic.key) }))
+    .filter(({ facts }) => facts.reporters >= witnesses).sort((a, b) => a.facts.begun - b.facts.begun)
+    .map(({ topic, facts }) => {
+      const [rank, words] = interestOf(topic, facts, context);
+      const name = topic.slot > 0 ? `Slot ${number(topic.slot)}` : group.engine === "raft" ? `Election for term ${topic.view}` : `Change to view ${topic.view}`;
+      return { topic, rank, label: words ? `${name}: ${words}` : name };
+    });
+}
+
+// Fills `parent`. Returns a function that draws from a context, and says whether there is anything to draw. The context
+// is that of drawDiagram(), with the audit's `conflicts`, and the number of `witnesses` that must report a topic.
+export function makeDiagramPanel(parent) {
+  const chooser = html("select", { id: "topic", "aria-label": "Slot or view change" });
+  const figure = html("div", { id: "diagram", tabindex: 0, role: "group", "aria-label": "Message diagram" });
+  let context = null, choices = [], chosen = null, shown = null, drawn = null;
+
+  const diagramAt = (width) => {
+    const conflict = context.conflicts?.find(({ slot }) => slot === shown.topic.slot);
+    return drawDiagram(shown.topic, { ...context, conflict, guilty: conflict?.guilty ?? context.guilty ?? [] }, width);
+  };
+  // If nothing stands out, a recording shows its latest slot. A live page keeps the one that it shows.
+  const mostInteresting = () => {
+    const rank = choices.reduce((best, choice) => Math.max(best, choice.rank), -1), best = choices.filter((choice) => choice.rank === rank);
+    if (context.log.isLive) return best.find(({ topic }) => topic.key === shown?.topic.key) ?? best.at(rank > 0 ? 0 : -1);
+    return best.at(rank > 0 ? 0 : -1);
+  };
+  const draw = () => {
+    choices = choicesOf(context);
+    parent.hidden = choices.length === 0;
+    if (parent.hidden) return false;
+    shown = choices.find(({ topic }) => topic.key === chosen) ?? mostInteresting();
+    show(chooser, choices.map(({ topic, label }) => html("option", { value: topic.key }, label)));
+    chooser.value = shown.topic.key;
+    const state = [context.log, context.log.version, shown.topic.key, figure.clientWidth, context.isBroken, String(context.byzantine)];
+    if (state.some((part, at) => part !== drawn?.[at])) show(figure, diagramAt(figure.clientWidth));
+    drawn = state;
+    return true;
+  };
+  const choose = (key) => ((chosen = key), draw());
+  const save = () => {
+    const width = Math.max(SAVED_WIDTH, 400 + SAVED_LANE * context.group.members.length);
+    const file = new Blob([new XMLSerializer().serializeToString(diagramAt(width)), "\n"], { type: "image/svg+xml" });
+    const link = html("a", { href: URL.createObjectURL(file), download: `${shown.topic.key}.svg` });
+    link.click();
+    setTimeout(() => URL.revokeObjectURL(link.href), 60000);
+  };
+  const button = (id, name, act, label = name) => {
+    const element = html("button", { id, "aria-label": label }, name);
+    element.addEventListener("click", act);
+    return element;
+  };
+  const move = (by) => () => choose((choices[choices.indexOf(shown) + by] ?? shown).topic.key);
+  chooser.addEventListener("change", () => choose(chooser.value));
+  parent.append(html("div", { class: "bar" }, button("earlier", "‹", move(-1), "Earlier"), chooser, button("later", "›", move(1), "Later"),
+    button("save", "Save as SVG", save)), figure);
+  return (latest) => ((context = latest), draw());
+}

@@ -1,0 +1,70 @@
+// The events about messages, sorted by topic. A topic is what one diagram shows: a slot, or the change to a view.
+
+const MAX_LIVE_TOPICS = 150, MAX_TOPIC_EVENTS = 4000, MAX_NOTES = 500;  // the first two are for each replica
+const ABOUT_TOPIC = ["sent", "lost", "arrived", "refused", "quorum", "convicted", "proposed", "heard", "executed", "view_left"];
+
+export const isProposal = (event) => event.kind === "pre-prepare" || event.kind === "append-entries";
+export const keyOf = (slot, view) => (slot > 0 ? `slot-${slot}` : `view-${view}`);
+
+// Each replica's events are kept apart, so a liar pushes out only its own.
+export class MessageLog {
+  constructor(isLive) {
+    Object.assign(this, { isLive, topics: new Map(), keysOf: new Map(), outages: [], notes: [], version: 0 });
+  }
+
+  add(event) {
+    const outage = this.outages.findLast(({ replica }) => replica === event.replica), isDown = outage?.until === Infinity;
+    if (event.type === "down" && !isDown) this.outages.push({ replica: event.replica, from: event.t, until: Infinity });
+    if (isDown && !["down", "lost"].includes(event.type) && event.t > outage.from) outage.until = event.t;
+    if (event.type === "note") this.notes.push(event);
+    for (const list of [this.outages, this.notes]) if (this.isLive && list.length > MAX_NOTES) list.shift();
+    if (!ABOUT_TOPIC.includes(event.type)) return;
+
+    const slot = event.slot ?? 0, view = event.next ?? event.view ?? 0, key = keyOf(slot, view);
+    if (!this.topics.has(key)) this.topics.set(key, { key, slot, view, byReplica: new Map() });
+    const topic = this.topics.get(key);
+    if (!topic.byReplica.has(event.replica)) this.open(topic, event.replica);
+    const events = topic.byReplica.get(event.replica);
+    if (events.length < MAX_TOPIC_EVENTS) events.push(event);
+    topic.facts = null;
+    ++this.version;
+  }
+  // A live page forgets the oldest ordinary slot first.
+  open(topic, replica) {
+    const keys = this.keysOf.get(replica) ?? [];
+    if (this.isLive && keys.length >= MAX_LIVE_TOPICS) {
+      const isOrdinary = (key) => { const { slot } = this.topics.get(key); return slot > 0 && !this.factsOf(key).hasLie; };
+      const [key] = keys.splice(Math.max(0, keys.slice(0, MAX_LIVE_TOPICS / 2).findIndex(isOrdinary)), 1), old = this.topics.get(key);
+      old.byReplica.delete(replica);
+      old.facts = null;
+      if (old.byReplica.size === 0) this.topics.delete(key);
+    }
+    keys.push(topic.key);
+    this.keysOf.set(replica, keys);
+    topic.byReplica.set(replica, []);
+  }
+
+  eventsOf(key) { return [...(this.topics.get(key)?.byReplica.values() ?? [])].flat(); }
+  isDown(replica, t) { return this.outages.some((outage) => outage.replica === replica && outage.from <= t && t < outage.until); }
+
+  // What a chooser needs to know about a topic.
+  factsOf(key) {
+    const topic = this.topics.get(key);
+    if (topic.facts) return topic.facts;
+    const events = this.eventsOf(key), messages = events.filter((event) => "peer" in event), proposals = messages.filter(isProposal);
+    const count = (items, field) => new Set(items.map(field)).size;
+    const commits = events.filter((event) => event.type === "quorum" && event.kind === "committed");
+    const firstCommits = commits.filter((event) => commits.find((other) => other.replica === event.replica) === event);
+    return (topic.facts = {
+      begun: messages.reduce((first, event) => Math.min(first, event.t), Infinity),
+      reporters: count(messages, (event) => event.replica),
+      hasConflict: count(commits, (event) => event.digest) > 1,
+      hasLie: events.some((event) => event.lie || event.type === "convicted") ||
+        count(proposals, (event) => `${event.view} ${event.digest}`) > count(proposals, (event) => event.view),
+      hasRule: messages.some((event) => /\brule \d/.test(event.fault ?? event.why ?? "")),
+      hasLoss: messages.some((event) => event.type === "lost"),
+      spansViews: firstCommits.some((commit) => messages.some((event) => isProposal(event) && event.view < commit.view)),
+      isComplete: events.some((event) => event.type === "quorum"),
+    });
+  }
+}

@@ -1,0 +1,51 @@
+// The report of a scenario (app/scenario/report.cpp): its verdict, rules and steps, and the message diagrams.
+import { makeDiagramPanel } from "dashboard/diagram_panel.js";
+import { byId, capital, counted, html, listed, number, replicas, show } from "dashboard/dom.js";
+import { MessageLog } from "dashboard/message_log.js";
+
+const MAX_FINDINGS = 3;  // of each kind
+const report = JSON.parse(byId("settings").textContent), { group, verdict, byzantine } = report, isRaft = group.engine === "raft";
+const sentence = (text) => capital(text.replace(/\.?$/, "."));
+const judged = (isGood, good, bad) => html("span", { class: isGood ? "good" : "bad" }, isGood ? good : bad);
+
+function drawVerdict() {
+  const { double_sold: sold, conflicts, convicted, differences } = verdict;
+  if (report.title) document.title = report.title;
+  show(byId("when"), `Breakwater · ${report.title || "a scenario"} · ${report.is_simulated ? "in the simulator" : "on real processes"}`);
+  const harm = sold.length === 1 ? `Suite ${sold[0].suite} was sold twice` : sold.length > 1 ? `${counted(sold.length, "suite")} were sold twice`
+    : conflicts.length > 0 ? `Slot ${conflicts[0].slot} was decided twice` : "A promise was broken";
+  show(byId("headline"), judged(verdict.safe, "Safe. ", `Not safe. ${harm}. `), judged(verdict.live, "Live. ", "Not live. "),
+    convicted.length > 0 ? `The audit convicts ${replicas(convicted)}.` : byzantine.length > 0 && "The audit convicts nobody.");
+  show(byId("summary"), `${isRaft ? "Raft" : "PBFT"} with ${group.members.length} replicas survives `,
+    isRaft ? `${number(group.faults)} ${group.faults === 1 ? "crash" : "crashes"}, but no liar. ` : `${counted(group.faults, "liar")}. `,
+    byzantine.length > 0 ? `Here ${replicas(byzantine)} may lie. ` : "Here nobody lies. ",
+    `The run ended at slot ${number(verdict.executed)}, in ${isRaft ? "term" : "view"} ${verdict.view}. `,
+    html("b", {}, judged(differences.length === 0, "All is as the scenario expects.", "This is not what the scenario expects.")),
+    report.source && ` Source: ${sentence(report.source)}`);
+  const findings = [
+    ...differences,
+    ...conflicts.slice(0, MAX_FINDINGS).map(({ slot, stores }) =>
+      `in slot ${slot}, ${Object.values(stores).map((ids, at) => `${replicas(ids)} decided ${at === 0 ? "one batch" : "another"}`).join(", and ")}`),
+    ...sold.slice(0, MAX_FINDINGS).map(({ suite, bookings }) => `suite ${suite} went to bookings ${listed(bookings)}`),
+    verdict.violation,
+    verdict.stalled_at !== null && `while the rules were on, the group got no further than slot ${verdict.stalled_at}`,
+    verdict.why_not_live,
+  ];
+  show(byId("findings"), findings.filter(Boolean).map((finding) => html("li", {}, sentence(finding))));
+}
+
+function drawList(id, items, outcomeOf) {
+  byId(id).parentNode.hidden = items.length === 0;
+  show(byId(id), items.map((item) => html("li", {}, sentence(item.text), " ", outcomeOf(item))));
+}
+
+drawVerdict();
+drawList("rules", report.rules, ({ fired }) => html("b", { class: fired ? "" : "bad" }, fired ? `It fired ${fired === 1 ? "once" : counted(fired, "time")}.` : "It never fired."));
+drawList("steps", report.steps, ({ done }) => !done && html("b", { class: "bad" }, "It never happened."));
+if (report.is_cut) show(byId("messages-hint"), "the run was too long, so only its beginning is here");
+
+const log = new MessageLog(false), drawPanel = makeDiagramPanel(byId("messages"));
+for (const line of byId("events").textContent.split("\n")) if (line) log.add(JSON.parse(line));
+const draw = () => drawPanel({ log, group, byzantine, witnesses: 1, isBroken: !verdict.safe, conflicts: verdict.conflicts, guilty: verdict.convicted });
+addEventListener("resize", draw);
+draw();

@@ -1,0 +1,24 @@
+// The report of a scenario: one HTML page that needs no other file (docs/dashboard.md).
+#pragma once
+
+#include <filesystem>
+
+#include "app/events/event.hpp"
+#include "faults/scenario/file.hpp"
+#include "faults/scenario/play.hpp"
+
+namespace breakwater::scenario {
+
+// The page has the verdict, the rules with their counts, the steps, and the message diagrams. `events` come from a
+// SimTracer (app/scenario/sim_tracer.hpp) or from read_trace(). Each replica's events must be in their order; the
+// replicas may follow each other in any order.
+std::string html_report(const Scenario& scenario, const Verdict& verdict, Target target,
+                        const std::vector<events::Event>& events);
+
+// A real replica in a cluster with fault injection traces every slot, if its data directory (replica-N) has a trace
+// file. begin_trace() makes that file empty; call it before the replica first starts. read_trace() appends the file's
+// events to `events`; call it when the replica has stopped.
+void begin_trace(const std::filesystem::path& data_dir);
+void read_trace(const std::filesystem::path& data_dir, std::vector<events::Event>& events);
+
+}  // namespace breakwater::scenario
