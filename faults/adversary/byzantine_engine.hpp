@@ -7,11 +7,12 @@
 
 namespace breakwater::adversary {
 
-// Persists and executes exactly what the correct engine does. One thread.
-class ByzantineEngine : public Engine {
+// Passes every call on. One thread.
+class ForwardingEngine : public Engine {
  public:
-  ByzantineEngine(std::unique_ptr<Engine> correct, const Strategy& strategy, ReplicaId self, const Quorums& quorums)
-      : correct_(std::move(correct)), from_(strategy.from), self_(self), quorums_(quorums) {}
+  explicit ForwardingEngine(std::unique_ptr<Engine> correct) : correct_(std::move(correct)) {}
+  // Gives the wrapped engine back. No other call may follow.
+  virtual std::unique_ptr<Engine> unwrap() { return std::move(correct_); }
 
   std::optional<RejectReason> admit(const Message& message) const override { return correct_->admit(message); }
   std::optional<RejectReason> admit(const RequestHead& request) const override { return correct_->admit(request); }
@@ -26,10 +27,7 @@ class ByzantineEngine : public Engine {
   void set_timing(const Timing& timing) override { correct_->set_timing(timing); }
   bool is_single_use(const Message& message) const override { return correct_->is_single_use(message); }
   bool pay_debt(const Request& request) override { return correct_->pay_debt(request); }
-  void step(Verified<MessagePtr> message) override {
-    observe(*message);
-    correct_->step(std::move(message));
-  }
+  void step(Verified<MessagePtr> message) override { correct_->step(std::move(message)); }
   void convict(Verified<ProvableFault> provable_fault) override { correct_->convict(std::move(provable_fault)); }
   void on_unprovable_fault(Verified<UnprovableFault> unprovable_fault) override {
     correct_->on_unprovable_fault(std::move(unprovable_fault));
@@ -49,7 +47,22 @@ class ByzantineEngine : public Engine {
   std::optional<OpenSlot> open_slot() const override { return correct_->open_slot(); }
   std::optional<ReplicaId> redirect() const override { return correct_->redirect(); }
   std::vector<Held> held() const override { return correct_->held(); }
+  Ready finish_round() override { return correct_->finish_round(); }
 
+ protected:
+  std::unique_ptr<Engine> correct_;
+};
+
+// Persists and executes exactly what the correct engine does. One thread.
+class ByzantineEngine : public ForwardingEngine {
+ public:
+  ByzantineEngine(std::unique_ptr<Engine> correct, const Strategy& strategy, ReplicaId self, const Quorums& quorums)
+      : ForwardingEngine(std::move(correct)), from_(strategy.from), self_(self), quorums_(quorums) {}
+
+  void step(Verified<MessagePtr> message) override {
+    observe(*message);
+    correct_->step(std::move(message));
+  }
   Ready finish_round() final {
     Ready ready = correct_->finish_round();
     if (!is_active_) is_active_ = correct_->status().chosen.next() >= from_;
@@ -86,13 +99,7 @@ class ByzantineEngine : public Engine {
     std::erase(others, self_);
     return others;
   }
-  // The later half of the other replicas, including the one in the middle, gets the conflicting message.
-  bool gets_conflicting_message(ReplicaId other) const {
-    const std::uint32_t place = quorums_.place_of(other) - (other > self_ ? 1 : 0);
-    return place >= (quorums_.n - 1) / 2;
-  }
 
-  const std::unique_ptr<Engine> correct_;
   const SequenceNumber from_;
   const ReplicaId self_;
 
@@ -100,5 +107,19 @@ class ByzantineEngine : public Engine {
   const Quorums quorums_;
   bool is_active_ = false;
 };
+
+// Only ReplicaFaults calls these three.
+//
+// Wraps `correct` in a lying engine. The liar changes only outgoing messages, and persists what the correct engine
+// persists. It is deterministic. `signer` must outlive it and signs only as this replica. Returns `correct` itself if
+// the strategy lies only to clients.
+std::unique_ptr<Engine> decorate(std::unique_ptr<Engine> correct, const Strategy& strategy, const pbft::Config& config,
+                                 Signer& signer);
+// The same for Raft, where nothing is signed. If only a leader can tell the lie, the liar first gets itself elected.
+std::unique_ptr<Engine> decorate(std::unique_ptr<Engine> correct, const Strategy& strategy, const raft::Config& config);
+
+// Returns a sender that lies to clients or to replicas that fetch state, or null if the strategy has no such lies.
+// `honest` must outlive the sender.
+std::unique_ptr<MessageSender> decorate_sender(MessageSender& honest, const Strategy& strategy);
 
 }  // namespace breakwater::adversary

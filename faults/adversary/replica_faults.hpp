@@ -10,6 +10,9 @@ namespace breakwater::adversary {
 struct Delivery {
   std::uint32_t copies = 1;  // 0: it is dropped
   std::uint64_t delay_ms = 0;
+  // For traces.
+  std::size_t rule = 0;  // the rule that drops it, or else the last one that applies, counted from 1; 0: none
+  std::string lie = {};  // "rule 2" or "strategy forge", if the correct engine did not send this message
 };
 
 // Strategy and rules may change between any two rounds. It must outlive what decorate() returns. One thread.
@@ -37,9 +40,21 @@ class ReplicaFaults {
   Delivery delivery(ReplicaId to, const Message& message);
 
  private:
+  class HonestOutput;
+  class SwitchingEngine;
+  class SwitchingSender;
+  std::string cause_of_lie(ReplicaId to, const Message& message) const;
+  bool has_lies() const;
+  bool must_lead() const;
+
   const ReplicaId self_;
   std::optional<Strategy> strategy_;
+  std::vector<Rule> rules_;
+  std::set<ReplicaId> byzantine_;
   std::vector<std::uint64_t> fired_;
+  std::set<MessagePtr> honest_;                            // what the correct engine sends in this round
+  std::vector<MessagePtr> lies_;                           // the other messages of the latest round
+  std::uint64_t strategy_changes_ = 0, rule_changes_ = 0;  // the wrappers compare them with what they have seen
 };
 
 }  // namespace breakwater::adversary

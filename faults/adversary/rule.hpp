@@ -18,7 +18,16 @@ struct Range {
 // The network may drop, delay or duplicate any message. Only a Byzantine sender may equivocate or mutate.
 enum class Action : std::uint8_t { drop, delay, duplicate, equivocate, mutate };
 
+// The view and the slots that a message is about. An append-entries is about the entries that it carries.
+struct Subject {
+  std::optional<std::uint64_t> view;
+  std::optional<Range> slots;
+};
+Subject subject_of(const Message& message);
+
 // An empty set or an absent range matches everything. A range never matches a message that has no view or no slot.
+// To equivocate is to tell replicas different things, so without `to` only the later half of the correct replicas gets
+// the other message.
 struct Rule {
   std::set<ReplicaId> from = {}, to = {};
   std::set<std::string, std::less<>> messages = {};  // as Message::name() gives them
@@ -30,6 +39,8 @@ struct Rule {
   std::optional<std::uint64_t> value = {};  // for mutate: replaces the field
 
   bool is_lie() const { return action == Action::equivocate || action == Action::mutate; }
+  // Checks all conditions but `to`.
+  bool matches(ReplicaId sender, std::string_view message, const Subject& subject) const;
   bool operator==(const Rule&) const = default;
 };
 
@@ -37,16 +48,13 @@ struct Rule {
 struct MessageType {
   std::string_view name;
   bool has_view, has_slot, can_equivocate;
+  // A list counts as its length, a flag as 0 or 1, and `time` is in microseconds. A digest of 0 is the null request.
   std::vector<std::string_view> mutable_fields;
+
+  // Returns the mutable field with this name or a synonym of it, such as "slot" for "sequence".
+  std::optional<std::string_view> field(std::string_view spelled) const;
 };
 // Every kind of message between the replicas of such a group.
 std::span<const MessageType> message_types(ProtocolKind protocol);
-
-// The view and the slots that a message is about. An append-entries is about the entries that it carries.
-struct Subject {
-  std::optional<std::uint64_t> view;
-  std::optional<Range> slots;
-};
-Subject subject_of(const Message& message);
 
 }  // namespace breakwater::adversary

@@ -4,8 +4,12 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <limits>
+#include <utility>
+
+#include "faults/adversary/rule_engine.hpp"
 
 namespace breakwater::adversary {
 
@@ -13,93 +17,96 @@ namespace breakwater::adversary {
 using EngineMaker = std::unique_ptr<Engine>(std::unique_ptr<Engine>, const Strategy&, const pbft::Config&, Signer&);
 using RaftMaker = std::unique_ptr<Engine>(std::unique_ptr<Engine>, const Strategy&, const raft::Config&);
 using SenderMaker = std::unique_ptr<MessageSender>(MessageSender&, const Strategy&);
-EngineMaker make_equivocator, make_silent, make_forger, make_double_voter, make_corrupter, make_replayer, make_slow,
-    make_censor, make_favourer, make_aloof, make_bad_checkpointer, make_bad_view_changer, make_bad_new_viewer,
-    make_view_flooder, make_colluder, make_bad_voter, make_view_change_stuffer, make_far_behind, make_accuser,
-    make_false_requester, make_random;
-RaftMaker make_raft_equivocator, make_raft_silent, make_raft_slow, make_raft_censor, make_raft_forger,
-    make_raft_double_voter, make_raft_bad_candidate, make_raft_false_leader, make_raft_term_flooder, make_raft_replayer,
-    make_raft_corrupter, make_raft_false_requester, make_raft_random;
+EngineMaker make_silent, make_forger, make_corrupter, make_replayer, make_slow, make_censor, make_favourer, make_aloof,
+    make_bad_view_changer, make_bad_new_viewer, make_view_flooder, make_bad_voter, make_view_change_stuffer,
+    make_far_behind, make_accuser, make_false_requester, make_random;
+RaftMaker make_raft_silent, make_raft_slow, make_raft_censor, make_raft_forger, make_raft_bad_candidate,
+    make_raft_false_leader, make_raft_term_flooder, make_raft_replayer, make_raft_corrupter, make_raft_false_requester,
+    make_raft_random;
 SenderMaker make_false_reply_sender, make_silent_sender, make_random_sender, make_bad_donor_sender;
-// Not a lie by itself: gets the replica elected, for lies that only a leader can tell.
-RaftMaker make_raft_campaigner;
 
 namespace {
 
-// The option that a strategy takes in addition to `from`.
-struct Option {
-  std::string_view key;   // empty: there is none
-  std::string_view form;  // the form of the value, for error messages
-};
 constexpr std::string_view kClient = "client";
 constexpr std::string_view kWith = "with";  // replicas, as "1" or "1+4": a bit per id
 
-// To add a strategy, write a file for it, name its function above, and add a row here.
+// To add a strategy, add a row here. If no rule can express it, write a file for it and name its function above.
 struct Entry {
-  std::string_view name;
-  EngineMaker* pbft;            // null: the PBFT engine is honest
-  RaftMaker* raft;              // null: the Raft engine is honest
-  SenderMaker* message_sender;  // for what no engine sends (answers to clients, archived slots, state); null: honest
-  Option option = {};
-  bool campaigns = true;              // in a Raft group, the liar must be the leader
+  std::string_view name, summary;
+  std::string_view option = {};                      // what it takes in addition to `from`, as KEY=FORM
+  std::array<std::string_view, 4> equivocates = {};  // the strategy is a rule that equivocates on these messages
+  EngineMaker* pbft = nullptr;
+  RaftMaker* raft = nullptr;
+  SenderMaker* sender = nullptr;      // for what no engine sends: answers to clients, archived slots, state
+  bool campaigns = false;             // in a Raft group, the liar must be the leader
   std::string_view not_in_raft = {};  // why the strategy cannot be used in a Raft group
+
+  std::string_view key() const { return option.substr(0, option.find('=')); }
 };
+// clang-format off
 constexpr Entry kStrategies[] = {
-    {"equivocate", make_equivocator, make_raft_equivocator, nullptr},
-    {"silent", make_silent, make_raft_silent, make_silent_sender},
-    {"slow", make_slow, make_raft_slow, nullptr, {"delay_ms", "MILLISECONDS"}},
-    {"censor", make_censor, make_raft_censor, nullptr, {kClient, "desk-N"}},
-    {"leave-out",
-     make_censor,
-     nullptr,
-     nullptr,
-     {"every", "NUMBER"},
-     true,
-     "a leader that leaves out one request starves its client, as 'censor' does"},
-    {"favour",
-     make_favourer,
-     nullptr,
-     nullptr,
-     {kClient, "desk-N"},
-     true,
-     "nobody would replace its leader, as with 'censor'"},
-    {"aloof", make_aloof, nullptr, nullptr, {}, true, "its followers pass no requests on"},
-    {"forge", make_forger, make_raft_forger, nullptr},
-    {"double-vote", make_double_voter, make_raft_double_voter, nullptr, {}, false},
-    {"bad-checkpoint", make_bad_checkpointer, nullptr, nullptr, {}, false, "its replicas sign no state"},
-    {"bad-view-change", make_bad_view_changer, make_raft_bad_candidate, nullptr},
-    {"bad-new-view", make_bad_new_viewer, make_raft_false_leader, nullptr, {}, false},
-    {"view-flood", make_view_flooder, make_raft_term_flooder, nullptr, {}, false},
-    {"replay", make_replayer, make_raft_replayer, nullptr},
-    {"lie-to-clients", nullptr, nullptr, make_false_reply_sender},
-    {"bad-transfer", nullptr, nullptr, make_bad_donor_sender, {}, false},
-    {"corrupt", make_corrupter, make_raft_corrupter, nullptr},
-    {"collude",
-     make_colluder,
-     nullptr,
-     nullptr,
-     {kWith, "ID+ID+..."},
-     false,
-     "one liar is enough to break Raft, and needs no accomplice"},
-    {"bad-votes", make_bad_voter, nullptr, nullptr, {"kb_per_s", "KILOBYTES"}, false, "its replicas sign nothing"},
-    {"stuffed-view-changes",
-     make_view_change_stuffer,
-     nullptr,
-     nullptr,
-     {"pause_ms", "MILLISECONDS"},
-     false,
-     "its candidates prove nothing"},
-    {"far-behind",
-     make_far_behind,
-     nullptr,
-     nullptr,
-     {},
-     false,
-     "its replicas report their progress only to the leader"},
-    {"accuse", make_accuser, nullptr, nullptr, {}, false, "its replicas accuse nobody"},
-    {"false-requests", make_false_requester, make_raft_false_requester, nullptr, {}, false},
-    {"random", make_random, make_raft_random, make_random_sender, {"seed", "NUMBER"}},
+    {.name = "equivocate", .summary = "proposes different batches for one slot; as a backup, sends conflicting votes",
+     .equivocates = {"pre-prepare", "prepare", "commit", "append-entries"}, .campaigns = true},
+    {.name = "silent", .summary = "sends nothing",
+     .pbft = make_silent, .raft = make_raft_silent, .sender = make_silent_sender, .campaigns = true},
+    {.name = "slow", .summary = "delays each proposal", .option = "delay_ms=MILLISECONDS",
+     .pbft = make_slow, .raft = make_raft_slow, .campaigns = true},
+    {.name = "censor", .summary = "never proposes one client's requests", .option = "client=desk-N",
+     .pbft = make_censor, .raft = make_raft_censor, .campaigns = true},
+    {.name = "leave-out", .summary = "skips every Nth request of each client", .option = "every=NUMBER",
+     .pbft = make_censor, .not_in_raft = "a leader that leaves out one request starves its client, as 'censor' does"},
+    {.name = "favour", .summary = "serves one client at once, and the others once a second", .option = "client=desk-N",
+     .pbft = make_favourer, .not_in_raft = "nobody would replace its leader, as with 'censor'"},
+    {.name = "aloof", .summary = "orders only the requests that a backup relays",
+     .pbft = make_aloof, .not_in_raft = "its followers pass no requests on"},
+    {.name = "forge", .summary = "edits or invents a client's command",
+     .pbft = make_forger, .raft = make_raft_forger, .campaigns = true},
+    {.name = "double-vote", .summary = "votes for two batches in one slot, or for two candidates in one term",
+     .equivocates = {"prepare", "commit", "request-vote-result"}},
+    {.name = "bad-checkpoint", .summary = "signs false state roots for some replicas",
+     .equivocates = {"checkpoint"}, .not_in_raft = "its replicas sign no state"},
+    {.name = "bad-view-change", .summary = "lies about its log when it leaves a view",
+     .pbft = make_bad_view_changer, .raft = make_raft_bad_candidate, .campaigns = true},
+    {.name = "bad-new-view", .summary = "begins a view that it has no right to, or omits a batch from it",
+     .pbft = make_bad_new_viewer, .raft = make_raft_false_leader},
+    {.name = "view-flood", .summary = "asks for views far ahead",
+     .pbft = make_view_flooder, .raft = make_raft_term_flooder},
+    {.name = "replay", .summary = "sends old messages again",
+     .pbft = make_replayer, .raft = make_raft_replayer, .campaigns = true},
+    {.name = "lie-to-clients", .summary = "gives clients wrong answers",
+     .sender = make_false_reply_sender, .campaigns = true},
+    {.name = "bad-transfer", .summary = "serves wrong state, or none, to a replica that catches up",
+     .sender = make_bad_donor_sender},
+    {.name = "corrupt", .summary = "flips bits in its messages",
+     .pbft = make_corrupter, .raft = make_raft_corrupter, .campaigns = true},
+    {.name = "collude", .summary = "equivocates together with the named replicas when two requests race",
+     .option = "with=ID+ID+...", .equivocates = {"pre-prepare", "prepare", "commit"},
+     .not_in_raft = "one liar is enough to break Raft, and needs no accomplice"},
+    {.name = "bad-votes", .summary = "floods the other replicas with bad signatures", .option = "kb_per_s=KILOBYTES",
+     .pbft = make_bad_voter, .not_in_raft = "its replicas sign nothing"},
+    {.name = "stuffed-view-changes", .summary = "sends large, valid view-changes", .option = "pause_ms=MILLISECONDS",
+     .pbft = make_view_change_stuffer, .not_in_raft = "its candidates prove nothing"},
+    {.name = "far-behind", .summary = "keeps claiming to have decided nothing",
+     .pbft = make_far_behind, .not_in_raft = "its replicas report their progress only to the leader"},
+    {.name = "accuse", .summary = "hides its votes from the primary, and suspects it",
+     .pbft = make_accuser, .not_in_raft = "its replicas accuse nobody"},
+    {.name = "false-requests", .summary = "asks for state that does not exist",
+     .pbft = make_false_requester, .raft = make_raft_false_requester},
+    {.name = "random", .summary = "drops, repeats or changes a third of its messages", .option = "seed=NUMBER",
+     .pbft = make_random, .raft = make_raft_random, .sender = make_random_sender, .campaigns = true},
 };
+// clang-format on
+
+// The caller guarantees that the strategy is a rule.
+Lies lies_of(const Entry& entry, const Strategy& strategy, ReplicaId self) {
+  Rule rule{.messages = {entry.equivocates.begin(), entry.equivocates.end()}, .action = Action::equivocate};
+  if (strategy.from.value > 0) rule.slot = Range{.first = strategy.from.value};
+  Lies lies{.rules = {std::move(rule)}, .byzantine = {self}, .only_in_races = entry.key() == kWith};
+  for (std::uint32_t id = 0; id < Quorums::kIdLimit; ++id) {
+    if ((strategy.own_option.value_or(0) >> id & 1) != 0) lies.byzantine.emplace(id);
+  }
+  return lies;
+}
 
 const Entry* find(std::string_view name) {
   const auto it = std::ranges::find(kStrategies, name, &Entry::name);
@@ -141,13 +148,13 @@ std::optional<std::uint64_t> parse_replicas(std::string_view text) {
 }
 
 // Reads one "key=value" into `strategy`. Returns false if the strategy does not take this option.
-bool take_option(Strategy& strategy, const Option& own, std::string_view option) {
+bool take_option(Strategy& strategy, const Entry& entry, std::string_view option) {
   const std::string_view key = option.substr(0, option.find('='));
   const std::string_view value = key.size() < option.size() ? option.substr(key.size() + 1) : "";
   const std::optional<std::uint64_t> number = key == kClient ? parse_client(value)
                                               : key == kWith ? parse_replicas(value)
                                                              : parse_number(value);
-  const bool is_own = !own.key.empty() && key == own.key;
+  const bool is_own = !entry.option.empty() && key == entry.key();
   if (!number || (key != "from" && !is_own) || !strategy.options.emplace(key, value).second) return false;
   if (is_own) {
     strategy.own_option = number;
@@ -157,9 +164,9 @@ bool take_option(Strategy& strategy, const Option& own, std::string_view option)
   return true;
 }
 
-std::string known_options(const Option& own) {
-  if (own.key.empty()) return "its option is from=SEQUENCE";
-  return fmt::format("its options are from=SEQUENCE and {}={}", own.key, own.form);
+std::string known_options(const Entry& entry) {
+  if (entry.option.empty()) return "its option is from=SEQUENCE";
+  return fmt::format("its options are from=SEQUENCE and {}", entry.option);
 }
 
 }  // namespace
@@ -170,6 +177,14 @@ std::vector<std::string_view> strategy_names(ProtocolKind group) {
     if (is_known(entry, group)) names.push_back(entry.name);
   }
   return names;
+}
+
+std::vector<StrategyDescription> strategy_descriptions() {
+  std::vector<StrategyDescription> descriptions;
+  for (const Entry& entry : kStrategies) {
+    descriptions.push_back({entry.name, entry.summary, entry.option, is_known(entry, ProtocolKind::raft)});
+  }
+  return descriptions;
 }
 
 std::expected<Strategy, std::string> parse_strategy(std::string_view text, ProtocolKind group) {
@@ -191,9 +206,9 @@ std::expected<Strategy, std::string> parse_strategy(std::string_view text, Proto
     const std::string_view option = rest.substr(0, comma);
     more = comma != std::string_view::npos;
     if (more) rest.remove_prefix(comma + 1);
-    if (!take_option(strategy, entry->option, option)) {
+    if (!take_option(strategy, *entry, option)) {
       return std::unexpected(
-          fmt::format("strategy '{}' does not take '{}'; {}", strategy.name, option, known_options(entry->option)));
+          fmt::format("strategy '{}' does not take '{}'; {}", strategy.name, option, known_options(*entry)));
     }
   }
   return strategy;
@@ -202,21 +217,29 @@ std::expected<Strategy, std::string> parse_strategy(std::string_view text, Proto
 std::unique_ptr<Engine> decorate(std::unique_ptr<Engine> correct, const Strategy& strategy, const pbft::Config& config,
                                  Signer& signer) {
   const Entry* entry = find(strategy.name);
-  if (entry == nullptr || entry->pbft == nullptr) return correct;
-  return entry->pbft(std::move(correct), strategy, config, signer);
+  if (entry == nullptr) return correct;
+  if (entry->pbft != nullptr) return entry->pbft(std::move(correct), strategy, config, signer);
+  if (entry->equivocates.front().empty()) return correct;
+  return make_rule_engine(std::move(correct), lies_of(*entry, strategy, config.self), config, signer);
 }
 
 std::unique_ptr<Engine> decorate(std::unique_ptr<Engine> correct, const Strategy& strategy,
                                  const raft::Config& config) {
   const Entry* entry = find(strategy.name);
-  if (entry == nullptr) return correct;
-  if (entry->campaigns) correct = make_raft_campaigner(std::move(correct), strategy, config);
-  return entry->raft == nullptr ? std::move(correct) : entry->raft(std::move(correct), strategy, config);
+  if (entry == nullptr || !is_known(*entry, ProtocolKind::raft)) return correct;
+  if (entry->campaigns) correct = make_campaigner(std::move(correct), config, strategy.deposes);
+  if (entry->raft != nullptr) return entry->raft(std::move(correct), strategy, config);
+  if (entry->equivocates.front().empty()) return correct;
+  Lies lies = lies_of(*entry, strategy, config.self);
+  lies.waits = false;  // nobody replaces this leader, so every later request would wait too
+  // A vote has no slot that the rule could match.
+  if (!entry->campaigns) lies.begins = std::exchange(lies.rules.front().slot, {}).value_or(Range{}).first;
+  return make_rule_engine(std::move(correct), std::move(lies), config);
 }
 
 std::unique_ptr<MessageSender> decorate_sender(MessageSender& honest, const Strategy& strategy) {
   const Entry* entry = find(strategy.name);
-  return entry == nullptr || entry->message_sender == nullptr ? nullptr : entry->message_sender(honest, strategy);
+  return entry == nullptr || entry->sender == nullptr ? nullptr : entry->sender(honest, strategy);
 }
 
 }  // namespace breakwater::adversary

@@ -1,4 +1,4 @@
-// Byzantine strategies: small decorators around a correct engine's outbox and inbox, or around its answers to clients.
+// The ready-made Byzantine strategies, by name. ReplicaFaults (faults/adversary/replica_faults.hpp) plays them.
 #pragma once
 
 #include <expected>
@@ -27,25 +27,23 @@ struct Strategy {
   SequenceNumber from;                         // option `from`: honest before this slot
   std::optional<std::uint64_t> own_option;     // the value of this strategy's own option, if given
   std::uint64_t tick_ms = 10;                  // the length of the replica's tick; never 0
+  bool deposes = false;                        // under Raft: a liar that must lead deposes the leader first
   std::string text;                            // the full argument, for the log and the status
 };
 
 // The strategies that can be used in this kind of group.
 std::vector<std::string_view> strategy_names(ProtocolKind group = ProtocolKind::pbft);
 
+// One strategy, as `fault list` explains it. The texts live as long as the program.
+struct StrategyDescription {
+  std::string_view name;
+  std::string_view summary;  // what the replica does, as one plain line without a full stop
+  std::string_view option;   // such as "delay_ms=MILLISECONDS"; empty if it takes only from=SEQUENCE, as all do
+  bool in_raft;              // every strategy applies to PBFT
+};
+std::vector<StrategyDescription> strategy_descriptions();
+
 // The error is one line that names the problem and lists the valid names.
 std::expected<Strategy, std::string> parse_strategy(std::string_view text, ProtocolKind group = ProtocolKind::pbft);
-
-// Wraps `correct` in a lying engine. The liar changes only outgoing messages, and persists what the correct engine
-// persists. It is deterministic. `signer` must outlive it and signs only as this replica. Returns `correct` itself if
-// the strategy lies only to clients.
-std::unique_ptr<Engine> decorate(std::unique_ptr<Engine> correct, const Strategy& strategy, const pbft::Config& config,
-                                 Signer& signer);
-// The same for Raft, where nothing is signed. If only a leader can tell the lie, the liar first gets itself elected.
-std::unique_ptr<Engine> decorate(std::unique_ptr<Engine> correct, const Strategy& strategy, const raft::Config& config);
-
-// Returns a sender that lies to clients or to replicas that fetch state, or null if the strategy has no such lies.
-// `honest` must outlive the sender.
-std::unique_ptr<MessageSender> decorate_sender(MessageSender& honest, const Strategy& strategy);
 
 }  // namespace breakwater::adversary

@@ -1,49 +1,186 @@
-// A primary that tells one half of the backups one thing, and the other half another (hazard 1).
+// How PBFT replicas equivocate, alone or together (hazards 1, 10, 16 and 20).
+//
+// A lying primary signs one other batch for a slot: the same requests in reverse, or a single request a microsecond
+// later. It sends each accomplice the header of that proposal too, because a prepare must carry the primary's
+// signature. Every equivocating vote in that slot is then for the other batch. The liars have no other channel.
 #include <algorithm>
+#include <utility>
 
-#include "crypto/batch.hpp"
-#include "faults/adversary/pbft/adversary.hpp"
+#include "faults/adversary/rule_engine.hpp"
 
 namespace breakwater::adversary {
 
 namespace {
 
-class Equivocator final : public PbftAdversary {
+class PbftRuleEngine final : public RuleEngine {
  public:
-  using PbftAdversary::PbftAdversary;
+  PbftRuleEngine(std::unique_ptr<Engine> correct, Lies lies, const pbft::Config& config, Signer& signer)
+      : RuleEngine(std::move(correct), std::move(lies), ProtocolKind::pbft, config.self, config.quorums,
+                   config.view_change_timeout_ticks),
+        config_(config),
+        signer_(config_, signer) {}
+
+  std::optional<RejectReason> admit(const Message& message) const override {
+    return is_other_header(message) ? std::nullopt : RuleEngine::admit(message);
+  }
+  using RuleEngine::admit;
+
+  // The correct engine sees only one branch of a fork. It never gets its own lies back, or a proof against a liar.
+  void step(Verified<MessagePtr> message) override {
+    if ((*message)->sender() == self_ || betrays(**message)) return;
+    const pbft::StatementMessage* const m = in_normal_case(**message);
+    Fork* const fork = m == nullptr ? nullptr : fork_of(*m);
+    if (fork == nullptr) return RuleEngine::step(std::move(message));
+    const auto* const proposal = dynamic_cast<const pbft::PrePrepare*>(m);
+    if (is_other_header(*m)) {
+      fork->other = std::make_shared<pbft::PrePrepare>(*proposal);
+    } else {
+      if (proposal != nullptr && !fork->followed) fork->followed = m->digest();
+      if (proposal != nullptr && !can_fork(*proposal)) fork->due_tick = 0;
+      fork->held.push_back(std::move(message));
+    }
+    release(*fork);
+  }
+  void tick(AgreedTime wall_clock) override {
+    RuleEngine::tick(wall_clock);
+    for (auto& [place, fork] : forks_) release(fork);
+  }
 
  protected:
-  // Each half gets its proposal together with a commit. If a quorum were one vote smaller, both would be decided.
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
-    const auto proposal = own_proposal(outbound);
-    if (proposal == nullptr) return out.push_back(std::move(outbound));
-    const BatchPtr other = variant(proposal->batch, proposal->sequence());
-    const auto conflicting =
-        std::make_shared<pbft::PrePrepare>(sign(StatementKind::pre_prepare, *proposal, other->digest), other);
-    for (const ReplicaId backup : recipients(outbound)) {
-      const auto& sent = gets_conflicting_message(backup) ? conflicting : proposal;
-      out.push_back({backup, sent, outbound.after});
-      out.push_back(
-          {backup, std::make_shared<pbft::Commit>(sign(StatementKind::commit, *sent, sent->digest())), outbound.after});
+    if (betrays(*outbound.message)) return;
+    const pbft::StatementMessage* const m = in_normal_case(*outbound.message);
+    Fork* const fork = m == nullptr || m->sender() != self_ ? nullptr : fork_of(*m);
+    if (fork == nullptr) return RuleEngine::rewrite(std::move(outbound), out);
+    if (const auto* proposal = dynamic_cast<const pbft::PrePrepare*>(m)) propose_twice(*proposal, *fork, outbound, out);
+    RuleEngine::rewrite(outbound, out);
+    // The correct engine may never be prepared. So a liar commits at once, and each side gets all that it needs.
+    if (fork->other != nullptr && m->kind() != pbft::MessageKind::commit &&
+        equivocates(self_, "commit", m->view(), m->sequence())) {
+      const auto commit = std::make_shared<pbft::Commit>(sign(StatementKind::commit, *m, m->digest()));
+      RuleEngine::rewrite({outbound.to, commit, outbound.after}, out);
     }
   }
 
- private:
-  // Changes the order, the set of requests, or the time, in turn. A batch of one request can only differ in time.
-  static BatchPtr variant(const BatchPtr& batch, SequenceNumber n) {
-    std::vector<RequestPtr> requests = batch->requests;
-    const std::uint64_t turn = requests.size() == 1 ? 2 : n.value % 3;
-    if (turn == 0) std::ranges::reverse(requests);
-    if (turn == 1) requests.pop_back();
-    return make_batch(turn == 2 ? batch->time.next() : batch->time, std::move(requests));
+  std::vector<MessagePtr> equivocate(const MessagePtr& message, ReplicaId) override {
+    const auto* const m = dynamic_cast<const pbft::StatementMessage*>(message.get());
+    if (m == nullptr) return {};
+    const Fork* const fork = in_normal_case(*m) == nullptr ? nullptr : fork_of(*m);
+    const std::shared_ptr<const pbft::PrePrepare> other = fork == nullptr ? nullptr : fork->other;
+    if (other == nullptr) return lies_.only_in_races ? std::vector<MessagePtr>{} : without_other_batch(message, *m);
+    if (m->kind() == pbft::MessageKind::pre_prepare) return {other};
+    const SignedStatement vote = sign(m->header.statement.kind, *m, other->digest());
+    if (m->kind() == pbft::MessageKind::commit) return {std::make_shared<pbft::Commit>(vote)};
+    return {std::make_shared<pbft::Prepare>(vote, other->header.statement.signer, other->header.signature)};
   }
+
+  MessagePtr mutate(const MessagePtr& message, Mutation& mutation) const override {
+    return mutate_pbft(message, mutation, signer_);
+  }
+
+ private:
+  // A slot in which the rules make the primary equivocate.
+  struct Fork {
+    std::uint64_t due_tick = 0;                          // until then, an accomplice waits for both proposals
+    std::optional<Digest> followed = {};                 // the batch that the correct engine votes for
+    std::shared_ptr<const pbft::PrePrepare> other = {};  // only the primary has its body
+    std::vector<Verified<MessagePtr>> held = {};
+  };
+  static constexpr std::size_t kForksKept = 1024;  // the latest slots; as many as a log window may have
+
+  static const pbft::StatementMessage* in_normal_case(const Message& message) {
+    const auto* const m = dynamic_cast<const pbft::StatementMessage*>(&message);
+    return m != nullptr && m->kind() <= pbft::MessageKind::commit ? m : nullptr;
+  }
+  bool forks(const pbft::StatementMessage& m) const {
+    return equivocates(config_.primary_of(m.view()), "pre-prepare", m.view(), m.sequence());
+  }
+  bool can_fork(const pbft::PrePrepare& m) const {
+    return m.batch != nullptr && (m.batch->requests.size() > 1 || !lies_.only_in_races);
+  }
+  bool is_other_header(const Message& message) const {
+    const auto* const m = dynamic_cast<const pbft::PrePrepare*>(&message);
+    return m != nullptr && m->batch == nullptr && m->sender() == config_.primary_of(m->view()) && forks(*m);
+  }
+  bool betrays(const Message& message) const {
+    const auto* const proof = dynamic_cast<const pbft::Proof*>(&message);
+    return proof != nullptr && is_accomplice(ReplicaId(proof->first.statement.signer.id));
+  }
+  SignedStatement sign(StatementKind kind, const pbft::StatementMessage& like, const Digest& digest) const {
+    return signer_.sign(kind, like.view(), like.sequence(), digest);
+  }
+
+  Fork* fork_of(const pbft::StatementMessage& m) {
+    if (!forks(m)) return nullptr;
+    const std::pair place(m.view(), m.sequence());
+    if (forks_.size() >= kForksKept && !forks_.contains(place)) forks_.erase(forks_.begin());
+    const bool leads = config_.primary_of(m.view()) == self_;
+    return &forks_.try_emplace(place, Fork{.due_tick = leads ? 0 : ticks_ + max_wait_ticks_}).first->second;
+  }
+
+  void release(Fork& fork) {
+    if (ticks_ < fork.due_tick && !(fork.followed && fork.other != nullptr)) return;
+    for (Verified<MessagePtr>& message : std::exchange(fork.held, {})) {
+      const Digest& digest = in_normal_case(**message)->digest();
+      if (fork.followed.value_or(digest) == digest) RuleEngine::step(std::move(message));
+    }
+  }
+
+  void propose_twice(const pbft::PrePrepare& m, Fork& fork, const Outbound& outbound, std::vector<Outbound>& out) {
+    if (!can_fork(m)) return;
+    if (fork.other == nullptr) {
+      const std::vector<RequestPtr>& requests = m.batch->requests;
+      const BatchPtr batch =
+          make_batch(requests.size() > 1 ? m.batch->time : m.batch->time.next(), {requests.rbegin(), requests.rend()});
+      fork.followed = m.digest();
+      fork.other = std::make_shared<pbft::PrePrepare>(sign(StatementKind::pre_prepare, m, batch->digest), batch);
+    }
+    for (const ReplicaId to : recipients(outbound)) {
+      if (!is_accomplice(to)) continue;
+      out.push_back({to, std::make_shared<pbft::PrePrepare>(fork.other->header, nullptr), outbound.after});
+    }
+  }
+
+  // The primary has signed no other batch, so the liar makes digests up. A prepare for one is refused. Of commits and
+  // checkpoints the receiver gets two, which conflict and so convict the liar. The true vote would not always do that,
+  // because a replica ignores it once the slot is decided.
+  std::vector<MessagePtr> without_other_batch(const MessagePtr& message, const pbft::StatementMessage& m) const {
+    const Digest made_up = hash("made up", m.digest().view());
+    const auto vote = [&](const Digest& digest) { return sign(m.header.statement.kind, m, digest); };
+    switch (m.kind()) {
+      case pbft::MessageKind::prepare: {
+        const auto& prepare = static_cast<const pbft::Prepare&>(m);
+        return {std::make_shared<pbft::Prepare>(vote(made_up), prepare.primary, prepare.primary_signature)};
+      }
+      case pbft::MessageKind::commit:
+        return {std::make_shared<pbft::Commit>(vote(made_up)),
+                std::make_shared<pbft::Commit>(vote(hash("made up", made_up.view())))};
+      case pbft::MessageKind::checkpoint:
+        return {std::make_shared<pbft::Checkpoint>(vote(made_up)),
+                std::make_shared<pbft::Checkpoint>(vote(hash("made up", made_up.view())))};
+      case pbft::MessageKind::view_change: return emptied(message, "prepared");
+      case pbft::MessageKind::new_view: return emptied(message, "pre_prepares");
+      default: return {};
+    }
+  }
+  std::vector<MessagePtr> emptied(const MessagePtr& message, std::string_view list) const {
+    const Rule rule{.value = 0};
+    Mutation mutation(rule, list);
+    MessagePtr changed = mutate(message, mutation);
+    if (!mutation.has_changed()) return {};
+    return {std::move(changed)};
+  }
+
+  const pbft::Config config_;
+  const ByzantineSigner signer_;
+  std::map<std::pair<ViewNumber, SequenceNumber>, Fork> forks_;
 };
 
 }  // namespace
 
-std::unique_ptr<Engine> make_equivocator(std::unique_ptr<Engine> correct, const Strategy& strategy,
-                                         const pbft::Config& config, Signer& signer) {
-  return std::make_unique<Equivocator>(std::move(correct), strategy, config, signer);
+std::unique_ptr<Engine> make_rule_engine(std::unique_ptr<Engine> correct, Lies lies, const pbft::Config& config,
+                                         Signer& signer) {
+  return std::make_unique<PbftRuleEngine>(std::move(correct), std::move(lies), config, signer);
 }
 
 }  // namespace breakwater::adversary

@@ -1,36 +1,57 @@
 // A replica that tries to win a Raft election before the others. Some lies can only be told by a leader.
+#include <utility>
+
 #include "faults/adversary/raft/adversary.hpp"
+#include "faults/adversary/rule_engine.hpp"
 
 namespace breakwater::adversary {
 
 namespace {
 
 // Its clock runs fast while no leader is known, so that its election timeout expires first. It asks for pre-votes like
-// any other replica, and does not depose a leader.
-class Campaigner final : public ByzantineEngine {
+// any other replica.
+class Campaigner final : public RaftAdversary {
  public:
-  using ByzantineEngine::ByzantineEngine;
+  Campaigner(std::unique_ptr<Engine> correct, const raft::Config& config, bool deposes)
+      : RaftAdversary(std::move(correct), Strategy{}, config), deposes_(deposes) {}
 
   void tick(AgreedTime wall_clock) override {
-    const int ticks = redirect() ? 1 : kTicksPerTick;
+    ++ticks_;
+    deposes_ = deposes_ && !leads();
+    if (deposes_ && redirect() && ticks_ >= attempt_ends_) {
+      is_due_ = true;
+      attempt_ends_ = ticks_ + 2 * config_.election_timeout_ticks;
+    }
+    // After it has deposed a leader, it needs one timeout to learn the new term, and a second one to stand.
+    const int ticks = deposes_ && ticks_ < attempt_ends_ ? 2 * kTicksPerTick : redirect() ? 1 : kTicksPerTick;
     for (int i = 0; i < ticks; ++i) correct_->tick(wall_clock);
   }
 
  protected:
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override { out.push_back(std::move(outbound)); }
 
+  // A replica that sees a higher term forgets its leader (dissertation, figure 3.1).
+  void add_unsolicited(std::vector<Outbound>& out) override {
+    if (!std::exchange(is_due_, false)) return;
+    const auto claim = std::make_shared<raft::InstallSnapshotResult>(self_, status().view.next(), SequenceNumber(0));
+    out.push_back({std::nullopt, claim, std::nullopt});
+  }
+
  private:
   // The campaigner waits one to two thirds of a timeout; a correct replica waits one to two timeouts. It must not be
   // faster, or a replica that starts a little late finds that its new group already has a history
   // (app/node/startup/history_probe.hpp).
   static constexpr int kTicksPerTick = 3;
+
+  bool deposes_;
+  bool is_due_ = false;
+  std::uint64_t ticks_ = 0, attempt_ends_ = 0;
 };
 
 }  // namespace
 
-std::unique_ptr<Engine> make_raft_campaigner(std::unique_ptr<Engine> correct, const Strategy& strategy,
-                                             const raft::Config& config) {
-  return std::make_unique<Campaigner>(std::move(correct), strategy, config.self, config.quorums);
+std::unique_ptr<Engine> make_campaigner(std::unique_ptr<Engine> correct, const raft::Config& config, bool deposes) {
+  return std::make_unique<Campaigner>(std::move(correct), config, deposes);
 }
 
 }  // namespace breakwater::adversary

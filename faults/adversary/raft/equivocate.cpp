@@ -1,31 +1,49 @@
-// A leader that tells one half of the followers one thing, and the other half another, in the same index and term
-// (hazard 1).
-#include <algorithm>
+// How a Raft replica equivocates. A leader sends followers different entries for one index and term (hazard 1). A voter
+// grants its vote to every candidate (hazard 10).
 #include <map>
 
 #include "faults/adversary/batch_variants.hpp"
-#include "faults/adversary/raft/adversary.hpp"
+#include "faults/adversary/rule_engine.hpp"
+#include "raft/messages.hpp"
 
 namespace breakwater::adversary {
 
 namespace {
 
-class RaftEquivocator final : public RaftAdversary {
+class RaftRuleEngine final : public RuleEngine {
  public:
-  using RaftAdversary::RaftAdversary;
+  RaftRuleEngine(std::unique_ptr<Engine> correct, Lies lies, const raft::Config& config)
+      : RuleEngine(std::move(correct), std::move(lies), ProtocolKind::raft, config.self, config.quorums,
+                   config.election_timeout_ticks) {}
 
  protected:
-  void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
-    const auto append = own<raft::AppendEntries>(outbound);
-    if (append == nullptr) return out.push_back(std::move(outbound));
-    prepare_conflicting_entries(*append);
-    const auto conflicting_entry = [&](SequenceNumber n, const raft::Entry& entry) {
-      const auto sent = conflicting_entries_.find(n);
-      return sent != conflicting_entries_.end() && sent->second.term == entry.term ? sent->second : entry;
-    };
-    const MessagePtr conflicting = with_altered_entries(*append, conflicting_entry);
-    for (const ReplicaId to : recipients(outbound))
-      out.push_back({to, gets_conflicting_message(to) ? conflicting : append, outbound.after});
+  void observe(const MessagePtr& message) override {
+    if (const auto* m = dynamic_cast<const raft::RequestVote*>(message.get())) asked_[m->sender()] = m->term;
+  }
+
+  std::vector<MessagePtr> equivocate(const MessagePtr& message, ReplicaId to) override {
+    if (const auto* vote = dynamic_cast<const raft::RequestVoteResult*>(message.get()); vote && !vote->granted) {
+      return {std::make_shared<raft::RequestVoteResult>(self_, asked_[to], vote->pre_vote, true, vote->clock)};
+    }
+    const auto* const append = dynamic_cast<const raft::AppendEntries*>(message.get());
+    if (append == nullptr) return {};
+    const auto other = std::make_shared<raft::AppendEntries>(*append);
+    bool differs = false;
+    SequenceNumber n = other->previous_index;
+    for (raft::Entry& entry : other->entries) {
+      n = n.next();
+      const bool is_own = entry.batch != nullptr && entry.term == other->term;
+      if (!is_own || !equivocates(self_, other->name(), other->term, n, to)) continue;
+      const BatchPtr batch = other_batch_for(entry, n);
+      differs |= batch != entry.batch;
+      entry.batch = batch;
+    }
+    if (!differs) return {};
+    return {other};
+  }
+
+  MessagePtr mutate(const MessagePtr& message, Mutation& mutation) const override {
+    return mutate_raft(message, mutation);
   }
 
  private:
@@ -33,49 +51,46 @@ class RaftEquivocator final : public RaftAdversary {
   // An engine sends entries from memory, and keeps fewer than this number there.
   static constexpr std::size_t kEntriesKept = 8192;
 
-  // Invents the false version of each entry only once, so that a follower that asks again gets the same lie. The
-  // entries of a term arrive here in order.
-  void prepare_conflicting_entries(const raft::AppendEntries& m) {
-    SequenceNumber n = m.previous_index;
-    for (const raft::Entry& entry : m.entries) {
-      n = n.next();
-      if (!is_own(m, entry) || !is_active_at(n)) continue;
-      if (const auto sent = conflicting_entries_.find(n);
-          sent != conflicting_entries_.end() && sent->second.term == entry.term)
-        continue;
-      if (postponed_ != nullptr && postponed_in_ != m.term) postponed_.reset();
-      conflicting_entries_.insert_or_assign(n, make_conflicting_entry(entry));
-      if (conflicting_entries_.size() > kEntriesKept) conflicting_entries_.erase(conflicting_entries_.begin());
-    }
+  // Invents each batch only once, so that a follower that asks again gets the same lie.
+  BatchPtr other_batch_for(const raft::Entry& entry, SequenceNumber n) {
+    const auto [known, is_new] = other_batches_.try_emplace({entry.term, n});
+    if (is_new) known->second = invent_batch(entry, n);
+    BatchPtr batch = known->second;
+    if (other_batches_.size() > kEntriesKept) other_batches_.erase(other_batches_.begin());
+    return batch;
   }
 
   // Reverses the requests. A single request cannot be reordered, so it moves to the end of the next entry. The
-  // operator's requests are not postponed, because a suite cannot be sold twice unless its voyage is open.
-  raft::Entry make_conflicting_entry(const raft::Entry& entry) {
-    const std::vector<RequestPtr>& requests = entry.batch->requests;
-    if (requests.size() == 1 && postponed_ == nullptr && requests.front()->client != kOperator) {
-      postponed_ = requests.front();
-      postponed_in_ = entry.term;
-      return {entry.term, nullptr};
-    }
-    std::vector<RequestPtr> other = requests;
-    std::ranges::reverse(other);
-    if (postponed_ != nullptr && fits_in_batch(*entry.batch, *postponed_, kMaxRequestsPerBatch))
-      other.push_back(postponed_);
+  // operator's requests stay in place, because a suite cannot be sold twice unless its voyage is open. They get another
+  // time if no later entry can carry the lie.
+  BatchPtr invent_batch(const raft::Entry& entry, SequenceNumber n) {
+    const Batch& batch = *entry.batch;
+    const RequestPtr postponed = postponed_in_ == entry.term ? postponed_ : nullptr;
     postponed_.reset();
-    return {entry.term, make_batch(entry.batch->time, std::move(other))};
+    if (batch.requests.size() == 1 && postponed == nullptr) {
+      if (batch.requests.front()->client == kOperator) {
+        const bool goes_on = equivocates(self_, "append-entries", entry.term, n.next());
+        return goes_on ? entry.batch : make_batch(batch.time.next(), batch.requests);
+      }
+      postponed_ = batch.requests.front();
+      postponed_in_ = entry.term;
+      return nullptr;
+    }
+    std::vector<RequestPtr> requests(batch.requests.rbegin(), batch.requests.rend());
+    if (postponed != nullptr && fits_in_batch(batch, *postponed, kMaxRequestsPerBatch)) requests.push_back(postponed);
+    return make_batch(batch.time, std::move(requests));
   }
 
-  std::map<SequenceNumber, raft::Entry> conflicting_entries_;
-  RequestPtr postponed_;  // left out of the latest entry
+  std::map<std::pair<ViewNumber, SequenceNumber>, BatchPtr> other_batches_;  // null: the entry is empty
+  RequestPtr postponed_;                                                     // left out of the latest entry
   ViewNumber postponed_in_;
+  std::map<ReplicaId, ViewNumber> asked_;  // the term of each candidate's last request
 };
 
 }  // namespace
 
-std::unique_ptr<Engine> make_raft_equivocator(std::unique_ptr<Engine> correct, const Strategy& strategy,
-                                              const raft::Config& config) {
-  return std::make_unique<RaftEquivocator>(std::move(correct), strategy, config);
+std::unique_ptr<Engine> make_rule_engine(std::unique_ptr<Engine> correct, Lies lies, const raft::Config& config) {
+  return std::make_unique<RaftRuleEngine>(std::move(correct), std::move(lies), config);
 }
 
 }  // namespace breakwater::adversary

@@ -52,7 +52,7 @@ struct Group {
     BOOST_TEST_REQUIRE(cluster.run_until([&] { return cluster.all_answered(); }, 120'000));
     BOOST_TEST_REQUIRE(cluster.violation() == "");
   }
-  bool is_answered(std::size_t call) const { return cluster.call(call).result.has_value(); }
+  bool is_answered(std::size_t call) const { return cluster.submission(call).result.has_value(); }
 
   template <class Visit>
   void for_each_correct(Visit visit) const {

@@ -4,131 +4,16 @@
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
+#include <ranges>
 
-#include "crypto/authenticator.hpp"
-#include "crypto/batch.hpp"
-#include "faults/sim/crypto/fake_crypto.hpp"
-#include "pbft/evidence/evidence.hpp"
-#include "tests/support/idle_engine.hpp"
+#include "tests/unit/faults/byzantine_rig.hpp"
 
 namespace adversary_test {
 
 using namespace breakwater;
+using namespace breakwater::byzantine_rig;
 
 namespace {
-
-// Sends what the test puts into `ready`, and remembers what came in.
-class FakeEngine final : public testing::IdleEngine {
- public:
-  struct State {
-    Ready ready;
-    std::vector<MessagePtr> stepped;
-    SequenceNumber chosen;
-  };
-  explicit FakeEngine(State& state) : state_(state) {}
-  void step(Verified<MessagePtr> message) override { state_.stepped.push_back(*message); }
-  Ready finish_round() override { return std::exchange(state_.ready, {}); }
-  EngineStatus status() const override {
-    EngineStatus status;
-    status.chosen = state_.chosen;
-    return status;
-  }
-
- private:
-  State& state_;
-};
-
-constexpr PersistToken kToken{7};
-
-// A lying replica 0 of four.
-struct ByzantineRig {
-  explicit ByzantineRig(const std::string& strategy) : crypto(hash("adversary test", {})) {
-    config.self = ReplicaId(0);
-    config.cluster = hash("adversary test", {});
-    signer = std::make_unique<sim::FakeSigner>(crypto, config.signatory(config.self));
-    engine = adversary::decorate(std::make_unique<FakeEngine>(correct), adversary::parse_strategy(strategy).value(),
-                                 config, *signer);
-  }
-
-  SignedStatement sign(StatementKind kind, std::uint32_t signer_id, std::uint64_t n, const Digest& digest) const {
-    const Statement s{kind,          config.cluster,    config.signatory(ReplicaId(signer_id)),
-                      ViewNumber(0), SequenceNumber(n), digest};
-    return {s, crypto.sign(s)};
-  }
-  RequestPtr request(std::uint64_t number) const {
-    Request r = make_request(ClientId(1), RequestNumber(number), encode_commands({to_bytes("command")}), {});
-    r.signature = crypto.sign(request_statement(config.cluster, r));
-    return std::make_shared<const Request>(std::move(r));
-  }
-  std::shared_ptr<const pbft::PrePrepare> proposal(std::uint64_t n, std::uint64_t requests,
-                                                   std::uint32_t by = 0) const {
-    std::vector<RequestPtr> list;
-    for (std::uint64_t i = 1; i <= requests; ++i) list.push_back(request(i));
-    const BatchPtr batch = make_batch(AgreedTime(1000), list);
-    return std::make_shared<pbft::PrePrepare>(sign(StatementKind::pre_prepare, by, n, batch->digest), batch);
-  }
-  std::shared_ptr<const pbft::Commit> commit(std::uint64_t n, std::uint32_t by = 0) const {
-    return std::make_shared<pbft::Commit>(sign(StatementKind::commit, by, n, hash("batch", {})));
-  }
-  std::shared_ptr<const pbft::Prepare> prepare(std::uint64_t n) const {
-    const Digest digest = hash("batch", {});
-    const SignedStatement answered = sign(StatementKind::pre_prepare, 1, n, digest);
-    return std::make_shared<pbft::Prepare>(sign(StatementKind::prepare, 0, n, digest), answered.statement.signer,
-                                           answered.signature);
-  }
-
-  // What the liar sends when the correct engine sends `message`.
-  std::vector<Outbound> send(MessagePtr message, std::optional<ReplicaId> to = std::nullopt) {
-    correct.ready.send.push_back({to, std::move(message), kToken});
-    return engine->finish_round().send;
-  }
-  void receive(MessagePtr message) {
-    const SignatureAuthenticator authenticator(crypto, config.cluster);
-    const ReplicaId sender = message->sender();
-    engine->step(std::move(*authenticator.authenticate(std::move(message), sender).good));
-  }
-  Authenticated authenticate(const MessagePtr& message) const {
-    return SignatureAuthenticator(crypto, config.cluster).authenticate(message, message->sender());
-  }
-
-  sim::FakeCrypto crypto;
-  pbft::Config config;
-  std::unique_ptr<sim::FakeSigner> signer;
-  FakeEngine::State correct;
-  std::unique_ptr<Engine> engine;
-};
-
-template <class M>
-std::vector<std::pair<ReplicaId, std::shared_ptr<const M>>> addressed(const std::vector<Outbound>& sent) {
-  std::vector<std::pair<ReplicaId, std::shared_ptr<const M>>> out;
-  for (const Outbound& o : sent) {
-    if (auto m = std::dynamic_pointer_cast<const M>(o.message)) out.emplace_back(o.to.value(), m);
-  }
-  return out;
-}
-
-bool is_just(const std::vector<Outbound>& sent, const MessagePtr& message) {
-  return sent.size() == 1 && sent[0].message == message && !sent[0].to && sent[0].after == kToken;
-}
-
-struct Outbox final : MessageSender {
-  void send(std::optional<ReplicaId>, const MessagePtr& message) override {
-    ++sent;
-    messages.push_back(message);
-  }
-  void reply(const Reply& reply) override { replies.push_back(reply); }
-  int sent = 0;
-  std::vector<MessagePtr> messages;
-  std::vector<Reply> replies;
-};
-
-Reply reply_of(std::uint64_t sequence) {
-  Reply reply{};
-  reply.sequence = SequenceNumber(sequence);
-  reply.view = ViewNumber(2);
-  reply.results = {to_bytes("a result")};
-  return reply;
-}
 
 const std::vector<std::string> kEngineStrategies = {
     "equivocate",   "silent",     "slow",   "censor",  "forge",  "double-vote", "bad-checkpoint", "bad-view-change",
@@ -239,14 +124,10 @@ BOOST_DATA_TEST_CASE(what_is_persisted_stays_as_it_was, boost::unit_test::data::
   BOOST_TEST(ready.execute.size() == 1u);
 }
 
-BOOST_DATA_TEST_CASE(equivocate_proposes_two_well_signed_batches,
-                     boost::unit_test::data::make({3u, 4u, 5u, 3u, 4u, 6u, 7u}) ^
-                         boost::unit_test::data::make({3u, 3u, 3u, 1u, 1u, 2u, 2u}) ^
-                         boost::unit_test::data::make(std::vector<std::string>{"order", "membership", "time", "time",
-                                                                               "time", "order", "membership"}),
-                     slot, requests, expected) {
+BOOST_DATA_TEST_CASE(equivocate_proposes_two_well_signed_batches, boost::unit_test::data::make({1u, 2u, 3u}),
+                     requests) {
   ByzantineRig byzantine("equivocate");
-  const auto honest = byzantine.proposal(slot, requests);
+  const auto honest = byzantine.proposal(4, requests);
   const std::vector<Outbound> sent = byzantine.send(honest);
   const auto proposals = addressed<pbft::PrePrepare>(sent);
   BOOST_TEST_REQUIRE(proposals.size() == 3u);
@@ -258,10 +139,8 @@ BOOST_DATA_TEST_CASE(equivocate_proposes_two_well_signed_batches,
   const auto found = pbft::contradiction(honest->header, falsified->header, {});
   BOOST_TEST_REQUIRE(found.has_value());
   BOOST_TEST(pbft::verify(*found, byzantine.crypto, byzantine.config).has_value());
-  const std::string differs = falsified->batch->time != honest->batch->time                         ? "time"
-                              : falsified->batch->requests.size() != honest->batch->requests.size() ? "membership"
-                                                                                                    : "order";
-  BOOST_TEST(differs == expected);
+  BOOST_TEST(std::ranges::equal(falsified->batch->requests, honest->batch->requests | std::views::reverse));
+  BOOST_TEST((falsified->batch->time != honest->batch->time) == (requests == 1));
 
   // Each backup gets a commit for the proposal that it received. All wait for the disk, like the honest proposal.
   const auto commits = addressed<pbft::Commit>(sent);
@@ -309,15 +188,14 @@ BOOST_AUTO_TEST_CASE(silent_from_a_slot_begins_when_the_group_is_there) {
 }
 
 BOOST_AUTO_TEST_CASE(silent_does_not_answer_clients_either) {
-  Outbox honest;
-  const auto message_sender = adversary::decorate_sender(honest, adversary::parse_strategy("silent:from=5").value());
-  BOOST_TEST_REQUIRE(message_sender != nullptr);
-  message_sender->reply(reply_of(4));
-  message_sender->reply(reply_of(0));
+  ByzantineRig byzantine{"silent:from=5"};
+  const Outbox& honest = byzantine.outbox;
+  byzantine.sender->reply(reply_of(4));
+  byzantine.sender->reply(reply_of(0));
   BOOST_TEST(honest.replies.size() == 2u);
-  message_sender->reply(reply_of(5));
-  message_sender->reply(reply_of(0));
-  message_sender->reply(reply_of(4));
+  byzantine.sender->reply(reply_of(5));
+  byzantine.sender->reply(reply_of(0));
+  byzantine.sender->reply(reply_of(4));
   BOOST_TEST(honest.replies.size() == 2u);
 }
 
@@ -342,31 +220,18 @@ BOOST_AUTO_TEST_CASE(forge_keeps_within_the_batch_limit) {
   BOOST_TEST(byzantine.authenticate(falsified).provable_fault.has_value());
 }
 
-BOOST_AUTO_TEST_CASE(double_vote_says_both_to_everybody) {
-  ByzantineRig byzantine("double-vote");
-  for (const MessagePtr& honest :
-       std::vector<MessagePtr>{byzantine.commit(5), byzantine.prepare(5), byzantine.prepare(4)}) {
-    const std::vector<Outbound> sent = byzantine.send(honest);
-    BOOST_TEST_REQUIRE(sent.size() == 2u);
-    BOOST_TEST(sent[0].message == honest);
-    const auto first = std::dynamic_pointer_cast<const pbft::StatementMessage>(honest);
-    const auto second = std::dynamic_pointer_cast<const pbft::StatementMessage>(sent[1].message);
-    BOOST_TEST_REQUIRE(second != nullptr);
-    BOOST_TEST(!sent[1].to);
-    BOOST_TEST((sent[1].after == kToken));
-    const auto found = pbft::contradiction(first->header, second->header, {});
+BOOST_DATA_TEST_CASE(a_backup_sends_half_of_the_others_commits_that_convict_it,
+                     boost::unit_test::data::make(std::vector<std::string>{"equivocate", "double-vote"}), name) {
+  ByzantineRig byzantine(name, 1);
+  const auto honest = byzantine.commit(5, 1);
+  const auto votes = addressed<pbft::Commit>(byzantine.send(honest));
+  BOOST_TEST_REQUIRE(votes.size() == 5u);
+  BOOST_TEST((votes[0].first.value == 0u && votes[0].second == honest));
+  for (const std::size_t i : {1u, 3u}) {
+    BOOST_TEST(votes[i].first.value == votes[i + 1].first.value);
+    const auto found = pbft::contradiction(votes[i].second->header, votes[i + 1].second->header, {});
     BOOST_TEST_REQUIRE(found.has_value());
     BOOST_TEST(pbft::verify(*found, byzantine.crypto, byzantine.config).has_value());
-  }
-}
-
-BOOST_AUTO_TEST_CASE(double_vote_tells_halves_different_commits_of_even_slots) {
-  ByzantineRig byzantine("double-vote");
-  const auto votes = addressed<pbft::Commit>(byzantine.send(byzantine.commit(4)));
-  BOOST_TEST_REQUIRE(votes.size() == 3u);
-  for (const auto& [to, vote] : votes) {
-    BOOST_TEST((vote->digest() == byzantine.commit(4)->digest()) == (to.value % 2 == 0));
-    BOOST_TEST(byzantine.authenticate(vote).good.has_value());
   }
 }
 
@@ -433,15 +298,13 @@ BOOST_AUTO_TEST_CASE(replay_remembers_the_oldest_for_good_within_a_bound) {
 }
 
 BOOST_AUTO_TEST_CASE(lie_to_clients_answers_wrongly_from_its_slot_on) {
-  Outbox honest;
-  const auto message_sender =
-      adversary::decorate_sender(honest, adversary::parse_strategy("lie-to-clients:from=5").value());
-  BOOST_TEST_REQUIRE(message_sender != nullptr);
-  message_sender->reply(reply_of(4));
+  ByzantineRig byzantine{"lie-to-clients:from=5"};
+  const Outbox& honest = byzantine.outbox;
+  byzantine.sender->reply(reply_of(4));
   BOOST_TEST((honest.replies.back().results == reply_of(4).results));
   BOOST_TEST(honest.replies.back().view.value == 2u);
   for (int i = 0; i < 8; ++i) {
-    message_sender->reply(reply_of(6));
+    byzantine.sender->reply(reply_of(6));
     const Reply& falsified = honest.replies.back();
     BOOST_TEST(falsified.view.value != 2u);
     BOOST_TEST((falsified.results != reply_of(6).results || falsified.status != ReplyStatus::executed ||
@@ -449,17 +312,16 @@ BOOST_AUTO_TEST_CASE(lie_to_clients_answers_wrongly_from_its_slot_on) {
   }
   Reply empty = reply_of(7);
   empty.results = {{}};
-  for (int i = 0; i < 4; ++i) message_sender->reply(empty);  // nothing to flip, nothing to crash on
-  message_sender->send(std::nullopt, nullptr);
+  for (int i = 0; i < 4; ++i) byzantine.sender->reply(empty);  // nothing to flip, nothing to crash on
+  byzantine.sender->send(std::nullopt, nullptr);
   BOOST_TEST(honest.sent == 1);
 }
 
 BOOST_AUTO_TEST_CASE(only_these_strategies_touch_the_answers_to_clients) {
   for (const std::string_view name : adversary::strategy_names()) {
-    Outbox honest;
-    const auto message_sender = adversary::decorate_sender(honest, adversary::parse_strategy(name).value());
-    if (message_sender == nullptr) continue;
-    message_sender->reply(reply_of(4));
+    ByzantineRig byzantine{std::string(name)};
+    const Outbox& honest = byzantine.outbox;
+    byzantine.sender->reply(reply_of(4));
     const bool same = honest.replies.size() == 1 && honest.replies[0].results == reply_of(4).results &&
                       honest.replies[0].view == reply_of(4).view;
     BOOST_TEST(same == (name != "lie-to-clients" && name != "silent"), name);
@@ -492,10 +354,9 @@ BOOST_AUTO_TEST_CASE(random_damages_archived_slots_on_their_way_out) {
   for (std::uint32_t r = 0; r < 3; ++r) {
     commits.entries.push_back({ReplicaId(r), byzantine.sign(StatementKind::commit, r, 4, batch->digest).signature});
   }
-  Outbox honest;
-  const auto message_sender = adversary::decorate_sender(honest, adversary::parse_strategy("random").value());
+  const Outbox& honest = byzantine.outbox;
   const auto slot = std::make_shared<pbft::DecidedSlot>(ReplicaId(0), commits, batch);
-  for (int i = 0; i < 100; ++i) message_sender->send(ReplicaId(1), slot);
+  for (int i = 0; i < 100; ++i) byzantine.sender->send(ReplicaId(1), slot);
   BOOST_TEST(honest.sent == 100);
   const auto changed = std::ranges::count_if(honest.messages, [&](const MessagePtr& m) { return m != slot; });
   BOOST_TEST(changed > 10);

@@ -1,0 +1,137 @@
+#include "faults/adversary/rule_engine.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace breakwater::adversary {
+
+namespace {
+Strategy starting_at(std::uint64_t slot) {
+  Strategy strategy;
+  strategy.from = SequenceNumber(slot);
+  return strategy;
+}
+}  // namespace
+
+RuleEngine::RuleEngine(std::unique_ptr<Engine> correct, Lies lies, ProtocolKind protocol, ReplicaId self,
+                       const Quorums& quorums, std::uint64_t timeout_ticks)
+    : ByzantineEngine(std::move(correct), starting_at(lies.begins), self, quorums),
+      lies_(std::move(lies)),
+      max_wait_ticks_(timeout_ticks / 4),
+      protocol_(protocol),
+      proposal_(protocol == ProtocolKind::pbft ? "pre-prepare" : "append-entries") {
+  std::vector<ReplicaId> victims = quorums.ids();
+  std::erase_if(victims, [this](ReplicaId id) { return is_accomplice(id); });
+  later_half_.insert(victims.begin() + std::ssize(victims) / 2, victims.end());
+}
+
+// A Raft voter equivocates by granting its vote to every candidate, so that lie has no halves.
+bool RuleEngine::is_for(const Rule& rule, ReplicaId to, std::string_view message) const {
+  if (!rule.to.empty()) return rule.to.contains(to);
+  return rule.action != Action::equivocate || message == "request-vote-result" || later_half_.contains(to);
+}
+
+bool RuleEngine::equivocates(ReplicaId sender, std::string_view message, ViewNumber view, SequenceNumber n,
+                             std::optional<ReplicaId> to) const {
+  const Subject subject{view.value, Range{n.value, n.value}};
+  return is_accomplice(sender) && std::ranges::any_of(lies_.rules, [&](const Rule& rule) {
+           return rule.action == Action::equivocate && rule.matches(sender, message, subject) &&
+                  (!to || is_for(rule, *to, message));
+         });
+}
+
+std::vector<MessagePtr> RuleEngine::messages_for(ReplicaId to, const MessagePtr& honest, const Subject& subject) {
+  const std::string_view name = honest->name();
+  const std::span<const MessageType> types = message_types(protocol_);
+  const auto type = std::ranges::find(types, name, &MessageType::name);
+  std::vector<MessagePtr> told{honest};
+  // `lie` returns whether it has changed anything.
+  const auto for_each_rule = [&](Action action, const auto& lie) {
+    for (std::size_t i = 0; i < lies_.rules.size() && type != types.end(); ++i) {
+      const Rule& rule = lies_.rules[i];
+      const bool applies = rule.action == action && rule.matches(self_, name, subject) && is_for(rule, to, name);
+      if (applies && lie(rule) && lies_.fired != nullptr) ++(*lies_.fired)[i];
+    }
+  };
+  for_each_rule(Action::equivocate, [&](const Rule&) {
+    std::vector<MessagePtr> other = equivocate(honest, to);
+    if (other.empty()) return false;
+    told = std::move(other);
+    return true;
+  });
+  for_each_rule(Action::mutate, [&](const Rule& rule) {
+    const std::optional<std::string_view> field = type->field(rule.field);
+    if (!field) return false;
+    Mutation mutation(rule, *field);
+    for (MessagePtr& message : told) {
+      MessagePtr changed = mutate(message, mutation);
+      if (mutation.has_changed()) message = std::move(changed);
+    }
+    return mutation.has_changed();
+  });
+  return told;
+}
+
+void RuleEngine::rewrite(Outbound outbound, std::vector<Outbound>& out) {
+  const MessagePtr& honest = outbound.message;
+  if (!is_active() || honest->sender() != self_) return out.push_back(std::move(outbound));
+  const Subject subject = subject_of(*honest);
+  if (honest->name() == proposal_ && subject.slots) {
+    proposed_ = std::max(proposed_, std::pair(*subject.view, subject.slots->last));
+  }
+  std::vector<Outbound> told;
+  for (const ReplicaId to : recipients(outbound)) {
+    for (MessagePtr& message : messages_for(to, honest, subject))
+      told.push_back({to, std::move(message), outbound.after});
+  }
+  const bool is_honest = std::ranges::all_of(told, [&](const Outbound& o) { return o.message == honest; });
+  if (is_honest) out.push_back(std::move(outbound));
+  else out.insert(out.end(), told.begin(), told.end());
+}
+
+// Two requests in one batch have two orders, and so a suite has two buyers. The leader begins to wait one slot before
+// its lie. Otherwise the first of two racing requests could take that slot alone.
+bool RuleEngine::wants_two_requests() const {
+  if (!lies_.waits) return false;
+  const EngineStatus now = status();
+  if (now.role != "primary" && now.role != "leader") return false;
+  const SequenceNumber last(std::max(now.chosen.value, proposed_.first == now.view.value ? proposed_.second : 0));
+  return equivocates(self_, proposal_, now.view, last.plus(1)) || equivocates(self_, proposal_, now.view, last.plus(2));
+}
+
+void RuleEngine::pair_up(RequestPtr request, std::function<void()> pass_on) {
+  if (waiting_ && waiting_->request->client == request->client && waiting_->request->number == request->number) return;
+  if (!waiting_ && wants_two_requests()) {
+    waiting_ = {std::move(request), ticks_ + max_wait_ticks_, std::move(pass_on)};
+    return;
+  }
+  stop_waiting();
+  pass_on();
+}
+
+void RuleEngine::stop_waiting() {
+  if (const std::optional<WaitingRequest> waiting = std::exchange(waiting_, std::nullopt)) waiting->pass_on();
+}
+
+void RuleEngine::submit(Verified<RequestPtr> request, bool relayed) {
+  pair_up(*request, [this, request, relayed] { correct_->submit(request, relayed); });
+}
+
+void RuleEngine::step(Verified<MessagePtr> message) {
+  RequestPtr request = (*message)->relayed_client_request();
+  if (request == nullptr) return ByzantineEngine::step(std::move(message));
+  pair_up(std::move(request), [this, message] { correct_->step(message); });
+}
+
+void RuleEngine::tick(AgreedTime wall_clock) {
+  ++ticks_;
+  if (waiting_ && ticks_ >= waiting_->due_tick) stop_waiting();
+  correct_->tick(wall_clock);
+}
+
+std::unique_ptr<Engine> RuleEngine::unwrap() {
+  stop_waiting();
+  return ByzantineEngine::unwrap();
+}
+
+}  // namespace breakwater::adversary

@@ -1,0 +1,77 @@
+// The decorator that lies as rules say: it equivocates and mutates. Each protocol derives its own.
+#pragma once
+
+#include <functional>
+
+#include "faults/adversary/byzantine_engine.hpp"
+#include "faults/adversary/mutation.hpp"
+
+namespace breakwater::adversary {
+
+// What the Byzantine replicas have agreed on. Each of them has the same.
+struct Lies {
+  std::vector<Rule> rules;                      // the network's rules among them are ignored
+  std::set<ReplicaId> byzantine;                // this replica and its accomplices
+  std::vector<std::uint64_t>* fired = nullptr;  // a count for each rule, or null; it must outlive the engine
+  bool waits = true;                            // a leader waits briefly for a second request
+  bool only_in_races = false;                   // PBFT: equivocate only in slots that hold several requests
+  std::uint64_t begins = 0;                     // no rule applies before the group has reached this slot
+};
+
+// `signer` must outlive the result, and signs only as this replica.
+std::unique_ptr<Engine> make_rule_engine(std::unique_ptr<Engine> correct, Lies lies, const pbft::Config& config,
+                                         Signer& signer);
+std::unique_ptr<Engine> make_rule_engine(std::unique_ptr<Engine> correct, Lies lies, const raft::Config& config);
+// Gets a Raft replica elected, for lies that only a leader can tell. With `deposes`, it also unseats other leaders
+// until it has led once.
+std::unique_ptr<Engine> make_campaigner(std::unique_ptr<Engine> correct, const raft::Config& config, bool deposes);
+
+// Changes only this replica's own messages. It equivocates first, and then applies each mutation in the order of the
+// rules. The same message to the same receiver always becomes the same lie.
+class RuleEngine : public ByzantineEngine {
+ public:
+  RuleEngine(std::unique_ptr<Engine> correct, Lies lies, ProtocolKind protocol, ReplicaId self, const Quorums& quorums,
+             std::uint64_t timeout_ticks);
+
+  void submit(Verified<RequestPtr> request, bool relayed) override;
+  void step(Verified<MessagePtr> message) override;
+  void tick(AgreedTime wall_clock) override;
+  bool is_single_use(const Message&) const override { return true; }  // the correct engine does not see every message
+  std::unique_ptr<Engine> unwrap() override;
+
+ protected:
+  void rewrite(Outbound outbound, std::vector<Outbound>& out) override;
+  // Returns what `to` gets in place of `message`, or nothing if there is no other version of it.
+  virtual std::vector<MessagePtr> equivocate(const MessagePtr& message, ReplicaId to) = 0;
+  virtual MessagePtr mutate(const MessagePtr& message, Mutation& mutation) const = 0;
+
+  // Whether a rule makes `sender` equivocate on this message: to `to`, or to anybody.
+  bool equivocates(ReplicaId sender, std::string_view message, ViewNumber view, SequenceNumber n,
+                   std::optional<ReplicaId> to = std::nullopt) const;
+  bool is_accomplice(ReplicaId id) const { return lies_.byzantine.contains(id); }
+
+  const Lies lies_;
+  const std::uint64_t max_wait_ticks_;  // short enough that nobody suspects the liar for it
+  std::uint64_t ticks_ = 0;
+
+ private:
+  struct WaitingRequest {
+    RequestPtr request;
+    std::uint64_t due_tick;
+    std::function<void()> pass_on;
+  };
+
+  bool is_for(const Rule& rule, ReplicaId to, std::string_view message) const;
+  std::vector<MessagePtr> messages_for(ReplicaId to, const MessagePtr& honest, const Subject& subject);
+  bool wants_two_requests() const;
+  void pair_up(RequestPtr request, std::function<void()> pass_on);
+  void stop_waiting();
+
+  const ProtocolKind protocol_;
+  const std::string_view proposal_;                   // the name of the message that proposes a batch
+  std::set<ReplicaId> later_half_;                    // of the correct replicas
+  std::pair<std::uint64_t, std::uint64_t> proposed_;  // the view and slot of the latest proposal
+  std::optional<WaitingRequest> waiting_;
+};
+
+}  // namespace breakwater::adversary
