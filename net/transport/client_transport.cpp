@@ -1,5 +1,6 @@
 // A client's connections: a link to the clients' listener of each replica.
 #include <sys/epoll.h>
+#include <sys/eventfd.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -9,6 +10,7 @@
 
 #include "core/assert.hpp"
 #include "net/codec/frame_pack.hpp"
+#include "net/transport/client_io.hpp"
 #include "net/transport/link.hpp"
 #include "net/transport/reply_rate_limiter.hpp"
 
@@ -18,11 +20,17 @@ namespace breakwater {
 class ClientIo {
  public:
   ClientIo() : epoll_fd_(::epoll_create1(EPOLL_CLOEXEC)) {
-    if (epoll_fd_ < 0) throw std::system_error(errno, std::generic_category(), "a client cannot open a file");
+    epoll_event event{EPOLLIN | EPOLLET, {.ptr = &interruption_}};  // each write is an edge, so nobody reads it
+    if (epoll_fd_ < 0 || interruption_.descriptor < 0 ||
+        ::epoll_ctl(epoll_fd_, EPOLL_CTL_ADD, interruption_.descriptor, &event) != 0) {
+      const int error = errno;
+      close_descriptors();
+      throw std::system_error(error, std::generic_category(), "a client cannot open a file");
+    }
     // Each connection takes three sockets, and a process may have hundreds of clients. ZeroMQ's default limit is 1,023.
     context.set(zmq::ctxopt::max_sockets, context.get(zmq::ctxopt::socket_limit));
   }
-  ~ClientIo() { ::close(epoll_fd_); }
+  ~ClientIo() { close_descriptors(); }
   ClientIo(const ClientIo&) = delete;
   ClientIo& operator=(const ClientIo&) = delete;
 
@@ -48,6 +56,7 @@ class ClientIo {
       static_cast<StreamSocket::Signal*>(events[static_cast<std::size_t>(i)].data.ptr)->is_set = true;
     }
   }
+  void interrupt() const { ::eventfd_write(interruption_.descriptor, 1); }
 
   // Returns the start time for a link that is not urgent. Hundreds of handshakes at once would delay the first answers.
   std::chrono::steady_clock::time_point next_turn() {
@@ -61,10 +70,18 @@ class ClientIo {
   std::size_t clients = 0;
 
  private:
+  void close_descriptors() const {
+    for (const int descriptor : {epoll_fd_, interruption_.descriptor}) {
+      if (descriptor >= 0) ::close(descriptor);
+    }
+  }
+
   int epoll_fd_;
+  StreamSocket::Signal interruption_{::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
   std::chrono::steady_clock::time_point last_turn_;
 };
 std::shared_ptr<ClientIo> make_client_io() { return std::make_shared<ClientIo>(); }
+void interrupt_wait(ClientIo& io) { io.interrupt(); }
 
 namespace {
 

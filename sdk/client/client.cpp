@@ -11,6 +11,7 @@
 #include "booking/command_kind.hpp"
 #include "core/call.hpp"
 #include "crypto/box.hpp"
+#include "net/transport/client_io.hpp"
 #include "replica/reconfig/proof_envelope.hpp"
 #include "sdk/client/cluster_client.hpp"
 
@@ -100,6 +101,10 @@ class Client::Inner {
       return attempt.complete({Status::not_sent, error});
     }
     waiting_.push_back(std::move(attempt));
+    if (waiting_.size() > 1) return;  // the thread knows of the others, and takes this one with them
+    // The thread waits for work if nothing is in flight, and otherwise for its sockets.
+    if (io_ && !is_idle_) interrupt_wait(*io_);
+    lock.unlock();
     wake_.notify_one();
   }
 
@@ -146,8 +151,10 @@ class Client::Inner {
   bool await_work() {
     std::unique_lock lock(mutex_);
     const auto has_work = [&] { return is_stopping_ || !waiting_.empty() || !in_flight_.empty(); };
+    is_idle_ = true;
     if (client_) wake_.wait_for(lock, kIdlePause, has_work);
     else wake_.wait(lock, has_work);
+    is_idle_ = false;
     return !is_stopping_;
   }
 
@@ -160,10 +167,15 @@ class Client::Inner {
     return cluster_;
   }
 
+  std::shared_ptr<ClientIo> new_io() {
+    const std::lock_guard lock(mutex_);
+    return io_ = make_client_io();
+  }
+
   void connect() {
     const ClusterDir& cluster = current_cluster();
     keys_ = keys_of_client(cluster, options_.client);
-    client_.emplace(cluster, options_.client, nullptr, ClusterClient::kPrivate);
+    client_.emplace(cluster, options_.client, new_io(), ClusterClient::kPrivate);
     if (options_.wants_receipts) client_->want_receipts(std::chrono::seconds(3));
     had_quorum_at_ = Clock::now();
   }
@@ -268,9 +280,10 @@ class Client::Inner {
   FileStamp stamp_;  // of cluster.toml, from just before `cluster_` was read
   ClusterDir cluster_;
   const bool books_;  // the cluster runs the booking service
-  std::mutex mutex_;  // guards the next two
+  std::mutex mutex_;  // guards the next three
   std::deque<Attempt> waiting_;
-  bool is_stopping_ = false;
+  bool is_stopping_ = false, is_idle_ = false;
+  std::shared_ptr<ClientIo> io_;  // of `client_`
   std::condition_variable wake_;
   std::list<Bundle> in_flight_;
   std::optional<ClusterClient> client_;

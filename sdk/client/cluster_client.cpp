@@ -103,7 +103,11 @@ void ClusterClient::want_receipts(ClientProxy::Clock::duration timeout) {
 void pump(const std::vector<ClusterClient*>& clients, std::chrono::milliseconds timeout) {
   std::vector<ClientTransport*> transports;
   transports.reserve(clients.size());
-  for (ClusterClient* c : clients) transports.push_back(&c->transport());
+  const auto begun = ClientProxy::Clock::now();
+  for (ClusterClient* c : clients) {
+    c->drive(begun, false);  // what was submitted since the last call must leave before the wait
+    transports.push_back(&c->transport());
+  }
   const std::vector<ClientTransport*> ready = ClientTransport::wait_any(transports, timeout);
   const auto now = ClientProxy::Clock::now();
   ClusterClient* first = clients.empty() ? nullptr : clients.front();

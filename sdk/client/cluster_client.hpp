@@ -73,7 +73,8 @@ class ClusterClient {
   std::unique_ptr<ClientSession> session_;
 };
 
-// Waits for input of any of the clients, at most for `timeout`. Then it receives and drives all of them.
+// Sends what was submitted, and waits at most `timeout` for input of any of the clients. Then it receives and drives
+// all.
 void pump(const std::vector<ClusterClient*>& clients, std::chrono::milliseconds timeout = std::chrono::milliseconds(5));
 
 }  // namespace breakwater

@@ -65,7 +65,9 @@ void ClientSession::give_up(Clock::time_point now, Clock::time_point latest_dead
 void ClientSession::send(RequestNumber number, Waiting request, Clock::time_point now) {
   const std::vector<Bytes> commands = request.commands;
   const Clock::duration left = request.deadline - now;
-  client_.submit(number, commands, now, left, [this, number, request = std::move(request)](const Outcome& outcome) {
+  const auto queued = std::chrono::duration_cast<std::chrono::microseconds>(now - request.submitted);
+  client_.submit(number, commands, now, left, [this, number, queued, request = std::move(request)](Outcome outcome) {
+    outcome.latency += queued;  // it counts from the caller's call
     numbers_.release(number);
     const bool is_reused = outcome.status == ReplyStatus::number_reused;
     if (is_reused || outcome.status == ReplyStatus::expired) {  // others used more numbers than we knew

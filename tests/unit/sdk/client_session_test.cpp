@@ -68,6 +68,16 @@ using Numbers = std::vector<std::uint64_t>;
 
 BOOST_AUTO_TEST_SUITE(client_session)
 
+BOOST_AUTO_TEST_CASE(latency_counts_from_the_call) {
+  SessionRig rig;
+  rig.ask();
+  rig.now += 4ms;  // the request waits for its number
+  rig.report({0, 0, 0});
+  rig.now += 3ms;
+  rig.answer(1);
+  BOOST_TEST(rig.outcomes.at(0).latency.count() == 7000);
+}
+
 // A single liar can neither push the counter up nor keep it down.
 BOOST_AUTO_TEST_CASE(the_first_number_is_above_what_a_weak_quorum_has_executed) {
   SessionRig rig;
