@@ -5,45 +5,54 @@
 #include <string>
 #include <vector>
 
+#include "bench/report/svg.hpp"
+
 namespace breakwater::bench {
+
+// A figure with the ends of its error bar.
+struct Range {
+  double value = 0, low = 0, high = 0;
+};
+
+// `css` is the class of a colour, "c0" to "c7".
+struct Series {
+  std::string name, css;
+};
 
 struct BarPart {
   double value = 0;
-  std::string css;  // the CSS class of its colour
-  std::string hint;
+  std::string css, hint;
 };
 struct Bar {
-  std::string label;
-  std::vector<BarPart> parts;  // side by side; negative ones count as zero
-  std::string note;            // right of the bars
-  std::optional<double> mark;  // a line across it
-  bool is_pale = false;        // drawn pale
+  std::string label;                // above the bar; about 50 characters fit on a phone
+  std::vector<BarPart> parts;       // side by side; negative ones count as zero
+  std::optional<double> mark = {};  // a line across it
 };
 // Draws horizontal bars on one scale that starts at zero. Marks far beyond the longest bar are left out.
-std::string bar_chart(const std::string& title, const std::vector<Bar>& bars);
+Svg bar_chart(const std::string& title, const std::vector<Bar>& bars, const std::vector<Series>& legend = {});
 
 struct Point {
-  double x = 0, y = 0;
-  std::string label;
+  Range x, y;
+  std::string label, hint;
 };
 struct Curve {
-  std::string name;
-  std::vector<Point> points;  // joined in this order; both coordinates above zero
+  Series series;
+  std::vector<Point> points;  // joined in this order
 };
-enum class Scale { logarithmic, linear };
-// The x axis is always logarithmic. A chart has at most kCurveColours curves.
 inline constexpr std::size_t kCurveColours = 8;
-std::string curve_chart(const std::string& title, const std::string& x_axis, const std::string& y_axis,
-                        const std::vector<Curve>& curves, Scale y_scale = Scale::logarithmic);
+// Both axes are logarithmic. The caller guarantees at least one point, and values above zero.
+Svg curve_chart(const std::string& title, const std::string& x_axis, const std::string& y_axis,
+                const std::vector<Curve>& curves);
 
 // A figure over time, a bar for each step.
 struct TimelineChart {
   std::vector<double> values;
   double step_s = 1;
-  double level = 0;                                        // a horizontal line
-  std::vector<std::pair<std::size_t, std::string>> marks;  // vertical lines before these steps
-  std::vector<std::pair<std::size_t, std::size_t>> dips;   // ranges [from, to) of steps in another colour
+  double level = 0;                      // a horizontal line
+  std::size_t attack_at = 0;             // a vertical line before this step
+  std::size_t dip_from = 0, dip_to = 0;  // the steps [from, to) have another colour
 };
-std::string timeline_chart(const std::string& title, const TimelineChart& chart);
+// The caller guarantees at least one value.
+Svg timeline_chart(const std::string& title, const TimelineChart& chart);
 
 }  // namespace breakwater::bench

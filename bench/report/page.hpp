@@ -4,17 +4,24 @@
 #include <string>
 #include <vector>
 
+#include "bench/report/svg.hpp"
+
 namespace breakwater::bench {
 
-// whole() prints a figure without decimals. ms() prints microseconds as milliseconds.
+// whole() prints a figure as "31,616". ms() prints microseconds as milliseconds.
 std::string whole(double value);
 std::string ms(double us);
 
-// `text` and `content` are HTML. Without content there is no section.
-std::string section(const std::string& heading, const std::string& text, const std::string& content);
+// A section without charts and HTML is left out.
+struct ReportSection {
+  std::string heading, text;  // plain text
+  std::vector<Svg> charts = {};
+  std::string html = {};  // follows the charts
+};
 
 using Cells = std::vector<std::string>;
-// The cells are plain text. The first and last columns hold words, the others figures. Empty if there are no rows.
+// The cells are plain text; what follows a newline is a remark in small print. The first column holds words, and the
+// others hold figures. Empty if there are no rows.
 std::string table(const Cells& head, const std::vector<Cells>& rows);
 
 }  // namespace breakwater::bench

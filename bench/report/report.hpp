@@ -1,14 +1,16 @@
-// The report of a measurement: one self-contained page without scripts, with a light and a dark theme.
+// The report of a benchmark, for people. Each function takes the document of `bench --json`.
 #pragma once
 
-#include "bench/attack.hpp"
-#include "bench/result.hpp"
+#include <optional>
+
+#include "bench/report/result_json.hpp"
 
 namespace breakwater::bench {
 
-// Returns a complete HTML document about cases, attacks or both. `made` is one line: what produced the report, and
-// when.
-std::string report_page(const Calibration& calibration, const std::vector<CaseResult>& results,
-                        const std::optional<AttackReport>& attacks, const std::string& made);
+// Returns one self-contained HTML page without scripts, with a light and a dark theme.
+std::string report_page(const Json& result);
+
+// Returns the page's first chart as an SVG file, or nothing if the page has no chart.
+std::optional<std::string> report_chart(const Json& result);
 
 }  // namespace breakwater::bench

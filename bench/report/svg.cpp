@@ -2,13 +2,11 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
+#include "bench/report/report_style.hpp"
+
 namespace breakwater::bench {
-
-namespace {
-
-std::string attribute(std::string_view name, double value) { return fmt::format(" {}=\"{:.1f}\"", name, value); }
-
-}  // namespace
 
 std::string escaped(std::string_view text) {
   std::string out;
@@ -24,43 +22,66 @@ std::string escaped(std::string_view text) {
   return out;
 }
 
-Svg::Svg(double width, double height, std::string_view title) {
-  out_ =
-      fmt::format("<svg viewBox=\"0 0 {:.1f} {:.1f}\" role=\"img\" aria-label=\"{}\">", width, height, escaped(title));
+Svg::Svg(std::string title, int left_margin, int right_margin)
+    : title_(std::move(title)), left_margin_(left_margin), right_margin_(right_margin) {}
+
+void Svg::add(std::string_view name, const std::string& attributes, std::string_view css, std::string_view hint) {
+  shapes_ += fmt::format(R"(<{} {} class="{}")", name, attributes, css);
+  shapes_ += hint.empty() ? "/>\n" : fmt::format("><title>{}</title></{}>\n", escaped(hint), name);
 }
 
-void Svg::element(std::string_view name, const std::string& attributes, std::string_view css, std::string_view hint) {
-  out_ += fmt::format("<{}{} class=\"{}\"", name, attributes, css);
-  if (hint.empty()) {
-    out_ += "/>";
-    return;
-  }
-  out_ += fmt::format("><title>{}</title></{}>", escaped(hint), name);
+void Svg::rect(double x, double y, double width, double height, std::string_view css, std::string_view hint) {
+  add("rect", fmt::format(R"(x="{:.2f}%" y="{:.1f}" width="{:.2f}%" height="{:.1f}")", 100 * x, y, 100 * width, height),
+      css, hint);
+  height_ = std::max(height_, y + height);
 }
 
-Svg& Svg::rect(double x, double y, double width, double height, std::string_view css, std::string_view hint) {
-  element("rect", attribute("x", x) + attribute("y", y) + attribute("width", width) + attribute("height", height), css,
-          hint);
-  return *this;
+void Svg::line(double x1, double y1, double x2, double y2, std::string_view css) {
+  add("line", fmt::format(R"(x1="{:.2f}%" y1="{:.1f}" x2="{:.2f}%" y2="{:.1f}")", 100 * x1, y1, 100 * x2, y2), css, {});
+  height_ = std::max({height_, y1, y2});
 }
 
-Svg& Svg::line(double x1, double y1, double x2, double y2, std::string_view css) {
-  element("line", attribute("x1", x1) + attribute("y1", y1) + attribute("x2", x2) + attribute("y2", y2), css, {});
-  return *this;
+void Svg::circle(double x, double y, double radius, std::string_view css, std::string_view hint) {
+  add("circle", fmt::format(R"(cx="{:.2f}%" cy="{:.1f}" r="{:.1f}")", 100 * x, y, radius), css, hint);
+  height_ = std::max(height_, y + radius);
 }
 
-Svg& Svg::circle(double x, double y, double radius, std::string_view css, std::string_view hint) {
-  element("circle", attribute("cx", x) + attribute("cy", y) + attribute("r", radius), css, hint);
-  return *this;
-}
-
-Svg& Svg::text(double x, double y, std::string_view content, Anchor anchor, std::string_view css) {
+void Svg::text(double x, double y, std::string_view content, Anchor anchor, std::string_view css, double dx) {
   constexpr std::string_view kAnchors[] = {"start", "middle", "end"};
-  out_ += fmt::format("<text{}{} text-anchor=\"{}\" class=\"{}\">{}</text>", attribute("x", x), attribute("y", y),
-                      kAnchors[static_cast<int>(anchor)], css, escaped(content));
-  return *this;
+  constexpr double kDescent = 5;
+  shapes_ += fmt::format(R"(<text x="{:.2f}%" dx="{:.0f}" y="{:.1f}" text-anchor="{}" class="{}">{}</text>)"
+                         "\n",
+                         100 * x, dx, y, kAnchors[static_cast<int>(anchor)], css, escaped(content));
+  height_ = std::max(height_, y + kDescent);
 }
 
-std::string Svg::take() { return std::move(out_) + "</svg>"; }
+void Svg::label(double y, std::string_view content, std::string_view css, double dx) {
+  text(0, y, content, Anchor::start, css, dx - left_margin_);
+}
+
+std::string Svg::element() const {
+  return fmt::format(R"(<figure style="padding: 0 {}px 0 {}px"><svg width="100%" height="{:.0f}" role="img" )"
+                     R"(aria-label="{}">{}</svg></figure>)",
+                     right_margin_, left_margin_, height_, escaped(title_), shapes_);
+}
+
+// The page around an image may have another theme than the reader's system, so the image brings its background.
+std::string Svg::document(const std::vector<std::string>& caption) const {
+  constexpr int kPageWidth = 720, kPadding = 16, kHeading = 44, kCaptionLine = 19;
+  std::string lines;
+  double y = kHeading + height_ + 6;
+  for (const std::string& line : caption)
+    lines +=
+        fmt::format(R"(<text x="{}" y="{:.0f}" class="note">{}</text>)", kPadding, y += kCaptionLine, escaped(line));
+  return fmt::format(
+      R"(<svg xmlns="http://www.w3.org/2000/svg" width="{0}" height="{1:.0f}" viewBox="0 0 {0} {1:.0f}" role="img">
+<title>{2}</title><style>{3}</style><rect width="100%" height="100%" rx="8" class="back"/>
+<text x="{4}" y="30" class="heading">{2}</text>
+<svg x="{5}" y="{6}" width="{7}" height="{8:.0f}" overflow="visible">
+{9}</svg>{10}</svg>
+)",
+      kPageWidth, y + kPadding, escaped(title_), kChartStyle, kPadding, kPadding + left_margin_, kHeading,
+      kPageWidth - 2 * kPadding - left_margin_ - right_margin_, height_, shapes_, lines);
+}
 
 }  // namespace breakwater::bench

@@ -1,31 +1,43 @@
-// A drawing as SVG text. Colours are CSS classes of the enclosing page, so the drawing suits light and dark themes.
+// A chart as SVG text. It stretches sideways, and its text keeps its size, so it reads on a phone and on a desk.
+// Colours are CSS classes (report_style.hpp), so it suits light and dark themes.
 #pragma once
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace breakwater::bench {
 
 // Replaces "&", "<", ">" and quotes with entities.
 std::string escaped(std::string_view text);
 
-// Coordinates are pixels from the upper left corner. One thread.
+// An x is a share of the plot's width, from 0 to 1. A y is in pixels from the top. One thread.
 class Svg {
  public:
   enum class Anchor { start, middle, end };
 
-  // Screen readers read `title` instead of the drawing.
-  Svg(double width, double height, std::string_view title);
+  // Screen readers read `title` instead of the drawing. The margins are the pixels beside the plot, for an axis.
+  explicit Svg(std::string title, int left_margin = 0, int right_margin = 0);
   // `hint` is the shape's tooltip; it may be empty.
-  Svg& rect(double x, double y, double width, double height, std::string_view css, std::string_view hint = {});
-  Svg& line(double x1, double y1, double x2, double y2, std::string_view css);
-  Svg& circle(double x, double y, double radius, std::string_view css, std::string_view hint = {});
-  Svg& text(double x, double y, std::string_view content, Anchor anchor = Anchor::start, std::string_view css = {});
-  std::string take();
+  void rect(double x, double y, double width, double height, std::string_view css, std::string_view hint = {});
+  void line(double x1, double y1, double x2, double y2, std::string_view css);
+  void circle(double x, double y, double radius, std::string_view css, std::string_view hint = {});
+  // `dx` moves the text to the right, in pixels.
+  void text(double x, double y, std::string_view content, Anchor anchor, std::string_view css = {}, double dx = 0);
+  // A line of text at the left edge of the chart, or `dx` pixels from it.
+  void label(double y, std::string_view content, std::string_view css = {}, double dx = 0);
+
+  // The drawing as an element of a page.
+  std::string element() const;
+  // A file of its own, with its title above, `caption` below, and its own background.
+  std::string document(const std::vector<std::string>& caption) const;
 
  private:
-  void element(std::string_view name, const std::string& attributes, std::string_view css, std::string_view hint);
-  std::string out_;
+  void add(std::string_view name, const std::string& attributes, std::string_view css, std::string_view hint);
+
+  std::string title_, shapes_;
+  int left_margin_, right_margin_;
+  double height_ = 0;  // of all shapes so far
 };
 
 }  // namespace breakwater::bench

@@ -8,14 +8,18 @@
 #include "app/admin/process/link_faults.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/output.hpp"
+#include "app/cli/region_options.hpp"
+#include "bench/live/region_links.hpp"
 
 namespace breakwater::cli {
 
 namespace {
 
 struct LinksArguments {
-  std::uint32_t delay_ms = 0, jitter_ms = 0;
+  std::optional<std::uint32_t> delay_ms;
+  std::uint32_t jitter_ms = 0;
   std::string loss = "0", between;
+  RegionOptions regions;
 };
 
 // Parses "0:1,2,3".
@@ -56,32 +60,77 @@ std::string link_in_words(const LinkFault& fault) {
                      100.0 * fault.loss_ppm / LinkFault::kAllLost);
 }
 
-int links(const GlobalOptions& options, const LinksArguments& a) {
-  const LinkFault fault{a.delay_ms, a.jitter_ms, parse_loss(a.loss)};
-  const ClusterDir cluster = open_cluster(options.cluster());
+// What the command did, for people and for scripts.
+struct LinksChange {
   std::set<ReplicaId> unconfirmed;
-  std::string which = "all links";
-  if (a.between.empty()) {
-    unconfirmed = set_links(cluster, fault, options.timeout_or(5));
-  } else {
-    const auto [one, other] = parse_between(a.between, cluster);
-    which = fmt::format("the links between {} and {}", side_in_words(one), side_in_words(other));
-    unconfirmed = set_links(cluster, one, other, fault, options.timeout_or(5));
+  std::string text;
+  Json json = Json::object();
+};
+
+LinksChange set_equal_links(const ClusterDir& cluster, const std::string& between, const LinkFault& fault,
+                            std::chrono::milliseconds timeout) {
+  if (between.empty()) return {set_links(cluster, fault, timeout), "all links are " + link_in_words(fault) + "\n"};
+  const auto [one, other] = parse_between(between, cluster);
+  return {set_links(cluster, one, other, fault, timeout),
+          fmt::format("the links between {} and {} are {}\n", side_in_words(one), side_in_words(other),
+                      link_in_words(fault)),
+          {{"between", between}}};
+}
+
+LinksChange set_region_links(const ClusterDir& cluster, const RegionOptions& regions, const LinkFault& common,
+                             std::chrono::milliseconds timeout) {
+  const std::vector<ReplicaId> ids = cluster.quorums().ids();
+  const bench::RegionMatrix matrix = bench::read_region_matrix(regions.file);
+  const bench::Placement placement =
+      regions.placement(matrix, ids.size(), fmt::format("the group has {} replicas", ids.size()));
+  const auto requests = region_links(ids, delays_of(matrix, placement), common);
+  LinksChange change{
+      send_link_faults(cluster, requests, timeout),
+      fmt::format("the links have the delays of {}, with the clients in {}:\n", matrix.file, placement.client),
+      {{"delay_ms", nullptr}, {"client_region", placement.client}}};
+  for (std::size_t i = 0; i < ids.size(); ++i) {
+    const SetLinkFaults& own = requests.at(ids[i]);
+    Json to_replicas = Json::object();
+    change.text += fmt::format("  replica {} in {}: ", ids[i].value, placement.replicas[i]);
+    for (const auto& [to, fault] : own.links) {
+      to_replicas[std::to_string(to.value)] = fault.delay_ms;
+      change.text += fmt::format("{} ms to replica {}, ", fault.delay_ms, to.value);
+    }
+    change.text += fmt::format("{} ms to and from clients\n", own.clients->delay_ms);
+    change.json["replicas"].push_back({{"id", ids[i].value},
+                                       {"region", placement.replicas[i]},
+                                       {"delay_ms", std::move(to_replicas)},
+                                       {"client_delay_ms", own.clients->delay_ms}});
   }
+  if (common != LinkFault{}) change.text += "on top of that, all links are " + link_in_words(common) + "\n";
+  return change;
+}
+
+int links(const GlobalOptions& options, const LinksArguments& a) {
+  const LinkFault fault{a.delay_ms.value_or(0), a.jitter_ms, parse_loss(a.loss)};
+  const bool has_regions = a.regions.are_given();
+  if (has_regions && (a.delay_ms || !a.between.empty())) {
+    throw UserError(fmt::format("--regions sets the delay of every link; leave out {}, or give it in a second command",
+                                a.delay_ms ? "--delay-ms" : "--between"));
+  }
+  const ClusterDir cluster = open_cluster(options.cluster());
+  const LinksChange change = has_regions ? set_region_links(cluster, a.regions, fault, options.timeout_or(5))
+                                         : set_equal_links(cluster, a.between, fault, options.timeout_or(5));
   if (options.json) {
-    Json silent = Json::array();
-    for (const ReplicaId id : unconfirmed) silent.push_back(id.value);
-    print_json({{"between", a.between.empty() ? Json(nullptr) : Json(a.between)},
-                {"delay_ms", fault.delay_ms},
-                {"jitter_ms", fault.jitter_ms},
-                {"loss", static_cast<double>(fault.loss_ppm) / LinkFault::kAllLost},
-                {"not_told", std::move(silent)}});
-  } else if (unconfirmed.empty()) {
-    std::cout << which << " are " << link_in_words(fault) << "\n";
+    Json json = {{"between", nullptr},
+                 {"delay_ms", fault.delay_ms},
+                 {"jitter_ms", fault.jitter_ms},
+                 {"loss", static_cast<double>(fault.loss_ppm) / LinkFault::kAllLost},
+                 {"not_told", Json::array()}};
+    for (const ReplicaId id : change.unconfirmed) json["not_told"].push_back(id.value);
+    json.update(change.json);
+    print_json(json);
+  } else if (change.unconfirmed.empty()) {
+    std::cout << change.text;
   } else {
-    std::cout << "replica " << listed(unconfirmed) << " did not confirm the change in time\n";
+    std::cout << "replica " << listed(change.unconfirmed) << " did not confirm the change in time\n";
   }
-  return unconfirmed.empty() ? kDone : kUnknown;
+  return change.unconfirmed.empty() ? kDone : kUnknown;
 }
 
 }  // namespace
@@ -110,6 +159,7 @@ void add_links_command(Subcommand app, const GlobalOptions& options) {
                   "IDS:IDS, such as 0:1,2,3 or clients:0; other links stay as they are (default: all links, also those "
                   "of clients)")
       .not_empty("name two sides, such as 0:1,2,3");
+  add_region_options(command, a->regions, "give every link the delay between its two ends");
   command.runs([&options, a] { return links(options, *a); });
 }
 

@@ -1,0 +1,130 @@
+#include "bench/report/comparison.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+
+#include "bench/estimate.hpp"
+#include "bench/report/figure.hpp"
+#include "core/plural.hpp"
+
+namespace breakwater::bench {
+
+namespace {
+
+struct ComparedFigure {
+  std::string name, figure;
+  double value = 0;
+  std::optional<double> noise;  // half of the interval, as a logarithm
+};
+
+std::optional<double> noise_between(double low, double high) {
+  return low > 0 && high >= low ? std::optional(std::log(high / low) / 2) : std::nullopt;
+}
+
+std::optional<double> noise_of(const Json& samples, std::string_view path) {
+  std::vector<double> values;
+  for (const Json& sample : samples) values.push_back(number_at(sample, path));
+  const Estimate estimate = estimate_of(values);
+  return estimate.has_interval() ? noise_between(estimate.low, estimate.high) : std::nullopt;
+}
+
+std::vector<ComparedFigure> figures_of(const Json& result) {
+  std::vector<ComparedFigure> figures;
+  const Json& headline = field_at(result, "headline");
+  for (const std::string name : {"ratio", "latency_ratio"}) {
+    figures.push_back({"headline", name, number_at(headline, name),
+                       noise_between(number_at(headline, name + "_low"), number_at(headline, name + "_high"))});
+  }
+  for (const char* name : {"raft_per_s", "pbft_per_s", "raft_latency_us", "pbft_latency_us"})
+    figures.push_back({"headline", name, number_at(headline, name), noise_of(field_at(headline, "samples"), name)});
+  for (const Json& c : field_at(result, "cases")) {
+    const Json& windows = field_at(c, "windows");
+    const std::string name = text_at(c, "name");
+    figures.push_back(
+        {name, "throughput_per_s", number_at(c, "throughput_per_s"), noise_of(windows, "throughput_per_s")});
+    figures.push_back({name, "p50_us", number_at(c, "latency_us/p50"), noise_of(windows, "p50_us")});
+  }
+  for (const Json& attack : field_at(result, "attacks")) {
+    figures.push_back({fmt::format("attack {} on {}", text_at(attack, "name"), text_at(attack, "group")),
+                       "throughput_per_s", number_at(attack, "throughput_per_s"),
+                       noise_of(field_at(attack, "windows_per_s"), "")});
+  }
+  std::erase_if(figures, [](const ComparedFigure& f) { return f.value <= 0; });
+  return figures;
+}
+
+const ComparedFigure* same_figure(const std::vector<ComparedFigure>& figures, const ComparedFigure& wanted) {
+  const auto found = std::ranges::find_if(
+      figures, [&](const ComparedFigure& f) { return f.name == wanted.name && f.figure == wanted.figure; });
+  return found == figures.end() ? nullptr : &*found;
+}
+
+// What weakens one result alone. `which` is "old" or "new".
+void add_doubts(std::vector<std::string>& warnings, const Json& result, const std::vector<ComparedFigure>& others,
+                std::string_view which) {
+  constexpr double kMaxOthersShare = 0.1;
+  const auto warn = [&](const std::string& what) { warnings.push_back(fmt::format("the {} result {}", which, what)); };
+  std::vector<std::string> alone;
+  for (const ComparedFigure& figure : figures_of(result)) {
+    if (std::ranges::count(others, figure.name, &ComparedFigure::name) == 0 &&
+        std::ranges::count(alone, figure.name) == 0)
+      alone.push_back(figure.name);
+  }
+  if (!alone.empty()) {
+    warnings.push_back(fmt::format("the loads differ: only the {} result has '{}'{}", which, alone.front(),
+                                   alone.size() > 1 ? fmt::format(" and {} more", alone.size() - 1) : ""));
+  }
+  std::size_t invalid = 0;
+  double taken = 0;
+  for (const Json& c : field_at(result, "cases")) {
+    invalid += field_at(c, "valid") == false ? 1 : 0;
+    taken += number_at(c, "machine_others_share") + number_at(c, "machine_stolen_share");
+  }
+  taken /= std::max(1.0, static_cast<double>(field_at(result, "cases").size()));
+  if (taken > kMaxOthersShare)
+    warn(fmt::format("comes from a busy machine: other programs took {} of it", percent(taken)));
+  else if (field_at(result, "headline/too_noisy") == true) warn("says that its machine was too noisy");
+  if (invalid > 0) warn("has " + plural(invalid, "invalid case"));
+  if (const std::string why = text_at(result, "ended_early"); !why.empty()) warn("ended early: " + why);
+}
+
+// What describes the measured system, apart from the names of the cases.
+std::vector<std::pair<const char*, std::string>> setting_of(const Json& result) {
+  const Json& cases = field_at(result, "cases");
+  const Json& last = cases.empty() ? cases : cases.back();
+  const std::string host = text_at(result, "machine/host"), dir = text_at(result, "dir");
+  return {{"machines", (host.empty() ? "" : host + ", ") + machine_of(result)},
+          {"groups", dir.empty() ? "fresh groups" : "the group in " + dir},
+          {"loads of the headline", text_at(result, "headline/outstanding")},
+          {"shares of lost messages", text_at(last, "loss")},
+          {"regions", last.contains("place") ? fmt::format("{}, with clients in {}", text_at(last, "place"),
+                                                           text_at(last, "client_region"))
+                                             : ""}};
+}
+
+}  // namespace
+
+Comparison compare_results(const Json& before, const Json& after) {
+  Comparison comparison;
+  const std::vector<ComparedFigure> old_figures = figures_of(before), new_figures = figures_of(after);
+  for (const ComparedFigure& was : old_figures) {
+    const ComparedFigure* const is = same_figure(new_figures, was);
+    if (is == nullptr) continue;
+    comparison.differences.push_back({was.name, was.figure, was.value, is->value, std::nullopt});
+    if (was.noise && is->noise)
+      comparison.differences.back().exceeds_noise = std::abs(std::log(is->value / was.value)) > *was.noise + *is->noise;
+  }
+  const auto old_setting = setting_of(before), new_setting = setting_of(after);
+  for (std::size_t i = 0; i < old_setting.size(); ++i) {
+    const std::string &was = old_setting[i].second, &is = new_setting[i].second;
+    if (was != is && !was.empty() && !is.empty())
+      comparison.warnings.push_back(fmt::format("the {} differ: old {}; new {}", old_setting[i].first, was, is));
+  }
+  add_doubts(comparison.warnings, before, new_figures, "old");
+  add_doubts(comparison.warnings, after, old_figures, "new");
+  return comparison;
+}
+
+}  // namespace breakwater::bench

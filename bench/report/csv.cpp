@@ -1,0 +1,87 @@
+#include "bench/report/csv.hpp"
+
+namespace breakwater::bench {
+
+namespace {
+
+// Where a column's value is, in the result, in a case, or in an attack. Without a path, it has the column's name.
+struct CsvColumn {
+  const char* name;
+  const char* path = nullptr;
+  const char* path_in_attack = nullptr;
+};
+constexpr CsvColumn kRunColumns[] = {{"version"},
+                                     {"commit"},
+                                     {"date"},
+                                     {"machine", "machine/host"},
+                                     {"processor", "machine/processor"},
+                                     {"cores", "machine/cores"},
+                                     {"system", "machine/system"},
+                                     {"dir"},
+                                     {"headline_ratio", "headline/ratio"},
+                                     {"headline_ratio_low", "headline/ratio_low"},
+                                     {"headline_ratio_high", "headline/ratio_high"},
+                                     {"headline_too_noisy", "headline/too_noisy"}};
+constexpr CsvColumn kRowColumns[] = {{"name", "name", "group"},
+                                     {"attack", "attack", "name"},
+                                     {"engine"},
+                                     {"n"},
+                                     {"signed_requests"},
+                                     {"signed_votes"},
+                                     {"durable"},
+                                     {"bundle"},
+                                     {"outstanding"},
+                                     {"open_loop_per_s"},
+                                     {"payload_bytes"},
+                                     {"round_trip_ms"},
+                                     {"loss"},
+                                     {"leader_region"},
+                                     {"client_region"},
+                                     {"throughput_per_s"},
+                                     {"throughput_min_per_s", "throughput_spread_per_s/low"},
+                                     {"throughput_max_per_s", "throughput_spread_per_s/high"},
+                                     {"p50_us", "latency_us/p50"},
+                                     {"p95_us", "latency_us/p95"},
+                                     {"p99_us", "latency_us/p99", "p99_us"},
+                                     {"max_us", "latency_us/max"},
+                                     {"lower_bound_us"},
+                                     {"latency_floor_us"},
+                                     {"cpu_us_per_command"},
+                                     {"machine_others_share"},
+                                     {"valid_windows"},
+                                     {"valid"},
+                                     {"invalid_reason", "invalid_reason", "failure"},
+                                     {"fault_free_per_s", "fault_free/throughput_per_s"},
+                                     {"recovery_ms"},
+                                     {"holds"}};
+
+std::string csv_cell(const Json& json, const CsvColumn& column, bool is_attack) {
+  const char* const path = is_attack && column.path_in_attack != nullptr ? column.path_in_attack : column.path;
+  std::string text = text_at(json, path != nullptr ? path : column.name);
+  if (text.find_first_of(",\"") == std::string::npos) return text;
+  std::string quoted = "\"";
+  for (const char c : text) quoted.append(c == '"' ? 2 : 1, c);
+  return quoted + '"';
+}
+
+}  // namespace
+
+std::string result_csv(const Json& result) {
+  std::string csv, run;
+  for (const CsvColumn& column : kRunColumns) {
+    csv += column.name + std::string(",");
+    run += csv_cell(result, column, false) + ",";
+  }
+  for (const CsvColumn& column : kRowColumns) csv += column.name + std::string(",");
+  csv.back() = '\n';
+  for (const bool is_attack : {false, true}) {
+    for (const Json& row : field_at(result, is_attack ? "attacks" : "cases")) {
+      csv += run;
+      for (const CsvColumn& column : kRowColumns) csv += csv_cell(row, column, is_attack) + ",";
+      csv.back() = '\n';
+    }
+  }
+  return csv;
+}
+
+}  // namespace breakwater::bench

@@ -1,0 +1,152 @@
+// The sections that compare Raft with PBFT.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "bench/report/charts.hpp"
+#include "bench/report/figure.hpp"
+#include "bench/report/sections.hpp"
+
+namespace breakwater::bench {
+
+namespace {
+
+// Without an interval, the error bar has no length.
+Range range_at(const Json& json, const std::string& path, const char* value, double unit) {
+  const auto at = [&](const char* name) { return number_at(json, path + "/" + name) / unit; };
+  return at("low") > 0 ? Range{at(value), at("low"), at("high")} : Range{at(value), at(value), at(value)};
+}
+
+void add_point(std::vector<Curve>& curves, const std::string& name, Point point) {
+  if (point.x.value <= 0 || point.y.value <= 0) return;
+  point.hint = fmt::format("{}, {} in flight: {} a second, {} ms", name, point.label, whole(point.x.value),
+                           figure(point.y.value));
+  auto curve = std::ranges::find_if(curves, [&](const Curve& c) { return c.series.name == name; });
+  if (curve == curves.end()) curve = curves.insert(curve, Curve{{name, ""}, {}});
+  curve->points.push_back(std::move(point));
+}
+
+// A curve joins the cases whose names differ only in the commands in flight. Single points are drawn only if there is
+// no curve.
+std::vector<Curve> curves_of_cases(const Json& result, bool is_far) {
+  std::vector<Curve> curves;
+  for (const Json& c : field_at(result, "cases")) {
+    if (is_far != (number_at(c, "round_trip_ms") > 0) || c.contains("leader_region")) continue;
+    std::string name = text_at(c, "name");
+    const std::string load = text_at(c, "outstanding"), word = " o" + load + " ";
+    if (name.contains(word)) name.replace(name.find(word), word.size(), " ");
+    add_point(
+        curves, name,
+        {range_at(c, "throughput_spread_per_s", "median", 1), range_at(c, "p50_spread_us", "median", 1000), load, ""});
+  }
+  const auto is_point = [](const Curve& curve) { return curve.points.size() == 1; };
+  if (!std::ranges::all_of(curves, is_point)) std::erase_if(curves, is_point);
+  for (Curve& curve : curves)  // by rising load, which is the product of throughput and latency
+    std::ranges::sort(curve.points, {}, [](const Point& p) { return p.x.value * p.y.value; });
+  return curves;
+}
+
+std::string group_name(const Json& json, double replicas) {
+  return fmt::format("{}, {} replicas", text_at(json, "engine") == "raft" ? "Raft" : "PBFT", replicas);
+}
+
+std::vector<Curve> curves_of_engines(const Json& result) {
+  std::vector<Curve> curves;
+  const Json& cases = field_at(result, "cases");
+  for (const Json& point : field_at(result, "curve")) {
+    const auto group = std::find_if(cases.begin(), cases.end(),
+                                    [&](const Json& c) { return text_at(c, "engine") == text_at(point, "engine"); });
+    add_point(curves, group_name(point, group == cases.end() ? 0 : number_at(*group, "n")),
+              {range_at(point, "throughput_per_s", "value", 1), range_at(point, "p50_us", "value", 1000),
+               text_at(point, "outstanding"), ""});
+  }
+  return curves;
+}
+
+// The first PBFT curve is blue and the first Raft curve orange, as in all charts.
+void colour_curves(std::vector<Curve>& curves) {
+  curves.resize(std::min(curves.size(), kCurveColours - 1));
+  std::array<bool, 2> is_taken{};
+  std::size_t next = is_taken.size();
+  for (Curve& curve : curves) {
+    const std::size_t own = curve.series.name.starts_with("raft") || curve.series.name.starts_with("Raft") ? 1 : 0;
+    curve.series.css = fmt::format("c{}", std::exchange(is_taken[own], true) ? next++ : own);
+  }
+}
+
+std::string factor_cell(const Json& json, const std::string& name) {
+  return fmt::format("× {:.2f}\n{:.2f} to {:.2f}", number_at(json, name), number_at(json, name + "_low"),
+                     number_at(json, name + "_high"));
+}
+
+}  // namespace
+
+ReportSection curve_section(const Json& result, bool is_far) {
+  const bool has_intervals = !is_far && !field_at(result, "curve").empty();
+  std::vector<Curve> curves = has_intervals ? curves_of_engines(result) : curves_of_cases(result, is_far);
+  if (curves.empty()) return {};
+  colour_curves(curves);
+  ReportSection section{
+      is_far ? "Latency against throughput, over distance" : "Latency against throughput",
+      fmt::format(
+          "Lower and further right is better. Each point is labelled with its commands in flight. Error bars {}. "
+          "Both axes are logarithmic.",
+          has_intervals ? "are 95 % intervals" : "span the windows")};
+  if (is_far) section.text += " Every link has the same round trip. PBFT needs two and a half of them, and Raft two.";
+  section.charts = {curve_chart(section.heading, "commands a second", "median latency, ms", curves)};
+  return section;
+}
+
+ReportSection cost_section(const Json& result) {
+  const Json& headline = field_at(result, "headline");
+  if (!headline.is_object()) return {};
+  const auto engine = [&](const std::string& title, const std::string& name) {
+    return Cells{title, whole(number_at(headline, name + "_per_s")) + "/s",
+                 ms(number_at(headline, name + "_latency_us")) + " ms"};
+  };
+  std::vector<Cells> rows = {engine("Raft, 3 replicas", "raft")};
+  for (const Json& cost : field_at(result, "costs"))
+    rows.push_back({"+ " + text_at(cost, "what"), factor_cell(cost, "ratio"), factor_cell(cost, "latency_ratio")});
+  rows.push_back(engine("PBFT, 4 replicas", "pbft"));
+  rows.push_back({"the whole cost", factor_cell(headline, "ratio"), factor_cell(headline, "latency_ratio")});
+  return {
+      "Where the cost comes from",
+      fmt::format("Each part divides the throughput and multiplies the latency by a factor. Below each factor is "
+                  "its 95 % interval, from {} pairs of fresh groups. A part whose interval holds 1 may cost nothing.",
+                  text_at(headline, "pairs")),
+      {},
+      table({"", fmt::format("throughput\n{} in flight", text_at(headline, "outstanding")), "latency\n1 in flight"},
+            rows)};
+}
+
+ReportSection region_section(const Json& result) {
+  std::vector<std::string> regions;
+  std::string client;
+  for (const Json& c : field_at(result, "cases")) {
+    if (!c.contains("leader_region")) continue;
+    client = text_at(c, "client_region");
+    if (std::ranges::count(regions, text_at(c, "leader_region")) == 0) regions.push_back(text_at(c, "leader_region"));
+  }
+  if (regions.empty()) return {};
+  std::vector<Bar> bars;
+  for (const std::string& region : regions) {
+    for (const Json& c : field_at(result, "cases")) {
+      if (text_at(c, "leader_region") != region) continue;
+      const bool is_raft = text_at(c, "engine") == "raft", is_valid = text_at(c, "invalid_reason").empty();
+      const double p50 = number_at(c, "latency_us/p50"), bound = number_at(c, "lower_bound_us");
+      bars.push_back(
+          {fmt::format("{}, {}: {} (bound {}){}", region, is_raft ? "Raft" : "PBFT",
+                       p50 > 0 ? ms(p50) + " ms" : "not measured", ms(bound), is_valid ? "" : ", invalid"),
+           {{p50, fmt::format("c{:d}{}", is_raft, is_valid ? "" : " pale"), "replicas in " + text_at(c, "place")}},
+           bound});
+    }
+  }
+  const std::string heading = "Latency by the leader’s region";
+  return {heading,
+          fmt::format("The clients are in {}. A bar is the median latency. The line across it is the lower bound that "
+                      "the round trips between the regions give.",
+                      client),
+          {bar_chart(heading, bars)}};
+}
+
+}  // namespace breakwater::bench

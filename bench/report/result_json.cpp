@@ -1,0 +1,46 @@
+#include "bench/report/result_json.hpp"
+
+#include <fmt/format.h>
+
+#include <cmath>
+
+#include "core/plural.hpp"
+#include "core/printable.hpp"
+
+namespace breakwater::bench {
+
+const Json& field_at(const Json& json, std::string_view path) {
+  static const Json none;
+  if (path.empty()) return json;
+  const std::size_t slash = std::min(path.find('/'), path.size());
+  const auto found = json.find(std::string(path.substr(0, slash)));
+  return found == json.end() ? none : field_at(*found, path.substr(std::min(slash + 1, path.size())));
+}
+
+double number_at(const Json& json, std::string_view path) {
+  const Json& value = field_at(json, path);
+  return value.is_number() ? value.get<double>() : 0;
+}
+
+std::string text_at(const Json& json, std::string_view path) {
+  const Json& value = field_at(json, path);
+  if (value.is_string()) return printable(value.get<std::string>());
+  if (!value.is_array()) return value.is_number() || value.is_boolean() ? value.dump() : "";
+  std::string list;
+  for (const Json& item : value) list += (list.empty() ? "" : ", ") + text_at(item, "");
+  return list;
+}
+
+std::string origin_of(const Json& result) {
+  if (text_at(result, "version").empty()) return "a result without a version";
+  return fmt::format("breakwater {} (commit {}), {}", text_at(result, "version"), text_at(result, "commit"),
+                     text_at(result, "date"));
+}
+
+std::string machine_of(const Json& result) {
+  const std::string processor = text_at(result, "machine/processor"), system = text_at(result, "machine/system");
+  return (processor.empty() ? "" : processor + ", ") +
+         plural(std::llround(number_at(result, "machine/cores")), "core") + (system.empty() ? "" : ", " + system);
+}
+
+}  // namespace breakwater::bench

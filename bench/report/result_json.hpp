@@ -1,0 +1,25 @@
+// Reads the document that `bench --json` prints. It may come from a file or from another version, so any field may be
+// missing or have another type. None of these functions throws.
+#pragma once
+
+#include <nlohmann/json.hpp>
+#include <string>
+#include <string_view>
+
+namespace breakwater::bench {
+
+using Json = nlohmann::ordered_json;
+
+// `path` names nested fields, as in "latency_us/p50". Returns null if there is no such field.
+const Json& field_at(const Json& json, std::string_view path);
+// Zero if the field is not a number.
+double number_at(const Json& json, std::string_view path);
+// A number or a Boolean as JSON writes it, a string without control characters, and a list with commas. Otherwise
+// empty.
+std::string text_at(const Json& json, std::string_view path);
+
+// "breakwater 0.1.0 (commit 1a2b3c4d), 2030-01-31T12:00:00Z", and "AMD EPYC 7B13, 2 cores, Linux 6.1".
+std::string origin_of(const Json& result);
+std::string machine_of(const Json& result);
+
+}  // namespace breakwater::bench

@@ -1,0 +1,22 @@
+// The sections of a report. Each function takes the document of `bench --json`.
+#pragma once
+
+#include "bench/report/page.hpp"
+#include "bench/report/result_json.hpp"
+
+namespace breakwater::bench {
+
+// Latency against throughput, on loopback or with an added round trip.
+ReportSection curve_section(const Json& result, bool is_far);
+// The headline's parts, and the steps of the suite.
+ReportSection cost_section(const Json& result);
+ReportSection step_section(const Json& result);
+ReportSection region_section(const Json& result);
+// The cases that differ only in the kind of group.
+ReportSection suite_section(const Json& result);
+ReportSection processor_section(const Json& result);
+ReportSection case_section(const Json& result);
+// One table, and then a section for each attack.
+std::vector<ReportSection> attack_sections(const Json& result);
+
+}  // namespace breakwater::bench
