@@ -31,15 +31,15 @@ struct Kind {
 struct BenchCase {
   Kind kind;
   bool durable = true;
-  std::uint32_t bundle = 1;          // commands in a request
+  std::uint32_t bundle = 1;          // commands in a call
   std::uint32_t outstanding = 256;   // commands in flight, of all clients together
-  std::uint32_t payload_bytes = 16;  // the mean size of a command
+  std::uint32_t payload_bytes = 16;  // see bench/workload.hpp
   std::uint32_t round_trip_ms = 0;   // on every link, those of clients too; 0 is loopback
   std::uint32_t loss_ppm = 0;        // of the messages on every link
 
   bool operator==(const BenchCase&) const = default;
   bool has_slow_links() const { return round_trip_ms > 0 || loss_ppm > 0; }
-  std::uint32_t requests_in_flight() const { return outstanding / bundle; }
+  std::uint32_t calls_in_flight() const { return outstanding / bundle; }
   // The name that --only matches, such as "pbft-4 durable b1 o256 16B". For an open loop, the commands per second
   // replace the number outstanding: "pbft-4 durable b1 1000/s 16B". A round trip comes last: "... 16B 40ms".
   std::string name(double open_loop_per_s = 0) const;

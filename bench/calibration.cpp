@@ -21,9 +21,9 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr auto kSignatureTime = std::chrono::milliseconds(250);
-constexpr auto kHashTime = std::chrono::milliseconds(50);
-constexpr auto kCommitTime = std::chrono::milliseconds(600);
+constexpr auto kSignatureTime = std::chrono::milliseconds(100);
+constexpr auto kHashTime = std::chrono::milliseconds(25);
+constexpr auto kCommitTime = std::chrono::milliseconds(200);
 constexpr std::size_t kRecordBytes = 256;  // a vote and its related data
 constexpr std::size_t kMinCommits = 8;
 

@@ -28,8 +28,8 @@ struct Calibration {
   void improve(const Calibration& other);
 };
 
-// Takes a few seconds. `directory` must exist on the disk to be measured; the files created in it are removed. A single
-// writer is always measured too. The error is one line.
+// Takes about a second. `directory` must exist on the disk to be measured; the files created in it are removed. A
+// single writer is always measured too. The error is one line.
 std::expected<Calibration, std::string> calibrate(const std::filesystem::path& directory,
                                                   const std::vector<std::uint32_t>& writers);
 

@@ -1,7 +1,10 @@
-// The result of a case: the medians of its windows, and its floors.
+// What `bench` finds: the figures of each case, the comparison of the two engines, and where they come from.
 #pragma once
 
+#include "bench/attack.hpp"
 #include "bench/calibration.hpp"
+#include "bench/estimate.hpp"
+#include "bench/regions.hpp"
 #include "bench/window.hpp"
 
 namespace breakwater::bench {
@@ -28,11 +31,16 @@ struct CheckedWindow {
 struct Measurement {
   BenchCase bench_case;
   std::vector<CheckedWindow> windows;
-  std::optional<std::string> failure;  // why the measurement failed or ended early
-  double open_loop_per_s = 0;          // commands; 0: closed loop
-  double checkpoint_interval = 128;    // of its group, in slots
+  std::optional<std::string> failure;       // why the measurement failed or ended early
+  double open_loop_per_s = 0;               // commands; 0: closed loop
+  double checkpoint_interval = 128;         // of its group, in slots
+  bool has_own_group = true;                // if not, the replicas' processor times are unknown
+  std::optional<Placement> placement = {};  // in regions; the leader comes first
+  double bound_ms = 0;                      // the latency that the placement allows at best
 
-  std::string name() const { return bench_case.name(open_loop_per_s); }
+  std::string name() const {
+    return bench_case.name(open_loop_per_s) + (placement ? " leader in " + placement->replicas.front() : "");
+  }
   std::size_t valid_windows() const;
   // A case is valid if most of its windows are. For an invalid case, returns the most common reason in one line.
   std::optional<std::string> invalid_reason() const;
@@ -43,7 +51,8 @@ struct CaseResult : Measurement {
   Spread throughput_per_s, p50_us, p95_us, p99_us, max_us, cpu_us_per_command, requests_per_slot;
   Spread bytes_per_command;                                   // sent by the replicas, to each other and to clients
   double idle_share = 0, stolen_share = 0, others_share = 0;  // as in Window
-  CpuParts cpu;
+  double commands_per_request = 0;                            // a client signs the calls that wait together as one
+  CpuParts cpu;                                               // zero without a group of its own, as is `floor`
   Floor floor;
 
   // The throughput as a share of the limit that signatures set. Returns nothing if there is no such limit.
@@ -53,5 +62,61 @@ struct CaseResult : Measurement {
 };
 
 CaseResult summarize(Measurement measurement, const Calibration& calibration);
+
+// Which program measured, when and where.
+struct Provenance {
+  std::string version, commit;          // as in breakwater/version.hpp
+  std::string date;                     // RFC 3339, in UTC: "2026-12-29T22:30:00Z"
+  std::string host, processor, system;  // of the measuring machine: its name, its CPU model, its kernel
+};
+Provenance provenance_now();
+
+// One fresh Raft group and one fresh PBFT group, measured one directly after the other.
+struct Pair {
+  double raft_per_s = 0, pbft_per_s = 0;            // commands, with Headline::outstanding in flight
+  double raft_latency_us = 0, pbft_latency_us = 0;  // the median, with one in flight
+};
+
+// What Byzantine tolerance costs: Raft with three replicas against PBFT with four.
+struct Headline {
+  std::vector<Pair> pairs;               // in the order of measurement
+  std::uint32_t outstanding = 0;         // the commands in flight at which throughput is compared
+  Pair mean;                             // the geometric means of the pairs
+  Estimate ratio;                        // Raft's throughput divided by PBFT's
+  Estimate latency_ratio;                // PBFT's latency divided by Raft's
+  std::optional<std::string> too_noisy;  // why the figures cannot be trusted, as a clause without a full stop
+
+  // The answer in one sentence, with the intervals. If the machine was too noisy, the sentence begins with that.
+  std::string sentence() const;
+};
+
+// One step from Raft to PBFT. Each ratio is above 1 if the step costs something. The ratios of all steps multiply to
+// those of the headline.
+struct CostPart {
+  std::string what;  // "the fourth replica", "the third phase", "signed votes", "signed requests"
+  Estimate ratio, latency_ratio;
+};
+
+// A point of the curve of latency against throughput. Each sample comes from another group, or from another window of a
+// running group.
+struct CurvePoint {
+  Protocol protocol = Protocol::pbft;
+  std::uint32_t outstanding = 0;  // commands in flight
+  Estimate throughput_per_s, p50_us, p99_us;
+};
+
+// All that one run of `bench` found.
+struct Result {
+  Provenance provenance;
+  Calibration calibration;
+  std::optional<Headline> headline;  // only from `bench` alone
+  std::vector<CostPart> costs;       // only with a headline
+  std::vector<CurvePoint> curve;     // by engine, then by rising `outstanding`; with a headline or a running group
+  std::vector<CaseResult> cases;     // with a headline, each window of a case comes from another group
+  std::optional<AttackReport> attacks;
+  std::string dir;          // of the running group that was measured; empty if the benchmark made its own groups
+  std::string left_behind;  // what stays in that group, in whole sentences
+  std::string ended_early;  // why, in one line; empty if the run was finished
+};
 
 }  // namespace breakwater::bench

@@ -25,7 +25,7 @@ struct KindStep {
 constexpr KindStep kKindSteps[] = {
     {"Raft: clients sign their requests", kRaft, kRaftSigned},
     {"Raft: one more replica", kRaft, kRaftOfFour},
-    {"two more phases, everybody to everybody", kRaftOfFour, kPbftUnsigned},
+    {"the third phase, everybody to everybody", kRaftOfFour, kPbftUnsigned},
     {"a signature on every vote", kPbftUnsigned, kPbftVotes},
     {"a signature on every request, checked by the primary", kPbftVotes, kPbft},
     {"a second liar: 7 replicas", kPbft, kPbftOfSeven},
@@ -55,7 +55,7 @@ constexpr CaseStep kCaseSteps[] = {
        from.payload_bytes = kPayloads[0];
        return to.payload_bytes == kPayloads[1] ? std::optional(from) : std::nullopt;
      }},
-    {"64 commands in a request instead of 16",
+    {"64 commands in a call instead of 16",
      [](const BenchCase& to) -> std::optional<BenchCase> {
        BenchCase from = to;
        from.bundle = kBundles[1];

@@ -1,7 +1,6 @@
 // The windows of a measurement, and the rules for a valid window.
 #pragma once
 
-#include <chrono>
 #include <optional>
 #include <string>
 
@@ -15,7 +14,7 @@ struct Window {
   std::uint64_t commands = 0;    // answered
   std::uint64_t refused = 0;     // answered with a refusal that the case does not expect
   std::uint64_t unanswered = 0;  // given up
-  Histogram latency_us;          // a request's latency counts once per command
+  Histogram latency_us;          // from the caller's call to its answer; it counts once per command
 
   // From the replicas' reports at both ends.
   std::uint64_t slots = 0, requests = 0;        // executed meanwhile, by the replica that executed most
@@ -23,11 +22,9 @@ struct Window {
   std::uint64_t lag_slots = 0;                  // the largest lag of a replica at the end
   std::uint32_t silent_replicas = 0;            // replicas that did not report
 
-  // How busy the clients kept the group.
-  double missing_share = 0;      // the mean share of the wanted requests that were not in flight
   double intended_commands = 0;  // open loop: the commands that were due in this window
 
-  // The processor time of all replicas and clients, in microseconds.
+  // The processor time of all replicas and clients, in microseconds. Zero for replicas that others have started.
   double replica_cpu_us = 0, client_cpu_us = 0;
   double replica_io_cpu_us = 0, client_io_cpu_us = 0;  // the part spent in ZeroMQ's threads
   // Shares of the machine's processors: idle, taken by other machines on the host, and taken by other local processes.
@@ -44,30 +41,12 @@ struct Window {
 
 struct ValidityLimits {
   std::uint64_t lag_slots = 512;  // the log window: a replica that is further behind no longer takes part
-  double missing_share = 0.1;
-  double late_share = 0.05;  // open loop: the share of the due commands that may be late
+  double late_share = 0.05;       // open loop: the share of the due commands that may be late
   bool open_loop = false;
   bool is_synced = true;  // durable, and the stores lie on a disk that syncs
 };
 // Returns the first reason why the window is invalid, in one line. Returns nothing for a valid window.
 std::optional<std::string> why_invalid(const Window& window, const ValidityLimits& limits);
-
-// Tracks over time how many of the wanted requests are in flight. One thread.
-class InFlightGauge {
- public:
-  using Clock = std::chrono::steady_clock;
-
-  void begin(Clock::time_point now, std::uint64_t wanted, std::uint64_t in_flight);
-  // Records the new number of requests in flight.
-  void changed(Clock::time_point now, std::uint64_t in_flight);
-  // The share of the wanted requests that was missing, averaged over the time since begin().
-  double missing_share(Clock::time_point now);
-
- private:
-  Clock::time_point begun_{}, last_{};
-  double missing_ = 0;  // requests times seconds
-  std::uint64_t wanted_ = 0, in_flight_ = 0;
-};
 
 // The median and range of several figures. All fields are zero if there are no figures.
 struct Spread {

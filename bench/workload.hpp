@@ -1,46 +1,31 @@
-// The commands of a measurement. Bookings are made and cancelled, so that the state does not grow.
+// The commands of a load: bookings that stay.
 #pragma once
-
-#include <deque>
 
 #include "breakwater/booking.hpp"
 
 namespace breakwater::bench {
 
-// The commands of one client. `payload_bytes` is the mean size of an encoded command:
-// - Up to 72: the client reserves a suite and cancels it later. The names of the voyage and class are padded to reach
-//   the size, to within two bytes. The booking's id comes on top; it is a number in decimal digits.
-// - Above 72: no booking is that large, so the client sends an `open` for a class that already exists. This is the only
-//   large command that changes nothing. It is refused as `voyage_exists`, and only an operator may send it.
-// One thread.
-class Workload {
- public:
-  static constexpr std::uint32_t kMinPayload = 15, kMaxPayload = 3000;
+// Each command reserves the lowest free suite of a voyage, and the voyages sell out one after the other. A plain value.
+struct Workload {
+  static constexpr std::uint32_t kMinPayload = 15, kMaxBookingPayload = 72, kMaxPayload = 3000;
 
-  // The caller guarantees a payload within these limits. Bookings are numbered from `first_booking` on.
-  Workload(std::uint32_t payload_bytes, std::uint64_t first_booking);
+  // Up to kMaxBookingPayload: the bytes of a booking's voyage, class and id together. They are padded to reach it.
+  // No booking is larger. So above that, it is the size of an `open` for a class that exists. This is the only large
+  // command that changes nothing. It is refused as `voyage_exists`, and only an operator may send it.
+  std::uint32_t payload_bytes = 16;
+  std::string prefix = {};                             // of each voyage's name and each booking's id
+  std::uint32_t suites = booking::kMaxSuitesPerClass;  // of each voyage
 
-  // An operator must execute this command first.
-  booking::Open preparation() const;
+  // For a group with real bookings. The prefix is `name` and 40 random bits, so that no name or id belongs to others.
+  static Workload with_unique_names(std::string_view name);
 
-  struct Issued {
-    Bytes command;
-    std::optional<std::uint64_t> reserves;
-  };
-  Issued next();
-  // A reservation was accepted: it may be cancelled.
-  void reserved(std::uint64_t booking) { to_cancel_.push_back(booking); }
+  bool makes_bookings() const { return payload_bytes <= kMaxBookingPayload; }
+  // Commands and voyages are numbered from 0. An operator must execute opening(voyage_of(n)) before command(n).
+  std::uint64_t voyage_of(std::uint64_t command) const { return makes_bookings() ? command / suites : 0; }
+  booking::Open opening(std::uint64_t voyage) const;
+  Bytes command(std::uint64_t number) const;
   // Whether `result` is the expected result of a command.
   bool is_expected(const booking::Result& result) const;
-
- private:
-  bool is_large() const { return !large_.empty(); }
-
-  std::string voyage_, suite_class_;
-  Bytes large_;
-  std::uint64_t next_booking_;
-  std::deque<std::uint64_t> to_cancel_;
-  bool cancels_next_ = false;
 };
 
 }  // namespace breakwater::bench

@@ -2,6 +2,7 @@
 
 #include "app/admin/process/link_faults.hpp"
 #include "app/admin/process/live_group.hpp"
+#include "bench/workload.hpp"
 
 namespace breakwater {
 
@@ -22,7 +23,8 @@ ClusterDir make_bench_cluster(const bench::BenchCase& bench_case, const BenchClu
   // Only an operator may send the large commands (bench/workload.hpp).
   const std::size_t others = cluster.config.clients.size() - needs.attackers;
   for (auto& [id, client] : cluster.config.clients) {
-    if (id.value < others) client.role = ClientRole::operator_role;
+    if (id.value < others && !bench::Workload{bench_case.payload_bytes}.makes_bookings())
+      client.role = ClientRole::operator_role;
   }
   const auto saved = save_cluster_config(cluster.cluster_file(), cluster.config);
   if (!saved) throw UserError(saved.error().message);

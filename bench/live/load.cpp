@@ -3,158 +3,248 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cmath>
 
 #include "app/admin/interrupts.hpp"
 #include "app/admin/process/live_group.hpp"
+#include "core/plural.hpp"
+#include "sdk/config/key_files.hpp"
 
 namespace breakwater {
 
 namespace {
 
-constexpr auto kLoadTimeout = std::chrono::seconds(20);  // how long a client waits for one answer
-constexpr auto kWait = std::chrono::milliseconds(5);     // the length of one wait for input
-// Each client has its own range of booking numbers.
-constexpr std::uint64_t kBookingsPerClient = std::uint64_t{1} << 40;
+constexpr auto kLongestWait = std::chrono::milliseconds(5);  // for an answer, before the caller gets a turn
+
+std::chrono::microseconds time_between(BenchLoad::Clock::time_point from, BenchLoad::Clock::time_point to) {
+  return std::chrono::duration_cast<std::chrono::microseconds>(to - from);
+}
 
 }  // namespace
 
-// An open loop has no fixed number of requests in flight. Allow for a group that answers one second late.
-std::uint32_t BenchLoad::clients_of(const bench::BenchCase& bench_case, std::optional<double> open_loop_per_s) {
-  const double requests = open_loop_per_s ? *open_loop_per_s / bench_case.bundle : bench_case.requests_in_flight();
-  const auto wanted = static_cast<std::uint32_t>(std::min(std::ceil(requests), 32.0 * kMaxPerClient));
-  const std::uint32_t minimum = (wanted + kMaxPerClient - 1) / kMaxPerClient;
-  return std::max(minimum, std::min(kClients, wanted));
-}
-
-BenchLoad::BenchLoad(const ClusterDir& cluster, const bench::BenchCase& bench_case,
-                     std::optional<double> open_loop_per_s)
-    : case_(bench_case), io_(make_client_io()) {
-  if (open_loop_per_s) requests_per_s_ = *open_loop_per_s / bench_case.bundle;
-  for (std::uint32_t i = 0; i < clients_of(bench_case, open_loop_per_s); ++i) {
-    const std::uint64_t first = 1 + i * kBookingsPerClient;
-    auto client = std::make_unique<ClusterClient>(cluster, fmt::format("desk-{}", i + 1), io_);
-    client->client().announce();
-    clients_.push_back(client.get());
-    senders_.push_back(std::make_unique<Sender>(std::move(client), bench::Workload(bench_case.payload_bytes, first)));
+BenchLoad::BenchLoad(const ClusterDir& cluster, LoadOptions options) : cluster_(cluster), options_(std::move(options)) {
+  if (is_stopped(cluster)) throw ExperimentFailed("no replica runs; start them with: " + start_command(cluster));
+  const auto name = local_client_name(cluster.dir, cluster.config.clients, ClientRole::operator_role);
+  if (!name) {
+    throw UserError(fmt::format("{} has no operator's key, so no voyage can be opened; run this on the operator's host",
+                                (cluster.dir / "clients").string()));
   }
-  open_voyage(cluster);
-  started_ = window_begun_ = Clock::now();
-  gauge_.begin(started_, requests_per_s_ ? 0 : case_.requests_in_flight(), 0);
-}
-
-void BenchLoad::open_voyage(const ClusterDir& cluster) {
-  ClusterClient first(cluster, "operator", io_);
-  bool is_open = false;
-  first.submit({booking::encode(senders_.front()->workload.preparation())}, kLoadTimeout,
-               [&](const Outcome& outcome) { is_open = outcome.status == ReplyStatus::executed; });
-  while (first.outstanding() > 0) {
-    if (was_interrupted()) throw ExperimentFailed("interrupted");
-    pump({&first});
+  operator_name_ = *name;
+  operator_ = client_named(*name);
+  for (const auto& [id, client] : cluster.config.clients) {
+    const bool may_book = client.role != ClientRole::reader && client.name != *name;
+    if (desks_.size() < kClients && may_book && local_client_name(cluster.dir, {{id, client}}))
+      desks_.push_back({client_named(client.name)});
   }
-  if (!is_open) throw ExperimentFailed("an answer to the opening of a voyage did not come in time");
+  if (desks_.empty()) desks_.push_back({client_named(*name)});
+
+  bool is_silent = false;
+  const Handler note = [&](const Client::Answer& answer) { is_silent |= answer.status != Client::Status::executed; };
+  call(*operator_, {booking::encode(booking::ShowEpoch{})}, note);
+  for (const Desk& desk : desks_) call(*desk.client, {booking::encode(booking::ShowEpoch{})}, note);
+  drain();
+  if (is_silent) throw ExperimentFailed("the group did not answer in time");
 }
 
-void BenchLoad::run_until(Clock::time_point until, StatusSampler& sampler) {
-  for (Clock::time_point now = Clock::now(); now < until; now = Clock::now()) {
-    if (was_interrupted()) throw ExperimentFailed("interrupted");
-    send_what_is_due();
-    // Round up, because a busy wait would take processor time from the replicas. So an open loop sends up to a
-    // millisecond late, and its latencies include that delay.
-    const auto left = std::chrono::ceil<std::chrono::milliseconds>(std::min(until, next_due()) - Clock::now());
-    pump(clients_, std::clamp(left, std::chrono::milliseconds(0), std::chrono::milliseconds(kWait)));
-    sampler.receive();
+std::unique_ptr<Client> BenchLoad::client_named(const std::string& name) const {
+  try {
+    return std::make_unique<Client>(
+        ClientOptions{.dir = cluster_.dir, .client = name, .timeout = options_.timeout, .cluster_id = cluster_.id()});
+  } catch (const Error& error) {
+    throw UserError(error.what(), error.code());
   }
 }
 
-void BenchLoad::send_what_is_due() {
-  if (!requests_per_s_) {
-    // Over distance, requests that begin together stay together, and queue at every step. Real desks do not.
-    const std::chrono::duration<double, std::milli> passed = Clock::now() - started_;
-    const double begun = std::min(1.0, passed.count() / std::max(1e-9, 8.0 * case_.round_trip_ms));
-    while (static_cast<double>(in_flight_) < begun * case_.requests_in_flight() && send(Clock::now())) {
+void BenchLoad::call(Client& client, std::vector<Bytes> commands, Handler handler) {
+  ++awaited_;
+  client.send(std::move(commands), [this, handler = std::move(handler)](Client::Answer answer) mutable {
+    const std::lock_guard lock(mutex_);
+    answers_.emplace_back(std::move(handler), std::move(answer));
+    if (answers_.size() == 1) has_answers_.notify_one();
+  });
+}
+
+void BenchLoad::receive(Clock::time_point until) {
+  std::unique_lock lock(mutex_);
+  has_answers_.wait_until(lock, std::min(until, Clock::now() + kLongestWait), [&] { return !answers_.empty(); });
+  const auto answers = std::exchange(answers_, {});
+  lock.unlock();
+  for (const auto& [handler, answer] : answers) {
+    --awaited_;
+    if (answer.error == ErrorCode::no_key) {
+      failure_.emplace(fmt::format("the group does not accept a key under {}; see: {}",
+                                   (cluster_.dir / "clients").string(), command_for(cluster_.dir, "client list")));
     }
-    return;
+    handler(answer);
   }
-  const Clock::time_point now = Clock::now();
-  for (Clock::time_point due = next_due(); due <= now && send(due); due = next_due()) ++due_;
 }
 
-// When the next request of an open loop is due. In a closed loop, this is the far future.
-BenchLoad::Clock::time_point BenchLoad::next_due() const {
-  if (!requests_per_s_) return Clock::time_point::max();
-  return started_ + std::chrono::duration_cast<Clock::duration>(
-                        std::chrono::duration<double>(static_cast<double>(due_) / *requests_per_s_));
+void BenchLoad::step(Clock::time_point until) {
+  if (was_interrupted()) throw ExperimentFailed("interrupted");
+  if (Clock::now() > options_.deadline)
+    throw ExperimentFailed("this machine is too slow or too noisy to finish in time");
+  // The next voyage opens when half of this one is sold, so that no booking waits for it.
+  const bench::Workload& workload = options_.workload;
+  if (is_running_ && workload.voyage_of(next_command_ + workload.suites / 2) >= opened_) open_next_voyage();
+  std::optional<Clock::time_point> due = next_due();
+  for (; due && *due <= Clock::now(); due = next_due()) book(options_.open_loop_per_s ? *due : Clock::now());
+  receive(std::min(until, due.value_or(until)));
+  if (failure_) throw *failure_;
 }
 
-// Returns false if every client's window is full.
-bool BenchLoad::send(Clock::time_point due) {
-  for (std::size_t tried = 0; tried < senders_.size(); ++tried) {
-    Sender& sender = *senders_[turn_++ % senders_.size()];
-    if (!sender.may_send()) continue;
-    submit(sender, due);
-    return true;
+void BenchLoad::begin(std::uint32_t calls_in_flight) {
+  if (opened_ == 0) {
+    open_next_voyage();
+    drain();
+    if (opened_ == 0) throw ExperimentFailed("the group did not open a voyage in time");
   }
-  return false;
+  is_running_ = true;
+  calls_wanted_ = calls_in_flight;
+  calls_since_begin_ = 0;
+  begun_ = Clock::now();
 }
 
-// Request numbers are kept in memory. The cluster does not outlive this load, so they need not be durable.
-void BenchLoad::submit(Sender& sender, Clock::time_point due) {
+void BenchLoad::run_until(Clock::time_point until, const std::function<void()>& meanwhile) {
+  while (Clock::now() < until) {
+    step(until);
+    if (meanwhile) meanwhile();
+  }
+}
+
+void BenchLoad::drain() {
+  is_running_ = false;
+  while (awaited_ > 0) step(Clock::time_point::max());
+}
+
+// An attempt that got no answer may have executed. The next one then finds that the voyage exists.
+void BenchLoad::open_next_voyage() {
+  if (std::exchange(is_opening_, true)) return;
+  const bool is_retry = !unclosed_.insert(opened_).second;
+  call(*operator_, {booking::encode(options_.workload.opening(opened_))},
+       [this, is_retry](const Client::Answer& answer) {
+         is_opening_ = false;
+         const std::optional<booking::Result> result = answer.result();
+         if (!result) return;
+         if (result->accepted || (is_retry && result->reason == booking::Reason::voyage_exists)) {
+           if (++opened_ > options_.max_voyages) close_voyage(opened_ - options_.max_voyages - 1);
+           return;
+         }
+         unclosed_.erase(opened_);  // it is not ours to close
+         failure_.emplace(fmt::format("the group refused to open a voyage: {}", name_of(result->reason)));
+       });
+}
+
+void BenchLoad::close_voyage(std::uint64_t voyage) {
+  const booking::CloseVoyage close{options_.workload.opening(voyage).voyage};
+  call(*operator_, {booking::encode(close)}, [this, voyage](const Client::Answer& answer) {
+    const std::optional<booking::Result> result = answer.result();
+    if (result && (result->accepted || result->reason == booking::Reason::unknown_voyage)) unclosed_.erase(voyage);
+  });
+}
+
+// Returns nothing if the next call must wait for an answer.
+std::optional<BenchLoad::Clock::time_point> BenchLoad::next_due() const {
+  const std::size_t limit = options_.open_loop_per_s ? Client::kMaxWaiting : calls_wanted_;
+  const bool has_voyage = options_.workload.voyage_of(next_command_ + options_.bundle - 1) < opened_;
+  if (!is_running_ || !has_voyage || in_flight_.size() >= limit) return std::nullopt;
+  if (!options_.open_loop_per_s)
+    return begun_ + Clock::duration(options_.ramp_up) * std::ssize(in_flight_) / std::int64_t{calls_wanted_};
+  const double seconds = static_cast<double>(calls_since_begin_ * options_.bundle) / *options_.open_loop_per_s;
+  return begun_ + std::chrono::duration_cast<Clock::duration>(std::chrono::duration<double>(seconds));
+}
+
+// In an open loop, the clients take turns. In a closed loop, each keeps its share of the calls in flight.
+void BenchLoad::book(Clock::time_point due) {
+  Desk& desk = options_.open_loop_per_s ? desks_[calls_since_begin_ % desks_.size()]
+                                        : *std::ranges::min_element(desks_, {}, &Desk::in_flight);
+  const std::uint64_t first = next_command_;
   std::vector<Bytes> commands;
-  std::vector<std::optional<std::uint64_t>> reserves;
-  for (std::uint32_t i = 0; i < case_.bundle; ++i) {
-    bench::Workload::Issued issued = sender.workload.next();
-    commands.push_back(std::move(issued.command));
-    reserves.push_back(issued.reserves);
-  }
-  const RequestNumber number = sender.next_number;
-  sender.next_number = number.next();
-  sender.in_flight.emplace(number, due);
-  gauge_.changed(Clock::now(), ++in_flight_);
-  sender.client->client().submit(
-      number, commands, Clock::now(), kLoadTimeout,
-      [this, &sender, due, asked = std::move(reserves)](const Outcome& o) { answered(sender, o, due, asked); });
+  while (commands.size() < options_.bundle) commands.push_back(options_.workload.command(next_command_++));
+  ++calls_since_begin_;
+  ++desk.in_flight;
+  in_flight_.emplace(first, due);
+  call(*desk.client, std::move(commands), [this, &desk, first](const Client::Answer& answer) {
+    --desk.in_flight;
+    count(answer, in_flight_.extract(first).mapped());
+  });
 }
 
-void BenchLoad::answered(Sender& sender, const Outcome& outcome, Clock::time_point due,
-                         const std::vector<std::optional<std::uint64_t>>& reserves) {
-  const Clock::time_point now = Clock::now();
-  sender.in_flight.erase(outcome.number);
-  gauge_.changed(now, --in_flight_);
-  if (!outcome.status) {
-    window_.unanswered += reserves.size();
+void BenchLoad::count(const Client::Answer& answer, Clock::time_point due) {
+  const std::uint32_t commands = options_.bundle;
+  if (answer.status != Client::Status::executed) {
+    window_.unanswered += commands;
+    if (answer.status == Client::Status::unknown) totals_.give_up(commands);
+    else totals_.not_sent[std::string(name_of(answer.error))] += commands;
     return;
   }
-  window_.commands += reserves.size();
-  const auto latency = std::chrono::duration_cast<std::chrono::microseconds>(now - due);
-  window_.latency_us.add(static_cast<std::uint64_t>(latency.count()), reserves.size());
-  if (observer_) observer_({now, latency, reserves.size(), outcome.sequence});
-  for (std::size_t i = 0; i < reserves.size(); ++i) {
-    const auto result = i < outcome.results.size() ? booking::decode_result(outcome.results[i]) : std::nullopt;
-    if (!result || !sender.workload.is_expected(*result)) ++window_.refused;
-    else if (reserves[i]) sender.workload.reserved(*reserves[i]);
+  const Clock::time_point now = Clock::now();
+  const std::chrono::microseconds latency = time_between(due, now);
+  window_.commands += commands;
+  totals_.commands += commands;
+  for (bench::Histogram* latencies : {&window_.latency_us, &totals_.latency_us})
+    latencies->add(static_cast<std::uint64_t>(latency.count()), commands);
+  if (observer_) observer_({now, latency, commands, answer.slot});
+  for (std::size_t i = 0; i < commands; ++i) {
+    const std::optional<booking::Result> result = answer.result(i);
+    if (!result || !options_.workload.is_expected(*result)) ++window_.refused;
+    if (!result) ++totals_.unknown;
+    else if (result->accepted) ++totals_.accepted;
+    else ++totals_.refused[std::string(name_of(result->reason))];
   }
 }
 
 bench::Histogram BenchLoad::waiting_us(Clock::time_point now) const {
   bench::Histogram waiting;
-  for (const auto& sender : senders_) {
-    for (const auto& [number, due] : sender->in_flight) {
-      const auto waited = std::chrono::duration_cast<std::chrono::microseconds>(now - due);
-      waiting.add(static_cast<std::uint64_t>(waited.count()), case_.bundle);
-    }
-  }
+  for (const auto& [first, due] : in_flight_)
+    waiting.add(static_cast<std::uint64_t>(time_between(due, now).count()), options_.bundle);
   return waiting;
 }
 
-bench::Window BenchLoad::take_window(Clock::time_point now) {
+bench::Window BenchLoad::take_window() {
+  const Clock::time_point now = Clock::now();
   bench::Window taken = std::exchange(window_, {});
-  taken.seconds = std::chrono::duration<double>(now - window_begun_).count();
-  taken.missing_share = gauge_.missing_share(now);
-  if (requests_per_s_) taken.intended_commands = taken.seconds * *requests_per_s_ * case_.bundle;
-  window_begun_ = now;
-  gauge_.begin(now, requests_per_s_ ? 0 : case_.requests_in_flight(), in_flight_);
+  taken.seconds = std::chrono::duration<double>(now - std::exchange(window_begun_, now)).count();
+  taken.intended_commands = taken.seconds * options_.open_loop_per_s.value_or(0);
   return taken;
+}
+
+// Voyages close one at a time, so that no slot keeps the group's other clients waiting for long.
+std::string BenchLoad::clean_up(std::chrono::milliseconds timeout) {
+  is_running_ = false;
+  const auto all_end = [&] {
+    const Clock::time_point deadline = Clock::now() + timeout;
+    while (awaited_ > 0 && Clock::now() < deadline) receive(deadline);
+    return awaited_ == 0;
+  };
+  for (std::size_t before = SIZE_MAX; all_end() && !unclosed_.empty() && unclosed_.size() < before;) {
+    before = unclosed_.size();
+    close_voyage(*unclosed_.begin());
+  }
+  totals_.give_up(in_flight_.size() * options_.bundle);
+  return left_behind();
+}
+
+std::string BenchLoad::left_behind() const {
+  if (opened_ == 0 && unclosed_.empty()) return "Nothing was booked, and nothing stays in the group.";
+  const auto name = [&](std::uint64_t voyage) { return options_.workload.opening(voyage).voyage; };
+  const auto names = [&](std::uint64_t first, std::uint64_t last) {
+    return first == last ? "the voyage " + name(first) : fmt::format("the voyages {} to {}", name(first), name(last));
+  };
+  std::string text;
+  if (opened_ > 0)
+    text = fmt::format("This run made {} on {}. ", plural(totals_.accepted, "booking"), names(0, opened_ - 1));
+  if (unclosed_.empty()) {
+    text += opened_ == 1 ? "It closed that voyage" : "It closed those voyages";
+    text += ", which removed the suites and bookings. The name of each voyage stays.";
+  } else {
+    const std::string close =
+        fmt::format("book --as {} close-voyage --voyage {}", shell_word(operator_name_), name(*unclosed_.begin()));
+    text += fmt::format(
+        "The group did not confirm that it closed {}, so bookings may stay; close each voyage like this: {}.",
+        names(*unclosed_.begin(), *unclosed_.rbegin()), command_for(cluster_.dir, close));
+  }
+  return text +
+         " The commands stay in the log and in the change feed, and their idempotency keys stay until "
+         "idempotency_window has passed.";
 }
 
 }  // namespace breakwater

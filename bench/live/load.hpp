@@ -1,34 +1,57 @@
-// The load of a measurement: a few clients in one thread, over real sockets.
+// Booking load on a running group, through the public client with its default options.
 #pragma once
 
-#include "bench/bench_case.hpp"
-#include "bench/live/status_sampler.hpp"
+#include <condition_variable>
+#include <map>
+#include <mutex>
+#include <set>
+
+#include "bench/load_totals.hpp"
 #include "bench/window.hpp"
 #include "bench/workload.hpp"
+#include "breakwater/client.hpp"
+#include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater {
 
-// In a closed loop, the case sets the number of requests in flight, and each answer triggers a new request. In an open
-// loop, requests are due at a fixed rate, whether or not earlier requests were answered. Latency then counts from the
-// due time, so a group that stalls does not get less load. One thread.
+struct LoadOptions {
+  bench::Workload workload = {};
+  std::uint32_t bundle = 1;                    // commands in a call
+  std::optional<double> open_loop_per_s = {};  // commands; absent: closed loop
+  std::chrono::milliseconds timeout{20'000};   // of each call
+  std::chrono::milliseconds ramp_up{0};        // closed loop: the time in which it reaches its calls in flight
+  std::uint64_t max_voyages = UINT64_MAX;      // beyond this many, it closes the oldest
+  std::chrono::steady_clock::time_point deadline = std::chrono::steady_clock::time_point::max();
+};
+
+// In a closed loop, each answer leads to a new call. In an open loop, calls are due at a fixed rate, whether or not
+// earlier ones were answered. Latency counts from the call, or from its due time, until the caller's thread has the
+// answer. One thread at a time.
+//
+// Its functions throw ExperimentFailed when interrupted or after the deadline, and UserError if the group refuses a
+// client's key or a voyage.
 class BenchLoad {
  public:
-  using Clock = ClientProxy::Clock;
-  // Limits a client's requests in flight, and the distance between their oldest and newest number. The group remembers
-  // a window of twice this size per client (core/sessions.hpp, app/node/client_routes.hpp).
-  static constexpr std::uint32_t kMaxPerClient = 128;
-  static constexpr std::uint32_t kClients = 4;  // more are used if needed
+  using Clock = std::chrono::steady_clock;
+  static constexpr std::uint32_t kClients = 4;
 
-  static std::uint32_t clients_of(const bench::BenchCase& bench_case, std::optional<double> open_loop_per_s);
+  // Connects an operator and up to kClients other clients whose keys are in `cluster`, and waits for their first
+  // answers. It changes nothing in the group. Also throws UserError without an operator's key, and ExperimentFailed if
+  // the group does not answer.
+  BenchLoad(const ClusterDir& cluster, LoadOptions options);
 
-  // Opens the voyage. `cluster` must have clients_of() desks that may send the commands for the case's payload. Throws
-  // UserError, ExperimentFailed.
-  BenchLoad(const ClusterDir& cluster, const bench::BenchCase& bench_case, std::optional<double> open_loop_per_s);
+  // Opens a voyage, if none is open yet, and starts the load. An open loop ignores `calls_in_flight`.
+  void begin(std::uint32_t calls_in_flight);
+  // Runs the load until `until`. Calls `meanwhile` at least every few milliseconds.
+  void run_until(Clock::time_point until, const std::function<void()>& meanwhile = {});
+  // Stops the load, and waits until all calls have ended.
+  void drain();
+  // Stops the load, and closes its voyages, which removes their bookings. Returns sentences that say what stays in the
+  // group. It works after an interrupt too, and gives up when the group is silent for `timeout`. Calls that have not
+  // ended by then count as unknown. It does not throw.
+  std::string clean_up(std::chrono::milliseconds timeout);
 
-  // Runs the load until `until`, and lets `sampler` receive meanwhile. Throws ExperimentFailed when interrupted.
-  void run_until(Clock::time_point until, StatusSampler& sampler);
-
-  // A request that was answered.
+  // A call that was answered.
   struct Answer {
     Clock::time_point at;
     std::chrono::microseconds latency;
@@ -38,45 +61,56 @@ class BenchLoad {
   // From now on, `observer` is called with each answer.
   void observe(std::function<void(const Answer&)> observer) { observer_ = std::move(observer); }
 
-  // How long the commands that are not answered yet have waited, one value per command of a request.
+  // How long the commands that are not answered yet have waited, one value per command.
   bench::Histogram waiting_us(Clock::time_point now) const;
-
-  // Returns the clients' part of a window: the commands, latencies and gaps since the last call.
-  bench::Window take_window(Clock::time_point now);
+  // Returns the clients' part of a window: the commands and latencies since the last call.
+  bench::Window take_window();
+  const LoadTotals& totals() const { return totals_; }
+  std::uint64_t ended_calls() const { return next_command_ / options_.bundle - in_flight_.size(); }
 
  private:
-  struct Sender {
-    std::unique_ptr<ClusterClient> client;
-    bench::Workload workload;
-    RequestNumber next_number{1};
-    std::map<RequestNumber, Clock::time_point> in_flight;  // when each request was due
-
-    bool may_send() const {
-      return in_flight.size() < kMaxPerClient &&
-             (in_flight.empty() || next_number.value - in_flight.begin()->first.value < kMaxPerClient);
-    }
+  using Handler = std::function<void(const Client::Answer&)>;
+  struct Desk {
+    std::unique_ptr<Client> client;
+    std::uint32_t in_flight = 0;
   };
-  void open_voyage(const ClusterDir& cluster);
-  void send_what_is_due();
-  bool send(Clock::time_point due);
-  void submit(Sender& sender, Clock::time_point due);
-  void answered(Sender& sender, const Outcome& outcome, Clock::time_point due,
-                const std::vector<std::optional<std::uint64_t>>& reserves);
-  Clock::time_point next_due() const;
 
-  bench::BenchCase case_;
-  std::optional<double> requests_per_s_;  // open loop
-  std::shared_ptr<ClientIo> io_;
-  std::vector<std::unique_ptr<Sender>> senders_;
-  std::vector<ClusterClient*> clients_;
-  std::size_t turn_ = 0;  // the client that sends next
-  std::uint64_t in_flight_ = 0;
-  Clock::time_point started_;
-  std::uint64_t due_ = 0;  // open loop: requests sent since then
+  std::unique_ptr<Client> client_named(const std::string& name) const;
+  // Like Client::send(), but `handler` runs inside receive().
+  void call(Client& client, std::vector<Bytes> commands, Handler handler);
+  void receive(Clock::time_point until);
+  void step(Clock::time_point until);
+  void open_next_voyage();
+  void close_voyage(std::uint64_t voyage);
+  std::optional<Clock::time_point> next_due() const;
+  void book(Clock::time_point due);
+  void count(const Client::Answer& answer, Clock::time_point due);
+  std::string left_behind() const;
+
+  const ClusterDir cluster_;
+  const LoadOptions options_;
+  bool is_running_ = false;
+  std::uint32_t calls_wanted_ = 0;
+  Clock::time_point begun_;
+  std::uint64_t calls_since_begin_ = 0, next_command_ = 0;
+  std::uint64_t awaited_ = 0;                             // calls of any kind
+  std::map<std::uint64_t, Clock::time_point> in_flight_;  // when each booking call was due, by its first command
+  std::uint64_t opened_ = 0;                              // the voyages below this number were opened
+  bool is_opening_ = false;
+  std::set<std::uint64_t> unclosed_;  // the voyages that may be open
+  std::optional<UserError> failure_;
   std::function<void(const Answer&)> observer_;
   bench::Window window_;
-  Clock::time_point window_begun_;
-  bench::InFlightGauge gauge_;
+  Clock::time_point window_begun_ = Clock::now();
+  LoadTotals totals_;
+
+  std::mutex mutex_;  // guards `answers_`, which the clients' threads fill
+  std::vector<std::pair<Handler, Client::Answer>> answers_;
+  std::condition_variable has_answers_;
+  // The clients come last, so that their threads end first.
+  std::string operator_name_;
+  std::unique_ptr<Client> operator_;
+  std::vector<Desk> desks_;
 };
 
 }  // namespace breakwater

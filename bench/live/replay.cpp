@@ -11,6 +11,7 @@
 #include "app/admin/interrupts.hpp"
 #include "app/admin/progress.hpp"
 #include "booking/limits.hpp"
+#include "core/plural.hpp"
 
 namespace breakwater {
 
@@ -41,25 +42,15 @@ std::size_t desk_of(const booking::BookingId& booking, std::size_t desks) {
   return desk;
 }
 
-void ReplayTally::give_up(std::size_t sent) {
-  commands += sent;
-  unknown += sent;
-}
-
-void ReplayTally::add(const Outcome& outcome, std::size_t sent) {
-  commands += sent;
-  for (std::size_t i = 0; i < sent; ++i) {
-    latencies_us.push_back(static_cast<std::uint64_t>(outcome.latency.count()));
-  }
-  if (outcome.status != ReplyStatus::executed) {
-    unknown += sent;
-  } else {
-    for (const Bytes& bytes : outcome.results) {
-      const auto result = booking::decode_result(bytes);
-      if (!result) ++unknown;
-      else if (result->accepted) ++accepted;
-      else ++refused[std::string(name_of(result->reason))];
-    }
+void TraceReplay::count(const Outcome& outcome, std::size_t sent) {
+  tally_.latency_us.add(static_cast<std::uint64_t>(outcome.latency.count()), sent);
+  if (outcome.status != ReplyStatus::executed) return tally_.give_up(sent);
+  tally_.commands += sent;
+  for (const Bytes& bytes : outcome.results) {
+    const auto result = booking::decode_result(bytes);
+    if (!result) ++tally_.unknown;
+    else if (result->accepted) ++tally_.accepted;
+    else ++tally_.refused[std::string(name_of(result->reason))];
   }
 }
 
@@ -116,11 +107,13 @@ bool TraceReplay::open_voyages(const std::vector<TraceEvent>& events) {
     if (!known) return false;
   }
   for (const auto& [reason, count] : refused) {
-    std::cerr << "breakwater: " << count << " classes could not be opened (" << name_of(reason)
-              << "), and nobody can book in them; use shorter names, or fewer suites (--capacity)\n";
+    std::cerr << "breakwater: " << plural(count, "class", "classes") << " could not be opened (" << name_of(reason)
+              << "), so nobody can book there; use shorter names, or fewer suites (--capacity)\n";
   }
   if (existed_ > 0 && !arguments_.capacity.empty()) {
-    std::cerr << "breakwater: " << existed_ << " classes already exist and keep their suites; "
+    std::cerr << "breakwater: "
+              << plural(existed_, "class already exists and keeps its", "classes already exist and keep their")
+              << " suites; "
               << "--capacity applies only to new classes\n";
   }
   return true;
@@ -149,7 +142,7 @@ void TraceReplay::run(const std::vector<TraceEvent>& events) {
   }
 }
 
-const ReplayTally& TraceReplay::settle() {
+const LoadTotals& TraceReplay::settle() {
   tally_.give_up(std::exchange(under_way_, 0));
   return tally_;
 }
@@ -162,7 +155,7 @@ bool TraceReplay::send_bundle(ClusterClient& desk, TraceQueue& queue, std::size_
   std::vector<Bytes> commands;
   for (const TraceQueue::Entry& entry : bundle) commands.push_back(entry.command);
   desk.submit(std::move(commands), timeout_, [=, this, &queue, &left](const Outcome& outcome) {
-    if (outcome.number.value != 0) tally_.add(outcome, size);  // number 0 was never sent and does not count
+    if (outcome.number.value != 0) count(outcome, size);  // number 0 was never sent and does not count
     under_way_ -= size;
     unanswered_ = outcome.status ? 0 : unanswered_ + 1;
     left -= size;

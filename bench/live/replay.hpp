@@ -2,6 +2,7 @@
 #pragma once
 
 #include "bench/live/trace_queue.hpp"
+#include "bench/load_totals.hpp"
 #include "sdk/client/cluster_client.hpp"
 
 namespace breakwater {
@@ -17,16 +18,6 @@ std::map<std::string, std::uint32_t> parse_capacities(const std::string& text);
 // The desk, from 0, that sends the events of a booking. For an id of digits, it is that number modulo `desks`.
 std::size_t desk_of(const booking::BookingId& booking, std::size_t desks);
 
-struct ReplayTally {
-  std::uint64_t commands = 0, accepted = 0, unknown = 0;
-  std::map<std::string, std::uint64_t> refused;
-  std::vector<std::uint64_t> latencies_us;  // for each command with an outcome, the latency of its bundle
-
-  // Counts sent commands whose answers we no longer wait for.
-  void give_up(std::size_t sent);
-  void add(const Outcome& outcome, std::size_t sent);
-};
-
 class TraceReplay {
  public:
   TraceReplay(const ClusterDir& cluster, std::chrono::milliseconds timeout, const ReplayArguments& arguments);
@@ -37,13 +28,14 @@ class TraceReplay {
   void run(const std::vector<TraceEvent>& events);
 
   // Call this after the last send. Commands still in flight may have run, or may still run.
-  const ReplayTally& settle();
+  const LoadTotals& settle();
   double seconds() const { return std::chrono::duration<double>(finished_ - started_).count(); }
 
  private:
   static constexpr std::size_t kOpensPerRequest = 64;
 
   std::uint32_t capacity_of(const std::string& suite_class) const;
+  void count(const Outcome& outcome, std::size_t sent);
   // Returns false if nothing may be sent now.
   bool send_bundle(ClusterClient& desk, TraceQueue& queue, std::size_t& left);
 
@@ -55,7 +47,7 @@ class TraceReplay {
   ClusterClient operator_;
   std::vector<std::unique_ptr<ClusterClient>> desks_;
   std::vector<ClusterClient*> clients_;
-  ReplayTally tally_;
+  LoadTotals tally_;
   std::uint64_t unanswered_ = 0;  // requests in a row
   std::size_t under_way_ = 0;     // commands
   ClientProxy::Clock::time_point started_{}, finished_{};

@@ -1,6 +1,9 @@
 // One case of the benchmark suite, measured on real processes.
 #pragma once
 
+#include <functional>
+
+#include "app/admin/process/live_group.hpp"
 #include "bench/result.hpp"
 #include "sdk/config/cluster_dir.hpp"
 
@@ -10,7 +13,9 @@ struct BenchTiming {
   std::uint32_t windows = 5;
   std::chrono::milliseconds window{1000};
   std::chrono::milliseconds warm_up{1000};
-  std::optional<double> open_loop_per_s;  // commands; absent: closed loop
+  std::optional<double> open_loop_per_s = {};  // commands; absent: closed loop
+  std::chrono::milliseconds timeout{20'000};   // of each call
+  std::chrono::steady_clock::time_point deadline = std::chrono::steady_clock::time_point::max();  // it fails after that
 
   // Over distance, a load needs several requests in a row to settle.
   BenchTiming at(const bench::BenchCase& bench_case) const {
@@ -20,11 +25,15 @@ struct BenchTiming {
   }
 };
 
+// Called when a group runs and has a leader, before the load begins: to set its links, for example. It may kill and
+// start replicas, and may throw ExperimentFailed.
+using PrepareGroup = std::function<void(LiveGroup&)>;
+
 // Creates a new cluster directory in `dir`, starts the group, and measures it under load. Removes `dir` and its
 // contents at the end. If the group does not answer, the measurement has `failure` set. Throws UserError, and
-// ExperimentFailed when interrupted.
+// ExperimentFailed when interrupted. With `prepare`, the group allows fault injection.
 bench::Measurement measure_case(const bench::BenchCase& bench_case, const BenchTiming& timing,
-                                const std::filesystem::path& dir);
+                                const std::filesystem::path& dir, const PrepareGroup& prepare = {});
 
 // Whether files in `dir` survive a reboot. False for an in-memory file system.
 bool is_on_a_disk(const std::filesystem::path& dir);

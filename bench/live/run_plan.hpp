@@ -1,28 +1,53 @@
-// Measures a whole plan: first its cases, then its attacks, one live group at a time.
+// The runs of `bench`: the comparison of the engines, a plan of cases and attacks, or a running group.
+//
+// Each tells `progress` of its steps. It stops on an interrupt or a failure, and keeps the results so far. Each throws
+// UserError.
 #pragma once
 
 #include <functional>
 
+#include "app/admin/temporary_directory.hpp"
 #include "bench/live/attacks/run_attack.hpp"
 #include "bench/live/run_case.hpp"
 
 namespace breakwater {
+
+using BenchProgress = std::function<void(const std::string&)>;
+
+// Measures Raft against PBFT, in `timing.windows` rounds of fresh groups. Windows under less than full load are
+// shorter than `timing.window`. It begins no round that would probably end after the deadline.
+bench::Result measure_headline(const BenchTiming& timing, const BenchProgress& progress);
 
 struct BenchPlan {
   std::vector<bench::BenchCase> cases;
   std::vector<bench::Attack> attacks;
   bench::BenchCase attacked;  // the group that every attack runs against
 };
+// Measures the cases, and then the attacks, each on a fresh group.
+bench::Result measure_plan(const BenchPlan& plan, const BenchTiming& timing, const BenchProgress& progress);
 
-struct BenchFindings {
-  bench::Calibration calibration;
-  std::vector<bench::CaseResult> cases;
-  std::optional<bench::AttackReport> attacks;
-  std::string ended_early;  // why, in one line; empty if the plan was finished
+// The case that describes an existing group, with the default load.
+bench::BenchCase case_of_group(const ClusterConfig& config);
+// Measures the running group of `cluster` with each number of commands in flight, in turns. It books on voyages of its
+// own, and closes them at the end.
+bench::Result measure_running_group(ClusterDir cluster, const std::vector<std::uint32_t>& outstanding,
+                                    std::uint32_t bundle, const BenchTiming& timing, const BenchProgress& progress);
+
+// What each run begins with: a place for its cluster directories, and the calibration of this machine.
+class BenchSite {
+ public:
+  // `group_sizes`: the numbers of replicas that will write side by side.
+  BenchSite(std::vector<std::uint32_t> group_sizes, const BenchProgress& progress);
+
+  const std::filesystem::path& dir() const { return place_.path(); }
+  bench::Calibration calibrate() const;
+  // Returns a result with provenance and calibration.
+  bench::Result new_result() const;
+
+ private:
+  const std::vector<std::uint32_t> group_sizes_;
+  const BenchProgress& progress_;
+  const TemporaryDirectory place_;
 };
-
-// Tells `progress` of each step. Stops on an interrupt or a failure, and keeps the results so far. Throws UserError.
-BenchFindings measure_plan(const BenchPlan& plan, const BenchTiming& timing,
-                           const std::function<void(const std::string&)>& progress);
 
 }  // namespace breakwater

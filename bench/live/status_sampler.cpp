@@ -1,13 +1,16 @@
 #include "bench/live/status_sampler.hpp"
 
+#include "app/admin/health/group_status.hpp"
+
 namespace breakwater {
+
+StatusSampler::StatusSampler(const ClusterDir& cluster)
+    : replicas_(cluster.quorums().ids()), client_(cluster, asking_client(cluster)) {}
 
 std::size_t StatusSampler::ask() {
   answers_.emplace_back();
   const Bytes question = encode_frame(StatusQuery{false});
-  for (std::size_t id = 0; id < replicas_; ++id) {
-    client_.transport().send(ReplicaId(static_cast<std::uint32_t>(id)), question);
-  }
+  for (const ReplicaId id : replicas_) client_.transport().send(id, question);
   return answers_.size() - 1;
 }
 

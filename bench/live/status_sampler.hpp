@@ -10,20 +10,19 @@ class StatusSampler {
  public:
   using Reports = std::map<ReplicaId, StatusReport>;
 
-  // Asks as the cluster's operator.
-  explicit StatusSampler(const ClusterDir& cluster)
-      : replicas_(cluster.config.replicas.size()), client_(cluster, "operator") {}
+  // Asks as the first client whose key is here. Throws UserError.
+  explicit StatusSampler(const ClusterDir& cluster);
 
   // Asks all replicas again. Returns the number of the question, starting at 0.
   std::size_t ask();
   // Reads the reports that have arrived. Each counts as an answer to the latest question.
   void receive();
-  bool has_all(std::size_t question) const { return answers_.at(question).size() == replicas_; }
+  bool has_all(std::size_t question) const { return answers_.at(question).size() == replicas_.size(); }
   const Reports& reports(std::size_t question) const { return answers_.at(question); }
   const Reports& latest() const { return answers_.back(); }
 
  private:
-  std::size_t replicas_;
+  std::vector<ReplicaId> replicas_;
   ClusterClient client_;
   std::vector<Reports> answers_;
 };

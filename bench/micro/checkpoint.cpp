@@ -5,7 +5,6 @@
 #include <time.h>
 
 #include "bench/micro/scratch.hpp"
-#include "bench/workload.hpp"
 #include "booking/booking_machine.hpp"
 #include "core/assert.hpp"
 #include "crypto/batch.hpp"
@@ -108,25 +107,6 @@ void time_checkpoints(benchmark::State& state, Checkpointer& checkpointer, NextC
   state.counters["transaction_ms"] = mean(checkpointer.transaction_ms);
   state.counters["leaves"] = mean(static_cast<double>(checkpointer.leaves));
 }
-
-// Books like `breakwater bench`: each suite is released soon, so few bookings outlive a checkpoint.
-void checkpoint_of_bookings_that_go(benchmark::State& state) {
-  Checkpointer checkpointer;
-  Workload workload(16, 1);
-  checkpointer.execute({booking::encode(workload.preparation())}, true);
-  time_checkpoints(state, checkpointer, [&] {
-    std::vector<Bytes> commands;
-    for (std::uint32_t i = 0; i < kCommands; ++i) {
-      // A desk learns of a reservation only after several more requests are in flight.
-      constexpr std::uint32_t kUnderWay = 1600;
-      Workload::Issued issued = workload.next();
-      commands.push_back(std::move(issued.command));
-      if (issued.reserves && *issued.reserves > kUnderWay) workload.reserved(*issued.reserves - kUnderWay);
-    }
-    return commands;
-  });
-}
-BENCHMARK(checkpoint_of_bookings_that_go)->Unit(benchmark::kMillisecond)->UseRealTime()->Iterations(10);
 
 // Each command makes a permanent booking. So each command adds a leaf, and the store grows.
 void checkpoint_of_bookings_that_stay(benchmark::State& state) {

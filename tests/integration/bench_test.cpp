@@ -1,11 +1,13 @@
-// The cost suite must measure real groups, report in the contract's format, and leave nothing behind. These tests
+// `bench` and `load` must measure real groups, report in the contract's format, and leave nothing behind. These tests
 // check that the figures exist, not how good they are.
 #include <signal.h>
 
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
 
+#include "sdk/client/cluster_client.hpp"
 #include "tests/integration/cluster_rig.hpp"
+#include "tests/integration/expectations.hpp"
 
 namespace bench_test {
 
@@ -14,10 +16,10 @@ namespace {
 using namespace breakwater::testing;
 namespace fs = std::filesystem;
 
-// Uses the shortest allowed windows.
+// Uses short windows.
 Words bench(const TemporaryDirectory& place, Words words) {
   words.insert(words.begin(), {"/usr/bin/env", "TMPDIR=" + place.path().string(), BREAKWATER_PROGRAM, "bench"});
-  words.insert(words.end(), {"--windows", "2", "--window-ms", "200", "--warm-up-ms", "200"});
+  words.insert(words.end(), {"--windows", "2", "--window-ms", "200", "--warm-up-ms", "100"});
   return words;
 }
 
@@ -36,71 +38,105 @@ void expect_shape(const Json& bench_case) {
              bench_case.dump());
   BOOST_TEST((bench_case["valid"].is_boolean() && bench_case["valid"] == bench_case["invalid_reason"].is_null()),
              bench_case.dump());
+  BOOST_TEST(bench_case["insecure"] == (bench_case["engine"] == "pbft" && bench_case["signed_requests"] == false));
   BOOST_TEST(bench_case["windows"].size() == 2u);
+  for (const Json& window : bench_case["windows"])  // a command that fails would be refused
+    BOOST_TEST(!window["invalid_reason"].dump().contains("refused"), bench_case.dump());
 }
 
 BOOST_AUTO_TEST_SUITE(cost_suite)
 
-BOOST_AUTO_TEST_CASE(a_case_of_the_product) {
+BOOST_AUTO_TEST_CASE(the_headline) {
   const TemporaryDirectory place;
   const fs::path page = place.path() / "report.html";
-  const ProcessResult finished =
-      run_process(bench(place, {"--only", "pbft-4 durable b1 o16 16B", "--json", "--report", page.string()}));
-  BOOST_TEST(finished.exit_code == 0, finished);
+  const ProcessResult finished = run_process(
+      {"/usr/bin/env", "TMPDIR=" + place.path().string(), "BREAKWATER_DIR=/nowhere", BREAKWATER_PROGRAM, "bench",
+       "--windows", "2", "--window-ms", "90", "--warm-up-ms", "0", "--json", "--report", page.string()});
+  BOOST_TEST_REQUIRE(finished.exit_code == 0, finished);
   const Json output = finished.json();
+  for (const char* text : {"version", "commit", "date"}) BOOST_TEST(output[text].is_string(), text);
   for (const char* figure : {"cores", "ed25519_verify_us", "ed25519_sign_us", "commit_us", "commit_us_all_writing"}) {
     BOOST_TEST(is_positive(output["machine"][figure]), figure << " in " << output["machine"].dump());
   }
-  BOOST_TEST_REQUIRE(output["cases"].size() == 1u);
-  const Json& bench_case = output["cases"][0];
-  const Json is = {bench_case["name"],
-                   bench_case["engine"],
-                   bench_case["n"],
-                   bench_case["f"],
-                   bench_case["signed_requests"],
-                   bench_case["signed_votes"],
-                   bench_case["durable"],
-                   bench_case["bundle"],
-                   bench_case["outstanding"],
-                   bench_case["payload_bytes"]};
-  BOOST_TEST(is == Json({"pbft-4 durable b1 o16 16B", "pbft", 4, 1, true, true, true, 1, 16, 16}), is.dump());
-  expect_shape(bench_case);
+  const Json& headline = output["headline"];
+  const double ratio = headline["ratio"];
+  BOOST_TEST(headline["pairs"] == 2);
+  BOOST_TEST((headline["ratio_low"] <= ratio && headline["ratio_high"] >= ratio), headline.dump());
+  BOOST_TEST(headline["raft_per_s"].get<double>() / headline["pbft_per_s"].get<double>() == ratio,
+             boost::test_tools::tolerance(0.05));
+  BOOST_TEST((output["costs"].size() == 4u && output["curve"].size() == 8u && output["cases"].size() == 14u));
+  for (const Json& bench_case : output["cases"]) expect_shape(bench_case);
+  const Json& last = output["cases"].back();
+  const Json is = {last["name"],         last["engine"],  last["n"],      last["f"],           last["signed_requests"],
+                   last["signed_votes"], last["durable"], last["bundle"], last["outstanding"], last["payload_bytes"]};
+  BOOST_TEST(is == Json({"pbft-4 durable b1 o256 16B", "pbft", 4, 1, true, true, true, 1, 256, 16}), is.dump());
   BOOST_TEST(read_file(page).ends_with("</html>\n"));
   fs::remove(page);
   BOOST_TEST(fs::is_empty(place.path()));
   BOOST_TEST(place.processes().empty());
 }
 
-// The engines must work without the safeguards that the bench leaves out. Each kind of group answers, in memory too.
-BOOST_AUTO_TEST_CASE(every_kind_of_group_answers) {
+// What the headline leaves out: Raft with signed requests, stores in memory, bundles and large commands.
+BOOST_AUTO_TEST_CASE(the_other_kinds_of_case_answer) {
   const TemporaryDirectory place;
-  const ProcessResult finished = run_process(bench(place, {"--replicas", "3,4", "--outstanding", "32", "--bundle", "4",
-                                                           "--payload", "1024", "--in-memory", "--json"}));
+  const ProcessResult finished = run_process(bench(place, {"--only", "signed memory b16 o64 1024B", "--json"}));
   BOOST_TEST(finished.exit_code == 0, finished);
-  const Json cases = finished.json()["cases"];
-  BOOST_TEST_REQUIRE(cases.size() == 6u);
-  for (const Json& bench_case : cases) {
-    expect_shape(bench_case);
-    BOOST_TEST((bench_case["insecure"] == true) ==
-               (bench_case["engine"] == "pbft" && bench_case["n"] == 4 &&
-                !(bench_case["signed_requests"] == true && bench_case["signed_votes"] == true)));
-    for (const Json& window : bench_case["windows"]) {  // a command that fails would be refused
-      const std::string reason = window["invalid_reason"].is_null() ? "" : window["invalid_reason"].get<std::string>();
-      BOOST_TEST(!reason.contains("refused"), bench_case.dump());
-    }
-  }
+  const Json output = finished.json();
+  BOOST_TEST(output["headline"].is_null());
+  BOOST_TEST_REQUIRE(output["cases"].size() == 2u);
+  for (const Json& bench_case : output["cases"]) expect_shape(bench_case);
   BOOST_TEST(fs::is_empty(place.path()));
 }
 
-BOOST_AUTO_TEST_CASE(an_open_loop_reports_its_rate) {
-  const TemporaryDirectory place;
-  const ProcessResult finished =
-      run_process(bench(place, {"--engine", "raft", "--replicas", "3", "--open-loop", "100", "--json"}));
-  BOOST_TEST(finished.exit_code == 0, finished);
-  for (const Json& bench_case : finished.json()["cases"]) {
-    expect_shape(bench_case);
-    BOOST_TEST(bench_case["open_loop_per_s"] == 100);
-  }
+// One group serves all checks, because it takes time to start.
+BOOST_AUTO_TEST_CASE(a_running_group) {
+  const ClusterRig rig;
+  const ProcessResult stopped = rig.run({"load"});
+  BOOST_TEST((stopped.exit_code == 3 && stopped.err.contains("no replica runs")), stopped);
+  rig.start();
+  rig.ask({"book", "--as", "operator", "open", "--voyage", "V1", "--class", "C", "--suites", "3"});
+  rig.ask({"book", "reserve", "--voyage", "V1", "--class", "C", "--booking", "1"});
+  const auto expect_closed = [&](const Json& output) {
+    const std::string left = output["left_behind"];
+    const std::size_t end = left.find("-V1") + 3, begin = left.rfind(' ', end - 1) + 1;
+    const ProcessResult shown = rig.run({"book", "show", "--voyage", left.substr(begin, end - begin), "--json"});
+    BOOST_TEST(shown.json()["reason"] == "voyage_closed", left);
+  };
+
+  const Json measured =
+      rig.ask({"bench", "--outstanding", "1,8", "--windows", "2", "--window-ms", "50", "--warm-up-ms", "0"});
+  BOOST_TEST_REQUIRE((measured["cases"].size() == 2u && measured["curve"].size() == 2u), measured.dump());
+  BOOST_TEST((measured["cases"][1]["engine"] == "pbft" && is_positive(measured["cases"][1]["throughput_per_s"])));
+  expect_closed(measured);
+  const Json open_loop =
+      rig.ask({"bench", "--open-loop", "100", "--windows", "1", "--window-ms", "50", "--warm-up-ms", "0"});
+  BOOST_TEST(open_loop["cases"].at(0)["open_loop_per_s"] == 100);
+
+  const Json loaded = rig.ask({"load", "--rate", "1000", "--seconds", "0.3"});
+  BOOST_TEST((is_positive(loaded["accepted"]) && loaded["accepted"] == loaded["commands"]), loaded.dump());
+  BOOST_TEST(loaded["commands"] <= 310);
+  expect_closed(loaded);
+  BOOST_TEST(rig.ask({"book", "show", "--booking", "1"})["result"]["suite"] == "C-1");
+
+  const auto executed = [&] { return highest_executed(rig.status()); };
+  const auto before_load = executed();
+  Process endless = rig.begin({"load", "--json"});
+  BOOST_TEST_REQUIRE(wait_until([&] { return executed() > before_load + 10; }));
+  endless.send_signal(SIGINT);
+  BOOST_TEST(is_positive(endless.finish().json()["accepted"]));
+
+  // A request leaves in the first pump() after submit(), and not only after that call's wait.
+  using namespace breakwater;
+  BOOST_TEST_REQUIRE(!start_crypto().has_value());
+  ClusterClient desk(open_cluster(rig.dir()), "desk-2");
+  const auto submit = [&](const booking::Command& command) {
+    desk.submit({booking::encode(command)}, std::chrono::minutes(1), [](const Outcome&) {});
+  };
+  submit(booking::ShowEpoch{});
+  while (desk.outstanding() > 0 || desk.transport().open_links() < 4) pump({&desk});
+  submit(booking::Reserve{{{"V1"}, "C-2"}, "2"});
+  pump({&desk});
+  BOOST_TEST(wait_until([&] { return rig.run({"book", "show", "--booking", "2"}).exit_code == 0; }));
 }
 
 // Both attack tests check only effects that are certain. A window lasts a tenth of the time after which a silent
@@ -172,20 +208,20 @@ BOOST_AUTO_TEST_CASE(an_interrupted_attack_leaves_nothing) {
 }
 
 BOOST_AUTO_TEST_CASE(an_interruption_leaves_nothing) {
-  for (const int number : {SIGINT, SIGTERM}) {
-    for (std::size_t replicas = 0; replicas <= 4; replicas += 2) {
-      const TemporaryDirectory place;
-      Process running(bench(place, {"--outstanding", "8"}));
-      // The bench creates its directory once it handles signals. Its replicas name that directory.
-      const auto started = [&] { return !fs::is_empty(place.path()) && place.processes().size() >= replicas; };
-      BOOST_TEST_REQUIRE(wait_until(started));
-      running.send_signal(number);
-      const ProcessResult finished = running.finish();
-      BOOST_TEST(finished.exit_code == 3, finished);
-      BOOST_TEST(finished.err.contains("interrupted"), finished);
-      BOOST_TEST(place.processes().empty());
-      BOOST_TEST(fs::is_empty(place.path()));
-    }
+  const std::tuple<Words, int, std::size_t> interruptions[] = {
+      {{}, SIGINT, 0}, {{}, SIGTERM, 2}, {{"--suite"}, SIGINT, 2}};
+  for (const auto& [words, number, replicas] : interruptions) {
+    const TemporaryDirectory place;
+    Process running(bench(place, words));
+    // The bench creates its directory once it handles signals. Its replicas name that directory.
+    const std::size_t wanted = replicas;
+    BOOST_TEST_REQUIRE(wait_until([&] { return !fs::is_empty(place.path()) && place.processes().size() >= wanted; }));
+    running.send_signal(number);
+    const ProcessResult finished = running.finish();
+    BOOST_TEST(finished.exit_code == 3, finished);
+    BOOST_TEST(finished.err.contains("interrupted"), finished);
+    BOOST_TEST(place.processes().empty());
+    BOOST_TEST(fs::is_empty(place.path()));
   }
 }
 
@@ -206,6 +242,11 @@ BOOST_AUTO_TEST_CASE(a_mistake_gets_a_line) {
       {{"--attack", "--outstanding", "16,64"}, "--outstanding"},
       {{"--attack", "--outstanding", "4", "--bundle", "16"}, "--outstanding"},
       {{"--attack", "--replicas", "3"}, "--replicas 3"},
+      {{"--attack", "--suite"}, "--suite"},
+      {{"--open-loop", "100", "--outstanding", "4"}, "--outstanding"},
+      {{"--dir", "/nowhere"}, "/nowhere"},
+      {{"--dir", "/nowhere", "--engine", "raft"}, "--engine"},
+      {{"--dir", "/nowhere", "--suite"}, "--suite"},
       {{"--report", "/nowhere/report.html"}, "/nowhere/report.html"},
   };
   for (const auto& [words, named] : mistakes) {

@@ -4,8 +4,12 @@
 #include <cmath>
 #include <iostream>
 
+#include "app/cli/output/bench_attack_output.hpp"
+#include "app/cli/output/bench_region_output.hpp"
+#include "bench/headline.hpp"
 #include "bench/report/figure.hpp"
 #include "bench/steps.hpp"
+#include "core/plural.hpp"
 
 namespace breakwater::cli {
 
@@ -13,6 +17,7 @@ namespace {
 
 using bench::Calibration;
 using bench::CaseResult;
+using bench::Estimate;
 using bench::figure;
 using bench::Spread;
 
@@ -20,10 +25,70 @@ Json spread_json(const Spread& spread) {
   return {{"median", rounded(spread.median)}, {"low", rounded(spread.low)}, {"high", rounded(spread.high)}};
 }
 
-Json machine_json(const Calibration& c) {
+// Without an interval, "low" and "high" are null.
+Json estimate_json(const Estimate& e) {
+  const auto end = [&](double value) { return e.has_interval() ? rounded(value) : Json(nullptr); };
+  return {{"value", rounded(e.value)}, {"low", end(e.low)}, {"high", end(e.high)}, {"samples", e.samples}};
+}
+
+Json pair_json(const bench::Pair& pair) {
+  return {{"raft_per_s", rounded(pair.raft_per_s)},
+          {"pbft_per_s", rounded(pair.pbft_per_s)},
+          {"raft_latency_us", rounded(pair.raft_latency_us)},
+          {"pbft_latency_us", rounded(pair.pbft_latency_us)}};
+}
+
+Json ratios_json(const Estimate& ratio, const Estimate& latency_ratio) {
+  return {{"ratio", rounded(ratio.value)},
+          {"ratio_low", rounded(ratio.low)},
+          {"ratio_high", rounded(ratio.high)},
+          {"latency_ratio", rounded(latency_ratio.value)},
+          {"latency_ratio_low", rounded(latency_ratio.low)},
+          {"latency_ratio_high", rounded(latency_ratio.high)}};
+}
+
+Json headline_json(const bench::Headline& headline) {
+  Json json = pair_json(headline.mean);
+  json.update(ratios_json(headline.ratio, headline.latency_ratio));
+  json.update({{"pairs", headline.pairs.size()},
+               {"outstanding", headline.outstanding},
+               {"too_noisy", headline.too_noisy.has_value()},
+               {"sentence", headline.sentence()},
+               {"samples", Json::array()}});
+  for (const bench::Pair& pair : headline.pairs) json["samples"].push_back(pair_json(pair));
+  return json;
+}
+
+Json cost_json(const bench::CostPart& cost) {
+  Json json = {{"what", cost.what}};
+  json.update(ratios_json(cost.ratio, cost.latency_ratio));
+  return json;
+}
+
+Json step_json(const bench::Step& step) {
+  return {{"what", step.what},
+          {"from", step.from->name()},
+          {"to", step.to->name()},
+          {"throughput_ratio", rounded(step.throughput_ratio())},
+          {"added_cpu_us", rounded(step.added_cpu_us())},
+          {"added_p50_us", rounded(step.added_p50_us())}};
+}
+
+Json curve_point_json(const bench::CurvePoint& point) {
+  return {{"engine", bench::name_of(point.protocol)},
+          {"outstanding", point.outstanding},
+          {"throughput_per_s", estimate_json(point.throughput_per_s)},
+          {"p50_us", estimate_json(point.p50_us)},
+          {"p99_us", estimate_json(point.p99_us)}};
+}
+
+Json machine_json(const bench::Provenance& provenance, const Calibration& c) {
   Json writers = Json::object();
   for (const auto& [count, us] : c.commit_us) writers[std::to_string(count)] = rounded(us);
-  return {{"cores", c.cores},
+  return {{"host", provenance.host},
+          {"processor", provenance.processor},
+          {"system", provenance.system},
+          {"cores", c.cores},
           {"ed25519_verify_us", rounded(c.verify_us)},
           {"ed25519_sign_us", rounded(c.sign_us)},
           {"ed25519_verify_all_busy_us", rounded(c.verify_busy_us)},
@@ -59,6 +124,7 @@ Json case_json(const CaseResult& r) {
   const auto reason = r.invalid_reason();
   const auto share = r.share_of_floor();
   Json json = {{"name", r.name()},
+               {"title", kind.title()},
                {"engine", bench::name_of(kind.protocol)},
                {"n", kind.replicas},
                {"f", kind.quorums().f},
@@ -74,6 +140,12 @@ Json case_json(const CaseResult& r) {
                {"open_loop_per_s", r.open_loop_per_s > 0 ? Json(r.open_loop_per_s) : Json(nullptr)},
                {"valid", !reason},
                {"invalid_reason", reason ? Json(*reason) : Json(nullptr)}};
+  if (r.placement) {
+    json.update({{"leader_region", r.placement->replicas.front()},
+                 {"client_region", r.placement->client},
+                 {"place", r.placement->replicas},
+                 {"lower_bound_us", rounded(1000 * r.bound_ms)}});
+  }
   if (r.windows.empty()) {
     for (const char* figure : {"throughput_per_s", "latency_us", "cpu_us_per_command", "signature_floor_us_per_command",
                                "latency_floor_us"}) {
@@ -93,6 +165,7 @@ Json case_json(const CaseResult& r) {
        {"cpu_us_per_command", rounded(r.cpu_us_per_command.median)},
        {"cpu_parts_us_per_command", cpu_json(r.cpu)},
        {"requests_per_slot", rounded(r.requests_per_slot.median)},
+       {"commands_per_request", rounded(r.commands_per_request)},
        {"verifications_per_request", rounded(r.verifications_per_request())},
        {"bytes_sent_per_command", rounded(r.bytes_per_command.median)},
        {"signature_floor_us_per_command", rounded(r.floor.cpu_us_per_command)},
@@ -105,13 +178,18 @@ Json case_json(const CaseResult& r) {
        {"valid_windows", r.valid_windows()},
        {"invalid_windows", r.windows.size() - r.valid_windows()},
        {"windows", windows_json(r)}});
+  if (r.has_own_group) return json;
+  for (const char* figure : {"cpu_us_per_command", "cpu_parts_us_per_command", "signature_floor_us_per_command",
+                             "latency_floor_us", "machine_others_share"}) {
+    json[figure] = nullptr;
+  }
   return json;
 }
 
 void print_machine(const Calibration& c) {
-  std::cout << "This machine: " << c.cores << " cores. Ed25519 sign " << figure(c.sign_us) << " us alone, "
-            << figure(c.sign_busy_us) << " with all cores busy; verify " << figure(c.verify_us) << ", "
-            << figure(c.verify_busy_us) << ". BLAKE2b " << figure(c.hash_us) << " us and " << figure(c.hash_kib_us)
+  std::cout << "Ed25519 sign " << figure(c.sign_us) << " us alone, " << figure(c.sign_busy_us)
+            << " with all cores busy; verify " << figure(c.verify_us) << ", " << figure(c.verify_busy_us)
+            << ". BLAKE2b " << figure(c.hash_us) << " us and " << figure(c.hash_kib_us)
             << " a KiB.\nSynced transaction";
   for (const auto& [writers, us] : c.commit_us) {
     std::cout << (writers == 1 ? " " : ", ") << figure(us) << " us "
@@ -132,7 +210,7 @@ void print_case(const CaseResult& r) {
   const std::string spread =
       fmt::format("{}-{}", std::llround(r.throughput_per_s.low), std::llround(r.throughput_per_s.high));
   const std::string windows = fmt::format("{}/{}", r.valid_windows(), r.windows.size());
-  std::cout << fmt::format("{:>8}{:>15}{:>8}{:>8}{:>8}{:>8}{:>8}{:>8}{:>8}{:>6}",
+  std::cout << fmt::format("{:>8}{:>15}{:>8}{:>8}{:>8}{:>8}{:>8}{:>7}{:>7}{:>8}",
                            std::llround(r.throughput_per_s.median), spread, figure(r.p50_us.median / 1000),
                            figure(r.p99_us.median / 1000), figure(r.floor.latency_us / 1000),
                            figure(r.cpu_us_per_command.median), figure(r.floor.cpu_us_per_command),
@@ -167,28 +245,124 @@ void print_steps(const std::vector<CaseResult>& results) {
   }
 }
 
-}  // namespace
-
-Json bench_json(const Calibration& calibration, const std::vector<CaseResult>& results) {
-  Json cases = Json::array();
-  for (const CaseResult& result : results) cases.push_back(case_json(result));
-  return {{"machine", machine_json(calibration)}, {"cases", std::move(cases)}};
-}
-
-void print_bench(const Calibration& calibration, const std::vector<CaseResult>& results) {
-  print_machine(calibration);
+void print_suite(const std::vector<CaseResult>& results) {
   std::cout << fmt::format("{:<{}}", "case", kNameWidth)
-            << "   cmd/s       (spread)  p50 ms  p99 ms   floor  CPU us   floor   of it  batch windows\n";
+            << "   cmd/s       (spread)  p50 ms  p99 ms  min ms  CPU us  sig us  of max  batch windows\n";
   for (const CaseResult& result : results) print_case(result);
   print_steps(results);
   std::cout << R"(
-b: commands in a request, o: commands outstanding. Values are medians of the valid windows.
-CPU: per command, over all replicas and clients.
-First floor: the round trips, synced transactions and signatures that run in sequence (ms).
-Second floor: all signatures (us). of it: the share reached of the throughput that this floor allows on all cores.
+b: commands in a call, o: commands outstanding. Values are medians of the valid windows.
+min ms: the latency floor: the round trips, synced transactions and signatures that run in sequence.
+CPU us: per command, over all replicas and clients. sig us: the CPU floor, which is that of the signatures.
+of max: the share reached of the throughput that the CPU floor allows on all cores.
 batch: requests in a slot. INSECURE cases only show where the cost comes from.
 )";
   print_disturbance(results);
+}
+
+// "x 1.52 (1.31 to 1.76)"
+std::string factor_text(const Estimate& e) {
+  return fmt::format("x {:.2f} ({:.2f} to {:.2f})", e.value, e.low, e.high);
+}
+
+void print_headline(const bench::Headline& headline, const std::vector<bench::CostPart>& costs) {
+  const bench::Pair& mean = headline.mean;
+  const auto row = [](std::string_view name, std::string_view throughput, std::string_view latency) {
+    std::cout << fmt::format("  {:<24}{:<28}{}\n", name, throughput, latency);
+  };
+  const auto engine = [&](std::string_view name, double per_s, double latency_us) {
+    row(name, fmt::format("{} bookings a second", std::llround(per_s)), figure(latency_us / 1000) + " ms");
+  };
+  std::cout << headline.sentence() << "\n\n";
+  row("", fmt::format("throughput, {} in flight", headline.outstanding), "latency, 1 in flight");
+  engine("Raft, 3 replicas", mean.raft_per_s, mean.raft_latency_us);
+  engine("PBFT, 4 replicas", mean.pbft_per_s, mean.pbft_latency_us);
+  std::cout << "\nThe cost is the product of four parts. A part whose interval holds 1 may cost nothing.\n";
+  for (const bench::CostPart& cost : costs) row(cost.what, factor_text(cost.ratio), factor_text(cost.latency_ratio));
+  std::cout << "\nThese are " << headline.pairs.size()
+            << " pairs of fresh groups, measured through the public client, with bookings that stay.\n"
+               "The client puts calls that wait together under one signature.\n";
+}
+
+// "1520 (1310 to 1760)"
+std::string interval_text(const Estimate& e, double unit) {
+  const std::string value = figure(e.value / unit);
+  return e.has_interval() ? fmt::format("{} ({} to {})", value, figure(e.low / unit), figure(e.high / unit)) : value;
+}
+
+void print_running_group(const bench::Result& result) {
+  const CaseResult& first = result.cases.front();
+  const bench::Kind& kind = first.bench_case.kind;
+  std::cout << fmt::format("The group in {}: {}.\n\n", result.dir, kind.title());
+  const auto row = [](std::string_view load, std::string_view rate, std::string_view p50, std::string_view p99) {
+    std::cout << fmt::format("  {:<12}{:<28}{:<24}{}\n", load, rate, p50, p99);
+  };
+  row(first.open_loop_per_s > 0 ? "offered" : "in flight", "bookings a second", "p50 ms", "p99 ms");
+  for (const CaseResult& measured : result.cases) {
+    const bench::CurvePoint point = bench::curve_point_of(measured);
+    const double load = measured.open_loop_per_s > 0 ? measured.open_loop_per_s : point.outstanding;
+    row(fmt::format("{}", load), interval_text(point.throughput_per_s, 1), interval_text(point.p50_us, 1000),
+        interval_text(point.p99_us, 1000));
+  }
+  if (first.windows.size() > 1) std::cout << "\nEach figure has its 95 % interval.\n";
+}
+
+// For the outputs that have no row for each case.
+void print_invalid_cases(const std::vector<CaseResult>& results) {
+  std::map<std::string, std::size_t> reasons;
+  for (const CaseResult& result : results) {
+    if (const auto reason = result.invalid_reason()) ++reasons[*reason];
+  }
+  for (const auto& [reason, count] : reasons)
+    std::cout << fmt::format("INVALID in {} of {}: {}.\n", count, plural(results.size(), "case"), reason);
+}
+
+}  // namespace
+
+Json bench_json(const bench::Result& result) {
+  const auto all = [](const auto& items, auto json_of) {
+    Json array = Json::array();
+    for (const auto& item : items) array.push_back(json_of(item));
+    return array;
+  };
+  const auto or_null = [](const std::string& text) { return text.empty() ? Json(nullptr) : Json(text); };
+  return {{"version", result.provenance.version},
+          {"commit", result.provenance.commit},
+          {"date", result.provenance.date},
+          {"machine", machine_json(result.provenance, result.calibration)},
+          {"headline", result.headline ? headline_json(*result.headline) : Json(nullptr)},
+          {"costs", all(result.costs, cost_json)},
+          {"curve", all(result.curve, curve_point_json)},
+          {"cases", all(result.cases, case_json)},
+          {"steps", result.headline ? Json::array() : all(steps_of(result.cases), step_json)},
+          {"attacks", result.attacks ? attacks_json(*result.attacks) : Json::array()},
+          {"dir", or_null(result.dir)},
+          {"left_behind", or_null(result.left_behind)},
+          {"ended_early", or_null(result.ended_early)}};
+}
+
+void print_bench(const bench::Result& result) {
+  if (result.headline) {
+    print_headline(*result.headline, result.costs);
+    print_invalid_cases(result.cases);
+  } else if (!result.cases.empty() && result.cases.front().placement) {
+    print_regions(result.cases);
+    print_invalid_cases(result.cases);
+    print_disturbance(result.cases);
+    if (!result.dir.empty()) std::cout << result.left_behind << "\n";
+  } else if (!result.dir.empty()) {
+    if (!result.cases.empty()) print_running_group(result);
+    print_invalid_cases(result.cases);
+    std::cout << result.left_behind << "\n";
+  } else if (!result.cases.empty()) {
+    print_machine(result.calibration);
+    print_suite(result.cases);
+  }
+  if (!result.cases.empty() && result.attacks) std::cout << "\n";
+  if (result.attacks) print_attacks(*result.attacks);
+  const bench::Provenance& made = result.provenance;
+  std::cout << fmt::format("\nbreakwater {} (commit {}), {}\n{}: {}, {}, {}\n", made.version, made.commit, made.date,
+                           made.host, made.processor, plural(result.calibration.cores, "core"), made.system);
 }
 
 }  // namespace breakwater::cli

@@ -1,4 +1,4 @@
-// Prints the benchmark suite for `bench`.
+// Prints what `bench` has found.
 #pragma once
 
 #include "app/cli/output/output.hpp"
@@ -6,9 +6,9 @@
 
 namespace breakwater::cli {
 
-// Returns the document for `bench --json`. The figures of a case that could not be measured are null.
-Json bench_json(const bench::Calibration& calibration, const std::vector<bench::CaseResult>& results);
+// Returns the document for `bench --json`. Figures that were not measured are null.
+Json bench_json(const bench::Result& result);
 
-void print_bench(const bench::Calibration& calibration, const std::vector<bench::CaseResult>& results);
+void print_bench(const bench::Result& result);
 
 }  // namespace breakwater::cli

@@ -100,8 +100,7 @@ class FarBehind final : public Impersonator {
   static SequenceNumber fill_slots(const ClusterDir& cluster, const std::string& name) {
     ClusterClient desk(cluster, name);
     desk.client().announce();
-    bench::Workload workload(kCommandBytes, 1);
-    const std::vector<Bytes> commands(kCommands, workload.next().command);
+    const std::vector<Bytes> commands(kCommands, bench::Workload{kCommandBytes}.command(0));
     SequenceNumber first(UINT64_MAX);
     for (std::uint64_t i = 1; i <= kLarge; ++i) {
       desk.client().submit(RequestNumber(i), commands, ClientProxy::Clock::now(), std::chrono::seconds(10),

@@ -10,7 +10,7 @@
 #include "app/admin/temporary_directory.hpp"
 #include "bench/live/attacks/attacker.hpp"
 #include "bench/live/case_cluster.hpp"
-#include "bench/live/load.hpp"
+#include "bench/live/group_meter.hpp"
 #include "bench/live/resource_usage.hpp"
 #include "pbft/liveness/back_off.hpp"
 
@@ -39,7 +39,7 @@ class LoadRun {
           const std::map<ReplicaId, std::string>& strategies = {}, std::size_t max_files = 0)
       : case_(bench_case),
         group_(cluster, strategies, max_files),
-        load_(cluster, bench_case, timing.open_loop_per_s),
+        load_(cluster, load_options(bench_case, timing)),
         sampler_(cluster) {
     slow_down_links(cluster, bench_case);
     begun_ = Clock::now();
@@ -48,6 +48,7 @@ class LoadRun {
       reached_ = std::max(reached_, answer.slot);
       if (awaited_ && reached_ >= *awaited_ && !awaited_at_) awaited_at_ = answer.at;
     });
+    load_.begin(bench_case.calls_in_flight());
   }
 
   const LiveGroup& group() const { return group_; }
@@ -61,7 +62,9 @@ class LoadRun {
   SequenceNumber reached() const { return reached_; }
   std::size_t bucket_at(Clock::time_point at) const { return bench::Timeline::bucket_at(since_begin(at)); }
 
-  void run_for(milliseconds time) { load_.run_until(Clock::now() + time, sampler_); }
+  void run_for(milliseconds time) {
+    load_.run_until(Clock::now() + time, [this] { sampler_.receive(); });
+  }
   // From now on, notes when a request of slot `n` or later is first answered.
   void expect_slot(SequenceNumber n) { awaited_ = n; }
   // Runs until that answer has come, and returns its time.
@@ -88,7 +91,7 @@ class LoadRun {
     return std::move(timeline_);
   }
   bench::Histogram waiting_us(Clock::time_point now) const { return load_.waiting_us(now); }
-  bench::Window take_window() { return load_.take_window(Clock::now()); }
+  bench::Window take_window() { return load_.take_window(); }
 
  private:
   std::chrono::microseconds since_begin(Clock::time_point at) const {
@@ -244,8 +247,7 @@ void attack_under_load(bench::AttackResult& result, LoadRun& load_run, const Clu
 bench::FaultFree measure_fault_free(const bench::BenchCase& bench_case, const BenchTiming& timing,
                                     const std::filesystem::path& dir) {
   const TemporaryDirectory temporary(dir);
-  const ClusterDir cluster =
-      make_bench_cluster(bench_case, {BenchLoad::clients_of(bench_case, timing.open_loop_per_s)}, dir);
+  const ClusterDir cluster = make_bench_cluster(bench_case, {BenchLoad::kClients}, dir);
   LoadRun load_run(cluster, bench_case, timing);
   load_run.run_for(timing.warm_up);
   const Clock::time_point begun = Clock::now();
@@ -275,7 +277,7 @@ bench::AttackResult measure_attack(const bench::Attack& attack, const bench::Ben
                                    const BenchTiming& timing, const bench::FaultFree& fault_free,
                                    const std::filesystem::path& dir) {
   const TemporaryDirectory temporary(dir);
-  const std::uint32_t desks = BenchLoad::clients_of(bench_case, timing.open_loop_per_s) + attack.desks;
+  const std::uint32_t desks = BenchLoad::kClients + attack.desks;
   const ClusterDir cluster = make_bench_cluster(bench_case, {desks, attack.is_replica(), attack.desks}, dir);
   bench::AttackResult result;
   result.attack = attack;

@@ -1,15 +1,13 @@
-// Which cases exist and which are chosen, their commands, and how a report shows them.
+// Which cases exist and which are chosen, their commands, and the steps between them.
 #include "bench/bench_case.hpp"
 
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
 #include <set>
 
-#include "bench/report/report.hpp"
 #include "bench/steps.hpp"
 #include "bench/workload.hpp"
 #include "booking/booking_machine.hpp"
-#include "core/request.hpp"
 
 namespace breakwater::bench::bench_case_test {
 namespace {
@@ -53,7 +51,7 @@ BOOST_AUTO_TEST_CASE(all_cases_cover_every_combination) {
   const std::vector<BenchCase> all = all_cases();
   BOOST_TEST(all.size() == 8u * 2 * 2 * 12 + 2 * 5);  // and two kinds at five loads over 40 ms
   for (const BenchCase& bench_case : default_cases()) BOOST_TEST(contains(all, bench_case), bench_case.name());
-  for (const BenchCase& bench_case : all) BOOST_TEST(bench_case.requests_in_flight() > 0u, bench_case.name());
+  for (const BenchCase& bench_case : all) BOOST_TEST(bench_case.calls_in_flight() > 0u, bench_case.name());
 }
 
 BOOST_AUTO_TEST_CASE(choosing_by_name) {
@@ -103,67 +101,47 @@ BOOST_AUTO_TEST_SUITE_END()
 
 BOOST_AUTO_TEST_SUITE(bench_workload)
 
-// Executes what a client would send, each answered before the next; returns the mean of the commands' bytes,
-// without the bookings' ids.
-double execute(Workload& workload, booking::BookingMachine& machine, int commands) {
+// Executes the first `commands` of the load, and returns the last result.
+booking::Result execute(const Workload& workload, booking::BookingMachine& machine, std::uint64_t commands) {
   const CommandContext context{ClientId(0), ClientRole::operator_role, AgreedTime(1)};
-  machine.apply(booking::encode(workload.preparation()), context);
-  std::size_t bytes = 0;
-  for (int i = 0; i < commands; ++i) {
-    const Workload::Issued issued = workload.next();
-    bytes += issued.command.size();
-    const auto result = booking::decode_result(machine.apply(issued.command, context).result);
-    BOOST_REQUIRE(result.has_value());
-    BOOST_REQUIRE(workload.is_expected(*result));
-    if (const auto* view = std::get_if<booking::BookingView>(&result->view)) bytes -= view->booking.size();
-    if (issued.reserves) workload.reserved(*issued.reserves);
+  std::optional<booking::Result> result;
+  for (std::uint64_t i = 0; i < commands; ++i) {
+    machine.apply(booking::encode(workload.opening(workload.voyage_of(i))), context);
+    result = booking::decode_result(machine.apply(workload.command(i), context).result);
+    BOOST_REQUIRE((result && workload.is_expected(*result)));
   }
-  return static_cast<double>(bytes) / commands;
+  return *result;
 }
 
 BOOST_AUTO_TEST_CASE(commands_have_the_size_that_is_asked_for) {
-  for (const std::uint32_t payload : {15u, 16u, 17u, 40u, 72u, 73u, 100u, 141u, 142u, 1024u, 3000u}) {
+  for (const std::uint32_t payload : {15u, 16u, 40u, 64u, 65u, 72u, 73u, 100u, 141u, 142u, 1024u, 3000u}) {
     booking::BookingMachine machine;
-    Workload workload(payload, 1);
-    const double shortfall = payload - execute(workload, machine, 40);
-    BOOST_TEST((payload > 72 ? shortfall == 0 : shortfall >= 0 && shortfall <= 2), payload << ": " << shortfall);
+    const Workload workload{payload, "", 3};
+    const booking::Result last = execute(workload, machine, 40);
+    std::size_t bytes = workload.command(39).size();
+    if (workload.makes_bookings()) {
+      const booking::Open open = workload.opening(workload.voyage_of(39));
+      bytes = open.voyage.size() + open.suite_class.size() + std::get<booking::BookingView>(last.view).booking.size();
+    }
+    BOOST_TEST(bytes == payload);
   }
 }
 
-BOOST_AUTO_TEST_CASE(the_state_stays_as_large_as_it_is) {
-  for (const std::uint32_t payload : {16u, 1024u}) {
-    booking::BookingMachine machine;
-    Workload workload(payload, 1);
-    execute(workload, machine, 2);
-    const auto leaves = [&] {
-      std::size_t count = 0;
-      for (const Bytes& key : machine.take_changed()) count += machine.leaf(key).has_value();
-      return count;
-    };
-    leaves();
-    execute(workload, machine, 2000);
-    BOOST_TEST(leaves() <= 2u, payload);
+BOOST_AUTO_TEST_CASE(bookings_stay_and_two_runs_do_not_collide) {
+  booking::BookingMachine machine;
+  for (int run = 0; run < 2; ++run) {
+    Workload workload = Workload::with_unique_names("bench");
+    workload.suites = 3;
+    execute(workload, machine, 10);
+    const CommandContext context{ClientId(0), ClientRole::operator_role, AgreedTime(1)};
+    const auto again = booking::decode_result(machine.apply(workload.command(0), context).result);
+    BOOST_TEST((again->reason == booking::Reason::booking_exists));
   }
-}
-
-BOOST_AUTO_TEST_CASE(a_burst_of_reserves_is_cancelled_afterwards) {
-  Workload workload(16, 1);
-  std::vector<std::uint64_t> burst;
-  while (burst.size() < 2000) burst.push_back(workload.next().reserves.value());
-  for (const std::uint64_t booking : burst) workload.reserved(booking);
-
-  std::size_t standing = burst.size();
-  for (int i = 0; i < 4000; ++i) {
-    const auto reserves = workload.next().reserves;
-    if (reserves) workload.reserved(*reserves);
-    standing = reserves ? standing + 1 : standing - 1;
-  }
-  BOOST_TEST(standing <= kMaxCommandsPerRequest + 1);
 }
 
 BOOST_AUTO_TEST_SUITE_END()
 
-BOOST_AUTO_TEST_SUITE(bench_report)
+BOOST_AUTO_TEST_SUITE(bench_steps)
 
 CaseResult result_of(const BenchCase& bench_case, double throughput) {
   CaseResult result;
@@ -194,53 +172,6 @@ BOOST_AUTO_TEST_CASE(each_step_differs_in_one_thing_and_the_products_come_first)
   }
   BOOST_TEST(steps[0].to->bench_case.outstanding == product().outstanding);
   BOOST_TEST(steps_of({}).empty());
-}
-
-BOOST_AUTO_TEST_CASE(the_page_needs_nothing_else) {
-  Calibration calibration;
-  calibration.commit_us = {{1, 200}, {4, 400}};
-  std::vector<CaseResult> results = results_of(default_cases());
-  results[3].windows[0].invalid = "<because>";
-  const std::string page = report_page(calibration, results, std::nullopt, "a \"test\" & more");
-  for (const char* outside : {"http://", "https://", "<script", "<link", "src=", "@import", "url("}) {
-    BOOST_TEST(!page.contains(outside), outside);
-  }
-  BOOST_TEST(page.contains("prefers-color-scheme: dark"));
-  BOOST_TEST(page.contains("&lt;because&gt;"));
-  BOOST_TEST(page.contains("a &quot;test&quot; &amp; more"));
-  for (const CaseResult& result : results)
-    BOOST_TEST(page.contains(result.bench_case.name()), result.bench_case.name());
-}
-
-BOOST_AUTO_TEST_CASE(attacks_have_a_section_and_a_chart_each) {
-  Calibration calibration;
-  calibration.commit_us = {{1, 200}};
-  AttackReport report{product(), 0, {}};
-  for (const Attack& attack : attacks()) {
-    AttackResult result;
-    result.attack = attack;
-    for (int i = 0; i < 20; ++i) result.timeline.add(Timeline::kBucket * i, 1000, i < 10 ? 100 : 1);
-    result.attacked_at = 10;
-    result.impact = impact_of(result.timeline, 10, 1000, 5, {});
-    report.results.push_back(std::move(result));
-  }
-  report.results.back().failure = "<no group>";
-  const std::string page = report_page(calibration, {}, report, "");
-  std::size_t charts = 0;
-  for (std::size_t at = page.find("<svg"); at != std::string::npos; at = page.find("<svg", at + 1)) ++charts;
-  BOOST_TEST(charts == attacks().size() - 1);
-  for (const Attack& attack : attacks()) BOOST_TEST(page.contains(attack.name), attack.name);
-  BOOST_TEST(page.contains("not recovered"));
-  BOOST_TEST(page.contains("not measured: &lt;no group&gt;"));
-}
-
-BOOST_AUTO_TEST_CASE(a_page_of_nothing_is_a_page) {
-  Calibration calibration;
-  calibration.commit_us = {{1, 200}};
-  BOOST_TEST(report_page(calibration, {}, std::nullopt, "").ends_with("</html>\n"));
-  CaseResult failed;
-  failed.failure = "no group";
-  BOOST_TEST(report_page(calibration, {failed}, std::nullopt, "").contains("not measured: no group"));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -11,8 +11,6 @@
 namespace breakwater::bench::bench_window_test {
 namespace {
 
-using namespace std::chrono_literals;
-
 Window sound() {
   Window w;
   w.seconds = 1;
@@ -35,7 +33,6 @@ const Flaw kFlaws[] = {
     {"changed from 0 to 1", [](Window& w, ValidityLimits&) { w.last_view = 1; }},
     {"513 slots behind", [](Window& w, ValidityLimits&) { w.lag_slots = 513; }},
     {"refused", [](Window& w, ValidityLimits&) { w.refused = 3; }},
-    {"did not saturate: 20 %", [](Window& w, ValidityLimits&) { w.missing_share = 0.2; }},
     {"did not keep up",
      [](Window& w, ValidityLimits& l) {
        l.open_loop = true;
@@ -60,27 +57,12 @@ BOOST_DATA_TEST_CASE(a_flaw_is_named, boost::unit_test::data::make(kFlaws), flaw
 BOOST_AUTO_TEST_CASE(just_within_the_limits_is_enough) {
   Window w = sound();
   w.lag_slots = 512;
-  w.missing_share = 0.1;
   w.first_view = w.last_view = 4;
   BOOST_TEST(!why_invalid(w, {}).has_value());
   w.intended_commands = 1050;
   ValidityLimits open;
   open.open_loop = true;
-  w.missing_share = 1;  // ignored: an open loop has no target for outstanding commands
   BOOST_TEST(!why_invalid(w, open).has_value());
-}
-
-BOOST_AUTO_TEST_CASE(the_gauge_weighs_by_time) {
-  const InFlightGauge::Clock::time_point start{};
-  InFlightGauge gauge;
-  gauge.begin(start, 10, 10);
-  gauge.changed(start + 100ms, 5);   // all until here
-  gauge.changed(start + 300ms, 10);  // half for 200 ms
-  BOOST_TEST(gauge.missing_share(start + 400ms) == 0.25, boost::test_tools::tolerance(1e-9));
-  gauge.begin(start + 400ms, 10, 0);
-  BOOST_TEST(gauge.missing_share(start + 500ms) == 1.0, boost::test_tools::tolerance(1e-9));
-  gauge.begin(start, 0, 7);  // an open loop has no target
-  BOOST_TEST(gauge.missing_share(start + 1s) == 0.0);
 }
 
 BOOST_AUTO_TEST_CASE(the_middle_of_several) {
@@ -141,6 +123,14 @@ BOOST_AUTO_TEST_CASE(the_better_of_two_calibrations_counts) {
   const UnitCosts unit = first.unit_costs(4);
   BOOST_TEST((unit.verify_us == 45 && unit.sign_us == 10 && unit.commit_us == 400));
   BOOST_TEST(first.commit_us.at(1) == 200);
+}
+
+BOOST_AUTO_TEST_CASE(calls_that_share_a_signature_share_its_cost) {
+  Window alone = sound(), together = sound();
+  together.commands *= 10;
+  const CaseResult one = summary_of({{alone, std::nullopt}}), ten = summary_of({{together, std::nullopt}});
+  BOOST_TEST(ten.commands_per_request == 10);
+  BOOST_TEST(10 * ten.floor.cpu_us_per_command == one.floor.cpu_us_per_command, boost::test_tools::tolerance(1e-9));
 }
 
 // Processor time has a counted part, a measured part, and a remainder.

@@ -1,0 +1,142 @@
+#include "bench/live/group_meter.hpp"
+
+#include <unistd.h>
+
+#include <algorithm>
+
+#include "app/admin/health/group_status.hpp"
+#include "bench/live/cpu_times.hpp"
+
+namespace breakwater {
+
+namespace {
+
+constexpr auto kReportTimeout = std::chrono::seconds(2);
+constexpr auto kMeterStep = std::chrono::milliseconds(2);  // between two checks of a condition
+
+struct ProcessorTimes {
+  CpuTime replicas, client;
+  MachineTime machine;
+};
+
+ProcessorTimes processor_times(const std::map<ReplicaId, pid_t>& processes) {
+  ProcessorTimes times{{}, cpu_time_of(::getpid()), machine_time()};
+  for (const auto& [id, pid] : processes) times.replicas += cpu_time_of(pid);
+  return times;
+}
+
+std::uint64_t counted(const StatusReport& before, const StatusReport& after, std::string_view name) {
+  const std::uint64_t then = counter(before, name), now = counter(after, name);
+  return now > then ? now - then : 0;
+}
+
+// Adds what the replicas counted between two reports.
+void add_reports(bench::Window& window, const StatusSampler::Reports& before, const StatusSampler::Reports& after,
+                 std::size_t replicas) {
+  window.silent_replicas = static_cast<std::uint32_t>(replicas - std::min(before.size(), after.size()));
+  std::uint64_t lowest = UINT64_MAX, highest = 0;
+  for (const auto& [id, report] : after) {
+    window.last_view = std::max(window.last_view, report.view.value);
+    lowest = std::min(lowest, report.executed.value);
+    highest = std::max(highest, report.executed.value);
+    const auto earlier = before.find(id);
+    if (earlier == before.end()) continue;
+    const StatusReport& then = earlier->second;
+    window.first_view = std::max(window.first_view, then.view.value);
+    window.slots = std::max(window.slots, counted(then, report, "slots"));
+    window.requests = std::max(window.requests, counted(then, report, "requests"));
+    window.signatures += counted(then, report, "signatures_made");
+    window.verifications += counted(then, report, "verifications_done");
+    window.transactions += counted(then, report, "transactions");
+    window.bytes_sent += counted(then, report, "bytes_out");
+  }
+  window.lag_slots = after.empty() ? 0 : highest - lowest;
+}
+
+void add_times(bench::Window& window, const ProcessorTimes& before, const ProcessorTimes& after) {
+  const CpuTime replicas = after.replicas - before.replicas, client = after.client - before.client;
+  window.replica_cpu_us = replicas.all_us;
+  window.replica_io_cpu_us = replicas.io_us;
+  window.client_cpu_us = client.all_us;
+  window.client_io_cpu_us = client.io_us;
+  const auto all = static_cast<double>(after.machine.all - before.machine.all);
+  if (all <= 0) return;
+  window.idle_share = static_cast<double>(after.machine.idle - before.machine.idle) / all;
+  window.stolen_share = static_cast<double>(after.machine.stolen - before.machine.stolen) / all;
+  const double own = (replicas.all_us + client.all_us) / (1e6 * all / static_cast<double>(::sysconf(_SC_CLK_TCK)));
+  window.others_share = std::max(0.0, 1 - window.idle_share - window.stolen_share - own);
+}
+
+}  // namespace
+
+LoadOptions load_options(const bench::BenchCase& bench_case, const BenchTiming& timing) {
+  // Over distance, calls that begin together stay together, and queue at every step. Those of real desks do not.
+  return {.workload = {bench_case.payload_bytes},
+          .bundle = bench_case.bundle,
+          .open_loop_per_s = timing.open_loop_per_s,
+          .timeout = timing.timeout,
+          .ramp_up = std::chrono::milliseconds(8 * bench_case.round_trip_ms),
+          .deadline = timing.deadline};
+}
+
+GroupMeter::GroupMeter(const ClusterDir& cluster, BenchLoad& load, std::map<ReplicaId, pid_t> processes)
+    : cluster_(cluster),
+      load_(load),
+      processes_(std::move(processes)),
+      sampler_(cluster),
+      reporting_(cluster.config.replicas.size()) {
+  await_reports(sampler_.ask());  // connects, so that no window waits for that
+}
+
+void GroupMeter::run_for(BenchLoad::Clock::duration time) {
+  load_.run_until(BenchLoad::Clock::now() + time, [this] { sampler_.receive(); });
+}
+
+// A replica that is down costs this wait only once.
+void GroupMeter::await_reports(std::size_t question) {
+  const auto deadline = BenchLoad::Clock::now() + kReportTimeout;
+  while (sampler_.reports(question).size() < reporting_ && BenchLoad::Clock::now() < deadline) run_for(kMeterStep);
+  reporting_ = sampler_.reports(question).size();
+}
+
+// The load runs from the warm-up until the last report arrives, so that no window includes the load's start or end.
+void GroupMeter::measure(bench::Measurement& measured, const BenchTiming& timing) {
+  const std::uint32_t calls = measured.bench_case.calls_in_flight();
+  const std::uint64_t ended = load_.ended_calls();
+  load_.begin(calls);
+  run_for(timing.warm_up);
+  while (!timing.open_loop_per_s && load_.ended_calls() < ended + calls) run_for(kMeterStep);
+
+  std::vector<bench::Window> windows;
+  const std::size_t first_question = sampler_.ask();
+  ProcessorTimes before = processor_times(processes_);
+  load_.take_window();
+  for (std::uint32_t i = 0; i < timing.windows; ++i) {
+    const std::uint64_t ended_before = load_.ended_calls();
+    run_for(timing.window);
+    while (load_.ended_calls() == ended_before) run_for(kMeterStep);
+    windows.push_back(load_.take_window());
+    sampler_.ask();
+    const ProcessorTimes after = processor_times(processes_);
+    add_times(windows.back(), std::exchange(before, after), after);
+  }
+  await_reports(first_question + windows.size());
+  load_.drain();
+
+  const bench::ValidityLimits limits{
+      .lag_slots = cluster_.config.protocol.log_window,
+      .open_loop = timing.open_loop_per_s.has_value(),
+      .is_synced = processes_.empty() || !measured.bench_case.durable || is_on_a_disk(cluster_.dir)};
+  for (std::size_t i = 0; i < windows.size(); ++i) {
+    add_reports(windows[i], sampler_.reports(first_question + i), sampler_.reports(first_question + i + 1),
+                cluster_.config.replicas.size());
+    if (processes_.empty()) windows[i].others_share = 0;  // the replicas may be among the others
+    auto invalid = why_invalid(windows[i], limits);
+    measured.windows.push_back({std::move(windows[i]), std::move(invalid)});
+  }
+  measured.open_loop_per_s = timing.open_loop_per_s.value_or(0);
+  measured.checkpoint_interval = static_cast<double>(cluster_.config.protocol.checkpoint_interval);
+  measured.has_own_group = !processes_.empty();
+}
+
+}  // namespace breakwater

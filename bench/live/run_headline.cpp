@@ -1,0 +1,116 @@
+// `bench` alone. docs/performance.md explains the method.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <future>
+
+#include "app/admin/interrupts.hpp"
+#include "bench/headline.hpp"
+#include "bench/live/case_cluster.hpp"
+#include "bench/live/group_meter.hpp"
+#include "bench/live/run_plan.hpp"
+
+namespace breakwater {
+
+namespace {
+
+// A fresh group with its clients. It is idle between its turns.
+struct GroupInRound {
+  GroupInRound(const ClusterDir& cluster, const BenchTiming& timing)
+      : group(cluster), load(cluster, load_options({}, timing)), meter(group.cluster(), load, group.processes()) {}
+
+  LiveGroup group;
+  BenchLoad load;
+  GroupMeter meter;
+};
+
+// The order of the turns, by index in kRaftToPbft. Raft and PBFT are neighbours, and so are most steps between them.
+constexpr std::array<std::size_t, bench::kRaftToPbft.size()> kTurnOrder = {1, 0, 4, 3, 2};
+// Every group has the same history when its throughput is measured. The loads that only the curve needs come last.
+constexpr std::array kLoadOrder = {bench::kLightLoad, bench::kFullLoad, bench::kCurveLoads[2], bench::kCurveLoads[1]};
+
+std::vector<bench::Measurement> headline_cases() {
+  std::vector<bench::Measurement> cases;
+  for (const bench::Kind& kind : bench::kRaftToPbft) {
+    const bool has_curve = kind == bench::kRaftToPbft.front() || kind == bench::kRaftToPbft.back();
+    for (const std::uint32_t load : bench::kCurveLoads) {
+      if (has_curve || load == bench::kLightLoad || load == bench::kFullLoad)
+        cases.emplace_back().bench_case = {.kind = kind, .outstanding = load};
+    }
+  }
+  return cases;
+}
+
+// The groups start side by side, because a Raft group waits a second for its first election.
+std::vector<std::unique_ptr<GroupInRound>> start_groups(const std::filesystem::path& dir, const BenchTiming& timing) {
+  std::vector<ClusterDir> clusters;
+  clusters.reserve(bench::kRaftToPbft.size());
+  for (const bench::Kind& kind : bench::kRaftToPbft)
+    clusters.push_back(make_bench_cluster({kind}, {BenchLoad::kClients}, dir / kind.name()));
+  std::vector<std::future<std::unique_ptr<GroupInRound>>> starting;
+  starting.reserve(clusters.size());
+  for (const ClusterDir& cluster : clusters)
+    starting.push_back(std::async(std::launch::async, [&] { return std::make_unique<GroupInRound>(cluster, timing); }));
+  std::vector<std::unique_ptr<GroupInRound>> groups;
+  groups.reserve(starting.size());
+  for (auto& group : starting) groups.push_back(group.get());
+  return groups;
+}
+
+// Returns `cases` with one more window each. Throws ExperimentFailed.
+std::vector<bench::Measurement> with_round(std::vector<bench::Measurement> cases, bool is_reversed,
+                                           const BenchTiming& timing, const std::filesystem::path& dir,
+                                           const BenchProgress& progress) {
+  const TemporaryDirectory temporary(dir);
+  std::filesystem::create_directories(dir);
+  progress("starting fresh groups");
+  const auto groups = start_groups(dir, timing);
+  auto order = kTurnOrder;
+  if (is_reversed) std::ranges::reverse(order);
+  for (const std::uint32_t load : kLoadOrder) {
+    BenchTiming turn = timing;
+    turn.windows = 1;
+    if (load != bench::kFullLoad) turn.window /= 3, turn.warm_up /= 2;
+    for (const std::size_t i : order) {
+      const bench::BenchCase wanted{.kind = bench::kRaftToPbft[i], .outstanding = load};
+      const auto measured = std::ranges::find(cases, wanted, &bench::Measurement::bench_case);
+      if (measured == cases.end()) continue;
+      progress(fmt::format("{} with {} in flight", wanted.kind.name(), load));
+      groups[i]->meter.measure(*measured, turn);
+    }
+  }
+  return cases;
+}
+
+}  // namespace
+
+bench::Result measure_headline(const BenchTiming& timing, const BenchProgress& progress) {
+  using Clock = std::chrono::steady_clock;
+  const BenchSite site({3, 4}, progress);
+  bench::Result result = site.new_result();
+  std::vector<bench::Measurement> cases = headline_cases();
+  std::string failure = "this machine is too slow or too noisy to finish two rounds in time";
+  Clock::duration longest{};
+  for (std::uint32_t round = 0; round < timing.windows && !was_interrupted(); ++round) {
+    const Clock::time_point begun = Clock::now();
+    if (begun + longest > timing.deadline) break;
+    const auto of_round = [&](const std::string& step) {
+      progress(fmt::format("round {} of {}: {} ...", round + 1, timing.windows, step));
+    };
+    try {
+      cases = with_round(cases, round % 2 == 1, timing, site.dir() / "round", of_round);
+    } catch (const ExperimentFailed& failed) {
+      failure = failed.what();  // the other rounds still give an answer
+    }
+    longest = std::max(longest, Clock::now() - begun);
+  }
+  for (bench::Measurement& m : cases) {
+    if (!m.windows.empty()) result.cases.push_back(summarize(std::move(m), result.calibration));
+  }
+  compare_engines(result);
+  if (!result.headline) result.ended_early = failure;
+  if (was_interrupted()) result.ended_early = "interrupted";
+  return result;
+}
+
+}  // namespace breakwater

@@ -1,0 +1,99 @@
+// The statistics of `bench`: its intervals, the split of the cost, and when it calls a machine noisy.
+#include "bench/headline.hpp"
+
+#include <boost/test/unit_test.hpp>
+#include <cmath>
+
+#include "core/random.hpp"
+
+namespace breakwater::bench::headline_test {
+namespace {
+
+namespace tt = boost::test_tools;
+
+// In each round, the machine has the speed in `speeds`. Each step from Raft to PBFT halves the throughput, and adds
+// half to the latency.
+Result rounds_at(const std::vector<double>& speeds) {
+  Result result;
+  for (std::size_t step = 0; step < kRaftToPbft.size(); ++step) {
+    for (const std::uint32_t load : {kLightLoad, kFullLoad}) {
+      CaseResult& measured = result.cases.emplace_back();
+      measured.bench_case = {.kind = kRaftToPbft[step], .outstanding = load};
+      for (const double speed : speeds) {
+        Window& window = measured.windows.emplace_back().window;
+        window.seconds = 1;
+        window.commands = static_cast<std::uint64_t>(speed * 64 * load) >> step;
+        window.latency_us.add(static_cast<std::uint64_t>(64 * load * std::pow(1.5, step) / speed));
+      }
+    }
+  }
+  return result;
+}
+
+BOOST_AUTO_TEST_SUITE(bench_headline)
+
+// The logarithms are 0, 2, 0, 2: their deviation is the root of 4/3, they count as two samples, and t is 3.182.
+BOOST_AUTO_TEST_CASE(an_interval_by_hand) {
+  const Estimate estimate = estimate_of({1, std::exp(2), 1, std::exp(2), 0});
+  BOOST_TEST(estimate.samples == 4u);
+  BOOST_TEST(std::log(estimate.value) == 1, tt::tolerance(1e-9));
+  BOOST_TEST(std::log(estimate.high) == 1 + 2.598, tt::tolerance(1e-3));
+  BOOST_TEST(std::log(estimate.low) == 1 - 2.598, tt::tolerance(1e-3));
+  BOOST_TEST(!estimate_of({5}).has_interval());
+}
+
+BOOST_AUTO_TEST_CASE(a_trend_widens_the_interval) {
+  BOOST_TEST(estimate_of({1, 2, 3, 4, 5, 6, 7, 8}).high > 1.2 * estimate_of({1, 8, 2, 7, 3, 6, 4, 5}).high);
+}
+
+// The samples of a run share an error that the run cannot see. It is a third as large as their own.
+BOOST_AUTO_TEST_CASE(intervals_hold_the_truth_under_slow_drift) {
+  Random random(1);
+  const auto noise = [&] { return (static_cast<double>(random.below(1000) + random.below(1000)) - 999) / 4000; };
+  int held = 0;
+  for (int run = 0; run < 2000; ++run) {
+    const double drift = noise() / 3;
+    std::vector<double> samples(8);
+    for (double& sample : samples) sample = std::exp(drift + noise());
+    const Estimate estimate = estimate_of(samples);
+    held += estimate.low < 1 && 1 < estimate.high;
+  }
+  BOOST_TEST((held > 1860 && held < 1960), held << " of 2000");
+}
+
+BOOST_AUTO_TEST_CASE(what_slows_both_engines_cancels_out) {
+  Result result = rounds_at({1, 4, 2, 1});
+  compare_engines(result);
+  BOOST_TEST(
+      result.headline->sentence() ==
+      "On this machine, Byzantine tolerance costs a factor of 16.00 in throughput (95 % interval 16.00 to 16.00) "
+      "and 5.06 in latency (5.06 to 5.06).");
+  BOOST_TEST(result.headline->pairs.size() == 4u);
+  BOOST_TEST(result.curve.size() == 4u);
+  BOOST_TEST_REQUIRE(result.costs.size() == 4u);
+  for (const CostPart& cost : result.costs) {
+    BOOST_TEST(cost.ratio.value == 2, tt::tolerance(1e-9));
+    BOOST_TEST(cost.latency_ratio.value == 1.5, tt::tolerance(1e-9));
+  }
+}
+
+BOOST_AUTO_TEST_CASE(a_noisy_machine_is_named) {
+  Result scattered = rounds_at({1, 1, 1, 1}), shared = scattered;
+  scattered.cases.back().windows.front().window.commands /= 3;
+  for (CaseResult& measured : shared.cases) measured.windows.front().window.others_share = 0.9;
+  compare_engines(scattered);
+  compare_engines(shared);
+  BOOST_TEST(scattered.headline->sentence().contains("too noisy for a reliable answer, because its 4 pairs"));
+  BOOST_TEST(shared.headline->sentence().contains("too noisy for a reliable answer, because other programs took 2"));
+}
+
+BOOST_AUTO_TEST_CASE(one_round_gives_no_headline) {
+  Result result = rounds_at({1});
+  compare_engines(result);
+  BOOST_TEST(!result.headline.has_value());
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace
+}  // namespace breakwater::bench::headline_test
