@@ -26,9 +26,9 @@ void run(const NormalCase& normal) {
       const std::uint32_t desk = 1 + sent % sim::Cluster::kDesks;
       world.submit(desk, booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(1 + sent)});
     }
-    const auto next_is_answered = [&] { return world.call(1 + answered).result.has_value(); };
+    const auto next_is_answered = [&] { return world.submission(1 + answered).result.has_value(); };
     BW_ASSERT(world.run_until(next_is_answered, kTimeoutMs));
-    BW_ASSERT(world.call(1 + answered).result->accepted);
+    BW_ASSERT(world.submission(1 + answered).result->accepted);
     ++answered;
   }
 }

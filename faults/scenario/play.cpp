@@ -1,1 +1,213 @@
 #include "faults/scenario/play.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "faults/scenario/file.hpp"
+
+namespace breakwater::scenario {
+
+namespace {
+
+constexpr std::uint64_t kLoadSuites = 48, kFamousSuite = 12, kFirstSuiteBesideBooks = 25;
+constexpr std::uint64_t kStallMs = 10'000;  // five view-change timeouts
+// A correct replica may execute a slot a little after its answer. The load waits for that, to know the next slot.
+constexpr std::uint64_t kExecutionLagMs = 200;
+
+booking::Command reserve_for_load(std::uint64_t suite, std::string booking) {
+  return booking::Reserve{{{std::string(kLoadVoyage)}, fmt::format("{}{}", kLoadClass, suite)}, std::move(booking)};
+}
+
+// Opens the voyage, and then lets two desks race for one suite in each round.
+class RaceLoad {
+ public:
+  explicit RaceLoad(const Scenario& scenario) : last_slot_(scenario.slots) {
+    for (const Step& step : scenario.steps) {
+      if (std::holds_alternative<Book>(step.action)) first_suite_ = kFirstSuiteBesideBooks;
+      if (step.when.kind != Trigger::Kind::at_slot || scenario.slots == 0) continue;
+      round_ends_.insert(step.when.value);
+      last_slot_ = std::max(last_slot_, step.when.value);
+    }
+    round_ends_.insert(last_slot_);
+    for (const adversary::Rule& rule : scenario.rules) {
+      if (rule.action != adversary::Action::equivocate) continue;
+      const adversary::Range slots = rule.slot.value_or(adversary::Range{});
+      equivocated_.push_back(slots);
+      if (slots.first > 0) round_ends_.insert(slots.first - 1);
+    }
+  }
+
+  bool is_done(SequenceNumber executed) const { return executed.value >= last_slot_; }
+
+  // Begins the next round, if the last one is over.
+  void go_on(Testbed& testbed, SequenceNumber executed) {
+    if (is_done(executed)) return;
+    if (testbed.unanswered() > 0) {
+      waited_until_ms_ = testbed.now_ms();
+      return;
+    }
+    if (began_after_ == executed && testbed.now_ms() < waited_until_ms_ + kExecutionLagMs) return;
+    if (began_after_) send_round(testbed, executed.value + 1);
+    else open_voyage(testbed);
+    began_after_ = executed;
+  }
+
+ private:
+  static void open_voyage(Testbed& testbed) {
+    booking::Open open{std::string(kLoadVoyage), std::string(kLoadClass), 0, {}};
+    for (std::uint64_t suite = 1; suite <= kLoadSuites; ++suite)
+      open.names.push_back(fmt::format("{}{}", kLoadClass, suite));
+    testbed.submit(ClientId(0), open);
+  }
+
+  // Two requests may take two slots. So one desk goes alone where a round must end with this slot. A leader that
+  // equivocates puts both into one slot.
+  void send_round(Testbed& testbed, std::uint64_t slot) {
+    const bool is_equivocated = std::ranges::any_of(
+        equivocated_, [&](const adversary::Range& slots) { return slots.first <= slot && slot <= slots.last; });
+    const bool is_race = is_equivocated || !round_ends_.contains(slot);
+    const bool is_first = is_race && (is_equivocated || equivocated_.empty()) && !std::exchange(has_raced_, true);
+    const std::uint64_t suite = is_first ? first_suite_ : first_suite_ + 1 + rounds_++ % (kLoadSuites - first_suite_);
+    for (std::uint32_t desk = 1; desk <= (is_race ? 2 : 1); ++desk)
+      testbed.submit(ClientId(desk), reserve_for_load(suite, fmt::format("buyer-{}", ++buyers_)));
+  }
+
+  std::uint64_t last_slot_, first_suite_ = kFamousSuite;
+  std::set<std::uint64_t> round_ends_;
+  std::vector<adversary::Range> equivocated_;
+  std::optional<SequenceNumber> began_after_;  // of the latest round
+  std::uint64_t waited_until_ms_ = 0, rounds_ = 0, buyers_ = 0;
+  bool has_raced_ = false;
+};
+
+class Player {
+ public:
+  Player(const Scenario& scenario, Testbed& testbed, const std::function<void(const std::string&)>& progress)
+      : scenario_(scenario), testbed_(testbed), progress_(progress), load_(scenario) {}
+
+  Verdict play() {
+    play_under_rules();
+    verdict_.fired = testbed_.end_rules();
+    tell(scenario_.rules.empty() ? "liveness is checked" : "the rules end, and liveness is checked");
+    std::optional<std::string> why_not = testbed_.check_liveness();
+    if (!why_not) {
+      testbed_.submit(ClientId(1), reserve_for_load(kLoadSuites, "last-buyer"));
+      why_not = testbed_.check_liveness();
+    }
+    verdict_.live = !why_not;
+    verdict_.why_not_live = why_not.value_or("");
+    verdict_.executed = testbed_.executed();
+    verdict_.view = testbed_.view();
+    tell("the stores are audited");
+    verdict_.audit = testbed_.audit();
+    verdict_.violation = testbed_.violation();
+    verdict_.safe = !verdict_.audit.violated() && !(verdict_.violation && verdict_.violation->is_unsafe);
+    verdict_.convicted = verdict_.audit.accused;
+    return std::move(verdict_);
+  }
+
+ private:
+  void play_under_rules() {
+    for (;;) {
+      const SequenceNumber executed = testbed_.executed();
+      note_progress(executed);
+      while (next_step() != nullptr && is_due(next_step()->when, executed)) take_step();
+      load_.go_on(testbed_, executed);
+      // The commands of the last round or step must still meet the rules.
+      const bool is_idle = load_.is_done(executed) && (scenario_.rules.empty() || testbed_.unanswered() == 0);
+      if (is_idle && next_step() == nullptr) return;
+      const std::optional<std::uint64_t> due = next_step() != nullptr ? due_ms(next_step()->when) : std::nullopt;
+      if (!due && testbed_.now_ms() >= moved_ms_ + kStallMs) {
+        if (!is_idle) verdict_.stalled_at = executed;
+        return tell(fmt::format("nothing has moved for {} s", kStallMs / 1000));
+      }
+      if (!testbed_.advance(due.value_or(moved_ms_ + kStallMs))) return;
+    }
+  }
+
+  // A new view is progress too, but only until each replica has had its turn.
+  void note_progress(SequenceNumber executed) {
+    const ViewNumber view = testbed_.view();
+    if (executed > verdict_.executed) idle_views_ = 0;
+    if (executed > verdict_.executed || (view > verdict_.view && idle_views_++ < scenario_.options.replicas))
+      moved_ms_ = testbed_.now_ms();
+    verdict_.executed = std::max(verdict_.executed, executed);
+    verdict_.view = std::max(verdict_.view, view);
+  }
+
+  const Step* next_step() const {
+    return verdict_.steps_done < scenario_.steps.size() ? &scenario_.steps[verdict_.steps_done] : nullptr;
+  }
+
+  std::optional<std::uint64_t> due_ms(const Trigger& when) const {
+    if (when.kind == Trigger::Kind::at_ms) return when.value;
+    if (when.kind == Trigger::Kind::after_ms) return last_step_ms_ + when.value;
+    return std::nullopt;
+  }
+
+  bool is_due(const Trigger& when, SequenceNumber executed) const {
+    if (const auto due = due_ms(when)) return testbed_.now_ms() >= *due;
+    return (when.kind == Trigger::Kind::at_slot ? executed.value : verdict_.view.value) >= when.value;
+  }
+
+  void take_step() {
+    const Step& step = scenario_.steps[verdict_.steps_done++];
+    if (progress_) progress_(describe(step));
+    const auto* const book = std::get_if<Book>(&step.action);
+    if (book != nullptr && book->text.empty()) testbed_.submit(book->client, book->command);
+    else testbed_.apply(step);
+    moved_ms_ = last_step_ms_ = testbed_.now_ms();
+  }
+
+  void tell(const std::string& line) const {
+    if (progress_) progress_(line);
+  }
+
+  const Scenario& scenario_;
+  Testbed& testbed_;
+  const std::function<void(const std::string&)>& progress_;
+  RaceLoad load_;
+  Verdict verdict_;
+  std::uint64_t moved_ms_ = 0, last_step_ms_ = 0;
+  std::uint32_t idle_views_ = 0;  // since the last executed slot
+};
+
+}  // namespace
+
+Verdict play(const Scenario& scenario, Testbed& testbed, const std::function<void(const std::string&)>& progress) {
+  return Player(scenario, testbed, progress).play();
+}
+
+std::string name_replicas(const std::set<ReplicaId>& ids) {
+  std::vector<std::uint32_t> numbers;
+  numbers.reserve(ids.size());
+  for (const ReplicaId id : ids) numbers.push_back(id.value);
+  if (numbers.empty()) return "nobody";
+  return fmt::format("{} {}", numbers.size() == 1 ? "replica" : "replicas", fmt::join(numbers, ", "));
+}
+
+std::vector<std::string> differences(const Scenario& scenario, const Verdict& verdict) {
+  std::vector<std::string> found;
+  const auto compare = [&](std::string_view key, std::optional<bool> expected, bool actual) {
+    if (expected && *expected != actual)
+      found.push_back(fmt::format("expected {0} = {1}, but the run was {2}{0}", key, *expected, actual ? "" : "not "));
+  };
+  const Expectation& expect = scenario.expect;
+  compare("safe", expect.safe, verdict.safe);
+  compare("live", expect.live, verdict.live);
+  if (expect.convicted && *expect.convicted != verdict.convicted) {
+    found.push_back(fmt::format("expected {} to be convicted, but the audit convicts {}",
+                                name_replicas(*expect.convicted), name_replicas(verdict.convicted)));
+  }
+  for (std::size_t i = 0; i < scenario.rules.size(); ++i) {
+    if (verdict.fired.at(i) == 0) found.push_back("this rule never fired: " + describe(scenario.rules[i]));
+  }
+  const bool ended_early = verdict.violation && verdict.violation->is_unsafe;
+  if (verdict.steps_done < scenario.steps.size() && !ended_early)
+    found.push_back("this step never happened: " + describe(scenario.steps[verdict.steps_done]));
+  return found;
+}
+
+}  // namespace breakwater::scenario

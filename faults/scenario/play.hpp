@@ -6,7 +6,15 @@
 
 namespace breakwater::scenario {
 
-// A running group that has the scenario's rules, and has executed no request yet. One thread.
+// The load's voyage. Its one class has the suites S1 to S48. Two desks race for S12 first, or in the first slot that a
+// rule equivocates on. If the scenario has `book` steps, the load leaves the suites below S25 to them.
+inline constexpr std::string_view kLoadVoyage = "V1", kLoadClass = "S";
+
+// A running group that has the scenario's rules, and has executed no request yet. It has the checkpoint interval and
+// the log window of the scenario's options. One thread.
+//
+// Replica 0 leads first, also under Raft, unless a rule prevents it. In the simulator its first election timer ends at
+// once. Real processes can get the same by dropping the request-votes of all others until replica 0 leads.
 class Testbed {
  public:
   virtual ~Testbed() = default;
@@ -27,19 +35,20 @@ class Testbed {
   virtual std::vector<std::uint64_t> end_rules() = 0;
 
   // Runs until all commands are answered. Returns nothing then, or says why not after a time in which a correct group
-  // would have answered.
+  // would have answered. After a success it is called once more, for a new command.
   virtual std::optional<std::string> check_liveness() = 0;
   // Stops the group, and audits its stores. The audit is not told who is Byzantine.
   virtual audit::Report audit() = 0;
   // A broken promise that the stores do not show, such as an answer that no log backs. Call it after audit().
   struct Violation {
     std::string property, detail;
+    bool is_unsafe = true;  // false if it concerns liveness, or if so many replicas lie that nothing was promised
   };
   virtual std::optional<Violation> violation() = 0;
 };
 
 struct Verdict {
-  bool safe = false;  // the audit objects to nothing, and there is no violation
+  bool safe = false;  // the audit objects to nothing, and no violation is unsafe
   bool live = false;  // after the rules ended, every command and a new one were answered
   std::set<ReplicaId> convicted;
   std::vector<std::uint64_t> fired;  // for each rule
@@ -55,7 +64,10 @@ struct Verdict {
 // `progress` gets a line for each step, and for each phase of the run. Throws what the testbed throws.
 Verdict play(const Scenario& scenario, Testbed& testbed, const std::function<void(const std::string&)>& progress = {});
 
-// One sentence for each expectation that failed, rule that never fired, and step that never happened.
+// "nobody", "replica 0" or "replicas 0, 1".
+std::string name_replicas(const std::set<ReplicaId>& ids);
+
+// One sentence for each expectation that failed, each rule that never fired, and the first step that never happened.
 std::vector<std::string> differences(const Scenario& scenario, const Verdict& verdict);
 
 }  // namespace breakwater::scenario

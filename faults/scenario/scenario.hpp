@@ -51,6 +51,7 @@ struct Twin {
 struct Book {
   ClientId client;
   booking::Command command;
+  std::string text = {};  // sent instead, to a simulated service other than the bookings; a file cannot hold it
 };
 // Every replica that is down restarts, the network heals, and all other faults end. Strategies stay.
 struct Recover {};

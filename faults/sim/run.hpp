@@ -1,8 +1,10 @@
 // Runs a plan. Checks safety during the faults, and then the liveness of the remaining replicas.
 #pragma once
 
+#include "crypto/memoization.hpp"
 #include "faults/sim/oracles/oracles.hpp"
 #include "faults/sim/plan/plan.hpp"
+#include "replica/audit/audit.hpp"
 
 namespace breakwater::sim {
 
@@ -16,13 +18,47 @@ struct Outcome {
   std::uint64_t trace_hash = 0;
 };
 
-// `prepare` is called before the world starts, so that it can attach a trace. The run stops at the first violation.
+// A world and its oracles. Plans and scenarios both run on it. Time stops at the first violation. One thread.
+class Run {
+ public:
+  // `prepare` is called before time begins, so that it can attach a trace. See Plan for `is_beyond_budget`.
+  Run(const ClusterOptions& options, bool is_beyond_budget, const std::function<void(Cluster&)>& prepare);
+
+  Cluster& world() { return world_; }
+  // Returns true while nothing is wrong.
+  bool advance(std::uint64_t until_ms);
+  // Checks the stores, and then heals the world.
+  void end_faults();
+  // After end_faults(): every request gets its answer, all correct replicas reach one state, and the audit is right.
+  void check_recovery();
+  void check_stores();
+  // Runs until every request is answered. Says what is missing if that takes longer than a correct group may need.
+  std::optional<std::string> await_answers();
+
+  const std::optional<Violation>& violation() const { return found_; }
+  // Beyond the budget, what the oracles see does not count as a violation of the run.
+  const Oracles& oracles() const { return *oracles_; }
+  audit::Report audit();
+  Outcome outcome() const;
+
+ private:
+  std::unique_ptr<Oracles> make_oracles();
+  std::uint64_t liveness_timeout_ms() const;
+  void check_starvation();
+  void change_once_more();
+  void check_liveness();
+  bool converged();
+  bool is_change_over();
+  std::string describe_replicas();
+
+  const bool is_beyond_budget_;
+  const MemoizationScope memoization_;
+  Cluster world_;
+  std::unique_ptr<Oracles> oracles_;
+  std::optional<Violation> found_;
+  std::uint64_t highest_view_ = 0;
+};
+
 Outcome run(const Plan& plan, const std::function<void(Cluster&)>& prepare = nullptr);
-
-// A plan with fewer faults, liars and commands that still violates `property`. Tries at most `attempts` runs.
-Plan shrink(Plan plan, const std::string& property, std::size_t attempts);
-
-// Describes the plan as lines of text.
-std::vector<std::string> describe(const Plan& plan);
 
 }  // namespace breakwater::sim

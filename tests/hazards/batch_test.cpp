@@ -16,7 +16,7 @@ static RequestPtr replay_a_cancelled_reservation(Fixture& fixture) {
   fixture.answered();
   fixture.submit(1, booking::Cancel{"101"});
   fixture.answered();
-  const RequestPtr old = fixture.call(first).request;
+  const RequestPtr old = fixture.submission(first).request;
   fixture.broadcast_as(0, fixture.pre_prepare(0, 0, 4, fixture.batch({old})));
   fixture.run_for(500);
   return old;
@@ -27,7 +27,7 @@ BOOST_AUTO_TEST_CASE(hazard_07_request_replayed_in_a_later_batch) {
   const RequestPtr old = replay_a_cancelled_reservation(fixture);
   const std::size_t show = fixture.submit(1, booking::Show{std::nullopt, std::nullopt, "101"});
   BOOST_TEST(fixture.answered());
-  BOOST_TEST(!fixture.call(show).result->accepted);  // still cancelled: the old request did not execute again
+  BOOST_TEST(!fixture.submission(show).result->accepted);  // still cancelled: the old request did not execute again
   BOOST_TEST(fixture.heals_and_converges());
 
   // The attack is real: the replayed request was decided, and a service without sessions books it again.

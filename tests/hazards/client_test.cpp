@@ -47,7 +47,7 @@ BOOST_AUTO_TEST_CASE(hazard_36_f_replicas_lie_in_replies) {
   }
   std::size_t lies = 0, accepted = 0;
   for (const std::size_t index : calls) {
-    const auto& call = fixture.call(index);
+    const auto& call = fixture.submission(index);
     accepted += call.result->accepted;
     for (const auto& [replica, reply] : call.replies) {
       if (fixture.is_byzantine(replica.value)) {

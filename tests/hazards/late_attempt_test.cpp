@@ -51,13 +51,13 @@ class Story : public testing::ReconfigCluster {
   std::string end() {
     BOOST_REQUIRE(!caller_->is_done());
     BOOST_REQUIRE(settles());
-    const Call &late = call(caller_->first()), &retry = call(caller_->second());
+    const Submission &late = submission(caller_->first()), &retry = submission(caller_->second());
     BOOST_TEST((retry.result == booking::refused(booking::Reason::suite_taken)));
     BOOST_TEST(late.sequence.value > retry.sequence.value + 1);
     BOOST_TEST(faults().contains("late-attempt"));
     const std::size_t show = submit(kDesk, booking::Show{{}, {}, "1"});
     check_safe_and_live();
-    const std::string suite = std::get<booking::BookingView>(call(show).result.value().view).suite;
+    const std::string suite = std::get<booking::BookingView>(submission(show).result.value().view).suite;
     BOOST_TEST((late.result == retry.result) == (suite == "A-1"));
     return suite;
   }

@@ -61,7 +61,7 @@ BOOST_AUTO_TEST_CASE(a_false_time_that_came_during_the_silence) {
   for (const std::uint32_t id : {2, 3}) fixture.restart(id);  // they vote on the proposal when their silence ends
   fixture.run_for(50);
   const AgreedTime never(UINT64_MAX);
-  fixture.broadcast_as(1, fixture.pre_prepare(1, 1, n, make_batch(never, {fixture.call(0).request})));
+  fixture.broadcast_as(1, fixture.pre_prepare(1, 1, n, make_batch(never, {fixture.submission(0).request})));
   fixture.run_for(5000);
   for (const std::uint32_t id : {0, 2, 3}) {
     BOOST_TEST(fixture.rejected(id, RejectReason::time_skew) > 0u);

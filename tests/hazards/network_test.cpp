@@ -38,7 +38,7 @@ static bool serves_with_one_way_links(Fixture& fixture, const Ids& unreachable) 
   fixture.rule([&](ReplicaId, ReplicaId to, const Message&) { return !unreachable.contains(to.value); });
   for (std::uint32_t i = 0; i < 20; ++i) {
     const std::size_t call = fixture.reserve(1 + i % 8, 100 + i);
-    for (const std::uint32_t id : unreachable) fixture.send_request(fixture.call(call).request, ReplicaId(id));
+    for (const std::uint32_t id : unreachable) fixture.send_request(fixture.submission(call).request, ReplicaId(id));
     fixture.run_for(1000);
   }
   return fixture.answered(1000);

@@ -65,13 +65,13 @@ BOOST_AUTO_TEST_CASE(hazard_08_raft_believes_a_backdated_time) {
     const AgreedTime now(sim::Cluster::kEpochUs + fixture.world.now_ms() * 1000);
     const std::size_t call = fixture.reserve(2, 102);
     const BatchPtr batch = make_batch(AgreedTime(now.value + static_cast<std::uint64_t>(after_the_hold_us)),
-                                      {fixture.world.call(call).request});
+                                      {fixture.world.submission(call).request});
     const ViewNumber term = fixture.world.status(0).view;
     fixture.broadcast_as(
         0, std::make_shared<raft::AppendEntries>(ReplicaId(0), term, SequenceNumber(3), term, SequenceNumber(4),
                                                  std::uint64_t{1}, now, std::vector<raft::Entry>{{term, batch}}));
     BOOST_TEST_REQUIRE(fixture.answered());
-    return fixture.world.call(call).result->accepted;
+    return fixture.world.submission(call).result->accepted;
   };
   BOOST_TEST(is_sold(10'000'000));
   BOOST_TEST(!is_sold(-3'600'000'000));

@@ -29,7 +29,7 @@ BOOST_AUTO_TEST_CASE(hazard_07_raft_replayed_request_executes_once) {
   fixture.open();
   const std::size_t call = fixture.reserve(1, 101);
   BOOST_TEST(fixture.answered());
-  const RequestPtr again = fixture.world.call(call).request;
+  const RequestPtr again = fixture.world.submission(call).request;
   const ViewNumber term = fixture.world.status(0).view;
   const BatchPtr batch = make_batch(AgreedTime(sim::Cluster::kEpochUs + fixture.world.now_ms() * 1000), {again});
   fixture.broadcast_as(
@@ -116,11 +116,12 @@ BOOST_AUTO_TEST_CASE(hazard_38_raft_last_suite_raced) {
   fixture.open();
   for (std::uint32_t client = 1; client <= 8; ++client) {
     const std::size_t call = fixture.reserve(client, 100 + client);
-    fixture.world.send_request(fixture.world.call(call).request, ReplicaId(client % 3));
+    fixture.world.send_request(fixture.world.submission(call).request, ReplicaId(client % 3));
   }
   BOOST_TEST(fixture.answered());
   int sold = 0;
-  for (std::size_t call = 1; call < fixture.world.calls(); ++call) sold += fixture.world.call(call).result->accepted;
+  for (std::size_t call = 1; call < fixture.world.submissions(); ++call)
+    sold += fixture.world.submission(call).result->accepted;
   BOOST_TEST(sold == 1);
   BOOST_TEST(fixture.world.run_until([&] { return fixture.buyers_of("S12").size() == 1; }, 10'000));
   BOOST_TEST(fixture.oracles.violated_properties().empty());

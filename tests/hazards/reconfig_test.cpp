@@ -87,8 +87,8 @@ BOOST_AUTO_TEST_CASE(nothing_above_the_last_slot_survives_a_crash) {
     BOOST_TEST(world.soon([&] { return !world.is_up(victim) || world.all_answered(); }));
     world.end_faults();
     BOOST_REQUIRE(world.soon([&] { return world.all_answered() && world.has_begun(); }));
-    BOOST_TEST((world.history().latest().base == world.call(ordered).sequence));
-    BOOST_TEST((world.call(sale).sequence > world.call(ordered).sequence));
+    BOOST_TEST((world.history().latest().base == world.submission(ordered).sequence));
+    BOOST_TEST((world.submission(sale).sequence > world.submission(ordered).sequence));
     world.check_safe_and_live();
   }
 }
@@ -203,9 +203,9 @@ BOOST_AUTO_TEST_CASE(a_request_just_behind_its_keys_rotation_runs_once_under_the
   std::size_t sale = 0;
   world.decide_in_reverse([&] { world.submit_to_group(0, rotation); }, [&] { sale = world.reserve(5); });
   BOOST_REQUIRE(world.settles());
-  BOOST_TEST(world.call(sale).result->accepted);
-  BOOST_TEST(world.call(sale).number.value == 1u);
-  BOOST_TEST(key_version_of(world.call(sale).request->body).value == 1u);
+  BOOST_TEST(world.submission(sale).result->accepted);
+  BOOST_TEST(world.submission(sale).number.value == 1u);
+  BOOST_TEST(key_version_of(world.submission(sale).request->body).value == 1u);
   BOOST_TEST(world.convictions(1).empty());
   world.check_safe_and_live();
 }
@@ -220,7 +220,7 @@ BOOST_AUTO_TEST_CASE(a_refused_client_takes_no_key_that_was_only_proposed) {
   world.use_key(5, KeyVersion(1));
   world.give_next_key(5);
   BOOST_REQUIRE(world.settles());
-  BOOST_TEST(key_version_of(world.call(sale).request->body).value == 1u);
+  BOOST_TEST(key_version_of(world.submission(sale).request->body).value == 1u);
 }
 
 // Two backups get a badly signed request from its desk, and the primary proposes it to them. If they prepared it, the
@@ -264,7 +264,7 @@ BOOST_AUTO_TEST_CASE(a_high_term_does_not_outlast_its_configuration) {
   BOOST_REQUIRE(world.changes({.add = {3}, .engine = "pbft", .first = 3}));
   const std::size_t sale = world.reserve(1);
   BOOST_REQUIRE(world.settles());
-  BOOST_TEST(!world.call(sale).broadcast);
+  BOOST_TEST(!world.submission(sale).broadcast);
   BOOST_TEST(world.leader() == 3u);
   BOOST_TEST(world.status(0).view.value == 0u);
   world.check_safe_and_live();

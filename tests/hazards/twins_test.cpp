@@ -79,7 +79,7 @@ static void lead_two_ways(Fixture& fixture) {
   });
   twin.tick();
   fixture.submit(0, booking::Open{"V", "A", 1, {}});
-  const RequestPtr opening = fixture.call(0).request;
+  const RequestPtr opening = fixture.submission(0).request;
   twin.request(opening);
   fixture.send_request(fixture.reserve_request(1, 1, 101), ReplicaId(0));
   twin.request(fixture.reserve_request(2, 1, 102));

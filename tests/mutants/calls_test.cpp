@@ -17,8 +17,8 @@ void expect(ReconfigCluster& world, const sim::Caller& caller, CallStatus first,
   world.soon([&] { return caller.is_done() || world.oracles.violation(); });
   if (!world.is_safe()) return;
   BOOST_REQUIRE(caller.is_done());
-  BOOST_TEST((world.call(caller.first()).status == first));
-  BOOST_TEST((world.call(caller.second()).status == second));
+  BOOST_TEST((world.submission(caller.first()).status == first));
+  BOOST_TEST((world.submission(caller.second()).status == second));
   world.check_safe_and_live();
 }
 
@@ -82,7 +82,7 @@ BOOST_AUTO_TEST_CASE(first_voyage_only) {
   world.settles();
   const std::size_t stay = world.submit(2, booking::Reserve{{{"V", "W"}, "A-1"}, "stay"});
   world.settles();
-  if (world.is_safe()) BOOST_TEST((world.call(stay).result.value().reason == booking::Reason::suite_taken));
+  if (world.is_safe()) BOOST_TEST((world.submission(stay).result.value().reason == booking::Reason::suite_taken));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

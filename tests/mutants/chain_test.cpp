@@ -61,7 +61,7 @@ BOOST_AUTO_TEST_CASE(sessions_end_too) {
   const std::size_t sale = world.reserve(1);
   world.settles();
   world.changes({});
-  world.send_to_members(world.call(sale).request);
+  world.send_to_members(world.submission(sale).request);
   world.run_for(200);
   world.check_safe_and_live();
 }

@@ -35,7 +35,7 @@ BOOST_AUTO_TEST_CASE(sessions_outside_digest) {
   }
   fixture.cluster.crash(0);
   fixture.cluster.restart(0);
-  fixture.cluster.send_request(fixture.cluster.call(first).request, ReplicaId(0));
+  fixture.cluster.send_request(fixture.cluster.submission(first).request, ReplicaId(0));
   for (std::uint64_t i = 0; i < 8; ++i) {
     fixture.reserve(2, 200 + i);
     fixture.settles();
@@ -91,7 +91,7 @@ BOOST_AUTO_TEST_CASE(re_execute) {
   fixture.settles();
   fixture.cluster.submit(1, booking::Cancel{"8841"});
   fixture.settles();
-  fixture.cluster.send_request(fixture.cluster.call(first).request, ReplicaId(0));
+  fixture.cluster.send_request(fixture.cluster.submission(first).request, ReplicaId(0));
   fixture.cluster.run_for(500);
   fixture.cluster.submit(2, booking::Show{{}, {}, "8841"});
   fixture.check_safe_and_live();
@@ -131,7 +131,7 @@ BOOST_AUTO_TEST_CASE(request_without_nonce) {
   fixture.cluster.restore_counter(1, 0);
   const std::size_t again = fixture.reserve(1, 8841);
   fixture.settles();
-  if (fixture.cluster.call(again).sequence <= fixture.cluster.call(cancelled).sequence) {
+  if (fixture.cluster.submission(again).sequence <= fixture.cluster.submission(cancelled).sequence) {
     BOOST_ERROR("violated: linearizability: an answer is older than the question");
   }
   fixture.check_safe_and_live();
@@ -158,7 +158,7 @@ BOOST_AUTO_TEST_CASE(results_spend_numbers) {
   fixture.cluster.run_for(1000);
   const std::size_t asked = fixture.cluster.submit(2, booking::Show{{}, {}, "8841"});
   fixture.settles();
-  if (!fixture.cluster.call(asked).result || !fixture.cluster.call(asked).result->accepted) {
+  if (!fixture.cluster.submission(asked).result || !fixture.cluster.submission(asked).result->accepted) {
     BOOST_ERROR("violated: liveness: a request within its client's window is never executed");
   }
   fixture.check_safe_and_live();

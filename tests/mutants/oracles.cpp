@@ -130,8 +130,8 @@ std::string Fixture::answers() const {
       expected[{request->client, request->number}] = {n, *booking::decode_result(result)};
     }
   }
-  for (std::size_t i = 0; i < cluster.calls(); ++i) {
-    const Cluster::Call& call = cluster.call(i);
+  for (std::size_t i = 0; i < cluster.submissions(); ++i) {
+    const Cluster::Submission& call = cluster.submission(i);
     const auto entry = expected.find({call.client, call.number});
     if (call.sequence.value == 0 || entry == expected.end()) continue;  // not answered, or not archived yet
     if (call.sequence != entry->second.first || call.result != entry->second.second) {

@@ -137,7 +137,7 @@ BOOST_AUTO_TEST_CASE(votes_after_asking) {
   suspicion->suspects_primary = true;
   fixture.send_as(1, {2}, suspicion);
   const std::size_t call = fixture.open_voyage();
-  fixture.cluster.send_request(fixture.cluster.call(call).request, ReplicaId(2));
+  fixture.cluster.send_request(fixture.cluster.submission(call).request, ReplicaId(2));
   BOOST_REQUIRE(fixture.cluster.run_until([&] { return fixture.last_sent<ViewChange>(2, 1) != nullptr; }, 20'000));
   for (const std::uint32_t backup : {1u, 3u}) fixture.send_as(backup, {2}, fixture.last_sent<Prepare>(backup, 0));
   fixture.cluster.run_for(500);

@@ -236,8 +236,8 @@ BOOST_AUTO_TEST_CASE(reads_take_no_slot) {
   const SequenceNumber before = group.world.status(*group.leader()).chosen;
   const std::size_t call = group.world.submit(2, booking::Show{std::nullopt, std::nullopt, "3"});
   group.expect_answered();
-  BOOST_REQUIRE(group.world.call(call).result.has_value());
-  BOOST_TEST(group.world.call(call).result->accepted);
+  BOOST_REQUIRE(group.world.submission(call).result.has_value());
+  BOOST_TEST(group.world.submission(call).result->accepted);
   BOOST_TEST((group.world.status(*group.leader()).chosen == before));
 }
 
@@ -262,7 +262,7 @@ BOOST_AUTO_TEST_CASE(a_read_knows_what_has_ended_since_the_last_slot) {
   const auto show = [&](const booking::Command& command) {
     const std::size_t call = group.world.submit(3, command);
     group.expect_answered();
-    return *group.world.call(call).result;
+    return *group.world.submission(call).result;
   };
   const booking::Show of_booking{std::nullopt, std::nullopt, "700"};
   const SequenceNumber before = group.world.status(*group.leader()).chosen;
@@ -286,7 +286,7 @@ void expect_time_goes_on(Group& group, std::uint64_t running) {
   const auto outcome_of = [&](std::uint64_t number) {
     const std::size_t call = group.world.submit(3, booking::Show{std::nullopt, std::nullopt, std::to_string(number)});
     group.expect_answered();
-    return *group.world.call(call).result;
+    return *group.world.submission(call).result;
   };
   BOOST_TEST(outcome_of(running).accepted);
   BOOST_TEST((outcome_of(running + 1).reason == booking::Reason::hold_expired));
@@ -340,7 +340,7 @@ BOOST_AUTO_TEST_CASE(a_group_whose_time_was_driven_ahead_goes_on) {
   group.expect_answered();
   const std::size_t call = group.world.submit(1, booking::Hold{{{"V"}, std::nullopt, "A"}, "700", 600});
   group.expect_answered();
-  BOOST_TEST(group.world.call(call).result->accepted);
+  BOOST_TEST(group.world.submission(call).result->accepted);
   group.expect_one_state();
 }
 
@@ -353,7 +353,7 @@ BOOST_AUTO_TEST_CASE(a_cut_off_leader_answers_no_read) {
   group.world.isolate(stale);
   const std::size_t call = group.world.submit(2, booking::Show{std::nullopt, std::nullopt, "3"});
   group.world.run_for(250);  // before its client asks the others
-  BOOST_TEST(!group.world.call(call).result.has_value());
+  BOOST_TEST(!group.world.submission(call).result.has_value());
   group.expect_answered();
   group.world.heal();
 }

@@ -115,12 +115,13 @@ std::set<std::string> outcomes_of_calm_worlds() {
       world.submit(planned.client, planned.command);
     }
     BOOST_TEST(world.run_until([&] { return world.all_answered(); }, 10'000));
-    for (std::size_t i = 0; i < world.calls(); ++i) {
-      const booking::Command& command = world.call(i).command;
+    for (std::size_t i = 0; i < world.submissions(); ++i) {
+      const booking::Command& command = world.submission(i).command;
       const booking::Guard guard = guard_of(command);
       met.insert(
           std::string(kind_of(command)) + (guard.fence ? " under a token" : "") + (guard.epoch ? " in an epoch" : "") +
-          (world.call(i).result->accepted ? " accepted" : " " + std::string(name_of(world.call(i).result->reason))));
+          (world.submission(i).result->accepted ? " accepted"
+                                                : " " + std::string(name_of(world.submission(i).result->reason))));
     }
   }
   return met;
@@ -180,18 +181,6 @@ BOOST_AUTO_TEST_CASE(the_canary_fails) {
   const Outcome outcome = run(canary());
   BOOST_REQUIRE(outcome.violation.has_value());
   BOOST_TEST(!outcome.violation->property.empty());
-}
-
-BOOST_AUTO_TEST_CASE(a_failing_plan_shrinks) {
-  const Plan plan = canary();
-  const std::string property = run(plan).violation.value().property;
-  const Plan small = shrink(plan, property, 200);
-  const Outcome outcome = run(small);
-  BOOST_REQUIRE(outcome.violation.has_value());
-  BOOST_TEST(outcome.violation->property == property);
-  BOOST_TEST(small.commands.size() < plan.commands.size());
-  BOOST_TEST(small.faults.size() <= plan.faults.size());
-  BOOST_TEST(!describe(small).empty());
 }
 
 BOOST_AUTO_TEST_CASE(real_signatures_are_used_on_one_seed_in_sixteen) {

@@ -46,8 +46,8 @@ class ReconfigCluster : public sim::Cluster {
   void pass_checkpoint() {
     for (std::uint64_t i = 0; i < options().checkpoint_interval + 1; ++i) {
       submit(kDesks, booking::Confirm{"none"});
-      const std::size_t last = calls() - 1;
-      soon([&] { return !call(last).is_open; });
+      const std::size_t last = submissions() - 1;
+      soon([&] { return !submission(last).is_open; });
     }
     run_for(100);
   }
@@ -76,8 +76,8 @@ class ReconfigCluster : public sim::Cluster {
   }
   std::optional<GroupResult> ask_group(const GroupCommand& command, std::uint32_t client = 0) {
     const std::size_t index = submit_to_group(client, command);
-    soon([&] { return call(index).group_result.has_value(); });
-    return call(index).group_result;
+    soon([&] { return submission(index).group_result.has_value(); });
+    return submission(index).group_result;
   }
   void send_to_members(const RequestPtr& request) {
     for (const auto& [id, member] : history().latest().configuration.replicas) send_request(request, id);

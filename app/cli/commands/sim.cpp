@@ -11,8 +11,10 @@
 #include "app/admin/progress.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/output.hpp"
+#include "app/cli/output/scenario_output.hpp"
 #include "app/cli/output/sim_trace.hpp"
-#include "faults/sim/run.hpp"
+#include "core/plural.hpp"
+#include "faults/scenario/simulate.hpp"
 #include "faults/sim/workers.hpp"
 
 namespace breakwater::cli {
@@ -23,9 +25,10 @@ struct SimArguments {
   std::string engine = "pbft", replicas, seeds = "1..200", profile = "mixed";
   std::uint32_t commands = 100, jobs = 0;
   std::optional<std::uint64_t> seed;
-  std::string trace;
+  std::string trace, save;
   std::vector<std::string> byzantine;
   bool first = false;
+  bool can_save = true;  // a scenario file holds only booking commands
 };
 
 std::pair<std::uint64_t, std::uint64_t> parse_range(const std::string& text) {
@@ -134,26 +137,30 @@ nlohmann::json expected_violations_json(const std::optional<std::string>& detail
 void show_violation(const SimArguments& a, const sim::FailedSeed& failure) {
   std::cout << "VIOLATED " << failure.property << " with seed " << failure.seed << ": " << failure.detail
             << "\n  rerun: " << rerun_command(a, failure.seed) << "\n";
+  if (a.can_save && a.save.empty()) {
+    std::cout << fmt::format("  save it as a scenario: {} --save seed-{}.toml\n", rerun_command(a, failure.seed),
+                             failure.seed);
+  }
   if (has_too_many_liars(a)) std::cout << "  a violation was expected: more replicas lie than this group survives\n";
 }
 
 void show_faults(const sim::FaultCounts& faults) {
-  std::cout << "  faults that took effect:";
+  std::cout << "  faults that took effect:" << (faults.empty() ? " none" : "");
   for (const auto& [name, count] : faults) std::cout << " " << name << " " << count;
   std::cout << "\n";
 }
 
-// Runs one seed. Shrinks its schedule if it fails, and writes its trace if the user asked for one.
+// Runs one seed. Shrinks its schedule if it fails, unless the user saves it. Writes its trace if the user asks for one.
 int run_one(const GlobalOptions& options, const SimArguments& a, std::uint64_t seed) {
+  constexpr std::size_t kShrinkRuns = 400;
   const auto started = std::chrono::steady_clock::now();
-  sim::Plan plan = sim::make_plan(seed, plan_options(a, options.program));
-  sim::Outcome outcome = sim::run(plan);
-  if (outcome.violation) {
-    constexpr std::size_t kAttempts = 400;
-    const std::string property = outcome.violation->property;
-    plan = sim::shrink(std::move(plan), property, kAttempts);
-    outcome = sim::run(plan);
-  }
+  const sim::Plan plan = sim::make_plan(seed, plan_options(a, options.program));
+  scenario::Scenario whole = scenario::scenario_of(plan);
+  whole.source = rerun_command(a, seed);
+  if (!a.save.empty()) write_scenario(a.save, whole);  // before the run, which may abort
+  const sim::Outcome outcome = sim::run(plan);
+  const auto shrunk = outcome.violation && a.save.empty() ? shrink_with_progress(whole, kShrinkRuns) : std::nullopt;
+  const std::vector<std::string> schedule = scenario::summary(shrunk ? shrunk->scenario : whole);
   if (!a.trace.empty()) write_sim_trace(a.trace, seed, plan);
   const auto expected = plan.is_beyond_budget ? expected_violation(outcome.faults) : std::nullopt;
   if (options.json) {
@@ -163,7 +170,7 @@ int run_one(const GlobalOptions& options, const SimArguments& a, std::uint64_t s
                             {"property", outcome.violation->property},
                             {"detail", outcome.violation->detail},
                             {"expected", has_too_many_liars(a)},
-                            {"shrunk", sim::describe(plan)},
+                            {"shrunk", schedule},
                             {"rerun", rerun_command(a, seed)}});
     }
     const std::string hash = fmt::format("{:016x}", outcome.trace_hash);
@@ -178,18 +185,24 @@ int run_one(const GlobalOptions& options, const SimArguments& a, std::uint64_t s
                 {"seconds", std::chrono::duration<double>(std::chrono::steady_clock::now() - started).count()},
                 {"trace_hash", hash}});
   } else {
-    for (const std::string& line : sim::describe(plan)) std::cout << "  " << line << "\n";
+    for (const std::string& line : schedule) std::cout << "  " << line << "\n";
     show_faults(outcome.faults);
     if (outcome.violation) {
       show_violation(a, {seed, outcome.violation->property, outcome.violation->detail});
-      std::cout << "  this is the smallest schedule found that still violates it\n";
+      if (shrunk)
+        std::cout << "  the schedule above is the smallest found that still fails: " << shrunk->failure << "\n";
     } else {
       const std::string result = expected ? "agreement was violated, as expected: " + *expected
                                  : plan.is_beyond_budget
                                      ? "a violation was expected, but the liars got no slot decided twice"
                                      : "nothing violated";
-      std::cout << "seed " << seed << ": " << result << "; " << outcome.slots << " slots, " << outcome.commands
-                << " commands, " << outcome.simulated_ms / 1000 << " simulated seconds\n";
+      std::cout << fmt::format("seed {}: {}; {}, {}, {}\n", seed, result, plural(outcome.slots, "slot"),
+                               plural(outcome.commands, "command"),
+                               plural(outcome.simulated_ms / 1000, "simulated second"));
+    }
+    if (!a.save.empty()) {
+      std::cout << "saved; run it again: breakwater scenario run " << a.save << "\n";
+      if (outcome.violation || expected) std::cout << "make it minimal: breakwater scenario shrink " << a.save << "\n";
     }
     if (!a.trace.empty()) std::cout << "see it in a browser: breakwater gateway --play " << a.trace << "\n";
   }
@@ -203,7 +216,7 @@ int run_many(const GlobalOptions& options, const SimArguments& a) {
   std::optional<ProgressLine> progress(std::in_place, "seeds", last - first + 1);
   const auto ran = sim::run_seeds(
       first, last, plan_options(a, options.program), jobs, a.first,
-      [&](const sim::Totals& now) { progress->show(now.seeds, fmt::format("{} violations", now.failures.size())); });
+      [&](const sim::Totals& now) { progress->show(now.seeds, plural(now.failures.size(), "violation")); });
   progress.reset();
   if (!ran) throw UserError(ran.error());
   const sim::Totals& totals = *ran;
@@ -233,11 +246,11 @@ int run_many(const GlobalOptions& options, const SimArguments& a) {
                 {"trace_hash", hash}});
   } else {
     for (const sim::FailedSeed& f : totals.failures) show_violation(a, f);
-    std::cout << fmt::format(
-        "{} seeds, {} {}violations; {} commands, {:.1f} simulated hours in {:.1f} s ({:.1f} seeds a minute)\n",
-        totals.seeds, totals.failures.size(), expected ? "unexpected " : "", totals.commands,
-        static_cast<double>(totals.simulated_ms) / 3'600'000, seconds,
-        static_cast<double>(totals.seeds) * 60 / seconds);
+    std::cout << fmt::format("{}, {}; {}, {:.1f} simulated hours in {:.1f} s ({:.1f} seeds a minute)\n",
+                             plural(totals.seeds, "seed"),
+                             plural(totals.failures.size(), expected ? "unexpected violation" : "violation"),
+                             plural(totals.commands, "command"), static_cast<double>(totals.simulated_ms) / 3'600'000,
+                             seconds, static_cast<double>(totals.seeds) * 60 / seconds);
     if (expected) std::cout << "  agreement was violated, as expected: " << *expected << "\n";
     show_faults(totals.faults);
   }
@@ -266,9 +279,15 @@ void add_sim_command(Subcommand app, const GlobalOptions& options) {
                   "run one seed and show its schedule; if it fails, show a shorter one that still fails")
       .excludes(seeds);
   command.add_option("--trace", a->trace, "with --seed: write its events to this file, for 'gateway --play'");
+  command.add_option("--save", a->save, "with --seed: write its run to this file, for 'scenario run' and 'shrink'")
+      .not_empty("must name a file");
+  a->can_save = options.program.books();
   command.add_flag("--first", a->first, "stop at the first violation");
   command.runs([&options, a] {
     if (!a->trace.empty() && !a->seed) throw UserError("--trace needs --seed N");
+    if (!a->save.empty() && !a->seed) throw UserError("--save needs --seed N");
+    if (!a->save.empty() && !a->can_save)
+      throw UserError("--save: a scenario file holds only booking commands; repeat this run with --seed instead");
     return a->seed ? run_one(options, *a, *a->seed) : run_many(options, *a);
   });
 }

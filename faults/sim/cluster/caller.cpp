@@ -53,7 +53,7 @@ Caller::Caller(Cluster& world, FaultCounts& counts, LateCall call)
   first_ = world_.hold_back(call_.client, first_commands_, start_ms_ + call_.held_ms);
   if (call_.holder != LateCall::Holder::paused_replica) return;
   world_.apply({start_ms_, FaultKind::pause, call_.replica, 0, call_.held_ms});
-  world_.send_request(world_.call(*first_).request, ReplicaId(call_.replica));
+  world_.send_request(world_.submission(*first_).request, ReplicaId(call_.replica));
 }
 
 std::vector<Bytes> Caller::make_attempt() const {
@@ -80,9 +80,9 @@ void Caller::act() {
   const std::uint64_t elapsed_ms = world_.now_ms() - start_ms_;
   if (!is_released_ && elapsed_ms >= call_.held_ms) release();
   if (!second_ && elapsed_ms >= call_.retry_ms) second_ = world_.submit_commands(call_.client, make_attempt());
-  if (!second_ || world_.call(*second_).is_open) return;
+  if (!second_ || world_.submission(*second_).is_open) return;
   if (call_.next) world_.submit(call_.client, *std::exchange(call_.next, std::nullopt));
-  is_done_ = is_released_ && !world_.call(*first_).is_open;
+  is_done_ = is_released_ && !world_.submission(*first_).is_open;
   if (is_done_) count_effects();
 }
 
@@ -92,13 +92,13 @@ void Caller::release() {
   for (std::uint32_t id = 0; id < world_.options().hosts(); ++id) {
     if (call_.holder == LateCall::Holder::network ||
         (call_.holder == LateCall::Holder::byzantine_replica && world_.is_byzantine(id)))
-      world_.send_request(world_.call(*first_).request, ReplicaId(id));
+      world_.send_request(world_.submission(*first_).request, ReplicaId(id));
   }
 }
 
 void Caller::count_effects() {
   constexpr const char* kHolders[] = {"proxy", "network", "paused-replica", "liar"};
-  const Cluster::Call &first = world_.call(*first_), &second = world_.call(*second_);
+  const Cluster::Submission &first = world_.submission(*first_), &second = world_.submission(*second_);
   if (!first.status || !second.status) return;
   if (first.status == CallStatus::deadline_passed) ++counts_["deadline-passed"];
   if (second.status == CallStatus::table_full) ++counts_["call-table-full"];

@@ -42,7 +42,7 @@ class Caller {
   Caller(Cluster& world, FaultCounts& counts, LateCall call);
   void act();  // at each tick
   bool is_done() const { return is_done_; }
-  // The attempts, for Cluster::call(). The caller guarantees is_done().
+  // The attempts, for Cluster::submission(). The caller guarantees is_done().
   std::size_t first() const { return *first_; }
   std::size_t second() const { return *second_; }
 

@@ -41,10 +41,10 @@ void Cluster::deliver_chain_to_client(ClientId id, const ChainResponse& answer) 
   (void)chain.follow(answer.reconfigurations);  // the reconfigurations before a false one stay
   if (chain.reconfigurations().size() == before) return;
   if (observer_ != nullptr) observer_->client_follows(id, chain);
-  for (const auto& [key, call] : open_calls_) {
-    if (call->client != id || now_ms_ < call->held_until_ms) continue;
-    call->replies.clear();
-    send_to_all(*call);
+  for (const auto& [key, submission] : open_submissions_) {
+    if (submission->client != id || now_ms_ < submission->held_until_ms) continue;
+    submission->replies.clear();
+    send_to_all(*submission);
   }
 }
 
@@ -64,7 +64,7 @@ RequestNumber Cluster::take_number(ClientId client) {
 
 std::size_t Cluster::submit(std::uint32_t client, booking::Command command) {
   const std::size_t index = submit_commands(client, {booking::encode(command)});
-  calls_[index]->command = std::move(command);
+  submissions_[index]->command = std::move(command);
   return index;
 }
 
@@ -74,29 +74,29 @@ std::size_t Cluster::submit_to_group(std::uint32_t client, const GroupCommand& c
 
 std::size_t Cluster::submit_commands(std::uint32_t client, const std::vector<Bytes>& commands) {
   const std::size_t index = hold_back(client, commands, 0);
-  const Call& call = *calls_[index];
-  const ReplicaId primary = believed_primary(call.client);
-  const Configuration& group = client_of(call.client).chain.latest().configuration;
+  const Submission& submission = *submissions_[index];
+  const ReplicaId primary = believed_primary(submission.client);
+  const Configuration& group = client_of(submission.client).chain.latest().configuration;
   for (const auto& [id, member] : group.replicas) {
     const bool is_lost = (index + id.value) % 5 == 0;
-    if (group.kind().signs && id != primary && !is_lost) send_request_auth(*call.request, id);
+    if (group.kind().signs && id != primary && !is_lost) send_request_auth(*submission.request, id);
   }
-  send_request(call.request, primary);
+  send_request(submission.request, primary);
   return index;
 }
 
 std::size_t Cluster::hold_back(std::uint32_t client, const std::vector<Bytes>& commands, std::uint64_t until_ms) {
-  auto call = std::make_unique<Call>();
-  call->client = ClientId(client);
-  call->number = take_number(call->client);
-  call->request = make_signed_request(client, call->number.value, commands, 1 + calls_.size());
-  call->submitted_ms = now_ms_;
-  call->last_sent_ms = std::max(now_ms_, until_ms);
-  call->held_until_ms = until_ms;
-  call->asked_after = answered_;
-  open_calls_[{call->client, call->number}] = call.get();
-  calls_.push_back(std::move(call));
-  return calls_.size() - 1;
+  auto submission = std::make_unique<Submission>();
+  submission->client = ClientId(client);
+  submission->number = take_number(submission->client);
+  submission->request = make_signed_request(client, submission->number.value, commands, 1 + submissions_.size());
+  submission->submitted_ms = now_ms_;
+  submission->last_sent_ms = std::max(now_ms_, until_ms);
+  submission->held_until_ms = until_ms;
+  submission->asked_after = answered_;
+  open_submissions_[{submission->client, submission->number}] = submission.get();
+  submissions_.push_back(std::move(submission));
+  return submissions_.size() - 1;
 }
 
 const Caller& Cluster::call_late(LateCall call) {
@@ -123,7 +123,14 @@ void Cluster::send_request_auth(const Request& request, ReplicaId to) {
 }
 
 void Cluster::send_request(RequestPtr request, ReplicaId to, ClientId from, const OnCost& on_cost) {
-  const auto process = [this, request, from, place = to.value] {
+  for (const Node& node : nodes_) {
+    if (node.id == to) send_request_to_place(request, node.place, from, on_cost);
+  }
+}
+
+void Cluster::send_request_to_place(const RequestPtr& request, std::uint32_t place, ClientId from,
+                                    const OnCost& on_cost) {
+  const auto process = [this, request, from, place] {
     Node& node = nodes_[place];
     if (node.replica == nullptr || !connects(from, node)) return;
     charge(costs::kMessage + costs::kByte * request->body.size());
@@ -144,109 +151,113 @@ void Cluster::send_request(RequestPtr request, ReplicaId to, ClientId from, cons
     if (on_cost) on_cost(cost);
   };
   at(now_ms_ + random_.between(options_.min_delay_ms, options_.max_delay_ms),
-     [this, input, from, bytes = request->body.size(), place = to.value] {
-       arrive(place, Principal::of(from), bytes, input);
-     });
+     [this, input, from, bytes = request->body.size(), place] { arrive(place, Principal::of(from), bytes, input); });
 }
 
 void Cluster::drive_clients() {
-  for (const auto& [key, call] : open_calls_) {
-    if (now_ms_ < call->last_sent_ms + (call->broadcast ? 600u : 300u)) continue;
-    call->last_sent_ms = now_ms_;
-    call->broadcast = true;
-    send_to_all(*call);
+  for (const auto& [key, submission] : open_submissions_) {
+    if (now_ms_ < submission->last_sent_ms + (submission->broadcast ? 600u : 300u)) continue;
+    submission->last_sent_ms = now_ms_;
+    submission->broadcast = true;
+    send_to_all(*submission);
     if (!options_.may_change) continue;
-    for (std::uint32_t host = 0; host < options_.hosts(); host += 2) ask_for_chain(call->client.value);
+    for (std::uint32_t host = 0; host < options_.hosts(); host += 2) ask_for_chain(submission->client.value);
   }
 }
 
-void Cluster::send_to_all(const Call& call) {
-  for (const auto& [id, member] : client_of(call.client).chain.latest().configuration.replicas)
-    send_request(call.request, id);
+void Cluster::send_to_all(const Submission& submission) {
+  for (const auto& [id, member] : client_of(submission.client).chain.latest().configuration.replicas)
+    send_request(submission.request, id);
 }
 
 void Cluster::on_reply(const Node& from, const Reply& reply) {
   if (!connects(reply.client, from)) return;
   LeaderHint& hint = leader_hints_[from.channel.latest];
   hint.views[reply.replica] = reply.view;
-  const auto it = open_calls_.find({reply.client, reply.number});
-  if (it == open_calls_.end()) return;
-  Call& call = *it->second;
-  Client& client = client_of(call.client);
+  const auto it = open_submissions_.find({reply.client, reply.number});
+  if (it == open_submissions_.end()) return;
+  Submission& submission = *it->second;
+  Client& client = client_of(submission.client);
   const ChainEntry& chain_entry = client.chain.latest();
   if (reply.status == ReplyStatus::redirected && reply.leader &&
       *reply.leader != hint.leader.value_or(chain_entry.configuration.first)) {
     hint.leader = reply.leader;
-    return send_request(call.request, *reply.leader);
+    return send_request(submission.request, *reply.leader);
   }
   // While a request was held, its client may have used up the window of its numbers.
-  const bool has_expired = reply.status == ReplyStatus::expired && call.held_until_ms > 0;
+  const bool has_expired = reply.status == ReplyStatus::expired && submission.held_until_ms > 0;
   if (!has_expired && reply.status != ReplyStatus::executed && reply.status != ReplyStatus::number_reused &&
       reply.status != ReplyStatus::key_refused)
     return;
-  if (reply.request != call.request->digest) return;
-  call.replies.insert_or_assign(reply.replica, reply);
+  if (reply.request != submission.request->digest) return;
+  submission.replies.insert_or_assign(reply.replica, reply);
   std::size_t agreeing = 0;
-  for (const auto& [replica, other] : call.replies) {
+  for (const auto& [replica, other] : submission.replies) {
     agreeing += other.status == reply.status && other.sequence == reply.sequence && other.results == reply.results;
   }
   const std::size_t needed = protocol_of(chain_entry).quorums().replies_needed();
   if (agreeing < needed) return;
-  if (has_expired) return close(call);
-  if (reply.status == ReplyStatus::number_reused) return ask_again(call, take_number(call.client));
+  if (has_expired) return close(submission);
+  if (reply.status == ReplyStatus::number_reused) return ask_again(submission, take_number(submission.client));
   if (reply.status == ReplyStatus::key_refused) {
     // The refusal shows only that the key after this one has come into force. A still newer one may never be approved.
-    use_key(call.client.value, std::min(client.newest_key, key_version_of(call.request->body).next()));
-    if (key_version_of(call.request->body) < client.key) return ask_again(call, call.number);
-    call.is_refused = true;
-    return close(call);
+    use_key(submission.client.value, std::min(client.newest_key, key_version_of(submission.request->body).next()));
+    if (key_version_of(submission.request->body) < client.key) return ask_again(submission, submission.number);
+    submission.is_refused = true;
+    return close(submission);
   }
-  const std::vector<ByteView> commands = decode_commands(call.request->body).value();
+  const std::vector<ByteView> commands = decode_commands(submission.request->body).value();
   const std::vector<CommandOutcome> outcomes = outcomes_of(commands, reply.results);
   if (outcomes.empty()) return;
-  call.status = outcomes.back().status;
-  call.result = booking::decode_result(outcomes.back().result);
-  call.group_result = decode_group_result(outcomes.back().result);
-  call.sequence = reply.sequence;
+  submission.status = outcomes.back().status;
+  submission.result = booking::decode_result(outcomes.back().result);
+  submission.group_result = decode_group_result(outcomes.back().result);
+  submission.sequence = reply.sequence;
   hint.leader = reply.replica;
   ++answered_;
-  if (observer_ != nullptr) observer_->answered(*call.request, reply.sequence, reply.results, call.asked_after);
-  close(call);
+  if (observer_ != nullptr)
+    observer_->answered(*submission.request, reply.sequence, reply.results, submission.asked_after);
+  close(submission);
 }
 
-void Cluster::close(Call& call) {
-  call.is_open = false;
-  open_calls_.erase({call.client, call.number});
+void Cluster::close(Submission& submission) {
+  submission.is_open = false;
+  open_submissions_.erase({submission.client, submission.number});
 }
 
-// The call has not run under its number and key, and never will.
-void Cluster::ask_again(Call& call, RequestNumber number) {
-  open_calls_.erase({call.client, call.number});
-  const auto views = decode_commands(call.request->body);
+// The submission has not run under its number and key, and never will.
+void Cluster::ask_again(Submission& submission, RequestNumber number) {
+  open_submissions_.erase({submission.client, submission.number});
+  const auto views = decode_commands(submission.request->body);
   std::vector<Bytes> commands;
   for (const ByteView command : *views) commands.emplace_back(command.begin(), command.end());
-  call.number = number;
-  call.request = make_signed_request(call.client.value, number.value, commands, nonce_of(call.request->body));
-  call.replies.clear();
-  open_calls_[{call.client, call.number}] = &call;
-  send_request(call.request, believed_primary(call.client));
+  submission.number = number;
+  submission.request =
+      make_signed_request(submission.client.value, number.value, commands, nonce_of(submission.request->body));
+  submission.replies.clear();
+  open_submissions_[{submission.client, submission.number}] = &submission;
+  send_request(submission.request, believed_primary(submission.client));
 }
 
-bool Cluster::all_answered() const { return open_calls_.empty() && std::ranges::all_of(callers_, &Caller::is_done); }
+bool Cluster::all_answered() const {
+  return open_submissions_.empty() && std::ranges::all_of(callers_, &Caller::is_done);
+}
 
 std::string Cluster::unanswered() const {
   std::string text;
-  for (const auto& [key, call] : open_calls_) {
-    text += fmt::format("  {}: request {} with key {}, sent at {} ms, has {} replies\n", client_name(call->client),
-                        call->number.value, key_version_of(call->request->body).value, call->submitted_ms,
-                        call->replies.size());
+  for (const auto& [key, submission] : open_submissions_) {
+    text +=
+        fmt::format("  {}: request {} with key {}, sent at {} ms, has {} replies\n", client_name(submission->client),
+                    submission->number.value, key_version_of(submission->request->body).value, submission->submitted_ms,
+                    submission->replies.size());
   }
   return text;
 }
 
 std::uint64_t Cluster::longest_wait_ms() const {
   std::uint64_t longest = 0;
-  for (const auto& [key, call] : open_calls_) longest = std::max(longest, now_ms_ - call->submitted_ms);
+  for (const auto& [key, submission] : open_submissions_)
+    longest = std::max(longest, now_ms_ - submission->submitted_ms);
   return longest;
 }
 

@@ -145,13 +145,8 @@ Cluster::Cluster(ClusterOptions options)
                 options_.drop_percent, options_.duplicate_percent},
                random_, counts_) {
   BW_ASSERT(options_.may_change ? options_.twins.empty() : options_.spare_hosts == 0);
-  nodes_.resize(options_.hosts() + options_.twins.size());
-  for (std::uint32_t id = 0; id < options_.hosts(); ++id) make_node(nodes_[id], id, ReplicaId(id));
-  std::uint32_t place = options_.replicas;
-  for (const std::uint32_t id : options_.twins) {
-    make_node(nodes_[place], place, ReplicaId(id));
-    ++place;
-  }
+  for (std::uint32_t id = 0; id < options_.hosts(); ++id) add_node(ReplicaId(id));
+  for (const std::uint32_t id : options_.twins) add_node(ReplicaId(id));
   for (Node& node : nodes_) revive(node);
   if (options_.search_adversary) {
     search_adversary_ = std::make_unique<SearchAdversary>(*this, ReplicaId(*options_.search_adversary), options_.seed);
@@ -161,7 +156,9 @@ Cluster::Cluster(ClusterOptions options)
 
 Cluster::~Cluster() = default;
 
-void Cluster::make_node(Node& node, std::uint32_t place, ReplicaId id) {
+Cluster::Node& Cluster::add_node(ReplicaId id) {
+  const std::uint32_t place = places();
+  Node& node = nodes_.emplace_back();
   node.id = id;
   node.place = place;
   node.disk = std::make_unique<MemoryDisk>();
@@ -183,12 +180,10 @@ void Cluster::make_node(Node& node, std::uint32_t place, ReplicaId id) {
     return !node.dying;
   });
   node.signer = std::make_unique<FakeSigner>(crypto_, Signatory{SignerRole::replica, id.value});
-  if (const auto strategy = options_.byzantine.find(id.value); strategy != options_.byzantine.end()) {
-    const bool raft = options_.engine == Engines::raft;
-    node.strategy = adversary::parse_strategy(strategy->second,
-                                              raft ? adversary::ProtocolKind::raft : adversary::ProtocolKind::pbft)
-                        .value();
-  }
+  node.faults = std::make_unique<adversary::ReplicaFaults>(id);
+  give_strategy(node);
+  give_rules(node);
+  return node;
 }
 
 void Cluster::at(std::uint64_t ms, std::function<void()> act) { events_.push({ms, next_order_++, std::move(act)}); }
@@ -208,7 +203,7 @@ bool Cluster::start(Node& node) {
   if (store->was_empty() && node.keys->current()) BW_ASSERT(store->claim());
   node.store = std::make_unique<Store>(*store);
   node.roster = roster_of(options_, cluster_id_);
-  if (node.strategy) node.adversary_sender = adversary::decorate_sender(*node.message_sender, *node.strategy);
+  if (is_byzantine(node.id.value)) node.adversary_sender = node.faults->decorate(*node.message_sender);
   MessageSender& message_sender = node.adversary_sender ? *node.adversary_sender : *node.message_sender;
   Reconfigurator::Parts parts{node.id, *node.store, *node.machine, message_sender, *node.keys, *node.host};
   parts.max_lag = options_.max_lag;
@@ -232,7 +227,6 @@ bool Cluster::start(Node& node) {
 
 void Cluster::revive(Node& node) {
   if (node.replica != nullptr || node.lost || node.is_off || start(node)) return;
-  BW_ASSERT(options_.may_change);
   if (!node.disk->is_full()) stop(node, node.refusal);
 }
 
@@ -296,7 +290,6 @@ void Cluster::run_effects(Node& node) {
     node.replica->set_timing({1000 * now_ms_, std::min(round_trip, RoundTripEstimator::kLongest), kSlotGapUs});
   }
   const auto done = node.reconfigurator->run();
-  BW_ASSERT(done || node.dying || options_.may_change);
   if (node.dying) crash(node.place);
   else if (!done) stop(node, done.error().message);
   else if (node.reconfigurator->is_released()) stop(node, "it is released");
@@ -313,13 +306,28 @@ void Cluster::transmit(std::uint32_t from, std::uint32_t to, const MessagePtr& m
     else old_[kOldMessages / 2 + sent_ / 8 % (kOldMessages / 2)] = sent;
   }
   if (filter_ && !filter_(nodes_[from].id, nodes_[to].id, *message)) return;
-  for (std::uint64_t when : network_.arrivals({from, to}, now_ms_)) {
-    if (options_.quorum_delay_ms > 0 && completes_quorum(to, *message)) {
-      when += options_.quorum_delay_ms;
-      ++counts_["quorum-delayed"];
+  const adversary::Delivery delivery = nodes_[from].faults->delivery(nodes_[to].id, *message);
+  if (on_transmit) on_transmit(from, to, *message, delivery);
+  for (std::uint32_t copy = 0; copy < delivery.copies; ++copy) {
+    const std::vector<std::uint64_t> arrivals = network_.arrivals({from, to}, now_ms_);
+    if (arrivals.empty()) report_loss(sent, network_.is_cut({from, to}) ? "the link is cut" : "the link is lossy");
+    for (std::uint64_t when : arrivals) {
+      if (options_.quorum_delay_ms > 0 && completes_quorum(to, *message)) {
+        when += options_.quorum_delay_ms;
+        ++counts_["quorum-delayed"];
+      }
+      schedule(sent, when + delivery.delay_ms);
     }
-    schedule(sent, when);
   }
+}
+
+// A message is not lost if it can reach the receiver's twin.
+void Cluster::report_loss(const Sent& sent, const char* why) {
+  const auto is_reached_twin = [&](const Node& node) {
+    return node.place != sent.to && node.id == nodes_[sent.to].id && node.replica != nullptr &&
+           !network_.is_cut({sent.from, node.place});
+  };
+  if (on_loss && std::ranges::none_of(nodes_, is_reached_twin)) on_loss(sent.from, sent.to, *sent.message, why);
 }
 
 void Cluster::add_to_hash(const Message& message, std::uint32_t from, std::uint32_t to) {
@@ -331,6 +339,7 @@ void Cluster::add_to_hash(const Message& message, std::uint32_t from, std::uint3
 
 void Cluster::schedule(const Sent& sent, std::uint64_t when_ms, const OnCost& on_cost) {
   at(when_ms, [this, sent, on_cost] {
+    if (nodes_[sent.to].replica == nullptr) report_loss(sent, "the receiver is down");
     const std::size_t bytes = nodes_[sent.to].processor ? message_bytes(*sent.message) : 0;  // for the memory model
     const auto input = [this, sent, on_cost] {
       const std::uint64_t cost = cost_of([&] { deliver(sent); });

@@ -15,7 +15,7 @@
 #include "booking/booking_machine.hpp"
 #include "breakwater/booking.hpp"
 #include "core/call.hpp"
-#include "faults/adversary/strategies.hpp"
+#include "faults/adversary/replica_faults.hpp"
 #include "faults/sim/cluster/caller.hpp"
 #include "faults/sim/cluster/network.hpp"
 #include "faults/sim/cluster/observer.hpp"
@@ -48,7 +48,7 @@ class Cluster {
 
   // --- clients: client 0 is the operator, 1..16 are desks. A client first sends to the replica that it thinks is the
   // primary. It sends to all replicas after 300 ms, and again every 600 ms, until f+1 replicas agree.
-  struct Call {
+  struct Submission {
     ClientId client;
     RequestNumber number;
     booking::Command command;  // only if it came as a booking::Command
@@ -62,7 +62,7 @@ class Cluster {
     std::map<ReplicaId, Reply> replies;
     std::uint64_t submitted_ms = 0, last_sent_ms = 0;
     std::uint64_t held_until_ms = 0;  // see hold_back()
-    std::size_t asked_after = 0;      // how many answers all clients had when this call was submitted
+    std::size_t asked_after = 0;      // how many answers all clients had when this submission was submitted
     bool broadcast = false;
   };
   // Submits under the client's next number. Returns an index that identifies the call.
@@ -76,15 +76,16 @@ class Cluster {
   // Starts a caller whose first attempt comes late. The result lives as long as the cluster.
   const Caller& call_late(LateCall call);
   std::size_t submit_to_group(std::uint32_t client, const GroupCommand& command);
-  const Call& call(std::size_t index) const { return *calls_[index]; }
-  std::size_t calls() const { return calls_.size(); }
+  const Submission& submission(std::size_t index) const { return *submissions_[index]; }
+  std::size_t submissions() const { return submissions_.size(); }
   bool all_answered() const;
-  std::string unanswered() const;         // one line for each such call
-  std::uint64_t longest_wait_ms() const;  // among the unanswered calls
+  std::size_t open_submissions() const { return open_submissions_.size(); }
+  std::string unanswered() const;         // one line for each such submission
+  std::uint64_t longest_wait_ms() const;  // among the unanswered submissions
   // Called with the processor time that an input took at its receiver, in nanoseconds; only where processors are
   // modelled.
   using OnCost = std::function<void(std::uint64_t ns)>;
-  // Sends any request as it is, to one replica, now, over the channel of `from`.
+  // Sends any request as it is, to one replica and its twin, now, over the channel of `from`.
   void send_request(RequestPtr request, ReplicaId to, ClientId from, const OnCost& on_cost = nullptr);
   void send_request(RequestPtr request, ReplicaId to) { send_request(request, to, request->client); }
   // Sends the request authenticator of any request, over its client's channel.
@@ -145,9 +146,21 @@ class Cluster {
   void partition(std::vector<std::vector<std::uint32_t>> sides);
   void isolate(std::uint32_t replica);
   void heal();
+  // Gives each place a side, and replaces the sides from before. Only FaultKind::heal and end_faults() end it.
+  void set_sides(const std::vector<std::uint32_t>& sides);
+  // Gives every replica the rules of a scenario. end_rules() returns how often each has fired.
+  void set_rules(const std::vector<adversary::Rule>& rules);
+  std::vector<std::uint64_t> end_rules();
+  // The caller guarantees that the replica is Byzantine, and that the engine knows the strategy. An empty text ends it.
+  void set_strategy(std::uint32_t replica, const std::string& strategy);
+  // Starts a second process of a Byzantine replica on a copy of its disk, unless there is one.
+  void start_twin(std::uint32_t replica);
+  // The replica's first election timer ends now. Raft only.
+  void campaign(std::uint32_t replica);
   void set_loss(std::uint32_t drop_percent, std::uint32_t duplicate_percent);
   void crash(std::uint32_t replica);
   void restart(std::uint32_t replica);
+  void revive(std::uint32_t replica) { revive(nodes_[replica]); }
   bool try_restart(std::uint32_t replica);  // false: it does not trust its store
   // The replica dies before its k-th send from now (0: the next), after that send's transaction.
   void crash_before_send(std::uint32_t replica, std::uint64_t k);
@@ -158,7 +171,7 @@ class Cluster {
   std::uint64_t sends(std::uint32_t replica) const { return nodes_[replica].sends; }
   void skew_clock(std::uint32_t replica, std::int64_t us);
   void wipe(std::uint32_t replica) { apply({now_ms_, FaultKind::wipe_disk, replica, 0, 0}); }
-  // Tests only: restarts a replica that lost its store with its old key, as if nothing had happened.
+  // Restarts a replica that is down with an empty store and its old key, as if nothing had happened.
   void restart_with_amnesia(std::uint32_t replica);
   // Applies one fault of a plan now. A fault without effect, such as crashing a replica that is down, is not counted.
   void apply(const FaultEvent& fault);
@@ -193,9 +206,13 @@ class Cluster {
   std::function<void(const std::string&)> trace;
   // The trace for programs: called once per recipient when a message is sent.
   std::function<void(std::uint64_t now_ms, std::uint32_t from, std::uint32_t to, const Message&)> on_send;
+  // For message diagrams: what the rules do to each message, and why one is lost otherwise. They get places.
+  std::function<void(std::uint32_t from, std::uint32_t to, const Message&, const adversary::Delivery&)> on_transmit;
+  std::function<void(std::uint32_t from, std::uint32_t to, const Message&, const char* why)> on_loss;
   // Called when the replica in this place starts, also a liar, after observe(). It may add to the replica's callbacks.
   std::function<void(std::uint32_t place, Replica&)> on_start;
-  std::function<void()> on_tick;                                           // after all replicas have had theirs
+  std::function<void()> on_tick;  // after all replicas have had theirs
+  std::uint32_t places() const { return static_cast<std::uint32_t>(nodes_.size()); }
   ReplicaId id_at(std::uint32_t place) const { return nodes_[place].id; }  // a twin has the id of another place
   // Tests only. After a pause, a replica takes its waiting inputs in the order of these numbers, not in arrival order.
   // The argument is null for an input that is not a message from another replica.
@@ -253,6 +270,7 @@ class Cluster {
   struct Node {
     ReplicaId id;
     std::uint32_t place = 0;
+    std::unique_ptr<adversary::ReplicaFaults> faults;
     std::unique_ptr<MemoryDisk> disk;
     std::unique_ptr<NodeDisk> faulty_disk;
     std::unique_ptr<FakeSigner> signer;
@@ -276,7 +294,6 @@ class Cluster {
     std::uint32_t questions = 0;  // that it asked as an anonymous peer
     std::string refusal;          // why it last did not start
     bool is_off = false;          // it was never started, or has left
-    std::optional<adversary::Strategy> strategy;
     std::optional<std::uint64_t> sends_left, commits_left;
     FaultKind commit_fault = FaultKind::crash_at_commit;  // what happens when commits_left runs out
     std::uint64_t commits = 0, sends = 0;
@@ -297,7 +314,9 @@ class Cluster {
   };
 
   void at(std::uint64_t ms, std::function<void()> act);
-  void make_node(Node& node, std::uint32_t place, ReplicaId id);
+  Node& add_node(ReplicaId id);
+  void give_strategy(Node& node);
+  void give_rules(Node& node);
   bool start(Node& node);   // false: its store is damaged
   void revive(Node& node);  // starts it if it is down, unless it is lost or switched off
   void start_observing(Node& node);
@@ -325,10 +344,11 @@ class Cluster {
   Client& client_of(ClientId id);
   bool connects(ClientId client, const Node& node);
   void deliver_chain_to_client(ClientId id, const ChainResponse& answer);
-  void close(Call& call);
+  void close(Submission& submission);
   RequestNumber take_number(ClientId client);
-  void ask_again(Call& call, RequestNumber number);
-  void send_to_all(const Call& call);
+  void ask_again(Submission& submission, RequestNumber number);
+  void send_request_to_place(const RequestPtr& request, std::uint32_t place, ClientId from, const OnCost& on_cost);
+  void send_to_all(const Submission& submission);
 
   void took_input(Node& node);
   void note_fault(Node& node, const Principal& principal, RejectReason reason);
@@ -349,6 +369,7 @@ class Cluster {
   void charge(std::uint64_t ns) { work_ns_ += ns; }
   void deliver(const Sent& sent);
   void transmit(std::uint32_t from, std::uint32_t to, const MessagePtr& message);
+  void report_loss(const Sent& sent, const char* why);
   void add_to_hash(const Message& message, std::uint32_t from, std::uint32_t to);
   std::string check_archive(const Node& node, std::map<SequenceNumber, Digest>& decided) const;
   void schedule(const Sent& sent, std::uint64_t when_ms, const OnCost& on_cost = nullptr);
@@ -379,11 +400,12 @@ class Cluster {
   Chain history_;
   std::map<Digest, std::unique_ptr<Protocol>> protocols_;  // by the name of the configuration
   const Protocol* protocol_;                               // of the first one
-  std::vector<Node> nodes_;
+  std::deque<Node> nodes_;  // by place; a twin that starts later must not move the others
   std::priority_queue<Event, std::vector<Event>, std::greater<>> events_;
   std::uint64_t next_order_ = 0;
   std::uint64_t now_ms_ = 0;
   Filter filter_;
+  std::vector<adversary::Rule> rules_;
   FaultCounts counts_;
   Network network_;
   std::uint64_t work_ns_ = 0;  // of all replicas so far, without signatures
@@ -395,8 +417,8 @@ class Cluster {
   std::size_t answered_ = 0;
   std::uint64_t byzantine_requests_ = 0;
   std::string recorded_violation_;  // reports a replica that started on a damaged store, or a member that cannot go on
-  std::vector<std::unique_ptr<Call>> calls_;
-  std::map<std::pair<ClientId, RequestNumber>, Call*> open_calls_;
+  std::vector<std::unique_ptr<Submission>> submissions_;
+  std::map<std::pair<ClientId, RequestNumber>, Submission*> open_submissions_;
   std::map<ClientId, std::uint64_t> next_number_;
   std::map<ClientId, Client> clients_;
   std::map<Digest, LeaderHint> leader_hints_;  // by the name of the configuration

@@ -15,18 +15,11 @@ namespace {
 std::uint32_t operator_of(const FaultEvent& fault) { return fault.other % 2 == 0 ? 0 : kSecondOperator; }
 }  // namespace
 
-std::string describe(const FaultEvent& event) {
-  const std::string_view name = kFaultNames[static_cast<std::size_t>(event.kind)];
-  std::string text = fmt::format("{} ms: {} {}", event.at_ms, name, event.place);
-  if (event.kind == FaultKind::one_way || event.kind == FaultKind::clog) text += fmt::format(" -> {}", event.other);
-  if (event.value != 0) text += fmt::format(" ({})", event.value);
-  return text;
-}
-
 void Cluster::apply(const FaultEvent& fault) {
+  if (fault.place >= places()) return;  // a twin that has not started
   Node& node = nodes_[fault.place];
   const bool up = node.replica != nullptr;
-  note("fault: " + describe(fault));
+  if (trace) note("fault: " + describe(fault, places()));
   switch (fault.kind) {
     case FaultKind::crash:
       if (!up) return;
@@ -102,7 +95,68 @@ void Cluster::restart_with_amnesia(std::uint32_t replica) {
   BW_ASSERT(node.replica == nullptr);
   node.disk->wipe();
   node.lost = false;
-  BW_ASSERT(start(node));
+  revive(node);
+}
+
+void Cluster::set_sides(const std::vector<std::uint32_t>& sides) {
+  BW_ASSERT(sides.size() == places());
+  network_.set_sides(sides);
+  took_effect(FaultKind::split);
+}
+
+void Cluster::set_rules(const std::vector<adversary::Rule>& rules) {
+  rules_ = rules;
+  for (Node& node : nodes_) give_rules(node);
+}
+
+void Cluster::give_rules(Node& node) {
+  std::set<ReplicaId> byzantine;
+  for (std::uint32_t id = 0; id < options_.hosts(); ++id) {
+    if (is_byzantine(id)) byzantine.emplace(id);
+  }
+  node.faults->set_rules(rules_, std::move(byzantine));
+}
+
+std::vector<std::uint64_t> Cluster::end_rules() {
+  std::vector<std::uint64_t> fired(rules_.size());
+  for (Node& node : nodes_) {
+    node.faults->end_rules();
+    for (std::size_t i = 0; i < fired.size(); ++i) fired[i] += node.faults->fired()[i];
+  }
+  rules_.clear();
+  return fired;
+}
+
+void Cluster::set_strategy(std::uint32_t replica, const std::string& strategy) {
+  BW_ASSERT(is_byzantine(replica));
+  if (std::exchange(options_.byzantine[replica], strategy) == strategy) return;
+  for (Node& node : nodes_) {
+    if (node.id.value == replica) give_strategy(node);
+  }
+}
+
+void Cluster::give_strategy(Node& node) {
+  const auto text = options_.byzantine.find(node.id.value);
+  if (text == options_.byzantine.end() || text->second.empty()) return node.faults->set_strategy(std::nullopt);
+  const auto kind = options_.engine == Engines::raft ? adversary::ProtocolKind::raft : adversary::ProtocolKind::pbft;
+  node.faults->set_strategy(adversary::parse_strategy(text->second, kind).value());
+}
+
+void Cluster::start_twin(std::uint32_t replica) {
+  BW_ASSERT(is_byzantine(replica) && !options_.may_change);
+  if (!options_.twins.insert(replica).second) return;
+  Node& twin = add_node(ReplicaId(replica));
+  *twin.disk = *nodes_[replica].disk;
+  twin.lost = nodes_[replica].lost;
+  network_.add_place(replica);
+  revive(twin);
+}
+
+void Cluster::campaign(std::uint32_t replica) {
+  for (Node& voter : nodes_) tick(voter);  // a vote counts only if the voter knows the time
+  Node& node = nodes_[replica];
+  const std::uint64_t sends = node.sends;
+  for (std::uint64_t i = 0; i < 2 * options_.election_timeout_ticks && node.sends == sends; ++i) tick(node);
 }
 
 void Cluster::end_faults() {

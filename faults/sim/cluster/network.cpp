@@ -12,7 +12,7 @@ std::uint64_t Network::delay() {
 }
 
 std::vector<std::uint64_t> Network::arrivals(Link link, std::uint64_t now_ms) {
-  if (cut_.contains(link)) {
+  if (is_cut(link)) {
     ++counts_["message-cut"];
     return {};
   }

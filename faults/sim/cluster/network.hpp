@@ -32,10 +32,20 @@ class Network {
   // cut link loses the message; a clogged link delays it.
   std::vector<std::uint64_t> arrivals(Link link, std::uint64_t now_ms);
 
+  bool is_cut(Link link) const {
+    return cut_.contains(link) || (!sides_.empty() && sides_[link.first] != sides_[link.second]);
+  }
   void cut(Link link) { cut_.insert(link); }
+  // Cuts all links between places on different sides. It replaces the sides from before; other cuts stay.
+  void set_sides(std::vector<std::uint32_t> sides) { sides_ = std::move(sides); }
+  // The new place is on the side of `like`.
+  void add_place(std::uint32_t like) {
+    if (!sides_.empty()) sides_.push_back(sides_[like]);
+  }
   void clog(Link link, std::uint64_t until_ms) { clogged_[link] = until_ms; }
   void heal() {
     cut_.clear();
+    sides_.clear();
     clogged_.clear();
   }
   NetworkOptions& options() { return options_; }
@@ -47,6 +57,7 @@ class Network {
   Random& random_;
   FaultCounts& counts_;
   std::set<Link> cut_;
+  std::vector<std::uint32_t> sides_;  // by place; empty without a partition
   std::map<Link, std::uint64_t> clogged_;
 };
 

@@ -22,7 +22,7 @@ std::uint32_t client_id_of(const std::string& name) {
 }
 
 booking::Command some_booking(const Cluster& world) {
-  return booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(800'000 + world.calls())};
+  return booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(800'000 + world.submissions())};
 }
 
 }  // namespace
@@ -60,7 +60,7 @@ void Operator::act() {
     case Step::approval: return approve();
     case Step::readiness_check:
       if (!result_of(ReadinessCheck{}, change_.by)) return;
-      readiness_check_ = world_.call(*call_).sequence;
+      readiness_check_ = world_.submission(*call_).sequence;
       ready_.clear();
       return go_to(Step::readiness);
     case Step::readiness: return polls ? collect_readiness() : void();
@@ -77,7 +77,7 @@ void Operator::act() {
 
 std::optional<GroupResult> Operator::result_of(const GroupCommand& command, std::uint32_t client) {
   if (!call_) call_ = world_.submit_to_group(client, command);
-  return world_.call(*call_).group_result;
+  return world_.submission(*call_).group_result;
 }
 
 // A newcomer has the keys of its request. A member makes keys for each challenge.

@@ -41,7 +41,7 @@ struct ClusterOptions {
   bool has_processor = false;
   bool real_crypto = false;                        // Ed25519 instead of fake signatures
   bool checks_all_invariants = true;               // off for benchmarks, as in the real program
-  std::map<std::uint32_t, std::string> byzantine;  // replica to strategy
+  std::map<std::uint32_t, std::string> byzantine;  // replica to strategy; it may be empty
   std::set<std::uint32_t> twins;                   // replicas that run twice, with one key and a store each
   ServiceSettings service;
   OwnService own_service;
@@ -53,12 +53,16 @@ struct ClusterOptions {
   std::uint64_t view_change_timeout_ticks = 200, view_change_timeout_cap_ticks = 3000;
   std::uint64_t rollback_detection_ticks = 0;                     // see pbft::Config
   std::uint64_t election_timeout_ticks = 50, snapshot_lag = 256;  // of Raft
+  bool any_first_leader = false;  // if false, replica 0 is the first leader of a scenario's Raft group
   // If false, the group keeps its first configuration, and nobody asks what follows it. Not with twins.
   bool may_change = false;
   std::uint32_t spare_hosts = 0;  // for newcomers; their ids follow those of the founders
   std::uint32_t operators_needed = 1;
   std::uint64_t max_lag = 2048;  // see Learner::Parts
   bool falsifies_chain = false;  // the liars also lie about reconfigurations, and to learners
+  // Replaces replica 1 by host 4 at once, under the schedule with this number (faults/sim/plan/plan_changes.hpp). It
+  // needs four PBFT replicas, may_change and a spare host.
+  std::optional<std::uint32_t> reconfiguration_schedule;
   // Tests only: a quorum that is too small for safety, to show that an adversary can do harm.
   std::optional<std::uint32_t> weakened_quorum;
 

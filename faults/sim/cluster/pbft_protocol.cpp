@@ -53,9 +53,9 @@ class PbftProtocol final : public Protocol {
   std::unique_ptr<EngineFactory> factory(ReplicaId self, Signer& signer) const override {
     return std::make_unique<pbft::PbftFactory>(configs_[self.value], signer);
   }
-  std::unique_ptr<Engine> decorate(std::unique_ptr<Engine> correct, const adversary::Strategy& strategy, ReplicaId self,
+  std::unique_ptr<Engine> decorate(std::unique_ptr<Engine> correct, adversary::ReplicaFaults& faults, ReplicaId self,
                                    Signer& signer) const override {
-    return adversary::decorate(std::move(correct), strategy, configs_[self.value], signer);
+    return faults.decorate(std::move(correct), configs_[self.value], signer);
   }
 
   void add_to_hash(const Message& message, const std::function<void(std::uint64_t)>& add) const override {

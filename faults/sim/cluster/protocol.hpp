@@ -6,7 +6,7 @@
 #include <tuple>
 
 #include "crypto/authenticator.hpp"
-#include "faults/adversary/strategies.hpp"
+#include "faults/adversary/replica_faults.hpp"
 #include "faults/sim/cluster/observer.hpp"
 #include "faults/sim/cluster/options.hpp"
 #include "faults/sim/crypto/fake_crypto.hpp"
@@ -28,7 +28,7 @@ class Protocol {
   // True when answers to clients are signed, and so bind the replica that gave them.
   virtual bool signs_replies() const = 0;
   virtual std::unique_ptr<EngineFactory> factory(ReplicaId self, Signer& signer) const = 0;
-  virtual std::unique_ptr<Engine> decorate(std::unique_ptr<Engine> correct, const adversary::Strategy& strategy,
+  virtual std::unique_ptr<Engine> decorate(std::unique_ptr<Engine> correct, adversary::ReplicaFaults& faults,
                                            ReplicaId self, Signer& signer) const = 0;
   // Adds what a message says to a hash, part by part.
   virtual void add_to_hash(const Message& message, const std::function<void(std::uint64_t)>& add) const = 0;

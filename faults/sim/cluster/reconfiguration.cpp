@@ -91,9 +91,9 @@ EngineParts Cluster::make_parts(Node& node, const Assignment& assignment) {
     engine_parts.signer = node.signer.get();
     engine_parts.proves = [&protocol](ByteView record) { return protocol.read_decided(record).has_value(); };
   }
-  if (node.strategy) {
+  if (is_byzantine(node.id.value)) {
     engine_parts.decorate = [&node](std::unique_ptr<Engine> correct) {
-      return node.protocol->decorate(std::move(correct), *node.strategy, node.id, *node.signer);
+      return node.protocol->decorate(std::move(correct), *node.faults, node.id, *node.signer);
     };
   }
   return engine_parts;

@@ -13,12 +13,24 @@
 
 namespace breakwater::sim {
 
-std::optional<Violation> AuditOracle::run() {
-  if (plan_.options.may_change) return run_across_reconfigurations();
+AuditOracle::Disks AuditOracle::copy_disks() const {
   Disks disks;
   for (std::uint32_t id = 0; id < world_.replicas(); ++id) disks.emplace(id, world_.disk(id));
+  return disks;
+}
+
+audit::Report AuditOracle::report() const {
+  if (world_.options().may_change) return audit_across_reconfigurations();
+  Disks disks = copy_disks();
+  return run_audit(disks);
+}
+
+std::optional<Violation> AuditOracle::run() {
+  if (world_.options().may_change) return run_across_reconfigurations();
+  Disks disks = copy_disks();
   // Liars that broke agreement would destroy their stores. The victims' stores must be enough to prove the violation.
-  if (plan_.is_beyond_budget) std::erase_if(disks, [&](const auto& d) { return world_.is_byzantine(d.first); });
+  if (is_beyond_budget_) std::erase_if(disks, [&](const auto& d) { return world_.is_byzantine(d.first); });
+  if (disks.size() < 2) return std::nullopt;
   std::string problem = find_error(run_audit(disks), std::nullopt);
   if (!problem.empty()) return Violation{"proofs", problem};
   const std::uint32_t id = std::next(disks.begin(), static_cast<std::ptrdiff_t>(random_.below(disks.size())))->first;
@@ -28,13 +40,13 @@ std::optional<Violation> AuditOracle::run() {
   return std::nullopt;
 }
 
-// Audits the stores as they are. The hosts that are not members of the latest configuration give former stores.
-std::optional<Violation> AuditOracle::run_across_reconfigurations() const {
+// The hosts that are not members of the latest configuration give former stores.
+audit::Report AuditOracle::audit_across_reconfigurations() const {
   const Chain& chain = world_.history();
   std::deque<Store> stores;
   std::map<ReplicaId, audit::AuditedStore> audited;
   std::vector<audit::FormerStore> former;
-  for (std::uint32_t host = 0; host < plan_.options.hosts(); ++host) {
+  for (std::uint32_t host = 0; host < world_.options().hosts(); ++host) {
     const ReplicaId id(host);
     const auto store = Store::open(world_.disk(host), {chain.group(), id});
     if (world_.is_lost(host) || !store || store->was_empty()) continue;
@@ -46,8 +58,14 @@ std::optional<Violation> AuditOracle::run_across_reconfigurations() const {
   const audit::AuditedGroup group(chain, world_.roster().clients(), &world_.crypto());
   audit::Report report = audit::run_audit(group, audited, [](auto, auto) {}, former);
   report.accused.merge(report.accused_before);
+  return report;
+}
+
+// Audits the stores only as they are.
+std::optional<Violation> AuditOracle::run_across_reconfigurations() const {
+  audit::Report report = audit_across_reconfigurations();
   std::string problem = find_error(report, std::nullopt);
-  if (problem.empty() && report.signatures.requests_forged != 0 && !plan_.is_beyond_budget)
+  if (problem.empty() && report.signatures.requests_forged != 0 && !is_beyond_budget_)
     problem = "the audit finds a decided request without a valid signature";
   if (problem.empty() && !report.former_damage.empty())
     problem = "the audit reports damage: " + report.former_damage.front();
@@ -77,12 +95,12 @@ audit::Report AuditOracle::run_audit(Disks& disks) const {
     else problems.push_back(store.error().message);
     audited[ReplicaId(id)] = {store ? &stores.at(id) : nullptr, std::move(problems)};
   }
-  const bool raft = plan_.options.engine == Engines::raft;
+  const bool raft = world_.options().engine == Engines::raft;
   GroupRules rules = world_.group_rules();
-  rules.service = plan_.options.service;
+  rules.service = world_.options().service;
   audit::AuditedGroup group({roster, raft ? audit::decode_raft_slot : audit::decode_pbft_slot, rules},
                             raft ? std::nullopt : std::optional(audit::SignedGroup{world_.crypto(), world_.config(0)}));
-  group.replay_with(plan_.options.own_service.make);
+  group.replay_with(world_.options().own_service.make);
   return audit::run_audit(group, audited, [](auto, auto) {});
 }
 
@@ -100,7 +118,7 @@ std::string AuditOracle::find_error(const audit::Report& report, std::optional<s
     }
     return report.verdict == audit::Verdict::safe ? "the audit says safe, though a slot was decided twice" : "";
   }
-  if (report.violated() && !plan_.is_beyond_budget) return "the audit says violated, though there was no violation";
+  if (report.violated() && !is_beyond_budget_) return "the audit says violated, though there was no violation";
   const bool is_missed = altered && !report.accused.contains(ReplicaId(*altered));
   if (is_missed && report.verdict == audit::Verdict::safe) return "the audit says safe without enough evidence";
   return "";
@@ -118,7 +136,7 @@ std::string AuditOracle::alter(MemoryDisk& disk, std::uint32_t id, const Disks& 
     disk.wipe();
     return "is gone";
   }
-  if (how == 1 && plan_.options.engine == Engines::pbft) {
+  if (how == 1 && world_.options().engine == Engines::pbft) {
     disk = forged_store(disk, id);
     return "is a liar's invention";
   }

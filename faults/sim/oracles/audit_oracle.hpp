@@ -6,7 +6,6 @@
 
 #include "faults/sim/cluster/cluster.hpp"
 #include "faults/sim/oracles/oracles.hpp"
-#include "faults/sim/plan/plan.hpp"
 #include "replica/audit/audit.hpp"
 
 namespace breakwater::sim {
@@ -19,15 +18,22 @@ namespace breakwater::sim {
 class AuditOracle {
  public:
   // `decided_twice`: slots for which correct replicas ever archived certificates of two batches.
-  AuditOracle(Cluster& world, const Plan& plan, const std::set<SequenceNumber>& decided_twice)
-      : world_(world), plan_(plan), random_(plan.options.seed * 15485863 + 11), decided_twice_(decided_twice) {}
+  AuditOracle(Cluster& world, bool is_beyond_budget, const std::set<SequenceNumber>& decided_twice)
+      : world_(world),
+        is_beyond_budget_(is_beyond_budget),
+        random_(world.options().seed * 15485863 + 11),
+        decided_twice_(decided_twice) {}
 
   std::optional<Violation> run();
+  // The audit of all stores as they are.
+  audit::Report report() const;
 
  private:
   using Disks = std::map<std::uint32_t, MemoryDisk>;
 
+  Disks copy_disks() const;
   std::optional<Violation> run_across_reconfigurations() const;
+  audit::Report audit_across_reconfigurations() const;
   audit::Report run_audit(Disks& disks) const;
   std::string find_error(const audit::Report& report, std::optional<std::uint32_t> altered) const;
   std::string alter(MemoryDisk& disk, std::uint32_t id, const Disks& disks);
@@ -35,7 +41,7 @@ class AuditOracle {
   bool may_lack_its_store(std::uint32_t id) const { return world_.is_byzantine(id) || world_.is_lost(id); }
 
   Cluster& world_;
-  const Plan& plan_;
+  const bool is_beyond_budget_;
   Random random_;
   const std::set<SequenceNumber>& decided_twice_;
 };

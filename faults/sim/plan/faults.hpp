@@ -59,7 +59,8 @@ struct FaultEvent {
   std::uint64_t value = 0;
   bool operator==(const FaultEvent&) const = default;
 };
-std::string describe(const FaultEvent& event);
+// One plain sentence without the time, such as "replica 2 pauses for 300 ms". The world has `places` processes.
+std::string describe(const FaultEvent& event, std::uint32_t places = 64);
 
 // Faults by name, counted when they took effect: a message that was dropped, a process that died.
 using FaultCounts = std::map<std::string, std::uint64_t, std::less<>>;

@@ -373,6 +373,13 @@ class Planner {
 
 }  // namespace
 
+std::multimap<std::uint64_t, std::variant<FaultEvent, PlannedCommand>> timeline(const Plan& plan) {
+  std::multimap<std::uint64_t, std::variant<FaultEvent, PlannedCommand>> events;
+  for (const FaultEvent& fault : plan.faults) events.emplace(fault.at_ms, fault);
+  for (const PlannedCommand& command : plan.commands) events.emplace(command.at_ms, command);
+  return events;
+}
+
 std::optional<Profile> profile_named(std::string_view name) {
   if (name == "mixed") return Profile::mixed;
   if (name == "calm") return Profile::calm;

@@ -1,8 +1,9 @@
-// The plan of one simulated world. It is fixed before the run, so that the run can be repeated and shrunk.
+// The plan of one simulated world. It is fixed before the run, so that the run can be repeated and saved.
 #pragma once
 
 #include <optional>
 #include <string>
+#include <variant>
 #include <vector>
 
 #include "faults/sim/cluster/cluster.hpp"
@@ -16,15 +17,6 @@ struct PlannedCommand {
   std::string text = {};  // sent instead, for a service other than the bookings
 };
 
-// What happens at the first reconfiguration of a group of four with one liar. A set has a bit for each correct founder.
-struct ReconfigurationSchedule {
-  std::uint32_t byzantine_id = 0;
-  std::uint32_t gets_commits = 0;         // of the last slot; the others do not get the decided slot either
-  std::uint32_t gets_byzantine_vote = 0;  // its end vote
-  std::uint32_t vote_delivered_from = 0;  // whose end vote and announcement reach the other correct members
-  std::optional<FaultEvent> crash;        // applied when the last slot is proposed
-};
-
 struct Plan {
   ClusterOptions options;
   std::vector<FaultEvent> faults;        // in order of time
@@ -32,8 +24,10 @@ struct Plan {
   std::uint64_t faults_end_ms = 0;       // then everything heals, and liveness is checked
   // More than f replicas lie. The only remaining promise is that the proofs are true, so only the proofs are checked.
   bool is_beyond_budget = false;
-  std::optional<ReconfigurationSchedule> reconfiguration;
 };
+
+// The faults and commands by their times. At one time, faults come first.
+std::multimap<std::uint64_t, std::variant<FaultEvent, PlannedCommand>> timeline(const Plan& plan);
 
 // - mixed: a swarm. Each seed picks its own faults and liars, from calm to brutal.
 // - calm: no faults and no liars.

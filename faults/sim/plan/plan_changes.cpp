@@ -13,6 +13,7 @@ constexpr std::uint64_t kShortRetention = 50;            // slots; more than any
 constexpr std::uint64_t kReconfigurationPhaseMs = 2500;  // long enough for a view change
 constexpr std::uint64_t kCrashSteps = 5;                 // prepare, commit, the last checkpoint, the move, the keys
 constexpr std::uint32_t kLeaver = 1, kNewcomer = 4;
+constexpr std::uint64_t kSchedules = 16'384;
 
 // A change takes some round trips. These faults come at about the time of its reconfiguration.
 void aim_at_change(Plan& plan, Random& random, std::uint64_t change_ms) {
@@ -67,13 +68,9 @@ void plan_changes(Plan& plan, std::uint64_t phase_ms) {
   while (random.percent(50)) add(random.below(phase_ms), FaultKind::change_client);
 }
 
-void plan_reconfiguration(Plan& plan) {
-  ClusterOptions& o = plan.options;
-  std::uint64_t index = o.seed - 1;
-  const auto digit = [&](std::uint64_t base) {
-    return static_cast<std::uint32_t>(std::exchange(index, index / base) % base);
-  };
-  ReconfigurationSchedule& schedule = plan.reconfiguration.emplace();
+ReconfigurationSchedule reconfiguration_schedule(std::uint32_t number) {
+  const auto digit = [&](std::uint32_t base) { return std::exchange(number, number / base) % base; };
+  ReconfigurationSchedule schedule;
   schedule.byzantine_id = digit(2) == 0 ? 0 : 3;  // the primary, or a backup
   const std::uint32_t first_correct = schedule.byzantine_id == 0 ? 1 : 0;
   schedule.gets_commits = digit(8) << first_correct;
@@ -82,6 +79,13 @@ void plan_reconfiguration(Plan& plan) {
   if (const std::uint32_t crash = digit(1 + 3 * kCrashSteps); crash > 0) {
     schedule.crash = FaultEvent{0, FaultKind::crash_at_commit, first_correct + (crash - 1) % 3, 0, (crash - 1) / 3};
   }
+  return schedule;
+}
+
+void plan_reconfiguration(Plan& plan) {
+  ClusterOptions& o = plan.options;
+  o.reconfiguration_schedule = static_cast<std::uint32_t>((o.seed - 1) % kSchedules);
+  const ReconfigurationSchedule schedule = reconfiguration_schedule(*o.reconfiguration_schedule);
   o.may_change = true;
   o.spare_hosts = 1;
   o.real_crypto = false;

@@ -64,7 +64,7 @@ BOOST_AUTO_TEST_CASE(a_relay_of_what_has_executed_goes_no_further) {
   const SequenceNumber before = cluster.status(0).executed;
   for (int i = 0; i < 5; ++i) {
     cluster.inject(ReplicaId(3), ReplicaId(0),
-                   std::make_shared<pbft::RelayedRequest>(ReplicaId(3), cluster.call(opened).request));
+                   std::make_shared<pbft::RelayedRequest>(ReplicaId(3), cluster.submission(opened).request));
   }
   cluster.run_for(1000);
   BOOST_TEST(cluster.rejected(0, RejectReason::already_executed) == 5u);

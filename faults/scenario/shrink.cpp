@@ -1,0 +1,217 @@
+#include "faults/scenario/shrink.hpp"
+
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <system_error>
+
+#include "faults/scenario/file.hpp"
+#include "faults/scenario/simulate.hpp"
+
+namespace breakwater::scenario {
+
+namespace {
+
+constexpr std::string_view kAborts = "the simulator aborts", kNotLive = "it is not live";
+
+// Empty if the scenario does not fail.
+std::string failure_of(const Scenario& scenario) {
+  const Verdict verdict = simulate(scenario).verdict;
+  if (verdict.violation && verdict.violation->is_unsafe) return "it violates " + verdict.violation->property;
+  if (!verdict.safe) return "it is not safe";
+  if (!verdict.live) return std::string(kNotLive);
+  if (const auto unmet = differences(scenario, verdict); !unmet.empty()) return unmet.front();
+  return verdict.violation ? "its liars break " + verdict.violation->property : "";
+}
+
+// A program with a bug may fail an assertion in any run. That must not end the search.
+std::string failure_in_child(const Scenario& scenario) {
+  std::array<int, 2> ends{};
+  const pid_t child = ::pipe(ends.data()) == 0 ? ::fork() : -1;
+  if (child < 0) throw std::system_error(errno, std::generic_category(), "cannot start a process");
+  if (child == 0) {
+    [&]() noexcept {
+      ::close(STDERR_FILENO);
+      const std::string failure = failure_of(scenario);
+      ::_exit(::write(ends[1], failure.data(), failure.size()) < 0 ? 1 : 0);
+    }();
+  }
+  ::close(ends[1]);
+  std::string failure;
+  std::array<char, 256> buffer{};
+  for (ssize_t n = 0; (n = ::read(ends[0], buffer.data(), buffer.size())) > 0;)
+    failure.append(buffer.data(), static_cast<std::size_t>(n));
+  ::close(ends[0]);
+  int status = 0;
+  ::waitpid(child, &status, 0);
+  return status == 0 ? failure : std::string(kAborts);
+}
+
+// What no later step repairs: a crashed replica as its id, and anything else that Heal or Recover would end.
+std::set<std::int64_t> lasting_faults(const Scenario& scenario) {
+  constexpr std::int64_t kPartition = -1, kNoRecovery = -2;
+  std::set<std::int64_t> faults = {kNoRecovery};
+  for (const Step& step : scenario.steps) {
+    if (const auto* const crash = std::get_if<Crash>(&step.action)) faults.insert(crash->replica.value);
+    else if (const auto* const restart = std::get_if<Restart>(&step.action)) faults.erase(restart->replica.value);
+    else if (std::holds_alternative<Partition>(step.action)) faults.insert(kPartition);
+    else if (std::holds_alternative<Heal>(step.action)) faults.erase(kPartition);
+    else if (std::holds_alternative<Recover>(step.action)) faults.clear();
+  }
+  return faults;
+}
+
+class Shrinker {
+ public:
+  Shrinker(Shrunk start, std::size_t max_runs, const std::function<void(const Shrunk&)>& progress)
+      : best_(std::move(start)), max_runs_(max_runs), progress_(progress) {}
+
+  Shrunk shrink() {
+    do {
+      has_shrunk_ = false;
+      thin(&Scenario::rules);
+      thin(&Scenario::steps);
+      reduce_load();
+      reset_options();
+      remove_liars();
+      if (!has_shrunk_) replace_books_by_load();
+      if (!has_shrunk_) shorten_pauses();
+    } while (has_shrunk_);
+    return best_;
+  }
+
+ private:
+  // Keeps the change if the scenario still fails in the same way, and is still a valid file.
+  bool attempt(const std::function<void(Scenario&)>& change) {
+    if (best_.runs >= max_runs_) return false;
+    Scenario smaller = best_.scenario;
+    change(smaller);
+    // Any group can be stopped by leaving out a repair.
+    if (best_.failure == kNotLive && !std::ranges::includes(lasting_faults(best_.scenario), lasting_faults(smaller)))
+      return false;
+    const bool is_file = smaller.options.own_service.make == nullptr;
+    if (is_file && !parse(to_toml(smaller), "", Target::simulator)) return false;
+    ++best_.runs;
+    const bool fails = failure_in_child(smaller) == best_.failure;
+    if (fails) best_.scenario = std::move(smaller);
+    has_shrunk_ = has_shrunk_ || fails;
+    if (progress_) progress_(best_);
+    return fails;
+  }
+
+  // Removes all items, then halves, down to single ones. It begins at the end, because that leaves the run before it
+  // as it was.
+  template <class Item>
+  void thin(std::vector<Item> Scenario::* items) {
+    for (std::ptrdiff_t chunk = std::ssize(best_.scenario.*items); chunk > 0; chunk /= 2) {
+      for (std::ptrdiff_t end = std::ssize(best_.scenario.*items); end > 0; end -= chunk) {
+        attempt([&](Scenario& s) {
+          (s.*items).erase((s.*items).begin() + std::max<std::ptrdiff_t>(0, end - chunk), (s.*items).begin() + end);
+        });
+      }
+    }
+  }
+
+  void reduce_load() {
+    for (std::uint64_t fewer = best_.scenario.slots; fewer > 0; fewer /= 2) {
+      while (best_.scenario.slots >= fewer && attempt([&](Scenario& s) { s.slots -= fewer; })) {
+      }
+    }
+  }
+
+  // Some failures need many slots, but no particular command.
+  void replace_books_by_load() {
+    const auto is_book = [](const Step& step) { return std::holds_alternative<Book>(step.action); };
+    const auto books = static_cast<std::uint64_t>(std::ranges::count_if(best_.scenario.steps, is_book));
+    if (books < 3 || best_.scenario.slots > 0) return;
+    for (std::uint64_t slots = books; slots <= 16 * books && !has_shrunk_; slots *= 2) {
+      attempt([&](Scenario& s) {
+        std::erase_if(s.steps, is_book);
+        s.slots = slots;
+      });
+    }
+  }
+
+  void reset_options() {
+    using Options = sim::ClusterOptions;
+    const Options usual = Scenario().options;
+    const auto reset = [&](auto... members) {
+      if (((best_.scenario.options.*members != usual.*members) || ...))
+        attempt([&](Scenario& s) { ((s.options.*members = usual.*members), ...); });
+    };
+    reset(&Options::drop_percent);
+    reset(&Options::duplicate_percent);
+    reset(&Options::tail_percent, &Options::tail_ms);
+    reset(&Options::quorum_delay_ms);
+    reset(&Options::min_delay_ms, &Options::max_delay_ms);
+    reset(&Options::measures_distance);
+    reset(&Options::real_crypto);
+    reset(&Options::whole_rounds);
+    reset(&Options::sessions);
+    reset(&Options::service);
+    reset(&Options::checkpoint_interval, &Options::log_window);
+    reset(&Options::snapshot_lag);
+    reset(&Options::rollback_detection_ticks);
+    reset(&Options::view_change_timeout_ticks, &Options::view_change_timeout_cap_ticks);
+    reset(&Options::any_first_leader);
+    reset(&Options::byzantine);
+    reset(&Options::may_change, &Options::spare_hosts, &Options::falsifies_chain, &Options::max_lag,
+          &Options::archive_retention, &Options::reconfiguration_schedule);
+  }
+
+  void remove_liars() {
+    for (const ReplicaId id : std::set(best_.scenario.byzantine)) {
+      attempt([&](Scenario& s) {
+        s.byzantine.erase(id);
+        if (s.expect.convicted) s.expect.convicted->erase(id);
+      });
+    }
+  }
+
+  // Halves the time before a step, and moves the later steps with it. Other steps may then become needless.
+  void shorten_pauses() {
+    constexpr std::uint64_t kUnitMs = 100;  // a multiple of the tick, so that a step keeps its place between two ticks
+    std::uint64_t previous_ms = 0;
+    for (std::size_t i = 0; i < best_.scenario.steps.size(); ++i) {
+      const Trigger when = best_.scenario.steps[i].when;
+      if (when.kind != Trigger::Kind::at_ms || when.value < previous_ms) continue;
+      const auto move_up = [&](std::uint64_t ms) {
+        return ms > 0 && attempt([&](Scenario& s) {
+                 for (Step& step : std::span(s.steps).subspan(i)) {
+                   if (step.when.kind == Trigger::Kind::at_ms) step.when.value -= std::min(ms, step.when.value);
+                 }
+               });
+      };
+      const std::uint64_t units = (when.value - previous_ms) / kUnitMs;
+      if (!move_up(units * kUnitMs)) move_up(units / 2 * kUnitMs);
+      previous_ms = best_.scenario.steps[i].when.value;
+    }
+  }
+
+  Shrunk best_;
+  const std::size_t max_runs_;
+  const std::function<void(const Shrunk&)>& progress_;
+  bool has_shrunk_ = false;  // in this pass
+};
+
+void drop_lost_expectations(const Scenario& original, Scenario& shrunk) {
+  const Verdict before = simulate(original).verdict, after = simulate(shrunk).verdict;
+  Expectation& expect = shrunk.expect;
+  if (original.expect.live == before.live && expect.live != after.live) expect.live.reset();
+  if (original.expect.convicted == before.convicted && expect.convicted != after.convicted) expect.convicted.reset();
+}
+
+}  // namespace
+
+std::optional<Shrunk> shrink(const Scenario& scenario, std::size_t max_runs,
+                             const std::function<void(const Shrunk&)>& progress) {
+  const std::string failure = failure_in_child(scenario);
+  if (failure.empty()) return std::nullopt;
+  Shrunk shrunk = Shrinker({scenario, failure, 1}, max_runs, progress).shrink();
+  if (failure != kAborts) drop_lost_expectations(scenario, shrunk.scenario);
+  return shrunk;
+}
+
+}  // namespace breakwater::scenario

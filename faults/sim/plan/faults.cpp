@@ -1,0 +1,78 @@
+#include "faults/sim/plan/faults.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <vector>
+
+namespace breakwater::sim {
+
+namespace {
+
+std::string describe_split(std::uint64_t sides, std::uint32_t places) {
+  std::vector<std::uint32_t> apart;
+  for (std::uint32_t place = 0; place < std::min(places, 64u); ++place) {
+    if ((sides >> place & 1) != 0) apart.push_back(place);
+  }
+  if (apart.empty() || apart.size() == places) return "the network splits, but all replicas are on one side";
+  return fmt::format("the network cuts off {} {}", apart.size() == 1 ? "replica" : "replicas", fmt::join(apart, ", "));
+}
+
+std::string_view describe_lying_client(std::uint64_t how) {
+  switch (how % 9) {
+    case 0: return "sends two requests under one number";
+    case 1: return "uses the highest request number";
+    case 2: return "skips 300 request numbers";
+    case 3: return "signs a request in another client's name";
+    case 4: return "tries to take the bookings and leases of others";
+    case 5: return "sends 20 requests at once";
+    default: return "sends a request with a bad signature";
+  }
+}
+
+}  // namespace
+
+std::string describe(const FaultEvent& event, std::uint32_t places) {
+  const std::uint64_t value = event.value;
+  const auto replica = [&](std::string_view does) { return fmt::format("replica {} {}", event.place, does); };
+  const auto next = [&](std::string_view what) {
+    return value == 0 ? fmt::format("its next {}", what) : fmt::format("its {} number {} from now", what, value + 1);
+  };
+  constexpr std::array<std::string_view, 3> kForged = {"pre-prepares", "view-changes", "commits"};
+  switch (event.kind) {
+    case FaultKind::crash: return replica("crashes");
+    case FaultKind::restart: return "every replica that is down restarts";
+    case FaultKind::crash_at_send: return replica("will crash before " + next("message"));
+    case FaultKind::crash_at_commit: return replica("will crash in " + next("transaction"));
+    case FaultKind::commit_error: return replica("will get a write error in " + next("transaction"));
+    case FaultKind::sync_error: return replica("will get a sync error in " + next("transaction"));
+    case FaultKind::disk_full: return replica("will find its disk full in " + next("transaction"));
+    case FaultKind::disk_freed: return replica("has free disk space again");
+    case FaultKind::flip_bit: return replica(value % 5 == 0 ? "loses a stored record" : "has a stored bit flipped");
+    case FaultKind::wipe_disk: return replica("loses its store, and stays down");
+    case FaultKind::kill_all: return "all replicas crash at once, and restart";
+    case FaultKind::pause: return replica(fmt::format("pauses for {} ms", value));
+    case FaultKind::isolate: return fmt::format("the network cuts off replica {}", event.place);
+    case FaultKind::split: return describe_split(value, places);
+    case FaultKind::one_way: return replica(fmt::format("no longer reaches replica {}", event.other));
+    case FaultKind::clog:
+      return fmt::format("the link from replica {} to replica {} stalls for {} ms", event.place, event.other, value);
+    case FaultKind::swizzle: return fmt::format("each link of replica {} stalls for up to {} ms", event.place, value);
+    case FaultKind::heal: return "the network heals";
+    case FaultKind::replay_old: return fmt::format("the network replays old messages, {} at most", value);
+    case FaultKind::skew_clock:
+      return fmt::format("the clock of replica {} is off by {:+g} s", event.place,
+                         static_cast<double>(static_cast<std::int64_t>(value)) / 1e6);
+    case FaultKind::freeze_clock: return fmt::format("the clock of replica {} stops", event.place);
+    case FaultKind::byzantine_client: return fmt::format("a lying client {}", describe_lying_client(value));
+    case FaultKind::impersonate: return fmt::format("a liar forges {} in the names of others", kForged[value % 3]);
+    case FaultKind::change_group: return "an operator begins to change the configuration";
+    case FaultKind::change_client: return "an operator adds, rotates or revokes a client";
+    case FaultKind::leak_keys: return "a thief forges reconfigurations with the keys of ended configurations";
+    case FaultKind::late_attempt: break;
+  }
+  return "a caller repeats a call, and its first attempt arrives late";
+}
+
+}  // namespace breakwater::sim

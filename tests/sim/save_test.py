@@ -1,0 +1,145 @@
+"""From a seed to a scenario and back: `sim --save`, `scenario shrink`, and how the simulator plays a scenario.
+
+BREAKWATER_SEEDS=N tries N seeds of each profile.
+"""
+import json
+import os
+import pathlib
+import subprocess
+import tempfile
+import unittest
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+PROGRAM = os.path.abspath(os.environ.get("BREAKWATER_PROGRAM", ROOT / "build/release/breakwater"))
+SEEDS = int(os.environ.get("BREAKWATER_SEEDS", "2"))
+PROFILES = {"pbft": ("mixed", "calm", "brutal", "colluders", "twins", "costly", "changes", "reconfig", "retries"),
+            "raft": ("mixed", "brutal", "twins", "changes", "retries")}
+SPLIT_BRAIN = """# A quorum of two is too small.
+slots = 12
+[simulator]
+weakened_quorum = 2
+duplicate_percent = 10
+[[rule]]
+message = "commit"
+action = "duplicate"
+[[step]]
+at_slot = 2
+action = "restart"
+replica = 3
+[[step]]
+at_slot = 3
+action = "partition"
+groups = [[0, 1], [2, 3]]
+"""
+
+
+def step(trigger, action, more=""):
+    return f"[[step]]\n{trigger}\naction = '{action}'\n{more}\n"
+
+
+class InFolder(unittest.TestCase):
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.file = self.folder / "x.toml"
+
+    def breakwater(self, *words):
+        return subprocess.run([PROGRAM, *map(str, words)], cwd=self.folder, capture_output=True, text=True, timeout=600)
+
+    def report(self, *words):
+        done = self.breakwater(*words, "--json")
+        self.assertIn(done.returncode, (0, 1), done.stderr)
+        return json.loads(done.stdout)
+
+    def play(self, text, *flags):
+        self.file.write_text(text, encoding="utf-8")
+        return self.report("scenario", "run", "x.toml", *flags)
+
+
+class Save(InFolder):
+    def test_a_saved_seed_sends_the_same_messages(self):
+        for engine, profiles in PROFILES.items():
+            for profile, seed in ((profile, seed) for profile in profiles for seed in range(1, SEEDS + 1)):
+                with self.subTest(engine=engine, profile=profile, seed=seed):
+                    size = [] if profile == "reconfig" else ["--replicas", "mixed"]
+                    seeded = self.report("sim", "--engine", engine, "--profile", profile, *size, "--commands", 30,
+                                         "--seed", seed * 37, "--save", "x.toml")
+                    played = self.report("scenario", "run", "x.toml")
+                    if seeded["violations"]:  # twins under Raft; the scenario goes on to the audit
+                        self.assertEqual(played["violation"]["detail"], seeded["violations"][0]["detail"])
+                    else:
+                        self.assertEqual(played["trace_hash"], seeded["trace_hash"])
+                        self.assertTrue(played["as_expected"], played["differences"])
+
+    def test_a_violation_names_the_command_that_saves_it_and_shrinks(self):
+        found = self.breakwater("sim", "--engine", "raft", "--byzantine", "0=equivocate", "--commands", 30,
+                                "--seeds", "1..1")
+        command = found.stdout.split("save it as a scenario: breakwater ")[1].splitlines()[0].split()
+        self.assertEqual(self.breakwater(*command).returncode, 1)
+        self.assertEqual(self.breakwater("scenario", "run", command[-1]).returncode, 1)
+        self.assertLessEqual(self.report("scenario", "shrink", command[-1])["steps"], 10)
+        self.assertFalse(self.report("scenario", "run", command[-1])["safe"])
+
+    def test_a_plan_is_printed_in_words(self):
+        text = self.breakwater("sim", "--profile", "twins", "--commands", 5, "--seed", 20001).stdout
+        self.assertIn("the network splits into [", text)
+        self.assertNotRegex(text, r"\d{7}")
+
+
+class Shrink(InFolder):
+    def test_only_the_cause_stays_and_the_original_is_kept(self):
+        before = self.play(SPLIT_BRAIN)
+        shrunk = self.report("scenario", "shrink", "x.toml")
+        self.assertEqual((shrunk["rules"], shrunk["steps"]), (0, 0))
+        self.assertEqual((self.folder / shrunk["original"]).read_text(encoding="utf-8"), SPLIT_BRAIN)
+        self.assertNotIn("duplicate", self.file.read_text(encoding="utf-8"))
+        after = self.report("scenario", "run", "x.toml")
+        self.assertEqual((after["safe"], after["violation"]["property"]), (False, before["violation"]["property"]))
+        self.assertEqual(self.report("scenario", "shrink", "x.toml")["original"], "x.toml.orig2")
+
+    def test_a_stopped_group_keeps_its_own_cause(self):
+        text = "slots = 4\n" + step("at_slot = 1", "crash", "replica = [1, 2]") + step("", "restart", "replica = 1") \
+            + step("", "crash", "replica = 3")
+        self.assertFalse(self.play(text)["live"])
+        self.report("scenario", "shrink", "x.toml", "--out", "y.toml")
+        self.assertEqual(self.file.read_text(encoding="utf-8"), text)
+        self.assertEqual([each["step"][-9:] for each in self.report("scenario", "run", "y.toml")["steps"]],
+                         ["2 crashes", "3 crashes"])
+
+    def test_a_file_that_does_not_fail_stays(self):
+        self.play("slots = 2")
+        self.assertEqual(self.breakwater("scenario", "shrink", "x.toml").returncode, 1)
+        self.assertEqual(list(self.folder.iterdir()), [self.file])
+
+
+class Play(InFolder):
+    def test_a_step_comes_exactly_after_its_slot(self):
+        for engine, majority in (("pbft", "[0, 1]"), ("raft", "[0, 1, 2]")):
+            for slot in (3, 4, 5):
+                with self.subTest(engine, slot=slot):
+                    played = self.play(f"engine = '{engine}'\n" + step(f"at_slot = {slot}", "crash", f"replica = {majority}"))
+                    self.assertEqual((played["stalled_at"], played["safe"], played["live"]), (slot, True, False))
+
+    def test_replica_0_leads_first_under_raft(self):
+        for seed in (1, 2, 3):
+            played = self.play("engine = 'raft'\nreplicas = 5\n[[rule]]\nfrom = 0\nmessage = 'append-entries'\n"
+                               "term = 1\naction = 'duplicate'", "--seed", seed)
+            self.assertEqual((played["as_expected"], played["view"]), (True, 1))
+
+    def test_what_never_happens_is_not_as_expected(self):
+        for text in ("[[rule]]\nview = 7\naction = 'drop'", step("at_view = 7", "heal")):
+            played = self.play(text)
+            self.assertEqual((played["safe"], played["live"], played["as_expected"]), (True, True, False))
+
+    def test_a_strategy_begins_and_ends_in_mid_run(self):
+        silent = "byzantine = [0, 1]\n" + step("at_slot = 4", "strategy", "replica = [0, 1]\nname = 'silent'")
+        self.assertEqual(self.play(silent)["stalled_at"], 4)
+        self.assertTrue(self.play(silent + step("after_ms = 500", "strategy", "replica = [0, 1]\nname = 'none'"))["live"])
+
+    def test_a_twin_goes_on_from_a_copy_of_the_store(self):
+        crashes = step("", "crash", "replica = [2, 3]")
+        self.assertFalse(self.play("byzantine = [3]\n" + step("at_slot = 4", "heal") + crashes)["live"])
+        self.assertTrue(self.play("byzantine = [3]\n" + step("at_slot = 4", "twin", "replica = 3") + crashes)["live"])
+
+
+if __name__ == "__main__":
+    unittest.main()
