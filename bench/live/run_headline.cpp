@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <csignal>
 #include <future>
 
 #include "app/admin/interrupts.hpp"
@@ -14,10 +15,21 @@ namespace breakwater {
 
 namespace {
 
-// A fresh group with its clients. It is idle between its turns.
+// A fresh group with its clients. It is suspended between its turns, because an idle group still takes some
+// processor time. A replica does not count the ticks that it misses, so no timeout fires.
 struct GroupInRound {
   GroupInRound(const ClusterDir& cluster, const BenchTiming& timing)
-      : group(cluster), load(cluster, load_options({}, timing)), meter(group.cluster(), load, group.processes()) {}
+      : group(cluster), load(cluster, load_options({}, timing)), meter(group.cluster(), load, group.processes()) {
+    signal_all(SIGSTOP);
+  }
+  void take_turn(bench::Measurement& measured, const BenchTiming& timing) {
+    signal_all(SIGCONT);
+    meter.measure(measured, timing);
+    signal_all(SIGSTOP);
+  }
+  void signal_all(int number) const {
+    for (const auto& [id, pid] : group.processes()) ::kill(pid, number);
+  }
 
   LiveGroup group;
   BenchLoad load;
@@ -76,7 +88,7 @@ std::vector<bench::Measurement> with_round(std::vector<bench::Measurement> cases
       const auto measured = std::ranges::find(cases, wanted, &bench::Measurement::bench_case);
       if (measured == cases.end()) continue;
       progress(fmt::format("{} with {} in flight", wanted.kind.name(), load));
-      groups[i]->meter.measure(*measured, turn);
+      groups[i]->take_turn(*measured, turn);
     }
   }
   return cases;
