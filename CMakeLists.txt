@@ -119,16 +119,21 @@ foreach(schema ${schemas})
   target_sources(bw_codec PRIVATE ${header})
 endforeach()
 
-# The dashboard's files become part of the program.
+# The files after `function` become part of the program.
+function(breakwater_embed part header function)
+  set(out ${generated}/${part}_files.cpp)
+  add_custom_command(OUTPUT ${out}
+                     COMMAND ${CMAKE_COMMAND} "-DFILES=${ARGN}" -DOUT=${out} -DHEADER=${header} -DFUNCTION=${function}
+                             -P ${PROJECT_SOURCE_DIR}/scripts/cmake/embed.cmake
+                     DEPENDS ${ARGN} scripts/cmake/embed.cmake VERBATIM)
+  target_sources(bw_${part} PRIVATE ${out})
+  set_source_files_properties(${out} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON COMPILE_OPTIONS -Wno-overlength-strings)
+endfunction()
 file(GLOB web CONFIGURE_DEPENDS app/gateway/web/* app/gateway/api/*.json)
 list(APPEND web ${DYGRAPHS}/dygraph.min.js ${DYGRAPHS}/dygraph.min.css)
-add_custom_command(OUTPUT ${generated}/web.cpp
-                   COMMAND ${CMAKE_COMMAND} "-DFILES=${web}" -DOUT=${generated}/web.cpp
-                           -P ${PROJECT_SOURCE_DIR}/scripts/cmake/embed.cmake
-                   DEPENDS ${web} scripts/cmake/embed.cmake VERBATIM)
-target_sources(bw_gateway PRIVATE ${generated}/web.cpp)
-set_source_files_properties(${generated}/web.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON
-                            COMPILE_OPTIONS -Wno-overlength-strings)
+breakwater_embed(gateway app/gateway/dashboard/page.hpp gateway::dashboard_files ${web})
+file(GLOB fault_models CONFIGURE_DEPENDS app/scenario/fault_models/*.toml)
+breakwater_embed(lab app/scenario/fault_model_files.hpp fault_model_files ${fault_models})
 
 add_custom_target(bw_version BYPRODUCTS ${generated}/version.cpp VERBATIM
                   COMMAND ${CMAKE_COMMAND} -DVERSION=${PROJECT_VERSION} -DSOURCE=${PROJECT_SOURCE_DIR}

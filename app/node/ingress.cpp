@@ -49,6 +49,7 @@ void Node::on_hint(const Principal& principal, const Hint& hint, const ClientRou
 }
 
 void Node::on_arrival(const Principal& principal, ByteView frame, ClientRoute route) {
+  if (awaits_faults_ && principal.is_replica) return;
   if (const std::optional<Hint> hint = decode_hint_frame(frame)) return on_hint(principal, *hint, route);
   // The others cannot know that this member has not reached the reconfiguration yet, so their votes get no penalty.
   if (principal.is_replica && !votes() && !is_chain_frame(frame) && !is_transfer_frame(frame)) return;
@@ -74,7 +75,7 @@ void Node::on_replica_frame(ReplicaId from, ByteView frame) {
   if (!message) return replica_.count_rejected(message.error());
   // A liar's own lies come back to it. They are not in its store, but that does not make the store an old copy.
   const bool is_own = (*message)->sender() == parts_.self;
-  if (is_own && votes() && !parts_.host.byzantine().empty()) return replica_.count_rejected(RejectReason::from_self);
+  if (is_own && votes() && parts_.host.may_have_lied()) return replica_.count_rejected(RejectReason::from_self);
   if (bootstrap_) {
     if ((*message)->sender() == from) bootstrap_->heard(**message);
     return;
@@ -83,10 +84,7 @@ void Node::on_replica_frame(ReplicaId from, ByteView frame) {
   parts_.metrics.note_vote(from, **message);  // the engine admits no vote that comes after the decision
   const std::expected<MessagePtr, RejectReason> admitted = replica_.admit(*message, from);
   if (!admitted) return replica_.count_rejected(admitted.error());
-  if ((*message)->sender() == from) {
-    parts_.metrics.note_proposal(**message);
-    trace_buffer_.tracer().heard(**message);
-  }
+  if ((*message)->sender() == from) parts_.metrics.note_proposal(**message);
   submit(Principal::of(from), *admitted, frame.size());
 }
 
@@ -118,6 +116,7 @@ void Node::on_client_frame(const FromClient& from, ByteView frame) {
     return on_status_query(from, *query);
   }
   if (const auto* faults = std::get_if<SetLinkFaults>(&*decoded)) return on_set_link_faults(from, *faults);
+  if (const auto* faults = std::get_if<SetFaults>(&*decoded)) return on_set_faults(from, *faults);
   submit(Principal::of(from.client), std::move(std::get<RequestPtr>(*decoded)), frame.size());
 }
 
@@ -125,7 +124,7 @@ std::optional<RejectReason> Node::refusal_of(const FromClient& from, const Reque
   if (request.client != from.client) return RejectReason::sender_mismatch;
   // Record the route even if the request is already pending, because the client may have reconnected.
   parts_.host.routes().asked(from.client, request.number, from.route);
-  if (bootstrap_) return RejectReason::overloaded;  // the client asks again
+  if (bootstrap_ || awaits_faults_) return RejectReason::overloaded;  // the client asks again
   return replica_.admit(request);
 }
 
@@ -185,11 +184,21 @@ void Node::count_throttled(std::size_t dropped) {
   for (std::size_t i = 0; i < dropped; ++i) replica_.count_rejected(RejectReason::throttled);
 }
 
+bool Node::may_inject_faults(ClientId client) const {
+  return parts_.cluster.fault_injection && parts_.host.has_role(client, ClientRole::operator_role);
+}
+
 // A status report confirms the change.
+void Node::on_set_faults(const FromClient& from, const SetFaults& faults) {
+  if (!may_inject_faults(from.client)) return replica_.count_rejected(RejectReason::not_permitted);
+  if (const auto done = parts_.host.set_faults(faults); !done) return replica_.count_rejected(done.error());
+  if (faults.scenario) awaits_faults_ = false;
+  report_.reset();
+  on_status_query(from, StatusQuery{false});
+}
+
 void Node::on_set_link_faults(const FromClient& from, const SetLinkFaults& faults) {
-  if (!parts_.cluster.fault_injection || !parts_.host.has_role(from.client, ClientRole::operator_role)) {
-    return replica_.count_rejected(RejectReason::not_permitted);
-  }
+  if (!may_inject_faults(from.client)) return replica_.count_rejected(RejectReason::not_permitted);
   if (LinkFaults& links = parts_.host.links(); links.set(faults)) {
     parts_.log.warn("*** FAULT INJECTION: cut links to [{}], slow or lossy links to [{}]{} ***",
                     listed(links.peers(true)), listed(links.peers(false)),

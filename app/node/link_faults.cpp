@@ -48,8 +48,23 @@ void LinkFaults::release(Clock::time_point now, const Send& send) {
   }
 }
 
+void LinkFaults::delay(ReplicaId to, ByteView frame, Clock::time_point due) {
+  if (!delayed_.empty() && delayed_bytes_ + frame.size() > kMaxHeldBytes) return;
+  delayed_.emplace(due, std::pair(to, Bytes(frame.begin(), frame.end())));
+  delayed_bytes_ += frame.size();
+}
+
+void LinkFaults::release_delayed(Clock::time_point now, const Send& send) {
+  for (; !delayed_.empty() && delayed_.begin()->first <= now; delayed_.erase(delayed_.begin())) {
+    const auto& [to, frame] = delayed_.begin()->second;
+    delayed_bytes_ -= frame.size();
+    send(to, frame);
+  }
+}
+
 LinkFaults::Clock::time_point LinkFaults::due() const {
   Clock::time_point first = std::min(clients_[0].due(), clients_[1].due());
+  if (!delayed_.empty()) first = std::min(first, delayed_.begin()->first);
   for (const auto& [peer, queue] : peers_) first = std::min(first, queue.due());
   return first;
 }

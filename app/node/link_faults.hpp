@@ -26,10 +26,17 @@ class LinkFaults {
 
   // Changes the named links. Returns false if they had these faults already.
   bool set(const SetLinkFaults& faults);
+  // A new configuration has no twins.
   void keep_only(const Quorums& members) {
     std::erase_if(peers_, [&](const auto& peer) { return !members.has(peer.first); });
+    twins.clear();
   }
-  bool is_cut(ReplicaId peer) const { return peers_.contains(peer) && peers_.at(peer).fault.is_cut(); }
+  std::map<ReplicaId, std::uint16_t> twins;  // as in SetFaults
+  // The two processes of a peer cannot be told apart. So this replica hears them unless both links are cut.
+  bool is_cut(ReplicaId peer) const {
+    const bool reaches_twin = twins.contains(peer) && !is_cut(kFirstTwin.plus(peer.value));
+    return peers_.contains(peer) && peers_.at(peer).fault.is_cut() && !reaches_twin;
+  }
   bool is_faulty(ReplicaId peer) const { return peers_.contains(peer) && peers_.at(peer).is_faulty(); }
   bool is_faulty(Direction direction) const { return clients_[std::to_underlying(direction)].is_faulty(); }
   std::set<ReplicaId> peers(bool cut) const;  // those that are cut off, or else those whose link is slow or lossy
@@ -40,6 +47,9 @@ class LinkFaults {
     hold(clients_[std::to_underlying(direction)], client, frame, now);
   }
   void release(Clock::time_point now, const Send& send);
+  // Holds one frame back until `due`, while later frames overtake it. release_delayed() hands it out.
+  void delay(ReplicaId to, ByteView frame, Clock::time_point due);
+  void release_delayed(Clock::time_point now, const Send& send);
   void release(Direction direction, Clock::time_point now, const ClientSend& send) {
     clients_[std::to_underlying(direction)].release(now, send);
   }
@@ -68,6 +78,8 @@ class LinkFaults {
 
   std::map<ReplicaId, DelayQueue> peers_;
   std::array<DelayQueue, 2> clients_;
+  std::multimap<Clock::time_point, std::pair<ReplicaId, Bytes>> delayed_;
+  std::size_t delayed_bytes_ = 0;
   Random random_;
 };
 

@@ -35,11 +35,21 @@ ReplicaId NetSender::learner_at(const FromClient& from) {
 void NetSender::send(std::optional<ReplicaId> to, const MessagePtr& message) {
   if (on_send) on_send(*message);
   const Bytes frame = adapter_->encode(*message);
-  if (to) return send_frame(*to, frame);
-  for (const ReplicaId peer : peers_) send_frame(peer, frame);
+  if (to) return send_by_rules(*to, *message, frame);
+  for (const ReplicaId peer : peers_) send_by_rules(peer, *message, frame);
+}
+
+void NetSender::send_by_rules(ReplicaId to, const Message& message, ByteView frame) {
+  const adversary::Delivery delivery = faults_ == nullptr ? adversary::Delivery{} : faults_->delivery(to, message);
+  if (on_transmit && to < kFirstLearner) on_transmit(to, message, delivery);
+  for (std::uint32_t copy = 0; copy < delivery.copies; ++copy) {
+    if (delivery.delay_ms == 0) send_frame(to, frame);
+    else links_.delay(to, frame, clocks_.steady() + std::chrono::milliseconds(delivery.delay_ms));
+  }
 }
 
 void NetSender::release(LinkFaults::Clock::time_point until) {
+  links_.release_delayed(until, [this](ReplicaId to, ByteView frame) { send_frame(to, frame); });
   links_.release(until, [this](ReplicaId to, ByteView frame) { transport_->send(to, frame); });
   links_.release(LinkFaults::Direction::to_clients, until,
                  [this](const FromClient& client, ByteView frame) { transport_->reply(client.route, frame); });
@@ -51,6 +61,7 @@ void NetSender::send_frame(const ClientRoute& route, ByteView frame) {
 }
 
 void NetSender::send_frame(ReplicaId to, ByteView frame) {
+  if (links_.twins.contains(to)) send_frame(kFirstTwin.plus(to.value), frame);
   bytes_sent_ += frame.size();
   if (links_.is_faulty(to)) return links_.hold(to, frame, clocks_.steady());
   if (to < kFirstLearner) return transport_->send(to, frame);

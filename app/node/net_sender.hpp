@@ -16,9 +16,11 @@ namespace breakwater {
 // except `peers` must outlive their use. One thread.
 class NetSender final : public MessageSender {
  public:
-  NetSender(const ClientRoutes& routes, LinkFaults& links, Clocks clocks)
-      : routes_(routes), links_(links), clocks_(clocks) {}
+  // `faults` is null without fault injection.
+  NetSender(const ClientRoutes& routes, LinkFaults& links, adversary::ReplicaFaults* faults, Clocks clocks)
+      : routes_(routes), links_(links), faults_(faults), clocks_(clocks) {}
   std::function<void(const Message&)> on_send;
+  std::function<void(ReplicaId to, const Message&, const adversary::Delivery&)> on_transmit;  // for each receiver
   // Call it before any other function, and for each new adapter. `peers`: every other replica of the group.
   void connect(ReplicaTransport& transport, const EngineAdapter& adapter, std::vector<ReplicaId> peers);
   // Returns an id that no member has. A message to it goes to this connection at the clients' listener.
@@ -38,10 +40,13 @@ class NetSender final : public MessageSender {
   void release(LinkFaults::Clock::time_point until);
 
  private:
+  void send_by_rules(ReplicaId to, const Message& message, ByteView frame);
+
   ReplicaTransport* transport_ = nullptr;
   const ClientRoutes& routes_;
   const EngineAdapter* adapter_ = nullptr;
   LinkFaults& links_;
+  adversary::ReplicaFaults* faults_;
   Clocks clocks_;
   std::vector<ReplicaId> peers_;
   std::map<ClientId, std::vector<ReplicaId>> learners_;  // by key; the most recently heard comes last

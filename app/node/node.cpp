@@ -32,6 +32,11 @@ constexpr auto kSilenceTimeout = std::chrono::seconds(3);
 constexpr auto kHealthCheckInterval = std::chrono::milliseconds(100);
 constexpr std::uint64_t kWaitingReportMs = 10'000;  // between log lines while the replica waits to begin
 
+std::filesystem::path trace_file_of(const NodeParts& parts) {
+  if (!parts.cluster.fault_injection) return {};
+  return parts.cluster_file.parent_path() / fmt::format("replica-{}", parts.self.value) / TraceBuffer::kFileName;
+}
+
 std::string lost_store_advice(const NodeParts& parts) {
   return "run: " + rejoin_command(parts.store.where(), parts.self);
 }
@@ -45,7 +50,7 @@ Node::Node(NodeParts parts)
       chain_service_(
           {parts_.reconfigurator, parts_.host, parts_.cluster, parts_.cluster_file, parts_.clocks, parts_.log}),
       events_(parts_.log),
-      trace_buffer_(parts_.self, parts_.clocks, parts_.machine) {
+      trace_buffer_(parts_.self, parts_.clocks, parts_.machine, trace_file_of(parts_)) {
   parts_.host.before_reconfigure = [this] {
     transport().watch(-1);
     pool_.reset();
@@ -56,6 +61,11 @@ Node::Node(NodeParts parts)
   parts_.host.message_sender().on_send = [this](const Message& message) {
     parts_.metrics.note_proposal(message);
     trace_buffer_.tracer().sent(message);
+  };
+  parts_.host.message_sender().on_transmit = [this](ReplicaId to, const Message& message, const auto& delivery) {
+    events::MessageTracer& tracer = trace_buffer_.tracer().messages();
+    tracer.sent(to, message, delivery);
+    if (delivery.copies > 0 && parts_.host.links().is_cut(to)) tracer.lost(to, message, "the link is cut");
   };
   if (!health_listener_.is_open())
     parts_.log.warn("another process has this one's health socket; 'breakwater health' gets no answer");
@@ -91,6 +101,7 @@ void Node::enter_configuration() {
 }
 
 void Node::watch_replica() {
+  trace_buffer_.tracer().watch(replica_);
   replica_.on_execute = [this](const Committed& slot, const std::vector<Application::Answer>& answers) {
     for (const Application::Answer& a : answers) {
       admission_queue_.charge(Principal::of(a.request->client), a.work * kNanosecondsPerWork);
@@ -124,7 +135,14 @@ void Node::watch_replica() {
 std::expected<int, ConfigError> Node::run() {
   const auto start = start_phase_of(parts_.store);
   if (!start) return stop_after(start.error());
-  if (*start != StartPhase::begun && votes() && parts_.host.latest().number == 1) {
+  if (parts_.host.is_controlled()) {
+    for (; awaits_faults_; take_input()) {
+      if (parts_.stop_signal()) return 0;
+      next_tick_ = parts_.clocks.steady() + tick_length_;
+      report_.reset();
+    }
+    if (auto begun = begin_controlled(*start); !begun) return stop_after(begun.error());
+  } else if (*start != StartPhase::begun && votes() && parts_.host.latest().number == 1) {
     bootstrap_.emplace(Bootstrap::Parts{parts_.self, quorums_, parts_.cluster.protocol, parts_.store,
                                         parts_.host.adapter(), parts_.host.message_sender(), lost_store_advice(parts_)},
                        *start == StartPhase::joined);
@@ -135,6 +153,21 @@ std::expected<int, ConfigError> Node::run() {
   report_to_systemd("STOPPING=1");
   chain_service_.save();
   return code;
+}
+
+// The scenario knows why a store is empty: the group is new, or a Byzantine replica has amnesia. As in the simulator,
+// the election timer of a new group's first member ends at once, so that a scenario knows who leads.
+std::expected<void, StoreError> Node::begin_controlled(StartPhase phase) {
+  if (phase == StartPhase::begun) return {};
+  if (auto joined = mark_joined(parts_.store); !joined) return joined;
+  if (auto begun = mark_begun(parts_.store); !begun) return begun;
+  const Configuration& first = parts_.host.latest();
+  if (!first.kind().needs_a_leader || parts_.self != first.first) return {};
+  for (std::uint64_t left = 2 * first.protocol.ticks(first.protocol.election_timeout_ms);
+       left > 0 && replica_.status().role == first.kind().following_role; --left) {
+    parts_.reconfigurator.tick(parts_.clocks.wall_time());
+  }
+  return {};
 }
 
 std::expected<int, ConfigError> Node::run_until_stopped() {

@@ -52,6 +52,7 @@ class Node {
   ~Node() {
     parts_.host.before_reconfigure = parts_.host.after_reconfigure = nullptr;
     parts_.host.message_sender().on_send = nullptr;
+    parts_.host.message_sender().on_transmit = nullptr;
   }
 
   // Runs until SIGTERM or SIGINT, or until the replica has left its group, then returns 0. Logs a durability failure
@@ -79,7 +80,9 @@ class Node {
   bool handle_chain_frame(ReplicaId from, const Message& message);
   void on_client_frame(const FromClient& from, ByteView frame);
   std::optional<RejectReason> refusal_of(const FromClient& from, const RequestHead& request);
+  bool may_inject_faults(ClientId client) const;
   void on_set_link_faults(const FromClient& from, const SetLinkFaults& faults);
+  void on_set_faults(const FromClient& from, const SetFaults& faults);
   void on_status_query(const FromClient& from, const StatusQuery& query);
   StatusReport& report_of_this_tick(bool with_state_digest);
   StatusReport& recent_report_with_digest();
@@ -98,6 +101,7 @@ class Node {
   void load_evidence();
   void enter_configuration();
   std::expected<int, ConfigError> run_until_stopped();
+  std::expected<void, StoreError> begin_controlled(StartPhase phase);
   bool votes() const { return parts_.reconfigurator.member_role() == MemberRole::votes; }
   ReplicaTransport& transport() const { return parts_.host.transport(); }
 
@@ -124,8 +128,9 @@ class Node {
   Clock::duration tick_length_;
   Clock::time_point next_tick_;
   std::uint32_t drain_rounds_ = 0;
-  std::optional<Bootstrap> bootstrap_;  // while the replica may not vote yet
-  std::uint64_t ticks_waited_ = 0;      // spent waiting to begin
+  std::optional<Bootstrap> bootstrap_;                // while the replica may not vote yet
+  std::uint64_t ticks_waited_ = 0;                    // spent waiting to begin
+  bool awaits_faults_ = parts_.host.is_controlled();  // until then, it hears only an operator
   EventLog events_;
   TraceBuffer trace_buffer_;
   StateComparison states_{[this] { return replica_.state_digest(); }};

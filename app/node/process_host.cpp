@@ -11,7 +11,13 @@
 namespace breakwater {
 
 ProcessHost::ProcessHost(const ClusterConfig& cluster, Options options, spdlog::logger& log)
-    : cluster_(cluster), options_(std::move(options)), log_(log), group_(cluster.roster()), clients_(cluster.clients) {}
+    : cluster_(cluster),
+      options_(std::move(options)),
+      log_(log),
+      group_(cluster.roster()),
+      clients_(cluster.clients),
+      faults_(cluster.fault_injection ? std::make_unique<adversary::ReplicaFaults>(options_.self) : nullptr),
+      strategy_(options_.byzantine.value_or("")) {}
 
 std::expected<EngineParts, std::string> ProcessHost::make_parts(const Assignment& assignment) {
   if (before_reconfigure) before_reconfigure();
@@ -36,16 +42,15 @@ std::expected<EngineParts, std::string> ProcessHost::make_parts(const Assignment
   adapter_.reset();
   roster_.emplace(assignment.chain_entry.roster(group_));
   adapter_ = make_engine_adapter(cluster_, assignment.chain_entry, options_.self, assignment.keys.seed, *roster_);
+  if (options_.is_controlled) adapter_->assume_new_group();
   std::vector<ReplicaId> peers;
   for (const auto& [id, peer] : transport_config().peers) peers.push_back(id);
   sender_.connect(*transport_, *adapter_, std::move(peers));
   EngineParts engine_parts{*roster_, adapter_->factory(), adapter_->reply_signer(), adapter_->slot_checker()};
-  strategy_.reset();
-  if (const auto strategy = parse_strategy(latest.configuration, options_.byzantine.value_or(""))) {
-    strategy_ = *strategy;
-    strategy_->tick_ms = latest.configuration.protocol.tick_ms;
+  if (faults_) {
+    apply_strategy();
     engine_parts.decorate = [this](std::unique_ptr<Engine> correct) {
-      return adapter_->corrupt(std::move(correct), *strategy_);
+      return adapter_->corrupt(std::move(correct), *faults_);
     };
   }
 
@@ -99,6 +104,10 @@ ReplicaTransportConfig ProcessHost::transport_config() const {
   }
   for (const Member& leaver : leavers_) {
     config.peers[leaver.id] = {tcp_endpoint(leaver.host, leaver.client_port), leaver.curve_key, true};
+  }
+  for (const auto& [id, port] : links_.twins) {
+    const Member& peer = latest_.configuration.replicas.at(id);
+    config.peers[kFirstTwin.plus(id.value)] = {tcp_endpoint(peer.host, port), peer.curve_key};
   }
   config.clients = admitted();
   config.limits = cluster_.limits;

@@ -24,6 +24,7 @@ class ProcessHost final : public ReplicaHost {
     std::uint32_t latest_rules;
     std::filesystem::path data_dir;
     Clocks clocks;
+    bool is_controlled = false;  // see ReplicaOptions
   };
   ProcessHost(const ClusterConfig& cluster, Options options, spdlog::logger& log);
 
@@ -46,7 +47,18 @@ class ProcessHost final : public ReplicaHost {
   ClientRoutes& routes() { return routes_; }
   LinkFaults& links() { return links_; }
   const std::optional<Member>& address() const { return address_; }
-  std::string byzantine() const { return strategy_ ? strategy_->text : ""; }
+
+  // The sender for the replica. Only with fault injection is it a wrapper around message_sender().
+  MessageSender& replica_sender() { return byzantine_sender_ ? *byzantine_sender_ : sender_; }
+  // The caller guarantees that the cluster allows fault injection. A refused request changes nothing, and neither does
+  // a repeated one.
+  std::expected<void, RejectReason> set_faults(const SetFaults& faults);
+  bool is_controlled() const { return options_.is_controlled; }
+  std::string byzantine() const { return faults_ && faults_->strategy() ? faults_->strategy()->text : ""; }
+  // True once this process has had a strategy, or a scenario has called it Byzantine.
+  bool may_have_lied() const { return may_have_lied_; }
+  // How often each rule of the scenario has fired here.
+  std::vector<std::uint64_t> fired() const { return faults_ ? faults_->fired() : std::vector<std::uint64_t>(); }
 
   // Called before the adapter is replaced, and after.
   std::function<void()> before_reconfigure, after_reconfigure;
@@ -55,6 +67,7 @@ class ProcessHost final : public ReplicaHost {
   ReplicaTransportConfig transport_config() const;
   std::map<ClientId, CurvePublicKey> admitted() const;
   std::expected<void, std::string> connect(ByteView final_frame);
+  void apply_strategy();
   void announce(const Assignment& assignment, std::optional<MemberRole> before, bool has_reconfigured) const;
 
   const ClusterConfig& cluster_;
@@ -72,12 +85,16 @@ class ProcessHost final : public ReplicaHost {
   std::optional<Member> address_;  // where it listens
   std::optional<Roster> roster_;
   std::unique_ptr<EngineAdapter> adapter_;
-  std::optional<adversary::Strategy> strategy_;
+
+  const std::unique_ptr<adversary::ReplicaFaults> faults_;  // null without fault injection
+  std::string strategy_, scenario_;                         // as they were last set
+  bool may_have_lied_ = false;
 
   std::unique_ptr<ReplicaTransport> transport_;
   ClientRoutes routes_;
   LinkFaults links_{random_u64()};
-  NetSender sender_{routes_, links_, options_.clocks};
+  NetSender sender_{routes_, links_, faults_.get(), options_.clocks};
+  const std::unique_ptr<MessageSender> byzantine_sender_ = faults_ ? faults_->decorate(sender_) : nullptr;
 };
 
 }  // namespace breakwater

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <signal.h>
+#include <sys/prctl.h>
 
 #include <algorithm>
 
@@ -32,21 +33,17 @@ struct Inputs {
   const ReplicaOptions& options;
   ClusterConfig cluster;
   std::filesystem::path data_dir;  // replica-N/
-  std::optional<adversary::Strategy> strategy;
 };
 
-std::expected<std::optional<adversary::Strategy>, ConfigError> read_strategy(const ReplicaOptions& options,
-                                                                             const ClusterConfig& cluster) {
-  if (!options.byzantine) return std::nullopt;
-  if (!cluster.fault_injection) {
-    return fault(fmt::format(
-        "--byzantine needs fault_injection = true in {}; make such a cluster with 'breakwater init --fault-injection'",
-        (options.cluster / "cluster.toml").string()));
+std::optional<ConfigError> check_faults(const ReplicaOptions& options, const ClusterConfig& cluster) {
+  if ((options.byzantine || options.is_controlled) && !cluster.fault_injection) {
+    return ConfigError{fmt::format(
+        "{} needs fault_injection = true in {}; make such a cluster with 'breakwater init --fault-injection'",
+        options.byzantine ? "--byzantine" : "--controlled", (options.cluster / "cluster.toml").string())};
   }
-  auto strategy = parse_strategy(cluster, *options.byzantine);
-  if (!strategy) return fault("--byzantine: " + strategy.error());
-  strategy->tick_ms = cluster.protocol.tick_ms;
-  return std::move(*strategy);
+  if (!options.byzantine) return std::nullopt;
+  const auto strategy = parse_strategy(cluster, *options.byzantine);
+  return strategy ? std::nullopt : std::optional(ConfigError{"--byzantine: " + strategy.error()});
 }
 
 // The reconfigurator checks the keys fully. These checks need no store, so they run before a store is created.
@@ -72,9 +69,8 @@ std::expected<Inputs, ConfigError> read_inputs(const ReplicaOptions& options) {
   if (!cluster) return std::unexpected(cluster.error());
   const std::filesystem::path data_dir = options.cluster / fmt::format("replica-{}", options.id.value);
   if (auto lack = check_keys(options, *cluster, data_dir)) return std::unexpected(std::move(*lack));
-  auto strategy = read_strategy(options, *cluster);
-  if (!strategy) return std::unexpected(strategy.error());
-  return Inputs{options, std::move(*cluster), data_dir, std::move(*strategy)};
+  if (auto mistake = check_faults(options, *cluster)) return std::unexpected(std::move(*mistake));
+  return Inputs{options, std::move(*cluster), data_dir};
 }
 
 void announce(spdlog::logger& log, const Inputs& in, const ProcessHost& host, const Replica& replica) {
@@ -87,8 +83,8 @@ void announce(spdlog::logger& log, const Inputs& in, const ProcessHost& host, co
            version(), in.options.id.value, host.latest().engine, host.latest().replicas.size(),
            to_hex(in.cluster.cluster.view()).substr(0, 16), host.latest().number, listeners,
            replica.status().view.value, replica.executed().value);
-  if (in.strategy) {
-    log.warn("*** FAULT INJECTION: this replica is Byzantine and plays '{}' ***", in.strategy->text);
+  if (!host.byzantine().empty()) {
+    log.warn("*** FAULT INJECTION: this replica is Byzantine and plays '{}' ***", host.byzantine());
   }
   if (const std::string warning = in.cluster.bench.warning(); !warning.empty()) log.warn("*** {} ***", warning);
 }
@@ -100,15 +96,15 @@ std::expected<int, ConfigError> run_with_store(const Inputs& in, Store& store, S
   if (const auto fresh = refuse_old_copy(in.data_dir / "store", store); !fresh) return fault(fresh.error());
   const std::unique_ptr<StateMachine> machine = options.program.make_service(random_u64());
   KeyFiles keys(in.data_dir);
-  ProcessHost host(in.cluster,
-                   {options.id, options.byzantine, options.program.latest_rules, in.data_dir, options.clocks}, log);
-  const std::unique_ptr<MessageSender> byzantine_sender =
-      in.strategy ? adversary::decorate_sender(host.message_sender(), *in.strategy) : nullptr;
+  ProcessHost host(
+      in.cluster,
+      {options.id, options.byzantine, options.program.latest_rules, in.data_dir, options.clocks, options.is_controlled},
+      log);
   notify_systemd("STATUS=loading its state");
-  const auto reconfigurator = Reconfigurator::recover(
-      {options.id, store, *machine, byzantine_sender ? *byzantine_sender : host.message_sender(), keys, host,
-       options.reader, "run: " + rejoin_command(in.data_dir / "store", options.id)},
-      in.cluster.chain());
+  const auto reconfigurator =
+      Reconfigurator::recover({options.id, store, *machine, host.replica_sender(), keys, host, options.reader,
+                               "run: " + rejoin_command(in.data_dir / "store", options.id)},
+                              in.cluster.chain());
   if (!reconfigurator) return fault(reconfigurator.error().message);
   if (const auto admitted = host.admit((*reconfigurator)->replica().group()); !admitted) return fault(admitted.error());
   if (const auto error = host.transport().listen()) return fault(error->message);
@@ -167,14 +163,16 @@ std::expected<int, ConfigError> run_replica(const ReplicaOptions& options) {
   StopSignals signals;         // before any thread starts
   prefer_throughput();         // also before any thread starts
   ::signal(SIGPIPE, SIG_IGN);  // keep running if the reader of the log exits
+  if (options.is_controlled) ::prctl(PR_SET_PDEATHSIG, SIGTERM);
   const auto in = read_inputs(options);
   if (!in) return std::unexpected(in.error());
-  const std::shared_ptr<spdlog::logger> log = make_log(options.id, in->cluster.log);
+  const LogSettings settings{options.logs_json ? "json" : in->cluster.log.format, in->cluster.log.level};
+  const std::shared_ptr<spdlog::logger> log = make_log(options.id, settings);
 
   wait_for_predecessor(options.cluster, options.id.value);
   auto code = in->cluster.bench.in_memory ? run_in_memory(*in, options, signals, *log)
                                           : run_on_disk(*in, options, signals, *log);
-  if (code || in->cluster.log.format != "json") return code;
+  if (code || settings.format != "json") return code;
   log->critical("{}", code.error().message);  // the caller's line would not be JSON
   return 2;
 }

@@ -18,6 +18,10 @@ struct ReplicaOptions {
   Clocks clocks;
   Program program = this_program();
   std::optional<SecretKeys> reader = {};  // the keys of a client that may read; set for a learner that is not a member
+  // Fault injection: a scenario controls this process. It does nothing until an operator has sent it the rules, it
+  // takes part with an empty store without asking, and it ends with the thread that started it.
+  bool is_controlled = false;
+  bool logs_json = false;  // whatever log_format says
 };
 
 // Runs until SIGTERM or SIGINT; logs to stderr. Returns the exit code: 0 after a clean stop. Errors of the environment

@@ -1,1 +1,185 @@
-#include "faults/scenario/play.hpp"
+#include "app/scenario/live_testbed.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "app/admin/interrupts.hpp"
+#include "app/admin/process/live_group.hpp"
+#include "app/admin/stores/cluster_audit.hpp"
+#include "app/admin/stores/store_files.hpp"
+#include "app/admin/temporary_directory.hpp"
+#include "app/gateway/dashboard/event_buffer.hpp"
+#include "app/scenario/report.hpp"
+#include "booking/fields.hpp"
+#include "core/plural.hpp"
+
+namespace breakwater::scenario {
+
+namespace {
+
+constexpr std::uint64_t kAdvanceMs = 5;
+constexpr std::uint64_t kAnswerMs = 15'000;    // beyond the timeout of a view change
+constexpr std::uint64_t kNoQuorumMs = 1500;    // so long is a group asked that must not answer
+constexpr std::uint64_t kPassProofsMs = 2000;  // as in the simulator
+constexpr std::uint64_t kCatchUpMs = 10'000;
+
+// A decided slot reaches the archive a tick or two later, and the audit reads only the archive.
+bool has_archived_all(const ClusterDir& cluster, const StatusReport& report) {
+  const auto lock = lock_forks();
+  const auto file = StoreFile::open(cluster, report.replica);
+  if (file == nullptr || report.executed.value == 0) return true;
+  const auto key = file->store().last_key(Table::archive);
+  return key && *key && sequence_of_key(**key) >= report.executed;
+}
+
+}  // namespace
+
+LiveTestbed::LiveTestbed(const Scenario& scenario, const std::filesystem::path& dir, bool traces)
+    : scenario_(scenario), group_(scenario, dir, traces) {
+  group_.start_stopped();
+  clients_.add_dir(group_.cluster().dir);
+  start_ = std::chrono::steady_clock::now();
+}
+
+std::uint64_t LiveTestbed::now_ms() const {
+  return std::chrono::floor<std::chrono::milliseconds>(std::chrono::steady_clock::now() - start_).count();
+}
+
+// An answer shows a slot sooner than a status report does.
+bool LiveTestbed::advance(std::uint64_t until_ms) {
+  if (was_interrupted()) throw ExperimentFailed("interrupted");
+  const std::uint64_t now = now_ms();
+  clients_.receive(std::chrono::milliseconds(std::clamp(until_ms, now, now + kAdvanceMs) - now));
+  executed_ = std::max(executed_, clients_.highest_slot());
+  group_.poll();
+  for (const StatusReport* report : group_.reports()) {
+    executed_ = std::max(executed_, report->executed);
+    view_ = std::max(view_, report->view);
+  }
+  return true;
+}
+
+void LiveTestbed::apply(const Step& step) {
+  const booking::Overloaded carry_out{
+      [this](const Crash& crash) {
+        group_.kill(crash.replica);
+        if (on_crash) on_crash(crash.replica);
+      },
+      [this](const Restart& restart) { group_.restart(restart); },
+      [this](const Partition& partition) { group_.partition(partition); },
+      [this](const Heal&) { group_.partition(std::nullopt); },
+      [this](const SetStrategy& set) { group_.set_strategy(set.replica, set.name == "none" ? "" : set.name); },
+      [this](const Twin& twin) {
+        group_.start_twin(twin.replica, clients_.submitted() > 0);
+        clients_.add_dir(group_.twins_dir());
+      },
+      [this](const Recover&) {
+        group_.partition(std::nullopt);
+        group_.start_stopped();
+      },
+      [](const auto&) { throw UserError("only the simulator can play this step; run without --live"); }};
+  std::visit(carry_out, step.action);
+}
+
+// Each replica in turn may get a view to fail in, and the timeout doubles with each.
+std::optional<std::string> LiveTestbed::check_liveness() {
+  const ProtocolSettings& protocol = group_.cluster().config.protocol;
+  const std::uint64_t start = now_ms(), last_view = view_.value + scenario_.options.replicas;
+  for (std::uint64_t since = start; unanswered() > 0;) {
+    const std::uint64_t view_change_ms =
+        std::min<std::uint64_t>(protocol.view_change_timeout_cap_ms,
+                                protocol.view_change_timeout_ms << std::min<std::uint64_t>(view_.value, 8));
+    const bool has_quorum = group_.has_quorum();
+    const std::uint64_t end = since + (has_quorum ? kAnswerMs + view_change_ms : kNoQuorumMs);
+    if (now_ms() >= end) {
+      return fmt::format("{} got no answer in {:.1f} s{}", plural(unanswered(), "command"),
+                         static_cast<double>(now_ms() - start) / 1000,
+                         has_quorum ? "" : "; no quorum of replicas runs and is connected");
+    }
+    const ViewNumber before = view_;
+    advance(end);
+    if (view_ > before && view_.value <= last_view) since = now_ms();
+  }
+  return std::nullopt;
+}
+
+// Lets the correct replicas catch up, and pass on proofs. It ends early when nothing more can come of either.
+void LiveTestbed::settle() {
+  const bool can_catch_up =
+      group_.has_quorum() && !group_.is_partitioned() && scenario_.byzantine.size() <= group_.cluster().quorums().f;
+  for (const std::uint64_t start = now_ms();; advance(now_ms() + kAdvanceMs)) {
+    const std::vector<const StatusReport*> reports = group_.reports();
+    std::set<ReplicaId> convicted;
+    for (const StatusReport* report : reports) convicted.insert(report->suspects.begin(), report->suspects.end());
+    const bool has_proofs =
+        !group_.cluster().config.kind().signs || std::ranges::includes(convicted, scenario_.byzantine);
+    const bool has_caught_up = std::ranges::all_of(reports, [&](const StatusReport* report) {
+      return report->executed == executed_ && has_archived_all(group_.cluster(), *report);
+    });
+    has_converged_ = has_caught_up && std::ranges::all_of(reports, [&](const StatusReport* report) {
+                       return report->view == reports.front()->view;
+                     });
+    const std::uint64_t wait_ms = !has_caught_up && can_catch_up ? kCatchUpMs : kPassProofsMs;
+    if ((has_converged_ && has_proofs) || now_ms() >= start + wait_ms) return;
+  }
+}
+
+audit::Report LiveTestbed::audit() {
+  settle();
+  clients_.stop();
+  group_.stop();
+  const auto lock = lock_forks();
+  return audit_stores(group_.cluster(), [](ReplicaId, audit::Progress) {});
+}
+
+std::optional<Testbed::Violation> LiveTestbed::violation() {
+  const ClusterConfig& config = group_.cluster().config;
+  const bool is_promised = scenario_.byzantine.size() <= (config.kind().signs ? config.quorums().f : 0);
+  const auto lock = lock_forks();
+  if (const auto answer = clients_.answer_without_log(group_.cluster()))
+    return {{std::string(kAnswerWithoutLog), *answer, is_promised}};
+  if (!group_.unexpected_exit().empty()) return {{"unexpected_exit", group_.unexpected_exit(), false}};
+  return std::nullopt;
+}
+
+std::filesystem::path directory_to_keep(const std::filesystem::path& keep) {
+  std::filesystem::path path = std::filesystem::absolute(keep);
+  std::error_code failure;
+  if (std::filesystem::exists(path, failure) && !std::filesystem::is_directory(path, failure))
+    throw UserError(fmt::format("--keep {} is not a directory; name another", keep.string()));
+  if (std::filesystem::exists(path, failure) && !std::filesystem::is_empty(path, failure))
+    throw UserError(
+        fmt::format("--keep {} exists and is not empty; name another directory, or remove it", keep.string()));
+  if (std::filesystem::equivalent(path, ".", failure))
+    throw UserError(fmt::format("--keep {} is the current directory; name a new one", keep.string()));
+  std::filesystem::create_directories(path, failure);
+  if (failure)
+    throw UserError(
+        fmt::format("--keep {} cannot be made: {}; name another directory", keep.string(), failure.message()));
+  return path;
+}
+
+LiveRun play_live(const Scenario& scenario, const LiveOptions& options,
+                  const std::function<void(const std::string&)>& progress) {
+  catch_interrupts();
+  std::optional<TemporaryDirectory> temporary;
+  if (options.keep.empty()) temporary.emplace(make_temporary_directory("scenario"));
+  LiveTestbed testbed(scenario, temporary ? temporary->path() / "cluster" : directory_to_keep(options.keep),
+                      options.with_events);
+  LiveRun run;
+  if (options.with_events)
+    testbed.on_crash = [&](ReplicaId id) { run.events.push_back({"down", gateway::wall_ms(), id}); };
+  run.verdict = play(scenario, testbed, [&](const std::string& line) {
+    if (options.with_events) run.events.push_back({"note", gateway::wall_ms(), std::nullopt, {{"text", line}}});
+    if (progress) progress(line);
+  });
+  if (!options.with_events) return run;
+  for (const std::filesystem::path& dir : std::set{testbed.group().cluster().dir, testbed.group().twins_dir()}) {
+    const ClusterDir cluster{dir, testbed.group().cluster().config};
+    for (const ReplicaId id : cluster.quorums().ids()) read_trace(cluster.replica_dir(id), run.events);
+  }
+  return run;
+}
+
+}  // namespace breakwater::scenario

@@ -177,6 +177,20 @@ std::expected<ClientFrame, RejectReason> read(const wire::client::SetLinkFaults&
   return faults;
 }
 
+std::expected<ClientFrame, RejectReason> read(const wire::client::SetFaults& in) {
+  if (wire::size_of(in.twins()) > kMaxSigners || flatbuffers::GetStringView(in.strategy()).size() > kMaxLongTextBytes)
+    return std::unexpected(RejectReason::oversized);
+  SetFaults faults;
+  if (in.strategy() != nullptr) faults.strategy = in.strategy()->str();
+  if (in.scenario() != nullptr) faults.scenario = in.scenario()->str();
+  for (std::size_t i = 0; i < wire::size_of(in.twins()); ++i) {
+    const wire::client::Twin twin = wire::element(*in.twins(), i);
+    if (twin.peer() >= kFirstTwin.value || twin.port() == 0) return std::unexpected(RejectReason::malformed);
+    faults.twins[ReplicaId(twin.peer())] = twin.port();
+  }
+  return faults;
+}
+
 std::expected<const wire::client::Envelope*, RejectReason> open(const wire::AlignedFrame& frame) {
   return wire::open_envelope<wire::client::Envelope>(frame, wire::client::EnvelopeIdentifier(), kMaxTables);
 }
@@ -207,6 +221,18 @@ Bytes encode_frame(const SetLinkFaults& faults) {
   const auto links_at = builder.CreateVectorOfStructs(links);
   return seal(builder, Kind::SetLinkFaults,
               wire::client::CreateSetLinkFaults(builder, links_at, faults.clients ? &clients : nullptr));
+}
+
+Bytes encode_frame(const SetFaults& faults) {
+  FlatBufferBuilder builder(kTableOverheadBytes);
+  flatbuffers::Offset<flatbuffers::String> strategy, scenario;
+  if (faults.strategy) strategy = builder.CreateString(*faults.strategy);
+  if (faults.scenario) scenario = builder.CreateString(*faults.scenario);
+  std::vector<wire::client::Twin> twins;
+  twins.reserve(faults.twins.size());
+  for (const auto& [peer, port] : faults.twins) twins.emplace_back(static_cast<std::uint16_t>(peer.value), port);
+  const auto twins_at = builder.CreateVectorOfStructs(twins);
+  return seal(builder, Kind::SetFaults, wire::client::CreateSetFaults(builder, strategy, scenario, twins_at));
 }
 
 Bytes encode_frame(const Reply& reply) {
@@ -280,6 +306,7 @@ std::expected<ClientFrame, RejectReason> decode_client_frame(
   }
   if (const auto* query = (*in)->message_as_StatusQuery()) return read(*query);
   if (const auto* faults = (*in)->message_as_SetLinkFaults()) return read(*faults);
+  if (const auto* faults = (*in)->message_as_SetFaults()) return read(*faults);
   return std::unexpected(RejectReason::unexpected_message);
 }
 

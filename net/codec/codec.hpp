@@ -85,6 +85,16 @@ struct SetLinkFaults {
   std::map<ReplicaId, LinkFault> links;
   std::optional<LinkFault> clients = {};  // for requests, hints and replies; other frames always pass
 };
+// Fault injection, by an operator only: what the replica does from now on. What is absent stays as it is.
+struct SetFaults {
+  std::optional<std::string> strategy = {};  // as --byzantine takes it; empty: none
+  std::optional<std::string> scenario = {};  // a scenario file, of which the rules apply; empty: the rules end
+  // For a peer that runs twice: the replica port of its second process. That gets the same frames as the first.
+  std::map<ReplicaId, std::uint16_t> twins = {};
+  bool operator==(const SetFaults&) const = default;
+};
+// In SetLinkFaults, the link to the second process of a peer has this id plus the peer's.
+inline constexpr ReplicaId kFirstTwin{Quorums::kIdLimit / 2};
 // Claims about other replicas are sets, so that each counts once, however often a liar repeats it.
 struct StatusReport {
   ReplicaId replica;
@@ -107,14 +117,15 @@ struct StatusReport {
   std::string events;  // unchecked lines of app/events/event.hpp
 };
 
-using ClientFrame = std::variant<RequestPtr, StatusQuery, SetLinkFaults>;  // client to replica
-using ReplicaAnswer = std::variant<Reply, StatusReport>;                   // replica to client
+using ClientFrame = std::variant<RequestPtr, StatusQuery, SetLinkFaults, SetFaults>;  // client to replica
+using ReplicaAnswer = std::variant<Reply, StatusReport>;                              // replica to client
 // A reply carries its proof only with `signed_reply`, and its leader only when redirected. A report's texts and lists
 // are truncated to the reader's limits. The decoders refuse as above; a message for the opposite direction is
 // `unexpected_message`.
 Bytes encode_frame(const Request& request);
 Bytes encode_frame(const StatusQuery& query);
-Bytes encode_frame(const SetLinkFaults& order);
+Bytes encode_frame(const SetLinkFaults& faults);
+Bytes encode_frame(const SetFaults& faults);
 Bytes encode_frame(const Reply& reply);
 Bytes encode_frame(const StatusReport& report);
 // `refuses`, if given, can reject a request before any work is spent on its body.

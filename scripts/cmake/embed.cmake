@@ -1,4 +1,4 @@
-# Writes the source file OUT, which defines dashboard_files() with the contents of FILES.
+# Writes the source file OUT, in which FUNCTION of HEADER returns the contents of FILES by name.
 set(rows)
 foreach(file ${FILES})
   get_filename_component(name ${file} NAME)
@@ -6,5 +6,5 @@ foreach(file ${FILES})
   string(REGEX REPLACE "(..)" "\\\\x\\1" text "${hex}")
   string(APPEND rows "      {\"${name}\", \"${text}\"},\n")
 endforeach()
-file(WRITE ${OUT} "#include \"app/gateway/dashboard/page.hpp\"\n
-std::map<std::string_view, std::string_view> breakwater::gateway::dashboard_files() {\n  return {\n${rows}  };\n}\n")
+file(WRITE ${OUT} "#include \"${HEADER}\"\n
+std::map<std::string_view, std::string_view> breakwater::${FUNCTION}() {\n  return {\n${rows}  };\n}\n")

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "app/admin/health/group_status.hpp"
+#include "app/node/engines/engine_adapter.hpp"
 #include "sdk/client/cluster_client.hpp"
 #include "sdk/config/key_files.hpp"
 
@@ -10,40 +11,82 @@ namespace breakwater {
 
 namespace {
 
-constexpr auto kPause = std::chrono::milliseconds(100);  // before a replica that has not answered is told again
-
-std::set<ReplicaId> send_link_faults(const ClusterDir& cluster, const std::map<ReplicaId, SetLinkFaults>& requests,
-                                     std::chrono::milliseconds timeout) {
-  if (!cluster.config.fault_injection) {
-    throw UserError(
-        fmt::format("changing links needs fault_injection = true in {}; make such a cluster with 'breakwater init "
-                    "--fault-injection'",
-                    cluster.cluster_file().string()));
+// Returns the running replicas that did not confirm. Throws UserError, also if none runs.
+std::set<ReplicaId> send_to_running(const ClusterDir& cluster, std::map<ReplicaId, Bytes> frames,
+                                    std::chrono::milliseconds timeout) {
+  const bool is_for_one = frames.size() == 1;
+  const ReplicaId first = is_for_one ? frames.begin()->first : ReplicaId();
+  std::erase_if(frames, [&](const auto& frame) {
+    const Member& member = cluster.config.replicas.at(frame.first);
+    return member.is_vacant() || process_of(cluster, member) == ReplicaProcess::gone;
+  });
+  if (frames.empty() && is_for_one) {
+    throw UserError(fmt::format("replica {} does not run; start it with: {}", first.value,
+                                command_for(cluster.dir, fmt::format("start --id {} --detach", first.value))));
   }
-  ClusterClient client(
-      cluster, local_client_name(cluster.dir, cluster.config.clients, ClientRole::operator_role).value_or("operator"));
-  std::set<ReplicaId> waiting;
-  for (const auto& [id, request] : requests) {
-    const Member& member = cluster.config.replicas.at(id);
-    if (!member.is_vacant() && process_of(cluster, member) != ReplicaProcess::gone) waiting.insert(id);
-  }
-  if (waiting.empty()) throw UserError("none of these replicas runs; start them with: " + start_command(cluster));
+  if (frames.empty()) throw UserError("none of these replicas runs; start them with: " + start_command(cluster));
   const auto deadline = ClientProxy::Clock::now() + timeout;
-  for (auto next = ClientProxy::Clock::now(); !waiting.empty() && ClientProxy::Clock::now() < deadline;) {
+  const auto confirmed = send_faults(cluster, frames, [&] { return ClientProxy::Clock::now() < deadline; });
+  std::set<ReplicaId> unconfirmed;
+  for (const auto& [id, frame] : frames) {
+    if (!confirmed.contains(id)) unconfirmed.insert(id);
+  }
+  return unconfirmed;
+}
+
+}  // namespace
+
+void expect_fault_injection(const ClusterDir& cluster, std::string_view what) {
+  if (cluster.config.fault_injection) return;
+  throw UserError(
+      fmt::format("{} needs fault_injection = true in {}; make such a cluster with 'breakwater init --fault-injection'",
+                  what, cluster.cluster_file().string()));
+}
+
+std::map<ReplicaId, StatusReport> send_faults(const ClusterDir& cluster, const std::map<ReplicaId, Bytes>& frames,
+                                              const std::function<bool()>& keeps_waiting) {
+  constexpr auto kPause = std::chrono::milliseconds(100);  // before a replica that has not answered is told again
+  const auto name = local_client_name(cluster.dir, cluster.config.clients, ClientRole::operator_role);
+  ClusterClient client(cluster, name.value_or("operator"));
+  std::map<ReplicaId, StatusReport> reports;
+  for (auto next = ClientProxy::Clock::now(); reports.size() < frames.size() && keeps_waiting();) {
     if (ClientProxy::Clock::now() >= next) {
-      for (const ReplicaId id : waiting) client.transport().send(id, encode_frame(requests.at(id)));
-      next += kPause;
+      for (const auto& [id, frame] : frames) {
+        if (!reports.contains(id)) client.transport().send(id, frame);
+      }
+      next = ClientProxy::Clock::now() + kPause;
     }
     // This connection asks nothing else, so a report confirms the request.
     client.transport().poll(std::chrono::milliseconds(10), [&](ReplicaId from, ByteView frame) {
       const auto answer = decode_answer_frame(frame);
-      if (answer && std::holds_alternative<StatusReport>(*answer)) waiting.erase(from);
+      if (answer && frames.contains(from) && std::holds_alternative<StatusReport>(*answer))
+        reports[from] = std::get<StatusReport>(*answer);
     });
   }
-  return waiting;
+  return reports;
 }
 
-}  // namespace
+std::set<ReplicaId> send_link_faults(const ClusterDir& cluster, const std::map<ReplicaId, SetLinkFaults>& requests,
+                                     std::chrono::milliseconds timeout) {
+  expect_fault_injection(cluster, "changing links");
+  std::map<ReplicaId, Bytes> frames;
+  for (const auto& [id, request] : requests) frames[id] = encode_frame(request);
+  return send_to_running(cluster, std::move(frames), timeout);
+}
+
+std::set<ReplicaId> set_strategies(const ClusterDir& cluster, const std::set<ReplicaId>& ids,
+                                   const std::string& strategy, std::chrono::milliseconds timeout) {
+  expect_fault_injection(cluster, "changing a strategy");
+  if (const auto parsed = parse_strategy(cluster.config, strategy); !strategy.empty() && !parsed)
+    throw UserError(parsed.error());
+  std::map<ReplicaId, Bytes> frames;
+  for (const ReplicaId id : ids) {
+    if (cluster.config.member(id) == nullptr)
+      throw UserError(fmt::format("there is no replica {}; name one of {}", id.value, ids_of(cluster.config)));
+    frames[id] = encode_frame(SetFaults{.strategy = strategy});
+  }
+  return send_to_running(cluster, std::move(frames), timeout);
+}
 
 std::set<ReplicaId> set_links(const ClusterDir& cluster, const std::set<ReplicaId>& one,
                               const std::set<ReplicaId>& other, LinkFault fault, std::chrono::milliseconds timeout) {

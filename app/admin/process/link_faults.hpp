@@ -1,4 +1,4 @@
-// Fault injection: cuts, slows and heals the links between running replicas.
+// Fault injection into running replicas: cuts, slows and heals their links, and sets their strategies.
 #pragma once
 
 #include <set>
@@ -17,5 +17,26 @@ std::set<ReplicaId> set_links(const ClusterDir& cluster, const std::set<ReplicaI
                               const std::set<ReplicaId>& other, LinkFault fault, std::chrono::milliseconds timeout);
 // The same for all links, those of clients included.
 std::set<ReplicaId> set_links(const ClusterDir& cluster, LinkFault fault, std::chrono::milliseconds timeout);
+// The same with faults of each replica's own, so that the two directions of a link may differ.
+std::set<ReplicaId> send_link_faults(const ClusterDir& cluster, const std::map<ReplicaId, SetLinkFaults>& requests,
+                                     std::chrono::milliseconds timeout);
+
+// These replicas play this strategy from now on, without a restart. `strategy` is as --byzantine takes it; an empty one
+// makes them follow the protocol again. Waits, returns and throws as set_links() does. It also throws for a wrong
+// strategy or replica.
+std::set<ReplicaId> set_strategies(const ClusterDir& cluster, const std::set<ReplicaId>& ids,
+                                   const std::string& strategy, std::chrono::milliseconds timeout);
+// The same for one replica. Returns whether it has confirmed.
+inline bool set_strategy(const ClusterDir& cluster, ReplicaId id, const std::string& strategy,
+                         std::chrono::milliseconds timeout) {
+  return set_strategies(cluster, {id}, strategy, timeout).empty();
+}
+
+// Throws a UserError that begins with `what`, unless the cluster allows fault injection.
+void expect_fault_injection(const ClusterDir& cluster, std::string_view what);
+// Sends each replica its frame as an operator, until it confirms with a report or `keeps_waiting` returns false.
+// Returns the reports. Throws UserError.
+std::map<ReplicaId, StatusReport> send_faults(const ClusterDir& cluster, const std::map<ReplicaId, Bytes>& frames,
+                                              const std::function<bool()>& keeps_waiting);
 
 }  // namespace breakwater

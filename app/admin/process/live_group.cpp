@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <csignal>
 #include <thread>
 
@@ -16,13 +15,6 @@ namespace {
 
 constexpr auto kPollInterval = std::chrono::milliseconds(20);  // between two checks of a condition
 constexpr auto kStepTimeout = std::chrono::seconds(30);        // for steps that a healthy group does at once
-
-ClusterDir make_cluster(const std::filesystem::path& dir, const std::string& engine) {
-  InitArguments init;
-  init.engine = engine;
-  init.fault_injection = true;
-  return make_cluster(dir, init);
-}
 
 }  // namespace
 
@@ -64,10 +56,6 @@ LiveGroup::LiveGroup(const ClusterDir& cluster, const std::map<ReplicaId, std::s
   wait_for(works, kStepTimeout, "a working group in " + cluster_.dir.string());
 }
 
-LiveGroup::LiveGroup(const std::filesystem::path& dir, const std::string& engine,
-                     const std::map<ReplicaId, std::string>& byzantine)
-    : LiveGroup(make_cluster(dir, engine), byzantine) {}
-
 LiveGroup::~LiveGroup() { stop_all(); }
 
 std::set<ReplicaId> LiveGroup::running() const {
@@ -77,37 +65,6 @@ std::set<ReplicaId> LiveGroup::running() const {
 }
 
 GroupStatus LiveGroup::status() const { return ask_group(cluster_, std::chrono::milliseconds(300), false); }
-
-ReplicaId LiveGroup::leader() const {
-  std::optional<ReplicaId> leader;
-  const auto leads = [&] {
-    std::optional<ViewNumber> latest;
-    for (const auto& [id, report] : status().reports) {
-      if (report.role != cluster_.config.kind().leading_role || (latest && report.view <= *latest)) continue;
-      latest = report.view;
-      leader = id;
-    }
-    return leader.has_value();
-  };
-  wait_for(leads, kStepTimeout, "a leader");
-  return *leader;
-}
-
-void LiveGroup::wait_until_in_sync(const std::set<ReplicaId>& but) const {
-  const auto is_in_sync = [&] {
-    const GroupStatus now = status();
-    std::set<std::pair<ViewNumber, SequenceNumber>> positions;
-    std::size_t counted = 0;
-    for (const auto& [id, report] : now.reports) {
-      if (but.contains(id) || !pids_.contains(id)) continue;
-      positions.emplace(report.view, report.executed);
-      ++counted;
-    }
-    const auto left_out = std::ranges::count_if(but, [&](ReplicaId id) { return pids_.contains(id); });
-    return positions.size() == 1 && counted + static_cast<std::size_t>(left_out) == pids_.size();
-  };
-  wait_for(is_in_sync, kStepTimeout, "one state at all replicas");
-}
 
 void LiveGroup::kill(ReplicaId id) {
   const pid_t pid = pids_.at(id);

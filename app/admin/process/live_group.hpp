@@ -21,9 +21,6 @@ class LiveGroup {
   // replica's open-file limit; 0 keeps this process's limit. Throws UserError, ExperimentFailed.
   explicit LiveGroup(const ClusterDir& cluster, const std::map<ReplicaId, std::string>& byzantine = {},
                      std::size_t max_files = 0);
-  // The same, but first creates the cluster, with fault injection.
-  LiveGroup(const std::filesystem::path& dir, const std::string& engine,
-            const std::map<ReplicaId, std::string>& byzantine);
   ~LiveGroup();
   LiveGroup(const LiveGroup&) = delete;
   LiveGroup& operator=(const LiveGroup&) = delete;
@@ -33,10 +30,6 @@ class LiveGroup {
   const std::map<ReplicaId, pid_t>& processes() const { return pids_; }
 
   GroupStatus status() const;
-  // Waits for a replica that reports that it orders requests. Of several, returns the one in the latest view or term.
-  ReplicaId leader() const;
-  // Waits until all running replicas except `but` are in the same view or term and have executed the same slots.
-  void wait_until_in_sync(const std::set<ReplicaId>& but = {}) const;
 
   // kill -9; returns when the process is gone.
   void kill(ReplicaId id);

@@ -11,7 +11,8 @@
 #include "app/admin/temporary_directory.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/output.hpp"
-#include "bench/live/contrast.hpp"
+#include "app/scenario/contrast.hpp"
+#include "app/scenario/live_testbed.hpp"
 #include "faults/adversary/strategies.hpp"
 #include "sdk/config/cluster_dir.hpp"
 
@@ -34,23 +35,8 @@ struct Row : ContrastRow {
 class WorkDirectory {
  public:
   explicit WorkDirectory(const std::string& keep) {
-    if (!keep.empty()) {
-      path_ = std::filesystem::absolute(keep);
-      std::error_code failure;
-      if (std::filesystem::exists(path_, failure) && !std::filesystem::is_directory(path_, failure)) {
-        throw UserError(fmt::format("--keep {} is not a directory; name another", keep));
-      }
-      if (std::filesystem::exists(path_, failure) && !std::filesystem::is_empty(path_, failure)) {
-        throw UserError(fmt::format("--keep {} exists and is not empty; name another directory, or remove it", keep));
-      }
-      std::filesystem::create_directories(path_, failure);
-      if (failure) {
-        throw UserError(fmt::format("--keep {} cannot be made: {}; name another directory", keep, failure.message()));
-      }
-      return;
-    }
-    path_ = make_temporary_directory("contrast");
-    temporary_.emplace(path_);
+    path_ = keep.empty() ? make_temporary_directory("contrast") : scenario::directory_to_keep(keep);
+    if (keep.empty()) temporary_.emplace(path_);
   }
 
   const std::filesystem::path& path() const { return path_; }
@@ -134,22 +120,22 @@ void print_rows(const std::vector<Row>& rows, const WorkDirectory& work_dir) {
 
 Row run_row(const FaultModel& fault, const WorkDirectory& work_dir) {
   if (::isatty(STDERR_FILENO) != 0) std::cerr << "\r\033[K" << fault.name << " ..." << std::flush;
-  return {fault.play(work_dir.path(), std::string(fault.name)), fault};
+  return {contrast_fault_model(work_dir.path(), std::string(fault.name)), fault};
 }
 
 std::vector<FaultModel> chosen_faults(const ContrastArguments& a) {
   std::vector<FaultModel> faults = fault_models();
-  const bool is_named = a.only == over_budget().name;
+  const bool is_named = a.only == kOverBudget.name;
   if (!a.only.empty() && !is_named) {
     std::string known;
     for (const FaultModel& fault : faults) known += fmt::format("{}, ", fault.name);
     std::erase_if(faults, [&](const FaultModel& fault) { return fault.name != a.only; });
     if (faults.empty()) {
-      throw UserError(fmt::format("--only {}: the faults are {}{}", a.only, known, over_budget().name));
+      throw UserError(fmt::format("--only {}: the faults are {}{}", a.only, known, kOverBudget.name));
     }
   }
   if (is_named) faults.clear();
-  if (is_named || a.over_budget) faults.push_back(over_budget());
+  if (is_named || a.over_budget) faults.push_back(kOverBudget);
   return faults;
 }
 
@@ -165,7 +151,7 @@ int contrast(const GlobalOptions& options, const ContrastArguments& a) {
   try {
     for (const FaultModel& fault : faults) rows.push_back(run_row(fault, work_dir));
     if (!a.strategy.empty())
-      rows.push_back({contrast_strategy(work_dir.path(), a.strategy), {"byzantine", a.strategy, nullptr}});
+      rows.push_back({contrast_strategy(work_dir.path(), a.strategy), {"byzantine", a.strategy}});
   } catch (const ExperimentFailed& failure) {
     if (was_interrupted()) {
       std::cerr << "breakwater: contrast: interrupted; nothing is left running\n";

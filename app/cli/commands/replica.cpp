@@ -18,7 +18,7 @@ namespace {
 struct ReplicaArguments {
   std::optional<std::uint32_t> id;
   std::string byzantine, as;
-  bool learn = false;
+  bool learn = false, controlled = false;
 };
 
 // A learner outside the group connects as a reader. On a machine with an operator's key, that reader is added first.
@@ -53,9 +53,12 @@ int run_one(const GlobalOptions& options, const ReplicaArguments& a) {
   expect_supported_lmdb();
   if (!a.id && !a.learn) throw UserError("--id is required; it says which replica to run");
   if (!a.learn && !a.as.empty()) throw UserError("--as goes only with --learn");
+  if (!a.learn && options.timeout_s) throw UserError("a member waits for its group for ever; leave --timeout out");
   ReplicaOptions replica{options.cluster(), ReplicaId(a.id.value_or(kUnnamedLearner)), std::nullopt, kSystemClocks,
                          options.program};
   if (!a.byzantine.empty()) replica.byzantine = a.byzantine;
+  replica.is_controlled = a.controlled;
+  replica.logs_json = options.json;
   if (a.learn) {
     const ClusterDir cluster = open_cluster(options.cluster());
     const KeyFiles files(cluster.replica_dir(replica.id));
@@ -73,12 +76,14 @@ int run_one(const GlobalOptions& options, const ReplicaArguments& a) {
 }  // namespace
 
 void add_replica_command(Subcommand app, const GlobalOptions& options) {
-  Subcommand command = app.add_subcommand("replica", "run one replica in the foreground, logging to stderr");
+  Subcommand command =
+      app.add_subcommand("replica", "run one replica in the foreground; it logs to stderr, with --json as JSON");
   const auto a = std::make_shared<ReplicaArguments>();
   command.add_option("--id", a->id, fmt::format("the replica's id (a learner's default: {})", kUnnamedLearner));
   command.add_flag("--learn", a->learn, "run as a learner: follow and verify the log, but do not vote");
   command.add_option("--as", a->as, "the reader whose key a learner uses (default: one whose key is here)");
   command.add_option("--byzantine", a->byzantine, "STRATEGY[:key=value,...]: make this replica lie");
+  command.add_flag("--controlled", a->controlled, "wait for the faults of 'scenario run --live'").hidden();
   command.runs([&options, a] { return run_one(options, *a); });
 }
 

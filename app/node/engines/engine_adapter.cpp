@@ -58,7 +58,9 @@ std::unique_ptr<EngineAdapter> make_engine_adapter(const ClusterConfig& cluster,
 
 std::expected<adversary::Strategy, std::string> parse_strategy(const Configuration& configuration,
                                                                const std::string& text) {
-  return adversary::parse_strategy(text, row_of(configuration).group);
+  auto strategy = adversary::parse_strategy(text, row_of(configuration).group);
+  if (strategy) strategy->tick_ms = configuration.protocol.tick_ms;
+  return strategy;
 }
 
 }  // namespace breakwater

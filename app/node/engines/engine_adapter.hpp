@@ -6,7 +6,7 @@
 #include "app/node/startup/history_probe.hpp"
 #include "crypto/authenticator.hpp"
 #include "crypto/keys.hpp"
-#include "faults/adversary/strategies.hpp"
+#include "faults/adversary/replica_faults.hpp"
 #include "sdk/config/cluster_config.hpp"
 
 namespace breakwater {
@@ -37,8 +37,10 @@ class EngineAdapter {
   // How long a replica with an empty store waits for its last peer. No value means forever.
   virtual std::optional<std::uint64_t> probe_grace_ms() const = 0;
 
-  // Fault injection: wraps the engine so that it lies. The caller guarantees that parse_strategy() accepted `strategy`.
-  virtual std::unique_ptr<Engine> corrupt(std::unique_ptr<Engine> correct, const adversary::Strategy& strategy) = 0;
+  // Fault injection: wraps the engine so that it lies as `faults` says. `faults` must outlive the result.
+  virtual std::unique_ptr<Engine> corrupt(std::unique_ptr<Engine> correct, adversary::ReplicaFaults& faults) = 0;
+  // Fault injection, before the engine is made: the group may begin without hearing all members.
+  virtual void assume_new_group() {}
 
   struct SignatureCounts {
     std::uint64_t made = 0, verified = 0;
@@ -54,7 +56,7 @@ class EngineAdapter {
 std::unique_ptr<EngineAdapter> make_engine_adapter(const ClusterConfig& cluster, const ChainEntry& chain_entry,
                                                    ReplicaId self, const Seed& seed, const Roster& roster);
 
-// Parses a strategy that the configuration's engine supports. The error is one line.
+// Parses a strategy that the configuration's engine supports, for that configuration's ticks. The error is one line.
 std::expected<adversary::Strategy, std::string> parse_strategy(const Configuration& configuration,
                                                                const std::string& text);
 

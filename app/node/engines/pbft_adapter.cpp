@@ -58,9 +58,10 @@ class PbftAdapter final : public EngineAdapter {
   }
   std::optional<std::uint64_t> probe_grace_ms() const override { return 5000; }
 
-  std::unique_ptr<Engine> corrupt(std::unique_ptr<Engine> correct, const adversary::Strategy& strategy) override {
-    if (auto* engine = dynamic_cast<pbft::PbftEngine*>(correct.get())) engine->skip_resignation();
-    return adversary::decorate(std::move(correct), strategy, config_, signer_);
+  std::unique_ptr<Engine> corrupt(std::unique_ptr<Engine> correct, adversary::ReplicaFaults& faults) override {
+    auto* const engine = dynamic_cast<pbft::PbftEngine*>(correct.get());
+    if (engine != nullptr && faults.strategy()) engine->skip_resignation();
+    return faults.decorate(std::move(correct), config_, signer_);
   }
   SignatureCounts signatures() const override {
     return {ed25519_signer_.signatures(), ed25519_checker_.verifications()};

@@ -41,8 +41,12 @@ class RaftAdapter final : public EngineAdapter {
   // All peers must vouch for a member that joins: raft/election.cpp says why.
   std::optional<std::uint64_t> probe_grace_ms() const override { return std::nullopt; }
 
-  std::unique_ptr<Engine> corrupt(std::unique_ptr<Engine> correct, const adversary::Strategy& strategy) override {
-    return adversary::decorate(std::move(correct), strategy, config_);
+  std::unique_ptr<Engine> corrupt(std::unique_ptr<Engine> correct, adversary::ReplicaFaults& faults) override {
+    return faults.decorate(std::move(correct), config_);
+  }
+  void assume_new_group() override {
+    config_.bootstrap_needs_all = false;
+    factory_ = raft::RaftFactory(config_);
   }
   SignatureCounts signatures() const override { return {0, checker_.verifications()}; }
 

@@ -1,10 +1,10 @@
-// The four fault models, each played on real processes under both engines, and a change of engine under a liar.
+// The fault models of `contrast`: scenario files (app/scenario/fault_models/) on real processes, under both engines.
 #pragma once
 
-#include <functional>
-#include <optional>
+#include <chrono>
+#include <filesystem>
 
-#include "app/admin/stores/cluster_audit.hpp"
+#include "replica/audit/audit.hpp"
 
 namespace breakwater {
 
@@ -13,14 +13,14 @@ namespace breakwater {
 struct ContrastResult {
   std::string engine;
   Quorums quorums{};
-  bool safe = false;  // the audit objects to nothing, and nothing acknowledged is missing
-  bool live = false;  // writes were accepted after the fault
+  bool safe = false;  // the audit objects to nothing, and a log has each answer that a client accepted
+  bool live = false;  // writes were answered after the fault
   struct BeyondFaultBound {
     bool safe, live;
   };
   std::optional<BeyondFaultBound> over_f;  // with one fault more than the group survives
   std::vector<audit::DoubleSale> double_sold;
-  std::optional<std::chrono::milliseconds> recovery;  // from the fault to the first write accepted after it
+  std::optional<std::chrono::milliseconds> recovery;  // the longest that a write waited for its answer
   std::set<ReplicaId> accused;
   std::set<std::string> proofs;  // kinds of evidence against them
   struct Slots {
@@ -40,15 +40,16 @@ struct ContrastRow {
 struct FaultModel {
   std::string_view name;  // "crash-stop", ...
   std::string_view what;  // in a few words
-  // Creates its cluster directories in `place`, with `name` in their names. Throws UserError, ExperimentFailed.
-  ContrastRow (*play)(const std::filesystem::path& place, const std::string& name);
 };
 
 // crash-stop, crash-recovery, partition, byzantine, raft-to-pbft.
 const std::vector<FaultModel>& fault_models();
 // f+1 replicas that lie together, which PBFT does not survive either.
-const FaultModel& over_budget();
-// Replica 0 of each engine plays this strategy. The caller guarantees that both know it. Throws like FaultModel::play.
+inline constexpr FaultModel kOverBudget{"over-budget", "f+1 replicas lie together, and the network helps them"};
+
+// Creates its cluster directories in `place`, with `name` in their names. Throws UserError, ExperimentFailed.
+ContrastRow contrast_fault_model(const std::filesystem::path& place, const std::string& name);
+// The same, but replica 0 of each engine plays this strategy. The caller guarantees that both know it.
 ContrastRow contrast_strategy(const std::filesystem::path& place, const std::string& strategy);
 
 }  // namespace breakwater

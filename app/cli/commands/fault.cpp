@@ -1,0 +1,92 @@
+// fault: explains the strategies, and makes running replicas play them.
+#include <fmt/format.h>
+#include <iostream>
+#include <memory>
+
+#include "app/admin/health/group_status.hpp"
+#include "app/admin/process/link_faults.hpp"
+#include "app/cli/commands/commands.hpp"
+#include "app/cli/output/output.hpp"
+#include "faults/adversary/strategies.hpp"
+#include "sdk/config/named_replicas.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+struct FaultArguments {
+  std::optional<std::uint32_t> id;
+  std::string strategy;
+};
+
+int list_strategies(const GlobalOptions& options) {
+  Json strategies = Json::array();
+  std::string table = fmt::format("{:<22}{:<12}what the replica does\n", "strategy", "engines");
+  for (const adversary::StrategyDescription& s : adversary::strategy_descriptions()) {
+    strategies.push_back({{"name", s.name},
+                          {"summary", s.summary},
+                          {"option", s.option.empty() ? Json(nullptr) : Json(s.option)},
+                          {"engines", s.in_raft ? Json::array({"pbft", "raft"}) : Json::array({"pbft"})}});
+    table += fmt::format("{:<22}{:<12}{}\n", s.name, s.in_raft ? "pbft, raft" : "pbft", s.summary);
+    if (!s.option.empty()) table += fmt::format("{:<34}option: {}\n", "", s.option);
+  }
+  if (options.json) print_json({{"strategies", std::move(strategies)}});
+  else
+    std::cout << table << "\nEach also takes from=SEQUENCE, and then begins at that slot. In a cluster that was made "
+              << "with --fault-injection:\n\n  breakwater fault set 0 equivocate\n  breakwater fault clear\n";
+  return kDone;
+}
+
+// Without an id, it is about all replicas that run.
+int change_strategy(const GlobalOptions& options, const FaultArguments& a) {
+  const ClusterDir cluster = open_cluster(options.cluster());
+  std::set<ReplicaId> ids;
+  for (const auto& [id, member] : cluster.config.replicas) {
+    if (!member.is_vacant() && process_of(cluster, member) != ReplicaProcess::gone) ids.insert(id);
+  }
+  if (a.id) ids = {ReplicaId(*a.id)};
+  const std::set<ReplicaId> unconfirmed = set_strategies(cluster, ids, a.strategy, options.timeout_or(10));
+  std::erase_if(ids, [&](ReplicaId id) { return unconfirmed.contains(id); });
+  if (options.json) {
+    Json json = {{"strategy", a.strategy.empty() ? Json(nullptr) : Json(a.strategy)},
+                 {"confirmed", Json::array()},
+                 {"unconfirmed", Json::array()}};
+    for (const ReplicaId id : ids) json["confirmed"].push_back(id.value);
+    for (const ReplicaId id : unconfirmed) json["unconfirmed"].push_back(id.value);
+    print_json(json);
+  } else if (!a.strategy.empty() && !ids.empty()) {
+    std::cout << fmt::format("{} now plays '{}', until it restarts or you run: {}\n", named_replicas(ids), a.strategy,
+                             command_for(cluster.dir, fmt::format("fault clear {}", *a.id)));
+  } else if (!ids.empty()) {
+    std::cout << named_replicas(ids) << (ids.size() == 1 ? " follows" : " follow") << " the protocol\n";
+  }
+  if (unconfirmed.empty()) return kDone;
+  std::cerr << fmt::format("breakwater: {} did not confirm the change in time; to see if it was made, run: {}\n",
+                           named_replicas(unconfirmed), command_for(cluster.dir, "status"));
+  return kUnknown;
+}
+
+}  // namespace
+
+void add_fault_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand command = app.add_subcommand("fault", "make a running replica lie, or stop lying (fault injection)");
+  command.needs_subcommand();
+  command.add_subcommand("list", "explain the strategies with which a replica can lie").runs([&options] {
+    return list_strategies(options);
+  });
+  const auto a = std::make_shared<FaultArguments>();
+  const auto change = [&options, a] { return change_strategy(options, *a); };
+
+  Subcommand set = command.add_subcommand("set", "make a running replica play a strategy, without a restart");
+  set.add_option("id", a->id, "the replica").required();
+  set.add_option("strategy", a->strategy, "STRATEGY[:key=value,...]; see 'breakwater fault list'")
+      .required()
+      .not_empty("name a strategy of 'breakwater fault list'");
+  set.runs(change);
+
+  Subcommand clear = command.add_subcommand("clear", "make a running replica follow the protocol again");
+  clear.add_option("id", a->id, "the replica (default: all that run)");
+  clear.runs(change);
+}
+
+}  // namespace breakwater::cli

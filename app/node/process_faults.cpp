@@ -1,0 +1,51 @@
+// Fault injection into a running replica: its strategy, the rules of a scenario, and the twins of its peers.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "app/node/process_host.hpp"
+#include "faults/scenario/file.hpp"
+
+namespace breakwater {
+
+// An engine that does not know the strategy follows the protocol.
+void ProcessHost::apply_strategy() {
+  const auto strategy = parse_strategy(latest(), strategy_);
+  faults_->set_strategy(strategy ? std::optional(*strategy) : std::nullopt);
+  may_have_lied_ |= strategy.has_value();
+}
+
+std::expected<void, RejectReason> ProcessHost::set_faults(const SetFaults& faults) {
+  const auto malformed = std::unexpected(RejectReason::malformed);
+  const std::string strategy = faults.strategy.value_or(""), text = faults.scenario.value_or("");
+  if (!strategy.empty() && !parse_strategy(latest(), strategy)) return malformed;
+  const auto rules = text.empty() ? scenario::Scenario() : scenario::parse(text, "", scenario::Target::live);
+  const auto is_peer = [&](const auto& twin) {
+    return twin.first != options_.self && latest().member(twin.first) != nullptr &&
+           latest().member(kFirstTwin.plus(twin.first.value)) == nullptr;
+  };
+  if (!rules || !std::ranges::all_of(faults.twins, is_peer)) return malformed;
+
+  if (faults.strategy && std::exchange(strategy_, strategy) != strategy) {
+    apply_strategy();
+    if (strategy.empty()) log_.warn("*** FAULT INJECTION: this replica follows the protocol again ***");
+    else log_.warn("*** FAULT INJECTION: this replica is Byzantine and plays '{}' ***", byzantine());
+  }
+  if (faults.scenario && std::exchange(scenario_, text) != text) {
+    const bool is_byzantine = rules->byzantine.contains(options_.self);
+    may_have_lied_ |= is_byzantine;
+    if (text.empty()) faults_->end_rules();
+    else faults_->set_rules(rules->rules, rules->byzantine);
+    log_.warn("*** FAULT INJECTION: the rules of a scenario {}{} ***", text.empty() ? "have ended" : "apply",
+              is_byzantine ? ", and this replica is Byzantine" : "");
+  }
+  for (const auto& [id, port] : faults.twins) {
+    if (std::exchange(links_.twins[id], port) == port) continue;
+    const auto connected = connect({});
+    log_.warn("*** FAULT INJECTION: replica {} also runs on port {}{} ***", id.value, port,
+              connected ? "" : ", but " + connected.error());
+  }
+  return {};
+}
+
+}  // namespace breakwater

@@ -1,0 +1,92 @@
+// The real processes of a scenario, and the faults that it injects into them.
+#pragma once
+
+#include <mutex>
+
+#include "faults/scenario/scenario.hpp"
+#include "sdk/client/cluster_client.hpp"
+
+namespace breakwater::scenario {
+
+// A child process inherits the lock of a store that is open. So a thread holds this while it forks or opens a store.
+std::unique_lock<std::mutex> lock_forks();
+
+// A process does nothing until it has its rules, strategy and links, so these hold from its first message, also after a
+// restart. A twin runs in a second cluster directory, whose cluster.toml gives it other ports. Its peers send each
+// frame to both processes, and cannot tell which of the two they hear.
+//
+// No process outlives this object. One thread. Any function may throw UserError or ExperimentFailed.
+class ControlledGroup {
+ public:
+  // Creates the cluster in `dir`. `scenario` must outlive this object.
+  ControlledGroup(const Scenario& scenario, const std::filesystem::path& dir, bool traces);
+  ~ControlledGroup();
+  ControlledGroup(const ControlledGroup&) = delete;
+  ControlledGroup& operator=(const ControlledGroup&) = delete;
+
+  const ClusterDir& cluster() const { return sites_.front().cluster; }
+  const std::filesystem::path& twins_dir() const { return sites_.back().cluster.dir; }
+
+  void start_stopped();
+  void kill(ReplicaId id);
+  void restart(const Restart& step);
+  void start_twin(ReplicaId id, bool copies_store);
+  void partition(const std::optional<Partition>& partition);
+  void set_strategy(ReplicaId id, const std::string& strategy);
+  // Returns how often each rule has fired, in all processes that there have been.
+  std::vector<std::uint64_t> end_rules();
+  // Takes over the members and keys of a new configuration.
+  void follow_change();
+  void stop();
+
+  // Asks for the status now and then, and takes the answers. It does not wait.
+  void poll();
+  // The latest reports of the correct replicas that run. If no replica is correct, the liars will do.
+  std::vector<const StatusReport*> reports() const;
+  // Whether a quorum of running replicas is on one side of the partition.
+  bool has_quorum() const;
+  bool is_partitioned() const { return partition_.has_value(); }
+  // Says which process has ended by itself, and with which last words; empty if none has.
+  const std::string& unexpected_exit() const { return unexpected_exit_; }
+
+ private:
+  struct Place {
+    ReplicaId id;
+    bool is_twin = false;
+    auto operator<=>(const Place&) const = default;
+  };
+  struct Process {
+    pid_t pid;
+    StatusReport report = {};
+  };
+  struct Site {
+    ClusterDir cluster;
+    std::unique_ptr<ClusterClient> poller = nullptr;
+  };
+
+  const ClusterDir& cluster_of(Place place) const { return sites_.at(place.is_twin ? 1 : 0).cluster; }
+  void make_twins_dir();
+  void start(const std::set<Place>& places);
+  void wait_for_links();
+  std::set<Place> running() const;
+  std::map<ReplicaId, Place> links_of(Place place) const;
+  std::size_t side_of(Place place) const;
+  Bytes link_faults_of(Place place) const;
+  void tell(const std::set<Place>& places, const std::function<Bytes(Place)>& frame_for);
+  void forget(Place place);
+  void forget_ended();
+
+  const Scenario& scenario_;
+  const bool traces_;
+  std::set<ReplicaId> twinned_;  // at some step of the scenario
+  std::vector<Site> sites_;      // the cluster, and then that of the twins
+  std::map<Place, Process> processes_;
+  std::string rules_;  // as TOML; empty once they have ended
+  std::map<ReplicaId, std::string> strategies_;
+  std::optional<Partition> partition_;
+  std::vector<std::uint64_t> fired_;  // in the processes that have ended
+  std::chrono::steady_clock::time_point next_poll_;
+  std::string unexpected_exit_;
+};
+
+}  // namespace breakwater::scenario

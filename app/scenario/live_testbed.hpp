@@ -1,0 +1,73 @@
+// Plays a scenario on real processes.
+#pragma once
+
+#include <filesystem>
+
+#include "app/events/event.hpp"
+#include "app/scenario/controlled_group.hpp"
+#include "app/scenario/live_clients.hpp"
+#include "faults/scenario/play.hpp"
+
+namespace breakwater::scenario {
+
+// Any function may throw what play_live() throws. `scenario` must outlive it.
+class LiveTestbed : public Testbed {
+ public:
+  // Creates the cluster in `dir`, and starts it. With `traces`, the replicas write the files that read_trace() reads.
+  LiveTestbed(const Scenario& scenario, const std::filesystem::path& dir, bool traces);
+
+  std::uint64_t now_ms() const override;
+  bool advance(std::uint64_t until_ms) override;
+  SequenceNumber executed() override { return executed_; }
+  ViewNumber view() override { return view_; }
+  void submit(ClientId client, const booking::Command& command) override { clients_.submit(client, command); }
+  std::size_t unanswered() override { return clients_.unanswered(); }
+  void apply(const Step& step) override;
+  std::vector<std::uint64_t> end_rules() override { return group_.end_rules(); }
+  std::optional<std::string> check_liveness() override;
+  audit::Report audit() override;
+  std::optional<Violation> violation() override;
+
+  ControlledGroup& group() { return group_; }
+  LiveClients& clients() { return clients_; }
+  // Whether the correct replicas that ran were in one view, and had executed the same slots, when audit() stopped them.
+  bool has_converged() const { return has_converged_; }
+  std::function<void(ReplicaId)> on_crash;  // after a step has killed it
+
+ private:
+  void settle();
+
+  const Scenario& scenario_;
+  ControlledGroup group_;
+  LiveClients clients_;
+  std::chrono::steady_clock::time_point start_;
+  SequenceNumber executed_;
+  ViewNumber view_;
+  bool has_converged_ = false;
+};
+
+// The property of a Violation.
+inline constexpr std::string_view kAnswerWithoutLog = "answer_without_log";
+
+// Returns the absolute path of the directory that --keep names, and creates it. Throws UserError unless it is empty.
+std::filesystem::path directory_to_keep(const std::filesystem::path& keep);
+
+struct LiveOptions {
+  // A new or empty directory, in which the stopped cluster stays. If the path is empty, a temporary one is used.
+  std::filesystem::path keep = {};
+  bool with_events = false;  // for html_report()
+};
+
+struct LiveRun {
+  Verdict verdict;
+  std::vector<events::Event> events;  // of all replicas; each line of progress is a note
+};
+
+// Creates a cluster with fault injection, starts its replicas, and calls play(). The caller guarantees that parse()
+// accepts the scenario for Target::live. It catches Ctrl-C from now on (app/admin/interrupts.hpp). No process outlives
+// the call. Throws UserError, and ExperimentFailed (app/admin/process/live_group.hpp) if a process does not work or the
+// user interrupts.
+LiveRun play_live(const Scenario& scenario, const LiveOptions& options,
+                  const std::function<void(const std::string&)>& progress = {});
+
+}  // namespace breakwater::scenario
