@@ -25,7 +25,6 @@ breakwater_suite(unit)
 file(GLOB_RECURSE unit_tests CONFIGURE_DEPENDS unit/*_test.cpp)  # its subfolders mirror the product
 target_sources(test_unit PRIVATE ${unit_tests})
 breakwater_suite(paper)
-breakwater_suite(scenarios)
 breakwater_suite(sim OPTIMIZED)
 target_link_libraries(test_sim PRIVATE ${allocator})  # it measures what the program's own code costs
 breakwater_suite(hazards ARGUMENTS --run_test=!primary/hazard_04_slow*)
@@ -54,6 +53,20 @@ set_tests_properties(hazards_long integration_long PROPERTIES LABELS long)  # on
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME structure COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/structure/structure_test.py)
 
+# Scenario files, through the command line alone.
+foreach(case Simulated Live AllLive)
+  string(REPLACE "AllLive" "long" name ${case})
+  string(TOLOWER scenarios_${name} name)
+  add_test(NAME ${name} COMMAND Python3::Interpreter -B -m unittest -v scenarios_test.${case}
+           WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/scenarios)
+  set_tests_properties(${name} PROPERTIES TIMEOUT 900 ENVIRONMENT "BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater>")
+endforeach()
+set_tests_properties(scenarios_long PROPERTIES LABELS long)
+add_test(NAME live_testbed COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/scenarios/live_testbed_test.py -v)
+set_tests_properties(live_testbed PROPERTIES TIMEOUT 600 ENVIRONMENT "BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater>")
+add_test(NAME sim_save COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/sim/save_test.py)
+set_tests_properties(sim_save PROPERTIES TIMEOUT 900 ENVIRONMENT "BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater>")
+
 # Changes of running groups, through the command line alone.
 add_executable(next_program reconfig/next_program.cpp)
 target_link_libraries(next_program PRIVATE bw_internal breakwater::server)
@@ -62,11 +75,17 @@ add_test(NAME reconfig COMMAND Python3::Interpreter -B -m unittest discover -v -
 set_tests_properties(reconfig PROPERTIES TIMEOUT 900 ENVIRONMENT
   "BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater>;BREAKWATER_NEXT_PROGRAM=$<TARGET_FILE:next_program>")
 
+add_test(NAME cli COMMAND Python3::Interpreter -B -m unittest -v cli_test WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/cli)
+add_test(NAME results COMMAND Python3::Interpreter -B -m unittest -v results_test WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/cli)
+set_tests_properties(cli results PROPERTIES TIMEOUT 600 ENVIRONMENT "BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater>")
+
 # What is fuzzed. It links only the parts that it needs, so that a fuzzing build stays small.
 file(GLOB fuzz_targets CONFIGURE_DEPENDS codec/fuzz/*target*.cpp)
 add_library(bw_fuzz STATIC ${fuzz_targets} codec/fuzz/seeds.cpp codec/samples.cpp codec/raft_samples.cpp
             codec/transfer_samples.cpp ${CMAKE_SOURCE_DIR}/bench/live/trace_file.cpp
-            $<TARGET_OBJECTS:bw_audit> $<TARGET_OBJECTS:bw_replica> $<TARGET_OBJECTS:bw_store>)
+            $<TARGET_OBJECTS:bw_audit> $<TARGET_OBJECTS:bw_replica> $<TARGET_OBJECTS:bw_store>
+            $<TARGET_OBJECTS:bw_scenario> $<TARGET_OBJECTS:bw_sim> $<TARGET_OBJECTS:bw_adversary>
+            $<TARGET_OBJECTS:bw_raft_adversary>)
 if(NOT BREAKWATER_FUZZERS)
   target_compile_options(bw_fuzz PRIVATE -O0)
 endif()
@@ -115,6 +134,12 @@ if(CMAKE_BINARY_DIR STREQUAL "${CMAKE_SOURCE_DIR}/build/release")
   add_test(NAME package COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/packaging/package_test.py
                                 ${CMAKE_BINARY_DIR} ${CMAKE_CPACK_COMMAND})
   set_tests_properties(package PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77)
+  foreach(engine pbft raft)  # containers with systemd and sshd; needs root
+    add_test(NAME ansible_${engine} COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/packaging/ansible_test.py
+                                            ${CMAKE_BINARY_DIR} ${CMAKE_CPACK_COMMAND} --engine ${engine})
+    set_tests_properties(ansible_${engine} PROPERTIES LABELS long TIMEOUT 1200 SKIP_RETURN_CODE 77)
+  endforeach()
+  set_tests_properties(package ansible_pbft ansible_raft PROPERTIES RESOURCE_LOCK cpack)
   add_library(bw_bad_host MODULE observability/bad_host.cpp)
   target_link_libraries(bw_bad_host PRIVATE ${CMAKE_DL_LIBS})
   foreach(part dashboard doctor gateway host verdict)
@@ -147,7 +172,8 @@ endif()
 # Every mutant, in a build of its own (docs/testing.md). Once is enough: other presets do not repeat it.
 if(CMAKE_BINARY_DIR STREQUAL "${CMAKE_SOURCE_DIR}/build/release")
   add_test(NAME mutants
-           COMMAND sh -c "scripts/build mutants breakwater test_mutants && tests/mutants/run.py build/mutants"
+           COMMAND sh -c "scripts/build mutants breakwater test_mutants && tests/mutants/run.py build/mutants && \
+                          tests/mutants/shrink.py build/mutants"
            WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
   set_tests_properties(mutants PROPERTIES TIMEOUT 2400 RUN_SERIAL TRUE)
 endif()

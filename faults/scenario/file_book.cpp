@@ -37,7 +37,7 @@ bool from_word(const std::string& text, std::string& member) {
   return !text.empty();
 }
 bool from_word(const std::string& text, bool& member) {
-  member = text == "true";
+  member = text == "true" || text.empty();
   return member || text == "false";
 }
 template <std::unsigned_integral Number>
@@ -51,7 +51,7 @@ bool from_word(const std::string& text, std::vector<std::string>& member) {
     if (c == ',') member.emplace_back();
     else member.back() += c;
   }
-  return true;
+  return !text.empty();
 }
 bool from_word(const std::string& text, booking::Fence& member) {
   const std::size_t colon = text.rfind(':');
@@ -118,7 +118,7 @@ class CommandReader {
       if (!word.starts_with("--")) fail(fmt::format("'{}' is not a flag; write flags like --suite S12", word));
       const std::size_t equals = word.find('=');
       const bool has_next = i + 1 < words.size() && !words[i + 1].starts_with("--");
-      const std::string value = equals != std::string::npos ? word.substr(equals + 1) : has_next ? words[++i] : "true";
+      const std::string value = equals != std::string::npos ? word.substr(equals + 1) : has_next ? words[++i] : "";
       if (!flags_.emplace(word.substr(2, equals - 2), value).second)
         fail(fmt::format("the command has {} twice; give it once", word));
     }
@@ -166,8 +166,9 @@ class CommandReader {
     }
     for_each_flag(command, [&](const std::string& flag, bool is_required, auto& member) {
       const std::optional<std::string> text = take(flag, is_required);
-      if (text && !from_word(*text, member))
-        fail(fmt::format("'{}' does not fit --{}; see 'breakwater book {} --help'", *text, flag, name_));
+      if (!text || from_word(*text, member)) return;
+      if (text->empty()) fail(fmt::format("--{} needs a value; write one after it", flag));
+      fail(fmt::format("'{}' does not fit --{}; see 'breakwater book {} --help'", *text, flag, name_));
     });
   }
 

@@ -36,13 +36,12 @@ std::string range_in_words(std::string_view noun, const Range& range) {
   return fmt::format("{}s {} to {}", noun, range.first, range.last);
 }
 
-// The fields that at least one of the types has.
-std::vector<std::string> mutable_fields_of(const std::vector<MessageType>& types) {
+std::string field_suggestion(const std::string& word, const std::vector<MessageType>& types) {
   std::set<std::string> fields;
   for (const MessageType& type : types) {
     for (const std::string_view field : type.mutable_fields) fields.emplace(field);
   }
-  return {fields.begin(), fields.end()};
+  return suggestion(word, {fields.begin(), fields.end()});
 }
 
 void read_mutation(TableReader& table, Rule& rule) {
@@ -64,7 +63,7 @@ void check_message(const FileValue& message, const MessageType& type, const Rule
   if (rule.view && !type.has_view) lacks("view");
   if (rule.slot && !type.has_slot) lacks("slot");
   if (rule.action == Action::equivocate && !type.can_equivocate)
-    message.fail(fmt::format("'{}' names no batch to equivocate about; use \"mutate\" or \"drop\"", type.name));
+    message.fail(fmt::format("a replica cannot equivocate in '{}'; use \"mutate\" or \"drop\"", type.name));
   if (rule.action == Action::mutate && type.mutable_fields.empty())
     message.fail(fmt::format("'{}' has no field to mutate; use \"drop\", or name another message", type.name));
 }
@@ -85,16 +84,17 @@ std::vector<MessageType> read_messages(const std::optional<FileValue>& value, co
   return types;
 }
 
-// The papers have several names for the view and the slot.
-std::string read_field(const FileValue& value, const std::vector<MessageType>& types) {
-  const std::vector<std::string> fields = mutable_fields_of(types);
-  for (const std::set<std::string>& same : {std::set<std::string>{"view", "term"}, {"slot", "sequence", "index"}}) {
-    if (!same.contains(value.text()) || std::ranges::count(fields, value.text()) > 0) continue;
-    for (const std::string& field : fields) {
-      if (same.contains(field)) return field;
-    }
+// Each message that the rule names must have the field. If it names none, one message is enough.
+std::string read_field(const FileValue& value, const std::vector<MessageType>& types, bool are_named) {
+  const std::string word = value.text();
+  std::optional<std::string_view> found;
+  for (const MessageType& type : types) {
+    if (!found) found = type.field(word);
+    if (are_named && !type.field(word))
+      value.fail(fmt::format("'{}' is not a field of '{}'; {}", word, type.name, field_suggestion(word, {type})));
   }
-  return fields[value.choice(fields, types.size() == 1 ? fmt::format("a field of '{}'", types[0].name) : "a field")];
+  if (!found) value.fail(fmt::format("no message has a field '{}'; {}", word, field_suggestion(word, types)));
+  return std::string(*found);
 }
 
 }  // namespace
@@ -116,11 +116,7 @@ Rule read_rule(TableReader table, const Scenario& scenario) {
   table.finish();
 
   const std::vector<MessageType> types = read_messages(message, scenario, rule);
-  if (field) rule.field = read_field(*field, types);
-  for (const MessageType& type : types) {
-    if (field && message && std::ranges::count(type.mutable_fields, rule.field) == 0)
-      field->fail(fmt::format("'{}' has no field '{}'; give it a rule of its own", type.name, rule.field));
-  }
+  if (field) rule.field = read_field(*field, types, message.has_value());
   if (!rule.is_lie()) return rule;
   for (const ReplicaId id : rule.from) require_byzantine(*from, id, scenario, verb);
   if (scenario.byzantine.empty())

@@ -61,7 +61,26 @@ std::vector<std::string> option_lines(const sim::ClusterOptions& options) {
   };
   for_each_option(options, add, add);
   for (const ServiceSetting& setting : kServiceKeys) add(setting.name, options.service.get(setting));
+  std::vector<std::string> spares;
+  spares.reserve(options.byzantine.size());
+  for (const auto& [id, strategy] : options.byzantine)
+    spares.push_back(toml_string(fmt::format("{}={}", id, strategy)));
+  add("lying_spares", toml_list(spares));
   return lines;
+}
+
+// The text is "ID=STRATEGY".
+void read_lying_spare(const FileValue& value, Scenario& scenario) {
+  sim::ClusterOptions& options = scenario.options;
+  const std::string text = value.text();
+  const std::size_t equals = text.find('=');
+  const std::uint64_t id = whole_number(text.substr(0, equals)).value_or(0);
+  if (equals == std::string::npos || id < options.replicas || id >= options.hosts())
+    value.fail(fmt::format("'{}' names no spare host; write ID=STRATEGY, and set spare_hosts", text));
+  const auto strategy = adversary::parse_strategy(text.substr(equals + 1), engine_protocol(scenario));
+  if (!strategy) value.fail(strategy.error());
+  if (!options.byzantine.emplace(id, strategy->text).second)
+    value.fail(fmt::format("host {} has two strategies; remove one", id));
 }
 
 void check_options(const TableReader& table, const sim::ClusterOptions& o, Target target) {
@@ -183,6 +202,9 @@ void read_simulator_table(TableReader table, Scenario& scenario, Target target) 
     // A reconfiguration accepts only valid settings. Other groups may have a table that a few calls fill.
     if (const auto value = find(std::string(setting.name)))
       options.service.set(setting, value->number(options.may_change ? limits.low : 1, limits.high));
+  }
+  if (const auto spares = find("lying_spares")) {
+    for (const FileValue& spare : spares->items(true)) read_lying_spare(spare, scenario);
   }
   table.finish();
   check_options(table, options, target);

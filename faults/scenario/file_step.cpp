@@ -32,7 +32,7 @@ class StepReader {
   // Steps that all have the same kind of trigger may come in any order.
   std::vector<Step> finish() {
     for (const auto& [id, value] : named_twice_) {
-      if (!twins_.contains(id) && !scenario_.options.twins.contains(id.value))
+      if (!twins_.contains(id))
         value.fail(fmt::format("'groups' has replica {} twice, but it has no twin; name it once", id.value));
     }
     if (!out_of_order_) return std::move(steps_);
@@ -108,7 +108,7 @@ class StepReader {
   Twin read_twin(const FileValue& replica, ReplicaId id) {
     require_byzantine(replica, id, scenario_, "have a twin");
     if (scenario_.options.may_change) replica.fail("a group with twins cannot change; remove 'may_change'");
-    if (!twins_.insert(id).second || scenario_.options.twins.contains(id.value))
+    if (!twins_.insert(id).second)
       replica.fail(fmt::format("replica {} has a twin already; remove this step", id.value));
     return {id};
   }

@@ -7,8 +7,11 @@ A mutant is caught when it violates a property, in a seeded world or in its dire
 assertion does not count. Neither does a world that also violates a property without the mutant. A few seeds run first,
 then the scenario, then all seeds.
 
-The run fails if a mutant is not caught, if the first 1,000 seeds catch fewer than 24, if the clean build violates
-anything, if an unknown name is accepted, or if the release program knows any mutant.
+A shipped attack names a mutant in a line "# Mutant: NAME makes it unsafe" or "... makes it stall". The attack must be
+safe and live without that mutant, and end as the line says with it.
+
+The run fails if a mutant is not caught, if it survives its attack, if the first 1,000 seeds catch fewer than 24, if the
+clean build violates anything, if an unknown name is accepted, or if the release program knows any mutant.
 """
 import argparse
 import concurrent.futures
@@ -25,6 +28,7 @@ DEEP_SEEDS = 10000
 CLEAN_SEEDS = 1000
 STEP = 25
 CAUGHT_BY_SEEDS_AT_LEAST = 24
+ATTACKS = pathlib.Path(__file__).resolve().parents[2] / "faults/scenario/attacks"
 
 
 @dataclasses.dataclass
@@ -145,6 +149,26 @@ def mutants_of(build):
     return [line.split("\t")[0] for line in listing.splitlines() if "\t" in line]
 
 
+def problems_of_attacks(build, chosen):
+    def verdict(attack, mutant):
+        done = execute([build / "breakwater", "scenario", "run", attack, "--json"], mutant)
+        if done.returncode not in (0, 1):
+            return "crash: " + last_line(done.stderr)
+        found = json.loads(done.stdout)
+        return "unsafe" if not found["safe"] else "stall" if not found["live"] else "safe and live"
+
+    for attack in sorted(ATTACKS.glob("*.toml")):
+        for line in re.findall(r"(?m)^# Mutant: .*", attack.read_text(encoding="utf-8")):
+            named = re.match(r"# Mutant: (\S+) makes it (unsafe|stall)\b", line)
+            if not named:
+                yield f"{attack.name}: write '# Mutant: NAME makes it unsafe' or '... makes it stall'"
+            elif not chosen or named[1] in chosen:
+                without, with_it = verdict(attack, ""), verdict(attack, named[1])
+                print(f"{named[1]:<28} {with_it:<60.60} attack: {attack.name}", flush=True)
+                if (without, with_it) != ("safe and live", named[2]):
+                    yield f"{attack.name} ends with '{without}' without {named[1]}, and with '{with_it}' with it"
+
+
 def problems_of_builds(build, release):
     """What must hold besides the mutants."""
     for engine in ("pbft", "raft"):
@@ -186,6 +210,7 @@ def main():
     problems = [f"{mutant} is not caught: {where}" for mutant, caught_by, where, _ in rows if not caught_by]
     by_seeds = sum(row[3] for row in rows)
     print(f"{len(rows)} mutants, {len(rows) - len(problems)} caught, {by_seeds} of them by the first {SEEDS:,} seeds")
+    problems += problems_of_attacks(build, arguments.only)
     if not arguments.only:
         if by_seeds < CAUGHT_BY_SEEDS_AT_LEAST:
             problems.append(f"{by_seeds} mutants caught by seeds; at least {CAUGHT_BY_SEEDS_AT_LEAST} must be")

@@ -1,0 +1,97 @@
+"""What `scenario run --live` must do beyond the verdicts of the shipped attacks."""
+import json
+import os
+import pathlib
+import signal
+import subprocess
+import tempfile
+import time
+import unittest
+
+PROGRAM = os.environ.get("BREAKWATER_PROGRAM", pathlib.Path(__file__).resolve().parents[2] / "build/release/breakwater")
+
+# Each rule can fire in only one of the two processes of replica 3. Without replica 2, no slot is decided without them.
+ACROSS_A_RESTART = """
+slots = 8
+rule = [{from = 3, message = "commit", slot = 2, action = "duplicate"},
+        {from = 3, message = "commit", slot = 7, action = "delay", ms = 20}]
+step = [{at_slot = 0, action = "crash", replica = 2}, {at_slot = 4, action = "restart", replica = 3}]
+expect = {safe = true, live = true, convicted = []}
+"""
+# A Raft client believes one replica.
+FALSE_ANSWERS = """
+engine = "raft"
+byzantine = [0]
+slots = 4
+step = [{at_slot = 0, action = "strategy", replica = 0, name = "lie-to-clients"}]
+"""
+NEVER_ENDS = """
+byzantine = [3]
+step = [{at_slot = 0, action = "twin", replica = 3}, {at_ms = 600000, action = "heal"}]
+"""
+
+
+def wait_until(condition):
+    deadline = time.monotonic() + 120
+    while not condition():
+        assert time.monotonic() < deadline, "the condition did not come true"
+        time.sleep(0.02)
+
+
+class LiveTestbed(unittest.TestCase):
+    def setUp(self):
+        self.place = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.temporary = self.place / "tmp"
+        self.temporary.mkdir()
+
+    def begin(self, scenario, *more):
+        file = self.place / "scenario.toml"
+        file.write_text(scenario)
+        process = self.enterContext(subprocess.Popen(
+            [PROGRAM, "scenario", "run", file, "--live", "--json", *more], text=True, stdout=subprocess.PIPE,
+            stderr=subprocess.PIPE, env={**os.environ, "TMPDIR": str(self.temporary)}))
+        self.addCleanup(process.kill)
+        return process
+
+    def play(self, scenario, *more):
+        process = self.begin(scenario, *more)
+        out, err = process.communicate()
+        self.assertEqual(process.returncode, 0, out + err)
+        self.assertEqual((self.replicas(), list(self.temporary.iterdir())), ([], []))
+        return json.loads(out)
+
+    def replicas(self):
+        found = []
+        for file in pathlib.Path("/proc").glob("[0-9]*/cmdline"):
+            try:
+                words = file.read_bytes()
+            except OSError:
+                continue
+            if b"\0replica\0" in words and bytes(self.place) in words:
+                found.append(file.parent.name)
+        return found
+
+    def test_rules_and_counts_outlive_a_kill_and_the_kept_cluster_starts(self):
+        kept = self.place / "kept"
+        self.assertTrue(all(rule["fired"] > 0 for rule in self.play(ACROSS_A_RESTART, "--keep", kept)["rules"]))
+        self.addCleanup(subprocess.run, [PROGRAM, "stop", "--dir", kept], capture_output=True)
+        subprocess.run([PROGRAM, "start", "--detach", "--dir", kept], check=True, capture_output=True)
+        shown = subprocess.run([PROGRAM, "book", "show", "--booking", "last-buyer", "--dir", kept], capture_output=True)
+        self.assertEqual(shown.returncode, 0, shown)
+
+    def test_an_answer_that_no_log_has_is_reported(self):
+        self.assertEqual(self.play(FALSE_ANSWERS)["violation"]["property"], "answer_without_log")
+
+    def test_no_replica_outlives_the_command(self):
+        for number, code in ((signal.SIGINT, 3), (signal.SIGKILL, -signal.SIGKILL)):
+            process = self.begin(NEVER_ENDS)
+            wait_until(lambda: list(self.temporary.glob("*/cluster/twins/replica-3/pid")))
+            process.send_signal(number)
+            self.assertEqual(process.wait(), code)
+            if number == signal.SIGINT:
+                self.assertEqual((self.replicas(), list(self.temporary.iterdir())), ([], []))
+            wait_until(lambda: not self.replicas())
+
+
+if __name__ == "__main__":
+    unittest.main()

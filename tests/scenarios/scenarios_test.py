@@ -1,0 +1,150 @@
+"""Plays the shipped attacks and the scenario files of this folder with `breakwater scenario run`, and tries bad files."""
+import concurrent.futures
+import json
+import os
+import pathlib
+import subprocess
+import tempfile
+import unittest
+
+HERE = pathlib.Path(__file__).resolve().parent
+PROGRAM = os.environ.get("BREAKWATER_PROGRAM", HERE.parents[1] / "build/release/breakwater")
+ATTACKS = sorted((HERE.parents[1] / "faults/scenario/attacks").glob("*.toml"))
+SEEDS = int(os.environ.get("BREAKWATER_SEEDS", "3"))
+QUICK_LIVE = ("two_buyers", "two_colluders", "raft_equivocation")
+
+LIAR = "byzantine = [0]\n"
+RULE, STEP = "[[rule]]\n", "[[step]]\n"
+# The file, the line of its mistake, and a part of the error.
+BAD_FILES = [
+    ("slots = 3\nengine = pbft", 2, "this is not TOML"),
+    (RULE + "slot = 3..7", 2, "ranges in quotes"),
+    ("title = '" + "x" * 5000 + "'", 1, "split it"),
+    ("slots = 3\nreplica = 4", 2, "did you mean 'replicas'?"),
+    ("[[rules]]\naction = 'drop'", 1, "did you mean 'rule'?"),
+    ("[rule]\naction = 'drop'", 1, "write [[rule]]"),
+    ("[[expect]]\nsafe = true", 1, "write [expect]"),
+    ("engine = 'paxos'", 1, "use one of pbft, raft"),
+    ("replicas = 3", 1, "from 4 to 31"),
+    ("replicas = '4'", 1, "without quotes"),
+    ("slots = 1000000000", 1, "from 0 to 10000"),
+    ("byzantine = [4]", 1, "there is no replica 4; use an id from 0 to 3"),
+    ("byzantine = [1, 1]", 1, "twice"),
+    ("[expect]\nsafe = 'yes'", 2, "true or false"),
+    ("[expect]\nconvict = [0]", 2, "did you mean 'convicted'?"),
+    ("\n" + RULE + "to = 1", 2, "needs 'action'"),
+    (RULE + "actoin = 'drop'", 2, "did you mean 'action'?"),
+    (RULE + "action = 'dorp'", 2, "did you mean 'drop'?"),
+    (RULE + "action = 'drop'\nms = 5", 3, "a rule with action \"drop\" has no key 'ms'"),
+    (RULE + "action = 'drop'\n\"a\\nb\" = 5", 3, "no key 'a?b'"),
+    (RULE + "action = 'delay'", 1, "needs 'ms'"),
+    (RULE + "action = 'drop'\nto = []", 3, "empty list"),
+    (RULE + "action = 'drop'\nto = [1,\n-1]", 4, "there is no replica -1"),
+    (RULE + "action = 'drop'\nmessage = 'comit'", 3, "did you mean 'commit'?"),
+    ("engine = 'raft'\n" + RULE + "action = 'drop'\nmessage = 'commit'", 4, "not a message of Raft"),
+    (RULE + "action = 'drop'\nslot = '7..3'", 3, 'write "3..7"'),
+    (RULE + "action = 'drop'\nslot = '3-7'", 3, "not a range"),
+    (RULE + "action = 'drop'\nslot = [3, 7]", 3, "neither a number nor a range"),
+    (RULE + "action = 'drop'\nview = 1\nterm = 2", 4, "mean the same"),
+    (RULE + "action = 'drop'\nslot = 1\nmessage = 'relayed-request'", 4, "has no slot"),
+    (RULE + "action = 'equivocate'", 2, "add byzantine = [0]"),
+    (LIAR + RULE + "action = 'equivocate'\nfrom = [0, 1]", 4, "replica 1 is correct"),
+    (LIAR + RULE + "action = 'equivocate'\nmessage = 'status'", 4, "cannot equivocate"),
+    (LIAR + RULE + "action = 'mutate'\nby = 1", 2, "needs 'field'"),
+    (LIAR + RULE + "action = 'mutate'\nfield = 'view'", 2, "needs 'by' or 'value'"),
+    (LIAR + RULE + "action = 'mutate'\nfield = 'view'\nby = 1\nvalue = 1", 6, "remove one"),
+    (LIAR + RULE + "action = 'mutate'\nfield = 'view'\nby = 0", 5, "changes nothing"),
+    (LIAR + RULE + "action = 'mutate'\nfield = 'colour'\nby = 1\nmessage = 'commit'", 4, "not a field of 'commit'"),
+    (STEP + "action = 'crash'", 1, "needs 'replica'"),
+    (STEP + "action = 'heal'\nreplica = 1", 3, "has no key 'replica'"),
+    (STEP + "action = 'heal'\nat_slot = 1\nat_ms = 1", 4, "two triggers"),
+    ("step = [{at_slot = 9, action = 'heal'}, {action = 'heal'},\n{at_slot = 4, action = 'heal'}]", 2, "move it up"),
+    (STEP + "action = 'restart'\nreplica = 1\namnesia = true", 4, "replica 1 is correct"),
+    (STEP + "action = 'twin'\nreplica = 1", 3, "replica 1 is correct"),
+    (STEP + "action = 'strategy'\nreplica = 1\nname = 'silent'", 3, "replica 1 is correct"),
+    (LIAR + STEP + "action = 'strategy'\nreplica = 0\nname = 'nice'", 5, "unknown strategy 'nice'"),
+    (LIAR + 2 * (STEP + "action = 'twin'\nreplica = 0\n"), 7, "has a twin already"),
+    (STEP + "action = 'partition'\ngroups = [0, 1]", 3, "list of lists"),
+    (STEP + "action = 'partition'\ngroups = [[0, 1], [1, 2]]", 3, "no twin"),
+    (STEP + "action = 'split'\ngroups = [[0, 1], [2]]", 3, "each replica in one group"),
+    (STEP + "action = 'change-group'", 1, "may_change = true"),
+    (STEP + "action = 'book'\nclient = 'desk-99'", 3, "there is no client"),
+    (STEP + "action = 'book'\ncommand = 'reserv'", 3, "did you mean 'reserve'?"),
+    (STEP + "action = 'book'\ncommand = 'reserve --siute S1'", 3, "did you mean '--suite'?"),
+    (STEP + "action = 'book'\ncommand = 'reserve --suite'", 3, "--suite needs a value"),
+    (STEP + "action = 'book'\ncommand = 'hold'", 3, "needs --ttl"),
+    (STEP + "action = 'book'\ncommand = 'hold --ttl soon'", 3, "does not fit --ttl"),
+    (STEP + "action = 'book'\nsuite = 'S1'\nclass = 'S'", 1, "remove one"),
+    (STEP + "action = 'book'\nbooking = 'a b'", 1, "is malformed"),
+    ("[simulator]\ncheckpoint_interval = 0", 2, "from 1 to"),
+    ("[simulator]\nlog_window = 12", 1, "multiple"),
+    ("[simulator]\nmin_delay_ms = 50", 1, "raise max_delay_ms"),
+    ("[simulator]\nspare_hosts = 1", 1, "may_change = true"),
+]
+BAD_WHEN_LIVE = [
+    (STEP + "action = 'freeze-clock'\nreplica = 1", 2, "only the simulator"),
+    ("[simulator]\ndrop_percent = 5", 2, "only the simulator"),
+]
+
+
+def play(text, *flags):
+    with tempfile.TemporaryDirectory() as folder:
+        pathlib.Path(folder, "x.toml").write_text(text, encoding="utf-8")
+        return subprocess.run([os.path.abspath(PROGRAM), "scenario", "run", "x.toml", *flags], cwd=folder,
+                              capture_output=True, text=True, timeout=600)
+
+
+class ScenarioTest(unittest.TestCase):
+    def assert_as_expected(self, done):
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertTrue(json.loads(done.stdout)["as_expected"])
+
+    def play_live(self, files):
+        for file in files:
+            with self.subTest(file.name):
+                self.assert_as_expected(play(file.read_text(encoding="utf-8"), "--live", "--json"))
+
+
+class Simulated(ScenarioTest):
+    def test_every_file_is_as_expected_with_each_seed(self):
+        runs = [(file, seed) for file in ATTACKS + sorted(HERE.glob("*.toml")) for seed in range(1, SEEDS + 1)]
+        with concurrent.futures.ThreadPoolExecutor(2) as pool:
+            results = pool.map(lambda run: play(run[0].read_text(encoding="utf-8"), "--json", f"--seed={run[1]}"), runs)
+            for (file, seed), done in zip(runs, results):
+                with self.subTest(file.name, seed=seed):
+                    self.assert_as_expected(done)
+
+    def test_every_attack_has_a_source_an_expectation_and_a_row_in_the_document(self):
+        document = (HERE.parents[1] / "docs/scenarios.md").read_text(encoding="utf-8")
+        self.assertGreaterEqual(len(ATTACKS), 12)
+        for file in ATTACKS:
+            with self.subTest(file.name):
+                text = file.read_text(encoding="utf-8")
+                for part in ("\ntitle = ", "\nsource = ", "\n[expect]\nsafe = "):
+                    self.assertIn(part, text)
+                self.assertEqual("\n# Mutant: " in text, "\nsafe = true" in text)
+                self.assertIn(file.name, document)
+
+    def test_a_false_expectation_is_noticed(self):
+        for expectation in ("safe = false", "live = false", "convicted = [0]"):
+            with self.subTest(expectation):
+                self.assertEqual(play("slots = 3\n[expect]\n" + expectation).returncode, 1)
+
+    def test_a_mistake_gets_one_line_with_file_line_and_fix(self):
+        for flags, table in (([], BAD_FILES), (["--live"], BAD_WHEN_LIVE)):
+            for text, line, part in table:
+                with self.subTest(text[:200]):
+                    done = play(text, *flags)
+                    self.assertEqual((done.returncode, done.stdout), (2, ""), done.stderr)
+                    self.assertRegex(done.stderr, rf"\A.*x\.toml:{line}: .+; .+\n\Z")
+                    self.assertIn(part, done.stderr)
+
+
+class Live(ScenarioTest):
+    def test_some_attacks_on_real_processes(self):
+        self.play_live(ATTACKS[0].with_name(name + ".toml") for name in QUICK_LIVE)
+
+
+class AllLive(ScenarioTest):
+    def test_the_other_attacks_on_real_processes(self):
+        self.play_live(file for file in ATTACKS if file.stem not in QUICK_LIVE)
