@@ -4,9 +4,10 @@ import os
 import resource
 import shutil
 import signal
+import subprocess
 
 from browser import Browser
-from observability_rig import GatewayTest, get, tool, wait_until
+from observability_rig import PROGRAM, ROOT, GatewayTest, get, tool, wait_until
 
 COLLUDERS = ("--byzantine", "0=collude:with=1", "--byzantine", "1=collude:with=0")
 ALL = None  # as the unhealthy replicas
@@ -174,35 +175,24 @@ class Verdicts(GatewayTest):
     def states(self):
         return [(replica["executed"], replica["state_digest"]) for replica in self.replicas().values()]
 
-    def let_colluders_fork(self):
-        """The honest replicas cannot hear each other, so neither can convict a liar. Returns the four states."""
+    def test_two_colluders(self):
+        """The honest replicas cannot hear each other, so neither can convict a liar."""
         self.run_words("init", "--desks", 2, "--fault-injection")
         self.edit_cluster_file(r"checkpoint_interval = \d+", "checkpoint_interval = 8")
         self.run_words("start", "--detach", *COLLUDERS)
         self.run_words("book", "--as", "operator", "open", "--voyage", "V", "--class", "C", "--suites", 500)
         self.run_words("links", "--loss", 1, "--between", "2:3")
         wait_until(lambda: self.race() and self.ask("audit", expect=None)["verdict"] == "violated", "the group forks")
-        return self.states()
-
-    def test_two_colluders(self):
-        self.let_colluders_fork()
         self.watch()
         self.expect("two colluders")
         self.expect_alert("Forked")
         self.expect_dashboard_to_name_the_liars()
 
     def test_a_fork_whose_one_loser_has_fetched_the_other_state(self):
-        """Half of the forks leave one replica against three. By their reports alone, that one might just be faulty."""
-        for _ in range(30):
-            if (states := self.let_colluders_fork())[0] == states[1] and states[2] != states[3]:
-                break
-            self.run_words("stop")
-            shutil.rmtree(self.dir)
-        else:
-            self.fail("no fork left one replica against three")
-        wait_until(lambda: all(replica["counters"].keys() & {f"state_differs_from_{n}" for n in range(4)} for replica in
-                               map(self.replicas().get, (0, 1))), "the replicas have compared their states")
-        self.restart()
+        """This fork leaves one replica against three. By their reports alone, that one might just be faulty."""
+        attack = ROOT / "faults/scenario/attacks/two_colluders.toml"
+        subprocess.run([PROGRAM, "scenario", "run", attack, "--live", "--keep", self.dir], check=True, capture_output=True)
+        self.run_words("start", "--detach")
         wait_until(lambda: self.race() and len(set(self.states())) == 1, "the loser has fetched the other state")
         self.restart()
         self.watch()
