@@ -73,6 +73,11 @@ std::vector<std::pair<SequenceNumber, Digest>> slots_carried_by(const Message& m
 
 std::string short_hex(const Digest& digest) { return to_hex(digest.view().first(6)); }
 
+Topic topic_of(const Statement& lie) {
+  const bool is_of_view = lie.kind == StatementKind::view_change || lie.kind == StatementKind::new_view;
+  return is_of_view ? Topic{Topic::Kind::view_change, lie.view.value} : Topic{Topic::Kind::slot, lie.sequence.value};
+}
+
 void MessageTracer::trace(Topic topic) {
   const auto [entry, is_new] = traced_.try_emplace(topic);
   if (!is_new) return;
@@ -149,6 +154,12 @@ void MessageTracer::add(Record record, const Message& message) {
   record.view = subject.view.value_or(0);
   record.detail = detail_in(message);
   const bool is_sent = record.type == "sent";
+  if (record.kind == "proof") {
+    const Statement& lie = static_cast<const pbft::Proof&>(message).second.statement;
+    record.view = lie.view.value;
+    record.topic = topic_of(lie);
+    return add(std::move(record));
+  }
   if (is_about_view_change(record.kind)) {
     record.topic = {Topic::Kind::view_change, record.view};
     record.carried = slots_carried_by(message);
@@ -185,19 +196,36 @@ void MessageTracer::add(Record record) {
   if (untraced_.size() > kMaxUntracedRecords) untraced_.pop_front();
 }
 
+// A refusal in processing is news only if the arrival was. Then the next arrival is news again, since it may succeed.
+bool MessageTracer::is_news(const Record& r, EmittedOfPeer& emitted) const {
+  std::string message = fmt::format("{} {} {} {} ", r.kind, r.author.value, r.view, r.detail);
+  if (r.digest) message += short_hex(*r.digest);
+  for (const auto& [slot, digest] : r.carried) message += short_hex(digest);
+  const auto hash_of = [&](const std::string& event) { return std::hash<std::string>()(event + message); };
+  const auto arrival =
+      r.stage == "processing" ? emitted.is_repeated.find(hash_of("arrived")) : emitted.is_repeated.end();
+  if (arrival != emitted.is_repeated.end()) {
+    if (arrival->second) return false;
+    emitted.is_repeated.erase(arrival);
+    return true;
+  }
+  if (emitted.count >= (traces_all_ ? kMaxEventsPerPeerOfAll : kMaxEventsPerPeer)) return false;
+  const auto [entry, is_new] =
+      emitted.is_repeated.try_emplace(hash_of(fmt::format("{}{}{}{}{}", r.type, r.lie, r.fault, r.why, r.stage)));
+  entry->second = !is_new;
+  emitted.count += is_new ? 1 : 0;
+  return is_new;
+}
+
 void MessageTracer::emit(const Record& r, Emitted& emitted) const {
-  std::set<std::size_t>& of_peer = emitted[r.peer];
-  if (of_peer.size() >= (traces_all_ ? kMaxEventsPerPeerOfAll : kMaxEventsPerPeer)) return;
+  if (!is_news(r, emitted[r.peer])) return;
   const std::string digest = r.digest ? short_hex(*r.digest) : "";
-  std::string key = fmt::format("{} {} {} {} {} {} {} {} {} {}", r.type, r.kind, r.author.value, r.view, digest,
-                                r.detail, r.lie, r.fault, r.why, r.stage);
   Numbers slots;
   Texts digests;
   for (const auto& [slot, its_digest] : r.carried) {
     slots.push_back(slot.value);
-    key += digests.emplace_back(short_hex(its_digest));
+    digests.push_back(short_hex(its_digest));
   }
-  if (!of_peer.insert(std::hash<std::string>()(key)).second) return;
   Event event{std::string(r.type),
               r.ms,
               self_,

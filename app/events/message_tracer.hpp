@@ -3,9 +3,9 @@
 
 #include <deque>
 #include <functional>
-#include <set>
 
 #include "app/events/event.hpp"
+#include "crypto/statement.hpp"
 #include "faults/adversary/replica_faults.hpp"
 
 namespace breakwater::events {
@@ -16,6 +16,9 @@ struct Topic {
   std::uint64_t number;  // of the slot, or of the view that is to begin
   auto operator<=>(const Topic&) const = default;
 };
+
+// Where a lie is shown. Of two statements in conflict, pass the second.
+Topic topic_of(const Statement& lie);
 
 // Enough to tell two digests apart, and the same as `log` shows.
 std::string short_hex(const Digest& digest);
@@ -58,12 +61,17 @@ class MessageTracer {
     std::string detail = {};
     std::vector<std::pair<SequenceNumber, Digest>> carried = {};
   };
-  using Emitted = std::map<ReplicaId, std::set<std::size_t>>;  // for each peer, the hashes of the events
+  struct EmittedOfPeer {
+    std::map<std::size_t, bool> is_repeated;  // by the hash of the event
+    std::size_t count = 0;
+  };
+  using Emitted = std::map<ReplicaId, EmittedOfPeer>;
 
   void add(Record record, const Message& message);
   void add(Record record);
   void add_quorum(std::string_view kind, const Record& cause);
   void trace_unsampled(Topic topic);
+  bool is_news(const Record& record, EmittedOfPeer& emitted) const;
   void emit(const Record& record, Emitted& emitted) const;
 
   const ReplicaId self_;

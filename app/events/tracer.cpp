@@ -21,7 +21,7 @@ void for_each_proposal(const Message& message, const auto& visit) {
   const std::optional<Step> step = message.step();
   if (!step || step->kind != Step::Kind::proposal) return;
   if (const auto* m = dynamic_cast<const pbft::PrePrepare*>(&message)) {
-    visit(m->sequence(), m->view(), m->digest(), m->batch);
+    if (m->batch != nullptr || m->digest() == kNullDigest) visit(m->sequence(), m->view(), m->digest(), m->batch);
   } else if (const auto* append = dynamic_cast<const raft::AppendEntries*>(&message)) {
     SequenceNumber slot = append->previous_index;
     for (const raft::Entry& entry : append->entries) {
@@ -179,10 +179,9 @@ void Tracer::convicted(ByteView bytes) {
       !convictions_.emplace(evidence->first.statement.cluster, evidence->accused(), pbft::name_of(evidence->kind))
            .second)
     return;
-  const Statement& first = evidence->first.statement;
-  const bool is_of_slot = first.kind != StatementKind::view_change && first.kind != StatementKind::new_view;
-  messages_.trace(is_of_slot ? Topic{Topic::Kind::slot, first.sequence.value}
-                             : Topic{Topic::Kind::view_change, first.view.value});
+  const Statement lie = evidence->second.value_or(evidence->first).statement;
+  const Topic topic = topic_of(lie);
+  messages_.trace(topic);
   Texts statements, signatures;
   for (const std::optional<SignedStatement>& s : {std::optional(evidence->first), evidence->second}) {
     if (!s) continue;
@@ -199,8 +198,8 @@ void Tracer::convicted(ByteView bytes) {
   }
   emit("convicted", {{"accused", std::uint64_t{evidence->accused().value}},
                      {"kind", std::string(pbft::name_of(evidence->kind))},
-                     {"view", first.view.value},
-                     {"slot", is_of_slot ? first.sequence.value : 0},
+                     {"view", lie.view.value},
+                     {"slot", topic.kind == Topic::Kind::slot ? topic.number : 0},
                      {"statements", statements},
                      {"signatures", signatures}});
 }

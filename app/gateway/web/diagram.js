@@ -1,5 +1,5 @@
 // Draws the message diagram of a slot or view change as one SVG, which has its own styles and legend.
-import { capital, listed, number, replicas, svg } from "dashboard/dom.js";
+import { capital, counted, listed, number, replicas, svg } from "dashboard/dom.js";
 import { carriedDigest, diagramOf } from "dashboard/diagram_rows.js";
 
 const MAX_ROWS = 400, MIN_LANE = 70, MAX_LANE = 190, PAD = 12, NOTES_WIDTH = 290, PAUSE_MS = 100, COLOURS = 4;
@@ -30,7 +30,7 @@ const REASONS = {
   bad_signature: "the signature is wrong", bad_nested_signature: "a signature inside it is wrong",
   bad_carried_signature: "the primary did not sign that", digest_mismatch: "the digest does not fit the content",
   time_skew: "the proposed time is too far off", bad_view_change: "its proofs are false", bad_new_view: "it does not follow from the view-changes",
-  stale_term: "the receiver is in a later term", log_mismatch: "it does not continue the receiver's log",
+  stale_term: "its term is out of date", log_mismatch: "it does not continue the receiver's log",
   conflicts_with_committed: "it would overwrite a committed entry", leader_is_alive: "the receiver still hears a leader",
   already_voted: "the receiver has voted for another", log_behind: "the candidate's log is older", not_leader: "the receiver does not lead",
   unwanted_slot: "the receiver does not need it", from_self: "it is the receiver's own message",
@@ -46,6 +46,7 @@ function widthOf(text, size = 12, isStrong = false) {
 const clean = (text) => [...String(text)].slice(0, 400).join("").replace(/[\p{Cc}\p{Cf}\p{Cs}\p{Cn}]/gu, "\ufffd");
 const text = (x, y, words, looks = "", size = 12) => svg("text", { x, y, class: looks, ...(size !== 12 && { "font-size": size }) }, clean(words));
 const box = (x, y, width, height, looks, rx = 6) => svg("rect", { x, y, width, height, rx, class: looks });
+const isNull = (digest) => /^0+$/.test(digest);
 const elapsed = (ms) => (ms < 1000 ? `${ms} ms` : `${(ms / 1000).toFixed(ms < 10000 ? 2 : 1)} s`);
 
 function wrap(words, width, size, isStrong) {
@@ -93,11 +94,12 @@ class Drawing {
     this.add(this.lines(`${this.isRaft ? "Raft" : "PBFT"} with ${members.length} replicas. A ${this.isRaft ? "majority" : "quorum"} is ${quorum}. Time runs down.`, "soft"));
     for (const { digest, letter, asked, executed, executors } of [...this.batches.values()].slice(0, 8)) {
       const told = ({ what, commands }, joint) => what.join(joint) + (commands > what.length ? `, and ${number(commands - what.length)} more` : "");
-      const content = /^0+$/.test(digest) ? "An empty slot" : asked ? told(asked, ". Then: ") : executed ? `Batch ${digest}` : `Digest ${digest}, for which no batch was seen`;
+      const content = isNull(digest) ? "An empty slot" : asked ? told(asked, ", then ").replaceAll("then Booking", "then booking") : executed ? `Batch ${digest}` : `Digest ${digest}, for which no batch was seen`;
       this.y += 8;
       this.add(svg("g", { class: this.colour(digest) }, box(PAD, this.y, 22, 18, "solid", 5), text(PAD + 11, this.y + 13, letter, "strong middle inverse"),
         this.lines(content + ".", "strong", PAD + 30, 13),
-        executed?.what.length > 0 && this.lines(`Result at ${replicas(executors)}: ${told(executed, "; ")}.`, "soft", PAD + 30)));
+        this.lines(!executed ? "No replica reports that it executed this." : `Executed by ${replicas(executors)}${executed.what.length > 0 ? ": " : ""}${told(executed, "; ")}.`,
+          "soft", PAD + 30)));
     }
     this.y += 14;
   }
@@ -115,8 +117,8 @@ class Drawing {
   }
 
   // Both quorums, one above the other, under the names of the replicas.
-  conflict() {
-    const sides = this.sides.slice(0, 4), word = this.isRaft ? "majority" : "quorum";
+  quorums() {
+    const sides = this.sides.sort((a, b) => this.letter(a.digest).localeCompare(this.letter(b.digest))).slice(0, 4), word = this.isRaft ? "majority" : "quorum";
     const shared = this.ids.filter((id) => sides.filter((side) => side.quorum.includes(id)).length > 1);
     const culprits = this.isRaft ? shared.filter((id) => this.byzantine.includes(id) || this.liars.includes(id)) : this.guilty;
     const top = this.y, below = this.parts.length;
@@ -137,7 +139,7 @@ class Drawing {
     const decided = sides.map((side) => `${replicas(side.deciders)} decided ${this.letter(side.digest)}`);
     const overlap = shared.length > 0 ? ` The ${this.isRaft ? "majorities" : "quorums"} overlap in ${replicas(shared)}.` : "";
     const blame = culprits.length === 0 ? "" : this.isRaft ? " Raft trusts every replica and signs nothing, so no audit can prove who lied."
-      : ` Signatures convict ${replicas(culprits)}. This group survives only ${this.group.faults}.`;
+      : ` Signatures convict ${replicas(culprits)}. This group survives only ${counted(this.group.faults, "liar")}.`;
     const end = this.y + 22, x = this.isWide ? this.right + 10 : PAD;
     this.y = this.isWide ? top : end;
     this.add(svg("g", { class: "broken" }, this.lines("Agreement broke in this slot.", "strong wrong", x, 13), this.lines(capital(decided.join(", but ")) + "." + overlap + blame, "", x)));
@@ -147,31 +149,31 @@ class Drawing {
   notesOf({ message, lie, fault, fate, why, late, isRepeated, isHearsay, from, reason }) {
     const carried = carriedDigest(message, this.topic.slot), { slots, kind } = message;
     const range = slots.length === 1 ? `slot ${slots[0]}` : `slots up to ${slots.at(-1)}`;
-    const what = carried === undefined ? slots.length > 0 && range : carried ? this.letter(carried) || "another batch" : "";
+    const what = carried === undefined ? slots.length > 0 && range : carried ? this.letter(carried) || (isNull(carried) ? "an empty slot" : "another batch") : "";
     const notes = [
       lie && [`A lie, by ${lie}.`, "wrong strong"],
       fate === "lost" && [`Lost: ${why}.`, "wrong"],
-      fate === "refused" && [`Refused: ${Object.hasOwn(REASONS, why) ? `${REASONS[why]} (${why})` : why}.`, "wrong"],
+      fate === "refused" && [`Refused: ${Object.hasOwn(REASONS, why) ? REASONS[why] : why.replaceAll("_", " ")}.`, "wrong"],
       fate === "unseen" && ["Not seen to arrive.", "soft"],
       fault && [capital(fault) + ".", "wrong"],
       late > 0 && [`Sent ${elapsed(late)} earlier.`, "soft"],
       isRepeated && ["Sent again.", "soft"],
       isHearsay && ["Only the receiver reports it.", "soft"],
-      message.author !== from && [`It passes on the message of replica ${message.author}.`, "soft"],
+      message.author !== from && [`Passed on for replica ${message.author}.`, "soft"],
     ];
     const isFirst = !this.explained.has(`${from} ${kind} ${message.view} ${lie}`);
     this.explained.add(`${from} ${kind} ${message.view} ${lie}`);
     if (isFirst && reason) notes.push([`Its reason: “${reason.slice(0, 60)}”.`, "soft"]);
-    if (isFirst && (what || carried === "")) {
+    if (isFirst && message.author === from && (what || carried === "")) {
       const nothing = `nothing for slot ${this.topic.slot}`;
-      notes.push([kind === "new-view" ? `It proposes ${what ? what + " again" : nothing}.` : `It has prepared ${what || nothing}.`, "soft"]);
+      notes.push([kind === "new-view" ? `It proposes ${what || nothing}${what && !lie ? " again" : ""}.` : `It has prepared ${what || nothing}.`, "soft"]);
     }
     return notes.filter(Boolean);
   }
   arrow(row) {
     const { message, from } = row, copies = row.copies.filter(({ to }) => this.ids.includes(to) && to !== from);
     if (copies.length === 0 || !this.ids.includes(from)) return;
-    const y = this.y + 21, start = this.x(from), digest = carriedDigest(message, this.topic.slot) || message.digest;
+    const y = this.y + 23, start = this.x(from), digest = carriedDigest(message, this.topic.slot) || message.digest;
     const stroke = Object.hasOwn(STROKES, message.kind) ? STROKES[message.kind] : message.slot === 0 ? "change" : "other";
     const shapes = copies.map(({ to, fate }) => {
       const end = this.x(to), way = Math.sign(end - start), gap = fate === "lost" || fate === "unseen" ? 18 : 9;
@@ -179,15 +181,15 @@ class Drawing {
     });
     const tips = [start, ...shapes.map(({ tip }) => tip)], toRight = shapes.some(({ end }) => end > start);
     const detail = /^[a-z -]{1,20}$/.test(message.detail) ? `: ${message.detail}` : "";
-    const view = this.views.length > 1 && Object.hasOwn(STROKES, message.kind) ? `, ${this.viewWord} ${message.view}` : "";
+    const view = this.views.length > 1 && (Object.hasOwn(STROKES, message.kind) || message.kind === "new-view") ? `, ${this.viewWord} ${message.view}` : "";
     const label = `${message.kind.slice(0, 30)} ${this.letter(message.digest)}`.trim() + detail + view, labelWidth = widthOf(label, 12, true);
     const labelX = Math.max(this.left, Math.min(toRight ? start + 13 : start - 13 - labelWidth / 1.04, this.right - labelWidth));
-    this.y += this.isWide ? 11 : 31;
+    this.y += this.isWide ? 15 : 32;
     const notes = this.notesOf(row).flatMap(([words, looks]) => this.lines(words, looks, this.isWide ? this.right + 10 : this.left));
-    this.y = Math.max(this.y, y + 11);
+    this.y = Math.max(this.y + (notes.length > 0 && !this.isWide ? 8 : 0), y + 10);
     this.add(svg("g", { class: `arrow ${row.fate} ${this.colour(digest)}` },
-      svg("title", {}, clean(`Replica ${from} to ${replicas(copies.map(({ to }) => to))}: ${label}. `)),
-      text(labelX, y - 8, label, "strong"), svg("path", { d: `M${Math.min(...tips)} ${y}H${Math.max(...tips)}`, class: stroke }),
+      svg("title", {}, clean(`Replica ${from} to ${replicas(copies.map(({ to }) => to))}: ${label}. ${row.fate === "refused" ? `Reason: ${row.why}. ` : ""}`)),
+      text(labelX, y - 11, label, "strong"), svg("path", { d: `M${Math.min(...tips)} ${y}H${Math.max(...tips)}`, class: stroke }),
       shapes.flatMap(({ head }) => head), svg("circle", { cx: start, cy: y, r: 8, class: row.lie ? "solid wrong" : "solid" }),
       text(start, y + 4, from, "strong middle inverse", 11), notes));
   }
@@ -221,7 +223,7 @@ class Drawing {
       const top = this.y;
       if (before !== null && row.t - before >= PAUSE_MS) this.add(text((this.left + this.right) / 2, (this.y += 24) - 6, `· · · ${elapsed(row.t - before)} later · · ·`, "soft middle"));
       const time = elapsed(row.t - begun), isTimed = row.type === "arrow" || row.type === "marks";
-      if (isTimed && time !== this.lastTime) this.add(text(this.left - 4, this.y + 24, (this.lastTime = time), "soft end", 11));
+      if (isTimed && time !== this.lastTime) this.add(text(this.left - 4, this.y + 26, (this.lastTime = time), "soft end", 11));
       if (row.type === "note") this.divider(capital(row.text), "plain");
       else if (row.type !== "change") row.type === "arrow" ? this.arrow(row) : this.markRow(row);
       else if (row.view !== this.topic.view || this.topic.slot > 0) this.divider(this.changeTitle(row.view), "strong");
@@ -252,9 +254,12 @@ class Drawing {
     const columns = Math.max(1, Math.floor((this.width - 2 * PAD) / 320));
     entries.forEach(([, symbol, words], at) => {
       const x = PAD + (at % columns) * 320, y = at % columns === 0 ? (this.y += 21) : this.y;
-      this.add(svg("g", { class: "soft" }, symbol(x, y - 4), text(x + 40, y, words)));
+      this.add(svg("g", { class: "soft" }, ...[symbol(x, y - 4)].flat(2), text(x + 40, y, words)));
     });
-    this.y += PAD + 2;
+    this.y += 8;
+    const hidden = this.hidden > 0 ? `, heartbeats, and ${counted(this.hidden, "late or repeated message")} that changed nothing` : " and heartbeats";
+    this.add(this.lines(`Not drawn: clients${hidden}.`, "soft"));
+    this.y += PAD;
   }
 }
 
@@ -264,7 +269,7 @@ export function drawDiagram(topic, context, width) {
   const drawing = new Drawing(topic, diagramOf(context.log, topic, context.group, context.conflict), context, width);
   drawing.heading();
   drawing.lanes();
-  if (context.isBroken && drawing.sides.length > 1) drawing.conflict();
+  if (context.isBroken && drawing.sides.length > 1) drawing.quorums();
   drawing.body();
   drawing.legend();
   const size = { width: drawing.width, height: drawing.y };

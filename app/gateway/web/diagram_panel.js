@@ -5,10 +5,11 @@ import { html, number, show } from "dashboard/dom.js";
 const SAVED_WIDTH = 960, SAVED_LANE = 140;
 
 // Returns a rank and a few words. The first topic of the highest rank opens.
-function interestOf(topic, facts, { group, isBroken }) {
+function interestOf(topic, facts, { log, group, isBroken }) {
   if (facts.hasConflict && isBroken) return [6, "decided twice"];
   if (facts.hasLie) return [5, "a lie"];
-  if (facts.spansViews) return [4, group.engine === "raft" ? "more than one term" : "more than one view"];
+  const isLieInView = ({ key, slot, view }) => slot === 0 && view <= facts.lastView && log.factsOf(key).hasLie && log.factsOf(key).begun >= facts.begun;
+  if (facts.spansViews) return [[...log.topics.values()].some(isLieInView) ? 5 : 4, group.engine === "raft" ? "more than one term" : "more than one view"];
   if (facts.hasRule) return [3, "a rule fired"];
   if (topic.slot === 0) return [facts.isComplete && (group.engine !== "raft" || topic.view > 1) ? 2 : -1, facts.isComplete ? "" : "not completed"];
   return facts.hasLoss ? [1, "lost messages"] : [facts.isComplete ? 0 : -1, ""];

@@ -2,7 +2,7 @@
 import { primaryOf } from "dashboard/dom.js";
 import { isProposal, keyOf } from "dashboard/message_log.js";
 
-const LATE_MS = 100, BURST_MS = 20, MAX_CARRIED = 16;
+const LATE_MS = 100, BURST_MS = 20, MAX_CARRIED = 16, MAX_CHANGES = 8;
 // These refusals only say that the receiver had enough already.
 const UNNEEDED = ["already_prepared", "already_decided", "duplicate", "known_evidence", "superseded"];
 const VOTES = ["pre-prepare", "prepare", "commit", "append-entries", "append-entries-result"];
@@ -19,18 +19,19 @@ const copyKeyOf = (event) => `${endsOf(event)} ${contentOf(event)}`;
 // on the slot again, which would bury what happened.
 function eventsToDraw(log, topic) {
   const own = log.eventsOf(topic.key).sort((a, b) => a.t - b.t);
-  if (topic.slot === 0) return own;
+  if (topic.slot === 0) return { events: own, end: Infinity };
   const commits = own.filter((event) => isMark(event, "committed"));
   const isFirst = (event) => commits.find((other) => other.replica === event.replica && other.digest === event.digest) === event;
   const end = commits.length === 0 ? Infinity : own.findLast((event) => isFirst(event) || event.lie || event.fault).t;
   const views = own.filter((event) => VOTES.includes(event.kind) && event.t <= end).map((event) => event.view);
   const lastView = views.reduce((a, b) => Math.max(a, b), 0), { begun } = log.factsOf(topic.key);
   const changes = [...log.topics.values()].filter(({ slot, view, key }) => {
-    const at = slot === 0 ? log.factsOf(key).begun : Infinity;
-    return view > views[0] && at >= begun && at < end;
-  });
+    if (slot > 0 || !(view > views[0])) return false;
+    const facts = log.factsOf(key);
+    return facts.begun >= begun && facts.begun < end && (facts.reporters > 1 || !log.isLive);
+  }).slice(0, MAX_CHANGES);
   const isRepeat = (event) => [...VOTES, "prepared"].includes(event.kind) && event.view > lastView;
-  return [...own.filter((event) => !isRepeat(event)), ...changes.flatMap(({ key }) => log.eventsOf(key))];
+  return { events: [...own.filter((event) => !isRepeat(event)), ...changes.flatMap(({ key }) => log.eventsOf(key))], end };
 }
 
 // Merges the replicas' events by time. Clocks differ, so an arrival also waits for its send.
@@ -55,7 +56,7 @@ function copiesOf(events, log) {
   for (const event of events.filter((one) => "peer" in one)) {
     if (event.stage === "processing") {
       const copy = copies.findLast(({ end }) => end?.type === "arrived" && end.replica === event.replica && contentOf(end) === contentOf(event));
-      if (copy && event.why !== "duplicate") Object.assign(copy, { fate: "refused", why: event.why });
+      if (copy?.fate === "arrived" && event.why !== "duplicate") Object.assign(copy, { fate: "refused", why: event.why });
       continue;
     }
     if (!byKey.has(copyKeyOf(event))) byKey.set(copyKeyOf(event), []);
@@ -80,6 +81,16 @@ function copiesOf(events, log) {
   }
   return copies;
 }
+
+// It was repeated or passed on in vain, or it belongs to a slot's second view and came too late.
+function isNoise({ fate, why, isRepeated, from, message, lie, fault }, firstView) {
+  if (message.author !== from && (fate === "lost" || why === "stale_view" || why === "from_self")) return true;
+  const isFirstVote = ["prepare", "commit"].includes(message.kind) ? message.view === firstView : ["view-change", "checkpoint"].includes(message.kind);
+  return fate === "unneeded" && !fault && (isRepeated || message.author !== from || !(isFirstVote || lie));
+}
+
+const isRepeatedRefusal = (copy, copies) => copy.isRepeated && copy.fate === "refused" &&
+  copies.find((other) => other.why === copy.why && copyKeyOf(other.message) === copyKeyOf(copy.message)) !== copy;
 
 // The copies of one message share an arrow, unless something different happened to them.
 function arrowsOf(copies) {
@@ -118,7 +129,9 @@ function votersOf(mark, copies, group) {
 }
 
 function marksOf(events, copies, group) {
-  const marks = events.filter((event) => event.type === "quorum" || event.type === "convicted");
+  const hasCommitted = ({ replica, digest, at }) =>
+    events.some((event) => isMark(event, "committed") && event.replica === replica && event.digest === digest && event.at < at);
+  const marks = events.filter((event) => event.type === "convicted" || (event.type === "quorum" && !hasCommitted(event)));
   return marks.map((event) => ({ ...event, voters: event.type === "quorum" ? votersOf(event, copies, group) : [] }));
 }
 
@@ -173,11 +186,16 @@ export function carriedDigest({ kind, slots, digests }, slot) {
 }
 
 export function diagramOf(log, topic, group, conflict) {
-  const events = inCausalOrder(eventsToDraw(log, topic)), copies = copiesOf(events, log);
-  const arrows = arrowsOf(copies), marks = marksOf(events, copies, group);
+  const { events: unordered, end } = eventsToDraw(log, topic), events = inCausalOrder(unordered), copies = copiesOf(events, log);
+  const firstView = copies.find((copy) => VOTES.includes(copy.message.kind))?.message.view;
+  const isInTime = ({ slot, t }) => slot > 0 || t <= end;
+  const all = arrowsOf(copies.filter((copy) => isInTime(copy.place) && !isRepeatedRefusal(copy, copies)));
+  const arrows = all.filter((arrow) => !arrow.copies.every((copy) => isNoise(copy, firstView)));
+  const marks = marksOf(events, copies, group).filter(isInTime);
   const reasonOf = ({ message: { author, view } }) => log.eventsOf(keyOf(0, view)).find((event) => event.type === "view_left" && event.replica === author)?.why;
   for (const arrow of arrows) if (arrow.message.kind === "view-change" && !arrow.isRepeated) arrow.reason = reasonOf(arrow);
   return {
+    hidden: all.length - arrows.length,
     rows: rowsOf(arrows, marks, log),
     batches: batchesOf(events, arrows, marks, topic.slot),
     sides: sidesOf(marks, copies, group, conflict),

@@ -1,6 +1,6 @@
 // The events about messages, sorted by topic. A topic is what one diagram shows: a slot, or the change to a view.
 
-const MAX_LIVE_TOPICS = 150, MAX_TOPIC_EVENTS = 4000, MAX_NOTES = 500;  // the first two are for each replica
+const MAX_LIVE_TOPICS = 150, MAX_LIVE_EVENTS = 500, MAX_NOTES = 500;  // for each replica; for each replica and topic; in all
 const ABOUT_TOPIC = ["sent", "lost", "arrived", "refused", "quorum", "convicted", "proposed", "heard", "executed", "view_left"];
 
 export const isProposal = (event) => event.kind === "pre-prepare" || event.kind === "append-entries";
@@ -25,7 +25,7 @@ export class MessageLog {
     const topic = this.topics.get(key);
     if (!topic.byReplica.has(event.replica)) this.open(topic, event.replica);
     const events = topic.byReplica.get(event.replica);
-    if (events.length < MAX_TOPIC_EVENTS) events.push(event);
+    if (!this.isLive || events.length < MAX_LIVE_EVENTS) events.push(event);
     topic.facts = null;
     ++this.version;
   }
@@ -55,6 +55,7 @@ export class MessageLog {
     const count = (items, field) => new Set(items.map(field)).size;
     const commits = events.filter((event) => event.type === "quorum" && event.kind === "committed");
     const firstCommits = commits.filter((event) => commits.find((other) => other.replica === event.replica) === event);
+    const lastView = Math.max(0, ...firstCommits.map((event) => event.view));
     return (topic.facts = {
       begun: messages.reduce((first, event) => Math.min(first, event.t), Infinity),
       reporters: count(messages, (event) => event.replica),
@@ -63,7 +64,8 @@ export class MessageLog {
         count(proposals, (event) => `${event.view} ${event.digest}`) > count(proposals, (event) => event.view),
       hasRule: messages.some((event) => /\brule \d/.test(event.fault ?? event.why ?? "")),
       hasLoss: messages.some((event) => event.type === "lost"),
-      spansViews: firstCommits.some((commit) => messages.some((event) => isProposal(event) && event.view < commit.view)),
+      spansViews: count(proposals, (event) => event.digest) > 1 || proposals.some((event) => event.view < lastView),
+      lastView,
       isComplete: events.some((event) => event.type === "quorum"),
     });
   }

@@ -21,7 +21,7 @@ export class Model {
     this.begun ??= event.t;
     this.t = Math.max(this.t, event.t);
     this["on_" + event.type]?.(event, "replica" in event ? this.reporter(event.replica) : null);
-    this.log.add(event);
+    if (event.type !== "convicted" || this.isLiar(event.accused)) this.log.add(event);
   }
   reporter(id) {
     if (!this.reporters.has(id)) this.reporters.set(id, { id, status: null, isDown: false, slots: new Map(), inventories: new Map(), heard: [] });

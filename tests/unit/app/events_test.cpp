@@ -41,7 +41,8 @@ BOOST_AUTO_TEST_CASE(a_field_is_read_at_its_limit_and_refused_one_step_above) {
     std::string (*line_with)(std::uint64_t value);
   };
   const Limit limits[] = {
-      {"numbers in a list", 256, [](std::uint64_t n) { return line_of({"sent", 1, kOne, {{"to", Numbers(n)}}}, 1); }},
+      {"numbers in a list", 256,
+       [](std::uint64_t n) { return line_of({"sent", 1, kOne, {{"slots", Numbers(n)}}}, 1); }},
       {"texts in a list", 256, [](std::uint64_t n) { return line_of({"heard", 1, kOne, {{"what", Texts(n)}}}, 1); }},
       {"time", std::uint64_t{1} << 52, [](std::uint64_t ms) { return line_of({"down", ms, kOne}, 1); }},
       {"replica", UINT32_MAX,
@@ -67,6 +68,35 @@ BOOST_AUTO_TEST_CASE(a_live_replica_traces_one_slot_a_second_however_many_there_
     for (int follower = 0; follower < 2; ++follower) tracer.sent(append);
   }
   BOOST_TEST((emitted == std::vector<std::uint64_t>{1, 1001, 2001}));
+}
+
+raft::AppendEntries append_of(ReplicaId leader, std::uint64_t term, std::uint64_t slot) {
+  return {leader, ViewNumber(term), SequenceNumber(slot - 1), {}, {}, 0, {}, {{ViewNumber(term), nullptr}}};
+}
+
+BOOST_AUTO_TEST_CASE(a_slot_that_is_traced_late_has_its_earlier_messages_but_no_repetitions) {
+  Texts emitted;
+  MessageTracer tracer(kOne, false, [] { return 0u; }, [&](const Event& event) { emitted.push_back(event.type); });
+  tracer.arrived(kTwo, append_of(kTwo, 1, 5), std::nullopt);
+  tracer.refused(append_of(kTwo, 1, 5), RejectReason::log_mismatch);
+  for (const std::uint64_t slot : {4, 5, 5, 6}) tracer.arrived(kTwo, append_of(kTwo, 1, slot), std::nullopt);
+  tracer.refused(append_of(kTwo, 1, 5), RejectReason::stale_term);  // of the repetition
+  BOOST_TEST(emitted.empty());
+  tracer.trace({Topic::Kind::slot, 5});
+  BOOST_TEST(emitted == (Texts{"arrived", "refused", "arrived"}));
+}
+
+BOOST_AUTO_TEST_CASE(a_flood_gives_few_events_and_hides_no_other_peer) {
+  std::map<std::uint64_t, std::size_t> by_peer;
+  MessageTracer tracer(kOne, false, [] { return 0u; }, [&](const Event& event) { ++by_peer[event.number("peer")]; });
+  tracer.trace({Topic::Kind::slot, 5});
+  for (std::uint64_t term = 1; term <= 1000; ++term) {
+    tracer.arrived(kTwo, append_of(kTwo, term, 5), std::nullopt);
+    tracer.sent(kTwo, raft::RequestVoteResult(kOne, ViewNumber(term), false, true, {}), {});
+  }
+  tracer.arrived(ReplicaId(3), append_of(ReplicaId(3), 1, 5), std::nullopt);
+  BOOST_TEST(by_peer[2] < 50u);
+  BOOST_TEST(by_peer[3] == 1u);
 }
 
 BOOST_AUTO_TEST_CASE(a_call_is_traced_without_its_header_and_books_only_when_it_runs) {
