@@ -14,11 +14,11 @@ namespace {
 using Anchor = Svg::Anchor;
 
 constexpr double kTextLine = 18;
-constexpr int kAxisMargin = 46, kEndMargin = 20;
+constexpr int kAxisMargin = 46, kEndMargin = 24;
 
 // Draws as many names on a line as fit on a phone. Returns the height that they take.
 double draw_legend(Svg& svg, const std::vector<Series>& legend) {
-  constexpr double kPhoneWidth = 350, kLetterWidth = 7.2, kSymbolWidth = 24;
+  constexpr double kPhoneWidth = 350, kLetterWidth = 7.5, kSymbolWidth = 28;
   double x = kPhoneWidth, y = 0;
   for (const Series& series : legend) {
     const double width = kSymbolWidth + kLetterWidth * static_cast<double>(series.name.size());
@@ -74,7 +74,7 @@ std::string tick_text(double value) { return value < 1 ? fmt::format("{:g}", val
 }  // namespace
 
 Svg bar_chart(const std::string& title, const std::vector<Bar>& bars, const std::vector<Series>& legend) {
-  constexpr double kMaxBeyond = 4;  // the farthest mark that is drawn, as a multiple of the longest bar
+  constexpr double kMaxBeyond = 2;  // the farthest mark that is drawn, as a multiple of the longest bar
   constexpr double kBarHeight = 14, kBarGap = 8;
   double longest = 0;
   for (const Bar& bar : bars) longest = std::max(longest, length_of(bar));
@@ -102,7 +102,7 @@ Svg bar_chart(const std::string& title, const std::vector<Bar>& bars, const std:
 
 Svg curve_chart(const std::string& title, const std::string& x_axis, const std::string& y_axis,
                 const std::vector<Curve>& curves) {
-  constexpr double kPlotHeight = 300;
+  constexpr double kPlotHeight = 300, kCap = 0.006;
   constexpr std::size_t kTicksOnPhone = 6;
   Svg svg(title, kAxisMargin, kEndMargin);
   std::vector<Series> legend;
@@ -131,8 +131,11 @@ Svg curve_chart(const std::string& title, const std::string& x_axis, const std::
       svg.line(x.at(p.x.low), at_y, x.at(p.x.high), at_y, series.css);
       svg.line(at_x, y_at(p.y.low), at_x, y_at(p.y.high), series.css);
       for (const double end : {p.x.low, p.x.high}) svg.line(x.at(end), at_y - 4, x.at(end), at_y + 4, series.css);
+      for (const double end : {p.y.low, p.y.high}) svg.line(at_x - kCap, y_at(end), at_x + kCap, y_at(end), series.css);
       svg.circle(at_x, at_y, 3.5, series.css, p.hint);
-      svg.text(at_x, at_y - 8, p.label, Anchor::end, "halo " + series.css, -5);
+      // Raft's curve lies below PBFT's, so its labels go below it.
+      if (series.css == "c1") svg.text(at_x, at_y + 17, p.label, Anchor::start, "halo c1", 5);
+      else svg.text(at_x, at_y - 8, p.label, Anchor::end, "halo " + series.css, -5);
     }
   }
   return svg;
@@ -145,7 +148,7 @@ Svg timeline_chart(const std::string& title, const TimelineChart& chart) {
   const auto y_at = [&](double value) { return limit > 0 ? kBottom - value / limit * kHeight : kBottom; };
   Svg svg(title, kAxisMargin, kEndMargin);
   for (std::size_t i = 0; i < chart.values.size(); ++i) {
-    const double y = y_at(chart.values[i]), steps = static_cast<double>(i);
+    const double y = std::min(y_at(chart.values[i]), kBottom - 2), steps = static_cast<double>(i);
     svg.rect(steps * step, y, step, kBottom - y, chart.dip_from <= i && i < chart.dip_to ? "c1" : "c0",
              fmt::format("{:.1f} s: {}/s", steps * chart.step_s, whole(chart.values[i])));
   }

@@ -75,8 +75,8 @@ void colour_curves(std::vector<Curve>& curves) {
 }
 
 std::string factor_cell(const Json& json, const std::string& name) {
-  return fmt::format("× {:.2f}\n{:.2f} to {:.2f}", number_at(json, name), number_at(json, name + "_low"),
-                     number_at(json, name + "_high"));
+  return fmt::format("{} {:.2f}\n{:.2f} to {:.2f}", name == "ratio" ? "÷" : "×", number_at(json, name),
+                     number_at(json, name + "_low"), number_at(json, name + "_high"));
 }
 
 }  // namespace

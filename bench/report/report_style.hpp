@@ -25,7 +25,7 @@ h1 { margin: 0.5rem 0; line-height: 1.2; } h2 { margin: 2.2rem 0 0; line-height:
 .answer { font-size: 1.3rem; line-height: 1.35; margin: 0.8rem 0; }
 .warning { border-left: 4px solid var(--c4); padding-left: 0.8rem; } p.note { font-size: 14px; }
 figure { margin: 1rem 0; } svg { display: block; overflow: visible; } ul { padding-left: 1.2rem; }
-.wide { overflow-x: auto; } table { border-collapse: collapse; font-size: 14px; line-height: 1.3; }
+.wide { overflow-x: auto; } table { min-width: min(100%, 32rem); border-collapse: collapse; font-size: 14px; line-height: 1.3; }
 th, td { text-align: right; padding: 0.35rem 0.5rem; border-bottom: 1px solid var(--line); }
 th { color: var(--soft); vertical-align: bottom; } td { white-space: nowrap; vertical-align: top; }
 small { display: block; color: var(--soft); font-size: 12px; font-weight: normal; }

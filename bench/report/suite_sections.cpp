@@ -66,9 +66,9 @@ ReportSection step_section(const Json& result) {
                     added(number_at(step, "added_cpu_us")), added(number_at(step, "added_p50_us") / 1000)});
   }
   return {"What each step costs",
-          "Each row compares two cases that differ in one thing.",
+          "Each row compares two cases that differ in one thing. The rate is that of commands.",
           {},
-          table({"step", "commands a second", "CPU µs", "p50 ms"}, rows)};
+          table({"step", "rate", "CPU µs", "p50 ms"}, rows)};
 }
 
 ReportSection processor_section(const Json& result) {

@@ -282,6 +282,13 @@ void ClientProxy::evaluate_repliers(const Pending& pending, Clock::time_point no
   for (const auto& [replica, reply] : pending.replies) {
     if (!agree(reply, pending.agreed)) repliers_.suspect(replica);
   }
+  // Over distance, the fastest replies come from whichever replicas are near. Waiting for chosen ones can cost more
+  // than a round trip, so all answer.
+  if (network_delay_ > Clock::duration::zero()) {
+    if (!repliers_.has_choice()) return;
+    repliers_.want_all();
+    return announce_repliers();
+  }
   const bool wants_all = repliers_.completed(pending.agreed.replica, {pending.started, *pending.first_reply, now});
   if (repliers_.agreed(routing_policy_->presumed_leader(current_view())) || wants_all) announce_repliers();
 }

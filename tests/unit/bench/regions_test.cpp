@@ -1,4 +1,4 @@
-// The delays and the lower bounds that a matrix of round trips gives. tests/bench/results_test.py has the bad matrices.
+// The delays and the lower bounds that a matrix of round trips gives. tests/cli/results_test.py has the bad matrices.
 #include "bench/regions.hpp"
 
 #include <boost/test/unit_test.hpp>

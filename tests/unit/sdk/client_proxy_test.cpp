@@ -326,6 +326,20 @@ BOOST_AUTO_TEST_CASE(a_client_that_knows_the_replicas_asks_some_for_silence) {
   BOOST_TEST(rig.transport.receivers() == "0 ");
 }
 
+// The chosen replica may be the farthest one.
+BOOST_AUTO_TEST_CASE(a_client_far_from_the_replicas_lets_all_of_them_answer) {
+  ClientRig rig;
+  settle(rig, 1);
+  const auto sent = std::chrono::duration_cast<std::chrono::microseconds>((rig.now - 80ms).time_since_epoch());
+  for (const std::uint32_t id : {0u, 1u, 2u, 3u})
+    rig.hear(id, encode_frame(Echo{static_cast<std::uint64_t>(sent.count()), true}));
+  settle(rig, 100);
+  BOOST_TEST(told(rig) == "silence, answers 0 1 2 3");
+  settle(rig, 200);
+  settle(rig, 300);  // the second trial is twice as long as the first
+  BOOST_TEST(told(rig) == "silence, answers");
+}
+
 BOOST_AUTO_TEST_CASE(answers_that_disagree_make_it_ask_everybody_at_once) {
   ClientRig rig;
   settle(rig, 1);
