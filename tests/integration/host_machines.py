@@ -109,16 +109,16 @@ class Booted(Machine):
     LEARNER = f"[Service]\nExecStart=\nExecStart=/usr/bin/breakwater replica --dir {CLUSTER_DIR} --id %i --learn\n"
 
     def __init__(self, package, files, cgroup, address):
+        """Without a package, nothing is installed."""
         super().__init__("breakwater", self.CLUSTER_DIR,
                          lambda words: self.inside("runuser", "-u", "breakwater", "--", *words), files, address)
         name = files.name
-        upper, work, self.root = parts = [pathlib.Path("/run/machines", name, p) for p in ("upper", "work", "root")]
+        self.written, work, self.root = parts = [pathlib.Path("/run/machines", name, p) for p in ("upper", "work", "root")]
         for directory in [*parts, cgroup / name]:
             directory.mkdir(parents=True)
-        layers = f"lowerdir=/,upperdir={upper},workdir={work}"
+        layers = f"lowerdir=/,upperdir={self.written},workdir={work}"
         host_network.run("mount", "-t", "overlay", "none", "-o", layers, self.root)
         (self.root / "etc/machine-id").write_text("")
-        shutil.copy(package, self.root / "breakwater.deb")
         self.process = subprocess.Popen(host_network.bound_to_this_process(
             ["sh", "-c", f'echo $$ > {cgroup / name}/cgroup.procs && exec "$@"', "-", "systemd-nspawn", "--quiet",
              f"--directory={self.root}", f"--machine={name}", "--register=no", "--keep-unit", "--link-journal=no",
@@ -129,7 +129,9 @@ class Booted(Machine):
         self.pid = wait_until(lambda: init.exists() and init.read_text().split(), f"{name} boots")[0]
         booted = ("running\n", "degraded\n")
         wait_until(lambda: self.as_root("systemctl", "is-system-running", check=False) in booted, f"{name} has booted")
-        self.install()
+        if package is not None:
+            shutil.copy(package, self.root / "breakwater.deb")
+            self.install()
 
     def inside(self, *words):
         return ["nsenter", "--target", self.pid, "--all", "--", *words]
@@ -196,14 +198,16 @@ class Machines:
                 host_network.run("mount", "-t", "cgroup2", "none", CGROUPS)
             self.cgroup = CGROUPS / work_dir.name
 
-    def new(self, kind):
+    def new(self, kind, is_bare=False):
+        """A bare machine has a perfect link, and does not have the package yet."""
         number = len(self.all) + 1
         files, address = self.work_dir / f"{kind}{number}", f"10.77.0.{110 + number}"
         files.mkdir()
         self.network.add(files.name, address)
-        self.network.make_lossy(files.name)
+        if not is_bare:
+            self.network.make_lossy(files.name)
         self.all.append(Plain(self.program, files, self.network, address) if self.package is None
-                        else Booted(self.package, files, self.cgroup, address))
+                        else Booted(None if is_bare else self.package, files, self.cgroup, address))
         return self.all[-1]
 
     def print_log_tails(self):

@@ -36,6 +36,21 @@ def run(*words):
     return done.stdout
 
 
+def why_no_package(build):
+    for tool, package in TOOLS.items():
+        if shutil.which(tool) is None:
+            return f"there is no '{tool}' (Debian: {package})"
+    if re.search(r"=> /(?!lib|usr/lib)", run("ldd", build / "breakwater")) or not pathlib.Path("/etc/debian_version").exists():
+        return "the package needs a build with Debian's libraries"
+    return None
+
+
+def make_package(build, cpack, directory):
+    run(cpack, "-G", "DEB", "-B", directory, "--config", build.resolve() / "CPackConfig.cmake")
+    file, = directory.glob("breakwater_*.deb")
+    return file
+
+
 def unit_faults(text, wanted):
     """The wanted settings and the bounds that a unit file lacks."""
     settings = dict(line.split("=", 1) for line in text.splitlines() if "=" in line and not line.startswith("#"))
@@ -48,8 +63,7 @@ class Package(unittest.TestCase):
     def setUpClass(cls):
         cls.scratch = tempfile.TemporaryDirectory(prefix="breakwater-package-")
         work_dir = pathlib.Path(cls.scratch.name)
-        run(CPACK, "-G", "DEB", "-B", work_dir / "made", "--config", BUILD / "CPackConfig.cmake")
-        cls.file, = (work_dir / "made").glob("breakwater_*.deb")
+        cls.file = make_package(BUILD, CPACK, work_dir / "made")
         cls.root, cls.control = work_dir / "root", work_dir / "control"
         run("dpkg-deb", "-x", cls.file, cls.root)
         run("dpkg-deb", "-e", cls.file, cls.control)
@@ -131,11 +145,7 @@ class Package(unittest.TestCase):
 
 if __name__ == "__main__":
     BUILD, CPACK = pathlib.Path(sys.argv[1]), sys.argv[2]
-    for tool, package in TOOLS.items():
-        if shutil.which(tool) is None:
-            print(f"skipped: there is no '{tool}' (Debian: {package})")
-            sys.exit(SKIPPED)
-    if re.search(r"=> /(?!lib|usr/lib)", run("ldd", BUILD / "breakwater")) or not pathlib.Path("/etc/debian_version").exists():
-        print("skipped: the package needs a build with Debian's libraries")
+    if reason := why_no_package(BUILD):
+        print(f"skipped: {reason}")
         sys.exit(SKIPPED)
     sys.exit(unittest.main(argv=sys.argv[:1], verbosity=2))
