@@ -1,4 +1,4 @@
-"""Plays the shipped attacks and the scenario files of this folder with `breakwater scenario run`, and tries bad files."""
+"""Plays the shipped attacks and the files of this folder with `breakwater scenario run`, and tries bad files."""
 import concurrent.futures
 import json
 import os

@@ -153,7 +153,9 @@ void Cluster::start_twin(std::uint32_t replica) {
 }
 
 void Cluster::campaign(std::uint32_t replica) {
-  for (Node& voter : nodes_) tick(voter);  // a vote counts only if the voter knows the time
+  for (Node& voter : nodes_) {
+    if (voter.replica != nullptr) tick(voter);  // a vote counts only if the voter knows the time
+  }
   Node& node = nodes_[replica];
   const std::uint64_t sends = node.sends;
   for (std::uint64_t i = 0; i < 2 * options_.election_timeout_ticks && node.sends == sends; ++i) tick(node);

@@ -59,6 +59,9 @@ bool client_frame(ByteView bytes) {
   } else if (const auto* faults = std::get_if<SetLinkFaults>(&*frame)) {
     const auto again = decode_client_frame(encode_frame(*faults));
     BW_ASSERT(again.has_value() && std::get<SetLinkFaults>(*again).links == faults->links);
+  } else if (const auto* others = std::get_if<SetFaults>(&*frame)) {
+    const auto again = decode_client_frame(encode_frame(*others));
+    BW_ASSERT(again.has_value() && std::get<SetFaults>(*again) == *others);
   } else {
     BW_ASSERT(decode_client_frame(encode_frame(std::get<StatusQuery>(*frame))).has_value());
   }

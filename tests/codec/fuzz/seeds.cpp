@@ -205,6 +205,12 @@ void add_texts(std::vector<Seed>& out) {
   config.move_to(samples::chain());
   config.clients = samples::clients();
   out.push_back({"cluster_toml", "changed_group", to_bytes(to_toml(config))});
+  out.push_back({"scenario_toml", "rule_and_steps",
+                 to_bytes("byzantine = [0]\n[simulator]\ndrop_percent = 5\n[[rule]]\nto = 3\nmessage = 'prepare'\n"
+                          "slot = '3..7'\naction = 'mutate'\nfield = 'view'\nby = 1\n[[step]]\nat_slot = 4\n"
+                          "action = 'partition'\ngroups = [[0, 1], [2, 3]]\n[[step]]\naction = 'book'\n"
+                          "command = 'hold --suite S12 --ttl 5 --fence J:1'\n[[step]]\naction = 'pause'\nreplica = 1\n"
+                          "ms = 9\n[expect]\nconvicted = [0]\n")});
   out.push_back({"trace_csv", "three_events",
                  to_bytes("date,action,voyage,class,booking\n2026-01-02,reserve,V,A,101\n2026-01-03,confirm,V,A,101\n"
                           "2026-01-04,cancel,V,A,101\n")});

@@ -31,6 +31,7 @@ constexpr Target kTargets[] = {
     {"session_leaf", session_leaf},
     {"booking_leaf", booking_leaf},
     {"cluster_toml", cluster_toml},
+    {"scenario_toml", scenario_toml},
     {"trace_csv", trace_csv},
     {"store_file", store_file},
     {"checkpoint_file", checkpoint_file},

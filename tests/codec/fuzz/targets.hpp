@@ -54,6 +54,7 @@ bool call_leaf(ByteView bytes);
 bool session_leaf(ByteView bytes);
 bool booking_leaf(ByteView bytes);
 bool cluster_toml(ByteView bytes);
+bool scenario_toml(ByteView bytes);
 bool trace_csv(ByteView bytes);
 bool store_file(ByteView bytes);
 bool checkpoint_file(ByteView bytes);

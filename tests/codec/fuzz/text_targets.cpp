@@ -3,6 +3,7 @@
 
 #include "bench/live/trace_file.hpp"
 #include "core/assert.hpp"
+#include "faults/scenario/file.hpp"
 #include "sdk/config/cluster_config.hpp"
 #include "sdk/config/user_error.hpp"
 #include "tests/codec/fuzz/targets.hpp"
@@ -18,6 +19,20 @@ bool cluster_toml(ByteView bytes) {
   const std::string written = to_toml(*config);
   const auto again = parse_cluster_config(written, "cluster.toml");
   BW_ASSERT(again.has_value() && to_toml(*again) == written);
+  return true;
+}
+
+bool scenario_toml(ByteView bytes) {
+  const auto parsed = scenario::parse(as_text(bytes), "x.toml", scenario::Target::simulator);
+  if (!parsed) {
+    BW_ASSERT(parsed.error().starts_with("x.toml:") && !parsed.error().contains('\n'));
+    return false;
+  }
+  for (const adversary::Rule& rule : parsed->rules) BW_ASSERT(!scenario::describe(rule).empty());
+  for (const scenario::Step& step : parsed->steps) BW_ASSERT(!scenario::describe(step).empty());
+  const std::string written = scenario::to_toml(*parsed);
+  const auto again = scenario::parse(written, "x.toml", scenario::Target::simulator);
+  BW_ASSERT(again ? scenario::to_toml(*again) == written : again.error().contains("split it"));  // quotes add bytes
   return true;
 }
 
