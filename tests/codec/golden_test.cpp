@@ -191,6 +191,9 @@ BOOST_AUTO_TEST_CASE(requests_and_queries_round_trip) {
     BOOST_REQUIRE(faults.has_value());
     BOOST_TEST((std::get<SetLinkFaults>(*faults).links == sent.links));
   }
+  BOOST_TEST(!decode_client_frame(encode_frame(SetFaults{.twins = {{kFirstTwin, 7001}}})));
+  for (const SetFaults& sent : {SetFaults{}, SetFaults{"", "slots = 5", {{ReplicaId(1), 7001}}}})
+    BOOST_TEST((std::get<SetFaults>(decode_client_frame(encode_frame(sent)).value()) == sent));
 }
 
 BOOST_DATA_TEST_CASE(replies_round_trip, boost::unit_test::data::make({true, false}), is_signed) {

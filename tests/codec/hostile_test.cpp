@@ -28,6 +28,7 @@ std::optional<Bytes> decoded_client_bytes(ByteView frame, bool to_replica) {
     if (!decoded) return std::nullopt;
     if (const auto* request = std::get_if<RequestPtr>(&*decoded)) return encode_frame(**request);
     if (const auto* faults = std::get_if<SetLinkFaults>(&*decoded)) return encode_frame(*faults);
+    if (const auto* faults = std::get_if<SetFaults>(&*decoded)) return encode_frame(*faults);
     return encode_frame(std::get<StatusQuery>(*decoded));
   }
   const auto decoded = decode_answer_frame(frame);

@@ -193,6 +193,7 @@ const std::vector<ClientSample>& client_samples() {
         {"request", encode_frame(*request(41, {to_bytes("reserve S-7")})), true},
         {"status_query", encode_frame(StatusQuery{true}), true},
         {"link_order", encode_frame(SetLinkFaults{{{ReplicaId(1), kCut}, {ReplicaId(3), {20, 5, 100}}}}), true},
+        {"set_faults", encode_frame(SetFaults{"slow:delay_ms=5", "", {{ReplicaId(1), 7001}}}), true},
         {"reply_signed", encode_frame(signed_reply()), false},
         {"reply_overloaded", encode_frame(unsigned_reply), false},
         {"reply_redirected", encode_frame(redirection), false},
