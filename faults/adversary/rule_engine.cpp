@@ -40,6 +40,12 @@ bool RuleEngine::equivocates(ReplicaId sender, std::string_view message, ViewNum
          });
 }
 
+bool RuleEngine::spares(ReplicaId leader, const Batch& batch, ViewNumber view, SequenceNumber n) const {
+  constexpr ClientId kOperator{0};
+  return lies_.spares_operator && batch.requests.size() == 1 && batch.requests.front()->client == kOperator &&
+         equivocates(leader, proposal_, view, n.next());
+}
+
 std::vector<MessagePtr> RuleEngine::messages_for(ReplicaId to, const MessagePtr& honest, const Subject& subject) {
   const std::string_view name = honest->name();
   const std::span<const MessageType> types = message_types(protocol_);

@@ -15,6 +15,7 @@ struct Lies {
   std::vector<std::uint64_t>* fired = nullptr;  // a count for each rule, or null; it must outlive the engine
   bool waits = true;                            // a leader waits briefly for a second request
   bool only_in_races = false;                   // PBFT: equivocate only in slots that hold several requests
+  bool spares_operator = true;                  // see RuleEngine::spares()
   std::uint64_t begins = 0;                     // no rule applies before the group has reached this slot
 };
 
@@ -48,6 +49,9 @@ class RuleEngine : public ByzantineEngine {
   // Whether a rule makes `sender` equivocate on this message: to `to`, or to anybody.
   bool equivocates(ReplicaId sender, std::string_view message, ViewNumber view, SequenceNumber n,
                    std::optional<ReplicaId> to = std::nullopt) const;
+  // Whether the leader tells the truth about this batch and lies in the next slot instead. It does so for a single
+  // request of the operator, because a suite cannot be sold twice unless its voyage is open.
+  bool spares(ReplicaId leader, const Batch& batch, ViewNumber view, SequenceNumber n) const;
   bool is_accomplice(ReplicaId id) const { return lies_.byzantine.contains(id); }
 
   const Lies lies_;

@@ -220,7 +220,9 @@ std::unique_ptr<Engine> decorate(std::unique_ptr<Engine> correct, const Strategy
   if (entry == nullptr) return correct;
   if (entry->pbft != nullptr) return entry->pbft(std::move(correct), strategy, config, signer);
   if (entry->equivocates.front().empty()) return correct;
-  return make_rule_engine(std::move(correct), lies_of(*entry, strategy, config.self), config, signer);
+  Lies lies = lies_of(*entry, strategy, config.self);
+  lies.spares_operator = false;  // the operator's command may be the only one that a user sends
+  return make_rule_engine(std::move(correct), std::move(lies), config, signer);
 }
 
 std::unique_ptr<Engine> decorate(std::unique_ptr<Engine> correct, const Strategy& strategy,

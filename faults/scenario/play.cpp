@@ -48,7 +48,9 @@ class RaceLoad {
       waited_until_ms_ = testbed.now_ms();
       return;
     }
-    if (began_after_ == executed && testbed.now_ms() < waited_until_ms_ + kExecutionLagMs) return;
+    // The last round may have taken two slots. That matters if the next slot decides whether the desks race.
+    const bool may_lag = began_after_ == executed || round_ends_.contains(executed.value + 1);
+    if (may_lag && testbed.now_ms() < waited_until_ms_ + kExecutionLagMs) return;
     if (began_after_) send_round(testbed, executed.value + 1);
     else open_voyage(testbed);
     began_after_ = executed;
@@ -102,6 +104,7 @@ class Player {
     verdict_.view = testbed_.view();
     tell("the stores are audited");
     verdict_.audit = testbed_.audit();
+    verdict_.executed = std::max(verdict_.executed, SequenceNumber(verdict_.audit.slots));
     verdict_.violation = testbed_.violation();
     verdict_.safe = !verdict_.audit.violated() && !(verdict_.violation && verdict_.violation->is_unsafe);
     verdict_.convicted = verdict_.audit.accused;

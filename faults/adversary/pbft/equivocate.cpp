@@ -4,9 +4,11 @@
 // later. It sends each accomplice the header of that proposal too, because a prepare must carry the primary's
 // signature. Every equivocating vote in that slot is then for the other batch. The liars have no other channel.
 #include <algorithm>
+#include <deque>
 #include <utility>
 
 #include "faults/adversary/rule_engine.hpp"
+#include "pbft/limits.hpp"
 
 namespace breakwater::adversary {
 
@@ -36,7 +38,7 @@ class PbftRuleEngine final : public RuleEngine {
       fork->other = std::make_shared<pbft::PrePrepare>(*proposal);
     } else {
       if (proposal != nullptr && !fork->followed) fork->followed = m->digest();
-      if (proposal != nullptr && !can_fork(*proposal)) fork->due_tick = 0;
+      if (proposal != nullptr) fork->is_spared = !can_fork(*proposal);
       fork->held.push_back(std::move(message));
     }
     release(*fork);
@@ -53,7 +55,7 @@ class PbftRuleEngine final : public RuleEngine {
     Fork* const fork = m == nullptr || m->sender() != self_ ? nullptr : fork_of(*m);
     if (fork == nullptr) return RuleEngine::rewrite(std::move(outbound), out);
     if (const auto* proposal = dynamic_cast<const pbft::PrePrepare*>(m)) propose_twice(*proposal, *fork, outbound, out);
-    RuleEngine::rewrite(outbound, out);
+    else RuleEngine::rewrite(outbound, out);
     // The correct engine may never be prepared. So a liar commits at once, and each side gets all that it needs.
     if (fork->other != nullptr && m->kind() != pbft::MessageKind::commit &&
         equivocates(self_, "commit", m->view(), m->sequence())) {
@@ -62,12 +64,21 @@ class PbftRuleEngine final : public RuleEngine {
     }
   }
 
+  void add_unsolicited(std::vector<Outbound>& out) override {
+    for (; !late_.empty() && late_.front().first <= ticks_; late_.pop_front()) {
+      RuleEngine::rewrite(std::move(late_.front().second), out);
+    }
+  }
+
   std::vector<MessagePtr> equivocate(const MessagePtr& message, ReplicaId) override {
     const auto* const m = dynamic_cast<const pbft::StatementMessage*>(message.get());
     if (m == nullptr) return {};
     const Fork* const fork = in_normal_case(*m) == nullptr ? nullptr : fork_of(*m);
     const std::shared_ptr<const pbft::PrePrepare> other = fork == nullptr ? nullptr : fork->other;
-    if (other == nullptr) return lies_.only_in_races ? std::vector<MessagePtr>{} : without_other_batch(message, *m);
+    if (other == nullptr) {
+      if (lies_.only_in_races || (fork != nullptr && fork->is_spared)) return {};
+      return without_other_batch(message, *m);
+    }
     if (m->kind() == pbft::MessageKind::pre_prepare) return {other};
     const SignedStatement vote = sign(m->header.statement.kind, *m, other->digest());
     if (m->kind() == pbft::MessageKind::commit) return {std::make_shared<pbft::Commit>(vote)};
@@ -85,8 +96,11 @@ class PbftRuleEngine final : public RuleEngine {
     std::optional<Digest> followed = {};                 // the batch that the correct engine votes for
     std::shared_ptr<const pbft::PrePrepare> other = {};  // only the primary has its body
     std::vector<Verified<MessagePtr>> held = {};
+    bool is_spared = false;  // the liars leave this batch alone after all
   };
   static constexpr std::size_t kForksKept = 1024;  // the latest slots; as many as a log window may have
+  // Shorter than the time after which a backup asks others for a proposal that it knows from a vote.
+  static constexpr std::uint64_t kHeadStartTicks = pbft::kProposalTicks - 2;
 
   static const pbft::StatementMessage* in_normal_case(const Message& message) {
     const auto* const m = dynamic_cast<const pbft::StatementMessage*>(&message);
@@ -96,7 +110,9 @@ class PbftRuleEngine final : public RuleEngine {
     return equivocates(config_.primary_of(m.view()), "pre-prepare", m.view(), m.sequence());
   }
   bool can_fork(const pbft::PrePrepare& m) const {
-    return m.batch != nullptr && (m.batch->requests.size() > 1 || !lies_.only_in_races);
+    if (m.batch == nullptr) return false;
+    if (m.batch->requests.size() > 1) return true;
+    return !lies_.only_in_races && !spares(m.sender(), *m.batch, m.view(), m.sequence());
   }
   bool is_other_header(const Message& message) const {
     const auto* const m = dynamic_cast<const pbft::PrePrepare*>(&message);
@@ -119,15 +135,18 @@ class PbftRuleEngine final : public RuleEngine {
   }
 
   void release(Fork& fork) {
-    if (ticks_ < fork.due_tick && !(fork.followed && fork.other != nullptr)) return;
+    if (ticks_ < fork.due_tick && !fork.is_spared && !(fork.followed && fork.other != nullptr)) return;
     for (Verified<MessagePtr>& message : std::exchange(fork.held, {})) {
       const Digest& digest = in_normal_case(**message)->digest();
       if (fork.followed.value_or(digest) == digest) RuleEngine::step(std::move(message));
     }
   }
 
+  // The accomplices get a head start, so that their votes are there when a correct replica gets its proposal. It then
+  // decides at once, and usually before it hears of the other batch.
   void propose_twice(const pbft::PrePrepare& m, Fork& fork, const Outbound& outbound, std::vector<Outbound>& out) {
-    if (!can_fork(m)) return;
+    fork.is_spared = !can_fork(m);
+    if (fork.is_spared) return RuleEngine::rewrite(outbound, out);
     if (fork.other == nullptr) {
       const std::vector<RequestPtr>& requests = m.batch->requests;
       const BatchPtr batch =
@@ -136,8 +155,12 @@ class PbftRuleEngine final : public RuleEngine {
       fork.other = std::make_shared<pbft::PrePrepare>(sign(StatementKind::pre_prepare, m, batch->digest), batch);
     }
     for (const ReplicaId to : recipients(outbound)) {
-      if (!is_accomplice(to)) continue;
-      out.push_back({to, std::make_shared<pbft::PrePrepare>(fork.other->header, nullptr), outbound.after});
+      Outbound proposal{to, outbound.message, outbound.after};
+      if (is_accomplice(to)) {
+        out.push_back({to, std::make_shared<pbft::PrePrepare>(fork.other->header, nullptr), outbound.after});
+      }
+      if (is_accomplice(to) || lies_.byzantine.size() == 1) RuleEngine::rewrite(std::move(proposal), out);
+      else late_.emplace_back(ticks_ + kHeadStartTicks, std::move(proposal));
     }
   }
 
@@ -174,6 +197,7 @@ class PbftRuleEngine final : public RuleEngine {
   const pbft::Config config_;
   const ByzantineSigner signer_;
   std::map<std::pair<ViewNumber, SequenceNumber>, Fork> forks_;
+  std::deque<std::pair<std::uint64_t, Outbound>> late_;  // proposals, each with the tick in which it leaves
 };
 
 }  // namespace

@@ -47,7 +47,6 @@ class RaftRuleEngine final : public RuleEngine {
   }
 
  private:
-  static constexpr ClientId kOperator{0};
   // An engine sends entries from memory, and keeps fewer than this number there.
   static constexpr std::size_t kEntriesKept = 8192;
 
@@ -60,18 +59,13 @@ class RaftRuleEngine final : public RuleEngine {
     return batch;
   }
 
-  // Reverses the requests. A single request cannot be reordered, so it moves to the end of the next entry. The
-  // operator's requests stay in place, because a suite cannot be sold twice unless its voyage is open. They get another
-  // time if no later entry can carry the lie.
+  // Reverses the requests. A single request cannot be reordered, so it moves to the end of the next entry.
   BatchPtr invent_batch(const raft::Entry& entry, SequenceNumber n) {
     const Batch& batch = *entry.batch;
     const RequestPtr postponed = postponed_in_ == entry.term ? postponed_ : nullptr;
     postponed_.reset();
     if (batch.requests.size() == 1 && postponed == nullptr) {
-      if (batch.requests.front()->client == kOperator) {
-        const bool goes_on = equivocates(self_, "append-entries", entry.term, n.next());
-        return goes_on ? entry.batch : make_batch(batch.time.next(), batch.requests);
-      }
+      if (spares(self_, batch, entry.term, n)) return entry.batch;
       postponed_ = batch.requests.front();
       postponed_in_ = entry.term;
       return nullptr;

@@ -189,7 +189,7 @@ BOOST_AUTO_TEST_CASE(silent_from_a_slot_begins_when_the_group_is_there) {
 
 BOOST_AUTO_TEST_CASE(silent_does_not_answer_clients_either) {
   ByzantineRig byzantine{"silent:from=5"};
-  const Outbox& honest = byzantine.outbox;
+  const RecordingSender& honest = byzantine.outbox;
   byzantine.sender->reply(reply_of(4));
   byzantine.sender->reply(reply_of(0));
   BOOST_TEST(honest.replies.size() == 2u);
@@ -299,7 +299,7 @@ BOOST_AUTO_TEST_CASE(replay_remembers_the_oldest_for_good_within_a_bound) {
 
 BOOST_AUTO_TEST_CASE(lie_to_clients_answers_wrongly_from_its_slot_on) {
   ByzantineRig byzantine{"lie-to-clients:from=5"};
-  const Outbox& honest = byzantine.outbox;
+  const RecordingSender& honest = byzantine.outbox;
   byzantine.sender->reply(reply_of(4));
   BOOST_TEST((honest.replies.back().results == reply_of(4).results));
   BOOST_TEST(honest.replies.back().view.value == 2u);
@@ -320,7 +320,7 @@ BOOST_AUTO_TEST_CASE(lie_to_clients_answers_wrongly_from_its_slot_on) {
 BOOST_AUTO_TEST_CASE(only_these_strategies_touch_the_answers_to_clients) {
   for (const std::string_view name : adversary::strategy_names()) {
     ByzantineRig byzantine{std::string(name)};
-    const Outbox& honest = byzantine.outbox;
+    const RecordingSender& honest = byzantine.outbox;
     byzantine.sender->reply(reply_of(4));
     const bool same = honest.replies.size() == 1 && honest.replies[0].results == reply_of(4).results &&
                       honest.replies[0].view == reply_of(4).view;
@@ -354,7 +354,7 @@ BOOST_AUTO_TEST_CASE(random_damages_archived_slots_on_their_way_out) {
   for (std::uint32_t r = 0; r < 3; ++r) {
     commits.entries.push_back({ReplicaId(r), byzantine.sign(StatementKind::commit, r, 4, batch->digest).signature});
   }
-  const Outbox& honest = byzantine.outbox;
+  const RecordingSender& honest = byzantine.outbox;
   const auto slot = std::make_shared<pbft::DecidedSlot>(ReplicaId(0), commits, batch);
   for (int i = 0; i < 100; ++i) byzantine.sender->send(ReplicaId(1), slot);
   BOOST_TEST(honest.sent == 100);

@@ -33,7 +33,7 @@ class FakeEngine final : public testing::IdleEngine {
   State& state_;
 };
 
-struct Outbox final : MessageSender {
+struct RecordingSender final : MessageSender {
   void send(std::optional<ReplicaId>, const MessagePtr& message) override {
     ++sent;
     messages.push_back(message);
@@ -103,7 +103,7 @@ struct ByzantineRig {
   pbft::Config config;
   std::unique_ptr<sim::FakeSigner> signer;
   FakeEngine::State correct;
-  Outbox outbox;
+  RecordingSender outbox;
   adversary::ReplicaFaults faults;
   std::unique_ptr<Engine> engine;
   std::unique_ptr<MessageSender> sender;

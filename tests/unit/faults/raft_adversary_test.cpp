@@ -83,6 +83,16 @@ BOOST_DATA_TEST_CASE(a_liar_that_must_lead_does,
   }
 }
 
+BOOST_AUTO_TEST_CASE(a_follower_that_begins_to_lie_deposes_the_leader) {
+  sim::ClusterOptions options = group_of_three("");
+  options.byzantine = {{0, ""}, {1, ""}};
+  sim::Cluster world(options);
+  serve(world, 3);
+  const std::uint32_t follower = world.status(0).role == "leader" ? 1 : 0;
+  world.set_strategy(follower, "equivocate");
+  BOOST_TEST(world.run_until([&] { return world.status(follower).role == "leader"; }, 2'000));
+}
+
 // Each half of the followers gets a different entry for each index. A retransmission repeats the same entry.
 BOOST_AUTO_TEST_CASE(an_equivocator_repeats_the_same_entries_to_each_follower) {
   sim::ClusterOptions options = group_of_three("equivocate");

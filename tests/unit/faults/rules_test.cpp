@@ -107,7 +107,11 @@ BOOST_AUTO_TEST_CASE(accomplices_vote_for_the_same_other_batch) {
   std::shared_ptr<const pbft::PrePrepare> other;
   std::vector<MessagePtr> to_backup;
   for (const auto& [to, proposal] : addressed<pbft::PrePrepare>(primary.send(honest))) {
-    if (to == k1) to_backup.push_back(proposal);
+    BOOST_TEST(to.value == 1U);  // the accomplice has a head start
+    to_backup.push_back(proposal);
+  }
+  for (int i = 0; i < 5; ++i) primary.engine->tick(AgreedTime(0));
+  for (const auto& [to, proposal] : addressed<pbft::PrePrepare>(primary.engine->finish_round().send)) {
     if (to == k3) other = proposal;
   }
   BOOST_TEST_REQUIRE((other != nullptr && other->digest() != honest->digest()));
