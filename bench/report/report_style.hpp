@@ -5,9 +5,11 @@ namespace breakwater::bench {
 
 inline constexpr const char* kChartStyle = R"(
 :root { --back: #fdfdfb; --ink: #1d2329; --soft: #5b6670; --line: #d9dee2;
-  --c0: #1f5f99; --c1: #b85c12; --c2: #7a5aa6; --c3: #4e8f3a; --c4: #b23a48; --c5: #2a9d8f; --c6: #8a939b; --c7: #8a6d3b; }
+  --c0: #1f5f99; --c1: #b85c12; --c2: #7a5aa6; --c3: #4e8f3a;
+  --c4: #b23a48; --c5: #2a9d8f; --c6: #8a939b; --c7: #8a6d3b; }
 @media (prefers-color-scheme: dark) { :root { --back: #14181c; --ink: #e4e8eb; --soft: #9aa5ae; --line: #333b42;
-  --c0: #6aa9e0; --c1: #e6964f; --c2: #b49ae0; --c3: #86c46f; --c4: #e37b86; --c5: #62cfc2; --c6: #7d8790; --c7: #c7a76c; } }
+  --c0: #6aa9e0; --c1: #e6964f; --c2: #b49ae0; --c3: #86c46f;
+  --c4: #e37b86; --c5: #62cfc2; --c6: #7d8790; --c7: #c7a76c; } }
 svg { font: 13px system-ui, sans-serif; color: var(--ink); fill: currentColor; } line { stroke: currentColor; }
 .c0 { color: var(--c0); } .c1 { color: var(--c1); } .c2 { color: var(--c2); } .c3 { color: var(--c3); }
 .c4 { color: var(--c4); } .c5 { color: var(--c5); } .c6 { color: var(--c6); } .c7 { color: var(--c7); }
@@ -25,7 +27,8 @@ h1 { margin: 0.5rem 0; line-height: 1.2; } h2 { margin: 2.2rem 0 0; line-height:
 .answer { font-size: 1.3rem; line-height: 1.35; margin: 0.8rem 0; }
 .warning { border-left: 4px solid var(--c4); padding-left: 0.8rem; } p.note { font-size: 14px; }
 figure { margin: 1rem 0; } svg { display: block; overflow: visible; } ul { padding-left: 1.2rem; }
-.wide { overflow-x: auto; } table { min-width: min(100%, 32rem); border-collapse: collapse; font-size: 14px; line-height: 1.3; }
+.wide { overflow-x: auto; }
+table { min-width: min(100%, 32rem); border-collapse: collapse; font-size: 14px; line-height: 1.3; }
 th, td { text-align: right; padding: 0.35rem 0.5rem; border-bottom: 1px solid var(--line); }
 th { color: var(--soft); vertical-align: bottom; } td { white-space: nowrap; vertical-align: top; }
 small { display: block; color: var(--soft); font-size: 12px; font-weight: normal; }

@@ -89,12 +89,12 @@ int export_saved(const GlobalOptions& options, const SavedResults& a) {
 void add_bench_result_commands(Subcommand parent, const GlobalOptions& options) {
   const auto a = std::make_shared<SavedResults>();
   const Subcommand compare = parent.add_subcommand("compare", "compare two results of bench --json, case by case");
-  compare.add_option("old", a->before, "the earlier result").required();
-  compare.add_option("new", a->after, "the later result").required();
+  compare.add_option("old-file", a->before, "the earlier result").required();
+  compare.add_option("new-file", a->after, "the later result").required();
   compare.runs([&options, a] { return compare_saved(options, *a); });
   const Subcommand write =
       parent.add_subcommand("export", "write the report or the CSV of a saved result, without measuring");
-  write.add_option("result", a->exported, "a file with the output of bench --json").required();
+  write.add_option("file", a->exported, "a file with the output of bench --json").required();
   add_result_file_options(write, a->files);
   write.runs([&options, a] { return export_saved(options, *a); });
 }

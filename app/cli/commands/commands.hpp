@@ -38,6 +38,7 @@ void add_fault_command(Subcommand app, const GlobalOptions& options);
 void add_links_command(Subcommand app, const GlobalOptions& options);
 void add_contrast_command(Subcommand app, const GlobalOptions& options);
 void add_bench_command(Subcommand app, const GlobalOptions& options);
+void add_bench_result_commands(Subcommand parent, const GlobalOptions& options);
 void add_store_command(Subcommand app, const GlobalOptions& options);
 void add_store_file_commands(Subcommand store, const GlobalOptions& options);
 void add_scenario_command(Subcommand app, const GlobalOptions& options);

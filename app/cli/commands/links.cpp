@@ -10,6 +10,7 @@
 #include "app/cli/output/output.hpp"
 #include "app/cli/region_options.hpp"
 #include "bench/live/region_links.hpp"
+#include "sdk/config/named_replicas.hpp"
 
 namespace breakwater::cli {
 
@@ -102,7 +103,10 @@ LinksChange set_region_links(const ClusterDir& cluster, const RegionOptions& reg
                                        {"delay_ms", std::move(to_replicas)},
                                        {"client_delay_ms", own.clients->delay_ms}});
   }
-  if (common != LinkFault{}) change.text += "on top of that, all links are " + link_in_words(common) + "\n";
+  if (common != LinkFault{}) {
+    change.text += fmt::format("each link also has up to {} ms of jitter and {:g} % loss\n", common.jitter_ms,
+                               100.0 * common.loss_ppm / LinkFault::kAllLost);
+  }
   return change;
 }
 
@@ -128,7 +132,7 @@ int links(const GlobalOptions& options, const LinksArguments& a) {
   } else if (change.unconfirmed.empty()) {
     std::cout << change.text;
   } else {
-    std::cout << "replica " << listed(change.unconfirmed) << " did not confirm the change in time\n";
+    std::cout << named_replicas(change.unconfirmed) << " did not confirm the change in time\n";
   }
   return change.unconfirmed.empty() ? kDone : kUnknown;
 }
