@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "bench/report/figure.hpp"
+#include "core/plural.hpp"
 
 namespace breakwater::bench {
 
@@ -96,7 +97,7 @@ std::vector<std::string> violated_guarantees(const AttackResult& r) {
     broken.push_back(fmt::format("a replica grew by {} MiB", r.memory_growth_bytes >> 20));
   }
   if (!r.attack.is_replica() && r.last_view > 0) {
-    broken.push_back(fmt::format("a client made the group leave {} views", r.last_view));
+    broken.push_back("a client made the group leave " + plural(r.last_view, "view"));
   }
   if (r.client_got_in == false) broken.push_back("no new client gets in");
   if (r.replica_got_in == false) broken.push_back("a restarted replica does not get in");

@@ -72,7 +72,8 @@ void occupy_standard_descriptors() {
 }
 
 // A name also stands for the commands under it.
-constexpr std::string_view kWithoutCluster[] = {"scenario", "contrast", "sim", "completion", "manual"};
+constexpr std::string_view kWithoutCluster[] = {"scenario",     "contrast",   "sim",   "bench compare",
+                                                "bench export", "completion", "manual"};
 constexpr std::string_view kWaitingForGroup[] = {
     "start",      "stop",          "replica",       "status",        "doctor",       "health",      "gateway",
     "group show", "group change",  "group lead",    "group approve", "group cancel", "rejoin",      "client list",
@@ -82,9 +83,10 @@ constexpr std::string_view kWaitingForGroup[] = {
 // Every command takes the global options, and none may ignore one.
 void apply_global_options(const GlobalOptions& options, const std::string& command) {
   const auto names_it = [&](std::string_view name) { return (command + " ").starts_with(std::string(name) + " "); };
-  if (!options.dir.empty() && std::ranges::any_of(kWithoutCluster, names_it))
+  const bool has_no_cluster = std::ranges::any_of(kWithoutCluster, names_it);
+  if (has_no_cluster && !options.dir.empty())
     throw UserError(fmt::format("'{}' does not work on a cluster directory; leave --dir out", command));
-  if (std::ranges::none_of(kWaitingForGroup, names_it)) options.limit_duration();
+  if (has_no_cluster || std::ranges::none_of(kWaitingForGroup, names_it)) options.limit_duration();
 }
 
 void add_commands(Subcommand app, GlobalOptions& options) {
@@ -164,7 +166,8 @@ void GlobalOptions::expect_own_service(const ClusterConfig& config, const std::f
 std::filesystem::path GlobalOptions::roster(const std::string& given) const {
   if (given.empty()) return cluster() / "cluster.toml";
   std::error_code missing;
-  if (!std::filesystem::equivalent(given, std::filesystem::path(dir) / "cluster.toml", missing) && !missing)
+  if (std::filesystem::exists(given, missing) &&
+      !std::filesystem::equivalent(given, std::filesystem::path(dir) / "cluster.toml", missing))
     note_unused_dir("--roster names the public keys");
   return given;
 }

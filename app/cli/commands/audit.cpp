@@ -304,7 +304,14 @@ void print_accused(const audit::Report& report, const std::vector<EvidenceFile>&
     std::cout << "  accused in configuration " << number << ", which has ended: replica " << id.value << "\n";
   }
   if (files.empty() || files.front().file.empty()) return;
-  for (const EvidenceFile& file : files) std::cout << "    " << file.file.string() << "\n";
+  std::set<std::pair<ReplicaId, pbft::EvidenceKind>> shown;  // a liar may tell the same kind of lie in every slot
+  for (const EvidenceFile& file : files) {
+    if (shown.emplace(file.evidence.accused(), file.evidence.kind).second)
+      std::cout << "    " << file.file.string() << "\n";
+  }
+  if (shown.size() < files.size())
+    std::cout << "    and " << plural(files.size() - shown.size(), "more file")
+              << " of these kinds; --json lists all\n";
   std::cout << "  check a file with public keys alone: breakwater evidence verify FILE --roster "
             << shell_word(cluster.cluster_file().string()) << "\n";
 }

@@ -184,8 +184,10 @@ void add_contrast_command(Subcommand app, const GlobalOptions& options) {
   command.add_option("--keep", a->keep, "keep the cluster directories in this new directory, for an audit");
   const Option only = command.add_option(
       "--only", a->only, "run one row: crash-stop, crash-recovery, partition, byzantine, raft-to-pbft, over-budget");
-  command.add_option("--lie", a->strategy, "run one row, in which replica 0 lies with this strategy").excludes(only);
-  command.add_flag("--over-budget", a->over_budget, "also let f+1 replicas lie together, more than PBFT survives");
+  const Option lie = command.add_option("--lie", a->strategy, "run one row, in which replica 0 lies with this strategy")
+                         .excludes(only);
+  command.add_flag("--over-budget", a->over_budget, "also let f+1 replicas lie together, more than PBFT survives")
+      .excludes(lie);
   command.runs([&options, a] { return contrast(options, *a); });
 }
 

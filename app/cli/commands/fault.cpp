@@ -19,10 +19,15 @@ struct FaultArguments {
   std::string strategy;
 };
 
+// With --dir, it lists only the strategies that this cluster's engine has.
 int list_strategies(const GlobalOptions& options) {
+  const bool has_cluster = !options.dir.empty() && std::filesystem::exists(options.cluster() / "cluster.toml");
+  if (!has_cluster) options.note_unused_dir("it holds no cluster");
+  const bool is_raft = has_cluster && open_cluster(options.cluster()).config.engine == "raft";
   Json strategies = Json::array();
   std::string table = fmt::format("{:<22}{:<12}what the replica does\n", "strategy", "engines");
   for (const adversary::StrategyDescription& s : adversary::strategy_descriptions()) {
+    if (is_raft && !s.in_raft) continue;
     strategies.push_back({{"name", s.name},
                           {"summary", s.summary},
                           {"option", s.option.empty() ? Json(nullptr) : Json(s.option)},

@@ -173,9 +173,9 @@ int run_gateway(const GlobalOptions& options, const GatewayArguments& a) {
     throw UserError("--export needs --play FILE; for a group that runs, give the directory of one of its replicas");
   catch_interrupts();
   if (a.play.empty()) return serve_group(options, a);
-  options.note_unused_dir("--play names the recording");
   if (!a.page.empty()) options.limit_duration();
   const std::unique_ptr<gateway::EventBuffer> event_buffer = read_recording(a.play);
+  options.note_unused_dir("--play names the recording");
   if (!a.page.empty()) return export_page(options, a, *event_buffer);
   gateway::HttpServer server(a.listen);
   return serve_site(options, server, {*event_buffer, false, nullptr, {a.names.begin(), a.names.end()}, "", {}});

@@ -71,7 +71,8 @@ void add_byzantine(sim::PlanOptions& options, const std::string& item) {
   const auto strategy = adversary::parse_strategy(item.substr(equals + 1),
                                                   raft ? adversary::ProtocolKind::raft : adversary::ProtocolKind::pbft);
   if (!strategy) throw UserError("--byzantine: " + strategy.error());
-  options.byzantine[static_cast<std::uint32_t>(id[0] - '0')] = strategy->text;
+  if (!options.byzantine.emplace(static_cast<std::uint32_t>(id[0] - '0'), strategy->text).second)
+    throw UserError(fmt::format("--byzantine names replica {} twice; give it one strategy", id));
 }
 
 sim::PlanOptions plan_options(const SimArguments& a, const Program& program) {

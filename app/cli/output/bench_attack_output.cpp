@@ -6,6 +6,7 @@
 #include <iostream>
 
 #include "bench/report/figure.hpp"
+#include "core/plural.hpp"
 
 namespace breakwater::cli {
 
@@ -127,7 +128,7 @@ void print_remarks(const AttackResult& r) {
     std::cout << "\n";
   }
   if (r.impact.relapses > 0) {
-    std::cout << kIndent << r.impact.relapses << " windows fell below half again after the recovery\n";
+    std::cout << kIndent << plural(r.impact.relapses, "window") << " fell below half again after the recovery\n";
   }
   if (r.refused + r.unanswered > 0) {
     std::cout << kIndent << "honest commands: " << r.refused << " refused, " << r.unanswered << " given up\n";

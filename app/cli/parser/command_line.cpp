@@ -115,7 +115,7 @@ std::optional<std::string> misspelt(const CLI::App& app, const std::vector<std::
     at = at->get_subcommand(word);
   }
   const std::vector<std::string> commands = commands_of(*at);
-  if (commands.empty() || at == &app) return std::nullopt;
+  if (commands.empty() || at->get_require_subcommand_min() == 0) return std::nullopt;
   return fmt::format("'{}' needs a command: {}", full_name(at), fmt::join(commands, ", "));
 }
 
@@ -213,6 +213,7 @@ void Subcommand::has_version(const std::string& text) const {
 
 CommandNode Subcommand::tree() const {
   CommandNode node{app_->get_name(), app_->get_description(), app_->get_group(), {}, {}};
+  node.runs_alone = app_->get_parent() != nullptr && app_->get_require_subcommand_min() == 0;
   for (const CLI::Option* option : app_->get_options()) {
     const bool is_inherited = option == app_->get_help_ptr() && app_->get_parent() != nullptr;
     if (!option->get_group().empty() && !is_inherited) node.options.push_back(node_of(*option));
@@ -223,8 +224,16 @@ CommandNode Subcommand::tree() const {
 }
 
 void Subcommand::runs(std::function<int()> action) const {
-  app_->callback([chosen = chosen_, run = std::move(action)] {
-    if (!*chosen) *chosen = run;  // the innermost command comes first
+  app_->callback([app = app_, chosen = chosen_, run = std::move(action)] {
+    if (app->get_subcommands().empty()) {
+      *chosen = run;
+      return;
+    }
+    for (const CLI::Option* option : app->get_options()) {
+      if (option->count() == 0) continue;
+      throw UserError(fmt::format("'{}' does not take {}; leave it out", full_name(app->get_subcommands().front()),
+                                  option->get_name()));
+    }
   });
 }
 

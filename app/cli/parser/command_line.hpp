@@ -53,7 +53,7 @@ class Subcommand {
   // Adds --version, which prints `text` and ends the program.
   void has_version(const std::string& text) const;
   CommandNode tree() const;
-  // `action` returns the program's exit code.
+  // `action` returns the program's exit code. If this command also has subcommands, they refuse its options.
   void runs(std::function<int()> action) const;
 
  private:

@@ -19,6 +19,7 @@ struct CommandNode {
   std::string heading;              // --help lists the command under it
   std::vector<OptionNode> options;  // its own; it also takes those of the commands above it
   std::vector<CommandNode> commands;
+  bool runs_alone = false;  // it needs none of its commands, and they do not take its options
 };
 
 std::string to_upper(std::string text);

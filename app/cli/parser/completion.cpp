@@ -57,6 +57,7 @@ std::string completions(const CommandNode& root, const std::vector<std::string>&
     if (words[i].starts_with('-') && option != options.end() && option->takes_value) open = *option;
     const auto command = std::ranges::find(at->commands, words[i], &CommandNode::name);
     if (command == at->commands.end()) continue;
+    if (at->runs_alone) options = root.options;
     at = &*command;
     options.insert(options.begin(), at->options.begin(), at->options.end());
   }

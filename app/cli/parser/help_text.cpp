@@ -38,11 +38,12 @@ std::string help_text(const CommandNode& root, const std::vector<std::string>& p
   std::string usage = root.name;
   std::vector<OptionNode> options = path.empty() ? root.options : std::vector<OptionNode>();
   for (const std::string& name : path) {
+    if (command->runs_alone) options.clear();
     command = &*std::ranges::find(command->commands, name, &CommandNode::name);
     usage += " " + name;
     options.insert(options.begin(), command->options.begin(), command->options.end());
   }
-  if (!command->commands.empty()) usage += " COMMAND";
+  if (!command->commands.empty()) usage += command->runs_alone ? " [COMMAND]" : " COMMAND";
   for (const OptionNode& option : options) {
     if (option.is_required) usage += " " + help_term(option);
     else if (!option.name.starts_with('-')) usage += fmt::format(" [{}]", help_term(option));

@@ -38,7 +38,10 @@ std::string synopsis(const std::string& path, const CommandNode& command) {
     if (option.is_required) out += " " + usage_of(option);
     else if (!option.name.starts_with('-')) out += fmt::format(" [{}]", usage_of(option));
   }
-  return fmt::format("{}{}\n", out, command.commands.empty() ? "" : " \\fICOMMAND\\fR");
+  return fmt::format("{}{}\n", out,
+                     command.commands.empty() ? ""
+                     : command.runs_alone     ? " [\\fICOMMAND\\fR]"
+                                              : " \\fICOMMAND\\fR");
 }
 
 std::string commands_in_roff(const std::string& path, const CommandNode& command) {
