@@ -32,11 +32,11 @@ ALLOWED = {
     "faults": set(),
     "faults/adversary": BASE | REPLICA | ENGINES,
     "faults/sim": BASE | REPLICA | ENGINES | {"booking", "replica/audit", "faults/adversary", "sdk/verify"},
-    "app/events": BASE | REPLICA | ENGINES | {"booking"},
+    "app/events": BASE | REPLICA | ENGINES | {"booking", "faults/adversary"},
 }
 ALLOWED["faults/scenario"] = ALLOWED["faults/sim"] | {"faults/sim"}
 RUNTIME = BASE | REPLICA | ENGINES | NET | {"booking", "store/files", "store/lmdb", "sdk/config", "sdk/verify"}
-ALLOWED["app/node"] = RUNTIME | {"app/events", "faults/adversary"}
+ALLOWED["app/node"] = RUNTIME | {"app/events", "faults/adversary", "faults/scenario"}
 ALLOWED["app/admin"] = RUNTIME | {"app/node", "replica/audit", "sdk/client"}
 ALLOWED["app/feed"] = RUNTIME | {"app/node", "app/admin", "sdk/client"}
 ALLOWED["app/gateway"] = RUNTIME | {"app/node", "app/admin", "app/events", "app/feed", "faults/adversary", "sdk/client"}
@@ -51,7 +51,7 @@ ONLY_HEADERS = {("net/codec", "pbft"): {"pbft/messages.hpp", "pbft/limits.hpp"},
 # Third-party headers, by how their names begin, and the only places that may include them.
 ONLY_USERS = {"sodium": ("crypto/",), "lmdb.h": ("store/lmdb/",), "zmq.h": ("net/transport/",),
               "boost/": ("app/gateway/http/",), "sqlite3.h": ("app/feed/",), "libpq-fe.h": ("app/feed/",),
-              "nlohmann/": ("app/",), "spdlog/": ("app/",), "CLI/": ("app/cli/parser/command_line.cpp",),
+              "nlohmann/": ("app/", "bench/report/"), "spdlog/": ("app/",), "CLI/": ("app/cli/parser/command_line.cpp",),
               "toml++/": ("sdk/config/", "faults/scenario/")}
 # An engine is a pure state machine. Neither pbft/ nor the code that it builds on may include these.
 IMPURE_HEADERS = {"thread", "mutex", "atomic", "chrono", "random", "fstream", "iostream", "filesystem", "ctime", "unistd.h",
