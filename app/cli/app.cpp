@@ -80,12 +80,11 @@ constexpr std::string_view kWaitingForGroup[] = {
     "client add", "client rotate", "client revoke", "book",          "send",         "changes",     "replay",
     "load",       "bench",         "fault set",     "fault clear",   "links",        "store export"};
 
-// Every command takes the global options, and none may ignore one.
+// Every command takes the global options, and none may ignore one silently.
 void apply_global_options(const GlobalOptions& options, const std::string& command) {
   const auto names_it = [&](std::string_view name) { return (command + " ").starts_with(std::string(name) + " "); };
   const bool has_no_cluster = std::ranges::any_of(kWithoutCluster, names_it);
-  if (has_no_cluster && !options.dir.empty())
-    throw UserError(fmt::format("'{}' does not work on a cluster directory; leave --dir out", command));
+  if (has_no_cluster) options.note_unused_dir(fmt::format("'{}' does not work on an existing cluster", command));
   if (has_no_cluster || std::ranges::none_of(kWaitingForGroup, names_it)) options.limit_duration();
 }
 

@@ -53,10 +53,6 @@ class CommandLine(ClusterTest):
             "health --id 4294967296": "from 0 to 4294967295",
             "completion csh": "'csh' is not one of bash, zsh, fish",
             "log": "see 'breakwater log --help'",
-            "sim --dir d": "leave --dir out",
-            "--dir d contrast": "leave --dir out",
-            "scenario run x.toml --dir d": "leave --dir out",
-            "bench compare a b --dir d": "leave --dir out",
             "bench compare a b --csv c": "'breakwater bench compare' does not take --csv",
             "sim --byzantine 0=silent --byzantine 0=equivocate": "twice",
             "contrast --lie silent --over-budget": "give only one of them",
@@ -69,6 +65,10 @@ class CommandLine(ClusterTest):
             with self.subTest(line):
                 self.expect_refusal(run(*line.split()), named)
         self.expect_refusal(run("init", "--dir", self.dir, "--engine", ""), "--engine: its value is empty")
+
+    def test_a_command_without_a_cluster_says_that_it_does_not_use_dir(self):
+        done = run("sim", "--seed", 1, "--commands", 1, "--dir", self.dir)
+        self.assertEqual((done.returncode, "--dir is not used" in done.stderr), (0, True), done)
 
     def test_the_timeout_limits_a_command_that_needs_no_group(self):
         done = run("sim", "--seeds", "1..100000000", "--jobs", 1, "--timeout", 0.1)

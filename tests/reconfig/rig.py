@@ -11,7 +11,6 @@ import time
 import unittest
 
 PROGRAM = os.environ["BREAKWATER_PROGRAM"]
-WITHOUT_CLUSTER = ("scenario", "contrast", "sim", "completion", "manual")  # they refuse --dir
 
 
 def wait_until(condition, what):
@@ -37,8 +36,7 @@ class ClusterTest(unittest.TestCase):
         shutil.rmtree(self.tmp)
 
     def begin(self, *words, program=PROGRAM, cluster=None, output=subprocess.PIPE):
-        where = [] if words[0] in WITHOUT_CLUSTER else ["--dir", cluster or self.dir]
-        child = subprocess.Popen([program, *map(str, words), *where], stdout=output, stderr=output, text=True)
+        child = subprocess.Popen([program, *map(str, words), "--dir", cluster or self.dir], stdout=output, stderr=output, text=True)
         self.children.append(child)
         return child
 
