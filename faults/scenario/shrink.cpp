@@ -78,11 +78,17 @@ class Shrinker {
       remove_liars();
       if (!has_shrunk_) replace_books_by_load();
       if (!has_shrunk_) shorten_pauses();
+      // Some steps are only needed for the delays that the seed then draws. Another seed may do without them.
+      for (std::uint64_t other = 1; other <= kOtherSeeds && !has_shrunk_ && is_long(); ++other)
+        thin(&Scenario::steps, other);
     } while (has_shrunk_);
     return best_;
   }
 
  private:
+  static constexpr std::uint64_t kOtherSeeds = 8;
+  bool is_long() const { return best_.scenario.steps.size() > 8; }
+
   // Keeps the change if the scenario still fails in the same way, and is still a valid file.
   bool attempt(const std::function<void(Scenario&)>& change) {
     if (best_.runs >= max_runs_) return false;
@@ -104,10 +110,11 @@ class Shrinker {
   // Removes all items, then halves, down to single ones. It begins at the end, because that leaves the run before it
   // as it was.
   template <class Item>
-  void thin(std::vector<Item> Scenario::* items) {
+  void thin(std::vector<Item> Scenario::* items, std::uint64_t add_to_seed = 0) {
     for (std::ptrdiff_t chunk = std::ssize(best_.scenario.*items); chunk > 0; chunk /= 2) {
       for (std::ptrdiff_t end = std::ssize(best_.scenario.*items); end > 0; end -= chunk) {
         attempt([&](Scenario& s) {
+          s.options.seed += add_to_seed;
           (s.*items).erase((s.*items).begin() + std::max<std::ptrdiff_t>(0, end - chunk), (s.*items).begin() + end);
         });
       }
@@ -200,6 +207,8 @@ void drop_lost_expectations(const Scenario& original, Scenario& shrunk) {
   const Verdict before = simulate(original).verdict, after = simulate(shrunk).verdict;
   Expectation& expect = shrunk.expect;
   if (original.expect.live == before.live && expect.live != after.live) expect.live.reset();
+  // A run that ends at a violation does not show whether the group would be live without the removed repairs.
+  if (after.violation && after.violation->is_unsafe && expect.safe == true) expect.live.reset();
   if (original.expect.convicted == before.convicted && expect.convicted != after.convicted) expect.convicted.reset();
 }
 

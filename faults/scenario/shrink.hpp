@@ -17,7 +17,7 @@ struct Shrunk {
 // first of these that applies: the program aborts, a property is violated, the run is not safe, it is not live, it
 // differs from what is expected, or too many liars break a property. Expectations that only the removed parts met are
 // removed too. Delta debugging (Zeller and Hildebrandt, 2002): unless `max_runs` ends the search, no single part of
-// the result can go.
+// the result can go. A long scenario may get another seed.
 //
 // Returns nothing if the scenario does not fail. `progress` is called after each run. Each run is a child process, so
 // the caller must have no other thread. Throws std::system_error if it cannot start one.

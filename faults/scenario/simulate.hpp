@@ -20,7 +20,8 @@ struct Simulation {
 Simulation simulate(const Scenario& scenario, const std::function<void(sim::Cluster&)>& prepare = {},
                     const std::function<void(const std::string&)>& progress = {});
 
-// The scenario that simulate() runs exactly as sim::run() runs the plan. It expects what sim::run() checks.
+// The scenario that simulate() runs exactly as sim::run() runs the plan. It expects what sim::run() checks. If the plan
+// has too many liars without is_beyond_budget, the two runs end at different times.
 Scenario scenario_of(const sim::Plan& plan);
 
 // What the simulator's options add to the rules and steps, as lines of text. The first line is about the network.

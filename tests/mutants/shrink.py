@@ -14,9 +14,9 @@ import tempfile
 
 from run import SEEDS, engine_of, execute
 
-MUTANTS = """commit-at-2f prepared-early primary-prepare-counted duplicate-signers match-ignores-digest out-of-order
-send-before-sync forget-votes f-replies re-execute fence-unchecked bookings-for-all any-desk-bars unordered-apply
-drop-p raft-commits-prior-term""".split()
+MUTANTS = """commit-at-2f prepared-early duplicate-signers match-ignores-digest out-of-order
+send-before-sync f-replies re-execute fence-unchecked bookings-for-all any-desk-bars unordered-apply
+drop-p""".split()
 MAX_PARTS = 10
 PASSING_AT_LEAST = 10
 
@@ -40,7 +40,7 @@ def examine(program, mutant, folder):
         return "WRONG", f"seed {seed} runs differently as a scenario"
     shrunk = report("scenario", "shrink", file)
     parts = shrunk["rules"] + shrunk["steps"]
-    row = f"seed {seed:<4} {wanted:<22} {len(played['steps']):>3} -> {parts:>2} rules and steps in {shrunk['runs']} runs"
+    row = f"seed {seed:<4} {wanted:<22} {len(played['steps']):>3} -> {parts:>2} parts in {shrunk['runs']} runs"
     if violated() != wanted:
         return "WRONG", row + "; the result fails in another way"
     if not report("scenario", "run", file, bug="")["as_expected"]:

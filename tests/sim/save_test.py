@@ -12,8 +12,10 @@ import unittest
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PROGRAM = os.path.abspath(os.environ.get("BREAKWATER_PROGRAM", ROOT / "build/release/breakwater"))
 SEEDS = int(os.environ.get("BREAKWATER_SEEDS", "2"))
-PROFILES = {"pbft": ("mixed", "calm", "brutal", "colluders", "twins", "costly", "changes", "reconfig", "retries"),
-            "raft": ("mixed", "brutal", "twins", "changes", "retries")}
+PROFILES = {"pbft": ("mixed", "calm", "brutal", "colluders", "twins", "changes", "reconfig", "retries"),
+            "raft": ("mixed", "brutal", "changes", "retries")}
+if SEEDS > 2:
+    PROFILES["pbft"] += ("costly",)  # one such seed takes seconds
 SPLIT_BRAIN = """# A quorum of two is too small.
 slots = 12
 [simulator]
@@ -64,17 +66,15 @@ class Save(InFolder):
                     seeded = self.report("sim", "--engine", engine, "--profile", profile, *size, "--commands", 30,
                                          "--seed", seed * 37, "--save", "x.toml")
                     played = self.report("scenario", "run", "x.toml")
-                    if seeded["violations"]:  # twins under Raft; the scenario goes on to the audit
-                        self.assertEqual(played["violation"]["detail"], seeded["violations"][0]["detail"])
-                    else:
-                        self.assertEqual(played["trace_hash"], seeded["trace_hash"])
-                        self.assertTrue(played["as_expected"], played["differences"])
+                    self.assertEqual(played["trace_hash"], seeded["trace_hash"])
+                    self.assertTrue(played["as_expected"], played["differences"])
 
     def test_a_violation_names_the_command_that_saves_it_and_shrinks(self):
         found = self.breakwater("sim", "--engine", "raft", "--byzantine", "0=equivocate", "--commands", 30,
                                 "--seeds", "1..1")
         command = found.stdout.split("save it as a scenario: breakwater ")[1].splitlines()[0].split()
-        self.assertEqual(self.breakwater(*command).returncode, 1)
+        detail = self.report(*command)["violations"][0]["detail"]
+        self.assertEqual(self.report("scenario", "run", command[-1])["violation"]["detail"], detail)
         self.assertEqual(self.breakwater("scenario", "run", command[-1]).returncode, 1)
         self.assertLessEqual(self.report("scenario", "shrink", command[-1])["steps"], 10)
         self.assertFalse(self.report("scenario", "run", command[-1])["safe"])

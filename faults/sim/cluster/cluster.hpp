@@ -155,7 +155,7 @@ class Cluster {
   void set_strategy(std::uint32_t replica, const std::string& strategy);
   // Starts a second process of a Byzantine replica on a copy of its disk, unless there is one.
   void start_twin(std::uint32_t replica);
-  // The replica's first election timer ends now. Raft only.
+  // The replica's first election timer ends now. The caller guarantees that all are Raft replicas, and up.
   void campaign(std::uint32_t replica);
   void set_loss(std::uint32_t drop_percent, std::uint32_t duplicate_percent);
   void crash(std::uint32_t replica);
