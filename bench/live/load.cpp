@@ -42,7 +42,7 @@ BenchLoad::BenchLoad(const ClusterDir& cluster, LoadOptions options) : cluster_(
   call(*operator_, {booking::encode(booking::ShowEpoch{})}, note);
   for (const Desk& desk : desks_) call(*desk.client, {booking::encode(booking::ShowEpoch{})}, note);
   drain();
-  if (is_silent) throw ExperimentFailed("the group did not answer in time");
+  if (is_silent) throw ExperimentFailed("the group did not answer in time; see: " + command_for(cluster.dir, "status"));
 }
 
 std::unique_ptr<Client> BenchLoad::client_named(const std::string& name) const {
@@ -86,12 +86,13 @@ void BenchLoad::step(Clock::time_point until) {
   const bench::Workload& workload = options_.workload;
   if (is_running_ && workload.voyage_of(next_command_ + workload.suites / 2) >= opened_) open_next_voyage();
   std::optional<Clock::time_point> due = next_due();
-  for (; due && *due <= Clock::now(); due = next_due()) book(options_.open_loop_per_s ? *due : Clock::now());
+  for (; due && *due <= std::min(until, Clock::now()); due = next_due())
+    book(options_.open_loop_per_s ? *due : Clock::now());
   receive(std::min(until, due.value_or(until)));
   if (failure_) throw *failure_;
 }
 
-void BenchLoad::begin(std::uint32_t calls_in_flight) {
+BenchLoad::Clock::time_point BenchLoad::begin(std::uint32_t calls_in_flight) {
   if (opened_ == 0) {
     open_next_voyage();
     drain();
@@ -100,14 +101,14 @@ void BenchLoad::begin(std::uint32_t calls_in_flight) {
   is_running_ = true;
   calls_wanted_ = calls_in_flight;
   calls_since_begin_ = 0;
-  begun_ = Clock::now();
+  return begun_ = Clock::now();
 }
 
 void BenchLoad::run_until(Clock::time_point until, const std::function<void()>& meanwhile) {
-  while (Clock::now() < until) {
+  do {
     step(until);
     if (meanwhile) meanwhile();
-  }
+  } while (Clock::now() < until);
 }
 
 void BenchLoad::drain() {
@@ -239,7 +240,7 @@ std::string BenchLoad::left_behind() const {
     const std::string close =
         fmt::format("book --as {} close-voyage --voyage {}", shell_word(operator_name_), name(*unclosed_.begin()));
     text += fmt::format(
-        "The group did not confirm that it closed {}, so bookings may stay; close each voyage like this: {}.",
+        "The group did not confirm that it closed {}, so bookings may stay; close each voyage like this: `{}`.",
         names(*unclosed_.begin(), *unclosed_.rbegin()), command_for(cluster_.dir, close));
   }
   return text +

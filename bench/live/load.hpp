@@ -40,8 +40,9 @@ class BenchLoad {
   // the group does not answer.
   BenchLoad(const ClusterDir& cluster, LoadOptions options);
 
-  // Opens a voyage, if none is open yet, and starts the load. An open loop ignores `calls_in_flight`.
-  void begin(std::uint32_t calls_in_flight);
+  // Opens a voyage, if none is open yet, and starts the load. An open loop ignores `calls_in_flight`. Returns the time
+  // at which the first call is due.
+  Clock::time_point begin(std::uint32_t calls_in_flight);
   // Runs the load until `until`. Calls `meanwhile` at least every few milliseconds.
   void run_until(Clock::time_point until, const std::function<void()>& meanwhile = {});
   // Stops the load, and waits until all calls have ended.

@@ -60,10 +60,8 @@ TraceReplay::TraceReplay(const ClusterDir& cluster, std::chrono::milliseconds ti
       capacities_(parse_capacities(arguments.capacity)),
       io_(make_client_io()),
       operator_(cluster, "operator", io_) {
-  // Like the public client, each desk has a session of its own. The shared counter would cost file locks and syncs.
   for (std::uint32_t d = 0; d < arguments.desks; ++d) {
-    desks_.push_back(
-        std::make_unique<ClusterClient>(cluster, fmt::format("desk-{}", d + 1), io_, ClusterClient::kPrivate));
+    desks_.push_back(std::make_unique<ClusterClient>(cluster, fmt::format("desk-{}", d + 1), io_));
     clients_.push_back(desks_.back().get());
   }
 }

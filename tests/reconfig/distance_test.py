@@ -1,8 +1,10 @@
 """Groups whose links are slow or lossy, and what their replicas check."""
+import json
 import shutil
+import subprocess
 import time
 
-from rig import ClusterTest, wait_until
+from rig import PROGRAM, ClusterTest, wait_until
 
 
 class Distance(ClusterTest):
@@ -43,16 +45,24 @@ class Distance(ClusterTest):
         wait_until(lambda: {replica["view"] for replica in self.replicas().values()} == {1}, "all have moved, without a request")
         self.reserve(1)
 
-    def test_the_suite_counts_round_trips_and_checks_a_request_once(self):
+    def test_the_suite_counts_round_trips(self):
         report = self.tmp / "suite.html"
-        cases = self.ask("bench", "--round-trip-ms", "0,40", "--outstanding", 64, "--bundle", 1, "--windows", 2, "--report", report)["cases"]
+        words = "bench --round-trip-ms 0,40 --outstanding 64 --windows 1 --window-ms 200 --warm-up-ms 0 --json --report".split()
+        cases = json.loads(subprocess.check_output([PROGRAM, *words, report]))["cases"]
         self.assertEqual([case["round_trip_ms"] for case in cases], [0, 40])
         self.assertGreaterEqual(cases[1]["latency_us"]["p50"], 100_000)
-        self.assertIn("Latency in round trips against load", report.read_text())
+        self.assertIn("Latency against throughput, over distance", report.read_text())
 
-        def checks_once(near):
-            return near["verifications_per_request"] - 16 / near["requests_per_slot"] < 3  # without request authenticators, it is 4
+    def test_the_group_checks_a_request_once(self):
+        self.start()
+        trace = self.tmp / "trace.csv"
+        trace.write_text("date,action,voyage,class,booking\n" + "".join(f"2030-01-01,reserve,T,A,t{n}\n" for n in range(2000)))
 
-        # On a starved machine the authenticators come too late, so one run in which they came in time is enough.
-        again = ("bench", "--round-trip-ms", 0, "--outstanding", 64, "--bundle", 1, "--windows", 2)
-        self.assertTrue(checks_once(cases[0]) or any(checks_once(self.ask(*again)["cases"][0]) for _ in range(3)))
+        def checks_once():
+            self.ask("replay", trace, "--desks", 4, "--outstanding", 16)
+            counters = [replica["counters"] for replica in self.replicas().values()]
+            of_requests = sum(each["verifications_done"] for each in counters) - 16 * counters[0]["slots"]
+            return of_requests / counters[0]["requests"] < 3  # without request authenticators, it is 4
+
+        # On a starved machine the authenticators come too late, so more requests may follow.
+        self.assertTrue(any(checks_once() for _ in range(4)))

@@ -259,8 +259,7 @@ int bench_command(const GlobalOptions& options, const BenchArguments& a) {
   if (!is_empty) a.files.write(bench_json(result));
   if (result.ended_early.empty()) return exit_code_of(result.cases, result.attacks);
   std::cerr << "breakwater: bench ended early: " << result.ended_early
-            << (result.dir.empty() ? "; nothing is left running" : "; see: " + command_for(result.dir, "status"))
-            << "\n";
+            << (result.dir.empty() ? "; nothing is left running" : "") << "\n";
   return kUnknown;
 }
 

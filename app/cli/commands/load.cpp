@@ -35,20 +35,20 @@ LoadOptions steady_load(double rate, std::chrono::milliseconds timeout) {
 // Throws ExperimentFailed when interrupted.
 void run_load(BenchLoad& load, std::optional<double> seconds, BenchLoad::Clock::time_point& begun) {
   using Clock = BenchLoad::Clock;
-  load.begin(0);
-  begun = Clock::now();
+  begun = load.begin(0);
   const Clock::time_point end =
       seconds ? begun + std::chrono::duration_cast<Clock::duration>(std::chrono::duration<double>(*seconds))
               : Clock::time_point::max();
   ProgressLine progress("accepted", std::nullopt);
-  for (load.take_window(); Clock::now() < end;) {
+  load.take_window();
+  do {
     load.run_until(std::min(end, Clock::now() + std::chrono::milliseconds(500)));
     const bench::Window last = load.take_window();
     const std::uint64_t waiting = load.waiting_us(Clock::now()).count();
     progress.show(load.totals().accepted,
                   fmt::format("now {:.0f} a second, p50 {:.1f} ms, {} waiting; Ctrl-C stops", last.throughput_per_s(),
                               static_cast<double>(last.latency_us.percentile(0.5)) / 1000, waiting));
-  }
+  } while (Clock::now() < end);
 }
 
 int load_command(const GlobalOptions& options, const LoadArguments& a) {
@@ -72,8 +72,7 @@ int load_command(const GlobalOptions& options, const LoadArguments& a) {
   const std::string left = load ? load->clean_up(was_interrupted() ? std::min(timeout, kAfterInterrupt) : timeout) : "";
   const LoadTotals totals = load ? load->totals() : LoadTotals{};
   print_load_summary(totals, elapsed.count(), options.json, left);
-  if (!failure.empty())
-    std::cerr << "breakwater: " << failure << "; see: " << command_for(cluster.dir, "status") << "\n";
+  if (!failure.empty()) std::cerr << "breakwater: " << failure << "\n";
   return failure.empty() && totals.unknown == 0 && totals.not_sent.empty() ? kDone : kUnknown;
 }
 
