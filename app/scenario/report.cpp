@@ -1,5 +1,6 @@
 #include "app/scenario/report.hpp"
 
+#include <algorithm>
 #include <fstream>
 #include <nlohmann/json.hpp>
 
@@ -67,7 +68,7 @@ std::string html_report(const Scenario& scenario, const Verdict& verdict, Target
   for (const events::Event& event : events) {
     if (is_drawn(event)) drawn.push_back(&event);
   }
-  std::ranges::stable_sort(drawn, {}, &events::Event::ms);
+  std::ranges::sort(drawn, {}, [](const events::Event* event) { return std::pair(event->ms, event); });
   std::string lines;
   std::size_t count = 0;
   for (; count < drawn.size() && lines.size() < kMaxReportedEventBytes; ++count)

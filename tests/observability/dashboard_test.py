@@ -7,11 +7,19 @@ import subprocess
 import unittest
 import urllib.error
 import urllib.request
+import xml.etree.ElementTree
 
 from browser import ENTER, TAB, Browser
 from observability_rig import NO_PROXY, PROGRAM, ROOT, GatewayTest, get, tool, wait_until
 
 PICTURES = os.environ.get("BREAKWATER_PICTURES")  # a directory for the screenshots in docs/images/
+ATTACK = """
+title = "</script><h1>"
+byzantine = [0]
+slots = 6
+rule = [{from = [0], to = [3], message = "pre-prepare", view = 0, slot = 5, action = "equivocate"},
+        {to = [2], message = "commit", view = 0, slot = 2, action = "drop"}]
+"""
 
 
 class DashboardTest(GatewayTest):
@@ -73,7 +81,10 @@ class Routes(DashboardTest):
         code = (ROOT / "app/events/event.cpp").read_text()
         table = code[code.index("kTypes = {"):code.index("clang-format on")]
         in_code = {name: set(re.findall(r'"(\w+)"', rest)) for name, rest in re.findall(r'(?s)\n    \{"(\w+)", (.*?)(?=\n    \{|\Z)', table)}
-        rows = re.findall(r"^\| `(\w+)` \| (?:replica|watcher) \|(.*?)\|", (ROOT / "docs/dashboard.md").read_text(), re.MULTILINE)
+        document = (ROOT / "docs/dashboard.md").read_text()
+        rows = re.findall(r"^\| `(\w+)` \| (?:replica|watcher) \|(.*?)\|", document, re.MULTILINE)
+        of_message = code[code.index("message_with = "):code.index("clang-format off")]
+        self.assertEqual(set(re.findall(r"`(\w+)`", re.search(r"A \*message\* has (.*?)\.", document)[1])), set(re.findall(r'"(\w+)"', of_message)))
         self.assertEqual({name: set(re.findall(r"`(\w+)`", fields)) for name, fields in rows}, in_code)
 
     def test_a_file_that_is_not_a_recording_gets_one_error_line(self):
@@ -134,10 +145,16 @@ class InBrowser(DashboardTest):
         self.see("#slots .what", r"S-\d+ → \d+")
         wait_until(lambda: len(self.browser.texts(".slot:last-child .cast")) == 8, "four replicas have voted twice")
         self.see("#slots", "Slot.*" * 5)
+        self.see("#diagram", r"^.*Slot \d+, view 0.*pre-prepare A.*prepared A.*committed A")
+        pid = self.pid(0)
         self.do("lie", 0)
         self.see("#headline", r"^Replica 0 lied. The others noticed after \S+ m?s and replaced it. No suite was sold twice")
         self.assertEqual(self.browser.text("#evidence").count("Your browser just checked it."), 2)
         self.see("#replica-0", "Convicted")
+        self.assertEqual(self.pid(0), pid)
+        self.see("#evidence .said", r"^Booking (\d+) asks for suite (\S+) first Booking (?!\1)\d+ asks for suite \2 first$")
+        self.see("#diagram", "pre-prepare B.*A lie, by strategy equivocate")
+        self.see("#diagram .mark", "has proof against 0")
         self.see("[role=log]", "reports proof that replica 0 lied")
         self.see("#sold-beside .big", "^[1-9]")
         self.see("#sold-here .big", "^0$")
@@ -242,7 +259,7 @@ class InBrowser(DashboardTest):
         self.browser.open(self.dashboard)
         self.see("#headline", "^Replica 0 lied.*No suite was sold twice")
         self.see("#evidence", "no real keys")
-        self.see("#messages", "commit v1")
+        self.see("#diagram", "A lie, by strategy equivocate")
         self.browser.click("#pause")
         self.see("#slots", "Slot 1")
         self.browser.click("#back")
@@ -251,6 +268,38 @@ class InBrowser(DashboardTest):
         self.browser.click("#back")
         self.assertEqual(self.browser.text("main"), before)
         self.expect_fit_and_silence()
+
+    def open_report(self, scenario):
+        (self.tmp / "scenario.toml").write_text(scenario)
+        subprocess.run([PROGRAM, "scenario", "run", self.tmp / "scenario.toml", "--report", self.tmp / "report.html"], stdout=subprocess.DEVNULL, check=True)
+        self.browser.open(f"file://{self.tmp}/report.html")
+
+    def test_a_report_draws_the_attack_and_saves_it(self):
+        self.open_report(ATTACK)
+        self.see("#headline", "^Safe. Live. The audit convicts replica 0.$")
+        self.see("#when", "</script><h1>")
+        self.see("#rules li", r"^Replica 0 .* It fired (once|\d+ times)\. .* It fired \d+ times\.$")
+        self.see("#topic :checked", "^Slot 5: a lie$")
+        self.see("#diagram .arrow", r"Replica 0 to replica 3: pre-prepare B.*A lie, by rule 1\.")
+        self.see("#diagram .mark", "has proof against 0.*new primary by ., ., . .*committed A")
+        self.expect_fit_and_silence()
+
+        self.browser.devtools("Browser.setDownloadBehavior", behavior="allow", downloadPath=str(self.tmp))
+        self.browser.click("#save")
+        wait_until((self.tmp / "slot-5.svg").exists, "the diagram is saved")
+        saved = xml.etree.ElementTree.parse(self.tmp / "slot-5.svg").getroot()
+        self.assertEqual((saved.tag, saved[0].tag), ("{http://www.w3.org/2000/svg}svg", "{http://www.w3.org/2000/svg}style"))
+        self.assertRegex("".join(saved.itertext()), r"Booking (\S+) asks for suite S12, then booking (\S+) asks.*Booking \2 asks for suite S12, then booking \1 ")
+
+        self.browser.choose("#topic", "slot-2")
+        self.see("#diagram .lost", r"^(Replica [013] to replica 2: commit A\..*?Lost: dropped by rule 2\. ?){3}$")
+        self.see("#diagram .arrow", "to replica 2: decided-slot A")
+
+        self.open_report((ROOT / "faults/scenario/attacks/two_colluders.toml").read_text())
+        self.see("#headline", "^Not safe. Suite S12 was sold twice.")
+        self.see("#diagram .quorum title", "^The quorum for [AB]: 0, 1 and [23] The quorum for [AB]: 0, 1 and [23]$")
+        self.see("#diagram .broken", "overlap in replicas 0 and 1. Signatures convict replicas 0 and 1")
+        self.assertEqual(self.browser.complaints(), [])
 
     def test_an_exported_log_proves_the_lie_and_false_evidence_convicts_nobody(self):
         self.start("--fault-injection", start=["--byzantine", "0=equivocate:from=2"])

@@ -22,7 +22,8 @@ function choicesOf(context) {
     .map(({ topic, facts }) => {
       const [rank, words] = interestOf(topic, facts, context);
       const name = topic.slot > 0 ? `Slot ${number(topic.slot)}` : group.engine === "raft" ? `Election for term ${topic.view}` : `Change to view ${topic.view}`;
-      return { topic, rank, label: words ? `${name}: ${words}` : name };
+      const since = facts.liedAt < Infinity && !facts.spansViews ? facts.liedAt : facts.begun;  // a later view may lie about an old slot
+      return { topic, rank, since, label: words ? `${name}: ${words}` : name };
     });
 }
 
@@ -40,8 +41,8 @@ export function makeDiagramPanel(parent) {
   // If nothing stands out, a recording shows its latest slot. A live page keeps the one that it shows.
   const mostInteresting = () => {
     const rank = choices.reduce((best, choice) => Math.max(best, choice.rank), -1), best = choices.filter((choice) => choice.rank === rank);
-    if (context.log.isLive) return best.find(({ topic }) => topic.key === shown?.topic.key) ?? best.at(rank > 0 ? 0 : -1);
-    return best.at(rank > 0 ? 0 : -1);
+    if (rank > 0) return best.sort((a, b) => a.since - b.since)[0];
+    return best.find(({ topic }) => context.log.isLive && topic.key === shown?.topic.key) ?? best.at(-1);
   };
   const draw = () => {
     choices = choicesOf(context);

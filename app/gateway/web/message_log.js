@@ -29,12 +29,12 @@ export class MessageLog {
     topic.facts = null;
     ++this.version;
   }
-  // A live page forgets the oldest ordinary slot first.
+  // A live page forgets the oldest ordinary slot, and keeps the first lies and view changes.
   open(topic, replica) {
     const keys = this.keysOf.get(replica) ?? [];
     if (this.isLive && keys.length >= MAX_LIVE_TOPICS) {
       const isOrdinary = (key) => { const { slot } = this.topics.get(key); return slot > 0 && !this.factsOf(key).hasLie; };
-      const [key] = keys.splice(Math.max(0, keys.slice(0, MAX_LIVE_TOPICS / 2).findIndex(isOrdinary)), 1), old = this.topics.get(key);
+      const [key] = keys.splice(keys.findIndex((other, at) => at >= MAX_LIVE_TOPICS / 2 || isOrdinary(other)), 1), old = this.topics.get(key);
       old.byReplica.delete(replica);
       old.facts = null;
       if (old.byReplica.size === 0) this.topics.delete(key);
@@ -58,6 +58,7 @@ export class MessageLog {
     const lastView = Math.max(0, ...firstCommits.map((event) => event.view));
     return (topic.facts = {
       begun: messages.reduce((first, event) => Math.min(first, event.t), Infinity),
+      liedAt: events.filter((event) => event.lie || event.type === "convicted").reduce((first, event) => Math.min(first, event.t), Infinity),
       reporters: count(messages, (event) => event.replica),
       hasConflict: count(commits, (event) => event.digest) > 1,
       hasLie: events.some((event) => event.lie || event.type === "convicted") ||
