@@ -136,12 +136,17 @@ std::expected<int, ConfigError> Node::run() {
   const auto start = start_phase_of(parts_.store);
   if (!start) return stop_after(start.error());
   if (parts_.host.is_controlled()) {
+    // The scenario knows why a store is empty: the group is new, or a Byzantine replica has amnesia.
+    if (*start != StartPhase::begun) {
+      if (auto joined = mark_joined(parts_.store); !joined) return stop_after(joined.error());
+      if (auto begun = mark_begun(parts_.store); !begun) return stop_after(begun.error());
+    }
     for (; awaits_faults_; take_input()) {
       if (parts_.stop_signal()) return 0;
       next_tick_ = parts_.clocks.steady() + tick_length_;
       report_.reset();
     }
-    if (auto begun = begin_controlled(*start); !begun) return stop_after(begun.error());
+    if (*start != StartPhase::begun) campaign_if_first();
   } else if (*start != StartPhase::begun && votes() && parts_.host.latest().number == 1) {
     bootstrap_.emplace(Bootstrap::Parts{parts_.self, quorums_, parts_.cluster.protocol, parts_.store,
                                         parts_.host.adapter(), parts_.host.message_sender(), lost_store_advice(parts_)},
@@ -155,19 +160,14 @@ std::expected<int, ConfigError> Node::run() {
   return code;
 }
 
-// The scenario knows why a store is empty: the group is new, or a Byzantine replica has amnesia. As in the simulator,
-// the election timer of a new group's first member ends at once, so that a scenario knows who leads.
-std::expected<void, StoreError> Node::begin_controlled(StartPhase phase) {
-  if (phase == StartPhase::begun) return {};
-  if (auto joined = mark_joined(parts_.store); !joined) return joined;
-  if (auto begun = mark_begun(parts_.store); !begun) return begun;
+// As in the simulator, the election timer of a new group's first member ends at once. So a scenario knows who leads.
+void Node::campaign_if_first() {
   const Configuration& first = parts_.host.latest();
-  if (!first.kind().needs_a_leader || parts_.self != first.first) return {};
+  if (!first.kind().needs_a_leader || parts_.self != first.first) return;
   for (std::uint64_t left = 2 * first.protocol.ticks(first.protocol.election_timeout_ms);
        left > 0 && replica_.status().role == first.kind().following_role; --left) {
     parts_.reconfigurator.tick(parts_.clocks.wall_time());
   }
-  return {};
 }
 
 std::expected<int, ConfigError> Node::run_until_stopped() {

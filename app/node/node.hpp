@@ -101,7 +101,7 @@ class Node {
   void load_evidence();
   void enter_configuration();
   std::expected<int, ConfigError> run_until_stopped();
-  std::expected<void, StoreError> begin_controlled(StartPhase phase);
+  void campaign_if_first();
   bool votes() const { return parts_.reconfigurator.member_role() == MemberRole::votes; }
   ReplicaTransport& transport() const { return parts_.host.transport(); }
 

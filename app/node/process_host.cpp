@@ -42,7 +42,7 @@ std::expected<EngineParts, std::string> ProcessHost::make_parts(const Assignment
   adapter_.reset();
   roster_.emplace(assignment.chain_entry.roster(group_));
   adapter_ = make_engine_adapter(cluster_, assignment.chain_entry, options_.self, assignment.keys.seed, *roster_);
-  if (options_.is_controlled) adapter_->assume_new_group();
+  if (options_.is_controlled) adapter_->trust_store();
   std::vector<ReplicaId> peers;
   for (const auto& [id, peer] : transport_config().peers) peers.push_back(id);
   sender_.connect(*transport_, *adapter_, std::move(peers));

@@ -152,6 +152,7 @@ void ControlledGroup::set_strategy(ReplicaId id, const std::string& strategy) {
 }
 
 std::vector<std::uint64_t> ControlledGroup::end_rules() {
+  release();
   rules_.clear();
   tell(running(), [this](Place) { return encode_frame(SetFaults{.scenario = rules_}); });
   std::vector<std::uint64_t> fired = fired_;
@@ -206,9 +207,13 @@ void ControlledGroup::start(const std::set<Place>& places) {
     return encode_frame(faults);
   });
   wait_for_links();
-  // Replica 0 comes last, because it speaks first.
+  waiting_.insert(places.begin(), places.end());
+}
+
+// Replica 0 comes last, because it speaks first.
+void ControlledGroup::release() {
   const auto rules_for = [this](Place place) { return encode_frame(SetFaults{strategies_[place.id], rules_}); };
-  std::set<Place> others = places;
+  std::set<Place> others = std::exchange(waiting_, {});
   const bool has_first = others.erase(Place{}) > 0;
   tell(others, rules_for);
   if (has_first) tell({Place{}}, rules_for);

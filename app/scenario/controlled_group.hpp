@@ -27,12 +27,14 @@ class ControlledGroup {
   const ClusterDir& cluster() const { return sites_.front().cluster; }
   const std::filesystem::path& twins_dir() const { return sites_.back().cluster.dir; }
 
+  // A process that a step starts waits for release(). So steps that are due together take effect together.
   void start_stopped();
   void kill(ReplicaId id);
   void restart(const Restart& step);
   void start_twin(ReplicaId id, bool copies_store);
   void partition(const std::optional<Partition>& partition);
   void set_strategy(ReplicaId id, const std::string& strategy);
+  void release();
   // Returns how often each rule has fired, in all processes that there have been.
   std::vector<std::uint64_t> end_rules();
   // Takes over the members and keys of a new configuration.
@@ -81,7 +83,8 @@ class ControlledGroup {
   std::set<ReplicaId> twinned_;  // at some step of the scenario
   std::vector<Site> sites_;      // the cluster, and then that of the twins
   std::map<Place, Process> processes_;
-  std::string rules_;  // as TOML; empty once they have ended
+  std::set<Place> waiting_;  // for release()
+  std::string rules_;        // as TOML; empty once they have ended
   std::map<ReplicaId, std::string> strategies_;
   std::optional<Partition> partition_;
   std::vector<std::uint64_t> fired_;  // in the processes that have ended

@@ -49,6 +49,7 @@ std::uint64_t LiveTestbed::now_ms() const {
 // An answer shows a slot sooner than a status report does.
 bool LiveTestbed::advance(std::uint64_t until_ms) {
   if (was_interrupted()) throw ExperimentFailed("interrupted");
+  group_.release();
   const std::uint64_t now = now_ms();
   clients_.receive(std::chrono::milliseconds(std::clamp(until_ms, now, now + kAdvanceMs) - now));
   executed_ = std::max(executed_, clients_.highest_slot());
@@ -58,6 +59,11 @@ bool LiveTestbed::advance(std::uint64_t until_ms) {
     view_ = std::max(view_, report->view);
   }
   return true;
+}
+
+void LiveTestbed::submit(ClientId client, const booking::Command& command) {
+  group_.release();
+  clients_.submit(client, command);
 }
 
 void LiveTestbed::apply(const Step& step) {

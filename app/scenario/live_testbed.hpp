@@ -20,7 +20,7 @@ class LiveTestbed : public Testbed {
   bool advance(std::uint64_t until_ms) override;
   SequenceNumber executed() override { return executed_; }
   ViewNumber view() override { return view_; }
-  void submit(ClientId client, const booking::Command& command) override { clients_.submit(client, command); }
+  void submit(ClientId client, const booking::Command& command) override;
   std::size_t unanswered() override { return clients_.unanswered(); }
   void apply(const Step& step) override;
   std::vector<std::uint64_t> end_rules() override { return group_.end_rules(); }

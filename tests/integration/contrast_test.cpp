@@ -173,14 +173,68 @@ BOOST_AUTO_TEST_CASE(a_directory_that_cannot_be_made_is_refused_in_one_line) {
 
 BOOST_AUTO_TEST_SUITE_END()
 
-BOOST_AUTO_TEST_SUITE(links)
+BOOST_AUTO_TEST_SUITE(fault_command)
 
-BOOST_AUTO_TEST_CASE(needs_fault_injection) {
-  const ClusterRig rig;
-  rig.start();
-  const ProcessResult refused = rig.run({"links", "--loss", "1"});
-  BOOST_TEST((refused.exit_code == 2 && refused.err.find("fault_injection") != std::string::npos), refused);
+namespace {
+
+// Sends the frame to replica 0, past the checks of the command line, until that counts this rejection.
+void expect_rejection(const ClusterRig& rig, const std::string& sender, const breakwater::SetFaults& faults,
+                      const std::string& counter) {
+  BOOST_REQUIRE(!breakwater::crypto_init());
+  breakwater::ClusterClient client(breakwater::open_cluster(rig.dir().string()), sender);
+  BOOST_TEST(!rig.status()["replicas"][0]["counters"].contains(counter));
+  BOOST_TEST(wait_until([&] {
+    client.transport().send(breakwater::ReplicaId(0), breakwater::encode_frame(faults));
+    client.transport().poll(std::chrono::milliseconds(50), [](auto, auto) {});
+    return rig.status()["replicas"][0]["counters"].contains(counter);
+  }));
+  BOOST_TEST(rig.status()["replicas"][0]["byzantine"].is_null());
 }
+
+void expect_one_line(const ProcessResult& refused, const std::string& part) {
+  BOOST_TEST((refused.exit_code == 2 && refused.err.contains(part)), refused);
+  BOOST_TEST(std::ranges::count(refused.err, '\n') == 1, refused);
+}
+
+}  // namespace
+
+BOOST_AUTO_TEST_CASE(a_running_replica_lies_and_stops_lying) {
+  const ClusterRig rig({"--fault-injection"});
+  rig.start();
+  const std::string pid = read_file(rig.replica_dir(0) / "pid");
+  expect_rejection(rig, "desk-2", {"silent"}, "rejected_not_permitted");
+  expect_rejection(rig, "operator", {"silent", "not a scenario"}, "rejected_malformed");
+  expect_one_line(rig.run({"fault", "set", "7", "silent"}), "no replica 7");
+  expect_one_line(rig.run({"fault", "set", "0", "earthquake"}), "earthquake");
+
+  BOOST_TEST(rig.ask({"fault", "set", "0", "equivocate"})["confirmed"] == Json::array({0}));
+  BOOST_TEST(rig.status()["replicas"][0]["byzantine"] == "equivocate");
+  BOOST_TEST(read_file(rig.replica_dir(0) / "log").contains("FAULT INJECTION: this replica is Byzantine"));
+  rig.ask({"book", "--as", "operator", "open", "--voyage", "V", "--class", "S", "--suites", "3"});
+  BOOST_TEST(wait_until([&] { return rig.status()["replicas"][1]["suspects"] == Json::array({0}); }));
+
+  BOOST_TEST(rig.ask({"fault", "clear"})["confirmed"] == Json({0, 1, 2, 3}));
+  BOOST_TEST(rig.status()["replicas"][0]["byzantine"].is_null());
+  rig.kill_replica(3);  // so that the next slot needs the honest vote of replica 0
+  rig.ask({"book", "reserve", "--voyage", "V", "--class", "S", "--booking", "1"});
+  BOOST_TEST(read_file(rig.replica_dir(0) / "pid") == pid);
+  expect_one_line(rig.run({"fault", "set", "3", "silent"}), "start --id 3");
+}
+
+BOOST_AUTO_TEST_CASE(it_needs_fault_injection) {
+  const ClusterRig rig;
+  BOOST_TEST(rig.run({"fault", "list"}).out.contains("equivocate"));
+  expect_one_line(rig.run({"replica", "--id", "0", "--controlled"}), "fault_injection");
+  rig.start();
+  expect_one_line(rig.run({"fault", "set", "0", "silent"}), "fault_injection");
+  expect_one_line(rig.run({"fault", "clear"}), "fault_injection");
+  expect_one_line(rig.run({"links", "--loss", "1"}), "fault_injection");
+  expect_rejection(rig, "operator", {"silent"}, "rejected_not_permitted");
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+BOOST_AUTO_TEST_SUITE(links)
 
 // The group splits two and two. Neither side decides, and both report whom they miss. After healing, they continue.
 BOOST_AUTO_TEST_CASE(an_even_split_decides_nothing_until_it_heals) {

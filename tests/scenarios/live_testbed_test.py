@@ -75,9 +75,9 @@ class LiveTestbed(unittest.TestCase):
         kept = self.place / "kept"
         self.assertTrue(all(rule["fired"] > 0 for rule in self.play(ACROSS_A_RESTART, "--keep", kept)["rules"]))
         self.addCleanup(subprocess.run, [PROGRAM, "stop", "--dir", kept], capture_output=True)
-        subprocess.run([PROGRAM, "start", "--detach", "--dir", kept], check=True, capture_output=True)
-        shown = subprocess.run([PROGRAM, "book", "show", "--booking", "last-buyer", "--dir", kept], capture_output=True)
-        self.assertEqual(shown.returncode, 0, shown)
+        for words in (["start", "--detach"], ["book", "show", "--booking", "last-buyer"]):
+            done = subprocess.run([PROGRAM, *words, "--dir", kept], capture_output=True)
+            self.assertEqual(done.returncode, 0, done)
 
     def test_an_answer_that_no_log_has_is_reported(self):
         self.assertEqual(self.play(FALSE_ANSWERS)["violation"]["property"], "answer_without_log")

@@ -39,8 +39,9 @@ class EngineAdapter {
 
   // Fault injection: wraps the engine so that it lies as `faults` says. `faults` must outlive the result.
   virtual std::unique_ptr<Engine> corrupt(std::unique_ptr<Engine> correct, adversary::ReplicaFaults& faults) = 0;
-  // Fault injection, before the engine is made: the group may begin without hearing all members.
-  virtual void assume_new_group() {}
+  // Fault injection, before the engine is made: the engine votes at once, and does not wait for its peers to show that
+  // its store is neither lost nor an old copy.
+  virtual void trust_store() = 0;
 
   struct SignatureCounts {
     std::uint64_t made = 0, verified = 0;

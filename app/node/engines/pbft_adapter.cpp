@@ -33,14 +33,14 @@ class PbftAdapter final : public EngineAdapter {
         authenticator_(
             skips_signatures(cluster.bench) ? static_cast<const SignatureChecker&>(waiving_checker_) : ed25519_checker_,
             cluster.cluster, [this](const Message& m) { return pbft::is_sound(m, config_); }),
-        factory_(config_, signer_) {}
+        factory_(std::in_place, config_, signer_) {}
 
-  EngineFactory& factory() override { return factory_; }
+  EngineFactory& factory() override { return *factory_; }
   const GateAuthenticator& authenticator() const override { return authenticator_; }
   Signer* reply_signer() override { return &signer_; }
 
   std::function<bool(ByteView)> slot_checker() const override {
-    return [this](ByteView record) { return factory_.proves(record, authenticator_); };
+    return [this](ByteView record) { return factory_->proves(record, authenticator_); };
   }
 
   MessagePtr question(bool has_joined) const override {
@@ -63,6 +63,10 @@ class PbftAdapter final : public EngineAdapter {
     if (engine != nullptr && faults.strategy()) engine->skip_resignation();
     return faults.decorate(std::move(correct), config_, signer_);
   }
+  void trust_store() override {
+    config_.rollback_detection_ticks = 0;
+    factory_.emplace(config_, signer_);
+  }
   SignatureCounts signatures() const override {
     return {ed25519_signer_.signatures(), ed25519_checker_.verifications()};
   }
@@ -84,7 +88,7 @@ class PbftAdapter final : public EngineAdapter {
   Signer& signer_;
   WaivingChecker waiving_checker_;
   SignatureAuthenticator authenticator_;
-  pbft::PbftFactory factory_;
+  std::optional<pbft::PbftFactory> factory_;  // never empty
 };
 
 }  // namespace

@@ -44,7 +44,7 @@ class RaftAdapter final : public EngineAdapter {
   std::unique_ptr<Engine> corrupt(std::unique_ptr<Engine> correct, adversary::ReplicaFaults& faults) override {
     return faults.decorate(std::move(correct), config_);
   }
-  void assume_new_group() override {
+  void trust_store() override {
     config_.bootstrap_needs_all = false;
     factory_ = raft::RaftFactory(config_);
   }
