@@ -185,7 +185,7 @@ class InBrowser(DashboardTest):
         self.reserve(7)
         self.see("#suites .taken", "C-1 7")
         self.expect_figures_of_status()
-        self.gateway.terminate()
+        self.stop_gateway()
         self.see("#headline", "^The gateway does not answer")
 
     def test_a_page_forgets_what_an_earlier_gateway_told(self):
