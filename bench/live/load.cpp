@@ -13,7 +13,7 @@ namespace breakwater {
 
 namespace {
 
-constexpr auto kLongestWait = std::chrono::milliseconds(5);  // for an answer, before the caller gets a turn
+constexpr auto kMaxWait = std::chrono::milliseconds(5);  // for an answer, before the caller gets a turn
 
 std::chrono::microseconds time_between(BenchLoad::Clock::time_point from, BenchLoad::Clock::time_point to) {
   return std::chrono::duration_cast<std::chrono::microseconds>(to - from);
@@ -32,7 +32,7 @@ BenchLoad::BenchLoad(const ClusterDir& cluster, LoadOptions options) : cluster_(
   operator_ = client_named(*name);
   for (const auto& [id, client] : cluster.config.clients) {
     const bool may_book = client.role != ClientRole::reader && client.name != *name;
-    if (desks_.size() < kClients && may_book && local_client_name(cluster.dir, {{id, client}}))
+    if (desks_.size() < options_.clients && may_book && local_client_name(cluster.dir, {{id, client}}))
       desks_.push_back({client_named(client.name)});
   }
   if (desks_.empty()) desks_.push_back({client_named(*name)});
@@ -47,8 +47,11 @@ BenchLoad::BenchLoad(const ClusterDir& cluster, LoadOptions options) : cluster_(
 
 std::unique_ptr<Client> BenchLoad::client_named(const std::string& name) const {
   try {
-    return std::make_unique<Client>(
-        ClientOptions{.dir = cluster_.dir, .client = name, .timeout = options_.timeout, .cluster_id = cluster_.id()});
+    return std::make_unique<Client>(ClientOptions{.dir = cluster_.dir,
+                                                  .client = name,
+                                                  .timeout = options_.timeout,
+                                                  .bundling = options_.bundling,
+                                                  .cluster_id = cluster_.id()});
   } catch (const Error& error) {
     throw UserError(error.what(), error.code());
   }
@@ -56,16 +59,18 @@ std::unique_ptr<Client> BenchLoad::client_named(const std::string& name) const {
 
 void BenchLoad::call(Client& client, std::vector<Bytes> commands, Handler handler) {
   ++awaited_;
-  client.send(std::move(commands), [this, handler = std::move(handler)](Client::Answer answer) mutable {
+  Client::Done done = [this, handler = std::move(handler)](Client::Answer answer) mutable {
     const std::lock_guard lock(mutex_);
     answers_.emplace_back(std::move(handler), std::move(answer));
     if (answers_.size() == 1) has_answers_.notify_one();
-  });
+  };
+  if (options_.idempotency_keys) return client.send(std::move(commands), std::move(done));
+  client.send(std::move(commands), {.deadline = std::chrono::system_clock::now() + options_.timeout}, std::move(done));
 }
 
 void BenchLoad::receive(Clock::time_point until) {
   std::unique_lock lock(mutex_);
-  has_answers_.wait_until(lock, std::min(until, Clock::now() + kLongestWait), [&] { return !answers_.empty(); });
+  has_answers_.wait_until(lock, std::min(until, Clock::now() + kMaxWait), [&] { return !answers_.empty(); });
   const auto answers = std::exchange(answers_, {});
   lock.unlock();
   for (const auto& [handler, answer] : answers) {
@@ -225,7 +230,7 @@ std::string BenchLoad::clean_up(std::chrono::milliseconds timeout) {
 }
 
 std::string BenchLoad::left_behind() const {
-  if (opened_ == 0 && unclosed_.empty()) return "Nothing was booked, and nothing stays in the group.";
+  if (opened_ == 0 && unclosed_.empty()) return kNothingLeftBehind;
   const auto name = [&](std::uint64_t voyage) { return options_.workload.opening(voyage).voyage; };
   const auto names = [&](std::uint64_t first, std::uint64_t last) {
     return first == last ? "the voyage " + name(first) : fmt::format("the voyages {} to {}", name(first), name(last));
@@ -243,9 +248,7 @@ std::string BenchLoad::left_behind() const {
         "The group did not confirm that it closed {}, so bookings may stay; close each voyage like this: `{}`.",
         names(*unclosed_.begin(), *unclosed_.rbegin()), command_for(cluster_.dir, close));
   }
-  return text +
-         " The commands stay in the log and in the change feed, and their idempotency keys stay until "
-         "idempotency_window has passed.";
+  return text + " The commands stay in the log and in the change feed.";
 }
 
 }  // namespace breakwater

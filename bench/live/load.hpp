@@ -1,4 +1,4 @@
-// Booking load on a running group, through the public client with its default options.
+// Booking load on a running group, through the public client with its defaults, unless LoadOptions changes them.
 #pragma once
 
 #include <condition_variable>
@@ -14,9 +14,16 @@
 
 namespace breakwater {
 
+inline constexpr const char* kNothingLeftBehind = "Nothing was booked, and nothing stays in the group.";
+
 struct LoadOptions {
+  static constexpr std::uint32_t kDefaultClients = 4;
+
   bench::Workload workload = {};
-  std::uint32_t bundle = 1;                    // commands in a call
+  std::uint32_t bundle = 1;      // commands in a call
+  bool bundling = true;          // as in ClientOptions
+  bool idempotency_keys = true;  // off on a user's group, where they would fill the table that its own calls need
+  std::uint32_t clients = kDefaultClients;     // at most so many make the bookings
   std::optional<double> open_loop_per_s = {};  // commands; absent: closed loop
   std::chrono::milliseconds timeout{20'000};   // of each call
   std::chrono::milliseconds ramp_up{0};        // closed loop: the time in which it reaches its calls in flight
@@ -33,9 +40,10 @@ struct LoadOptions {
 class BenchLoad {
  public:
   using Clock = std::chrono::steady_clock;
-  static constexpr std::uint32_t kClients = 4;
+  static constexpr std::uint32_t kClients = LoadOptions::kDefaultClients;
+  static constexpr std::uint32_t kUnbundledClients = 16;  // without bundling, each has only four requests in flight
 
-  // Connects an operator and up to kClients other clients whose keys are in `cluster`, and waits for their first
+  // Connects an operator and the other clients whose keys are in `cluster`, and waits for their first
   // answers. It changes nothing in the group. Also throws UserError without an operator's key, and ExperimentFailed if
   // the group does not answer.
   BenchLoad(const ClusterDir& cluster, LoadOptions options);

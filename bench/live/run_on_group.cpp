@@ -43,9 +43,10 @@ bench::Result measure_running_group(ClusterDir cluster, const std::vector<std::u
                                     std::uint32_t bundle, const BenchTiming& timing, const BenchProgress& progress) {
   bench::Result result = BenchSite({}, progress).new_result();
   result.dir = cluster.dir.string();
-  result.left_behind = "Nothing was booked, and nothing stays in the group.";
+  result.left_behind = kNothingLeftBehind;
   LoadOptions options = load_options({.kind = {}, .bundle = bundle}, timing);
   options.workload = bench::Workload::with_unique_names("bench");
+  options.idempotency_keys = false;
   std::vector<bench::Measurement> cases;
   std::optional<BenchLoad> load;
   try {

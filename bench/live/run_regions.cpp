@@ -67,8 +67,7 @@ class RegionRun {
     timing.warm_up = std::max(timing.warm_up, calls);
     meter.measure(measured, timing);
     for (auto& [window, invalid] : measured.windows) {
-      if (!invalid && window.last_view > leader.view.value)
-        invalid = "the leader changed, and may be in another region";
+      if (window.last_view > leader.view.value) invalid = "the leader changed, and may be in another region";
     }
     measured_.push_back(std::move(measured));
   }
@@ -95,6 +94,7 @@ void measure_on_running_group(RegionRun& run, const PlacedGroup& placed, const B
   set_links(cluster, {}, kPlacingTimeout);  // fails without fault injection, before anything is booked
   LoadOptions options = load_options(placed.bench_case, timing);
   options.workload = bench::Workload::with_unique_names("bench");
+  options.idempotency_keys = false;
   BenchLoad load(cluster, options);
   try {
     GroupMeter meter(cluster, load);

@@ -60,13 +60,16 @@ BOOST_AUTO_TEST_CASE(the_headline) {
   }
   const Json& headline = output["headline"];
   const double ratio = headline["ratio"];
-  BOOST_TEST(headline["pairs"] == 2);
+  BOOST_TEST(headline["pairs"].get<int>() + headline["rounds_left_out"].get<int>() == 2);
   BOOST_TEST((headline["ratio_low"] <= ratio && headline["ratio_high"] >= ratio), headline.dump());
   BOOST_TEST(headline["raft_per_s"].get<double>() / headline["pbft_per_s"].get<double>() == ratio,
              boost::test_tools::tolerance(0.05));
   BOOST_TEST((output["costs"].size() == 4u && output["curve"].size() == 8u && output["cases"].size() == 14u));
   for (const Json& bench_case : output["cases"]) expect_shape(bench_case);
   const Json& last = output["cases"].back();
+  for (const Json& same : {last["throughput_per_s"], output["curve"].back()["throughput_per_s"]["value"]})
+    BOOST_TEST(std::abs(same.get<double>() - headline["pbft_per_s"].get<double>()) < 0.01);
+  BOOST_TEST(read_file(page).contains("bench --only unbundled"));
   const Json is = {last["name"],         last["engine"],  last["n"],      last["f"],           last["signed_requests"],
                    last["signed_votes"], last["durable"], last["bundle"], last["outstanding"], last["payload_bytes"]};
   BOOST_TEST(is == Json({"pbft-4 durable b1 o256 16B", "pbft", 4, 1, true, true, true, 1, 256, 16}), is.dump());
@@ -91,6 +94,7 @@ BOOST_AUTO_TEST_CASE(the_other_kinds_of_case_answer) {
 // One group serves all checks, because it takes time to start.
 BOOST_AUTO_TEST_CASE(a_running_group) {
   const ClusterRig rig;
+  rig.set("idempotency_table_bytes", "65536");  // the load would fill it, if it used keys
   const ProcessResult stopped = rig.run({"load"});
   BOOST_TEST((stopped.exit_code == 3 && stopped.err.contains("no replica runs")), stopped);
   rig.start();

@@ -46,7 +46,7 @@ BOOST_AUTO_TEST_CASE(one_seed_leaves_the_same_events_each_time) {
   const ProcessResult finished = sim({"--seed", "3", "--commands", "20", "--trace", file});
   BOOST_TEST((finished.exit_code == 0 && finished.out.contains("gateway --play " + file)), finished);
   const std::string trace = read_file(file);
-  for (const char* part : {"pre-prepare v0 n1 ", R"("type":"voted")", R"("type":"booked")", R"("verdict":"safe")"})
+  for (const char* part : {R"("type":"sent")", R"("type":"voted")", R"("type":"booked")", R"("verdict":"safe")"})
     BOOST_TEST(trace.contains(part), part);
   sim({"--seed", "3", "--commands", "20", "--trace", file});
   BOOST_TEST((read_file(file) == trace));

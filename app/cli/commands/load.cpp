@@ -28,8 +28,11 @@ LoadOptions steady_load(double rate, std::chrono::milliseconds timeout) {
   constexpr std::uint32_t kMaxBookings = 100'000;
   bench::Workload workload = bench::Workload::with_unique_names("load");
   workload.suites = static_cast<std::uint32_t>(std::clamp<double>(2 * rate, kMinSuites, booking::kMaxSuitesPerClass));
-  return {
-      .workload = workload, .open_loop_per_s = rate, .timeout = timeout, .max_voyages = kMaxBookings / workload.suites};
+  return {.workload = workload,
+          .idempotency_keys = false,
+          .open_loop_per_s = rate,
+          .timeout = timeout,
+          .max_voyages = kMaxBookings / workload.suites};
 }
 
 // Throws ExperimentFailed when interrupted.

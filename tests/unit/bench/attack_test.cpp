@@ -36,7 +36,7 @@ const Example kExamples[] = {
     {"a primary is replaced", primary, 300, 2'000'000, 1000, 0, 1, {}},
     {"and the group must recover", primary, 300, 2'000'000, {}, 0, 1, {"recover"}},
     {"to half at least", primary, 300, 2'000'000, 400, 0, 1, {"throughput"}},
-    {"all at once", desks, 0, 5'000'000, {}, 900 * kMiB, 1, {"throughput", "wait", "grew", "views"}},
+    {"all at once", desks, 0, 5'000'000, {}, 900 * kMiB, 1, {"throughput", "wait", "grew", "1 view"}},
 };
 
 AttackResult result_of(const Example& example) {
