@@ -32,9 +32,9 @@ add_test(NAME hazards_long COMMAND test_hazards --color_output=no --run_test=pri
 breakwater_suite(disk)
 breakwater_suite(codec)
 # It runs in parts, so that it does not outlast all other suites.
-set(liars rejoin strategies)
-set(faults liar raft_liars raft crash state_transfer contrast_of_fault_models)
-set(long restores cost_suite/an_attack*)
+set(liars liar raft_liars/a* raft_liars/one_suite* contrast_of_fault_models)
+set(faults rejoin raft crash state_transfer)
+set(long restores cost_suite/an_attack* strategies/*_of_* raft_liars/one_liar_of_three)
 foreach(part liars faults long)
   list(TRANSFORM ${part} PREPEND --run_test= OUTPUT_VARIABLE only)
   add_test(NAME integration_${part} COMMAND test_integration --color_output=no ${only})
@@ -70,9 +70,14 @@ set_tests_properties(sim_save PROPERTIES TIMEOUT 900 ENVIRONMENT "BREAKWATER_PRO
 # Changes of running groups, through the command line alone.
 add_executable(next_program reconfig/next_program.cpp)
 target_link_libraries(next_program PRIVATE bw_internal breakwater::server)
-add_test(NAME reconfig COMMAND Python3::Interpreter -B -m unittest discover -v -p *_test.py
+file(GLOB reconfig_tests CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/reconfig reconfig/*_test.py)
+list(REMOVE_ITEM reconfig_tests restore_test.py)
+add_test(NAME reconfig COMMAND Python3::Interpreter -B -m unittest -v ${reconfig_tests}
          WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/reconfig)
-set_tests_properties(reconfig PROPERTIES TIMEOUT 900 ENVIRONMENT
+add_test(NAME reconfig_long COMMAND Python3::Interpreter -B -m unittest -v restore_test.py
+         WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/reconfig)
+set_tests_properties(reconfig_long PROPERTIES LABELS long)
+set_tests_properties(reconfig reconfig_long PROPERTIES TIMEOUT 900 ENVIRONMENT
   "BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater>;BREAKWATER_NEXT_PROGRAM=$<TARGET_FILE:next_program>")
 
 add_test(NAME cli COMMAND Python3::Interpreter -B -m unittest -v cli_test WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/cli)

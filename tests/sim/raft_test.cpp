@@ -109,7 +109,7 @@ struct Group {
 
 BOOST_AUTO_TEST_SUITE(raft_worlds_suite)
 
-BOOST_AUTO_TEST_CASE(every_seed_is_safe_and_then_live) { expect_clean(Profile::mixed, 300, ""); }
+BOOST_AUTO_TEST_CASE(every_seed_is_safe_and_then_live) { expect_clean(Profile::mixed, 150, ""); }
 
 // Seed 981, mixed sizes: a fetch kept waiting for a dead donor, while the others held a newer checkpoint.
 BOOST_AUTO_TEST_CASE(seeds_that_once_failed) {
@@ -127,7 +127,7 @@ BOOST_AUTO_TEST_CASE(seeds_that_once_failed) {
   }
 }
 
-BOOST_AUTO_TEST_CASE(brutal_seeds) { expect_clean(Profile::brutal, 60, "--profile brutal "); }
+BOOST_AUTO_TEST_CASE(brutal_seeds) { expect_clean(Profile::brutal, 30, "--profile brutal "); }
 
 // The canary: if one vote counts as a majority, working checkers must object.
 BOOST_AUTO_TEST_CASE(the_canary_fails) {

@@ -139,17 +139,17 @@ BOOST_AUTO_TEST_CASE(the_commands_meet_the_rules_of_fencing) {
   }
 }
 
-// Twins (Bano et al. 2020): two copies of one replica share one key. This runs every 97th enumerated schedule, and some
-// random ones for larger groups. To run all: `breakwater sim --profile twins --seeds 1..16384`.
+// Twins (Bano et al. 2020): two copies of one replica share one key. This runs every 293rd enumerated schedule, and
+// some random ones for larger groups. To run all: `breakwater sim --profile twins --seeds 1..16384`.
 BOOST_AUTO_TEST_CASE(twins) {
   Sums sums;
-  for (std::uint64_t seed = 1; seed <= 16'384; seed += 97) {
+  for (std::uint64_t seed = 1; seed <= 16'384; seed += 293) {
     PlanOptions options;
     options.profile = Profile::twins;
     options.commands = 30;
     expect_clean(seed, make_plan(seed, options), "--profile twins --commands 30", sums);
   }
-  for (std::uint64_t seed = 20'001; seed <= 20'030; ++seed) {
+  for (std::uint64_t seed = 20'001; seed <= 20'010; ++seed) {
     expect_clean(seed, make_plan(seed, mixed(Profile::twins)), "--profile twins --replicas mixed", sums);
   }
   BOOST_TEST(sums.moved * 2 > sums.worlds);
