@@ -94,6 +94,7 @@ class Package(unittest.TestCase):
         documents |= {f"usr/share/man/man1/breakwater{name}.1.gz" for name in ["", *(f"-{c}" for c in commands)]}
         documents |= {"usr/share/bash-completion/completions/breakwater", "usr/share/zsh/vendor-completions/_breakwater",
                       "usr/share/fish/vendor_completions.d/breakwater.fish"}
+        documents |= {f"usr/share/doc/breakwater/attacks/{file.name}" for file in ROOT.glob("faults/scenario/attacks/*.toml")}
         self.assertEqual(set(modes), documents | {"usr/bin/breakwater", *UNITS, "usr/lib/sysusers.d/breakwater.conf",
                                                   "usr/lib/tmpfiles.d/breakwater.conf"})
         self.assertEqual({name for name, mode in modes.items() if mode != "-rw-r--r--"}, {"usr/bin/breakwater"})
