@@ -92,6 +92,15 @@ std::vector<BenchCase> custom_cases(const Choice& choice) {
   return cases;
 }
 
+// Each engine without and with signed requests, where no two commands share a signature.
+std::vector<BenchCase> unbundled_cases() {
+  std::vector<BenchCase> cases =
+      combine({kUnsignedRaft, {Protocol::raft, 3, false, true}, {Protocol::pbft, 4, true, false}, product().kind},
+              {true}, {1}, {64}, {kPayloads[0]});
+  for (BenchCase& bench_case : cases) bench_case.bundling = false;
+  return cases;
+}
+
 std::vector<BenchCase> wide_area_cases() {
   constexpr std::uint32_t kUsualRoundTripMs = 40;
   std::vector<BenchCase> cases =
@@ -129,7 +138,8 @@ std::string Kind::title() const {
 std::string BenchCase::name(double open_loop_per_s) const {
   const std::string load =
       open_loop_per_s > 0 ? fmt::format("{}/s", std::llround(open_loop_per_s)) : fmt::format("o{}", outstanding);
-  return fmt::format("{}{} b{} {} {}B{}{}", kind.name(), durable ? " durable" : " memory", bundle, load, payload_bytes,
+  return fmt::format("{}{} {} {} {}B{}{}", kind.name(), durable ? " durable" : " memory",
+                     bundling ? fmt::format("b{}", bundle) : "unbundled", load, payload_bytes,
                      round_trip_ms > 0 ? fmt::format(" {}ms", round_trip_ms) : "", loss_ppm > 0 ? " lossy" : "");
 }
 
@@ -161,6 +171,7 @@ std::vector<BenchCase> default_cases() {
     });
   }
   add(product().kind, [](BenchCase& r) { r.payload_bytes = 1024; });
+  std::ranges::copy(unbundled_cases(), std::back_inserter(cases));
   std::ranges::copy(wide_area_cases(), std::back_inserter(cases));
   return cases;
 }
@@ -168,6 +179,7 @@ std::vector<BenchCase> default_cases() {
 std::vector<BenchCase> all_cases() {
   const auto list = [](const auto& figures) { return std::vector(std::begin(figures), std::end(figures)); };
   std::vector<BenchCase> cases = combine(kKinds, {true, false}, list(kBundles), list(kOutstanding), list(kPayloads));
+  std::ranges::copy(unbundled_cases(), std::back_inserter(cases));
   std::ranges::copy(wide_area_cases(), std::back_inserter(cases));
   return cases;
 }

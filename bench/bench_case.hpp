@@ -36,6 +36,7 @@ struct BenchCase {
   std::uint32_t payload_bytes = 16;  // see bench/workload.hpp
   std::uint32_t round_trip_ms = 0;   // on every link, those of clients too; 0 is loopback
   std::uint32_t loss_ppm = 0;        // of the messages on every link
+  bool bundling = true;  // if not, each call is a request of its own, and "unbundled" replaces "b1" in the name
 
   bool operator==(const BenchCase&) const = default;
   bool has_slow_links() const { return round_trip_ms > 0 || loss_ppm > 0; }
@@ -56,7 +57,8 @@ const BenchCase& product();  // n = 4, durable, bundle 1, 256 outstanding, 16 by
 
 // These cases take a few minutes, and cover each step of the benchmark suite.
 std::vector<BenchCase> default_cases();
-// Every combination, except those with fewer outstanding commands than one bundle holds. Then the cases over 40 ms.
+// Every combination, except those with fewer outstanding commands than one bundle holds. Then the unbundled cases,
+// and those over 40 ms.
 std::vector<BenchCase> all_cases();
 
 // Whether `pattern` matches a part of `name`. A * matches any text. An empty pattern matches every name.

@@ -17,12 +17,12 @@ inline constexpr std::array<Kind, 5> kRaftToPbft = {{{Protocol::raft, 3, false, 
 inline constexpr std::uint32_t kLightLoad = 1, kFullLoad = 256;
 inline constexpr std::array<std::uint32_t, 4> kCurveLoads = {kLightLoad, 16, 64, kFullLoad};
 
-// Returns a point with one sample for each window of the case.
+// Returns a point with one sample for each counted window of the case.
 CurvePoint curve_point_of(const Measurement& measured);
 
-// Fills the headline, the costs and the curve from `result.cases`. These must hold each kind of kRaftToPbft under light
-// and full load. All have one window for each round, in which commands were answered. With fewer than two rounds, it
-// does nothing.
-void compare_engines(Result& result);
+// Summarizes `rounds` into `result.cases`, and fills the headline, the costs and the curve. `rounds` must hold each
+// kind of kRaftToPbft under light and full load. All have one window for each round. If one of these is invalid, so are
+// the others of its round, so that all figures come from the same rounds. Without a round, it does nothing.
+void compare_engines(Result& result, std::vector<Measurement> rounds);
 
 }  // namespace breakwater::bench

@@ -64,6 +64,15 @@ std::size_t Measurement::valid_windows() const {
       std::ranges::count_if(windows, [](const CheckedWindow& w) { return !w.invalid.has_value(); }));
 }
 
+std::vector<const Window*> Measurement::counted_windows() const {
+  const bool has_valid = valid_windows() > 0;
+  std::vector<const Window*> counted;
+  for (const CheckedWindow& w : windows) {
+    if (!w.invalid || !has_valid) counted.push_back(&w.window);
+  }
+  return counted;
+}
+
 std::optional<std::string> Measurement::invalid_reason() const {
   if (failure) return failure;
   if (windows.empty()) return "no window was measured";
@@ -93,10 +102,7 @@ CaseResult summarize(Measurement measurement, const Calibration& calibration) {
   CaseResult result;
   static_cast<Measurement&>(result) = std::move(measurement);
   const BenchCase& bench_case = result.bench_case;
-  std::vector<const Window*> counted;
-  for (const CheckedWindow& w : result.windows) {
-    if (!w.invalid || result.valid_windows() == 0) counted.push_back(&w.window);
-  }
+  const std::vector<const Window*> counted = result.counted_windows();
   if (counted.empty()) return result;
   const auto over = [&](auto figure) {
     std::vector<double> figures;

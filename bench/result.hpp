@@ -42,12 +42,14 @@ struct Measurement {
     return bench_case.name(open_loop_per_s) + (placement ? " leader in " + placement->replicas.front() : "");
   }
   std::size_t valid_windows() const;
+  // The windows from which all figures come: the valid ones, or all if none is valid.
+  std::vector<const Window*> counted_windows() const;
   // A case is valid if most of its windows are. For an invalid case, returns the most common reason in one line.
   std::optional<std::string> invalid_reason() const;
 };
 
 struct CaseResult : Measurement {
-  // Computed from the valid windows, or from all windows if none is valid.
+  // Computed from counted_windows().
   Spread throughput_per_s, p50_us, p95_us, p99_us, max_us, cpu_us_per_command, requests_per_slot;
   Spread bytes_per_command;                                   // sent by the replicas, to each other and to clients
   double idle_share = 0, stolen_share = 0, others_share = 0;  // as in Window
@@ -80,6 +82,8 @@ struct Pair {
 // What Byzantine tolerance costs: Raft with three replicas against PBFT with four.
 struct Headline {
   std::vector<Pair> pairs;               // in the order of measurement
+  std::size_t rounds_left_out = 0;       // because of an invalid window
+  double commands_per_request = 0;       // of PBFT: how many shared a client's signature
   std::uint32_t outstanding = 0;         // the commands in flight at which throughput is compared
   Pair mean;                             // the geometric means of the pairs
   Estimate ratio;                        // Raft's throughput divided by PBFT's
@@ -88,6 +92,8 @@ struct Headline {
 
   // The answer in one sentence, with the intervals. If the machine was too noisy, the sentence begins with that.
   std::string sentence() const;
+  // What a reader of that sentence must also know, in paragraphs.
+  std::vector<std::string> notes() const;
 };
 
 // One step from Raft to PBFT. Each ratio is above 1 if the step costs something. The ratios of all steps multiply to
@@ -103,6 +109,7 @@ struct CurvePoint {
   Protocol protocol = Protocol::pbft;
   std::uint32_t outstanding = 0;  // commands in flight
   Estimate throughput_per_s, p50_us, p99_us;
+  bool is_valid = true;  // if not, none of its windows is
 };
 
 // All that one run of `bench` found.

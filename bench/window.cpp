@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "bench/estimate.hpp"
 #include "core/plural.hpp"
 
 namespace breakwater::bench {
@@ -31,7 +32,7 @@ Spread spread_of(std::vector<double> values) {
   std::ranges::sort(values);
   const std::size_t middle = values.size() / 2;
   const double median = values.size() % 2 == 1 ? values[middle] : (values[middle - 1] + values[middle]) / 2;
-  return {median, values.front(), values.back()};
+  return {median, values.front(), values.back(), estimate_of(values).value};
 }
 
 }  // namespace breakwater::bench

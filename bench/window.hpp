@@ -51,6 +51,7 @@ std::optional<std::string> why_invalid(const Window& window, const ValidityLimit
 // The median and range of several figures. All fields are zero if there are no figures.
 struct Spread {
   double median = 0, low = 0, high = 0;
+  double mean = 0;  // geometric, as in Estimate
 };
 Spread spread_of(std::vector<double> values);
 

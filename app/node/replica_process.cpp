@@ -37,9 +37,10 @@ struct Inputs {
 
 std::optional<ConfigError> check_faults(const ReplicaOptions& options, const ClusterConfig& cluster) {
   if ((options.byzantine || options.is_controlled) && !cluster.fault_injection) {
-    return ConfigError{fmt::format(
-        "{} needs fault_injection = true in {}; make such a cluster with 'breakwater init --fault-injection'",
-        options.byzantine ? "--byzantine" : "--controlled", (options.cluster / "cluster.toml").string())};
+    return ConfigError{
+        fmt::format("{} needs fault_injection = true in {}; make a new cluster that has it: "
+                    "breakwater init --dir NEW_DIR --fault-injection",
+                    options.byzantine ? "--byzantine" : "--controlled", (options.cluster / "cluster.toml").string())};
   }
   if (!options.byzantine) return std::nullopt;
   const auto strategy = parse_strategy(cluster, *options.byzantine);

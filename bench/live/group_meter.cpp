@@ -73,6 +73,8 @@ LoadOptions load_options(const bench::BenchCase& bench_case, const BenchTiming& 
   // Over distance, calls that begin together stay together, and queue at every step. Those of real desks do not.
   return {.workload = {bench_case.payload_bytes},
           .bundle = bench_case.bundle,
+          .bundling = bench_case.bundling,
+          .clients = bench_case.bundling ? BenchLoad::kClients : BenchLoad::kUnbundledClients,
           .open_loop_per_s = timing.open_loop_per_s,
           .timeout = timing.timeout,
           .ramp_up = std::chrono::milliseconds(8 * bench_case.round_trip_ms),
@@ -115,6 +117,7 @@ void GroupMeter::measure(bench::Measurement& measured, const BenchTiming& timing
     const std::uint64_t ended_before = load_.ended_calls();
     run_for(timing.window);
     while (load_.ended_calls() == ended_before) run_for(kMeterStep);
+    await_reports(first_question + i);  // a later report would count for the next question
     windows.push_back(load_.take_window());
     sampler_.ask();
     const ProcessorTimes after = processor_times(processes_);

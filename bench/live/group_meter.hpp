@@ -16,7 +16,8 @@ class GroupMeter {
   GroupMeter(const ClusterDir& cluster, BenchLoad& load, std::map<ReplicaId, pid_t> processes = {});
 
   // Applies the case's number of commands in flight, and adds windows to `measured`. The warm-up lasts at least until
-  // that many have ended, and a window until one has. Nothing is in flight afterwards.
+  // that many have ended, and a window until one has and the replicas have reported on its start. Nothing is in flight
+  // afterwards.
   void measure(bench::Measurement& measured, const BenchTiming& timing);
 
  private:

@@ -18,13 +18,14 @@ bool is_on_a_disk(const std::filesystem::path& dir) {
 bench::Measurement measure_case(const bench::BenchCase& bench_case, const BenchTiming& timing,
                                 const std::filesystem::path& dir, const PrepareGroup& prepare) {
   const TemporaryDirectory temporary(dir);
-  const ClusterDir cluster = make_bench_cluster(bench_case, {BenchLoad::kClients, prepare != nullptr}, dir);
+  const LoadOptions options = load_options(bench_case, timing);
+  const ClusterDir cluster = make_bench_cluster(bench_case, {options.clients, prepare != nullptr}, dir);
   bench::Measurement measured{bench_case, {}, {}, timing.open_loop_per_s.value_or(0)};
   try {
     LiveGroup group(cluster);
     slow_down_links(cluster, bench_case);
     if (prepare) prepare(group);
-    BenchLoad load(cluster, load_options(bench_case, timing));
+    BenchLoad load(cluster, options);
     GroupMeter(cluster, load, group.processes()).measure(measured, timing.at(bench_case));
   } catch (const ExperimentFailed& failed) {
     if (was_interrupted()) throw;

@@ -101,7 +101,7 @@ bench::Result measure_headline(const BenchTiming& timing, const BenchProgress& p
   const BenchSite site({3, 4}, progress);
   bench::Result result = site.new_result();
   std::vector<bench::Measurement> cases = headline_cases();
-  std::string failure = "this machine is too slow or too noisy to finish two rounds in time";
+  std::string failure = "this machine is too slow or too noisy to finish a round in time";
   Clock::duration longest{};
   for (std::uint32_t round = 0; round < timing.windows && !was_interrupted(); ++round) {
     const Clock::time_point begun = Clock::now();
@@ -116,10 +116,7 @@ bench::Result measure_headline(const BenchTiming& timing, const BenchProgress& p
     }
     longest = std::max(longest, Clock::now() - begun);
   }
-  for (bench::Measurement& m : cases) {
-    if (!m.windows.empty()) result.cases.push_back(summarize(std::move(m), result.calibration));
-  }
-  compare_engines(result);
+  compare_engines(result, std::move(cases));
   if (!result.headline) result.ended_early = failure;
   if (was_interrupted()) result.ended_early = "interrupted";
   return result;

@@ -38,7 +38,8 @@ double length_of(const Bar& bar) {
 // A logarithmic axis with ticks at 1, 2 and 5 times the powers of ten.
 class LogAxis {
  public:
-  // Few samples give a very long error bar. It ends at the edge of the plot, so that it does not squeeze the points.
+  // Few samples give a very long error bar. It ends at the edge of the plot, without a cap, so that it does not squeeze
+  // the points.
   LogAxis(const std::vector<Curve>& curves, Range Point::* coordinate) {
     constexpr double kMaxBar = 2, kRoom = 1.08;
     double low = INFINITY, high = 0;
@@ -63,6 +64,7 @@ class LogAxis {
     return std::log(std::clamp(value, ticks_.front(), ticks_.back()) / ticks_.front()) /
            std::log(ticks_.back() / ticks_.front());
   }
+  bool holds(double value) const { return ticks_.front() <= value && value <= ticks_.back(); }
   const std::vector<double>& ticks() const { return ticks_; }
 
  private:
@@ -130,8 +132,12 @@ Svg curve_chart(const std::string& title, const std::string& x_axis, const std::
       svg.line(x.at(before.x.value), y_at(before.y.value), at_x, at_y, "thick pale " + series.css);
       svg.line(x.at(p.x.low), at_y, x.at(p.x.high), at_y, series.css);
       svg.line(at_x, y_at(p.y.low), at_x, y_at(p.y.high), series.css);
-      for (const double end : {p.x.low, p.x.high}) svg.line(x.at(end), at_y - 4, x.at(end), at_y + 4, series.css);
-      for (const double end : {p.y.low, p.y.high}) svg.line(at_x - kCap, y_at(end), at_x + kCap, y_at(end), series.css);
+      for (const double end : {p.x.low, p.x.high}) {
+        if (x.holds(end)) svg.line(x.at(end), at_y - 4, x.at(end), at_y + 4, series.css);
+      }
+      for (const double end : {p.y.low, p.y.high}) {
+        if (y.holds(end)) svg.line(at_x - kCap, y_at(end), at_x + kCap, y_at(end), series.css);
+      }
       svg.circle(at_x, at_y, 3.5, series.css, p.hint);
       // Raft's curve lies below PBFT's, so its labels go below it.
       if (series.css == "c1") svg.text(at_x, at_y + 17, p.label, Anchor::start, "halo c1", 5);

@@ -25,7 +25,11 @@ std::optional<double> noise_between(double low, double high) {
 
 std::optional<double> noise_of(const Json& samples, std::string_view path) {
   std::vector<double> values;
-  for (const Json& sample : samples) values.push_back(number_at(sample, path));
+  const auto is_valid = [](const Json& sample) { return field_at(sample, "valid") != false; };
+  const bool has_valid = std::any_of(samples.begin(), samples.end(), is_valid);
+  for (const Json& sample : samples) {
+    if (is_valid(sample) || !has_valid) values.push_back(number_at(sample, path));
+  }
   const Estimate estimate = estimate_of(values);
   return estimate.has_interval() ? noise_between(estimate.low, estimate.high) : std::nullopt;
 }
@@ -36,6 +40,7 @@ std::vector<ComparedFigure> figures_of(const Json& result) {
   for (const std::string name : {"ratio", "latency_ratio"}) {
     figures.push_back({"headline", name, number_at(headline, name),
                        noise_between(number_at(headline, name + "_low"), number_at(headline, name + "_high"))});
+    if (field_at(headline, "pairs") == 1) figures.back().noise.reset();
   }
   for (const char* name : {"raft_per_s", "pbft_per_s", "raft_latency_us", "pbft_latency_us"})
     figures.push_back({"headline", name, number_at(headline, name), noise_of(field_at(headline, "samples"), name)});
@@ -62,8 +67,8 @@ const ComparedFigure* same_figure(const std::vector<ComparedFigure>& figures, co
 }
 
 // What weakens one result alone. `which` is "old" or "new".
-void add_doubts(std::vector<std::string>& warnings, const Json& result, const std::vector<ComparedFigure>& others,
-                std::string_view which) {
+void add_warnings(std::vector<std::string>& warnings, const Json& result, const std::vector<ComparedFigure>& others,
+                  std::string_view which) {
   constexpr double kMaxOthersShare = 0.1;
   const auto warn = [&](const std::string& what) { warnings.push_back(fmt::format("the {} result {}", which, what)); };
   std::vector<std::string> alone;
@@ -122,8 +127,8 @@ Comparison compare_results(const Json& before, const Json& after) {
     if (was != is && !was.empty() && !is.empty())
       comparison.warnings.push_back(fmt::format("the {} differ: old {}; new {}", old_setting[i].first, was, is));
   }
-  add_doubts(comparison.warnings, before, new_figures, "old");
-  add_doubts(comparison.warnings, after, old_figures, "new");
+  add_warnings(comparison.warnings, before, new_figures, "old");
+  add_warnings(comparison.warnings, after, old_figures, "new");
   return comparison;
 }
 

@@ -2,10 +2,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cmath>
 
 #include "bench/report/charts.hpp"
 #include "bench/report/figure.hpp"
 #include "bench/report/sections.hpp"
+#include "core/plural.hpp"
 
 namespace breakwater::bench {
 
@@ -14,7 +16,7 @@ namespace {
 // Without an interval, the error bar has no length.
 Range range_at(const Json& json, const std::string& path, const char* value, double unit) {
   const auto at = [&](const char* name) { return number_at(json, path + "/" + name) / unit; };
-  return at("low") > 0 ? Range{at(value), at("low"), at("high")} : Range{at(value), at(value), at(value)};
+  return at("high") > 0 ? Range{at(value), at("low"), at("high")} : Range{at(value), at(value), at(value)};
 }
 
 void add_point(std::vector<Curve>& curves, const std::string& name, Point point) {
@@ -50,10 +52,16 @@ std::string group_name(const Json& json, double replicas) {
   return fmt::format("{}, {} replicas", text_at(json, "engine") == "raft" ? "Raft" : "PBFT", replicas);
 }
 
+bool is_invalid_point(const Json& point) { return field_at(point, "valid") == false; }
+
+// Leaves out the invalid points, unless there are no others.
 std::vector<Curve> curves_of_engines(const Json& result) {
   std::vector<Curve> curves;
   const Json& cases = field_at(result, "cases");
-  for (const Json& point : field_at(result, "curve")) {
+  const Json& points = field_at(result, "curve");
+  const bool has_valid = !std::all_of(points.begin(), points.end(), is_invalid_point);
+  for (const Json& point : points) {
+    if (has_valid && is_invalid_point(point)) continue;
     const auto group = std::find_if(cases.begin(), cases.end(),
                                     [&](const Json& c) { return text_at(c, "engine") == text_at(point, "engine"); });
     add_point(curves, group_name(point, group == cases.end() ? 0 : number_at(*group, "n")),
@@ -74,9 +82,9 @@ void colour_curves(std::vector<Curve>& curves) {
   }
 }
 
-std::string factor_cell(const Json& json, const std::string& name) {
-  return fmt::format("{} {:.2f}\n{:.2f} to {:.2f}", name == "ratio" ? "÷" : "×", number_at(json, name),
-                     number_at(json, name + "_low"), number_at(json, name + "_high"));
+std::string factor_cell(const Json& json, const std::string& name, double pairs) {
+  return fmt::format("{} {}\n{}", name == "ratio" ? "÷" : "×", factor(number_at(json, name)),
+                     factor_interval(number_at(json, name + "_low"), number_at(json, name + "_high"), pairs));
 }
 
 }  // namespace
@@ -89,9 +97,15 @@ ReportSection curve_section(const Json& result, bool is_far) {
   ReportSection section{
       is_far ? "Latency against throughput, over distance" : "Latency against throughput",
       fmt::format(
-          "Lower and further right is better. Each point is labelled with its commands in flight. Error bars {}. "
-          "Both axes are logarithmic.",
+          "Lower and further right is better. Each point is labelled with its commands in flight. Error bars {}; "
+          "one without a cap goes on beyond the chart. Both axes are logarithmic.",
           has_intervals ? "are 95 % intervals" : "span the windows")};
+  const Json& points = field_at(result, "curve");
+  if (has_intervals && std::any_of(points.begin(), points.end(), is_invalid_point)) {
+    section.text += std::all_of(points.begin(), points.end(), is_invalid_point)
+                        ? " No point has a valid window."
+                        : " Points without a valid window are left out.";
+  }
   if (is_far) section.text += " Every link has the same round trip. PBFT needs two and a half of them, and Raft two.";
   section.charts = {curve_chart(section.heading, "commands a second", "median latency, ms", curves)};
   return section;
@@ -104,19 +118,21 @@ ReportSection cost_section(const Json& result) {
     return Cells{title, whole(number_at(headline, name + "_per_s")) + "/s",
                  ms(number_at(headline, name + "_latency_us")) + " ms"};
   };
+  const double pairs = number_at(headline, "pairs");
+  const auto factors = [&](const std::string& title, const Json& json) {
+    return Cells{title, factor_cell(json, "ratio", pairs), factor_cell(json, "latency_ratio", pairs)};
+  };
   std::vector<Cells> rows = {engine("Raft, 3 replicas", "raft")};
-  for (const Json& cost : field_at(result, "costs"))
-    rows.push_back({"+ " + text_at(cost, "what"), factor_cell(cost, "ratio"), factor_cell(cost, "latency_ratio")});
+  for (const Json& cost : field_at(result, "costs")) rows.push_back(factors("+ " + text_at(cost, "what"), cost));
   rows.push_back(engine("PBFT, 4 replicas", "pbft"));
-  rows.push_back({"the whole cost", factor_cell(headline, "ratio"), factor_cell(headline, "latency_ratio")});
-  return {
-      "Where the cost comes from",
-      fmt::format("Each part divides the throughput and multiplies the latency by a factor. Below each factor is "
-                  "its 95 % interval, from {} pairs of fresh groups. A part whose interval holds 1 may cost nothing.",
-                  text_at(headline, "pairs")),
-      {},
-      table({"", fmt::format("throughput\n{} in flight", text_at(headline, "outstanding")), "latency\n1 in flight"},
-            rows)};
+  rows.push_back(factors("the whole cost", headline));
+  return {"Where the cost comes from",
+          fmt::format("Each part divides the throughput and multiplies the latency by a factor. Below each factor is "
+                      "its 95 % interval, from {} of fresh groups. A part whose interval holds 1 may cost nothing.",
+                      plural(std::llround(pairs), "pair")),
+          {},
+          table({"", fmt::format("throughput\n{} in flight", text_at(headline, "outstanding")), "latency\n1 in flight"},
+                rows)};
 }
 
 ReportSection region_section(const Json& result) {

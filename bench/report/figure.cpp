@@ -13,4 +13,12 @@ std::string figure(double value) {
 
 std::string percent(double share) { return fmt::format("{} %", std::lround(share * 100)); }
 
+std::string factor(double value) { return fmt::format("{:.2f}", std::round(value * 1000) / 1000); }
+
+bool is_useful_interval(double low, double high) { return low > 0 && high <= 100 * low; }
+
+std::string factor_interval(double low, double high, double samples) {
+  return samples > 1 && is_useful_interval(low, high) ? factor(low) + " to " + factor(high) : kUselessInterval;
+}
+
 }  // namespace breakwater::bench

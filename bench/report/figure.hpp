@@ -9,5 +9,12 @@ namespace breakwater::bench {
 std::string figure(double value);
 // "59 %".
 std::string percent(double share);
+// "7.36". It first rounds as the JSON does, so that a saved result shows the same digits.
+std::string factor(double value);
+// Whether an interval says anything. The ends of a useless one are more than a factor of 100 apart.
+bool is_useful_interval(double low, double high);
+inline constexpr const char* kUselessInterval = "too wide to tell";
+// The interval of a factor from so many samples: "1.31 to 1.76", or kUselessInterval.
+std::string factor_interval(double low, double high, double samples);
 
 }  // namespace breakwater::bench

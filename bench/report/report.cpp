@@ -78,6 +78,7 @@ std::string report_page(const Json& result) {
                                  sentence.empty() ? "Breakwater benchmark" : "What Byzantine tolerance costs",
                                  kChartStyle, kPageStyle);
   page += paragraph(field_at(result, "headline/too_noisy") == true ? "answer warning" : "answer", sentence);
+  for (const Json& note : field_at(result, "headline/notes")) page += paragraph("", text_at(note, ""));
   if (!ended.empty()) page += paragraph("warning", fmt::format("This run ended early: {}.", ended));
   page += paragraph("note", origin_of(result) + " · " + machine_of(result));
   for (const ReportSection& section : sections_of(result)) {
@@ -92,8 +93,9 @@ std::optional<std::string> report_chart(const Json& result) {
   for (const ReportSection& section : sections_of(result)) {
     if (section.charts.empty()) continue;
     std::vector<std::string> caption;
-    for (const std::string& text :
-         {text_at(result, "headline/sentence"), section.text, origin_of(result), machine_of(result)})
+    add_caption_lines(caption, text_at(result, "headline/sentence"));
+    for (const Json& note : field_at(result, "headline/notes")) add_caption_lines(caption, text_at(note, ""));
+    for (const std::string& text : {section.text, origin_of(result), machine_of(result)})
       add_caption_lines(caption, text);
     return section.charts.front().document(caption);
   }

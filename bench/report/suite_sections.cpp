@@ -62,13 +62,13 @@ ReportSection step_section(const Json& result) {
   std::vector<Cells> rows;
   for (const Json& step : field_at(result, "steps")) {
     rows.push_back({fmt::format("{}\nto {}", text_at(step, "what"), text_at(step, "to")),
-                    fmt::format("× {:.2f}", number_at(step, "throughput_ratio")),
-                    added(number_at(step, "added_cpu_us")), added(number_at(step, "added_p50_us") / 1000)});
+                    "÷ " + factor(1 / number_at(step, "throughput_ratio")), added(number_at(step, "added_cpu_us")),
+                    added(number_at(step, "added_p50_us") / 1000)});
   }
   return {"What each step costs",
-          "Each row compares two cases that differ in one thing. The rate is that of commands.",
+          "Each row compares two cases that differ in one thing. The step divides the throughput by the factor.",
           {},
-          table({"step", "rate", "CPU µs", "p50 ms"}, rows)};
+          table({"step", "throughput", "CPU µs", "p50 ms"}, rows)};
 }
 
 ReportSection processor_section(const Json& result) {
@@ -77,9 +77,15 @@ ReportSection processor_section(const Json& result) {
     parts.push_back({part, fmt::format("c{}", parts.size())});
   std::vector<Bar> bars;
   for (const Json* c : suite_cases(result)) {
-    bars.push_back({fmt::format("{}: {} µs", text_at(*c, "title"), figure(number_at(*c, "cpu_us_per_command"))), {}});
+    const double total = number_at(*c, "cpu_us_per_command");
+    const auto part_us = [&](const std::string& name) {
+      return std::max(0.0, number_at(*c, "cpu_parts_us_per_command/" + name));
+    };
+    double sum = 0;  // the parts come from all windows together, and the total is their median
+    for (const Series& part : parts) sum += part_us(part.name);
+    bars.push_back({fmt::format("{}: {} µs", text_at(*c, "title"), figure(total)), {}});
     for (const auto& [name, css] : parts) {
-      const double us = number_at(*c, "cpu_parts_us_per_command/" + name);
+      const double us = sum > 0 ? part_us(name) * total / sum : 0;
       bars.back().parts.push_back({us, css, fmt::format("{}: {} µs", name, figure(us))});
     }
   }
@@ -88,7 +94,7 @@ ReportSection processor_section(const Json& result) {
   return {heading,
           "Microseconds for all replicas and clients together. Signatures, digests and transactions are counted, and "
           "priced by the calibration. The network’s and the clients’ threads are timed. The rest is the codec, the "
-          "engine, the booking service and the kernel.",
+          "engine, the booking service and the kernel. The parts are scaled to the total.",
           {bar_chart(heading, bars, parts)}};
 }
 
@@ -109,9 +115,11 @@ ReportSection case_section(const Json& result) {
   }
   return {
       "All cases",
-      "In a name, “b” is the number of commands in a call, and “o” the number in flight. Figures are medians of the "
-      "valid windows. A floor is the lowest cost that the protocol allows on this machine. An insecure case omits "
-      "signatures to show their cost, and survives no liar.",
+      fmt::format("In a name, “b” is the number of commands in a call, and “o” the number in flight. Clients sign "
+                  "waiting calls together, unless the case is unbundled. Throughput and latency are {} of the valid "
+                  "windows. A floor is the lowest cost that the protocol allows on this machine. An insecure case "
+                  "omits signatures to show their cost, and survives no liar.",
+                  field_at(result, "curve").empty() ? "medians" : "geometric means"),
       {},
       table({"case", "commands a second", "p50 ms", "p99 ms", "latency floor ms", "CPU µs", "CPU floor µs",
              "requests in a slot", "other programs", "valid windows"},

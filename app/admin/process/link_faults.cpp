@@ -39,7 +39,8 @@ std::set<ReplicaId> send_to_running(const ClusterDir& cluster, std::map<ReplicaI
 void expect_fault_injection(const ClusterDir& cluster, std::string_view what) {
   if (cluster.config.fault_injection) return;
   throw UserError(
-      fmt::format("{} needs fault_injection = true in {}; make such a cluster with 'breakwater init --fault-injection'",
+      fmt::format("{} needs fault_injection = true in {}; start a new cluster that has it: "
+                  "breakwater start --detach --dir NEW_DIR --fault-injection",
                   what, cluster.cluster_file().string()));
 }
 

@@ -7,8 +7,9 @@
 #include "app/admin/process/link_faults.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/output.hpp"
+#include "app/events/event.hpp"
+#include "core/named_replicas.hpp"
 #include "faults/adversary/strategies.hpp"
-#include "sdk/config/named_replicas.hpp"
 
 namespace breakwater::cli {
 
@@ -22,7 +23,6 @@ struct FaultArguments {
 // With --dir, it lists only the strategies that this cluster's engine has.
 int list_strategies(const GlobalOptions& options) {
   const bool has_cluster = !options.dir.empty() && std::filesystem::exists(options.cluster() / "cluster.toml");
-  if (!has_cluster) options.note_unused_dir("it holds no cluster");
   const bool is_raft = has_cluster && open_cluster(options.cluster()).config.engine == "raft";
   Json strategies = Json::array();
   std::string table = fmt::format("{:<22}{:<12}what the replica does\n", "strategy", "engines");
@@ -39,10 +39,11 @@ int list_strategies(const GlobalOptions& options) {
   else
     std::cout << table << "\nEach also takes from=SEQUENCE, and then begins at that slot. In a cluster that was made "
               << "with --fault-injection:\n\n  breakwater fault set 0 equivocate\n  breakwater fault clear\n";
+  if (!has_cluster) options.note_unused_dir("it holds no cluster");  // last, so that the table does not hide it
   return kDone;
 }
 
-// Without an id, it is about all replicas that run.
+// Without an id, it changes all replicas that run.
 int change_strategy(const GlobalOptions& options, const FaultArguments& a) {
   const ClusterDir cluster = open_cluster(options.cluster());
   std::set<ReplicaId> ids;
@@ -53,12 +54,9 @@ int change_strategy(const GlobalOptions& options, const FaultArguments& a) {
   const std::set<ReplicaId> unconfirmed = set_strategies(cluster, ids, a.strategy, options.timeout_or(10));
   std::erase_if(ids, [&](ReplicaId id) { return unconfirmed.contains(id); });
   if (options.json) {
-    Json json = {{"strategy", a.strategy.empty() ? Json(nullptr) : Json(a.strategy)},
-                 {"confirmed", Json::array()},
-                 {"unconfirmed", Json::array()}};
-    for (const ReplicaId id : ids) json["confirmed"].push_back(id.value);
-    for (const ReplicaId id : unconfirmed) json["unconfirmed"].push_back(id.value);
-    print_json(json);
+    print_json({{"strategy", a.strategy.empty() ? Json(nullptr) : Json(a.strategy)},
+                {"confirmed", events::numbers_of(ids)},
+                {"unconfirmed", events::numbers_of(unconfirmed)}});
   } else if (!a.strategy.empty() && !ids.empty()) {
     std::cout << fmt::format("{} now plays '{}', until it restarts or you run: {}\n", named_replicas(ids), a.strategy,
                              command_for(cluster.dir, fmt::format("fault clear {}", *a.id)));

@@ -8,13 +8,14 @@
 #include "app/admin/init.hpp"
 #include "app/admin/interrupts.hpp"
 #include "app/admin/process/hosts.hpp"
+#include "app/admin/process/link_faults.hpp"
 #include "app/admin/process/start.hpp"
 #include "app/admin/stores/supported_lmdb.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/output.hpp"
 #include "app/node/engines/engine_adapter.hpp"
+#include "core/named_replicas.hpp"
 #include "sdk/client/client_proxy.hpp"
-#include "sdk/config/named_replicas.hpp"
 
 namespace breakwater::cli {
 
@@ -61,12 +62,7 @@ std::map<ReplicaId, std::string> parse_byzantine(const ClusterDir& cluster, cons
       throw UserError(fmt::format("{}: this command does not start that replica; add --id {}", option, id.value));
     const auto strategy = parse_strategy(cluster.config, item.substr(equals + 1));
     if (!strategy) throw UserError("--byzantine: " + strategy.error());
-    if (!cluster.config.fault_injection) {
-      throw UserError(
-          fmt::format("--byzantine needs fault_injection = true in {}; make such a cluster with 'breakwater init "
-                      "--fault-injection'",
-                      cluster.cluster_file().string()));
-    }
+    expect_fault_injection(cluster, "--byzantine");
     if (!out.emplace(id, item.substr(equals + 1)).second)
       throw UserError(fmt::format("--byzantine names replica {} twice", id_text));
   }

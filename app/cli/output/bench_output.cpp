@@ -51,9 +51,11 @@ Json headline_json(const bench::Headline& headline) {
   Json json = pair_json(headline.mean);
   json.update(ratios_json(headline.ratio, headline.latency_ratio));
   json.update({{"pairs", headline.pairs.size()},
+               {"rounds_left_out", headline.rounds_left_out},
                {"outstanding", headline.outstanding},
                {"too_noisy", headline.too_noisy.has_value()},
                {"sentence", headline.sentence()},
+               {"notes", headline.notes()},
                {"samples", Json::array()}});
   for (const bench::Pair& pair : headline.pairs) json["samples"].push_back(pair_json(pair));
   return json;
@@ -79,7 +81,8 @@ Json curve_point_json(const bench::CurvePoint& point) {
           {"outstanding", point.outstanding},
           {"throughput_per_s", estimate_json(point.throughput_per_s)},
           {"p50_us", estimate_json(point.p50_us)},
-          {"p99_us", estimate_json(point.p99_us)}};
+          {"p99_us", estimate_json(point.p99_us)},
+          {"valid", point.is_valid}};
 }
 
 Json machine_json(const bench::Provenance& provenance, const Calibration& c) {
@@ -119,7 +122,8 @@ Json cpu_json(const bench::CpuParts& cpu) {
           {"rest", rounded(cpu.rest)}};
 }
 
-Json case_json(const CaseResult& r) {
+// `average` is the median or the mean of the windows.
+Json case_json(const CaseResult& r, double Spread::* average) {
   const bench::Kind& kind = r.bench_case.kind;
   const auto reason = r.invalid_reason();
   const auto share = r.share_of_floor();
@@ -133,6 +137,7 @@ Json case_json(const CaseResult& r) {
                {"insecure", kind.is_insecure()},
                {"durable", r.bench_case.durable},
                {"bundle", r.bench_case.bundle},
+               {"bundling", r.bench_case.bundling},
                {"outstanding", r.open_loop_per_s > 0 ? Json(nullptr) : Json(r.bench_case.outstanding)},
                {"payload_bytes", r.bench_case.payload_bytes},
                {"round_trip_ms", r.bench_case.round_trip_ms},
@@ -154,12 +159,12 @@ Json case_json(const CaseResult& r) {
     return json;
   }
   json.update(
-      {{"throughput_per_s", rounded(r.throughput_per_s.median)},
+      {{"throughput_per_s", rounded(r.throughput_per_s.*average)},
        {"throughput_spread_per_s", spread_json(r.throughput_per_s)},
        {"latency_us",
-        {{"p50", rounded(r.p50_us.median)},
-         {"p95", rounded(r.p95_us.median)},
-         {"p99", rounded(r.p99_us.median)},
+        {{"p50", rounded(r.p50_us.*average)},
+         {"p95", rounded(r.p95_us.*average)},
+         {"p99", rounded(r.p99_us.*average)},
          {"max", rounded(r.max_us.high)}}},
        {"p50_spread_us", spread_json(r.p50_us)},
        {"cpu_us_per_command", rounded(r.cpu_us_per_command.median)},
@@ -198,7 +203,7 @@ void print_machine(const Calibration& c) {
   std::cout << "; processor time per transaction " << figure(c.commit_cpu_us) << " us.\n\n";
 }
 
-constexpr int kNameWidth = 43;
+constexpr int kNameWidth = 46;
 
 void print_case(const CaseResult& r) {
   std::cout << fmt::format("{:<{}}", r.name(), kNameWidth);
@@ -238,10 +243,10 @@ void print_steps(const std::vector<CaseResult>& results) {
                "p50 ms\n";
   for (const bench::Step& step : steps) {
     const auto added = [](double value) { return (value < 0 ? "" : "+") + figure(value); };
-    std::cout << fmt::format("{:<56}{:>9} -> {:>6}{:>11}{}{:>9}{:>8}  {}\n", step.what,
-                             std::llround(step.from->throughput_per_s.median),
-                             std::llround(step.to->throughput_per_s.median), "x ", figure(step.throughput_ratio()),
-                             added(step.added_cpu_us()), added(step.added_p50_us() / 1000), step.to->name());
+    std::cout << fmt::format(
+        "{:<56}{:>9} -> {:>6}{:>15}{:>9}{:>8}  {}\n", step.what, std::llround(step.from->throughput_per_s.median),
+        std::llround(step.to->throughput_per_s.median), "÷ " + bench::factor(1 / step.throughput_ratio()),
+        added(step.added_cpu_us()), added(step.added_p50_us() / 1000), step.to->name());
   }
 }
 
@@ -252,6 +257,7 @@ void print_suite(const std::vector<CaseResult>& results) {
   print_steps(results);
   std::cout << R"(
 b: commands in a call, o: commands outstanding. Values are medians of the valid windows.
+Clients sign waiting calls together. In an unbundled case, each command is a request with a signature of its own.
 min ms: the latency floor: the round trips, synced transactions and signatures that run in sequence.
 CPU us: per command, over all replicas and clients. sig us: the CPU floor, which is that of the signatures.
 of max: the share reached of the throughput that the CPU floor allows on all cores.
@@ -260,9 +266,10 @@ batch: requests in a slot. INSECURE cases only show where the cost comes from.
   print_disturbance(results);
 }
 
-// "x 1.52 (1.31 to 1.76)"
-std::string factor_text(const Estimate& e) {
-  return fmt::format("x {:.2f} ({:.2f} to {:.2f})", e.value, e.low, e.high);
+// "÷ 1.52 (1.31 to 1.76)"
+std::string factor_text(std::string_view sign, const Estimate& e) {
+  return fmt::format("{} {} ({})", sign, bench::factor(e.value),
+                     bench::factor_interval(e.low, e.high, static_cast<double>(e.samples)));
 }
 
 void print_headline(const bench::Headline& headline, const std::vector<bench::CostPart>& costs) {
@@ -274,20 +281,24 @@ void print_headline(const bench::Headline& headline, const std::vector<bench::Co
     row(name, fmt::format("{} bookings a second", std::llround(per_s)), figure(latency_us / 1000) + " ms");
   };
   std::cout << headline.sentence() << "\n\n";
+  for (const std::string& note : headline.notes()) std::cout << note << "\n\n";
   row("", fmt::format("throughput, {} in flight", headline.outstanding), "latency, 1 in flight");
   engine("Raft, 3 replicas", mean.raft_per_s, mean.raft_latency_us);
   engine("PBFT, 4 replicas", mean.pbft_per_s, mean.pbft_latency_us);
-  std::cout << "\nThe cost is the product of four parts. A part whose interval holds 1 may cost nothing.\n";
-  for (const bench::CostPart& cost : costs) row(cost.what, factor_text(cost.ratio), factor_text(cost.latency_ratio));
-  std::cout << "\nThese are " << headline.pairs.size()
-            << " pairs of fresh groups, measured through the public client, with bookings that stay.\n"
-               "The client puts calls that wait together under one signature.\n";
+  std::cout << "\nFour parts divide the throughput and multiply the latency. A part whose interval holds 1 may cost "
+               "nothing.\n";
+  for (const bench::CostPart& cost : costs)
+    row(cost.what, factor_text("÷", cost.ratio), factor_text("×", cost.latency_ratio));
+  std::cout << "\nThe figures come from " << plural(headline.pairs.size(), "pair")
+            << " of fresh groups, measured through the public client, with bookings that stay.\n";
 }
 
 // "1520 (1310 to 1760)"
 std::string interval_text(const Estimate& e, double unit) {
   const std::string value = figure(e.value / unit);
-  return e.has_interval() ? fmt::format("{} ({} to {})", value, figure(e.low / unit), figure(e.high / unit)) : value;
+  if (!e.has_interval()) return value;
+  if (!bench::is_useful_interval(e.low, e.high)) return fmt::format("{} ({})", value, bench::kUselessInterval);
+  return fmt::format("{} ({} to {})", value, figure(e.low / unit), figure(e.high / unit));
 }
 
 void print_running_group(const bench::Result& result) {
@@ -304,7 +315,8 @@ void print_running_group(const bench::Result& result) {
     row(fmt::format("{}", load), interval_text(point.throughput_per_s, 1), interval_text(point.p50_us, 1000),
         interval_text(point.p99_us, 1000));
   }
-  if (first.windows.size() > 1) std::cout << "\nEach figure has its 95 % interval.\n";
+  if (first.windows.size() > 1)
+    std::cout << "\nEach figure has its 95 % interval, and comes from the valid windows if there are any.\n";
 }
 
 // For the outputs that have no row for each case.
@@ -325,6 +337,7 @@ Json bench_json(const bench::Result& result) {
     for (const auto& item : items) array.push_back(json_of(item));
     return array;
   };
+  const auto average = result.curve.empty() ? &Spread::median : &Spread::mean;  // so that cases and curve agree
   const auto or_null = [](const std::string& text) { return text.empty() ? Json(nullptr) : Json(text); };
   return {{"version", result.provenance.version},
           {"commit", result.provenance.commit},
@@ -333,7 +346,7 @@ Json bench_json(const bench::Result& result) {
           {"headline", result.headline ? headline_json(*result.headline) : Json(nullptr)},
           {"costs", all(result.costs, cost_json)},
           {"curve", all(result.curve, curve_point_json)},
-          {"cases", all(result.cases, case_json)},
+          {"cases", all(result.cases, [&](const CaseResult& r) { return case_json(r, average); })},
           {"steps", result.headline ? Json::array() : all(steps_of(result.cases), step_json)},
           {"attacks", result.attacks ? attacks_json(*result.attacks) : Json::array()},
           {"dir", or_null(result.dir)},

@@ -13,11 +13,11 @@ namespace tt = boost::test_tools;
 
 // In each round, the machine has the speed in `speeds`. Each step from Raft to PBFT halves the throughput, and adds
 // half to the latency.
-Result rounds_at(const std::vector<double>& speeds) {
-  Result result;
+std::vector<Measurement> rounds_at(const std::vector<double>& speeds) {
+  std::vector<Measurement> cases;
   for (std::size_t step = 0; step < kRaftToPbft.size(); ++step) {
     for (const std::uint32_t load : {kLightLoad, kFullLoad}) {
-      CaseResult& measured = result.cases.emplace_back();
+      Measurement& measured = cases.emplace_back();
       measured.bench_case = {.kind = kRaftToPbft[step], .outstanding = load};
       for (const double speed : speeds) {
         Window& window = measured.windows.emplace_back().window;
@@ -27,6 +27,12 @@ Result rounds_at(const std::vector<double>& speeds) {
       }
     }
   }
+  return cases;
+}
+
+Result compared(std::vector<Measurement> rounds) {
+  Result result;
+  compare_engines(result, std::move(rounds));
   return result;
 }
 
@@ -62,8 +68,7 @@ BOOST_AUTO_TEST_CASE(intervals_hold_the_truth_under_slow_drift) {
 }
 
 BOOST_AUTO_TEST_CASE(what_slows_both_engines_cancels_out) {
-  Result result = rounds_at({1, 4, 2, 1});
-  compare_engines(result);
+  const Result result = compared(rounds_at({1, 4, 2, 1}));
   BOOST_TEST(
       result.headline->sentence() ==
       "On this machine, Byzantine tolerance costs a factor of 16.00 in throughput (95 % interval 16.00 to 16.00) "
@@ -78,19 +83,41 @@ BOOST_AUTO_TEST_CASE(what_slows_both_engines_cancels_out) {
 }
 
 BOOST_AUTO_TEST_CASE(a_noisy_machine_is_named) {
-  Result scattered = rounds_at({1, 1, 1, 1}), shared = scattered;
-  scattered.cases.back().windows.front().window.commands /= 3;
-  for (CaseResult& measured : shared.cases) measured.windows.front().window.others_share = 0.9;
-  compare_engines(scattered);
-  compare_engines(shared);
-  BOOST_TEST(scattered.headline->sentence().contains("too noisy for a reliable answer, because its 4 pairs"));
-  BOOST_TEST(shared.headline->sentence().contains("too noisy for a reliable answer, because other programs took 2"));
+  std::vector<Measurement> scattered = rounds_at({1, 1, 1, 1}), shared = scattered;
+  scattered.back().windows.front().window.commands /= 3;
+  for (Measurement& measured : shared) measured.windows.front().window.others_share = 0.9;
+  BOOST_TEST(compared(scattered).headline->sentence().contains("too noisy for a reliable answer, because its 4 pairs"));
+  BOOST_TEST(compared(shared).headline->sentence().contains("reliable answer, because other programs took 2"));
 }
 
-BOOST_AUTO_TEST_CASE(one_round_gives_no_headline) {
-  Result result = rounds_at({1});
-  compare_engines(result);
-  BOOST_TEST(!result.headline.has_value());
+BOOST_AUTO_TEST_CASE(a_round_with_an_invalid_window_is_left_out_everywhere) {
+  std::vector<Measurement> rounds = rounds_at({8, 1, 4, 2});
+  const auto stall = [&](std::size_t round) {
+    rounds.back().windows[round].window.commands = 1;
+    rounds.back().windows[round].invalid = "4 replicas did not report";
+  };
+  stall(0);
+  const Result result = compared(rounds);
+  BOOST_TEST((result.headline->pairs.size() == 3u && !result.headline->too_noisy));
+  BOOST_TEST(result.headline->notes().back().contains("leave out 1 of 4 rounds"));
+  for (const double raft : {result.headline->mean.raft_per_s, result.curve[1].throughput_per_s.value,
+                            result.cases[1].throughput_per_s.mean})
+    BOOST_TEST(raft == 2.0 * 64 * 256, tt::tolerance(1e-9));
+  for (const double pbft : {result.headline->mean.pbft_per_s, result.curve.back().throughput_per_s.value,
+                            result.cases.back().throughput_per_s.mean})
+    BOOST_TEST(pbft == 2.0 * 64 * 256 / 16, tt::tolerance(1e-9));
+
+  for (std::size_t round = 1; round < 4; ++round) {
+    stall(round);
+    const std::string why = "because " + std::to_string(round + 1) + " of 4 rounds had an invalid window (4 replicas";
+    BOOST_TEST(compared(rounds).headline->sentence().contains(why));
+  }
+}
+
+BOOST_AUTO_TEST_CASE(one_round_gives_no_interval) {
+  const std::string sentence = compared(rounds_at({1})).headline->sentence();
+  BOOST_TEST((sentence.contains("too noisy") && sentence.contains("(95 % interval too wide to tell)")), sentence);
+  BOOST_TEST(!compared(rounds_at({})).headline.has_value());
 }
 
 BOOST_AUTO_TEST_SUITE_END()
