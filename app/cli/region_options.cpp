@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "core/plural.hpp"
 #include "core/printable.hpp"
 #include "core/spelling.hpp"
 #include "sdk/config/user_error.hpp"
@@ -37,9 +38,7 @@ bench::Placement RegionOptions::placement(const bench::RegionMatrix& matrix, std
     std::vector<std::string> example = places;
     example.resize(replicas);
     for (std::size_t i = places.size(); i < replicas; ++i) example[i] = matrix.regions[i % matrix.regions.size()];
-    const std::string given = places.empty()       ? "is missing"
-                              : places.size() == 1 ? "names 1 region"
-                                                   : fmt::format("names {} regions", places.size());
+    const std::string given = places.empty() ? "is missing" : "names " + plural(places.size(), "region");
     throw UserError(fmt::format("--place {}, but {}; name a region of {} for each, such as --place {}", given, why,
                                 matrix.file, fmt::join(example, ",")));
   }

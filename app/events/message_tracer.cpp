@@ -84,6 +84,7 @@ void MessageTracer::trace(Topic topic) {
   for (const Record& record : untraced_) {
     if (record.topic == topic) emit(record, entry->second);
   }
+  if (on_trace) on_trace(topic);
   traced_order_.push_back(topic);
   if (traced_order_.size() <= kMaxTopics) return;
   traced_.erase(traced_order_.front());
@@ -196,7 +197,8 @@ void MessageTracer::add(Record record) {
   if (untraced_.size() > kMaxUntracedRecords) untraced_.pop_front();
 }
 
-// A refusal in processing is news only if the arrival was. Then the next arrival is news again, since it may succeed.
+// Whether to emit the record. A refusal during processing is emitted only if the arrival of its message was. The next
+// arrival of that message is then emitted too, because it may succeed.
 bool MessageTracer::is_news(const Record& r, EmittedOfPeer& emitted) const {
   std::string message = fmt::format("{} {} {} {} ", r.kind, r.author.value, r.view, r.detail);
   if (r.digest) message += short_hex(*r.digest);

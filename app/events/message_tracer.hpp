@@ -36,6 +36,8 @@ class MessageTracer {
   // Also emits the latest events of this topic that came before the call.
   void trace(Topic topic);
   void clear();
+  // Called when a topic begins to be traced, whatever the cause. It may be empty.
+  std::function<void(Topic)> on_trace;
 
   void sent(ReplicaId to, const Message& message, const adversary::Delivery& delivery);
   // Call it after sent(), unless a rule dropped the message.
@@ -47,7 +49,7 @@ class MessageTracer {
   void executed(const Committed& slot);
 
  private:
-  // An event before it costs any text. The views are literals.
+  // An event that is not formatted yet. Each string_view refers to a string literal.
   struct Record {
     std::string_view type;
     ReplicaId peer;

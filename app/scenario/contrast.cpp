@@ -185,9 +185,8 @@ ContrastRow try_raft_to_pbft(const std::filesystem::path& dir) {
   pbft.as_expected = pbft.safe && pbft.live && pbft.accused == file.scenario.byzantine;
   pbft.detail = fmt::format(
       "An operator added a replica and changed the engine. The group answered {} meanwhile. The same process became "
-      "the "
-      "primary for slots {} to {}, and lied again. {} {} The change does not undo the earlier sales, and the audit "
-      "still reports them.",
+      "the primary for slots {} to {}, and lied again. {} {} The change does not undo the earlier sales, and the "
+      "audit still reports them.",
       plural(testbed.answered_during_change, "booking"), pbft.slots->from.value, pbft.slots->to.value,
       pbft.accused.empty() ? "Its lie was NOT proved." : "This time its own signatures convict it.",
       describe_sales(pbft.double_sold));
@@ -202,7 +201,8 @@ ContrastRow raft_to_pbft(const std::filesystem::path& dir) {
     try {
       return try_raft_to_pbft(dir);
     } catch (const ExperimentFailed& failure) {
-      if (attempt == kAttempts || !std::string_view(failure.what()).contains("replica 3 (its state differs")) throw;
+      const std::string newcomer_differs = fmt::format("replica 3 ({})", kStateDiffers);
+      if (attempt == kAttempts || !std::string_view(failure.what()).contains(newcomer_differs)) throw;
       std::filesystem::remove_all(dir);
     }
   }

@@ -36,13 +36,19 @@ ClusterDir saved(ClusterDir cluster) {
 
 ClusterDir make_cluster_for(const sim::ClusterOptions& options, const std::filesystem::path& dir) {
   InitArguments init;
-  init.engine = options.engine == sim::Engines::raft ? "raft" : "pbft";
+  init.engine = options.engine_name();
   init.replicas = options.replicas;
   init.desks = kPollingDesk;
   init.fault_injection = true;
   ClusterDir cluster = make_cluster(dir, init);
-  cluster.config.protocol.checkpoint_interval = options.checkpoint_interval;
-  cluster.config.protocol.log_window = options.log_window;
+  ProtocolSettings& protocol = cluster.config.protocol;
+  protocol.checkpoint_interval = options.checkpoint_interval;
+  protocol.log_window = options.log_window;
+  if (options.election_timeout_ticks != sim::ClusterOptions().election_timeout_ticks) {
+    protocol.election_timeout_ms = static_cast<std::uint32_t>(options.election_timeout_ticks * protocol.tick_ms);
+    protocol.heartbeat_ms = std::min(protocol.heartbeat_ms, protocol.election_timeout_ms / 3);
+    protocol.max_clock_skew_ms = std::max(protocol.max_clock_skew_ms, protocol.election_timeout_ms);
+  }
   return saved(std::move(cluster));
 }
 
@@ -68,12 +74,12 @@ std::unique_lock<std::mutex> lock_forks() {
 
 ControlledGroup::ControlledGroup(const Scenario& scenario, const std::filesystem::path& dir, bool traces)
     : scenario_(scenario), traces_(traces), rules_(rules_as_toml(scenario)), fired_(scenario.rules.size()) {
-  sites_.push_back({make_cluster_for(scenario.options, dir)});
+  directories_.push_back({make_cluster_for(scenario.options, dir)});
   for (const Step& step : scenario.steps) {
     if (const auto* twin = std::get_if<Twin>(&step.action)) twinned_.insert(twin->replica);
   }
   if (!twinned_.empty()) make_twins_dir();
-  for (Site& site : sites_) site.poller = make_poller(site.cluster);
+  for (Directory& directory : directories_) directory.poller = make_poller(directory.cluster);
   for (const ReplicaId id : cluster().quorums().ids()) {
     if (traces_) begin_trace(cluster().replica_dir(id));
   }
@@ -94,27 +100,27 @@ void ControlledGroup::make_twins_dir() {
     twins.config.replicas.at(id).replica_port = *port++;
     twins.config.replicas.at(id).client_port = *port++;
   }
-  sites_.push_back({saved(std::move(twins))});
+  directories_.push_back({saved(std::move(twins))});
 }
 
 ControlledGroup::~ControlledGroup() {
-  for (const auto& [place, process] : processes_) ::kill(process.pid, SIGTERM);
-  for (const auto& [place, process] : processes_) stop_processes({process.pid}, std::chrono::seconds(10));
+  for (const auto& [process_id, process] : processes_) ::kill(process.pid, SIGTERM);
+  for (const auto& [process_id, process] : processes_) stop_processes({process.pid}, std::chrono::seconds(10));
 }
 
 // --- steps
 
 void ControlledGroup::start_stopped() {
-  std::set<Place> places;
+  std::set<ProcessId> process_ids;
   for (const ReplicaId id : cluster().quorums().ids()) {
-    if (!processes_.contains({id})) places.insert({id});
+    if (!processes_.contains({id})) process_ids.insert({id});
   }
-  start(places);
+  start(process_ids);
 }
 
 // The counts of the rules would die with the process, so it is asked for them first.
 void ControlledGroup::kill(ReplicaId id) {
-  tell({{id}}, [](Place) { return encode_frame(SetFaults{}); });
+  send_and_confirm({{id}}, [](ProcessId) { return encode_frame(SetFaults{}); });
   if (!processes_.contains({id})) return;
   const pid_t pid = processes_.at({id}).pid;
   ::kill(pid, SIGKILL);
@@ -143,20 +149,20 @@ void ControlledGroup::start_twin(ReplicaId id, bool copies_store) {
 
 void ControlledGroup::partition(const std::optional<Partition>& partition) {
   partition_ = partition;
-  tell(running(), [this](Place place) { return link_faults_of(place); });
+  send_and_confirm(running(), [this](ProcessId process_id) { return link_faults_of(process_id); });
 }
 
 void ControlledGroup::set_strategy(ReplicaId id, const std::string& strategy) {
   strategies_[id] = strategy;
-  tell({{id, false}, {id, true}}, [&](Place) { return encode_frame(SetFaults{.strategy = strategy}); });
+  send_and_confirm({{id, false}, {id, true}}, [&](ProcessId) { return encode_frame(SetFaults{.strategy = strategy}); });
 }
 
 std::vector<std::uint64_t> ControlledGroup::end_rules() {
   release();
   rules_.clear();
-  tell(running(), [this](Place) { return encode_frame(SetFaults{.scenario = rules_}); });
+  send_and_confirm(running(), [this](ProcessId) { return encode_frame(SetFaults{.scenario = rules_}); });
   std::vector<std::uint64_t> fired = fired_;
-  for (const auto& [place, process] : processes_) add_fired(process.report, fired);
+  for (const auto& [process_id, process] : processes_) add_fired(process.report, fired);
   return fired;
 }
 
@@ -164,59 +170,65 @@ void ControlledGroup::follow_change() {
   for (const ReplicaId id : cluster().data_dir_ids()) {
     if (const auto pid = running_replica(cluster().dir, id.value)) processes_.try_emplace({id}, Process{*pid});
   }
-  sites_.front().cluster = open_again(cluster());
-  sites_.front().poller = make_poller(cluster());
+  directories_.front().cluster = open_again(cluster());
+  directories_.front().poller = make_poller(cluster());
 }
 
 void ControlledGroup::stop() {
+  forget_ended();
   std::vector<pid_t> pids;
   pids.reserve(processes_.size());
-  for (const auto& [place, process] : processes_) pids.push_back(process.pid);
+  for (const auto& [process_id, process] : processes_) pids.push_back(process.pid);
   stop_processes(pids, kProcessTimeout);
   processes_.clear();
-  for (Site& site : sites_) site.poller.reset();
+  for (Directory& directory : directories_) directory.poller.reset();
 }
 
 // --- starting processes
 
-void ControlledGroup::start(const std::set<Place>& places) {
-  const auto pid_file = [this](Place place) { return cluster_of(place).replica_dir(place.id) / "pid"; };
-  for (const Place place : places) {
-    std::filesystem::remove(pid_file(place));
-    const ClusterDir& cluster = cluster_of(place);
+void ControlledGroup::start(const std::set<ProcessId>& process_ids) {
+  const auto pid_file = [this](ProcessId process_id) {
+    return cluster_of(process_id).replica_dir(process_id.replica) / "pid";
+  };
+  for (const ProcessId process_id : process_ids) {
+    std::filesystem::remove(pid_file(process_id));
+    const ClusterDir& cluster = cluster_of(process_id);
     const auto lock = lock_forks();
     const pid_t pid = spawn_program(
-        {"replica", "--dir", cluster.dir.string(), "--id", std::to_string(place.id.value), "--controlled"},
-        cluster.replica_dir(place.id) / "log");
-    processes_.emplace(place, Process{pid});
+        {"replica", "--dir", cluster.dir.string(), "--id", std::to_string(process_id.replica.value), "--controlled"},
+        cluster.replica_dir(process_id.replica) / "log");
+    processes_.emplace(process_id, Process{pid});
   }
-  for (const Place place : places) {
+  for (const ProcessId process_id : process_ids) {
     const auto listens = [&] {
       forget_ended();
-      if (!processes_.contains(place)) throw ExperimentFailed(unexpected_exit_);
-      return std::filesystem::exists(pid_file(place));
+      if (!processes_.contains(process_id)) throw ExperimentFailed(unexpected_exits_.at(process_id.replica));
+      return std::filesystem::exists(pid_file(process_id));
     };
-    wait_for(listens, kProcessTimeout, fmt::format("the start of replica {}", place.id.value));
+    wait_for(listens, kProcessTimeout, fmt::format("the start of replica {}", process_id.replica.value));
   }
-  if (partition_) tell(places, [this](Place place) { return link_faults_of(place); });
-  tell(twinned_.empty() ? std::set<Place>() : places, [this](Place place) {
+  if (partition_) send_and_confirm(process_ids, [this](ProcessId process_id) { return link_faults_of(process_id); });
+  send_and_confirm(twinned_.empty() ? std::set<ProcessId>() : process_ids, [this](ProcessId process_id) {
     SetFaults faults;
     for (const ReplicaId id : twinned_) {
-      if (id != place.id) faults.twins[id] = cluster_of({id, !place.is_twin}).config.replicas.at(id).replica_port;
+      if (id != process_id.replica)
+        faults.twins[id] = cluster_of({id, !process_id.is_twin}).config.replicas.at(id).replica_port;
     }
     return encode_frame(faults);
   });
   wait_for_links();
-  waiting_.insert(places.begin(), places.end());
+  waiting_.insert(process_ids.begin(), process_ids.end());
 }
 
 // Replica 0 comes last, because it speaks first.
 void ControlledGroup::release() {
-  const auto rules_for = [this](Place place) { return encode_frame(SetFaults{strategies_[place.id], rules_}); };
-  std::set<Place> others = std::exchange(waiting_, {});
-  const bool has_first = others.erase(Place{}) > 0;
-  tell(others, rules_for);
-  if (has_first) tell({Place{}}, rules_for);
+  const auto rules_for = [this](ProcessId process_id) {
+    return encode_frame(SetFaults{strategies_[process_id.replica], rules_});
+  };
+  std::set<ProcessId> others = std::exchange(waiting_, {});
+  const bool has_first = others.erase(ProcessId{}) > 0;
+  send_and_confirm(others, rules_for);
+  if (has_first) send_and_confirm({ProcessId{}}, rules_for);
 }
 
 // A message is lost if its link is not open yet. The protocol would repair that, but the scenario did not ask for it.
@@ -240,70 +252,65 @@ void ControlledGroup::wait_for_links() {
 // --- links
 
 // The processes that this one sends to, by the id of each link.
-std::map<ReplicaId, ControlledGroup::Place> ControlledGroup::links_of(Place place) const {
-  std::map<ReplicaId, Place> links;
+std::map<ReplicaId, ControlledGroup::ProcessId> ControlledGroup::links_of(ProcessId process_id) const {
+  std::map<ReplicaId, ProcessId> links;
   for (const ReplicaId peer : cluster().quorums().ids()) {
-    if (peer == place.id) continue;
-    links[peer] = {peer, place.is_twin && twinned_.contains(peer)};
-    if (twinned_.contains(peer)) links[kFirstTwin.plus(peer.value)] = {peer, !place.is_twin};
+    if (peer == process_id.replica) continue;
+    links[peer] = {peer, process_id.is_twin && twinned_.contains(peer)};
+    if (twinned_.contains(peer)) links[kFirstTwin.plus(peer.value)] = {peer, !process_id.is_twin};
   }
   return links;
 }
 
-std::size_t ControlledGroup::side_of(Place place) const {
-  if (!partition_) return 0;
-  std::vector<std::size_t> named_in;
-  for (std::size_t group = 0; group < partition_->groups.size(); ++group) {
-    if (std::ranges::count(partition_->groups[group], place.id) > 0) named_in.push_back(group);
-  }
-  if (named_in.empty()) return partition_->groups.size() + place.id.value;
-  return place.is_twin ? named_in.back() : named_in.front();
+std::size_t ControlledGroup::side_of(ProcessId process_id) const {
+  return partition_ ? partition_->side_of(process_id.replica, process_id.is_twin) : 0;
 }
 
-Bytes ControlledGroup::link_faults_of(Place place) const {
+Bytes ControlledGroup::link_faults_of(ProcessId process_id) const {
   SetLinkFaults faults;
-  for (const auto& [id, peer] : links_of(place))
-    faults.links[id] = side_of(peer) == side_of(place) ? LinkFault{} : kCut;
+  for (const auto& [id, peer] : links_of(process_id))
+    faults.links[id] = side_of(peer) == side_of(process_id) ? LinkFault{} : kCut;
   return encode_frame(faults);
 }
 
 bool ControlledGroup::has_quorum() const {
   std::map<std::size_t, std::set<ReplicaId>> sides;
-  for (const Place place : running()) sides[side_of(place)].insert(place.id);
+  for (const ProcessId process_id : running()) sides[side_of(process_id)].insert(process_id.replica);
   return std::ranges::any_of(sides,
                              [this](const auto& side) { return side.second.size() >= cluster().quorums().quorum; });
 }
 
 // --- talking to processes
 
-std::set<ControlledGroup::Place> ControlledGroup::running() const {
-  std::set<Place> places;
-  for (const auto& [place, process] : processes_) places.insert(place);
-  return places;
+std::set<ControlledGroup::ProcessId> ControlledGroup::running() const {
+  std::set<ProcessId> process_ids;
+  for (const auto& [process_id, process] : processes_) process_ids.insert(process_id);
+  return process_ids;
 }
 
 // Returns when each of these processes has confirmed its frame, or has ended.
-void ControlledGroup::tell(const std::set<Place>& places, const std::function<Bytes(Place)>& frame_for) {
+void ControlledGroup::send_and_confirm(const std::set<ProcessId>& process_ids,
+                                       const std::function<Bytes(ProcessId)>& frame_for) {
   const auto deadline = std::chrono::steady_clock::now() + kProcessTimeout;
-  for (std::set<Place> waiting = places;;) {
-    std::erase_if(waiting, [this](Place place) { return !processes_.contains(place); });
+  for (std::set<ProcessId> waiting = process_ids;;) {
+    std::erase_if(waiting, [this](ProcessId process_id) { return !processes_.contains(process_id); });
     if (waiting.empty()) return;
-    const Place first = *waiting.begin();
+    const ProcessId first = *waiting.begin();
     if (was_interrupted()) throw ExperimentFailed("interrupted");
     if (std::chrono::steady_clock::now() > deadline)
-      throw ExperimentFailed(fmt::format("replica {} did not confirm a fault in time", first.id.value));
+      throw ExperimentFailed(fmt::format("replica {} did not confirm a fault in time", first.replica.value));
     std::map<ReplicaId, Bytes> frames;
-    for (const Place place : waiting) {
-      if (place.is_twin == first.is_twin) frames[place.id] = frame_for(place);
+    for (const ProcessId process_id : waiting) {
+      if (process_id.is_twin == first.is_twin) frames[process_id.replica] = frame_for(process_id);
     }
     const auto keeps_waiting = [&, before = processes_.size()] {
       forget_ended();
       return processes_.size() == before && !was_interrupted() && std::chrono::steady_clock::now() <= deadline;
     };
     for (auto& [id, report] : send_faults(cluster_of(first), frames, keeps_waiting)) {
-      const Place place{id, first.is_twin};
-      waiting.erase(place);
-      if (processes_.contains(place)) processes_.at(place).report = std::move(report);
+      const ProcessId process_id{id, first.is_twin};
+      waiting.erase(process_id);
+      if (processes_.contains(process_id)) processes_.at(process_id).report = std::move(report);
     }
   }
 }
@@ -312,13 +319,15 @@ void ControlledGroup::poll() {
   if (std::chrono::steady_clock::now() >= next_poll_) {
     next_poll_ = std::chrono::steady_clock::now() + kStatusInterval;
     forget_ended();
-    for (const Place place : running())
-      sites_.at(place.is_twin ? 1 : 0).poller->transport().send(place.id, encode_frame(StatusQuery{false}));
+    for (const ProcessId process_id : running())
+      directories_.at(process_id.is_twin ? 1 : 0)
+          .poller->transport()
+          .send(process_id.replica, encode_frame(StatusQuery{false}));
   }
-  for (const Site& site : sites_) {
-    site.poller->transport().poll({}, [&](ReplicaId from, ByteView frame) {
+  for (const Directory& directory : directories_) {
+    directory.poller->transport().poll({}, [&](ReplicaId from, ByteView frame) {
       const auto answer = decode_answer_frame(frame);
-      const auto process = processes_.find({from, &site != &sites_.front()});
+      const auto process = processes_.find({from, &directory != &directories_.front()});
       if (answer && std::holds_alternative<StatusReport>(*answer) && process != processes_.end())
         process->second.report = std::get<StatusReport>(*answer);
     });
@@ -328,22 +337,24 @@ void ControlledGroup::poll() {
 std::vector<const StatusReport*> ControlledGroup::reports() const {
   const bool all_lie = scenario_.byzantine.size() == cluster().quorums().n;
   std::vector<const StatusReport*> reports;
-  for (const auto& [place, process] : processes_) {
-    if (all_lie || !scenario_.byzantine.contains(place.id)) reports.push_back(&process.report);
+  for (const auto& [process_id, process] : processes_) {
+    if (all_lie || !scenario_.byzantine.contains(process_id.replica)) reports.push_back(&process.report);
   }
   return reports;
 }
 
-void ControlledGroup::forget(Place place) {
-  add_fired(processes_.at(place).report, fired_);
-  processes_.erase(place);
+void ControlledGroup::forget(ProcessId process_id) {
+  add_fired(processes_.at(process_id).report, fired_);
+  processes_.erase(process_id);
 }
 
 void ControlledGroup::forget_ended() {
-  for (const Place place : running()) {
-    if (!has_ended(processes_.at(place).pid)) continue;
-    forget(place);
-    unexpected_exit_ = fmt::format("replica {} ended: {}", place.id.value, last_log_line(cluster_of(place), place.id));
+  for (const ProcessId process_id : running()) {
+    if (!has_ended(processes_.at(process_id).pid)) continue;
+    forget(process_id);
+    unexpected_exits_[process_id.replica] =
+        fmt::format("replica {} ended by itself; its log ends with: {}", process_id.replica.value,
+                    last_log_line(cluster_of(process_id), process_id.replica));
   }
 }
 

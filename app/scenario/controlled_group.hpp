@@ -24,8 +24,8 @@ class ControlledGroup {
   ControlledGroup(const ControlledGroup&) = delete;
   ControlledGroup& operator=(const ControlledGroup&) = delete;
 
-  const ClusterDir& cluster() const { return sites_.front().cluster; }
-  const std::filesystem::path& twins_dir() const { return sites_.back().cluster.dir; }
+  const ClusterDir& cluster() const { return directories_.front().cluster; }
+  const std::filesystem::path& twins_dir() const { return directories_.back().cluster.dir; }
 
   // A process that a step starts waits for release(). So steps that are due together take effect together.
   void start_stopped();
@@ -43,53 +43,55 @@ class ControlledGroup {
 
   // Asks for the status now and then, and takes the answers. It does not wait.
   void poll();
-  // The latest reports of the correct replicas that run. If no replica is correct, the liars will do.
+  // The latest reports of the correct replicas that run. If no replica is correct, those of the Byzantine ones.
   std::vector<const StatusReport*> reports() const;
   // Whether a quorum of running replicas is on one side of the partition.
   bool has_quorum() const;
   bool is_partitioned() const { return partition_.has_value(); }
-  // Says which process has ended by itself, and with which last words; empty if none has.
-  const std::string& unexpected_exit() const { return unexpected_exit_; }
+  // For each replica whose process has ended by itself: a sentence with the last line of its log.
+  const std::map<ReplicaId, std::string>& unexpected_exits() const { return unexpected_exits_; }
 
  private:
-  struct Place {
-    ReplicaId id;
+  struct ProcessId {
+    ReplicaId replica;
     bool is_twin = false;
-    auto operator<=>(const Place&) const = default;
+    auto operator<=>(const ProcessId&) const = default;
   };
   struct Process {
     pid_t pid;
     StatusReport report = {};
   };
-  struct Site {
+  struct Directory {
     ClusterDir cluster;
     std::unique_ptr<ClusterClient> poller = nullptr;
   };
 
-  const ClusterDir& cluster_of(Place place) const { return sites_.at(place.is_twin ? 1 : 0).cluster; }
+  const ClusterDir& cluster_of(ProcessId process_id) const {
+    return directories_.at(process_id.is_twin ? 1 : 0).cluster;
+  }
   void make_twins_dir();
-  void start(const std::set<Place>& places);
+  void start(const std::set<ProcessId>& process_ids);
   void wait_for_links();
-  std::set<Place> running() const;
-  std::map<ReplicaId, Place> links_of(Place place) const;
-  std::size_t side_of(Place place) const;
-  Bytes link_faults_of(Place place) const;
-  void tell(const std::set<Place>& places, const std::function<Bytes(Place)>& frame_for);
-  void forget(Place place);
+  std::set<ProcessId> running() const;
+  std::map<ReplicaId, ProcessId> links_of(ProcessId process_id) const;
+  std::size_t side_of(ProcessId process_id) const;
+  Bytes link_faults_of(ProcessId process_id) const;
+  void send_and_confirm(const std::set<ProcessId>& process_ids, const std::function<Bytes(ProcessId)>& frame_for);
+  void forget(ProcessId process_id);
   void forget_ended();
 
   const Scenario& scenario_;
   const bool traces_;
-  std::set<ReplicaId> twinned_;  // at some step of the scenario
-  std::vector<Site> sites_;      // the cluster, and then that of the twins
-  std::map<Place, Process> processes_;
-  std::set<Place> waiting_;  // for release()
-  std::string rules_;        // as TOML; empty once they have ended
+  std::set<ReplicaId> twinned_;         // at some step of the scenario
+  std::vector<Directory> directories_;  // the cluster, and then that of the twins
+  std::map<ProcessId, Process> processes_;
+  std::set<ProcessId> waiting_;  // for release()
+  std::string rules_;            // as TOML; empty once they have ended
   std::map<ReplicaId, std::string> strategies_;
   std::optional<Partition> partition_;
   std::vector<std::uint64_t> fired_;  // in the processes that have ended
   std::chrono::steady_clock::time_point next_poll_;
-  std::string unexpected_exit_;
+  std::map<ReplicaId, std::string> unexpected_exits_;
 };
 
 }  // namespace breakwater::scenario

@@ -20,7 +20,7 @@ namespace {
 
 constexpr std::uint64_t kAdvanceMs = 5;
 constexpr std::uint64_t kAnswerMs = 15'000;    // beyond the timeout of a view change
-constexpr std::uint64_t kNoQuorumMs = 1500;    // so long is a group asked that must not answer
+constexpr std::uint64_t kNoQuorumMs = 1500;    // how long a group without a quorum gets to answer
 constexpr std::uint64_t kPassProofsMs = 2000;  // as in the simulator
 constexpr std::uint64_t kCatchUpMs = 10'000;
 
@@ -61,9 +61,9 @@ bool LiveTestbed::advance(std::uint64_t until_ms) {
   return true;
 }
 
-void LiveTestbed::submit(ClientId client, const booking::Command& command) {
+std::size_t LiveTestbed::submit(ClientId client, const booking::Command& command) {
   group_.release();
-  clients_.submit(client, command);
+  return clients_.submit(client, command);
 }
 
 void LiveTestbed::apply(const Step& step) {
@@ -75,7 +75,7 @@ void LiveTestbed::apply(const Step& step) {
       [this](const Restart& restart) { group_.restart(restart); },
       [this](const Partition& partition) { group_.partition(partition); },
       [this](const Heal&) { group_.partition(std::nullopt); },
-      [this](const SetStrategy& set) { group_.set_strategy(set.replica, set.name == "none" ? "" : set.name); },
+      [this](const SetStrategy& set) { group_.set_strategy(set.replica, set.text()); },
       [this](const Twin& twin) {
         group_.start_twin(twin.replica, clients_.submitted() > 0);
         clients_.add_dir(group_.twins_dir());
@@ -110,7 +110,7 @@ std::optional<std::string> LiveTestbed::check_liveness() {
   return std::nullopt;
 }
 
-// Lets the correct replicas catch up, and pass on proofs. It ends early when nothing more can come of either.
+// Lets the correct replicas catch up, and pass on proofs. It returns early once they have done both.
 void LiveTestbed::settle() {
   const bool can_catch_up =
       group_.has_quorum() && !group_.is_partitioned() && scenario_.byzantine.size() <= group_.cluster().quorums().f;
@@ -139,14 +139,19 @@ audit::Report LiveTestbed::audit() {
   return audit_stores(group_.cluster(), [](ReplicaId, audit::Progress) {});
 }
 
-std::optional<Testbed::Violation> LiveTestbed::violation() {
-  const ClusterConfig& config = group_.cluster().config;
-  const bool is_promised = scenario_.byzantine.size() <= (config.kind().signs ? config.quorums().f : 0);
+std::optional<Testbed::Violation> LiveTestbed::violation(const audit::Report& report) {
   const auto lock = lock_forks();
-  if (const auto answer = clients_.answer_without_log(group_.cluster()))
-    return {{std::string(kAnswerWithoutLog), *answer, is_promised}};
-  if (!group_.unexpected_exit().empty()) return {{"unexpected_exit", group_.unexpected_exit(), false}};
+  if (const auto answer = clients_.answer_without_log(group_.cluster(), report))
+    return {{std::string(kAnswerWithoutLog), *answer}};
   return std::nullopt;
+}
+
+std::vector<std::string> LiveTestbed::failures() {
+  std::vector<std::string> found;
+  for (const auto& [id, sentence] : group_.unexpected_exits()) {
+    if (!scenario_.byzantine.contains(id)) found.push_back(sentence);
+  }
+  return found;
 }
 
 std::filesystem::path directory_to_keep(const std::filesystem::path& keep) {

@@ -39,6 +39,8 @@ ReportJson verdict_of(const Scenario& scenario, const Verdict& verdict) {
   return {{"safe", verdict.safe},
           {"live", verdict.live},
           {"why_not_live", verdict.why_not_live},
+          {"ended_at_violation", verdict.ended_at_violation()},
+          {"unchecked", verdict.audit.uncertainties},
           {"convicted", events::numbers_of(verdict.convicted)},
           {"violation", verdict.violation ? verdict.violation->property + ": " + verdict.violation->detail : ""},
           {"stalled_at", verdict.stalled_at ? ReportJson(verdict.stalled_at->value) : ReportJson()},
@@ -53,7 +55,7 @@ ReportJson members_of(const Scenario& scenario) {
   const bool is_raft = scenario.options.engine == sim::Engines::raft;
   const std::uint32_t n = scenario.options.replicas;
   const Quorums quorums = is_raft ? Quorums::crash(n) : Quorums::byzantine(n);
-  return {{"engine", is_raft ? "raft" : "pbft"},
+  return {{"engine", scenario.options.engine_name()},
           {"members", events::numbers_of(quorums.ids())},
           {"first", 0},
           {"quorum", quorums.quorum},
@@ -76,10 +78,12 @@ std::string html_report(const Scenario& scenario, const Verdict& verdict, Target
 
   ReportJson rules = ReportJson::array(), steps = ReportJson::array();
   for (std::size_t i = 0; i < scenario.rules.size(); ++i)
-    rules.push_back(
-        {{"text", describe(scenario.rules[i])}, {"fired", i < verdict.fired.size() ? verdict.fired[i] : 0}});
+    rules.push_back({{"text", describe(scenario.rules[i], scenario.options.engine)},
+                     {"fired", i < verdict.fired.size() ? verdict.fired[i] : 0}});
   for (std::size_t i = 0; i < scenario.steps.size(); ++i)
-    steps.push_back({{"text", describe(scenario.steps[i])}, {"done", i < verdict.steps_done}});
+    steps.push_back({{"text", describe_step(scenario, i)},
+                     {"done", i < verdict.steps_done},
+                     {"answer", verdict.answers.contains(i) ? verdict.answers.at(i) : ""}});
   const ReportJson report = {{"title", scenario.title},
                              {"source", scenario.source},
                              {"is_simulated", target == Target::simulator},

@@ -126,38 +126,23 @@ std::span<const MessageType> message_types(ProtocolKind protocol) {
 }
 
 std::optional<std::string_view> MessageType::field(std::string_view spelled) const {
-  // The names of the other protocol and of the papers. A row applies to the result of the rows before it.
-  constexpr std::pair<std::string_view, std::string_view> kSynonyms[] = {
-      {"term", "view"},
+  // Each row has the names of one field: ours, those of the other protocol, and those of the papers.
+  static const std::set<std::string_view> synonyms[] = {
       {"view", "term"},
-      {"sequence_number", "slot"},
-      {"sequence", "slot"},
-      {"seq", "slot"},
-      {"index", "slot"},
-      {"slot", "index"},
-      {"match_index", "index"},
-      {"index", "last_index"},
-      {"last_log_index", "last_index"},
-      {"last_log_term", "last_term"},
-      {"prev_index", "previous_index"},
-      {"prev_log_index", "previous_index"},
-      {"prev_term", "previous_term"},
-      {"prev_log_term", "previous_term"},
-      {"commit", "commit_index"},
-      {"leader_commit", "commit_index"},
-      {"vote_granted", "granted"},
-      {"timestamp", "time"},
-      {"root", "digest"},
+      {"slot", "index", "sequence", "sequence_number"},
+      {"digest", "batch"},
+      {"requests", "batch"},
+      {"previous_index", "prev_log_index"},
+      {"previous_term", "prev_log_term"},
+      {"commit_index", "leader_commit"},
   };
   std::string wanted(spelled);
   std::ranges::replace(wanted, '-', '_');
-  auto known = std::ranges::find(mutable_fields, wanted);
-  for (const auto& [synonym, meant] : kSynonyms) {
-    if (known != mutable_fields.end() || wanted != synonym) continue;
-    wanted = meant;
-    known = std::ranges::find(mutable_fields, meant);
+  for (const std::string_view known : mutable_fields) {
+    const auto has_both = [&](const auto& row) { return row.contains(known) && row.contains(wanted); };
+    if (known == wanted || std::ranges::any_of(synonyms, has_both)) return known;
   }
-  return known == mutable_fields.end() ? std::nullopt : std::optional(*known);
+  return std::nullopt;
 }
 
 }  // namespace breakwater::adversary

@@ -40,9 +40,9 @@ bool RuleEngine::equivocates(ReplicaId sender, std::string_view message, ViewNum
          });
 }
 
-bool RuleEngine::spares(ReplicaId leader, const Batch& batch, ViewNumber view, SequenceNumber n) const {
+bool RuleEngine::postpones_lie(ReplicaId leader, const Batch& batch, ViewNumber view, SequenceNumber n) const {
   constexpr ClientId kOperator{0};
-  return lies_.spares_operator && batch.requests.size() == 1 && batch.requests.front()->client == kOperator &&
+  return lies_.postpones_for_operator && batch.requests.size() == 1 && batch.requests.front()->client == kOperator &&
          equivocates(leader, proposal_, view, n.next());
 }
 

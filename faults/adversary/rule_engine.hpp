@@ -15,8 +15,10 @@ struct Lies {
   std::vector<std::uint64_t>* fired = nullptr;  // a count for each rule, or null; it must outlive the engine
   bool waits = true;                            // a leader waits briefly for a second request
   bool only_in_races = false;                   // PBFT: equivocate only in slots that hold several requests
-  bool spares_operator = true;                  // see RuleEngine::spares()
+  bool postpones_for_operator = true;           // see RuleEngine::postpones_lie()
   std::uint64_t begins = 0;                     // no rule applies before the group has reached this slot
+  // Gets each message that no rule has changed, but that the engine adds or holds back, with its Delivery::lie.
+  std::function<void(const MessagePtr&, std::string)> label = [](const MessagePtr&, const std::string&) {};
 };
 
 // `signer` must outlive the result, and signs only as this replica.
@@ -51,7 +53,7 @@ class RuleEngine : public ByzantineEngine {
                    std::optional<ReplicaId> to = std::nullopt) const;
   // Whether the leader tells the truth about this batch and lies in the next slot instead. It does so for a single
   // request of the operator, because a suite cannot be sold twice unless its voyage is open.
-  bool spares(ReplicaId leader, const Batch& batch, ViewNumber view, SequenceNumber n) const;
+  bool postpones_lie(ReplicaId leader, const Batch& batch, ViewNumber view, SequenceNumber n) const;
   bool is_accomplice(ReplicaId id) const { return lies_.byzantine.contains(id); }
 
   const Lies lies_;

@@ -5,10 +5,10 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
-#include <limits>
 #include <utility>
 
+#include "core/whole_number.hpp"
+#include "faults/adversary/client_names.hpp"
 #include "faults/adversary/rule_engine.hpp"
 
 namespace breakwater::adversary {
@@ -117,28 +117,12 @@ bool is_known(const Entry& entry, ProtocolKind group) {
   return group == ProtocolKind::pbft || entry.not_in_raft.empty();
 }
 
-std::optional<std::uint64_t> parse_number(std::string_view text) {
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (text.empty() || error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
-  return number;
-}
-
-// Accepts a client's number, or the name that `init` gave it.
-std::optional<std::uint64_t> parse_client(std::string_view text) {
-  constexpr std::string_view kDesk = "desk-";
-  if (text == "operator") return 0;
-  if (text.starts_with(kDesk)) text.remove_prefix(kDesk.size());
-  const std::optional<std::uint64_t> number = parse_number(text);
-  return number && *number <= std::numeric_limits<std::uint32_t>::max() ? number : std::nullopt;
-}
-
 // Parses a list of replica ids below 64. The result has one bit per id.
 std::optional<std::uint64_t> parse_replicas(std::string_view text) {
   std::uint64_t bits = 0;
   for (bool more = true; more;) {
     const std::size_t plus = text.find('+');
-    const std::optional<std::uint64_t> id = parse_number(text.substr(0, plus));
+    const std::optional<std::uint64_t> id = whole_number(text.substr(0, plus));
     if (!id || *id >= 64) return std::nullopt;
     bits |= std::uint64_t{1} << *id;
     more = plus != std::string_view::npos;
@@ -153,7 +137,7 @@ bool take_option(Strategy& strategy, const Entry& entry, std::string_view option
   const std::string_view value = key.size() < option.size() ? option.substr(key.size() + 1) : "";
   const std::optional<std::uint64_t> number = key == kClient ? parse_client(value)
                                               : key == kWith ? parse_replicas(value)
-                                                             : parse_number(value);
+                                                             : whole_number(value);
   const bool is_own = !entry.option.empty() && key == entry.key();
   if (!number || (key != "from" && !is_own) || !strategy.options.emplace(key, value).second) return false;
   if (is_own) {
@@ -221,7 +205,7 @@ std::unique_ptr<Engine> decorate(std::unique_ptr<Engine> correct, const Strategy
   if (entry->pbft != nullptr) return entry->pbft(std::move(correct), strategy, config, signer);
   if (entry->equivocates.front().empty()) return correct;
   Lies lies = lies_of(*entry, strategy, config.self);
-  lies.spares_operator = false;  // the operator's command may be the only one that a user sends
+  lies.postpones_for_operator = false;  // the operator's command may be the only one that a user sends
   return make_rule_engine(std::move(correct), std::move(lies), config, signer);
 }
 

@@ -15,9 +15,7 @@ constexpr std::uint32_t kMaxFileReplicas = 31;  // with a twin each, they still 
 constexpr std::uint64_t kMaxFileSlots = 10'000;
 constexpr std::size_t kMaxLineBytes = 4096;
 
-const EngineKind& engine_of_file(const Scenario& scenario) {
-  return *engine_kind(scenario.options.engine == sim::Engines::raft ? "raft" : "pbft");
-}
+const EngineKind& engine_of_file(const Scenario& scenario) { return *engine_kind(scenario.options.engine_name()); }
 
 std::vector<TableReader> tables_of(const std::optional<FileValue>& value) {
   std::vector<TableReader> tables;
@@ -118,14 +116,10 @@ std::set<ReplicaId> read_replicas(const FileValue& value, const Scenario& scenar
   return ids;
 }
 
-void require_byzantine(const FileValue& value, ReplicaId id, const Scenario& scenario, std::string_view deed) {
+void require_byzantine(const FileValue& value, ReplicaId id, const Scenario& scenario, std::string_view action) {
   if (scenario.byzantine.contains(id)) return;
   value.fail(fmt::format("replica {0} is correct, so it cannot {1}; add {0} to 'byzantine' at the top of the file",
-                         id.value, deed));
-}
-
-adversary::ProtocolKind engine_protocol(const Scenario& scenario) {
-  return scenario.options.engine == sim::Engines::raft ? adversary::ProtocolKind::raft : adversary::ProtocolKind::pbft;
+                         id.value, action));
 }
 
 std::string toml_string(std::string_view text) {

@@ -6,6 +6,7 @@
 #include <map>
 
 #include "booking/command_kind.hpp"
+#include "faults/adversary/client_names.hpp"
 #include "faults/scenario/file_parts.hpp"
 #include "faults/scenario/play.hpp"
 #include "faults/sim/cluster/cluster.hpp"
@@ -13,8 +14,6 @@
 namespace breakwater::scenario {
 
 namespace {
-
-constexpr std::string_view kDeskPrefix = "desk-";
 
 // Calls visit(flag, is_required, member) for each flag of a command. The flag has no dashes in front.
 template <class C>
@@ -203,15 +202,10 @@ ClientId read_client(const FileValue& value) {
   constexpr std::uint32_t kDesks = sim::Cluster::kDesks;
   if (!value.node->is_string()) return ClientId(static_cast<std::uint32_t>(value.number(0, kDesks)));
   const std::string name = value.text();
-  if (name == "operator") return ClientId(0);
-  const auto number = name.starts_with(kDeskPrefix) ? whole_number(name.substr(kDeskPrefix.size())) : std::nullopt;
-  if (!number || *number < 1 || *number > kDesks)
+  const auto number = adversary::parse_client(name);
+  if (!number || *number > kDesks || name == "desk-0")
     value.fail(fmt::format(R"(there is no client '{}'; use "operator", or "desk-1" to "desk-{}")", name, kDesks));
   return ClientId(static_cast<std::uint32_t>(*number));
-}
-
-std::string client_word(ClientId client) {
-  return client.value == 0 ? "operator" : fmt::format("{}{}", kDeskPrefix, client.value);
 }
 
 }  // namespace
@@ -222,12 +216,12 @@ Book read_book(TableReader& table, std::size_t step_number) {
 }
 
 std::string book_keys(const Book& book) {
-  return fmt::format("client = {}\ncommand = {}\n", toml_string(client_word(book.client)),
+  return fmt::format("client = {}\ncommand = {}\n", toml_string(adversary::name_of_client(book.client)),
                      toml_string(command_words(book.command)));
 }
 
 std::string book_in_words(const Book& book) {
-  return fmt::format("{} sends: {}", client_word(book.client), command_words(book.command));
+  return fmt::format("{} sends: {}", adversary::name_of_client(book.client), command_words(book.command));
 }
 
 }  // namespace breakwater::scenario

@@ -25,9 +25,8 @@ std::string simulator_fault_keys(const sim::FaultEvent& fault, const Scenario& s
 std::string book_in_words(const Book& book);
 
 std::set<ReplicaId> read_replicas(const FileValue& value, const Scenario& scenario, bool may_be_empty = false);
-// Throws unless the replica is Byzantine. `deed` is what only such a replica may do.
-void require_byzantine(const FileValue& value, ReplicaId id, const Scenario& scenario, std::string_view deed);
-adversary::ProtocolKind engine_protocol(const Scenario& scenario);
+// Throws unless the replica is Byzantine. `action` is what only such a replica may do.
+void require_byzantine(const FileValue& value, ReplicaId id, const Scenario& scenario, std::string_view action);
 
 std::string toml_string(std::string_view text);
 std::string toml_number(std::uint64_t number);
@@ -41,9 +40,5 @@ std::vector<std::string> id_texts(const auto& ids) {
   return texts;
 }
 std::string toml_list(const std::vector<std::string>& items);
-// "replica 1", or "replicas 1 and 2".
-std::string replicas_in_words(const auto& ids) {
-  return (ids.size() == 1 ? "replica " : "replicas ") + listed(id_texts(ids));
-}
 
 }  // namespace breakwater::scenario

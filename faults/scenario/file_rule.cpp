@@ -1,6 +1,7 @@
 // A [[rule]] of a scenario file.
 #include <algorithm>
 
+#include "core/named_replicas.hpp"
 #include "faults/scenario/file_parts.hpp"
 
 namespace breakwater::scenario {
@@ -70,7 +71,7 @@ void check_message(const FileValue& message, const MessageType& type, const Rule
 
 // Returns the types that the rule names, or all if it names none.
 std::vector<MessageType> read_messages(const std::optional<FileValue>& value, const Scenario& scenario, Rule& rule) {
-  const auto all = adversary::message_types(engine_protocol(scenario));
+  const auto all = adversary::message_types(scenario.options.protocol());
   if (!value) return {all.begin(), all.end()};
   std::vector<std::string> names;
   for (const MessageType& type : all) names.emplace_back(type.name);
@@ -143,13 +144,13 @@ std::string rule_keys(const Rule& rule) {
   return text;
 }
 
-std::string describe(const Rule& rule) {
-  std::string what = rule.messages.empty() ? "message" : listed({rule.messages.begin(), rule.messages.end()});
+std::string describe(const Rule& rule, sim::Engines engine) {
+  std::string what = rule.messages.empty() ? "message" : listed({rule.messages.begin(), rule.messages.end()}, "or");
   if (rule.slot) what += " for " + range_in_words("slot", *rule.slot);
-  if (rule.view) what += " in " + range_in_words("view", *rule.view);
-  if (!rule.is_lie() && !rule.from.empty()) what += " from " + replicas_in_words(rule.from);
-  if (!rule.to.empty()) what += " to " + replicas_in_words(rule.to);
-  const std::string liar = rule.from.empty() ? "each Byzantine replica" : replicas_in_words(rule.from);
+  if (rule.view) what += " in " + range_in_words(view_or_term(engine), *rule.view);
+  if (!rule.is_lie() && !rule.from.empty()) what += " from " + named_replicas(rule.from);
+  if (!rule.to.empty()) what += " to " + named_replicas(rule.to);
+  const std::string liar = rule.from.empty() ? "each Byzantine replica" : named_replicas(rule.from);
   const std::string_view s = rule.from.size() > 1 ? "" : "s";
   switch (rule.action) {
     case Action::drop: return "the network drops every " + what;

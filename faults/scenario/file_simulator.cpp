@@ -37,6 +37,7 @@ void for_each_option(auto& o, const auto& flag, const auto& number) {
   number("weakened_quorum", o.weakened_quorum, 2, o.replicas);
   number("reconfiguration_schedule", o.reconfiguration_schedule, 0, UINT32_MAX);
   flag("any_first_leader", o.any_first_leader);
+  flag("always_checks_properties", o.always_checks_properties);
   flag("measures_distance", o.measures_distance);
   flag("whole_rounds", o.whole_rounds);
   flag("has_processor", o.has_processor);
@@ -77,7 +78,7 @@ void read_lying_spare(const FileValue& value, Scenario& scenario) {
   const std::uint64_t id = whole_number(text.substr(0, equals)).value_or(0);
   if (equals == std::string::npos || id < options.replicas || id >= options.hosts())
     value.fail(fmt::format("'{}' names no spare host; write ID=STRATEGY, and set spare_hosts", text));
-  const auto strategy = adversary::parse_strategy(text.substr(equals + 1), engine_protocol(scenario));
+  const auto strategy = adversary::parse_strategy(text.substr(equals + 1), scenario.options.protocol());
   if (!strategy) value.fail(strategy.error());
   if (!options.byzantine.emplace(id, strategy->text).second)
     value.fail(fmt::format("host {} has two strategies; remove one", id));
@@ -183,7 +184,8 @@ void read_simulator_table(TableReader table, Scenario& scenario, Target target) 
   sim::ClusterOptions& options = scenario.options;
   const auto find = [&](const std::string& key) {
     const auto value = table.find(key);
-    if (value && target == Target::live && key != "checkpoint_interval" && key != "log_window")
+    const bool works_live = key == "checkpoint_interval" || key == "log_window" || key == "election_timeout_ticks";
+    if (value && target == Target::live && !works_live)
       value->fail(fmt::format("only the simulator can use '{}'; remove it, or run without --live", key));
     return value;
   };

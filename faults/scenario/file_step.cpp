@@ -99,7 +99,7 @@ class StepReader {
 
   SetStrategy read_strategy(TableReader& table, const FileValue& replica, ReplicaId id) const {
     const FileValue name = table.require("name", "\"silent\"", "strategy");
-    const auto strategy = adversary::parse_strategy(name.text(), engine_protocol(scenario_));
+    const auto strategy = adversary::parse_strategy(name.text(), scenario_.options.protocol());
     if (!strategy && name.text() != "none") name.fail(strategy.error());
     require_byzantine(replica, id, scenario_, "play a strategy");
     return {id, name.text()};
@@ -139,10 +139,10 @@ class StepReader {
   std::optional<FileValue> out_of_order_;
 };
 
-std::string trigger_in_words(const Trigger& when) {
+std::string trigger_in_words(const Trigger& when, sim::Engines engine) {
   switch (when.kind) {
     case Trigger::Kind::at_slot: return when.value == 0 ? "at the start" : fmt::format("after slot {}", when.value);
-    case Trigger::Kind::at_view: return fmt::format("in view {}", when.value);
+    case Trigger::Kind::at_view: return fmt::format("in {} {}", view_or_term(engine), when.value);
     case Trigger::Kind::at_ms: return fmt::format("at {} ms", when.value);
     case Trigger::Kind::after_ms: break;
   }
@@ -190,7 +190,7 @@ std::string step_keys(const Step& step, const Scenario& scenario) {
   return text;
 }
 
-std::string describe(const Step& step) {
+std::string describe(const Step& step, sim::Engines engine) {
   const auto does = [](ReplicaId id, std::string_view what) { return fmt::format("replica {} {}", id.value, what); };
   const booking::Overloaded words{
       [&](const Crash& crash) { return does(crash.replica, "crashes"); },
@@ -200,14 +200,21 @@ std::string describe(const Step& step) {
       [](const Partition& partition) { return partition_in_words(partition); },
       [](const Heal&) { return std::string("the network heals"); },
       [&](const SetStrategy& set) {
-        return does(set.replica, set.name == "none" ? "ends its strategy" : "plays the strategy " + set.name);
+        return does(set.replica, set.text().empty() ? "ends its strategy" : "plays the strategy " + set.name);
       },
       [&](const Twin& twin) { return does(twin.replica, "gets a twin with the same key"); },
       [](const Book& book) { return book_in_words(book); },
       [](const Recover&) { return std::string("all replicas run again, and the network heals"); },
       [](const sim::FaultEvent& fault) { return sim::describe(fault); }};
-  const std::string when = trigger_in_words(step.when);
+  const std::string when = trigger_in_words(step.when, engine);
   return fmt::format("{}{} {}", when, when == "then" ? "" : ",", std::visit(words, step.action));
+}
+
+std::string describe_step(const Scenario& scenario, std::size_t index) {
+  Step step = scenario.steps.at(index);
+  if (index == 0 && step.when.kind == Trigger::Kind::after_ms)
+    step.when.kind = step.when.value == 0 ? Trigger::Kind::at_slot : Trigger::Kind::at_ms;
+  return describe(step, scenario.options.engine);
 }
 
 }  // namespace breakwater::scenario

@@ -14,9 +14,10 @@ namespace {
 // Writes a fault as a step that real processes know too, wherever that step does exactly the same.
 class PlanTranslator {
  public:
-  explicit PlanTranslator(const sim::Plan& plan) : is_general_(!plan.options.may_change) {
+  explicit PlanTranslator(const sim::Plan& plan) : has_fixed_members_(!plan.options.may_change) {
     scenario_.options = plan.options;
     scenario_.options.any_first_leader = plan.options.engine == sim::Engines::raft;
+    scenario_.options.always_checks_properties = !plan.is_beyond_budget && has_too_many_liars(plan.options);
     scenario_.slots = 0;
     if (!plan.is_beyond_budget) scenario_.expect = {true, true, std::nullopt};
     for (std::uint32_t id = 0; id < plan.options.hosts(); ++id) ids_.emplace_back(id);
@@ -63,9 +64,9 @@ class PlanTranslator {
     } else if (kind == crash && fault.place < scenario_.options.replicas) {
       down_.emplace(fault.place);
       add(Crash{ReplicaId(fault.place)});
-    } else if (kind == restart && is_general_ && knows_who_is_down_) {
+    } else if (kind == restart && has_fixed_members_ && knows_who_is_down_) {
       for (const ReplicaId id : std::exchange(down_, {})) add(Restart{id});
-    } else if ((kind == isolate || kind == split) && is_general_) {
+    } else if ((kind == isolate || kind == split) && has_fixed_members_) {
       add_partition(kind == isolate ? std::uint64_t{1} << fault.place : fault.value);
     } else {
       if (kind == kill_all) down_.clear();
@@ -95,7 +96,7 @@ class PlanTranslator {
   }
 
   Scenario scenario_;
-  const bool is_general_;  // no spare host takes part
+  const bool has_fixed_members_;  // no spare host takes part
   bool knows_who_is_down_ = true;
   std::uint64_t now_ms_ = 0;
   std::vector<ReplicaId> ids_;      // by place
@@ -107,7 +108,7 @@ class PlanTranslator {
 
 Scenario scenario_of(const sim::Plan& plan) { return PlanTranslator(plan).scenario(); }
 
-std::vector<std::string> describe_world(const Scenario& scenario) {
+std::vector<std::string> describe_options(const Scenario& scenario) {
   const sim::ClusterOptions& o = scenario.options;
   std::vector<std::string> lines;
   std::string network = fmt::format("messages take {} to {} ms", o.min_delay_ms, o.max_delay_ms);
@@ -125,18 +126,16 @@ std::vector<std::string> describe_world(const Scenario& scenario) {
 }
 
 std::vector<std::string> summary(const Scenario& scenario) {
-  constexpr std::ptrdiff_t kListedBooks = 10;
-  const auto is_book = [](const Step& step) { return std::holds_alternative<Book>(step.action); };
   const std::ptrdiff_t books = std::ranges::count_if(scenario.steps, is_book);
   const sim::ClusterOptions& o = scenario.options;
-  std::vector<std::string> lines = describe_world(scenario);
+  std::vector<std::string> lines = describe_options(scenario);
   lines.front() =
       fmt::format("{} {} replicas; {}", o.replicas, o.engine == sim::Engines::raft ? "Raft" : "PBFT", lines.front());
   if (scenario.slots > 0) lines.push_back(fmt::format("two desks book suites up to slot {}", scenario.slots));
   if (books > kListedBooks) lines.push_back(fmt::format("clients send {} commands", books));
-  for (const adversary::Rule& rule : scenario.rules) lines.push_back(describe(rule));
-  for (const Step& step : scenario.steps) {
-    if (books <= kListedBooks || !is_book(step)) lines.push_back(describe(step));
+  for (const adversary::Rule& rule : scenario.rules) lines.push_back(describe(rule, o.engine));
+  for (std::size_t i = 0; i < scenario.steps.size(); ++i) {
+    if (books <= kListedBooks || !is_book(scenario.steps[i])) lines.push_back(describe_step(scenario, i));
   }
   return lines;
 }

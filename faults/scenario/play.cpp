@@ -1,17 +1,17 @@
 #include "faults/scenario/play.hpp"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 
+#include "core/named_replicas.hpp"
 #include "faults/scenario/file.hpp"
 
 namespace breakwater::scenario {
 
 namespace {
 
-constexpr std::uint64_t kLoadSuites = 48, kFamousSuite = 12, kFirstSuiteBesideBooks = 25;
+constexpr std::uint64_t kLoadSuites = 48, kFirstRacedSuite = 12, kFirstSuiteWithBookSteps = 25;
 constexpr std::uint64_t kStallMs = 10'000;  // five view-change timeouts
 // A correct replica may execute a slot a little after its answer. The load waits for that, to know the next slot.
 constexpr std::uint64_t kExecutionLagMs = 200;
@@ -25,7 +25,7 @@ class RaceLoad {
  public:
   explicit RaceLoad(const Scenario& scenario) : last_slot_(scenario.slots) {
     for (const Step& step : scenario.steps) {
-      if (std::holds_alternative<Book>(step.action)) first_suite_ = kFirstSuiteBesideBooks;
+      if (is_book(step)) first_suite_ = kFirstSuiteWithBookSteps;
       if (step.when.kind != Trigger::Kind::at_slot || scenario.slots == 0) continue;
       round_ends_.insert(step.when.value);
       last_slot_ = std::max(last_slot_, step.when.value);
@@ -42,7 +42,7 @@ class RaceLoad {
   bool is_done(SequenceNumber executed) const { return executed.value >= last_slot_; }
 
   // Begins the next round, if the last one is over.
-  void go_on(Testbed& testbed, SequenceNumber executed) {
+  void advance(Testbed& testbed, SequenceNumber executed) {
     if (is_done(executed)) return;
     if (testbed.unanswered() > 0) {
       waited_until_ms_ = testbed.now_ms();
@@ -76,7 +76,7 @@ class RaceLoad {
       testbed.submit(ClientId(desk), reserve_for_load(suite, fmt::format("buyer-{}", ++buyers_)));
   }
 
-  std::uint64_t last_slot_, first_suite_ = kFamousSuite;
+  std::uint64_t last_slot_, first_suite_ = kFirstRacedSuite;
   std::set<std::uint64_t> round_ends_;
   std::vector<adversary::Range> equivocated_;
   std::optional<SequenceNumber> began_after_;  // of the latest round
@@ -92,7 +92,7 @@ class Player {
   Verdict play() {
     play_under_rules();
     verdict_.fired = testbed_.end_rules();
-    tell(scenario_.rules.empty() ? "liveness is checked" : "the rules end, and liveness is checked");
+    report_progress(scenario_.rules.empty() ? "liveness is checked" : "the rules end, and liveness is checked");
     std::optional<std::string> why_not = testbed_.check_liveness();
     if (!why_not) {
       testbed_.submit(ClientId(1), reserve_for_load(kLoadSuites, "last-buyer"));
@@ -102,29 +102,50 @@ class Player {
     verdict_.why_not_live = why_not.value_or("");
     verdict_.executed = testbed_.executed();
     verdict_.view = testbed_.view();
-    tell("the stores are audited");
+    report_progress("the stores are audited");
     verdict_.audit = testbed_.audit();
     verdict_.executed = std::max(verdict_.executed, SequenceNumber(verdict_.audit.slots));
-    verdict_.violation = testbed_.violation();
+    verdict_.violation = testbed_.violation(verdict_.audit);
+    if (!verdict_.violation) verdict_.violation = unexplained_damage();
+    verdict_.failures = testbed_.failures();
+    for (const auto& [step, submission] : submissions_)
+      verdict_.answers[step] = answer_in_words(testbed_.answer_to(submission));
     verdict_.safe = !verdict_.audit.violated() && !(verdict_.violation && verdict_.violation->is_unsafe);
     verdict_.convicted = verdict_.audit.accused;
     return std::move(verdict_);
   }
 
  private:
+  // The audit cannot know whose store should be intact, but the scenario does.
+  std::optional<Testbed::Violation> unexplained_damage() const {
+    const sim::ClusterOptions& options = scenario_.options;
+    for (const auto& [id, what] : verdict_.audit.damage) {
+      const auto damages = [place = id.value](const Step& step) {
+        const auto* const fault = std::get_if<sim::FaultEvent>(&step.action);
+        return fault != nullptr && fault->place == place &&
+               (fault->kind == sim::FaultKind::flip_bit || fault->kind == sim::FaultKind::wipe_disk);
+      };
+      const bool may_lie = scenario_.byzantine.contains(id) || options.byzantine.contains(id.value) ||
+                           options.search_adversary == id.value;
+      if (!may_lie && std::ranges::none_of(std::span(scenario_.steps).first(verdict_.steps_done), damages))
+        return {{"stores", fmt::format("replica {} is correct, but its store is damaged: {}", id.value, what)}};
+    }
+    return std::nullopt;
+  }
+
   void play_under_rules() {
     for (;;) {
       const SequenceNumber executed = testbed_.executed();
       note_progress(executed);
       while (next_step() != nullptr && is_due(next_step()->when, executed)) take_step();
-      load_.go_on(testbed_, executed);
+      load_.advance(testbed_, executed);
       // The commands of the last round or step must still meet the rules.
       const bool is_idle = load_.is_done(executed) && (scenario_.rules.empty() || testbed_.unanswered() == 0);
       if (is_idle && next_step() == nullptr) return;
       const std::optional<std::uint64_t> due = next_step() != nullptr ? due_ms(next_step()->when) : std::nullopt;
       if (!due && testbed_.now_ms() >= moved_ms_ + kStallMs) {
         if (!is_idle) verdict_.stalled_at = executed;
-        return tell(fmt::format("nothing has moved for {} s", kStallMs / 1000));
+        return report_progress(fmt::format("nothing has moved for {} s", kStallMs / 1000));
       }
       if (!testbed_.advance(due.value_or(moved_ms_ + kStallMs))) return;
     }
@@ -156,15 +177,16 @@ class Player {
   }
 
   void take_step() {
-    const Step& step = scenario_.steps[verdict_.steps_done++];
-    if (progress_) progress_(describe(step));
+    const std::size_t index = verdict_.steps_done++;
+    const Step& step = scenario_.steps[index];
+    if (progress_) progress_(describe_step(scenario_, index));
     const auto* const book = std::get_if<Book>(&step.action);
-    if (book != nullptr && book->text.empty()) testbed_.submit(book->client, book->command);
+    if (book != nullptr && book->text.empty()) submissions_[index] = testbed_.submit(book->client, book->command);
     else testbed_.apply(step);
     moved_ms_ = last_step_ms_ = testbed_.now_ms();
   }
 
-  void tell(const std::string& line) const {
+  void report_progress(const std::string& line) const {
     if (progress_) progress_(line);
   }
 
@@ -173,6 +195,7 @@ class Player {
   const std::function<void(const std::string&)>& progress_;
   RaceLoad load_;
   Verdict verdict_;
+  std::map<std::size_t, std::size_t> submissions_;  // by step
   std::uint64_t moved_ms_ = 0, last_step_ms_ = 0;
   std::uint32_t idle_views_ = 0;  // since the last executed slot
 };
@@ -183,33 +206,26 @@ Verdict play(const Scenario& scenario, Testbed& testbed, const std::function<voi
   return Player(scenario, testbed, progress).play();
 }
 
-std::string name_replicas(const std::set<ReplicaId>& ids) {
-  std::vector<std::uint32_t> numbers;
-  numbers.reserve(ids.size());
-  for (const ReplicaId id : ids) numbers.push_back(id.value);
-  if (numbers.empty()) return "nobody";
-  return fmt::format("{} {}", numbers.size() == 1 ? "replica" : "replicas", fmt::join(numbers, ", "));
-}
-
 std::vector<std::string> differences(const Scenario& scenario, const Verdict& verdict) {
-  std::vector<std::string> found;
+  std::vector<std::string> found = verdict.failures;
   const auto compare = [&](std::string_view key, std::optional<bool> expected, bool actual) {
     if (expected && *expected != actual)
       found.push_back(fmt::format("expected {0} = {1}, but the run was {2}{0}", key, *expected, actual ? "" : "not "));
   };
   const Expectation& expect = scenario.expect;
   compare("safe", expect.safe, verdict.safe);
-  compare("live", expect.live, verdict.live);
+  if (!verdict.ended_at_violation()) compare("live", expect.live, verdict.live);
+  else if (expect.live == true) found.emplace_back("expected live = true, but liveness was not judged");
   if (expect.convicted && *expect.convicted != verdict.convicted) {
     found.push_back(fmt::format("expected {} to be convicted, but the audit convicts {}",
-                                name_replicas(*expect.convicted), name_replicas(verdict.convicted)));
+                                named_replicas(*expect.convicted), named_replicas(verdict.convicted)));
   }
   for (std::size_t i = 0; i < scenario.rules.size(); ++i) {
-    if (verdict.fired.at(i) == 0) found.push_back("this rule never fired: " + describe(scenario.rules[i]));
+    if (verdict.fired.at(i) == 0)
+      found.push_back("this rule never fired: " + describe(scenario.rules[i], scenario.options.engine));
   }
-  const bool ended_early = verdict.violation && verdict.violation->is_unsafe;
-  if (verdict.steps_done < scenario.steps.size() && !ended_early)
-    found.push_back("this step never happened: " + describe(scenario.steps[verdict.steps_done]));
+  if (verdict.steps_done < scenario.steps.size() && !verdict.ended_at_violation())
+    found.push_back("this step never happened: " + describe_step(scenario, verdict.steps_done));
   return found;
 }
 

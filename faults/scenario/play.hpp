@@ -1,6 +1,7 @@
 // Plays a scenario. The same code drives the simulator and real processes.
 #pragma once
 
+#include "faults/scenario/answers.hpp"
 #include "faults/scenario/scenario.hpp"
 #include "replica/audit/audit.hpp"
 
@@ -9,6 +10,9 @@ namespace breakwater::scenario {
 // The load's voyage. Its one class has the suites S1 to S48. Two desks race for S12 first, or in the first slot that a
 // rule equivocates on. If the scenario has `book` steps, the load leaves the suites below S25 to them.
 inline constexpr std::string_view kLoadVoyage = "V1", kLoadClass = "S";
+
+inline constexpr std::string_view kAnswerWithoutLog = "answer_without_log";  // the property of a Violation
+inline constexpr std::string_view kEndedAtViolation = "the run ended at the violation";
 
 // A running group that has the scenario's rules, and has executed no request yet. It has the checkpoint interval and
 // the log window of the scenario's options. One thread.
@@ -26,8 +30,9 @@ class Testbed {
   virtual SequenceNumber executed() = 0;
   virtual ViewNumber view() = 0;
 
-  // The client repeats the command until it has an answer. Clients 0 to 16 exist.
-  virtual void submit(ClientId client, const booking::Command& command) = 0;
+  // The client repeats the command until it has an answer. Clients 0 to 16 exist. Returns a number for answer_to().
+  virtual std::size_t submit(ClientId client, const booking::Command& command) = 0;
+  virtual std::optional<Answer> answer_to(std::size_t submission) = 0;
   virtual std::size_t unanswered() = 0;
   // Carries out any step but Book, and returns when it has taken effect.
   virtual void apply(const Step& step) = 0;
@@ -35,39 +40,45 @@ class Testbed {
   virtual std::vector<std::uint64_t> end_rules() = 0;
 
   // Runs until all commands are answered. Returns nothing then, or says why not after a time in which a correct group
-  // would have answered. After a success it is called once more, for a new command.
+  // would have answered, or kEndedAtViolation. After a success it is called once more, for a new command.
   virtual std::optional<std::string> check_liveness() = 0;
   // Stops the group, and audits its stores. The audit is not told who is Byzantine.
   virtual audit::Report audit() = 0;
-  // A broken promise that the stores do not show, such as an answer that no log backs. Call it after audit().
+  // What went wrong apart from the audit's findings, such as an answer that no log backs. It does not matter whether
+  // the protocol promises anything with so many liars.
   struct Violation {
     std::string property, detail;
-    bool is_unsafe = true;  // false if it concerns liveness, or if so many replicas lie that nothing was promised
+    bool is_unsafe = true;  // false if it concerns liveness
   };
-  virtual std::optional<Violation> violation() = 0;
+  virtual std::optional<Violation> violation(const audit::Report& report) = 0;
+  // One sentence for each thing that no file can expect, such as a correct replica that ended by itself.
+  virtual std::vector<std::string> failures() = 0;
 };
 
 struct Verdict {
-  bool safe = false;  // the audit objects to nothing, and no violation is unsafe
+  bool safe = false;  // the audit finds no violation, and `violation` is not unsafe; see audit.uncertainties
   bool live = false;  // after the rules ended, every command and a new one were answered
   std::set<ReplicaId> convicted;
   std::vector<std::uint64_t> fired;  // for each rule
   std::size_t steps_done = 0;
+  std::map<std::size_t, std::string> answers;  // in words, by the index of each `book` step that happened
   audit::Report audit;
   std::optional<Testbed::Violation> violation;
+  std::vector<std::string> failures;
   std::string why_not_live;
   std::optional<SequenceNumber> stalled_at;  // the load got no further than this while the rules were on
   SequenceNumber executed;                   // at the end
   ViewNumber view;
+
+  // If so, liveness was not judged, and `live` is false.
+  bool ended_at_violation() const { return why_not_live == kEndedAtViolation; }
 };
 
 // `progress` gets a line for each step, and for each phase of the run. Throws what the testbed throws.
 Verdict play(const Scenario& scenario, Testbed& testbed, const std::function<void(const std::string&)>& progress = {});
 
-// "nobody", "replica 0" or "replicas 0, 1".
-std::string name_replicas(const std::set<ReplicaId>& ids);
-
-// One sentence for each expectation that failed, each rule that never fired, and the first step that never happened.
+// One sentence for each failure, each expectation that failed, each rule that never fired, and the first step that
+// never happened.
 std::vector<std::string> differences(const Scenario& scenario, const Verdict& verdict);
 
 }  // namespace breakwater::scenario

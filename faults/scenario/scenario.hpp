@@ -1,6 +1,7 @@
 // faults/scenario/ reads, writes, plays and shrinks scenario files (docs/scenarios.md). This file: their content.
 #pragma once
 
+#include <algorithm>
 #include <variant>
 
 #include "breakwater/booking.hpp"
@@ -35,6 +36,15 @@ struct Restart {
 // named twice, the second is the twin; if once, both are there. It replaces an earlier partition.
 struct Partition {
   std::vector<std::vector<ReplicaId>> groups;
+
+  // Two processes hear each other if they get the same number.
+  std::uint32_t side_of(ReplicaId id, bool is_twin) const {
+    std::optional<std::uint32_t> side;
+    for (std::uint32_t group = 0; group < groups.size(); ++group) {
+      if (std::ranges::count(groups[group], id) > 0 && (is_twin || !side)) side = group;
+    }
+    return side.value_or(static_cast<std::uint32_t>(groups.size()) + id.value);
+  }
 };
 // Ends the partition.
 struct Heal {};
@@ -42,6 +52,8 @@ struct Heal {};
 struct SetStrategy {
   ReplicaId replica;
   std::string name;
+
+  std::string text() const { return name == "none" ? "" : name; }  // empty if the strategy ends
 };
 // A second process starts with the key of a Byzantine replica and a copy of its store.
 struct Twin {
@@ -61,6 +73,10 @@ struct Step {
   // A sim::FaultEvent is a fault that only the simulator can inject. Its `at_ms` is not used.
   std::variant<Crash, Restart, Partition, Heal, SetStrategy, Twin, Book, Recover, sim::FaultEvent> action;
 };
+
+inline bool is_book(const Step& step) { return std::holds_alternative<Book>(step.action); }
+// If a scenario has more `book` steps than this, its description only counts them.
+inline constexpr std::ptrdiff_t kListedBooks = 20;
 
 // What is absent is not checked.
 struct Expectation {

@@ -22,8 +22,8 @@ std::string failure_of(const Scenario& scenario) {
   if (verdict.violation && verdict.violation->is_unsafe) return "it violates " + verdict.violation->property;
   if (!verdict.safe) return "it is not safe";
   if (!verdict.live) return std::string(kNotLive);
-  if (const auto unmet = differences(scenario, verdict); !unmet.empty()) return unmet.front();
-  return verdict.violation ? "its liars break " + verdict.violation->property : "";
+  const std::vector<std::string> unmet = differences(scenario, verdict);
+  return unmet.empty() ? "" : unmet.front();
 }
 
 // A program with a bug may fail an assertion in any run. That must not end the search.
@@ -71,8 +71,8 @@ class Shrinker {
   Shrunk shrink() {
     do {
       has_shrunk_ = false;
-      thin(&Scenario::rules);
-      thin(&Scenario::steps);
+      remove_chunks(&Scenario::rules);
+      remove_chunks(&Scenario::steps);
       reduce_load();
       reset_options();
       remove_liars();
@@ -80,7 +80,7 @@ class Shrinker {
       if (!has_shrunk_) shorten_pauses();
       // Some steps are only needed for the delays that the seed then draws. Another seed may do without them.
       for (std::uint64_t other = 1; other <= kOtherSeeds && !has_shrunk_ && is_long(); ++other)
-        thin(&Scenario::steps, other);
+        remove_chunks(&Scenario::steps, other);
     } while (has_shrunk_);
     return best_;
   }
@@ -110,7 +110,7 @@ class Shrinker {
   // Removes all items, then halves, down to single ones. It begins at the end, because that leaves the run before it
   // as it was.
   template <class Item>
-  void thin(std::vector<Item> Scenario::* items, std::uint64_t add_to_seed = 0) {
+  void remove_chunks(std::vector<Item> Scenario::* items, std::uint64_t add_to_seed = 0) {
     for (std::ptrdiff_t chunk = std::ssize(best_.scenario.*items); chunk > 0; chunk /= 2) {
       for (std::ptrdiff_t end = std::ssize(best_.scenario.*items); end > 0; end -= chunk) {
         attempt([&](Scenario& s) {
@@ -130,7 +130,6 @@ class Shrinker {
 
   // Some failures need many slots, but no particular command.
   void replace_books_by_load() {
-    const auto is_book = [](const Step& step) { return std::holds_alternative<Book>(step.action); };
     const auto books = static_cast<std::uint64_t>(std::ranges::count_if(best_.scenario.steps, is_book));
     if (books < 3 || best_.scenario.slots > 0) return;
     for (std::uint64_t slots = books; slots <= 16 * books && !has_shrunk_; slots *= 2) {
@@ -208,7 +207,7 @@ void drop_lost_expectations(const Scenario& original, Scenario& shrunk) {
   Expectation& expect = shrunk.expect;
   if (original.expect.live == before.live && expect.live != after.live) expect.live.reset();
   // A run that ends at a violation does not show whether the group would be live without the removed repairs.
-  if (after.violation && after.violation->is_unsafe && expect.safe == true) expect.live.reset();
+  if (after.ended_at_violation() && expect.safe == true) expect.live.reset();
   if (original.expect.convicted == before.convicted && expect.convicted != after.convicted) expect.convicted.reset();
 }
 

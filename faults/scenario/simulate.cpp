@@ -2,13 +2,13 @@
 
 #include <algorithm>
 
+#include "faults/sim/oracles/audit_oracle.hpp"
+
 namespace breakwater::scenario {
 
 namespace {
 
 constexpr std::uint64_t kEvidenceMs = 2000;  // before the audit, replicas get this long to catch up and pass on proofs
-
-std::string strategy_text(const SetStrategy& step) { return step.name == "none" ? "" : step.name; }
 
 // Strategies and twins that come before everything else are there from the start.
 sim::ClusterOptions world_options(const Scenario& scenario) {
@@ -21,49 +21,48 @@ sim::ClusterOptions world_options(const Scenario& scenario) {
     const auto* const twin = std::get_if<Twin>(&step.action);
     if (step.when.value > 0 || (strategy == nullptr && twin == nullptr)) break;
     if (twin != nullptr) options.twins.insert(twin->replica.value);
-    else options.byzantine[strategy->replica.value] = strategy_text(*strategy);
+    else options.byzantine[strategy->replica.value] = strategy->text();
   }
   return options;
-}
-
-// Spare hosts do not count: the simulator lets them join only within the budget.
-bool has_too_many_liars(const sim::ClusterOptions& options) {
-  std::uint32_t liars = 0;
-  for (std::uint32_t id = 0; id < options.replicas; ++id)
-    liars += options.byzantine.contains(id) || options.twins.contains(id) || options.search_adversary == id;
-  return liars > (options.engine == sim::Engines::raft ? 0 : Quorums::byzantine(options.replicas).f);
 }
 
 class SimulatedTestbed final : public Testbed {
  public:
   SimulatedTestbed(const Scenario& scenario, const sim::ClusterOptions& options,
                    const std::function<void(sim::Cluster&)>& prepare)
-      : run_(options, has_too_many_liars(options), prepare), world_(run_.world()) {
+      : is_judged_at_end_(has_too_many_liars(options) && !options.always_checks_properties),
+        run_(options, is_judged_at_end_, prepare),
+        world_(run_.world()) {
     const auto is_timed = [](const Step& step) { return step.when.kind == Trigger::Kind::at_ms; };
     if (scenario.slots == 0 && std::ranges::all_of(scenario.steps, is_timed)) stride_ms_ = sim::Cluster::kTickMs;
     world_.set_rules(scenario.rules);
-    if (options.engine == sim::Engines::raft && !options.any_first_leader) world_.campaign(0);
+    for (std::uint32_t place = 0; place < world_.places(); ++place) campaign_if_first(place);
   }
 
   std::uint64_t now_ms() const override { return world_.now_ms(); }
   bool advance(std::uint64_t until_ms) override { return run_.advance(std::min(until_ms, now_ms() + stride_ms_)); }
   SequenceNumber executed() override {
-    for_each_witness([&](std::uint32_t id) { executed_ = std::max(executed_, world_.replica(id).executed()); });
+    for_each_correct_replica([&](std::uint32_t id) { executed_ = std::max(executed_, world_.replica(id).executed()); });
     return executed_;
   }
   ViewNumber view() override {
-    for_each_witness([&](std::uint32_t id) { view_ = std::max(view_, world_.status(id).view); });
+    for_each_correct_replica([&](std::uint32_t id) { view_ = std::max(view_, world_.status(id).view); });
     return view_;
   }
 
-  void submit(ClientId client, const booking::Command& command) override {
+  std::size_t submit(ClientId client, const booking::Command& command) override {
     const auto sample = world_.options().own_service.sample_command;
-    if (sample != nullptr) world_.submit_text(client.value, sample(0));
-    else world_.submit(client.value, command);
+    if (sample != nullptr) return world_.submit_text(client.value, sample(0));
+    return bookings_.emplace_back(world_.submit(client.value, command));
+  }
+  std::optional<Answer> answer_to(std::size_t submission) override {
+    const sim::Cluster::Submission& sent = world_.submission(submission);
+    if (sent.results.empty()) return std::nullopt;
+    return Answer{sent.client, sent.command, sent.sequence, sent.results[0]};
   }
   std::size_t unanswered() override { return world_.open_submissions(); }
   void apply(const Step& step) override {
-    if (!std::holds_alternative<Book>(step.action)) has_recovered_ = std::holds_alternative<Recover>(step.action);
+    if (!is_book(step)) has_recovered_ = std::holds_alternative<Recover>(step.action);
     std::visit([this](const auto& action) { carry_out(action); }, step.action);
   }
   std::vector<std::uint64_t> end_rules() override { return world_.end_rules(); }
@@ -75,7 +74,7 @@ class SimulatedTestbed final : public Testbed {
     }
     const std::optional<std::string> missing = run_.await_answers();
     if (!run_.violation()) return missing;
-    return concerns_liveness(*run_.violation()) ? run_.violation()->detail : "the run ended at the violation";
+    return concerns_liveness(*run_.violation()) ? run_.violation()->detail : std::string(kEndedAtViolation);
   }
 
   audit::Report audit() override {
@@ -84,10 +83,20 @@ class SimulatedTestbed final : public Testbed {
     return run_.audit();
   }
 
-  std::optional<Violation> violation() override {
+  std::optional<Violation> violation(const audit::Report& report) override {
     if (const auto& found = run_.violation()) return {{found->property, found->detail, !concerns_liveness(*found)}};
-    if (const auto& seen = run_.oracles().violation()) return {{seen->property, seen->detail, false}};
+    if (!is_judged_at_end_) return std::nullopt;
+    if (const auto answer = answer_without_log()) return {{std::string(kAnswerWithoutLog), *answer}};
+    // No liar can cause a false alarm of this oracle, because it compares only correct replicas.
+    if (!report.violated() && run_.oracles().violated_properties().contains("agreement"))
+      return {{"agreement", "correct replicas decided or executed a slot in different ways"}};
     return std::nullopt;
+  }
+
+  // Even too many liars must not mislead the audit.
+  std::vector<std::string> failures() override {
+    if (!is_judged_at_end_ || !run_.violation() || run_.violation()->property != "proofs") return {};
+    return {"the audit is wrong: " + run_.violation()->detail};
   }
 
   sim::Outcome outcome() const {
@@ -101,8 +110,29 @@ class SimulatedTestbed final : public Testbed {
     return violation.property == "liveness" || violation.property == "starvation";
   }
 
-  // Visits the correct replicas that are up. If no replica is correct, the liars will do.
-  void for_each_witness(const std::function<void(std::uint32_t)>& visit) const {
+  std::optional<std::string> answer_without_log() {
+    const audit::AuditedGroup group = sim::audited_group(world_);
+    LoggedResults logged;
+    for (std::uint32_t host = 0; host < world_.options().hosts(); ++host) {
+      if (const auto store = Store::open_any(world_.disk(host))) logged.add(*store, group);
+    }
+    std::vector<Answer> answers;
+    for (const std::size_t submission : bookings_) {
+      if (auto answer = answer_to(submission)) answers.push_back(std::move(*answer));
+    }
+    return logged.answer_without_log(answers);
+  }
+
+  // Under Raft, each process that replica 0 has at the start campaigns, as real processes do.
+  void campaign_if_first(std::uint32_t place) {
+    const sim::ClusterOptions& options = world_.options();
+    if (options.engine == sim::Engines::raft && !options.any_first_leader && world_.now_ms() == 0 &&
+        world_.id_at(place) == ReplicaId(0) && world_.is_up(place))
+      world_.campaign(place);
+  }
+
+  // Visits the correct replicas that are up. If no replica is correct, it visits the Byzantine ones.
+  void for_each_correct_replica(const std::function<void(std::uint32_t)>& visit) const {
     const std::uint32_t hosts = world_.options().hosts();
     const bool all_lie = world_.options().byzantine.size() == hosts;
     for (std::uint32_t id = 0; id < hosts; ++id) {
@@ -120,18 +150,17 @@ class SimulatedTestbed final : public Testbed {
     std::vector<std::uint32_t> sides;
     for (std::uint32_t place = 0; place < world_.places(); ++place) {
       const ReplicaId id = world_.id_at(place);
-      std::vector<std::uint32_t> named_in;
-      for (std::uint32_t group = 0; group < step.groups.size(); ++group) {
-        if (std::ranges::count(step.groups[group], id) > 0) named_in.push_back(group);
-      }
-      if (named_in.empty()) sides.push_back(static_cast<std::uint32_t>(step.groups.size()) + place);
-      else sides.push_back(place == id.value ? named_in.front() : named_in.back());
+      sides.push_back(step.side_of(id, place != id.value));
     }
     world_.set_sides(sides);
   }
   void carry_out(const Heal&) { world_.apply({now_ms(), sim::FaultKind::heal}); }
-  void carry_out(const SetStrategy& step) { world_.set_strategy(step.replica.value, strategy_text(step)); }
-  void carry_out(const Twin& step) { world_.start_twin(step.replica.value); }
+  void carry_out(const SetStrategy& step) { world_.set_strategy(step.replica.value, step.text()); }
+  void carry_out(const Twin& step) {
+    const std::uint32_t place = world_.places();
+    world_.start_twin(step.replica.value);
+    if (place < world_.places()) campaign_if_first(place);
+  }
   void carry_out(const Book& step) { world_.submit_text(step.client.value, step.text); }
   void carry_out(const Recover&) { run_.end_faults(); }
   void carry_out(sim::FaultEvent fault) {
@@ -139,9 +168,11 @@ class SimulatedTestbed final : public Testbed {
     world_.apply(fault);
   }
 
+  const bool is_judged_at_end_;
   sim::Run run_;
   sim::Cluster& world_;
-  std::uint64_t stride_ms_ = 1;  // longer if nothing waits for a slot or a view
+  std::vector<std::size_t> bookings_;  // the submissions that are booking commands
+  std::uint64_t stride_ms_ = 1;        // longer if nothing waits for a slot or a view
   SequenceNumber executed_;
   ViewNumber view_;
   bool has_recovered_ = false;  // no fault has followed the last Recover
@@ -149,6 +180,13 @@ class SimulatedTestbed final : public Testbed {
 };
 
 }  // namespace
+
+bool has_too_many_liars(const sim::ClusterOptions& options) {
+  std::uint32_t liars = 0;
+  for (std::uint32_t id = 0; id < options.replicas; ++id)
+    liars += options.byzantine.contains(id) || options.twins.contains(id) || options.search_adversary == id;
+  return liars > (options.engine == sim::Engines::raft ? 0 : Quorums::byzantine(options.replicas).f);
+}
 
 Simulation simulate(const Scenario& scenario, const std::function<void(sim::Cluster&)>& prepare,
                     const std::function<void(const std::string&)>& progress) {

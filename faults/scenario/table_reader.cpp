@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <cctype>
-#include <charconv>
 
 #include "core/spelling.hpp"
 
@@ -30,13 +29,6 @@ bool has_word(const std::vector<std::string>& words, std::string_view word) {
 }
 
 }  // namespace
-
-std::optional<std::uint64_t> whole_number(std::string_view text) {
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
-  return number;
-}
 
 std::string suggestion(const std::string& word, const std::vector<std::string>& known) {
   if (const auto meant = nearest(word, known)) return fmt::format("did you mean '{}'?", *meant);

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "breakwater/types.hpp"
+#include "core/whole_number.hpp"
 
 namespace breakwater::scenario {
 
@@ -64,8 +65,6 @@ class TableReader {
   std::vector<std::string> keys_, synonyms_;
 };
 
-// Decimal digits and nothing else.
-std::optional<std::uint64_t> whole_number(std::string_view text);
 // "did you mean 'X'?" if one of `known` is close to `word`, otherwise "use one of A, B, C".
 std::string suggestion(const std::string& word, const std::vector<std::string>& known);
 

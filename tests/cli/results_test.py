@@ -176,7 +176,7 @@ class Results(ClusterTest):
         self.assertEqual([(c["engine"], c["leader_region"], c["lower_bound_us"] / 1000) for c in cases], bounds_ms)
         for measured in cases:
             for window in measured["windows"]:
-                if window["valid"]:
+                if window["p50_us"] > 0 and "the leader changed" not in (window["invalid_reason"] or ""):
                     self.assertGreaterEqual(window["p50_us"], measured["lower_bound_us"], measured)
 
     def bench_regions(self, *words):

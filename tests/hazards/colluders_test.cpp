@@ -85,16 +85,10 @@ BOOST_AUTO_TEST_CASE(hazard_20_two_colluders_sell_a_suite_twice_and_are_named) {
 // The halves meet again. A replica whose state differs from the certified state adopts the certified one. It keeps the
 // certificates of its own decisions, so the proof survives.
 BOOST_AUTO_TEST_CASE(hazard_20_the_proof_outlives_the_meeting_of_the_halves) {
-  // A state is certified only if both liars follow the same branch. That depends on the digests of the batches.
-  std::unique_ptr<Fixture> world;
-  sim::ClusterOptions options = group_of(4, colluding({0, 1}));
-  do {
-    BOOST_REQUIRE(options.seed < 30u);
-    world = std::make_unique<Fixture>(options);
-    race_for_a_suite(*world);
-    ++options.seed;
-  } while (world->replica(0).state_digest() != world->replica(1).state_digest() || world->double_sale().empty());
-  Fixture& fixture = *world;
+  Fixture fixture(group_of(4, colluding({0, 1})));
+  race_for_a_suite(fixture);
+  // A state is certified only if both liars follow the same branch.
+  BOOST_REQUIRE(fixture.replica(0).state_digest() == fixture.replica(1).state_digest());
   BOOST_REQUIRE(fixture.double_sale().find("sold 2 times") != std::string::npos);
   fixture.clear_rule();
   const auto has_given_up = [&] {

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""From a seed to a lesson: for each mutant below, finds a seed that fails, saves it as a scenario, and shrinks that.
+"""For each mutant below, finds a seed that fails, saves it as a scenario, and shrinks that scenario.
 
     tests/mutants/shrink.py BUILD_DIR [MUTANT]...
 

@@ -136,7 +136,8 @@ class InBrowser(DashboardTest):
         self.assertEqual([url for url in self.browser.addresses_called() if not url.startswith(own)], [])
 
     def test_a_viewer_starts_an_attack_and_sees_the_proof(self):
-        self.start("--fault-injection")
+        # The liar waits a quarter of this timeout for the second buyer. The proof changes the view without a timeout.
+        self.start("--fault-injection", settings={"view_change_timeout_ms": 12000})
         self.start_dashboard()
         self.browser.open(self.dashboard)
         self.see("#headline", "^All 4 replicas are up, and replica 0 leads. No suite was sold twice.$")
@@ -155,6 +156,7 @@ class InBrowser(DashboardTest):
         self.see("#evidence .said", r"^Booking (\d+) asks for suite (\S+) first Booking (?!\1)\d+ asks for suite \2 first$")
         self.see("#diagram", "pre-prepare B.*A lie, by strategy equivocate")
         self.see("#diagram .mark", "has proof against 0")
+        self.see("#diagram", r"Executed by replicas [^:]*: S-\d+ → \d+")
         self.see("[role=log]", "reports proof that replica 0 lied")
         self.see("#sold-beside .big", "^[1-9]")
         self.see("#sold-here .big", "^0$")
@@ -299,6 +301,9 @@ class InBrowser(DashboardTest):
         self.see("#headline", "^Not safe. Suite S12 was sold twice.")
         self.see("#diagram .quorum title", "^The quorum for [AB]: 0, 1 and [23] The quorum for [AB]: 0, 1 and [23]$")
         self.see("#diagram .broken", "overlap in replicas 0 and 1. Signatures convict replicas 0 and 1")
+        self.see("#diagram .arrow", "Replica 0 to replica 1: pre-prepare B.*?to its accomplice")
+        lies = {arrow.split(":")[0] for arrow in self.browser.texts("#diagram .arrow") if "A lie" in arrow}
+        self.assertEqual(lies, {"Replica 0 to replica 3", "Replica 1 to replica 3"})
         self.assertEqual(self.browser.complaints(), [])
 
     def test_an_exported_log_proves_the_lie_and_false_evidence_convicts_nobody(self):

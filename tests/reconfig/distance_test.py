@@ -58,11 +58,15 @@ class Distance(ClusterTest):
         trace = self.tmp / "trace.csv"
         trace.write_text("date,action,voyage,class,booking\n" + "".join(f"2030-01-01,reserve,T,A,t{n}\n" for n in range(2000)))
 
-        def checks_once():
-            self.ask("replay", trace, "--desks", 4, "--outstanding", 16)
+        def totals():
             counters = [replica["counters"] for replica in self.replicas().values()]
-            of_requests = sum(each["verifications_done"] for each in counters) - 16 * counters[0]["slots"]
-            return of_requests / counters[0]["requests"] < 3  # without request authenticators, it is 4
+            return sum(each["verifications_done"] for each in counters) - 16 * counters[0]["slots"], counters[0]["requests"]
+
+        def checks_once():
+            checks_before, requests_before = totals()
+            self.ask("replay", trace, "--desks", 4, "--outstanding", 16)
+            checks, requests = totals()
+            return (checks - checks_before) / (requests - requests_before) < 3  # without request authenticators, it is 4
 
         # On a starved machine the authenticators come too late, so more requests may follow.
         self.assertTrue(any(checks_once() for _ in range(4)))

@@ -2,6 +2,7 @@
 import json
 import os
 import pathlib
+import re
 import shutil
 import signal
 import subprocess
@@ -58,8 +59,13 @@ class ClusterTest(unittest.TestCase):
     def change(self, *words, **more):
         return self.ask("group", "change", *words, **more)
 
-    def start(self, *init, start=()):
+    def start(self, *init, start=(), settings=None):
         self.run_words("init", "--desks", 4, *init)
+        file = self.dir / "cluster.toml"
+        for key, value in (settings or {}).items():
+            text, count = re.subn(rf"(?m)^{key} = \d+", f"{key} = {value}", file.read_text())
+            self.assertEqual(count, 1, key)
+            file.write_text(text)
         self.run_words("start", "--detach", *start)
         self.run_words("book", "--as", "operator", "open", "--voyage", "V", "--class", "C", "--suites", 5000)
 

@@ -4,11 +4,12 @@ import os
 import pathlib
 import signal
 import subprocess
+import sys
 import tempfile
-import time
 import unittest
 
-PROGRAM = os.environ.get("BREAKWATER_PROGRAM", pathlib.Path(__file__).resolve().parents[2] / "build/release/breakwater")
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "reconfig"))
+from rig import PROGRAM, wait_until  # noqa: E402
 
 # Each rule can fire in only one of the two processes of replica 3. Without replica 2, no slot is decided without them.
 ACROSS_A_RESTART = """
@@ -24,18 +25,18 @@ engine = "raft"
 byzantine = [0]
 slots = 4
 step = [{at_slot = 0, action = "strategy", replica = 0, name = "lie-to-clients"}]
+simulator = {election_timeout_ticks = 500}  # the liar keeps leading if the machine stalls
+"""
+WAITS_FOR_A_NEW_TERM = """
+engine = "raft"
+replicas = 5
+slots = 0
+step = [{action = "book"}, {at_slot = 1, action = "crash", replica = 4}, {action = "heal"}, {at_term = 2, action = "heal"}]
 """
 NEVER_ENDS = """
 byzantine = [3]
 step = [{at_slot = 0, action = "twin", replica = 3}, {at_ms = 600000, action = "heal"}]
 """
-
-
-def wait_until(condition):
-    deadline = time.monotonic() + 120
-    while not condition():
-        assert time.monotonic() < deadline, "the condition did not come true"
-        time.sleep(0.02)
 
 
 class LiveTestbed(unittest.TestCase):
@@ -80,17 +81,30 @@ class LiveTestbed(unittest.TestCase):
             self.assertEqual(done.returncode, 0, done)
 
     def test_an_answer_that_no_log_has_is_reported(self):
-        self.assertEqual(self.play(FALSE_ANSWERS)["violation"]["property"], "answer_without_log")
+        verdict = self.play(FALSE_ANSWERS)
+        self.assertEqual((verdict["safe"], verdict["violation"]["property"]), (False, "answer_without_log"))
+
+    def test_an_exit_and_damage_that_no_step_caused_are_reported(self):
+        process = self.begin(WAITS_FOR_A_NEW_TERM)
+        next(line for line in process.stderr if "heals" in line)
+        cluster, = self.temporary.glob("*/cluster")
+        store = cluster / "replica-4/store/data.mdb"
+        store.write_bytes(bytes(store.stat().st_size))
+        os.kill(int((cluster / "replica-0/pid").read_text().split()[0]), signal.SIGKILL)
+        verdict = json.loads(process.communicate()[0])
+        self.assertEqual((process.returncode, verdict["safe"], verdict["violation"]["property"]), (1, False, "stores"))
+        self.assertRegex(verdict["differences"][0], "^replica 0 ended by itself; its log ends with: .")
+        self.assertEqual(verdict["steps"][0]["answer"], "refused: unknown_voyage")
 
     def test_no_replica_outlives_the_command(self):
         for number, code in ((signal.SIGINT, 3), (signal.SIGKILL, -signal.SIGKILL)):
             process = self.begin(NEVER_ENDS)
-            wait_until(lambda: list(self.temporary.glob("*/cluster/twins/replica-3/pid")))
+            wait_until(lambda: list(self.temporary.glob("*/cluster/twins/replica-3/pid")), "the twin runs")
             process.send_signal(number)
             self.assertEqual(process.wait(), code)
             if number == signal.SIGINT:
                 self.assertEqual((self.replicas(), list(self.temporary.iterdir())), ([], []))
-            wait_until(lambda: not self.replicas())
+            wait_until(lambda: not self.replicas(), "no replica runs")
 
 
 if __name__ == "__main__":

@@ -86,6 +86,11 @@ BAD_WHEN_LIVE = [
     ("[simulator]\ndrop_percent = 5", 2, "only the simulator"),
 ]
 
+BOOKS = """slots = 2
+step = [{action = "heal"}, {at_slot = 2, action = "book", suite = "S1"}, {action = "book", suite = "S99"},
+        {after_ms = 500, action = "crash", replica = [2, 3]}, {action = "book", suite = "S2"}]
+"""
+
 
 def play(text, *flags):
     with tempfile.TemporaryDirectory() as folder:
@@ -94,15 +99,20 @@ def play(text, *flags):
                               capture_output=True, text=True, timeout=600)
 
 
+def judge(text, *keys):
+    verdict = json.loads(play(text, "--json").stdout)
+    return [verdict[key] for key in keys]
+
+
 class ScenarioTest(unittest.TestCase):
     def assert_as_expected(self, done):
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         self.assertTrue(json.loads(done.stdout)["as_expected"])
 
-    def play_live(self, files):
+    def play_live(self, files, more=""):
         for file in files:
             with self.subTest(file.name):
-                self.assert_as_expected(play(file.read_text(encoding="utf-8"), "--live", "--json"))
+                self.assert_as_expected(play(file.read_text(encoding="utf-8") + more, "--live", "--json"))
 
 
 class Simulated(ScenarioTest):
@@ -130,6 +140,56 @@ class Simulated(ScenarioTest):
             with self.subTest(expectation):
                 self.assertEqual(play("slots = 3\n[expect]\n" + expectation).returncode, 1)
 
+    def test_too_many_liars_are_judged_by_what_happened(self):
+        for group, liars in (("engine = 'raft'\nbyzantine = [0]\n", "0"), ("byzantine = [0, 1]\n", "[0, 1]")):
+            with self.subTest(group):
+                self.assertEqual(judge(group, "safe", "violation"), [True, None])
+                lies = group + f"step = [{{action = 'strategy', replica = {liars}, name = 'lie-to-clients'}}]"
+                safe, violation = judge(lies, "safe", "violation")
+                self.assertEqual((safe, violation["property"]), (False, "answer_without_log"))
+
+    def test_a_fork_counts_although_its_stores_are_gone(self):
+        attack = ATTACKS[0].with_name("two_colluders.toml").read_text(encoding="utf-8")
+        wipes = "".join(f"{STEP}at_ms = 1000\naction = 'wipe-disk'\nreplica = {replica}\n" for replica in range(4))
+        safe, audit, violation = judge(attack + wipes, "safe", "audit", "violation")
+        self.assertEqual((safe, audit, violation["property"]), (False, "indeterminate", "agreement"))
+
+    def test_a_verdict_says_what_the_audit_could_not_check(self):
+        out = play("slots = 4\nstep = [{at_slot = 2, action = 'wipe-disk', replica = 3}]").stdout
+        self.assertIn("\nsafe as far as the audit could check: replica 3 has no store", out)
+
+    def test_both_twins_of_the_first_raft_leader_campaign(self):
+        for first in ("", "{action = 'heal'}, "):
+            twins = f"step = [{first}{{action = 'twin', replica = 0}}, {{action = 'partition', groups = [[0, 1], [0, 2]]}}]"
+            self.assertEqual(judge("engine = 'raft'\nslots = 8\n" + LIAR + twins, "audit", "view"), ["violated", 1])
+
+    def test_a_batch_without_requests_can_be_stored(self):
+        empties = LIAR + "slots = 4\nrule = [{action = 'mutate', field = 'requests', value = 0, slot = 2}]\n"
+        for engine in ("pbft", "raft"):
+            text = f"engine = '{engine}'\n{empties}[simulator]\nalways_checks_properties = true"
+            self.assertNotIn("does not decode", play(text).stdout)
+            self.assertEqual(judge(text, "as_expected"), [True])
+
+    def test_a_book_step_shows_its_answer(self):
+        self.assertEqual([step.get("answer") for step in judge(BOOKS, "steps")[0]],
+                         [None, "accepted", "refused: unknown_suite", None, None, "no answer"])
+        self.assertRegex(play(BOOKS).stdout, r"step 1: at the start, the network heals\n(.*\n).*S99.*\(refused: unknown_suite\)\n")
+
+    def test_a_run_that_ends_at_a_violation_does_not_judge_liveness(self):
+        out = play("simulator = {weakened_quorum = 2}\nstep = [{action = 'partition', groups = [[0, 1], [2, 3]]}]").stdout
+        self.assertIn("\nliveness was not judged", out)
+        self.assertNotIn("NOT LIVE", out)
+
+    def test_a_raft_scenario_speaks_of_terms(self):
+        out = play("engine = 'raft'\nslots = 3\nrule = [{view = 1, action = 'duplicate'}]\n"
+                   "step = [{at_view = 1, action = 'heal'}]").stdout
+        self.assertEqual((out.count("in term 1"), out.count("view")), (3, 0), out)
+
+    def test_a_report_is_not_written_to_an_svg_file(self):
+        done = play("slots = 3", "--report", "a.svg")
+        self.assertEqual((done.returncode, done.stdout), (2, ""))
+        self.assertRegex(done.stderr, r"\A.*Save as SVG.*\n\Z")
+
     def test_a_mistake_gets_one_line_with_file_line_and_fix(self):
         for flags, table in (([], BAD_FILES), (["--live"], BAD_WHEN_LIVE)):
             for text, line, part in table:
@@ -142,7 +202,8 @@ class Simulated(ScenarioTest):
 
 class Live(ScenarioTest):
     def test_some_attacks_on_real_processes(self):
-        self.play_live(ATTACKS[0].with_name(name + ".toml") for name in QUICK_LIVE)
+        # A Raft leader must stay in office if the machine stalls it for a second. PBFT waits 2 s anyway.
+        self.play_live((ATTACKS[0].with_name(name + ".toml") for name in QUICK_LIVE), "[simulator]\nelection_timeout_ticks = 500\n")
 
 
 class AllLive(ScenarioTest):

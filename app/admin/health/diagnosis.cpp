@@ -6,8 +6,8 @@
 
 #include "app/admin/health/disputes.hpp"
 #include "app/admin/process/hosts.hpp"
+#include "core/named_replicas.hpp"
 #include "core/plural.hpp"
-#include "sdk/config/named_replicas.hpp"
 
 namespace breakwater {
 

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 
 #include "app/admin/init.hpp"
 #include "app/admin/process/hosts.hpp"
@@ -11,6 +10,7 @@
 #include "app/admin/reconfig/operator_session.hpp"
 #include "app/admin/stores/proof_file.hpp"
 #include "app/node/os/process_table.hpp"
+#include "core/whole_number.hpp"
 #include "crypto/digest.hpp"
 #include "sdk/config/host_name.hpp"
 #include "sdk/config/key_files.hpp"
@@ -18,12 +18,6 @@
 namespace breakwater {
 
 namespace {
-
-std::optional<std::uint64_t> whole_number(std::string_view text) {
-  std::uint64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  return error == std::errc{} && end == text.data() + text.size() ? std::optional(value) : std::nullopt;
-}
 
 class DraftBuilder {
  public:

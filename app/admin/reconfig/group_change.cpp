@@ -13,6 +13,7 @@
 #include "app/admin/reconfig/key_request.hpp"
 #include "app/admin/reconfig/resume_file.hpp"
 #include "app/admin/reconfig/timeouts.hpp"
+#include "core/named_replicas.hpp"
 #include "replica/reconfig/proof_of_possession.hpp"
 #include "sdk/config/key_files.hpp"
 
@@ -89,10 +90,6 @@ bool is_needed_again(const OperatorSession& session, const ChangeOptions& option
   return resume_file.age() > kResumeFileMaxAge || session.chain().after(draft.ends).size() > 1;
 }
 
-std::string replicas(const std::set<ReplicaId>& ids) {
-  return (ids.size() == 1 ? "replica " : "replicas ") + listed(ids);
-}
-
 // Asks the members for their next keys, and decides who is absent, who leads and which rules run.
 class Planner {
  public:
@@ -122,7 +119,7 @@ class Planner {
       throw refused(
           fmt::format("the next configuration would lack {}, and it may lack {}; start them, or name them with "
                       "--replace or --remove. Nothing was changed",
-                      replicas(plan_.absent), f));
+                      named_replicas(plan_.absent), f));
     }
     choose_first(status);
     return plan_;
@@ -166,7 +163,7 @@ class Planner {
       const Member* const present = cluster_.config.member(id);
       if (present == nullptr || !has_local_data_dir(cluster_, *present) || !reports_.contains(id)) continue;
       if (!is_local(draft_.next.member(id)->host)) {
-        throw refused(replicas({id}) +
+        throw refused(named_replicas({id}) +
                       " works, and would have to stop before the change; run 'breakwater group request' on its new "
                       "host, and use --request");
       }
@@ -177,7 +174,7 @@ class Planner {
       throw refused(
           fmt::format("{} works, and the group may need its vote; 'breakwater group change --rotate {}' gives it new "
                       "keys. If its store must go, stop it first. Nothing was changed",
-                      replicas({id}), id.value));
+                      named_replicas({id}), id.value));
     }
   }
 
@@ -210,7 +207,7 @@ class Planner {
     throw GroupCommandError(GroupCommandError::Reason::no_quorum,
                             fmt::format("a change needs {} replicas that vote, and it cannot count on {}; see "
                                         "'breakwater status'. Nothing was changed",
-                                        quorums.quorum, replicas(missing)));
+                                        quorums.quorum, named_replicas(missing)));
   }
 
   // A liar may offer keys that it has used before, or shares with another liar. The group would refuse the whole plan
@@ -292,7 +289,7 @@ class Planner {
                                                    : "; if there is a newer program, start or upgrade ";
       throw refused(fmt::format("the group runs rules {}, and too few programs know later ones{}. Nothing was changed",
                                 plan_.next.rules,
-                                behind.empty() ? "" : fmt::format("{}{} first", fix, replicas(behind))));
+                                behind.empty() ? "" : fmt::format("{}{} first", fix, named_replicas(behind))));
     }
     plan_.next.rules = rules;
     plan_.absent.merge(behind);
@@ -302,7 +299,7 @@ class Planner {
   void choose_first(const GroupStatus& status) {
     if (options_.lead) {
       if (plan_.absent.contains(plan_.next.first))
-        throw refused(replicas({plan_.next.first}) + " is absent, so it cannot lead");
+        throw refused(named_replicas({plan_.next.first}) + " is absent, so it cannot lead");
       return;
     }
     const std::set<ReplicaId> proven_faulty = status.proven_faulty(cluster_.quorums());

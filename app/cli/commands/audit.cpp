@@ -12,18 +12,13 @@
 #include "app/admin/stores/isolated_read.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/output.hpp"
+#include "app/events/event.hpp"
 #include "core/plural.hpp"
 #include "core/printable.hpp"
 
 namespace breakwater::cli {
 
 namespace {
-
-Json ids_json(const std::set<ReplicaId>& replicas) {
-  Json ids = Json::array();
-  for (const ReplicaId id : replicas) ids.push_back(id.value);
-  return ids;
-}
 
 const Configuration& latest_of(const audit::Report& report) { return report.chain->latest().configuration; }
 
@@ -51,13 +46,13 @@ Json conflicts_json(const audit::Report& report) {
     Json digests = Json::array(), replicas = Json::array();
     for (const auto& [digest, holders] : conflict.replicas) {
       digests.push_back(to_hex(digest.view()));
-      replicas.push_back(ids_json(holders));
+      replicas.push_back(events::numbers_of(holders));
     }
     conflicts.push_back({{"sequence", conflict.sequence.value},
                          {"configuration", audited_chain(report).of_slot(conflict.sequence).configuration.number},
                          {"digests", std::move(digests)},
                          {"replicas", std::move(replicas)},
-                         {"guilty", ids_json(conflict.guilty)}});
+                         {"guilty", events::numbers_of(conflict.guilty)}});
   }
   return conflicts;
 }
@@ -166,14 +161,14 @@ Json report_json(const audit::Report& report, const std::vector<EvidenceFile>& f
             {"unchecked", report.signatures.requests_unchecked}}},
           {"evidence", std::move(evidence)},
           {"evidence_rejected", report.signatures.evidence_rejected},
-          {"accused", ids_json(report.accused)},
-          {"accused_before", ids_json(report.accused_before)},
+          {"accused", events::numbers_of(report.accused)},
+          {"accused_before", events::numbers_of(report.accused_before)},
           {"accused_under_replaced_keys", std::move(replaced)},
           {"accountability", accountability_json(report)},
           {"state_digests_equal", !report.states_differ_at},
           {"common_checkpoint", report.common_checkpoint ? Json(report.common_checkpoint->value) : Json(nullptr)},
           {"damage", std::move(damage)},
-          {"missing_stores", ids_json(report.missing)},
+          {"missing_stores", events::numbers_of(report.missing)},
           {"given_up_stores", report.abandoned},
           {"given_up_at", report.abandoned_at ? Json(report.abandoned_at->value) : Json(nullptr)},
           {"former_damage", report.former_damage}};

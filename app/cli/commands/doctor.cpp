@@ -12,7 +12,7 @@
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/status_output.hpp"
 #include "breakwater/version.hpp"
-#include "sdk/config/named_replicas.hpp"
+#include "core/named_replicas.hpp"
 
 namespace breakwater::cli {
 

@@ -10,7 +10,7 @@
 #include "app/cli/output/output.hpp"
 #include "app/cli/region_options.hpp"
 #include "bench/live/region_links.hpp"
-#include "sdk/config/named_replicas.hpp"
+#include "core/named_replicas.hpp"
 
 namespace breakwater::cli {
 

@@ -8,9 +8,11 @@
 #include "app/admin/process/live_group.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/scenario_output.hpp"
+#include "app/cli/output/whole_file.hpp"
 #include "app/scenario/live_testbed.hpp"
 #include "app/scenario/report.hpp"
 #include "app/scenario/sim_tracer.hpp"
+#include "core/named_replicas.hpp"
 #include "core/plural.hpp"
 #include "faults/scenario/simulate.hpp"
 
@@ -50,9 +52,9 @@ void print_scenario_heading(const scenario::Scenario& played, const ScenarioArgu
   std::cout << fmt::format("  {} {}; Byzantine: {}\n",
                            plural(o.replicas, o.engine == sim::Engines::raft ? "Raft replica" : "PBFT replica"),
                            a.live ? "as real processes" : fmt::format("in the simulator, seed {}", o.seed),
-                           scenario::name_replicas(played.byzantine));
+                           named_replicas(played.byzantine));
   if (!a.live) {
-    for (const std::string& line : scenario::describe_world(played)) std::cout << "  " << line << "\n";
+    for (const std::string& line : scenario::describe_options(played)) std::cout << "  " << line << "\n";
   }
   std::cout.flush();
 }
@@ -75,6 +77,9 @@ int run_scenario(const GlobalOptions& options, const ScenarioArguments& a) {
   const bool has_report = !a.report.empty();
   if (std::error_code missing; std::filesystem::equivalent(a.file, a.report, missing))
     throw UserError("--report would overwrite the scenario; name another file, such as report.html");
+  if (std::filesystem::path(a.report).extension() == ".svg")
+    throw UserError(
+        "--report writes an HTML page; name a file such as report.html, open it, and press \"Save as SVG\"");
   if (has_report) write_whole_file(a.report, "");  // a wrong path must not cost a whole run
   if (!options.json) print_scenario_heading(played, a);
   scenario::LiveRun run;
@@ -151,7 +156,7 @@ void add_scenario_command(Subcommand app, const GlobalOptions& options) {
   Subcommand shrink = command.add_subcommand("shrink", "rewrite a file that fails, so that it has only what it needs");
   for (const Subcommand& each : {run, shrink}) {
     each.add_option("file", a->file, "the scenario (docs/scenarios.md)").required();
-    each.add_option("--seed", a->seed, "the simulator's seed, instead of the file's").range(0, 9e18);
+    each.add_option("--seed", a->seed, "the simulator's seed, instead of the file's");
   }
   run.add_flag("--live", a->live, "play it on real processes instead");
   run.add_option("--report", a->report, "write an HTML page with the message diagrams to this file")

@@ -8,8 +8,8 @@
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/output.hpp"
 #include "app/node/os/process_table.hpp"
+#include "core/named_replicas.hpp"
 #include "core/plural.hpp"
-#include "sdk/config/named_replicas.hpp"
 
 namespace breakwater::cli {
 

@@ -28,6 +28,7 @@ void print_load_summary(const LoadTotals& totals, double seconds, bool json, con
                     {"accepted", totals.accepted},
                     {"refused", totals.refused},
                     {"unknown", totals.unknown},
+                    {"not_sent", totals.not_sent},
                     {"seconds", seconds},
                     {"throughput_per_s", rate},
                     {"latency_us",
@@ -35,7 +36,7 @@ void print_load_summary(const LoadTotals& totals, double seconds, bool json, con
                       {"p95", latency.percentile(0.95)},
                       {"p99", latency.percentile(0.99)},
                       {"max", latency.max()}}}};
-    if (!left_behind.empty()) summary.update({{"not_sent", totals.not_sent}, {"left_behind", left_behind}});
+    if (!left_behind.empty()) summary["left_behind"] = left_behind;
     return print_json(summary);
   }
   std::cout << fmt::format("{} in {:.1f} s: {:.1f} per second\n  accepted {}\n", plural(totals.commands, "command"),

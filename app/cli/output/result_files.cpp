@@ -5,6 +5,7 @@
 
 #include <fstream>
 
+#include "app/cli/output/whole_file.hpp"
 #include "bench/report/csv.hpp"
 #include "bench/report/report.hpp"
 #include "sdk/config/user_error.hpp"
@@ -24,13 +25,6 @@ void expect_result_file(std::string_view option, const std::filesystem::path& fi
   }
 }
 
-void write_result_file(std::string_view option, const std::string& file, const std::string& content) {
-  std::ofstream out(file);
-  out << content;
-  out.close();
-  if (!out) throw UserError(fmt::format("{} {}: cannot be written; free space on this disk", option, file));
-}
-
 }  // namespace
 
 void ResultFiles::check() const {
@@ -41,13 +35,13 @@ void ResultFiles::check() const {
 }
 
 void ResultFiles::write(const Json& result) const {
-  if (csv) write_result_file("--csv", *csv, bench::result_csv(result));
+  if (csv) write_whole_file(*csv, bench::result_csv(result));
   if (!report) return;
   const auto content = report->ends_with(".svg") ? bench::report_chart(result) : bench::report_page(result);
   if (!content)
     throw UserError(
         fmt::format("--report {}: nothing was measured, so there is no chart; name an .html file", *report));
-  write_result_file("--report", *report, *content);
+  write_whole_file(*report, *content);
 }
 
 void add_result_file_options(Subcommand command, ResultFiles& files) {

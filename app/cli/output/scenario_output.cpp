@@ -4,11 +4,12 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <cstring>
-#include <fstream>
 #include <iostream>
 
 #include "app/admin/progress.hpp"
+#include "app/cli/output/whole_file.hpp"
+#include "app/events/event.hpp"
+#include "core/named_replicas.hpp"
 #include "core/plural.hpp"
 #include "faults/scenario/file.hpp"
 #include "sdk/config/user_error.hpp"
@@ -18,12 +19,6 @@ namespace breakwater::cli {
 namespace {
 
 constexpr std::size_t kListedFindings = 3;
-
-Json replica_numbers(const std::set<ReplicaId>& ids) {
-  Json numbers = Json::array();
-  for (const ReplicaId id : ids) numbers.push_back(id.value);
-  return numbers;
-}
 
 std::string_view audit_word(const audit::Report& report) {
   if (report.violated()) return "violated";
@@ -37,20 +32,20 @@ void print_indented(std::string text) {
 }
 
 void print_rules_and_steps(const scenario::Scenario& scenario, const scenario::Verdict& verdict) {
-  constexpr std::ptrdiff_t kListedBooks = 20;
   for (std::size_t i = 0; i < scenario.rules.size(); ++i) {
     const std::uint64_t fired = verdict.fired[i];
-    std::cout << fmt::format("  rule {}: {} ({})\n", i + 1, scenario::describe(scenario.rules[i]),
+    std::cout << fmt::format("  rule {}: {} ({})\n", i + 1,
+                             scenario::describe(scenario.rules[i], scenario.options.engine),
                              fired == 0 ? "never fired" : "fired " + plural(fired, "time"));
   }
-  const auto is_book = [](const scenario::Step& step) { return std::holds_alternative<scenario::Book>(step.action); };
-  const std::ptrdiff_t books = std::ranges::count_if(scenario.steps, is_book);
+  const std::ptrdiff_t books = std::ranges::count_if(scenario.steps, scenario::is_book);
   for (std::size_t i = 0; i < scenario.steps.size(); ++i) {
-    if (books > kListedBooks && is_book(scenario.steps[i])) continue;
-    std::cout << fmt::format("  step {}: {}{}\n", i + 1, scenario::describe(scenario.steps[i]),
-                             i < verdict.steps_done ? "" : " (not reached)");
+    if (books > scenario::kListedBooks && scenario::is_book(scenario.steps[i])) continue;
+    std::string outcome = i < verdict.steps_done ? "" : " (not reached)";
+    if (verdict.answers.contains(i)) outcome = fmt::format(" ({})", verdict.answers.at(i));
+    std::cout << fmt::format("  step {}: {}{}\n", i + 1, scenario::describe_step(scenario, i), outcome);
   }
-  if (books > kListedBooks) std::cout << "  " << books << " more steps send commands\n";
+  if (books > scenario::kListedBooks) std::cout << "  " << books << " more steps send commands\n";
   if (verdict.stalled_at) std::cout << "  the load stalled after slot " << verdict.stalled_at->value << "\n";
 }
 
@@ -58,7 +53,7 @@ void print_audit_findings(const audit::Report& report) {
   for (std::size_t i = 0; i < std::min(kListedFindings, report.conflicts.size()); ++i) {
     std::vector<std::string> sides;
     for (const auto& [digest, holders] : report.conflicts[i].replicas)
-      sides.push_back(fmt::format("{} at {}", to_hex(digest.view()).substr(0, 6), scenario::name_replicas(holders)));
+      sides.push_back(fmt::format("{} at {}", to_hex(digest.view()).substr(0, 6), named_replicas(holders)));
     std::cout << fmt::format("  slot {} was decided in {} ways: {}\n", report.conflicts[i].sequence.value, sides.size(),
                              fmt::join(sides, "; "));
   }
@@ -73,20 +68,16 @@ void print_audit_findings(const audit::Report& report) {
     std::cout << "  and " << plural(report.double_sold.size() - kListedFindings, "more suite") << "\n";
   if (report.states_differ_at) std::cout << "  the states differ after slot " << report.states_differ_at->value << "\n";
   if (!report.call_violations.empty()) print_indented(report.call_violations.begin()->what);
-  if (!report.uncertainties.empty()) print_indented("the audit cannot rule out more: " + report.uncertainties.front());
 }
 
 void print_safety(const scenario::Verdict& verdict) {
   const auto& violation = verdict.violation;
-  if (verdict.safe) std::cout << "safe: the audit finds no slot decided twice, and no suite sold twice\n";
-  else if (verdict.audit.violated()) std::cout << "NOT SAFE: the audit finds a violation\n";
-  else std::cout << "NOT SAFE, although the stores do not show it\n";
+  const std::vector<std::string>& unchecked = verdict.audit.uncertainties;
+  if (!verdict.safe) std::cout << (verdict.audit.violated() ? "NOT SAFE: the audit finds a violation\n" : "NOT SAFE\n");
+  else if (unchecked.empty()) std::cout << "safe: the audit finds no slot decided twice, and no suite sold twice\n";
+  else std::cout << fmt::format("safe as far as the audit could check: {}\n", fmt::join(unchecked, "; "));
   print_audit_findings(verdict.audit);
-  if (violation && violation->is_unsafe) {
-    print_indented(fmt::format("{} is violated: {}", violation->property, violation->detail));
-  } else if (violation && verdict.safe && violation->detail != verdict.why_not_live) {
-    print_indented(fmt::format("no store shows that {} is violated: {}", violation->property, violation->detail));
-  }
+  if (violation && violation->is_unsafe) print_indented(fmt::format("{}: {}", violation->property, violation->detail));
 }
 
 }  // namespace
@@ -94,25 +85,29 @@ void print_safety(const scenario::Verdict& verdict) {
 Json verdict_json(const scenario::Scenario& scenario, const scenario::Verdict& verdict) {
   Json rules = Json::array(), steps = Json::array(), conflicts = Json::array(), violation;
   for (std::size_t i = 0; i < scenario.rules.size(); ++i)
-    rules.push_back({{"fired", verdict.fired[i]}, {"rule", scenario::describe(scenario.rules[i])}});
-  for (std::size_t i = 0; i < scenario.steps.size(); ++i)
-    steps.push_back({{"done", i < verdict.steps_done}, {"step", scenario::describe(scenario.steps[i])}});
+    rules.push_back(
+        {{"fired", verdict.fired[i]}, {"rule", scenario::describe(scenario.rules[i], scenario.options.engine)}});
+  for (std::size_t i = 0; i < scenario.steps.size(); ++i) {
+    steps.push_back({{"done", i < verdict.steps_done}, {"step", scenario::describe_step(scenario, i)}});
+    if (verdict.answers.contains(i)) steps.back()["answer"] = verdict.answers.at(i);
+  }
   for (const audit::Conflict& conflict : verdict.audit.conflicts) {
     Json sides = Json::array();
-    for (const auto& [digest, holders] : conflict.replicas) sides.push_back(replica_numbers(holders));
+    for (const auto& [digest, holders] : conflict.replicas) sides.push_back(events::numbers_of(holders));
     conflicts.push_back(
-        {{"sequence", conflict.sequence.value}, {"replicas", sides}, {"guilty", replica_numbers(conflict.guilty)}});
+        {{"sequence", conflict.sequence.value}, {"replicas", sides}, {"guilty", events::numbers_of(conflict.guilty)}});
   }
   if (verdict.violation) violation = {{"property", verdict.violation->property}, {"detail", verdict.violation->detail}};
   const std::vector<std::string> differences = scenario::differences(scenario, verdict);
   return {{"safe", verdict.safe},
           {"live", verdict.live},
-          {"convicted", replica_numbers(verdict.convicted)},
+          {"convicted", events::numbers_of(verdict.convicted)},
           {"rules", rules},
           {"as_expected", differences.empty()},
           {"differences", differences},
           {"steps", steps},
           {"audit", audit_word(verdict.audit)},
+          {"unchecked", verdict.audit.uncertainties},
           {"conflicts", conflicts},
           {"double_sold", sales_json(verdict.audit.double_sold)},
           {"violation", violation},
@@ -126,28 +121,23 @@ void print_scenario_verdict(const scenario::Scenario& scenario, const scenario::
   print_rules_and_steps(scenario, verdict);
   std::cout << "\n";
   print_safety(verdict);
-  const std::string reached =
-      fmt::format("slot {} in {} {}", verdict.executed.value,
-                  scenario.options.engine == sim::Engines::raft ? "term" : "view", verdict.view.value);
+  const std::string reached = fmt::format("slot {} in {} {}", verdict.executed.value,
+                                          scenario::view_or_term(scenario.options.engine), verdict.view.value);
   if (verdict.live) {
     std::cout << "live: every command was answered, and the group reached " << reached << "\n";
+  } else if (verdict.ended_at_violation()) {
+    std::cout << "liveness was not judged: the run ended at the violation, at " << reached << "\n";
   } else {
     std::cout << "NOT LIVE: the group got no further than " << reached << "\n";
     print_indented(verdict.why_not_live);
   }
-  std::cout << "convicted: " << scenario::name_replicas(verdict.convicted) << "\n\n";
+  std::cout << "convicted: " << named_replicas(verdict.convicted) << "\n\n";
   const std::vector<std::string> differences = scenario::differences(scenario, verdict);
   const scenario::Expectation& expect = scenario.expect;
   if (!differences.empty()) std::cout << "NOT AS EXPECTED\n";
   else if (expect.safe || expect.live || expect.convicted) std::cout << "as expected\n";
   else std::cout << "the file expects nothing; [expect] takes safe, live and convicted\n";
   for (const std::string& difference : differences) print_indented(difference);
-}
-
-void write_whole_file(const std::filesystem::path& file, std::string_view text) {
-  std::ofstream out(file, std::ios::binary);
-  out << text << std::flush;
-  if (!out) throw UserError(fmt::format("cannot write {}: {}; check that path", file.string(), std::strerror(errno)));
 }
 
 void write_scenario(const std::filesystem::path& file, const scenario::Scenario& scenario) {

@@ -14,8 +14,7 @@ Json verdict_json(const scenario::Scenario& scenario, const scenario::Verdict& v
 // Prints the rules and steps in words, the verdict, and what differs from the expectations.
 void print_scenario_verdict(const scenario::Scenario& scenario, const scenario::Verdict& verdict);
 
-// These throw UserError if the file cannot be written.
-void write_whole_file(const std::filesystem::path& file, std::string_view text);
+// Throws UserError if the file cannot be written.
 void write_scenario(const std::filesystem::path& file, const scenario::Scenario& scenario);
 
 // scenario::shrink(), with a progress line. Throws UserError if it cannot start a process.

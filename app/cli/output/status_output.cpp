@@ -6,7 +6,7 @@
 #include "app/admin/process/hosts.hpp"
 #include "app/events/event.hpp"
 #include "app/node/os/process_table.hpp"
-#include "sdk/config/named_replicas.hpp"
+#include "core/named_replicas.hpp"
 
 namespace breakwater::cli {
 

@@ -35,6 +35,9 @@ const REASONS = {
   already_voted: "the receiver has voted for another", log_behind: "the candidate's log is older", not_leader: "the receiver does not lead",
   unwanted_slot: "the receiver does not need it", from_self: "it is the receiver's own message",
 };
+// These prepare a lie, but tell the receiver nothing false.
+const PREPARATIONS = new Map([["early commit", "It commits without waiting for a quorum."], ["collusion", "The primary hands its other proposal to its accomplice."]]);
+const isFalse = (lie) => lie && !PREPARATIONS.has(lie);
 
 const ruler = document.createElement("canvas").getContext("2d");
 // A saved file may be shown in a wider font.
@@ -59,7 +62,7 @@ function wrap(words, width, size, isStrong) {
 }
 
 const arrowhead = (x, y, way, looks) => svg("polygon", { points: `${x},${y} ${x - 10 * way},${y - 4.5} ${x - 10 * way},${y + 4.5}`, class: looks });
-// The end of an arrow, for each fate. `way` is 1 if it points to the right.
+// The end of an arrow, for each status. `way` is 1 if it points to the right.
 const ENDS = {
   arrived: (x, y, way) => arrowhead(x, y, way, "solid"),
   unneeded: (x, y, way) => arrowhead(x, y, way, "hollow"),
@@ -92,14 +95,15 @@ class Drawing {
     this.title = slot > 0 ? `Slot ${number(slot)}${views}` : this.changeTitle(view);
     this.add(this.lines(this.title, "strong", PAD, 17));
     this.add(this.lines(`${this.isRaft ? "Raft" : "PBFT"} with ${members.length} replicas. A ${this.isRaft ? "majority" : "quorum"} is ${quorum}. Time runs down.`, "soft"));
-    for (const { digest, letter, asked, executed, executors } of [...this.batches.values()].slice(0, 8)) {
+    for (const { digest, letter, asked, executed, executors, inventors } of [...this.batches.values()].slice(0, 8)) {
       const told = ({ what, commands }, joint) => what.join(joint) + (commands > what.length ? `, and ${number(commands - what.length)} more` : "");
-      const content = isNull(digest) ? "An empty slot" : asked ? told(asked, ", then ").replaceAll("then Booking", "then booking") : executed ? `Batch ${digest}` : `Digest ${digest}, for which no batch was seen`;
+      const content = isNull(digest) ? "An empty slot" : asked ? told(asked, ", then ").replaceAll("then Booking", "then booking")
+        : inventors.length > 0 ? `${capital(replicas(inventors))} voted for digest ${digest}, which nobody proposed` : `Batch ${digest}`;
+      const outcome = executed?.what.length > 0 ? `: ${told(executed, "; ")}` : "";
       this.y += 8;
       this.add(svg("g", { class: this.colour(digest) }, box(PAD, this.y, 22, 18, "solid", 5), text(PAD + 11, this.y + 13, letter, "strong middle inverse"),
         this.lines(content + ".", "strong", PAD + 30, 13),
-        this.lines(!executed ? "No replica reports that it executed this." : `Executed by ${replicas(executors)}${executed.what.length > 0 ? ": " : ""}${told(executed, "; ")}.`,
-          "soft", PAD + 30)));
+        this.lines(executors.length > 0 ? `Executed by ${replicas(executors)}${outcome}.` : "No replica reports that it executed this.", "soft", PAD + 30)));
     }
     this.y += 14;
   }
@@ -146,15 +150,15 @@ class Drawing {
     this.y = Math.max(this.y, end) + 6;
   }
 
-  notesOf({ message, lie, fault, fate, why, late, isRepeated, isHearsay, from, reason }) {
+  notesOf({ message, lie, fault, status, why, late, isRepeated, isHearsay, from, reason }) {
     const carried = carriedDigest(message, this.topic.slot), { slots, kind } = message;
     const range = slots.length === 1 ? `slot ${slots[0]}` : `slots up to ${slots.at(-1)}`;
     const what = carried === undefined ? slots.length > 0 && range : carried ? this.letter(carried) || (isNull(carried) ? "an empty slot" : "another batch") : "";
     const notes = [
-      lie && [`A lie, by ${lie}.`, "wrong strong"],
-      fate === "lost" && [`Lost: ${why}.`, "wrong"],
-      fate === "refused" && [`Refused: ${Object.hasOwn(REASONS, why) ? REASONS[why] : why.replaceAll("_", " ")}.`, "wrong"],
-      fate === "unseen" && ["Not seen to arrive.", "soft"],
+      lie && (isFalse(lie) ? [`A lie, by ${lie}.`, "wrong strong"] : [PREPARATIONS.get(lie), "wrong"]),
+      status === "lost" && [`Lost: ${why}.`, "wrong"],
+      status === "refused" && [`Refused: ${Object.hasOwn(REASONS, why) ? REASONS[why] : why.replaceAll("_", " ")}.`, "wrong"],
+      status === "unseen" && ["Not seen to arrive.", "soft"],
       fault && [capital(fault) + ".", "wrong"],
       late > 0 && [`Sent ${elapsed(late)} earlier.`, "soft"],
       isRepeated && ["Sent again.", "soft"],
@@ -175,9 +179,9 @@ class Drawing {
     if (copies.length === 0 || !this.ids.includes(from)) return;
     const y = this.y + 23, start = this.x(from), digest = carriedDigest(message, this.topic.slot) || message.digest;
     const stroke = Object.hasOwn(STROKES, message.kind) ? STROKES[message.kind] : message.slot === 0 ? "change" : "other";
-    const shapes = copies.map(({ to, fate }) => {
-      const end = this.x(to), way = Math.sign(end - start), gap = fate === "lost" || fate === "unseen" ? 18 : 9;
-      return { end, tip: end - gap * way, head: ENDS[fate](end, y, way) };
+    const shapes = copies.map(({ to, status }) => {
+      const end = this.x(to), way = Math.sign(end - start), gap = status === "lost" || status === "unseen" ? 18 : 9;
+      return { end, tip: end - gap * way, head: ENDS[status](end, y, way) };
     });
     const tips = [start, ...shapes.map(({ tip }) => tip)], toRight = shapes.some(({ end }) => end > start);
     const detail = /^[a-z -]{1,20}$/.test(message.detail) ? `: ${message.detail}` : "";
@@ -187,10 +191,10 @@ class Drawing {
     this.y += this.isWide ? 15 : 32;
     const notes = this.notesOf(row).flatMap(([words, looks]) => this.lines(words, looks, this.isWide ? this.right + 10 : this.left));
     this.y = Math.max(this.y + (notes.length > 0 && !this.isWide ? 8 : 0), y + 10);
-    this.add(svg("g", { class: `arrow ${row.fate} ${this.colour(digest)}` },
-      svg("title", {}, clean(`Replica ${from} to ${replicas(copies.map(({ to }) => to))}: ${label}. ${row.fate === "refused" ? `Reason: ${row.why}. ` : ""}`)),
+    this.add(svg("g", { class: `arrow ${row.status} ${this.colour(digest)}` },
+      svg("title", {}, clean(`Replica ${from} to ${replicas(copies.map(({ to }) => to))}: ${label}. ${row.status === "refused" ? `Reason: ${row.why}. ` : ""}`)),
       text(labelX, y - 11, label, "strong"), svg("path", { d: `M${Math.min(...tips)} ${y}H${Math.max(...tips)}`, class: stroke }),
-      shapes.flatMap(({ head }) => head), svg("circle", { cx: start, cy: y, r: 8, class: row.lie ? "solid wrong" : "solid" }),
+      shapes.flatMap(({ head }) => head), svg("circle", { cx: start, cy: y, r: 8, class: isFalse(row.lie) ? "solid wrong" : "solid" }),
       text(start, y + 4, from, "strong middle inverse", 11), notes));
   }
   markRow({ marks }) {
@@ -235,8 +239,8 @@ class Drawing {
   }
 
   legend() {
-    const arrow = (fate, stroke = "") => (x, y) => [svg("path", { d: `M${x} ${y}h${fate === "lost" || fate === "unseen" ? 12 : 21}`, class: stroke }), ENDS[fate](x + 30, y, 1)];
-    const arrows = this.rows.filter((row) => row.type === "arrow"), has = (fate) => arrows.some((row) => row.copies.some((copy) => copy.fate === fate));
+    const arrow = (status, stroke = "") => (x, y) => [svg("path", { d: `M${x} ${y}h${status === "lost" || status === "unseen" ? 12 : 21}`, class: stroke }), ENDS[status](x + 30, y, 1)];
+    const arrows = this.rows.filter((row) => row.type === "arrow"), has = (status) => arrows.some((row) => row.copies.some((copy) => copy.status === status));
     const marks = this.rows.flatMap((row) => row.marks ?? []), hasMark = (...kinds) => marks.some((mark) => kinds.includes(mark.kind));
     const entries = [
       [has("arrived"), arrow("arrived"), "arrived; the circle is the sender"],
@@ -244,7 +248,7 @@ class Drawing {
       [has("refused"), arrow("refused"), "refused; drawn when it arrived"],
       [has("lost"), arrow("lost"), "lost on its way"],
       [has("unseen"), arrow("unseen"), "sent, but no arrival was recorded"],
-      [arrows.some((row) => row.lie), (x, y) => svg("circle", { cx: x + 15, cy: y, r: 7, class: "solid wrong" }), "the sender lies"],
+      [arrows.some((row) => isFalse(row.lie)), (x, y) => svg("circle", { cx: x + 15, cy: y, r: 7, class: "solid wrong" }), "the sender lies"],
       [hasMark("prepared"), (x, y) => box(x, y - 7, 30, 14, "hollow", 4), "prepared: a quorum has seen this batch"],
       [hasMark("committed"), (x, y) => box(x, y - 7, 30, 14, "solid", 4), "committed: the replica executes the batch"],
       [hasMark("view-change", "election"), (x, y) => box(x, y - 7, 30, 14, "solid", 4), this.isRaft ? "elected: a majority has voted for it" : "new primary: it has a quorum of view-changes"],

@@ -15,8 +15,8 @@ const contentOf = (event) => JSON.stringify([event.kind, event.author, event.vie
 const endsOf = (event) => (isOutgoing(event) ? [event.replica, event.peer] : [event.peer, event.replica]);
 const copyKeyOf = (event) => `${endsOf(event)} ${contentOf(event)}`;
 
-// A slot's diagram ends with its last first commit or fault, and has the view changes up to then. Each later view votes
-// on the slot again, which would bury what happened.
+// A slot's diagram ends when each replica has committed the slot once, or at the last fault if that comes later. It has
+// the view changes up to then. It leaves out later views, because each of them votes on the slot again.
 function eventsToDraw(log, topic) {
   const own = log.eventsOf(topic.key).sort((a, b) => a.t - b.t);
   if (topic.slot === 0) return { events: own, end: Infinity };
@@ -50,46 +50,46 @@ function inCausalOrder(events) {
   return merged.map((event, at) => ({ ...event, at }));
 }
 
-// One copy for each message and receiver: its send, its end, and its fate. A repetition counts only if it is news.
+// One copy for each message and receiver: its send, its end, and its status. A repetition counts only if it is news.
 function copiesOf(events, log) {
   const copies = [], byKey = new Map();
   for (const event of events.filter((one) => "peer" in one)) {
     if (event.stage === "processing") {
       const copy = copies.findLast(({ end }) => end?.type === "arrived" && end.replica === event.replica && contentOf(end) === contentOf(event));
-      if (copy?.fate === "arrived" && event.why !== "duplicate") Object.assign(copy, { fate: "refused", why: event.why });
+      if (copy?.status === "arrived" && event.why !== "duplicate") Object.assign(copy, { status: "refused", why: event.why });
       continue;
     }
     if (!byKey.has(copyKeyOf(event))) byKey.set(copyKeyOf(event), []);
     const earlier = byKey.get(copyKeyOf(event)), [from, to] = endsOf(event);
     let copy = event.type === "sent" ? null : earlier.find(({ end }) => !end);
     if (!copy) {
-      if (earlier.some(({ fate, why }) => fate === "arrived" || UNNEEDED.includes(why))) continue;
+      if (earlier.some(({ status, why }) => status === "arrived" || UNNEEDED.includes(why))) continue;
       copy = { from, to, message: event, isRepeated: earlier.length > 0, lie: earlier[0]?.lie ?? "", fault: "", why: "" };
       earlier.push(copy);
       copies.push(copy);
     }
     if (event.type === "sent") Object.assign(copy, { send: event, lie: event.lie, fault: event.fault });
-    else Object.assign(copy, { end: event, fate: event.type, why: event.why ?? "" });
+    else Object.assign(copy, { end: event, status: event.type, why: event.why ?? "" });
   }
   for (const copy of copies) {
     const isLateAnswer = copy.message.kind === "request-vote-result" && copy.why === "stale_term";
-    if (copy.fate === "refused" && (UNNEEDED.includes(copy.why) || isLateAnswer)) Object.assign(copy, { fate: "unneeded", why: "" });
-    if (!copy.end) Object.assign(copy, log.isDown(copy.to, copy.send.t) ? { fate: "lost", why: "the receiver is down" } : { fate: "unseen" });
-    const took = copy.send && copy.end && copy.fate !== "lost" ? copy.end.t - copy.send.t : 0;
+    if (copy.status === "refused" && (UNNEEDED.includes(copy.why) || isLateAnswer)) Object.assign(copy, { status: "unneeded", why: "" });
+    if (!copy.end) Object.assign(copy, log.isDown(copy.to, copy.send.t) ? { status: "lost", why: "the receiver is down" } : { status: "unseen" });
+    const took = copy.send && copy.end && copy.status !== "lost" ? copy.end.t - copy.send.t : 0;
     copy.late = took >= LATE_MS || copy.fault.startsWith("delayed") ? Math.max(0, took) : 0;
-    copy.place = copy.late || copy.fate === "refused" ? copy.end : copy.send ?? copy.end;
+    copy.place = copy.late || copy.status === "refused" ? copy.end : copy.send ?? copy.end;
   }
   return copies;
 }
 
 // It was repeated or passed on in vain, or it belongs to a slot's second view and came too late.
-function isNoise({ fate, why, isRepeated, from, message, lie, fault }, firstView) {
-  if (message.author !== from && (fate === "lost" || why === "stale_view" || why === "from_self")) return true;
+function isNoise({ status, why, isRepeated, from, message, lie, fault }, firstView) {
+  if (message.author !== from && (status === "lost" || why === "stale_view" || why === "from_self")) return true;
   const isFirstVote = ["prepare", "commit"].includes(message.kind) ? message.view === firstView : ["view-change", "checkpoint"].includes(message.kind);
-  return fate === "unneeded" && !fault && (isRepeated || message.author !== from || !(isFirstVote || lie));
+  return status === "unneeded" && !fault && (isRepeated || message.author !== from || !(isFirstVote || lie));
 }
 
-const isRepeatedRefusal = (copy, copies) => copy.isRepeated && copy.fate === "refused" &&
+const isRepeatedRefusal = (copy, copies) => copy.isRepeated && copy.status === "refused" &&
   copies.find((other) => other.why === copy.why && copyKeyOf(other.message) === copyKeyOf(copy.message)) !== copy;
 
 // The copies of one message share an arrow, unless something different happened to them.
@@ -97,10 +97,10 @@ function arrowsOf(copies) {
   const arrows = [];
   for (const copy of copies.sort((a, b) => a.place.at - b.place.at)) {
     const { from, message, lie, fault, why, late, isRepeated, place: { t, at } } = copy;
-    const fate = ["arrived", "unneeded"].includes(copy.fate) ? "arrived" : copy.fate, isHearsay = !copy.send && !isRepeated;
-    const key = JSON.stringify([from, contentOf(message), lie, fault, fate, why, late > 0, isRepeated, isHearsay]);
+    const status = ["arrived", "unneeded"].includes(copy.status) ? "arrived" : copy.status, isHearsay = !copy.send && !isRepeated;
+    const key = JSON.stringify([from, contentOf(message), lie, fault, status, why, late > 0, isRepeated, isHearsay]);
     let arrow = arrows.findLast((other) => other.key === key && t - other.t <= BURST_MS);
-    if (!arrow) arrows.push((arrow = { type: "arrow", key, t, at, from, message, lie, fault, fate, why, late, isRepeated, isHearsay, copies: [] }));
+    if (!arrow) arrows.push((arrow = { type: "arrow", key, t, at, from, message, lie, fault, status, why, late, isRepeated, isHearsay, copies: [] }));
     arrow.copies.push(copy);
   }
   return arrows;
@@ -109,7 +109,7 @@ function arrowsOf(copies) {
 // Whose messages the replica had when its engine acted. The engine's act places the mark, and not this count.
 function votersOf(mark, copies, group) {
   const { replica, view, digest } = mark, isRaft = group.engine === "raft";
-  const received = copies.filter((copy) => copy.to === replica && copy.fate === "arrived" && copy.end.at < mark.at).map((copy) => copy.end);
+  const received = copies.filter((copy) => copy.to === replica && copy.status === "arrived" && copy.end.at < mark.at).map((copy) => copy.end);
   const sent = copies.filter((copy) => copy.from === replica && copy.send).map((copy) => copy.send).filter((event) => event.author === replica);
   const authors = (fits) => received.filter(fits).sort((a, b) => a.at - b.at).map((event) => event.author);
   const matching = (kind) => (event) => event.kind === kind && event.view === view && event.digest === digest;
@@ -162,9 +162,13 @@ function batchesOf(events, arrows, marks, slot) {
   };
   return new Map(digests.map((digest, at) => {
     const about = (...types) => events.filter((event) => types.includes(event.type) && event.digest === digest);
-    const executed = mostReported(about("executed"));
+    const executed = mostReported(about("executed")), messages = told.filter((one) => one.slot === slot && one.digest === digest);
+    const isProposed = messages.some(isProposal) || told.some((one) => carriedDigest(one, slot) === digest);
+    const isInvented = !isProposed && told.some(isProposal) && !marks.some((mark) => mark.digest === digest);
+    const committers = marks.filter((mark) => isMark(mark, "committed") && mark.digest === digest);
     return [digest, { digest, at, letter: at < 26 ? String.fromCharCode(65 + at) : `#${at + 1}`, asked: mostReported(about("proposed", "heard")), executed,
-      executors: sorted(about("executed").filter((event) => event.what.join() === executed.what.join()).map((event) => event.replica)) }];
+      inventors: isInvented ? sorted(messages.map((one) => one.author)) : [],
+      executors: sorted((executed ? about("executed").filter((event) => event.what.join() === executed.what.join()) : committers).map((event) => event.replica)) }];
   }));
 }
 
@@ -174,7 +178,7 @@ function sidesOf(marks, copies, group, conflict) {
   return unique([...Object.keys(conflict?.stores ?? {}), ...commits.map((mark) => mark.digest)]).map((digest) => {
     const own = commits.filter((mark) => mark.digest === digest), deciders = sorted([...(conflict?.stores[digest] ?? []), ...own.map((mark) => mark.replica)]);
     if (group.engine !== "raft") return { digest, deciders, quorum: own.find((mark) => mark.voters.length >= group.quorum)?.voters ?? own[0]?.voters ?? [] };
-    const appends = copies.filter((copy) => isProposal(copy.message) && copy.message.digest === digest && copy.fate === "arrived");
+    const appends = copies.filter((copy) => isProposal(copy.message) && copy.message.digest === digest && copy.status === "arrived");
     return { digest, deciders, quorum: sorted(appends.flatMap((copy) => [copy.from, copy.to])) };
   });
 }

@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "app/node/os/unix_address.hpp"
-#include "sdk/config/named_replicas.hpp"
+#include "core/named_replicas.hpp"
 
 namespace breakwater {
 

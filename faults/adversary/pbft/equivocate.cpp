@@ -60,12 +60,14 @@ class PbftRuleEngine final : public RuleEngine {
     if (fork->other != nullptr && m->kind() != pbft::MessageKind::commit &&
         equivocates(self_, "commit", m->view(), m->sequence())) {
       const auto commit = std::make_shared<pbft::Commit>(sign(StatementKind::commit, *m, m->digest()));
+      lies_.label(commit, "early commit");
       RuleEngine::rewrite({outbound.to, commit, outbound.after}, out);
     }
   }
 
   void add_unsolicited(std::vector<Outbound>& out) override {
     for (; !late_.empty() && late_.front().first <= ticks_; late_.pop_front()) {
+      lies_.label(late_.front().second.message, "");
       RuleEngine::rewrite(std::move(late_.front().second), out);
     }
   }
@@ -112,7 +114,7 @@ class PbftRuleEngine final : public RuleEngine {
   bool can_fork(const pbft::PrePrepare& m) const {
     if (m.batch == nullptr) return false;
     if (m.batch->requests.size() > 1) return true;
-    return !lies_.only_in_races && !spares(m.sender(), *m.batch, m.view(), m.sequence());
+    return !lies_.only_in_races && !postpones_lie(m.sender(), *m.batch, m.view(), m.sequence());
   }
   bool is_other_header(const Message& message) const {
     const auto* const m = dynamic_cast<const pbft::PrePrepare*>(&message);
@@ -158,6 +160,7 @@ class PbftRuleEngine final : public RuleEngine {
       Outbound proposal{to, outbound.message, outbound.after};
       if (is_accomplice(to)) {
         out.push_back({to, std::make_shared<pbft::PrePrepare>(fork.other->header, nullptr), outbound.after});
+        lies_.label(out.back().message, "collusion");
       }
       if (is_accomplice(to) || lies_.byzantine.size() == 1) RuleEngine::rewrite(std::move(proposal), out);
       else late_.emplace_back(ticks_ + kHeadStartTicks, std::move(proposal));

@@ -65,7 +65,7 @@ class RaftRuleEngine final : public RuleEngine {
     const RequestPtr postponed = postponed_in_ == entry.term ? postponed_ : nullptr;
     postponed_.reset();
     if (batch.requests.size() == 1 && postponed == nullptr) {
-      if (spares(self_, batch, entry.term, n)) return entry.batch;
+      if (postpones_lie(self_, batch, entry.term, n)) return entry.batch;
       postponed_ = batch.requests.front();
       postponed_in_ = entry.term;
       return nullptr;

@@ -138,8 +138,7 @@ void Cluster::set_strategy(std::uint32_t replica, const std::string& strategy) {
 void Cluster::give_strategy(Node& node) {
   const auto text = options_.byzantine.find(node.id.value);
   if (text == options_.byzantine.end() || text->second.empty()) return node.faults->set_strategy(std::nullopt);
-  const auto kind = options_.engine == Engines::raft ? adversary::ProtocolKind::raft : adversary::ProtocolKind::pbft;
-  node.faults->set_strategy(adversary::parse_strategy(text->second, kind).value());
+  node.faults->set_strategy(adversary::parse_strategy(text->second, options_.protocol()).value());
 }
 
 void Cluster::start_twin(std::uint32_t replica) {

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "breakwater/state_machine.hpp"
+#include "faults/adversary/strategies.hpp"
 
 namespace breakwater::sim {
 
@@ -53,7 +54,8 @@ struct ClusterOptions {
   std::uint64_t view_change_timeout_ticks = 200, view_change_timeout_cap_ticks = 3000;
   std::uint64_t rollback_detection_ticks = 0;                     // see pbft::Config
   std::uint64_t election_timeout_ticks = 50, snapshot_lag = 256;  // of Raft
-  bool any_first_leader = false;  // if false, replica 0 is the first leader of a scenario's Raft group
+  bool any_first_leader = false;          // if false, replica 0 is the first leader of a scenario's Raft group
+  bool always_checks_properties = false;  // a scenario ends at the oracles' first violation, also with too many liars
   // If false, the group keeps its first configuration, and nobody asks what follows it. Not with twins.
   bool may_change = false;
   std::uint32_t spare_hosts = 0;  // for newcomers; their ids follow those of the founders
@@ -67,6 +69,10 @@ struct ClusterOptions {
   std::optional<std::uint32_t> weakened_quorum;
 
   std::uint32_t hosts() const { return replicas + spare_hosts; }
+  std::string_view engine_name() const { return engine == Engines::raft ? "raft" : "pbft"; }
+  adversary::ProtocolKind protocol() const {
+    return engine == Engines::raft ? adversary::ProtocolKind::raft : adversary::ProtocolKind::pbft;
+  }
 };
 
 }  // namespace breakwater::sim

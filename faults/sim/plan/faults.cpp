@@ -1,22 +1,22 @@
 #include "faults/sim/plan/faults.hpp"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
-#include <vector>
+
+#include "core/named_replicas.hpp"
 
 namespace breakwater::sim {
 
 namespace {
 
 std::string describe_split(std::uint64_t sides, std::uint32_t places) {
-  std::vector<std::uint32_t> apart;
+  std::set<ReplicaId> apart;
   for (std::uint32_t place = 0; place < std::min(places, 64u); ++place) {
-    if ((sides >> place & 1) != 0) apart.push_back(place);
+    if ((sides >> place & 1) != 0) apart.emplace(place);
   }
   if (apart.empty() || apart.size() == places) return "the network splits, but all replicas are on one side";
-  return fmt::format("the network cuts off {} {}", apart.size() == 1 ? "replica" : "replicas", fmt::join(apart, ", "));
+  return "the network cuts off " + named_replicas(apart);
 }
 
 std::string_view describe_lying_client(std::uint64_t how) {

@@ -28,8 +28,9 @@ bool scenario_toml(ByteView bytes) {
     BW_ASSERT(parsed.error().starts_with("x.toml:") && !parsed.error().contains('\n'));
     return false;
   }
-  for (const adversary::Rule& rule : parsed->rules) BW_ASSERT(!scenario::describe(rule).empty());
-  for (const scenario::Step& step : parsed->steps) BW_ASSERT(!scenario::describe(step).empty());
+  for (const adversary::Rule& rule : parsed->rules)
+    BW_ASSERT(!scenario::describe(rule, parsed->options.engine).empty());
+  for (const scenario::Step& step : parsed->steps) BW_ASSERT(!scenario::describe(step, parsed->options.engine).empty());
   const std::string written = scenario::to_toml(*parsed);
   const auto again = scenario::parse(written, "x.toml", scenario::Target::simulator);
   BW_ASSERT(again ? scenario::to_toml(*again) == written : again.error().contains("split it"));  // quotes add bytes

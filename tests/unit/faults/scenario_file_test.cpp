@@ -28,13 +28,13 @@ const std::vector<Form> kForms = {
     {"rule = [{from = [2, 1], message = ['prepare', 'COMMIT'], term = '1..', index = '..7', action = 'delay', ms = 9}]",
      "[[rule]]\nfrom = [1, 2]\nmessage = [\"commit\", \"prepare\"]\nview = \"1..\"\nslot = \"0..7\"\n"
      "action = \"delay\"\nms = 9\n",
-     "the network delays every commit and prepare for slots 0 to 7 in view 1 or later from replicas 1 and 2 by 9 ms"},
+     "the network delays every commit or prepare for slots 0 to 7 in view 1 or later from replicas 1, 2 by 9 ms"},
     {"rule = [{message = 'commit', action = 'mutate', field = 'term', by = -1}]",
      "[[rule]]\nmessage = \"commit\"\naction = \"mutate\"\nfield = \"view\"\nby = -1\n",
      "each Byzantine replica changes 'view' by -1 in every commit"},
     {"rule = [{from = [0, 1], action = 'mutate', field = 'view', value = 0}]",
      "[[rule]]\nfrom = [0, 1]\naction = \"mutate\"\nfield = \"view\"\nvalue = 0\n",
-     "replicas 0 and 1 set 'view' to 0 in every message"},
+     "replicas 0, 1 set 'view' to 0 in every message"},
     {"step = [{after_ms = 5, action = 'crash', replicas = [2, 3]}]",
      "[[step]]\nafter_ms = 5\naction = \"crash\"\nreplica = 2\n\n[[step]]\naction = \"crash\"\nreplica = 3\n",
      "5 ms later, replica 2 crashes"},
@@ -67,7 +67,9 @@ BOOST_DATA_TEST_CASE(what_a_user_types, boost::unit_test::data::make(kForms), fo
   const std::string written = kTop + "\n" + form.written;
   BOOST_TEST(to_toml(scenario) == written);
   BOOST_TEST(to_toml(parsed(written)) == written);
-  BOOST_TEST((scenario.rules.empty() ? describe(scenario.steps[0]) : describe(scenario.rules[0])) == form.words);
+  const sim::Engines engine = scenario.options.engine;
+  BOOST_TEST((scenario.rules.empty() ? describe(scenario.steps[0], engine) : describe(scenario.rules[0], engine)) ==
+             form.words);
 }
 
 BOOST_AUTO_TEST_CASE(top_level_and_settings) {

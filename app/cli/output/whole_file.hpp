@@ -1,0 +1,21 @@
+// Writes a file that a user has named.
+#pragma once
+
+#include <fmt/format.h>
+
+#include <cstring>
+#include <filesystem>
+#include <fstream>
+
+#include "sdk/config/user_error.hpp"
+
+namespace breakwater::cli {
+
+// Replaces the file's content. Throws UserError with the system's reason.
+inline void write_whole_file(const std::filesystem::path& file, std::string_view text) {
+  std::ofstream out(file, std::ios::binary);
+  out << text << std::flush;
+  if (!out) throw UserError(fmt::format("cannot write {}: {}; check that path", file.string(), std::strerror(errno)));
+}
+
+}  // namespace breakwater::cli
