@@ -55,7 +55,7 @@ std::map<std::string, Value> fields_of(const BatchPtr& batch) {
   return {{"commands", count}, {"what", std::move(what)}};
 }
 
-void for_each_outcome(const std::vector<Application::Answer>& answers,
+void for_each_outcome(std::span<const Application::Answer> answers,
                       const std::function<bool(const BookingOutcome&)>& visit) {
   for (const Application::Answer& answer : answers) {
     const auto commands =

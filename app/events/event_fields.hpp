@@ -1,6 +1,8 @@
 // Turns batches, results and configurations into the fields of events.
 #pragma once
 
+#include <span>
+
 #include "app/events/event.hpp"
 #include "booking/booking_machine.hpp"
 #include "core/call.hpp"
@@ -21,7 +23,7 @@ struct BookingOutcome {
   std::optional<booking::Result> result;  // only if the command has just run
 };
 // Calls `visit` with each of them, until it returns false.
-void for_each_outcome(const std::vector<Application::Answer>& answers,
+void for_each_outcome(std::span<const Application::Answer> answers,
                       const std::function<bool(const BookingOutcome&)>& visit);
 std::string describe_outcome(const BookingOutcome& outcome);
 

@@ -12,7 +12,7 @@ namespace breakwater::events {
 
 namespace {
 
-constexpr std::size_t kMaxTracedSlots = 256, kMaxEventsPerSlot = 16, kMaxReceivedProposals = 64;
+constexpr std::size_t kMaxTracedSlots = 256, kMaxEventsPerSlot = 16, kMaxReceivedProposals = 64, kMaxDeferred = 64;
 constexpr std::size_t kMaxOutcomes = 4;      // of a live slot
 constexpr std::uint64_t kMinBetweenMs = 50;  // between two live slots, whatever times a primary proposes
 
@@ -33,6 +33,18 @@ void for_each_proposal(const Message& message, const auto& visit) {
 
 }  // namespace
 
+Tracer::Tracer(ReplicaId self, Slots slots, Clock clock, Sink emit)
+    : self_(self),
+      slots_(slots),
+      clock_(std::move(clock)),
+      emit_(std::move(emit)),
+      messages_(self, slots == Slots::all, clock_, emit_) {
+  if (slots == Slots::all) return;
+  messages_.on_trace = [this](Topic topic) {
+    if (topic.kind == Topic::Kind::slot) trace_slot(SequenceNumber(topic.number));
+  };
+}
+
 void Tracer::emit(const std::string& type, std::map<std::string, Value> fields) const {
   emit_({type, clock_(), self_, std::move(fields)});
 }
@@ -49,6 +61,7 @@ void Tracer::begin_configuration(SequenceNumber executed) {
   messages_.clear();
   executed_ = executed;
   traced_.clear();
+  deferred_.clear();
   newest_ = {};
   view_.reset();
   convictions_.clear();
@@ -63,10 +76,24 @@ void Tracer::sample_slot(SequenceNumber slot, ViewNumber view, const BatchPtr& b
     if (std::exchange(second_, second) == second || clock_() - chosen_at_ < kMinBetweenMs) return;
     chosen_at_ = clock_();
   }
-  traced_.try_emplace(slot);
+  trace_slot(slot);
   messages_.trace({Topic::Kind::slot, slot.value});
+}
+
+void Tracer::trace_slot(SequenceNumber slot) {
+  if (!traced_.try_emplace(slot).second) return;
+  for (const auto& [its_slot, emit_event] : deferred_) {
+    if (its_slot == slot) emit_event();
+  }
   if (traced_.size() <= kMaxTracedSlots) return;
   traced_.erase(traced_.begin()->first <= executed_ ? traced_.begin() : std::prev(traced_.end()));
+}
+
+// A lie may come to light after its slot was proposed, or even executed.
+void Tracer::when_traced(SequenceNumber slot, std::function<void()> emit_event) {
+  if (traced_.contains(slot)) return emit_event();
+  deferred_.emplace_back(slot, std::move(emit_event));
+  if (deferred_.size() > kMaxDeferred) deferred_.pop_front();
 }
 
 bool Tracer::mark_emitted(SequenceNumber slot, std::string what) {
@@ -88,14 +115,15 @@ void Tracer::sent(const Message& message) {
   if (message.sender() != self_) return;
   for_each_proposal(message, [&](SequenceNumber slot, ViewNumber view, const Digest& digest, const BatchPtr& batch) {
     sample_slot(slot, view, batch);
-    if (traced_.contains(slot)) proposed(slot, view, digest, batch);
+    when_traced(slot, [=, this] { proposed(slot, view, digest, batch); });
   });
   if (const std::string_view name = message.name(); name == "prepare" || name == "commit") {
     const auto* vote = dynamic_cast<const pbft::StatementMessage*>(&message);
     if (vote == nullptr) return;
     if (slots_ == Slots::all) sample_slot(vote->sequence(), vote->view(), nullptr);  // a new-view may have proposed it
-    if (traced_.contains(vote->sequence()))
-      voted(vote->sequence(), vote->view(), std::string(name), short_hex(vote->digest()));
+    when_traced(vote->sequence(), [this, name, slot = vote->sequence(), view = vote->view(), digest = vote->digest()] {
+      voted(slot, view, std::string(name), short_hex(digest));
+    });
   } else if (name == "append-entries-result") {
     const auto* result = dynamic_cast<const raft::AppendEntriesResult*>(&message);
     if (result == nullptr || !result->success) return;
@@ -126,18 +154,22 @@ void Tracer::executed(const Committed& slot, const std::vector<Application::Answ
   if (slots_ == Slots::all) sample_slot(slot.sequence, slot.view, slot.batch);
   executed_ = slot.sequence;
   messages_.executed(slot);
-  if (!traced_.contains(slot.sequence)) return;
-  decided(slot.sequence);
-  std::map<std::string, Value> fields = fields_of(slot.batch);
+  const bool is_traced = traced_.contains(slot.sequence);
+  const std::size_t requests = is_traced ? answers.size() : std::min(answers.size(), kMaxOutcomes);
   Texts outcomes;
-  for_each_outcome(answers, [&](const BookingOutcome& outcome) {
+  for_each_outcome(std::span(answers).first(requests), [&](const BookingOutcome& outcome) {
     if (outcomes.size() < kMaxOutcomes) outcomes.push_back(describe_outcome(outcome));
-    if (outcome.result && outcome.result->accepted) emit_outcome(slot.sequence, outcome.command, *outcome.result);
+    if (is_traced && outcome.result && outcome.result->accepted)
+      emit_outcome(slot.sequence, outcome.command, *outcome.result);
     return slots_ == Slots::all || outcomes.size() < kMaxOutcomes;
   });
-  if (!outcomes.empty()) fields["what"] = std::move(outcomes);
-  fields.insert({{"slot", slot.sequence.value}, {"digest", short_hex(slot.batch ? slot.batch->digest : kNullDigest)}});
-  emit("executed", std::move(fields));
+  when_traced(slot.sequence, [this, n = slot.sequence, batch = slot.batch, what = std::move(outcomes)] {
+    decided(n);
+    std::map<std::string, Value> fields = fields_of(batch);
+    if (!what.empty()) fields["what"] = what;
+    fields.insert({{"slot", n.value}, {"digest", short_hex(batch ? batch->digest : kNullDigest)}});
+    emit("executed", std::move(fields));
+  });
 }
 
 void Tracer::emit_outcome(SequenceNumber slot, const booking::Command& command, const booking::Result& result) {

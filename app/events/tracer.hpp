@@ -15,19 +15,16 @@ namespace breakwater::events {
 class Tracer {
  public:
   // A live replica traces the first slot of each second of agreed time. So all replicas choose the same slots without
-  // a message, and the cost does not grow with the load. It also traces view changes, and slots with a conviction.
+  // a message, and the cost does not grow with the load. It also traces view changes, and slots with a lie.
   enum class Slots : std::uint8_t { one_a_second, all };
   using Clock = MessageTracer::Clock;
   using Sink = MessageTracer::Sink;
 
-  Tracer(ReplicaId self, Slots slots, Clock clock, Sink emit)
-      : self_(self),
-        slots_(slots),
-        clock_(std::move(clock)),
-        emit_(std::move(emit)),
-        messages_(self, slots == Slots::all, clock_, emit_) {}
+  Tracer(ReplicaId self, Slots slots, Clock clock, Sink emit);
+  Tracer(const Tracer&) = delete;
+  Tracer& operator=(const Tracer&) = delete;
 
-  // Traces the messages that reach this replica. The tracer must not move, and must outlive these callbacks.
+  // Traces the messages that reach this replica. The tracer must outlive these callbacks.
   void watch(Replica& replica);
 
   // Views count from 0 again, and a slot after the reconfiguration may be proposed anew.
@@ -54,6 +51,8 @@ class Tracer {
 
   void heard(const Message& message);
   void sample_slot(SequenceNumber slot, ViewNumber view, const BatchPtr& batch);
+  void trace_slot(SequenceNumber slot);
+  void when_traced(SequenceNumber slot, std::function<void()> emit_event);
   bool mark_emitted(SequenceNumber slot, std::string what);
   void proposed(SequenceNumber slot, ViewNumber view, const Digest& digest, const BatchPtr& batch);
   void voted(SequenceNumber slot, ViewNumber view, const std::string& phase, const std::string& digest);
@@ -67,7 +66,8 @@ class Tracer {
   Sink emit_;
   MessageTracer messages_;
   std::map<SequenceNumber, TracedSlot> traced_;
-  std::pair<ViewNumber, SequenceNumber> newest_;  // proposal
+  std::deque<std::pair<SequenceNumber, std::function<void()>>> deferred_;  // the latest events of other slots
+  std::pair<ViewNumber, SequenceNumber> newest_;                           // proposal
   SequenceNumber executed_;
   std::uint64_t second_ = 0, chosen_at_ = 0;
   std::deque<ReceivedProposal> received_;  // the latest signed proposals

@@ -41,6 +41,7 @@ class ReplicaFaults::SwitchingEngine final : public ForwardingEngine {
   void submit(Verified<RequestPtr> request, bool relayed) override { current().submit(std::move(request), relayed); }
   void tick(AgreedTime wall_clock) override { current().tick(wall_clock); }
   Ready finish_round() override {
+    faults_.labels_.clear();
     Ready ready = current().finish_round();
     faults_.lies_.clear();
     for (const Outbound& outbound : ready.send) {
@@ -128,8 +129,10 @@ std::unique_ptr<Engine> ReplicaFaults::decorate(std::unique_ptr<Engine> correct,
                                                 Signer& signer) {
   const auto wrap = [this, config, &signer](std::unique_ptr<Engine> engine, bool) {
     if (strategy_) engine = adversary::decorate(std::move(engine), *strategy_, config, signer);
-    if (has_lies()) engine = make_rule_engine(std::move(engine), {rules_, byzantine_, &fired_}, config, signer);
-    return engine;
+    if (!has_lies()) return engine;
+    Lies lies{rules_, byzantine_, &fired_};
+    lies.label = [this](const MessagePtr& message, std::string label) { labels_[message] = std::move(label); };
+    return make_rule_engine(std::move(engine), std::move(lies), config, signer);
   };
   return std::make_unique<SwitchingEngine>(std::move(correct), *this, wrap);
 }
@@ -156,8 +159,11 @@ std::unique_ptr<MessageSender> ReplicaFaults::decorate(MessageSender& honest) {
   return std::make_unique<SwitchingSender>(honest, *this);
 }
 
-// A lie may have another view or slot, or go to an accomplice. Then the first rule for its kind is named.
+// A lie may have another view or slot. Then the first rule for its kind is named.
 std::string ReplicaFaults::cause_of_lie(ReplicaId to, const Message& message) const {
+  for (const auto& [labelled, label] : labels_) {
+    if (labelled.get() == &message) return label;
+  }
   for (const bool is_exact : {true, false}) {
     for (std::size_t i = 0; i < rules_.size(); ++i) {
       Rule rule = rules_[i];

@@ -12,7 +12,8 @@ struct Delivery {
   std::uint64_t delay_ms = 0;
   // For traces.
   std::size_t rule = 0;  // the rule that drops it, or else the last one that applies, counted from 1; 0: none
-  std::string lie = {};  // "rule 2" or "strategy forge", if the correct engine did not send this message
+  // "rule 2", "strategy forge", "early commit" or "collusion", if the correct engine did not send this message.
+  std::string lie = {};
 };
 
 // Strategy and rules may change between any two rounds. It must outlive what decorate() returns. One thread.
@@ -54,6 +55,7 @@ class ReplicaFaults {
   std::vector<std::uint64_t> fired_;
   std::set<MessagePtr> honest_;                            // what the correct engine sends in this round
   std::vector<MessagePtr> lies_;                           // the other messages of the latest round
+  std::map<MessagePtr, std::string> labels_;               // of that round; see Lies::label
   std::uint64_t strategy_changes_ = 0, rule_changes_ = 0;  // the wrappers compare them with what they have seen
 };
 

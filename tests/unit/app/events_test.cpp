@@ -86,6 +86,22 @@ BOOST_AUTO_TEST_CASE(a_slot_that_is_traced_late_has_its_earlier_messages_but_no_
   BOOST_TEST(emitted == (Texts{"arrived", "refused", "arrived"}));
 }
 
+BOOST_AUTO_TEST_CASE(a_slot_that_is_traced_late_tells_what_was_proposed_and_executed) {
+  Texts emitted;
+  Tracer tracer(
+      kOne, Tracer::Slots::one_a_second, [] { return 0u; },
+      [&](const Event& event) { emitted.push_back(event.type + " " + std::to_string(event.number("slot"))); });
+  for (const std::uint64_t slot : {4, 5}) {
+    tracer.sent(append_of(kOne, 1, slot));
+    tracer.executed({SequenceNumber(slot), ViewNumber(1), nullptr, false}, {});
+  }
+  BOOST_TEST(emitted.empty());
+  for (const std::uint64_t slot : {5, 6}) tracer.messages().trace({Topic::Kind::slot, slot});
+  tracer.executed({SequenceNumber(6), ViewNumber(1), nullptr, false}, {});
+  BOOST_TEST(emitted == (Texts{"quorum 5", "proposed 5", "decided 5", "executed 5",  //
+                               "quorum 6", "decided 6", "executed 6"}));
+}
+
 BOOST_AUTO_TEST_CASE(a_flood_gives_few_events_and_hides_no_other_peer) {
   std::map<std::uint64_t, std::size_t> by_peer;
   MessageTracer tracer(kOne, false, [] { return 0u; }, [&](const Event& event) { ++by_peer[event.number("peer")]; });
