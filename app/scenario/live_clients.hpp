@@ -5,6 +5,8 @@
 #include <mutex>
 
 #include "breakwater/client.hpp"
+#include "faults/scenario/answers.hpp"
+#include "replica/audit/audit.hpp"
 #include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater::scenario {
@@ -17,8 +19,9 @@ class LiveClients {
   // From now on, each command also goes to the replicas that this cluster directory names. All its attempts have one
   // idempotency key, and the first answer counts.
   void add_dir(const std::filesystem::path& dir);
-  // Repeats the command until it has an answer.
-  void submit(ClientId client, const booking::Command& command);
+  // Repeats the command until it has an answer. Returns its number.
+  std::size_t submit(ClientId client, const booking::Command& command);
+  const std::optional<Answer>& answer_to(std::size_t submission) const { return submissions_.at(submission).answer; }
   // Takes the answers that have come. Waits up to `timeout` for the first.
   void receive(std::chrono::milliseconds timeout);
   void stop() { clients_.clear(); }
@@ -28,16 +31,15 @@ class LiveClients {
   SequenceNumber highest_slot() const { return highest_slot_; }
   // The longest that a command has waited for its answer, since the last call.
   std::chrono::milliseconds take_longest_wait();
-  // Describes an answer that no store has in the slot that the answer names. Slots that no store can replay are not
-  // checked.
-  std::optional<std::string> answer_without_log(const ClusterDir& cluster) const;
+  // See LoggedResults. It leaves out the stores in which the audit found damage, because they may not open.
+  std::optional<std::string> answer_without_log(const ClusterDir& cluster, const audit::Report& report) const;
 
  private:
   struct Submission {
     ClientId client;
     booking::Command command;
     Clock::time_point since;
-    bool is_answered = false;
+    std::optional<Answer> answer = {};  // the first
   };
   struct Received {
     std::size_t submission, dir;
@@ -47,7 +49,7 @@ class LiveClients {
 
   std::vector<std::filesystem::path> dirs_;
   std::vector<Submission> submissions_;
-  std::vector<Received> executed_;
+  std::vector<Answer> answers_;  // from all directories
   std::size_t unanswered_ = 0;
   SequenceNumber highest_slot_;
   Clock::duration longest_wait_{};

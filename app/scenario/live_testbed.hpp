@@ -20,13 +20,15 @@ class LiveTestbed : public Testbed {
   bool advance(std::uint64_t until_ms) override;
   SequenceNumber executed() override { return executed_; }
   ViewNumber view() override { return view_; }
-  void submit(ClientId client, const booking::Command& command) override;
+  std::size_t submit(ClientId client, const booking::Command& command) override;
+  std::optional<Answer> answer_to(std::size_t submission) override { return clients_.answer_to(submission); }
   std::size_t unanswered() override { return clients_.unanswered(); }
   void apply(const Step& step) override;
   std::vector<std::uint64_t> end_rules() override { return group_.end_rules(); }
   std::optional<std::string> check_liveness() override;
   audit::Report audit() override;
-  std::optional<Violation> violation() override;
+  std::optional<Violation> violation(const audit::Report& report) override;
+  std::vector<std::string> failures() override;
 
   ControlledGroup& group() { return group_; }
   LiveClients& clients() { return clients_; }
@@ -45,9 +47,6 @@ class LiveTestbed : public Testbed {
   ViewNumber view_;
   bool has_converged_ = false;
 };
-
-// The property of a Violation.
-inline constexpr std::string_view kAnswerWithoutLog = "answer_without_log";
 
 // Returns the absolute path of the directory that --keep names, and creates it. Throws UserError unless it is empty.
 std::filesystem::path directory_to_keep(const std::filesystem::path& keep);

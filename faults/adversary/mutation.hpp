@@ -38,14 +38,15 @@ class Mutation {
     has_changed_ |= wanted != list.size();
     list.resize(std::min<std::uint64_t>(wanted, list.size() + 1), T(list.back()));
   }
-  // The fields "time" and "requests".
+  // The fields "time" and "requests". No message can carry an empty batch, so one without requests becomes null.
   void apply(BatchPtr& batch) {
     if (batch == nullptr) return;
     AgreedTime time = batch->time;
     std::vector<RequestPtr> requests = batch->requests;
     apply("time", time.value);
     apply("requests", requests);
-    if (time != batch->time || requests != batch->requests) batch = make_batch(time, std::move(requests));
+    if (requests.empty()) batch = nullptr;
+    else if (time != batch->time || requests != batch->requests) batch = make_batch(time, std::move(requests));
   }
 
  private:

@@ -72,7 +72,7 @@ class SimulatedTestbed final : public Testbed {
       if (has_recovered_) run_.check_recovery();
       trace_hash_ = world_.trace_hash();
     }
-    const std::optional<std::string> missing = run_.await_answers();
+    std::optional<std::string> missing = run_.await_answers();
     if (!run_.violation()) return missing;
     return concerns_liveness(*run_.violation()) ? run_.violation()->detail : std::string(kEndedAtViolation);
   }

@@ -79,6 +79,12 @@ class Save(InFolder):
         self.assertLessEqual(self.report("scenario", "shrink", command[-1])["steps"], 10)
         self.assertFalse(self.report("scenario", "run", command[-1])["safe"])
 
+    def test_a_seed_that_only_an_oracle_fails_also_fails_as_a_scenario(self):
+        seeded = self.report("sim", "--engine", "raft", "--byzantine", "0=lie-to-clients", "--commands", 10, "--seed", 1,
+                             "--save", "x.toml")
+        played = self.report("scenario", "run", "x.toml")
+        self.assertEqual((played["as_expected"], played["violation"]["detail"]), (False, seeded["violations"][0]["detail"]))
+
     def test_a_plan_is_printed_in_words(self):
         text = self.breakwater("sim", "--profile", "twins", "--commands", 5, "--seed", 20001).stdout
         self.assertIn("the network splits into [", text)

@@ -13,8 +13,10 @@ function drawVerdict() {
   if (report.title) document.title = report.title;
   show(byId("when"), `Breakwater · ${report.title || "a scenario"} · ${report.is_simulated ? "in the simulator" : "on real processes"}`);
   const harm = sold.length === 1 ? `Suite ${sold[0].suite} was sold twice` : sold.length > 1 ? `${counted(sold.length, "suite")} were sold twice`
-    : conflicts.length > 0 ? `Slot ${conflicts[0].slot} was decided twice` : "A promise was broken";
-  show(byId("headline"), judged(verdict.safe, "Safe. ", `Not safe. ${harm}. `), judged(verdict.live, "Live. ", "Not live. "),
+    : conflicts.length > 0 ? `Slot ${conflicts[0].slot} was decided twice` : verdict.violation.startsWith("answer_without_log") ? "A client got a false answer" : "A property was violated";
+  const safe = verdict.unchecked.length > 0 ? "Safe as far as the audit could check. " : "Safe. ";
+  show(byId("headline"), judged(verdict.safe, safe, `Not safe. ${harm}. `),
+    verdict.ended_at_violation ? "Liveness was not judged. " : judged(verdict.live, "Live. ", "Not live. "),
     convicted.length > 0 ? `The audit convicts ${replicas(convicted)}.` : byzantine.length > 0 && "The audit convicts nobody.");
   show(byId("summary"), `${isRaft ? "Raft" : "PBFT"} with ${group.members.length} replicas survives `,
     isRaft ? `${number(group.faults)} ${group.faults === 1 ? "crash" : "crashes"}, but no liar. ` : `${counted(group.faults, "liar")}. `,
@@ -28,6 +30,7 @@ function drawVerdict() {
       `in slot ${slot}, ${Object.values(stores).map((ids, at) => `${replicas(ids)} decided ${at === 0 ? "one batch" : "another"}`).join(", and ")}`),
     ...sold.slice(0, MAX_FINDINGS).map(({ suite, bookings }) => `suite ${suite} went to bookings ${listed(bookings)}`),
     verdict.violation,
+    ...verdict.unchecked,
     verdict.stalled_at !== null && `while the rules were on, the group got no further than slot ${verdict.stalled_at}`,
     verdict.why_not_live,
   ];
@@ -41,7 +44,7 @@ function drawList(id, items, outcomeOf) {
 
 drawVerdict();
 drawList("rules", report.rules, ({ fired }) => html("b", { class: fired ? "" : "bad" }, fired ? `It fired ${fired === 1 ? "once" : counted(fired, "time")}.` : "It never fired."));
-drawList("steps", report.steps, ({ done }) => !done && html("b", { class: "bad" }, "It never happened."));
+drawList("steps", report.steps, ({ done, answer }) => done ? answer && html("b", {}, sentence(answer)) : html("b", { class: "bad" }, "It never happened."));
 if (report.is_cut) show(byId("messages-hint"), "the run was too long, so only its beginning is here");
 
 const log = new MessageLog(false), drawPanel = makeDiagramPanel(byId("messages"));

@@ -52,7 +52,7 @@ MessagePtr mutate_pbft(const MessagePtr& message, Mutation& mutation, const Byza
   if (const auto* proposal = dynamic_cast<const pbft::PrePrepare*>(m)) {
     BatchPtr batch = proposal->batch;
     mutation.apply(batch);
-    if (batch != proposal->batch) s.digest = batch->digest;
+    if (batch != proposal->batch) s.digest = batch == nullptr ? kNullDigest : batch->digest;
     return std::make_shared<pbft::PrePrepare>(sign(), batch);
   }
   // The liar cannot forge the primary's signature, so it carries the one that it has.

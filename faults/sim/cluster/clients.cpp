@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "crypto/batch.hpp"
+#include "faults/adversary/client_names.hpp"
 #include "faults/sim/cluster/cluster.hpp"
 
 namespace breakwater::sim {
@@ -212,6 +213,7 @@ void Cluster::on_reply(const Node& from, const Reply& reply) {
   submission.status = outcomes.back().status;
   submission.result = booking::decode_result(outcomes.back().result);
   submission.group_result = decode_group_result(outcomes.back().result);
+  submission.results = reply.results;
   submission.sequence = reply.sequence;
   hint.leader = reply.replica;
   ++answered_;
@@ -246,10 +248,10 @@ bool Cluster::all_answered() const {
 std::string Cluster::unanswered() const {
   std::string text;
   for (const auto& [key, submission] : open_submissions_) {
-    text +=
-        fmt::format("  {}: request {} with key {}, sent at {} ms, has {} replies\n", client_name(submission->client),
-                    submission->number.value, key_version_of(submission->request->body).value, submission->submitted_ms,
-                    submission->replies.size());
+    text += fmt::format("  {}: request {} with key {}, sent at {} ms, has {} replies\n",
+                        adversary::name_of_client(submission->client), submission->number.value,
+                        key_version_of(submission->request->body).value, submission->submitted_ms,
+                        submission->replies.size());
   }
   return text;
 }

@@ -56,6 +56,7 @@ class Cluster {
     std::optional<booking::Result> result;    // set once f+1 replicas agree
     std::optional<GroupResult> group_result;  // the same for a group command
     std::optional<CallStatus> status;         // the same for its last command; see core/call.hpp
+    Results results;                          // the same, as they came
     bool is_open = true;
     bool is_refused = false;  // its client was revoked
     SequenceNumber sequence;

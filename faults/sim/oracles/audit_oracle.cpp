@@ -13,6 +13,17 @@
 
 namespace breakwater::sim {
 
+audit::AuditedGroup audited_group(const Cluster& world) {
+  if (world.options().may_change) return {world.history(), world.roster().clients(), &world.crypto()};
+  const bool raft = world.options().engine == Engines::raft;
+  GroupRules rules = world.group_rules();
+  rules.service = world.options().service;
+  audit::AuditedGroup group({world.roster(), raft ? audit::decode_raft_slot : audit::decode_pbft_slot, rules},
+                            raft ? std::nullopt : std::optional(audit::SignedGroup{world.crypto(), world.config(0)}));
+  group.replay_with(world.options().own_service.make);
+  return group;
+}
+
 AuditOracle::Disks AuditOracle::copy_disks() const {
   Disks disks;
   for (std::uint32_t id = 0; id < world_.replicas(); ++id) disks.emplace(id, world_.disk(id));
@@ -55,8 +66,7 @@ audit::Report AuditOracle::audit_across_reconfigurations() const {
     if (member != nullptr && !member->is_vacant()) audited[id] = {&stores.back()};
     else former.push_back({id, &stores.back()});
   }
-  const audit::AuditedGroup group(chain, world_.roster().clients(), &world_.crypto());
-  audit::Report report = audit::run_audit(group, audited, [](auto, auto) {}, former);
+  audit::Report report = audit::run_audit(audited_group(world_), audited, [](auto, auto) {}, former);
   report.accused.merge(report.accused_before);
   return report;
 }
@@ -82,8 +92,7 @@ std::optional<Violation> AuditOracle::run_across_reconfigurations() const {
 }
 
 audit::Report AuditOracle::run_audit(Disks& disks) const {
-  const Roster& roster = world_.roster();
-  const Digest& cluster = roster.cluster();
+  const Digest& cluster = world_.roster().cluster();
   std::map<std::uint32_t, Store> stores;
   std::map<ReplicaId, audit::AuditedStore> audited;
   for (auto& [id, disk] : disks) {
@@ -95,13 +104,7 @@ audit::Report AuditOracle::run_audit(Disks& disks) const {
     else problems.push_back(store.error().message);
     audited[ReplicaId(id)] = {store ? &stores.at(id) : nullptr, std::move(problems)};
   }
-  const bool raft = world_.options().engine == Engines::raft;
-  GroupRules rules = world_.group_rules();
-  rules.service = world_.options().service;
-  audit::AuditedGroup group({roster, raft ? audit::decode_raft_slot : audit::decode_pbft_slot, rules},
-                            raft ? std::nullopt : std::optional(audit::SignedGroup{world_.crypto(), world_.config(0)}));
-  group.replay_with(world_.options().own_service.make);
-  return audit::run_audit(group, audited, [](auto, auto) {});
+  return audit::run_audit(audited_group(world_), audited, [](auto, auto) {});
 }
 
 std::string AuditOracle::find_error(const audit::Report& report, std::optional<std::uint32_t> altered) const {

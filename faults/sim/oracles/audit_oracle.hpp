@@ -10,6 +10,9 @@
 
 namespace breakwater::sim {
 
+// What the audit knows about the group of this world, which must outlive the result.
+audit::AuditedGroup audited_group(const Cluster& world);
+
 // Audits the world's stores twice: unchanged, and with one store damaged, missing, or invented by a liar. Compares the
 // findings with what really happened. Does not change the world. The audit must not:
 // - accuse a correct replica, or report damage in an intact store;

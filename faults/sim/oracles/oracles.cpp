@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "faults/adversary/client_names.hpp"
 #include "faults/sim/cluster/rosters.hpp"
 #include "replica/audit/models/sales.hpp"
 
@@ -93,7 +94,7 @@ void Oracles::note_first_execution(const Committed& slot, const std::vector<Appl
   for (std::size_t i = 0; i < answers.size(); ++i) {
     const Application::Answer& a = answers[i];
     const ClientKey key{a.request->client, a.request->number};
-    const std::string what = fmt::format("client {}'s request {}", key.first.value, key.second.value);
+    const std::string what = fmt::format("{}'s request {}", adversary::name_of_client(key.first), key.second.value);
     if (!submitted_.contains({key, a.request->digest})) {
       violated("validity", fmt::format("{} in {} was signed by nobody", what, text_of(slot.sequence)));
     }
@@ -102,7 +103,8 @@ void Oracles::note_first_execution(const Committed& slot, const std::vector<Appl
     if (!is_new)
       violated("exactly-once", fmt::format("{} executed in {} and again", what, text_of(held->second.place.sequence)));
     for (const audit::CallViolation& wrong : calls_.note(a, role_of(key.first)))
-      violated("one-outcome", fmt::format("client {}: {}, in {}", key.first.value, wrong.what, text_of(slot.sequence)));
+      violated("one-outcome",
+               fmt::format("{}: {}, in {}", adversary::name_of_client(key.first), wrong.what, text_of(slot.sequence)));
     const bool is_operators = role_of(key.first) == ClientRole::operator_role;
     audit::for_each_executed(a, [&](const booking::Command& command, const booking::Result& result) {
       const auto* const voyage = std::get_if<booking::VoyageView>(&result.view);
@@ -120,8 +122,8 @@ void Oracles::note_first_execution(const Committed& slot, const std::vector<Appl
   }
   for (const auto& [client, suites] : listed) {
     if (suites <= booking::kMaxSuitesPerVoyage) continue;
-    violated("bounded-work",
-             fmt::format("client {} had {} suites listed in {}", client.value, suites, text_of(slot.sequence)));
+    violated("bounded-work", fmt::format("{} had {} suites listed in {}", adversary::name_of_client(client), suites,
+                                         text_of(slot.sequence)));
   }
 }
 
@@ -161,7 +163,8 @@ void Oracles::note_answer(const Place& place) {
 
 Oracles::Place Oracles::check_answer(const Request& request, SequenceNumber sequence, const Results& results,
                                      std::size_t asked_after) {
-  const std::string what = fmt::format("client {}'s request {}", request.client.value, request.number.value);
+  const std::string what =
+      fmt::format("{}'s request {}", adversary::name_of_client(request.client), request.number.value);
   const auto executed = once_.find({request.client, request.number});
   const auto read = reads_.find({request.client, request.number});
   const bool is_read = read != reads_.end() && read->second.contains({sequence, results.list()});

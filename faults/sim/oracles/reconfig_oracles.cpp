@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "faults/adversary/client_names.hpp"
 #include "faults/sim/oracles/pbft_oracles.hpp"
 #include "faults/sim/oracles/raft_oracles.hpp"
 #include "store/layout.hpp"
@@ -77,7 +78,7 @@ void ReconfigOracles::entered_configuration(ReplicaId id, const Assignment& assi
 }
 
 void ReconfigOracles::client_follows(ClientId id, const Chain& chain) {
-  check_chain(fmt::format("client {}", id.value), chain);
+  check_chain(adversary::name_of_client(id), chain);
 }
 
 void ReconfigOracles::started(ReplicaId id, SequenceNumber executed) {
@@ -145,8 +146,8 @@ void ReconfigOracles::note_slot(ReplicaId id, const Committed& slot, const std::
     if (a.verdict != SessionVerdict::fresh) continue;
     const ClientId client = a.request->client;
     if (const auto key = keys_.find(client); key == keys_.end() || key->second != key_version_of(a.request->body)) {
-      violated("no-stale-key",
-               fmt::format("client {} used a key that does not count, in {}", client.value, text_of(slot.sequence)));
+      violated("no-stale-key", fmt::format("{} used a key that does not count, in {}",
+                                           adversary::name_of_client(client), text_of(slot.sequence)));
     }
     const std::vector<ByteView> commands = decode_commands(a.request->body).value();
     for (std::size_t i = 0; i < commands.size(); ++i) {
