@@ -1,5 +1,8 @@
 find_package(Boost CONFIG REQUIRED COMPONENTS unit_test_framework)
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 16)
+# Without line numbers, the tests compile and link faster. The preset `debug` has them.
+add_compile_options($<$<CONFIG:RelWithDebInfo>:-g0>)
+add_link_options($<$<CONFIG:RelWithDebInfo>:-Wl,--strip-debug>)
 
 # One program for each suite: tests/<suite>/*.cpp. Suites run side by side and leave no process behind.
 # TEST: the name of the test, if it differs from the suite's. ARGUMENTS: for the program.

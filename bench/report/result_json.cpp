@@ -11,10 +11,14 @@ namespace breakwater::bench {
 
 const Json& field_at(const Json& json, std::string_view path) {
   static const Json none;
-  if (path.empty()) return json;
-  const std::size_t slash = std::min(path.find('/'), path.size());
-  const auto found = json.find(std::string(path.substr(0, slash)));
-  return found == json.end() ? none : field_at(*found, path.substr(std::min(slash + 1, path.size())));
+  const Json* at = &json;
+  for (std::size_t slash = 0; !path.empty(); path.remove_prefix(std::min(slash + 1, path.size()))) {
+    slash = std::min(path.find('/'), path.size());
+    const auto found = at->find(std::string(path.substr(0, slash)));
+    if (found == at->end()) return none;
+    at = &*found;
+  }
+  return *at;
 }
 
 double number_at(const Json& json, std::string_view path) {

@@ -295,7 +295,7 @@ void print_headline(const bench::Headline& headline, const std::vector<bench::Co
 
 // "1520 (1310 to 1760)"
 std::string interval_text(const Estimate& e, double unit) {
-  const std::string value = figure(e.value / unit);
+  std::string value = figure(e.value / unit);
   if (!e.has_interval()) return value;
   if (!bench::is_useful_interval(e.low, e.high)) return fmt::format("{} ({})", value, bench::kUselessInterval);
   return fmt::format("{} ({} to {})", value, figure(e.low / unit), figure(e.high / unit));

@@ -18,7 +18,7 @@ std::string roff(const std::string& text) {
 }
 
 std::string usage_of(const OptionNode& option) {
-  const std::string value = fmt::format("\\fI{}\\fR", roff(option.placeholder));
+  std::string value = fmt::format("\\fI{}\\fR", roff(option.placeholder));
   if (!option.name.starts_with('-')) return value;
   return fmt::format("\\fB{}\\fR{}", roff(option.name), option.takes_value ? " " + value : "");
 }
