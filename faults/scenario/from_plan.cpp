@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/named_replicas.hpp"
 #include "faults/scenario/file.hpp"
 #include "faults/scenario/simulate.hpp"
 #include "faults/sim/plan/plan_changes.hpp"
@@ -131,6 +132,7 @@ std::vector<std::string> summary(const Scenario& scenario) {
   std::vector<std::string> lines = describe_options(scenario);
   lines.front() =
       fmt::format("{} {} replicas; {}", o.replicas, o.engine == sim::Engines::raft ? "Raft" : "PBFT", lines.front());
+  if (!scenario.byzantine.empty()) lines.front() += "; Byzantine: " + named_replicas(scenario.byzantine);
   if (scenario.slots > 0) lines.push_back(fmt::format("two desks book suites up to slot {}", scenario.slots));
   if (books > kListedBooks) lines.push_back(fmt::format("clients send {} commands", books));
   for (const adversary::Rule& rule : scenario.rules) lines.push_back(describe(rule, o.engine));

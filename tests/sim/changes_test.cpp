@@ -39,6 +39,15 @@ BOOST_AUTO_TEST_CASE(slots_from_before_an_installed_state_expire_under_raft) {
   for (const std::uint64_t seed : {102, 1286, 1862}) expect_clean(seed, options, faults);
 }
 
+BOOST_AUTO_TEST_CASE(a_bad_signature_that_a_byzantine_primary_lets_in_is_no_violation) {
+  PlanOptions options;
+  options.profile = Profile::changes;
+  options.commands = 15;
+  FaultCounts faults;
+  expect_clean(56, options, faults);
+  BOOST_TEST(faults["lying-client"] > 0u);
+}
+
 BOOST_AUTO_TEST_CASE(a_sample_of_the_schedules_of_a_reconfiguration) {
   constexpr std::uint64_t kSchedules = 16'384, kStride = 163;  // a prime, so that every digit varies
   PlanOptions options;

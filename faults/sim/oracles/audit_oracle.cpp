@@ -75,7 +75,11 @@ audit::Report AuditOracle::audit_across_reconfigurations() const {
 std::optional<Violation> AuditOracle::run_across_reconfigurations() const {
   audit::Report report = audit_across_reconfigurations();
   std::string problem = find_error(report, std::nullopt);
-  if (problem.empty() && report.signatures.requests_forged != 0 && !is_beyond_budget_)
+  // A Byzantine primary and a lying client together can get a bad signature decided.
+  const bool may_have_colluded = world_.faults().contains("lying-client") && !world_.options().byzantine.empty();
+  if (may_have_colluded)
+    std::erase_if(report.uncertainties, [](const std::string& line) { return line.contains("no valid signature"); });
+  else if (problem.empty() && report.signatures.requests_forged != 0 && !is_beyond_budget_)
     problem = "the audit finds a decided request without a valid signature";
   if (problem.empty() && !report.former_damage.empty())
     problem = "the audit reports damage: " + report.former_damage.front();

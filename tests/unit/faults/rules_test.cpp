@@ -199,7 +199,7 @@ BOOST_AUTO_TEST_CASE(mutate_changes_the_named_field_of_a_raft_message) {
   BOOST_TEST(mutated<AppendEntriesResult>(rig, result, "commit_index").committed.value == 4U);
   BOOST_TEST(!mutated<AppendEntriesResult>(rig, result, "success").success);
   const auto asked = std::make_shared<RequestVote>(k0, term, false, n, term);
-  BOOST_TEST(mutated<RequestVote>(rig, asked, "slot").last_index.value == 4U);
+  BOOST_TEST(mutated<RequestVote>(rig, asked, "last_index").last_index.value == 4U);
   BOOST_TEST(mutated<RequestVote>(rig, asked, "last_term").last_term.value == 1U);
   const auto refusal = std::make_shared<RequestVoteResult>(k0, term, false, false, AgreedTime(0));
   BOOST_TEST(mutated<RequestVoteResult>(rig, refusal, "granted", 1).granted);
