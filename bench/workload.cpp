@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "crypto/box.hpp"
+#include "crypto/transport_key.hpp"
 
 namespace breakwater::bench {
 

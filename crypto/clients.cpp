@@ -10,8 +10,8 @@ constexpr std::array<std::string_view, 4> kRoleNames = {"desk", "operator", "coo
 constexpr std::size_t kMaxStoredNameBytes = 16 * 1024;
 }  // namespace
 
-void encode(Writer& out, const PublicKeys& keys) { out.fixed(keys.key).fixed(keys.curve_key); }
-PublicKeys decode_public_keys(Reader& in) { return {in.fixed<PublicKey>(), in.fixed<CurvePublicKey>()}; }
+void encode(Writer& out, const PublicKeys& keys) { out.fixed(keys.key).fixed(keys.transport_key); }
+PublicKeys decode_public_keys(Reader& in) { return {in.fixed<PublicKey>(), in.fixed<TransportPublicKey>()}; }
 
 std::string_view name_of(ClientRole role) { return kRoleNames[static_cast<std::size_t>(role)]; }
 
@@ -29,14 +29,14 @@ ClientRole decode_role(Reader& in) {
 }
 
 void encode(Writer& out, const ClientEntry& client) {
-  out.fixed(client.key).u8(static_cast<std::uint8_t>(client.role)).text(client.name).fixed(client.curve_key);
+  out.fixed(client.key).u8(static_cast<std::uint8_t>(client.role)).text(client.name).fixed(client.transport_key);
   out.u32(client.version.value).u8(client.is_revoked ? 1 : 0).u32(static_cast<std::uint32_t>(client.earlier.size()));
   for (const PublicKeys& keys : client.earlier) encode(out, keys);
 }
 
 ClientEntry decode_client(Reader& in) {
-  ClientEntry client{in.fixed<PublicKey>(),      decode_role(in),      in.text(kMaxStoredNameBytes),
-                     in.fixed<CurvePublicKey>(), KeyVersion(in.u32()), in.flag()};
+  ClientEntry client{in.fixed<PublicKey>(),          decode_role(in),      in.text(kMaxStoredNameBytes),
+                     in.fixed<TransportPublicKey>(), KeyVersion(in.u32()), in.flag()};
   const std::size_t limit = std::min<std::size_t>(kMaxEarlierKeys, client.version.value);
   for (std::uint32_t left = in.count(limit, 2 * PublicKey::kSize); left > 0; --left) {
     client.earlier.push_back(decode_public_keys(in));
@@ -53,7 +53,7 @@ Clients initial_clients_of(const Clients& clients) {
   for (const auto& [id, client] : clients) {
     if (client.first_version() != KeyVersion(0)) continue;
     const PublicKeys first = client.earlier.empty() ? client.keys() : client.earlier.front();
-    initial.emplace(id, ClientEntry{first.key, client.role, client.name, first.curve_key});
+    initial.emplace(id, ClientEntry{first.key, client.role, client.name, first.transport_key});
   }
   return initial;
 }

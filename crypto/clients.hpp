@@ -8,7 +8,7 @@
 
 #include "breakwater/state_machine.hpp"
 #include "core/ids.hpp"
-#include "crypto/box.hpp"
+#include "crypto/transport_key.hpp"
 
 namespace breakwater {
 
@@ -18,7 +18,7 @@ inline constexpr std::size_t kMaxEarlierKeys = 1000;
 // The public keys of a client or a replica: one to sign with, and one for its connections.
 struct PublicKeys {
   PublicKey key;
-  CurvePublicKey curve_key;
+  TransportPublicKey transport_key;
   auto operator<=>(const PublicKeys&) const = default;
 };
 void encode(Writer& out, const PublicKeys& keys);
@@ -33,12 +33,12 @@ struct ClientEntry {
   PublicKey key;
   ClientRole role;
   std::string name = {};  // "operator", "desk-1"
-  CurvePublicKey curve_key = {};
+  TransportPublicKey transport_key = {};
   KeyVersion version = {};
   bool is_revoked = false;
   std::vector<PublicKeys> earlier = {};  // the versions just before this one, oldest first; they verify old requests
 
-  PublicKeys keys() const { return {key, curve_key}; }
+  PublicKeys keys() const { return {key, transport_key}; }
   bool is_live_operator() const { return role == ClientRole::operator_role && !is_revoked; }
   KeyVersion first_version() const { return KeyVersion(version.value - static_cast<std::uint32_t>(earlier.size())); }
   bool operator==(const ClientEntry&) const = default;

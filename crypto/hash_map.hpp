@@ -15,7 +15,8 @@ namespace breakwater {
 
 using HashKey = FixedBytes<struct HashKeyTag, 16>;
 
-// Derives a hash key. `seed` must be unknown to those who fill the table, for example random_u64() of crypto/box.hpp.
+// Derives a hash key. `seed` must be unknown to those who fill the table, for example random_u64() of
+// crypto/transport_key.hpp.
 HashKey hash_key_from(std::uint64_t seed);
 
 // SipHash-2-4 (Aumasson & Bernstein, 2012) by libsodium's crypto_shorthash. Without the key, nobody can choose inputs

@@ -35,11 +35,11 @@ class SigningKey {
 // The secret keys of a client or a replica.
 struct SecretKeys {
   Seed seed;
-  CurveSecretKey curve;
+  TransportSecretKey transport;
 
-  PublicKeys public_keys() const { return {SigningKey::from_seed(seed).public_key(), curve_public_key(curve)}; }
-  CurveKeyPair channel() const { return {curve_public_key(curve), curve}; }
-  static SecretKeys random() { return {SigningKey::random_seed(), new_curve_key_pair().secret_key}; }
+  PublicKeys public_keys() const { return {SigningKey::from_seed(seed).public_key(), transport_public_key(transport)}; }
+  TransportKeyPair channel() const { return {transport_public_key(transport), transport}; }
+  static SecretKeys random() { return {SigningKey::random_seed(), new_transport_key_pair().secret_key}; }
   bool operator==(const SecretKeys&) const = default;
 };
 

@@ -5,15 +5,15 @@
 
 namespace breakwater {
 
-CurveKeyPair anonymous_keys(const Digest& group) {
-  const CurveSecretKey secret{hash("guest", group.view()).bytes};  // this label is part of the wire protocol
-  return {curve_public_key(secret), secret};
+TransportKeyPair anonymous_keys(const Digest& group) {
+  const TransportSecretKey secret{hash("guest", group.view()).bytes};  // this label is part of the wire protocol
+  return {transport_public_key(secret), secret};
 }
 
 std::map<ReplicaId, ClientTransportConfig::Server> servers_of(const Configuration& configuration) {
   std::map<ReplicaId, ClientTransportConfig::Server> servers;
   for (const auto& [id, member] : configuration.replicas) {
-    if (!member.is_vacant()) servers[id] = {tcp_endpoint(member.host, member.client_port), member.curve_key};
+    if (!member.is_vacant()) servers[id] = {tcp_endpoint(member.host, member.client_port), member.transport_key};
   }
   return servers;
 }

@@ -8,7 +8,7 @@
 namespace breakwater {
 
 // Everybody who knows the group's id knows these keys. Their holder may only ask for the chain.
-CurveKeyPair anonymous_keys(const Digest& group);
+TransportKeyPair anonymous_keys(const Digest& group);
 
 // Returns the client port and the key of each member of a configuration.
 std::map<ReplicaId, ClientTransportConfig::Server> servers_of(const Configuration& configuration);

@@ -47,7 +47,8 @@ std::map<ReplicaId, Member> make_members(const InitArguments& a, const std::file
   for (std::uint32_t id = 0; id < replicas; ++id) {
     const NewKeys keys = new_keys();
     const std::size_t port = std::size_t{2} * id;
-    members[ReplicaId(id)] = {ReplicaId(id), host_of(a, id), ports[port], ports[port + 1], keys.key, keys.curve_key};
+    members[ReplicaId(id)] = {ReplicaId(id),   host_of(a, id), ports[port],
+                              ports[port + 1], keys.key,       keys.transport_key};
     write_keys(dir / fmt::format("replica-{}", id), keys.secret);
   }
   return members;
@@ -71,7 +72,7 @@ ClusterConfig make_config(const InitArguments& a, const std::filesystem::path& d
     const ClientRole role = id == 0   ? ClientRole::operator_role
                             : id == 1 ? ClientRole::coordinator
                                       : ClientRole::writer;
-    config.clients[ClientId(id)] = {keys.key, role, name, keys.curve_key};
+    config.clients[ClientId(id)] = {keys.key, role, name, keys.transport_key};
     write_keys(dir / "clients" / name, keys.secret);
   }
   return config;
@@ -129,7 +130,7 @@ std::vector<std::uint16_t> free_ports(std::size_t count) {
 }
 
 NewKeys new_keys() {
-  const CurveKeyPair curve = new_curve_key_pair();
+  const TransportKeyPair curve = new_transport_key_pair();
   const auto seed = SigningKey::random_seed();
   return {{seed, curve.secret_key}, SigningKey::from_seed(seed).public_key(), curve.public_key};
 }

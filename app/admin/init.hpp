@@ -24,7 +24,7 @@ struct InitArguments {
 struct NewKeys {
   SecretKeys secret;
   PublicKey key;
-  CurvePublicKey curve_key;
+  TransportPublicKey transport_key;
 };
 NewKeys new_keys();
 

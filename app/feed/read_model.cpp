@@ -10,7 +10,7 @@
 #include "app/feed/event_text.hpp"
 #include "app/feed/tables.hpp"
 #include "core/printable.hpp"
-#include "crypto/box.hpp"
+#include "crypto/transport_key.hpp"
 
 namespace breakwater::feed {
 

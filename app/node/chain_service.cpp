@@ -21,7 +21,7 @@ ChainService::Taken ChainService::take(const FromClient& from, ByteView frame) {
   if (from.client > kLastClient) return refuse(RejectReason::not_permitted);
   if (parts_.reconfigurator.member_role() != MemberRole::leaves) return Taken::no;
   const Chain& chain = parts_.reconfigurator.chain();
-  return take(from, ChainRequest{chain.entry_with_key(parts_.host.address()->curve_key)->name});
+  return take(from, ChainRequest{chain.entry_with_key(parts_.host.address()->transport_key)->name});
 }
 
 ChainService::Taken ChainService::take(const FromClient& from, const ChainMessage::Body& body) {

@@ -99,15 +99,16 @@ ReplicaTransportConfig ProcessHost::transport_config() const {
   for (const auto& [id, peer] : latest_.configuration.replicas) {
     if (member_role_ == MemberRole::leaves)
       config.expected.insert(tcp_endpoint(peer.host, peer.replica_port));  // they fetch from it
-    if (member_role_ == MemberRole::leaves || peer.is_vacant() || peer.curve_key == keys_.public_key) continue;
-    config.peers[id] = {tcp_endpoint(peer.host, learns ? peer.client_port : peer.replica_port), peer.curve_key, learns};
+    if (member_role_ == MemberRole::leaves || peer.is_vacant() || peer.transport_key == keys_.public_key) continue;
+    config.peers[id] = {tcp_endpoint(peer.host, learns ? peer.client_port : peer.replica_port), peer.transport_key,
+                        learns};
   }
   for (const Member& leaver : leavers_) {
-    config.peers[leaver.id] = {tcp_endpoint(leaver.host, leaver.client_port), leaver.curve_key, true};
+    config.peers[leaver.id] = {tcp_endpoint(leaver.host, leaver.client_port), leaver.transport_key, true};
   }
   for (const auto& [id, port] : links_.twins) {
     const Member& peer = latest_.configuration.replicas.at(id);
-    config.peers[kFirstTwin.plus(id.value)] = {tcp_endpoint(peer.host, port), peer.curve_key};
+    config.peers[kFirstTwin.plus(id.value)] = {tcp_endpoint(peer.host, port), peer.transport_key};
   }
   config.clients = admitted();
   config.limits = cluster_.limits;
@@ -115,15 +116,15 @@ ReplicaTransportConfig ProcessHost::transport_config() const {
   return config;
 }
 
-std::map<ClientId, CurvePublicKey> ProcessHost::admitted() const {
-  std::map<ClientId, CurvePublicKey> keys;
+std::map<ClientId, TransportPublicKey> ProcessHost::admitted() const {
+  std::map<ClientId, TransportPublicKey> keys;
   for (const auto& [id, client] : clients_) {
-    if (!client.is_revoked) keys[id] = client.curve_key;
+    if (!client.is_revoked) keys[id] = client.transport_key;
   }
   for (const auto& [id, member] : latest_.configuration.replicas) {
-    if (!member.is_vacant()) keys[kFirstLateMember.plus(id.value)] = member.curve_key;
+    if (!member.is_vacant()) keys[kFirstLateMember.plus(id.value)] = member.transport_key;
   }
-  for (const auto& [id, member] : newcomers_) keys[kFirstNewcomer.plus(id.value)] = member.curve_key;
+  for (const auto& [id, member] : newcomers_) keys[kFirstNewcomer.plus(id.value)] = member.transport_key;
   return keys;
 }
 
@@ -136,7 +137,7 @@ std::expected<void, std::string> ProcessHost::admit(const GroupState& group) {
   if (plan != nullptr && plan->ends == latest_.name) newcomers_ = plan->next.replicas;
   std::erase_if(newcomers_, [](const auto& entry) { return entry.second.is_vacant(); });
   const auto own = newcomers_.find(options_.self);
-  if (own != newcomers_.end() && own->second.curve_key == keys_.public_key && address_ != own->second) {
+  if (own != newcomers_.end() && own->second.transport_key == keys_.public_key && address_ != own->second) {
     address_ = own->second;
     return connect({});
   }

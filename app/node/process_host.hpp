@@ -65,7 +65,7 @@ class ProcessHost final : public ReplicaHost {
 
  private:
   ReplicaTransportConfig transport_config() const;
-  std::map<ClientId, CurvePublicKey> admitted() const;
+  std::map<ClientId, TransportPublicKey> admitted() const;
   std::expected<void, std::string> connect(ByteView final_frame);
   void apply_strategy();
   void announce(const Assignment& assignment, std::optional<MemberRole> before, bool has_reconfigured) const;
@@ -81,7 +81,7 @@ class ProcessHost final : public ReplicaHost {
   ChainEntry latest_;
   std::vector<Member> leavers_;
   std::optional<MemberRole> member_role_;
-  CurveKeyPair keys_;
+  TransportKeyPair keys_;
   std::optional<Member> address_;  // where it listens
   std::optional<Roster> roster_;
   std::unique_ptr<EngineAdapter> adapter_;

@@ -7,31 +7,33 @@ namespace breakwater {
 namespace {
 
 // One half of the transient key is in the nonce, and the other half in the box.
-constexpr std::size_t kHalf = CurvePublicKey::kSize / 2;
+constexpr std::size_t kHalf = TransportPublicKey::kSize / 2;
 
-ByteView text_for(const CurvePublicKey& transient) { return transient.view().last(kHalf); }
+ByteView text_for(const TransportPublicKey& transient) { return transient.view().last(kHalf); }
 
-BoxKey::Nonce nonce_for(const CurvePublicKey& transient) {
+BoxKey::Nonce nonce_for(const TransportPublicKey& transient) {
   const Bytes bytes = Writer().raw(as_bytes("KNOCK---")).raw(transient.view().first(kHalf)).take();
   return BoxKey::Nonce::from(bytes).value_or(BoxKey::Nonce{});
 }
 
 }  // namespace
 
-Bytes admission_token_bytes(const CurveKeyPair& client, const CurvePublicKey& server, const CurvePublicKey& transient) {
+Bytes admission_token_bytes(const TransportKeyPair& client, const TransportPublicKey& server,
+                            const TransportPublicKey& transient) {
   const std::optional<BoxKey> shared = BoxKey::between(server, client.secret_key);
   if (!shared) return {};
   return Writer().fixed(client.public_key).raw(shared->seal(nonce_for(transient), text_for(transient))).take();
 }
 
-AdmissionToken read_admission_token(ByteView bytes, const CurvePublicKey& transient) {
+AdmissionToken read_admission_token(ByteView bytes, const TransportPublicKey& transient) {
   Reader in(bytes);
-  const CurvePublicKey client = CurvePublicKey::from(in.raw(CurvePublicKey::kSize)).value_or(CurvePublicKey{});
+  const TransportPublicKey client =
+      TransportPublicKey::from(in.raw(TransportPublicKey::kSize)).value_or(TransportPublicKey{});
   const ByteView box = in.raw(BoxKey::kTagBytes + kHalf);
   return {client, transient, Bytes(box.begin(), box.end())};
 }
 
-bool AdmissionTokenChecker::takes(const AdmissionToken& admission_token, const CurveSecretKey& server,
+bool AdmissionTokenChecker::takes(const AdmissionToken& admission_token, const TransportSecretKey& server,
                                   Clock::time_point now) {
   const auto [entry, is_new] = clients_.try_emplace(admission_token.client);
   auto& [shared, next_admission_token] = entry->second;
@@ -43,7 +45,7 @@ bool AdmissionTokenChecker::takes(const AdmissionToken& admission_token, const C
   return true;
 }
 
-void AdmissionTokenChecker::on_connected(const CurvePublicKey& client) {
+void AdmissionTokenChecker::on_connected(const TransportPublicKey& client) {
   if (const auto found = clients_.find(client); found != clients_.end()) found->second.next_admission_token = {};
 }
 

@@ -38,7 +38,7 @@ std::string_view message_prefix(bool of_server) { return of_server ? "CurveZMQME
 
 }  // namespace
 
-Channel Channel::of_client(const CurveKeyPair& own, const CurvePublicKey& server, std::size_t max_bytes,
+Channel Channel::of_client(const TransportKeyPair& own, const TransportPublicKey& server, std::size_t max_bytes,
                            bool sends_token) {
   Channel channel(own, false, max_bytes);
   channel.sends_token_ = sends_token;
@@ -46,7 +46,7 @@ Channel Channel::of_client(const CurveKeyPair& own, const CurvePublicKey& server
   return channel;
 }
 
-Channel Channel::of_server(const CurveKeyPair& own, std::size_t max_bytes, const CurveKeyPair* anonymous) {
+Channel Channel::of_server(const TransportKeyPair& own, std::size_t max_bytes, const TransportKeyPair* anonymous) {
   Channel channel(own, true, max_bytes);
   channel.anonymous_ = anonymous;
   return channel;
@@ -139,7 +139,7 @@ Bytes Channel::offer_renewal() {
   return out.take();
 }
 
-void Channel::expect_renewal(const CurvePublicKey& server) {
+void Channel::expect_renewal(const TransportPublicKey& server) {
   BW_ASSERT(!is_server_ && is_open());
   state_ = State::offer;
   peer_ = server;

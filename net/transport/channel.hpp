@@ -1,7 +1,7 @@
 // One encrypted connection, without its socket: bytes in, bytes out. Internal to net/.
 #pragma once
 
-#include "crypto/box.hpp"
+#include "crypto/transport_key.hpp"
 #include "net/transport/admission_token.hpp"
 
 namespace breakwater {
@@ -27,10 +27,11 @@ class Channel {
  public:
   // `own` and `anonymous` must outlive the channel. `max_bytes` limits the size of one incoming message. With
   // `sends_token`, the HELLO carries an admission token (net/transport/admission_token.hpp).
-  static Channel of_client(const CurveKeyPair& own, const CurvePublicKey& server, std::size_t max_bytes,
+  static Channel of_client(const TransportKeyPair& own, const TransportPublicKey& server, std::size_t max_bytes,
                            bool sends_token = false);
   // With `anonymous`, the server also answers a HELLO for that key, but then admits only a client with the same key.
-  static Channel of_server(const CurveKeyPair& own, std::size_t max_bytes, const CurveKeyPair* anonymous = nullptr);
+  static Channel of_server(const TransportKeyPair& own, std::size_t max_bytes,
+                           const TransportKeyPair* anonymous = nullptr);
 
   // Returns the bytes that this side sends first. Call it once.
   Bytes opening();
@@ -49,13 +50,13 @@ class Channel {
   bool is_open() const { return state_ == State::open; }
   bool is_broken() const { return state_ == State::broken; }
   // The peer's key, which is authenticated once the channel is open.
-  const CurvePublicKey& peer() const { return peer_; }
+  const TransportPublicKey& peer() const { return peer_; }
 
   // These two begin a renewal of an open channel. Until it is open again, they drop the peer's messages unread.
   // The server calls this after `own` has changed, and sends the result.
   Bytes offer_renewal();
   // The client calls this when it learns the server's new key, before or after the offer arrives.
-  void expect_renewal(const CurvePublicKey& server);
+  void expect_renewal(const TransportPublicKey& server);
   bool waits_for_renewal() const { return state_ == State::offer || state_ == State::renew; }
 
   void limit_messages(std::size_t max_bytes) { max_bytes_ = max_bytes; }
@@ -70,7 +71,7 @@ class Channel {
   // What the channel waits for.
   enum class State : std::uint8_t { greeting, hello, welcome, initiate, offer, renew, ready, open, broken };
   static constexpr std::string_view kOffer = "\x05OFFER";
-  Channel(const CurveKeyPair& own, bool is_server, std::size_t max_bytes)
+  Channel(const TransportKeyPair& own, bool is_server, std::size_t max_bytes)
       : own_(&own), is_server_(is_server), max_bytes_(max_bytes) {}
 
   // --- channel.cpp
@@ -99,15 +100,15 @@ class Channel {
   std::optional<Bytes> read_box(std::string_view prefix, Reader& in);
   void agree_on_key();
 
-  const CurveKeyPair* own_;
-  const CurveKeyPair* anonymous_ = nullptr;
+  const TransportKeyPair* own_;
+  const TransportKeyPair* anonymous_ = nullptr;
   bool is_server_;
   bool sends_token_ = false;
   std::size_t max_bytes_;
   State state_ = State::greeting;
-  CurvePublicKey peer_;
-  CurveKeyPair transient_;  // for this connection alone
-  CurvePublicKey peer_transient_;
+  TransportPublicKey peer_;
+  TransportKeyPair transient_;  // for this connection alone
+  TransportPublicKey peer_transient_;
   std::optional<BoxKey> key_;  // first for HELLO and WELCOME, then between the two transient keys
   Bytes cookie_;
   std::uint64_t sent_nonce_ = 0, received_nonce_ = 0;

@@ -16,15 +16,15 @@ constexpr std::string_view kInitiate = "\x08INITIATE", kInitiateNonce = "CurveZM
 constexpr std::string_view kRenew = "\x05RENEW", kRenewNonce = "BreakwaterRENEW-";
 constexpr std::string_view kReady = "\x05READY", kReadyNonce = "CurveZMQREADY---";
 constexpr std::size_t kPaddingBytes = 72, kHelloZeros = 64, kCookieBytes = 96, kRandomNonceBytes = 16;
-constexpr std::size_t kVouchBytes = BoxKey::kTagBytes + 2 * CurvePublicKey::kSize;
+constexpr std::size_t kVouchBytes = BoxKey::kTagBytes + 2 * TransportPublicKey::kSize;
 // The metadata that each side sends. The peer's metadata is ignored.
 constexpr std::string_view kDealer = "\013Socket-Type\0\0\0\006DEALER"sv, kRouter = "\013Socket-Type\0\0\0\006ROUTER"sv;
 
-CurvePublicKey read_key(Reader& in) {
-  return CurvePublicKey::from(in.raw(CurvePublicKey::kSize)).value_or(CurvePublicKey{});
+TransportPublicKey read_key(Reader& in) {
+  return TransportPublicKey::from(in.raw(TransportPublicKey::kSize)).value_or(TransportPublicKey{});
 }
 
-Bytes vouch_for(const CurvePublicKey& transient, const CurvePublicKey& server) {
+Bytes vouch_for(const TransportPublicKey& transient, const TransportPublicKey& server) {
   return Writer().fixed(transient).fixed(server).take();
 }
 
@@ -57,7 +57,7 @@ std::optional<Bytes> Channel::answer(ByteView command) {
 
 // HELLO: padding, which may begin with an admission token | C' | nonce | box from C' to S of zeros
 std::optional<Bytes> Channel::hello() {
-  transient_ = new_curve_key_pair();
+  transient_ = new_transport_key_pair();
   key_ = BoxKey::between(peer_, transient_.secret_key);
   if (!key_) return std::nullopt;
   Bytes padding = sends_token_ ? admission_token_bytes(*own_, peer_, transient_.public_key) : Bytes();
@@ -73,7 +73,7 @@ std::optional<AdmissionToken> Channel::admission_token() {
   Reader in(peek_frame().value_or(ByteView()));
   in.raw(kHello.size());
   const ByteView padding = in.raw(kPaddingBytes);
-  const CurvePublicKey transient = read_key(in);
+  const TransportPublicKey transient = read_key(in);
   return in.failed() ? std::nullopt : std::optional(read_admission_token(padding, transient));
 }
 
@@ -85,7 +85,7 @@ std::optional<Bytes> Channel::on_hello(Reader& in) {
   const std::optional<BoxKey::Nonce> their_nonce = read_nonce(kHelloNonce, in);
   if (!their_nonce) return std::nullopt;
   const ByteView zeros = in.raw(in.remaining());
-  const auto is_for = [&](const CurveKeyPair& keys) {
+  const auto is_for = [&](const TransportKeyPair& keys) {
     key_ = BoxKey::between(peer_transient_, keys.secret_key);
     return key_ && key_->open(*their_nonce, zeros) == Bytes(kHelloZeros);
   };
@@ -93,7 +93,7 @@ std::optional<Bytes> Channel::on_hello(Reader& in) {
     if (anonymous_ == nullptr || !is_for(*anonymous_)) return std::nullopt;
     own_ = anonymous_;
   }
-  transient_ = new_curve_key_pair();
+  transient_ = new_transport_key_pair();
   cookie_ = random_bytes(kCookieBytes);
   const Bytes nonce = random_bytes(kRandomNonceBytes);
   const Bytes box =

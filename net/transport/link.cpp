@@ -15,7 +15,7 @@ constexpr milliseconds kRenewalTimeout{200};
 constexpr int kPiecesPerPass = 64;
 }  // namespace
 
-Link::Link(zmq::context_t& context, Resolver& resolver, const CurveKeyPair& keys, Peer peer,
+Link::Link(zmq::context_t& context, Resolver& resolver, const TransportKeyPair& keys, Peer peer,
            const TransportLimits& limits, StreamSocket::Options options)
     : resolver_(resolver), keys_(keys), peer_(std::move(peer)), limits_(limits), socket_(context, limits, options) {
   zmq::socket_t& socket = socket_.handle();
@@ -27,7 +27,7 @@ Link::Link(zmq::context_t& context, Resolver& resolver, const CurveKeyPair& keys
 }
 
 std::expected<std::unique_ptr<Link>, TransportError> Link::open(zmq::context_t& context, Resolver& resolver,
-                                                                const CurveKeyPair& keys, Peer peer,
+                                                                const TransportKeyPair& keys, Peer peer,
                                                                 const TransportLimits& limits,
                                                                 StreamSocket::Options options,
                                                                 std::optional<Clock::time_point> start_at) {
@@ -54,7 +54,7 @@ std::optional<TransportError> Link::start() {
 
 void Link::start_fast_retry() { fast_retry_until_ = Clock::now() + kFastRetryPeriod; }
 
-void Link::follow(const CurvePublicKey& key) {
+void Link::follow(const TransportPublicKey& key) {
   const Clock::time_point now = Clock::now();
   peer_.key = key;
   handshake_reads_ = 0;

@@ -14,12 +14,12 @@ class Link {
   using Clock = std::chrono::steady_clock;
   struct Peer {
     std::string endpoint;
-    CurvePublicKey key;
+    TransportPublicKey key;
     std::size_t max_bytes;  // per message from the peer; 0 if it must send nothing after the handshake
   };
   // Makes a link and starts its first connection, at once or at `start_at`.
   static std::expected<std::unique_ptr<Link>, TransportError> open(zmq::context_t& context, Resolver& resolver,
-                                                                   const CurveKeyPair& keys, Peer peer,
+                                                                   const TransportKeyPair& keys, Peer peer,
                                                                    const TransportLimits& limits,
                                                                    StreamSocket::Options options,
                                                                    std::optional<Clock::time_point> start_at = {});
@@ -29,7 +29,7 @@ class Link {
   bool is_in_fast_retry(Clock::time_point now) const { return now < fast_retry_until_; }
   // The peer has a new key. The link must be connected. It is not open until the peer has proved that key, on this
   // connection or on a new one.
-  void follow(const CurvePublicKey& key);
+  void follow(const TransportPublicKey& key);
   // Advances the handshake, and reconnects. Call it when has_work(), at due(), and at least every kPollInterval.
   void maintain(Clock::time_point now);
   bool has_work() const { return socket_.may_have_ended() || (!is_open() && socket_.may_have_input()); }
@@ -52,8 +52,8 @@ class Link {
   StreamSocket& socket() { return socket_; }
 
  private:
-  Link(zmq::context_t& context, Resolver& resolver, const CurveKeyPair& keys, Peer peer, const TransportLimits& limits,
-       StreamSocket::Options options);
+  Link(zmq::context_t& context, Resolver& resolver, const TransportKeyPair& keys, Peer peer,
+       const TransportLimits& limits, StreamSocket::Options options);
   std::optional<TransportError> start();
   std::size_t read_piece();
   void wait_for_renewal();
@@ -62,7 +62,7 @@ class Link {
   void disconnect();
 
   Resolver& resolver_;
-  const CurveKeyPair& keys_;
+  const TransportKeyPair& keys_;
   Peer peer_;
   std::string address_;  // the endpoint that ZeroMQ was given
   const TransportLimits limits_;

@@ -22,7 +22,7 @@ std::chrono::nanoseconds processor_time() {  // of this thread
 }
 }  // namespace
 
-Listener::Listener(zmq::context_t& context, const CurveKeyPair& keys, const TransportLimits& limits, Rules rules,
+Listener::Listener(zmq::context_t& context, const TransportKeyPair& keys, const TransportLimits& limits, Rules rules,
                    TransportCounters& counters)
     : keys_(keys),
       handshake_time_(limits.handshake_ms),

@@ -14,18 +14,18 @@ namespace breakwater {
 class Listener {
  public:
   using Clock = std::chrono::steady_clock;
-  using Id = ConnectionTable::Id;                            // never used twice
-  using Admitted = std::map<CurvePublicKey, std::uint32_t>;  // the owner of each key
+  using Id = ConnectionTable::Id;                                // never used twice
+  using Admitted = std::map<TransportPublicKey, std::uint32_t>;  // the owner of each key
   struct Rules {
     Admitted admitted;
     ConnectionLimits capacity;
     std::size_t max_bytes;  // per message
     bool is_rate_limited;   // an owner that sends too fast has to wait, even if its frames are useful
     StreamSocket::Options socket;
-    const CurveKeyPair* anonymous = nullptr;  // see Channel::of_server; it must outlive the listener
+    const TransportKeyPair* anonymous = nullptr;  // see Channel::of_server; it must outlive the listener
     bool renews = false;  // when the listener takes new keys, its owners may prove them and keep their connections
   };
-  Listener(zmq::context_t& context, const CurveKeyPair& keys, const TransportLimits& limits, Rules rules,
+  Listener(zmq::context_t& context, const TransportKeyPair& keys, const TransportLimits& limits, Rules rules,
            TransportCounters& counters);
 
   StreamSocket& socket() { return socket_; }
@@ -118,7 +118,7 @@ class Listener {
   void end(Id id);
   void shut_down_ended(Clock::time_point now);
 
-  const CurveKeyPair& keys_;
+  const TransportKeyPair& keys_;
   const std::chrono::milliseconds handshake_time_;
   Rules rules_;
   TransportCounters& counters_;

@@ -107,7 +107,7 @@ class ZmqReplicaTransport final : public ReplicaTransport {
   void watch(int wake_fd) override { wake_fd_ = wake_fd; }
   const TransportCounters& counters() const override { return counters_; }
   std::optional<TransportError> renew(ReplicaTransportConfig config, ByteView final_frame) override;
-  void admit_clients(const std::map<ClientId, CurvePublicKey>& clients) override;
+  void admit_clients(const std::map<ClientId, TransportPublicKey>& clients) override;
   std::size_t open_links() const override {
     return std::ranges::count_if(peers_, [](const auto& entry) { return entry.second.link->is_connected(); });
   }
@@ -258,7 +258,7 @@ void ZmqReplicaTransport::retire_links(const ReplicaTransportConfig& next, bool 
   }
 }
 
-void ZmqReplicaTransport::admit_clients(const std::map<ClientId, CurvePublicKey>& clients) {
+void ZmqReplicaTransport::admit_clients(const std::map<ClientId, TransportPublicKey>& clients) {
   ++renewals_;
   flush();
   config_.clients = clients;

@@ -22,7 +22,7 @@
 
 #include "core/bytes.hpp"
 #include "core/ids.hpp"
-#include "crypto/box.hpp"
+#include "crypto/transport_key.hpp"
 
 namespace breakwater {
 
@@ -83,7 +83,7 @@ inline constexpr ClientId kAnonymousClient{0xFFFF'FFFF};
 // Whom a replica connects to and admits, in one configuration. The transport keeps its own copy.
 struct ReplicaTransportConfig {
   ReplicaId self;
-  CurveKeyPair keys;  // this replica's X25519 keys, for both listeners and all links
+  TransportKeyPair keys;  // this replica's X25519 keys, for both listeners and all links
   // Endpoints from tcp_endpoint(). If the host is a name, the replica listens on every IPv4 interface (for `localhost`,
   // only on 127.0.0.1). If an endpoint is empty, that listener does not listen.
   std::string bind_replicas;
@@ -91,16 +91,16 @@ struct ReplicaTransportConfig {
 
   // Another replica. We send to it over a link that we open, and it sends to us over a link that it opens.
   struct Peer {
-    std::string endpoint;  // from tcp_endpoint(); a host name is resolved in the background, to IPv4
-    CurvePublicKey key;    // the peer must prove this key
+    std::string endpoint;    // from tcp_endpoint(); a host name is resolved in the background, to IPv4
+    TransportPublicKey key;  // the peer must prove this key
     // If true, this process is a learner, and the endpoint is the peer's client port. Frames for the peer have a
     // client's size limit, and poll() gives its answers to the ReplicaHandler. Our replica port does not admit its key.
     bool answers = false;
 
     bool operator==(const Peer&) const = default;
   };
-  std::map<ReplicaId, Peer> peers;             // every replica except `self`
-  std::map<ClientId, CurvePublicKey> clients;  // who may connect to the client port
+  std::map<ReplicaId, Peer> peers;                 // every replica except `self`
+  std::map<ClientId, TransportPublicKey> clients;  // who may connect to the client port
   // The endpoints of members that are not peers. The listeners reserve capacity for their hosts too.
   std::set<std::string> expected;
   TransportLimits limits;
@@ -109,7 +109,7 @@ struct ReplicaTransportConfig {
   // knows no current key of this replica may also use it as the server's key; such a connection proves nothing about
   // either side. Each anonymous peer has small limits of its own (core/admission/shares.hpp), and on a full port it
   // loses its connection before any client does.
-  std::optional<CurveKeyPair> anonymous;
+  std::optional<TransportKeyPair> anonymous;
 };
 
 // A replica's connections: a listener for replicas, a listener for clients, and a link to each peer.
@@ -180,7 +180,7 @@ class ReplicaTransport {
   virtual std::optional<TransportError> renew(ReplicaTransportConfig config, ByteView final_frame) = 0;
   // Flushes, and replaces the list of clients. A connection whose key is no longer admitted for its client ends as in
   // renew().
-  virtual void admit_clients(const std::map<ClientId, CurvePublicKey>& clients) = 0;
+  virtual void admit_clients(const std::map<ClientId, TransportPublicKey>& clients) = 0;
   // The number of peers whose link has finished its handshake and has not ended, as of the last poll().
   virtual std::size_t open_links() const = 0;
   // Returns the smoothed TCP round trip of each open link, as the kernel measures it. It includes no queue of ours.
@@ -200,12 +200,12 @@ std::shared_ptr<ClientIo> make_client_io();
 // Whom a client connects to. The transport keeps its own copy.
 struct ClientTransportConfig {
   std::shared_ptr<ClientIo> io;  // if null, the transport makes its own
-  CurveKeyPair keys;             // the client's X25519 keys
+  TransportKeyPair keys;         // the client's X25519 keys
 
   // One replica's client port.
   struct Server {
-    std::string endpoint;  // from tcp_endpoint(); a host name is resolved in the background, to IPv4
-    CurvePublicKey key;    // the replica must prove this key
+    std::string endpoint;    // from tcp_endpoint(); a host name is resolved in the background, to IPv4
+    TransportPublicKey key;  // the replica must prove this key
 
     bool operator==(const Server&) const = default;
   };

@@ -5,8 +5,8 @@
 #include <deque>
 
 #include "booking/booking_machine.hpp"
-#include "crypto/box.hpp"
 #include "crypto/keys.hpp"
+#include "crypto/transport_key.hpp"
 #include "replica/membership/membership_record.hpp"
 #include "sdk/verify/verification_config.hpp"
 

@@ -93,7 +93,7 @@ std::expected<SecretKeys, std::string> Reconfigurator::keys_to_offer(const Group
     const std::vector<SecretKeys> spares = planned.empty() ? std::vector<SecretKeys>{} : parts_.keys.spares();
     for (const PublicKeys& keys : planned) {
       const auto spare = std::ranges::find(spares, keys, &SecretKeys::public_keys);
-      if (spare != spares.end() && chain_.entry_with_key(keys.curve_key) == nullptr) return *spare;
+      if (spare != spares.end() && chain_.entry_with_key(keys.transport_key) == nullptr) return *spare;
     }
   }
   // A newcomer learns under its spare, and must find the same one after a restart.

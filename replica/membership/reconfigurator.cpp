@@ -104,7 +104,7 @@ std::expected<Reconfigurator::Transition, StoreError> Reconfigurator::choose(Mem
   };
   const std::optional<SecretKeys> current = parts_.reader ? std::nullopt : parts_.keys.current();
   const ChainEntry* const of_current =
-      current ? learned_chain_.entry_with_key(current->public_keys().curve_key) : nullptr;
+      current ? learned_chain_.entry_with_key(current->public_keys().transport_key) : nullptr;
   const std::vector<SecretKeys> spares = parts_.reader ? std::vector<SecretKeys>{} : parts_.keys.spares();
   const auto spare = std::ranges::find_if(spares, is_members);
   const bool leaves = spare == spares.end() && of_current != nullptr && of_current->name != latest.name;
@@ -220,7 +220,7 @@ std::expected<void, StoreError> Reconfigurator::finish_transition() {
 // No plan can use these keys any more. An operator reaches a member only under the keys of the plan's configuration.
 std::expected<void, StoreError> Reconfigurator::erase_unused_offers() {
   for (const auto& [challenge, keys, made] : std::exchange(offers_, {})) {
-    if (learned_chain_.entry_with_key(keys.public_keys().curve_key) != nullptr) continue;
+    if (learned_chain_.entry_with_key(keys.public_keys().transport_key) != nullptr) continue;
     if (const auto erased = parts_.keys.erase(keys); !erased) return fatal_error(erased.error());
   }
   return {};
@@ -232,7 +232,7 @@ std::expected<void, StoreError> Reconfigurator::retire_keys(const Transition& tr
   if (parts_.reader) return {};
   KeyRing& key_ring = parts_.keys;
   const auto has_ended = [&](const SecretKeys& keys) {
-    const ChainEntry* const chain_entry = chain_.entry_with_key(keys.public_keys().curve_key);
+    const ChainEntry* const chain_entry = chain_.entry_with_key(keys.public_keys().transport_key);
     return chain_entry != nullptr && chain_entry != &chain_.latest();
   };
   const std::optional<SecretKeys> current = key_ring.current();
@@ -242,7 +242,7 @@ std::expected<void, StoreError> Reconfigurator::retire_keys(const Transition& tr
   } else if (mutant(Mutant::old_keys_kept)) {
     return {};
   } else if (transition.member_role == MemberRole::leaves) {
-    if (!transition.keys.seed.is_zero()) changed = key_ring.make_current({{}, transition.keys.curve});
+    if (!transition.keys.seed.is_zero()) changed = key_ring.make_current({{}, transition.keys.transport});
   } else if (current && has_ended(*current)) {
     changed = key_ring.erase(*current);
   }
@@ -259,7 +259,7 @@ std::expected<ReplicaParts, StoreError> Reconfigurator::make_parts(const Transit
   keys_ = transition.keys;
   if (member_role_ == MemberRole::leaves) keys_.seed = {};
   learner_factory_.reset();
-  is_member_ = chain_.entry_with_key(curve_public_key(keys_.curve)) == &chain_.latest();
+  is_member_ = chain_.entry_with_key(transport_public_key(keys_.transport)) == &chain_.latest();
   const std::vector<Member> leavers =
       is_member_ && &chain_entry() != &chain_.latest() ? last_leavers(chain_) : std::vector<Member>{};
   const auto engine_parts = parts_.host.make_parts({chain_, chain_entry(), member_role_, keys_, leavers});

@@ -104,7 +104,7 @@ class Reconfigurator {
 
   // A spare for a plan that would end the latest configuration.
   struct Offer {
-    CurvePublicKey challenge;
+    TransportPublicKey challenge;
     SecretKeys keys;
     AgreedTime made;
   };

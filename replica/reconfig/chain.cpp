@@ -121,8 +121,8 @@ const Reconfiguration* Chain::end_of(const ChainEntry& chain_entry) const {
   return later.empty() ? nullptr : &later.front();
 }
 
-const ChainEntry* Chain::entry_with_key(const CurvePublicKey& key) const {
-  const auto has_key = [&](const auto& entry) { return entry.second.curve_key == key; };
+const ChainEntry* Chain::entry_with_key(const TransportPublicKey& key) const {
+  const auto has_key = [&](const auto& entry) { return entry.second.transport_key == key; };
   for (auto chain_entry = entries_.rbegin(); chain_entry != entries_.rend(); ++chain_entry) {
     if (std::ranges::any_of(chain_entry->configuration.replicas, has_key)) return &*chain_entry;
   }

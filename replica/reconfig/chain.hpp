@@ -70,7 +70,7 @@ class Chain {
   // Null for the latest configuration. The pointer is valid until the chain grows.
   const Reconfiguration* end_of(const ChainEntry& chain_entry) const;
   // Returns the latest configuration in which a member has this key, or null.
-  const ChainEntry* entry_with_key(const CurvePublicKey& key) const;
+  const ChainEntry* entry_with_key(const TransportPublicKey& key) const;
 
   // No peer can prove a restore. So trust one only if it comes from cluster.toml or from the replica's own store.
   enum class RestorePolicy : std::uint8_t { refused, trusted };

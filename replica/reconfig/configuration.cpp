@@ -17,7 +17,7 @@ bool is_plain_host(const std::string& host) {
 std::optional<std::string> members_error(const std::map<ReplicaId, Member>& members) {
   std::set<std::pair<std::string, std::uint16_t>> addresses;
   std::set<PublicKey> keys;
-  std::set<CurvePublicKey> curve_keys;
+  std::set<TransportPublicKey> transport_keys;
   for (const auto& [id, member] : members) {
     const std::string name = fmt::format("replica {}", id.value);
     if (id.value >= kMaxReplicas) return fmt::format("{} must have an id below {}", name, kMaxReplicas);
@@ -28,8 +28,8 @@ std::optional<std::string> members_error(const std::map<ReplicaId, Member>& memb
       }
     }
     if (member.keys() == PublicKeys{}) continue;
-    if (member.key.is_zero() || member.curve_key.is_zero() || !keys.insert(member.key).second ||
-        !curve_keys.insert(member.curve_key).second) {
+    if (member.key.is_zero() || member.transport_key.is_zero() || !keys.insert(member.key).second ||
+        !transport_keys.insert(member.transport_key).second) {
       return fmt::format("{} needs keys of its own", name);
     }
   }
@@ -87,7 +87,7 @@ void encode(Writer& out, const Configuration& c) {
   for (const Setting& setting : all_settings()) out.u64(setting.get(c.protocol));
   out.u32(c.first.value).u32(static_cast<std::uint32_t>(c.replicas.size()));
   for (const auto& [id, m] : c.replicas) {
-    out.u32(id.value).text(m.host).u16(m.replica_port).u16(m.client_port).fixed(m.key).fixed(m.curve_key);
+    out.u32(id.value).text(m.host).u16(m.replica_port).u16(m.client_port).fixed(m.key).fixed(m.transport_key);
   }
 }
 
@@ -104,8 +104,8 @@ Configuration decode_configuration(Reader& in) {
   }
   c.first = ReplicaId(in.u32());
   for (std::uint32_t left = in.count(kMaxReplicas, kMinMemberBytes); left > 0; --left) {
-    const Member m{ReplicaId(in.u32()),   in.text(kMaxHostBytes),    in.u16(), in.u16(),
-                   in.fixed<PublicKey>(), in.fixed<CurvePublicKey>()};
+    const Member m{ReplicaId(in.u32()),   in.text(kMaxHostBytes),        in.u16(), in.u16(),
+                   in.fixed<PublicKey>(), in.fixed<TransportPublicKey>()};
     if (!c.replicas.empty() && m.id <= c.replicas.rbegin()->first) in.fail();
     c.replicas[m.id] = m;
   }

@@ -20,9 +20,9 @@ struct Member {
   std::string host;
   std::uint16_t replica_port = 0, client_port = 0;
   PublicKey key;  // Ed25519
-  CurvePublicKey curve_key;
+  TransportPublicKey transport_key;
 
-  PublicKeys keys() const { return {key, curve_key}; }
+  PublicKeys keys() const { return {key, transport_key}; }
   // A member that was absent from a change could not make new keys. Its place stays empty until a later change.
   bool is_vacant() const { return key.is_zero(); }
   bool operator==(const Member&) const = default;

@@ -12,7 +12,9 @@ namespace {
 Bytes pending_changes_leaf() { return to_bytes("ga"); }
 Bytes client_leaf(ClientId id) { return Writer().u8('g').u8('c').u32(id.value).take(); }
 
-bool share_a_key(const PublicKeys& a, const PublicKeys& b) { return a.key == b.key || a.curve_key == b.curve_key; }
+bool share_a_key(const PublicKeys& a, const PublicKeys& b) {
+  return a.key == b.key || a.transport_key == b.transport_key;
+}
 
 bool has_key(const Configuration& configuration, const PublicKeys& keys) {
   return std::ranges::any_of(configuration.replicas, [&](const auto& m) { return share_a_key(m.second.keys(), keys); });
@@ -195,7 +197,7 @@ GroupReason GroupState::refusal(const AddClient& add) const {
 }
 
 void GroupState::apply_proposal(const AddClient& add) {
-  put(clients_.rbegin()->first.next(), {add.keys.key, add.role, add.name, add.keys.curve_key, KeyVersion(1)});
+  put(clients_.rbegin()->first.next(), {add.keys.key, add.role, add.name, add.keys.transport_key, KeyVersion(1)});
 }
 
 bool GroupState::is_in_effect(const RotateClient& rotate) const {
@@ -216,7 +218,7 @@ void GroupState::apply_proposal(const RotateClient& rotate) {
   auto [id, entry] = *client_named(clients_, rotate.name);
   entry.earlier.push_back(entry.keys());
   entry.key = rotate.keys.key;
-  entry.curve_key = rotate.keys.curve_key;
+  entry.transport_key = rotate.keys.transport_key;
   entry.version = entry.version.next();
   invalidate_client(id);
   put(id, entry);
@@ -252,7 +254,7 @@ void GroupState::invalidate_client(ClientId id) {
 
 // True if a member of this configuration has one of these keys, or any client ever had one.
 bool GroupState::is_taken(const PublicKeys& keys) const {
-  if (keys.key.is_zero() || keys.curve_key.is_zero() || has_key(chain_entry_.configuration, keys)) return true;
+  if (keys.key.is_zero() || keys.transport_key.is_zero() || has_key(chain_entry_.configuration, keys)) return true;
   const auto is_it = [&](const PublicKeys& other) { return share_a_key(other, keys); };
   return std::ranges::any_of(clients_, [&](const auto& client) {
     return is_it(client.second.keys()) || std::ranges::any_of(client.second.earlier, is_it);

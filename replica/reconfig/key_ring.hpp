@@ -28,7 +28,7 @@ class KeyRing {
   // Returns a spare that no configuration of the chain has used.
   std::optional<SecretKeys> next(const Chain& chain) const {
     for (const SecretKeys& keys : spares()) {
-      if (chain.entry_with_key(keys.public_keys().curve_key) == nullptr) return keys;
+      if (chain.entry_with_key(keys.public_keys().transport_key) == nullptr) return keys;
     }
     return std::nullopt;
   }

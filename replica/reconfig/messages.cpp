@@ -101,7 +101,7 @@ std::optional<ChainMessage::Body> read_body(Reader& in) {
     case 2: return read_chain_response(in);
     case 3: return CatchUpRequest{SequenceNumber(in.u64()), in.flag(), in.flag()};
     case 4: return read_catch_up_response(in);
-    case 5: return GroupQuery{in.flag(), in.flag(), read_last<CurvePublicKey>(in)};
+    case 5: return GroupQuery{in.flag(), in.flag(), read_last<TransportPublicKey>(in)};
     case 6: return read_group_report(in);
     default: return std::nullopt;
   }

@@ -45,7 +45,7 @@ struct CatchUpResponse {
 struct GroupQuery {
   bool with_clients = false;
   bool with_next_keys = false;  // for operators: the replica makes them if it has none
-  std::optional<CurvePublicKey> challenge =
+  std::optional<TransportPublicKey> challenge =
       {};  // asks for a proof that it has them (replica/reconfig/proof_of_possession.hpp)
 };
 struct Readiness {

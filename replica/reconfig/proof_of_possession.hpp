@@ -7,7 +7,9 @@
 namespace breakwater {
 
 // `challenge` is the public half of a key that the operator made for this question. Returns nothing for a weak one.
-std::optional<Signature> prove_possession(ReplicaId member, const SecretKeys& keys, const CurvePublicKey& challenge);
-bool proves_possession(const Signature& proof, ReplicaId member, const PublicKeys& keys, const CurveKeyPair& challenge);
+std::optional<Signature> prove_possession(ReplicaId member, const SecretKeys& keys,
+                                          const TransportPublicKey& challenge);
+bool proves_possession(const Signature& proof, ReplicaId member, const PublicKeys& keys,
+                       const TransportKeyPair& challenge);
 
 }  // namespace breakwater

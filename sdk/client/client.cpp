@@ -10,7 +10,7 @@
 
 #include "booking/command_kind.hpp"
 #include "core/call.hpp"
-#include "crypto/box.hpp"
+#include "crypto/transport_key.hpp"
 #include "net/transport/client_io.hpp"
 #include "replica/reconfig/proof_envelope.hpp"
 #include "sdk/client/cluster_client.hpp"

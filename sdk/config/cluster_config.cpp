@@ -108,12 +108,12 @@ void read_replica(const toml::table& table, std::size_t index, ClusterConfig& co
   r.replica_port = static_cast<std::uint16_t>(s.number("replica_port", 1, 65535));
   r.client_port = static_cast<std::uint16_t>(s.number("client_port", 1, 65535));
   r.key = s.hex<PublicKey>("key");
-  r.curve_key = s.hex<CurvePublicKey>("curve_key");
+  r.transport_key = s.hex<TransportPublicKey>("transport_key");
   for (const auto& [id, other] : config.replicas) {
     if (config.number > 1) break;  // the chain vouches for these members
     if (other.key == r.key) s.report_error("key", fmt::format("is also replica {}'s; each needs its own", id.value));
-    if (other.curve_key == r.curve_key) {
-      s.report_error("curve_key", fmt::format("is also replica {}'s; each needs its own", id.value));
+    if (other.transport_key == r.transport_key) {
+      s.report_error("transport_key", fmt::format("is also replica {}'s; each needs its own", id.value));
     }
     for (const std::uint16_t port : {other.replica_port, other.client_port}) {
       if (other.host != r.host) continue;
@@ -137,7 +137,7 @@ void read_client(const toml::table& table, std::size_t index, ClusterConfig& con
   if (role) c.role = *role;
   else s.report_error("role", "must be \"operator\", \"coordinator\", \"desk\" or \"reader\"");
   c.key = s.hex<PublicKey>("key");
-  c.curve_key = s.hex<CurvePublicKey>("curve_key");
+  c.transport_key = s.hex<TransportPublicKey>("transport_key");
   c.is_revoked = s.flag("revoked", false);
   for (const Bytes& keys : s.blobs("earlier_keys")) {
     Reader in(keys);
@@ -368,8 +368,8 @@ void write_blobs(std::string& out, const char* key, const std::vector<Bytes>& bl
 }
 
 void write_client(std::string& out, ClientId id, const ClientEntry& c) {
-  out += fmt::format("\n[[client]]\nid = {}\nname = \"{}\"\nrole = \"{}\"\nkey = \"{}\"\ncurve_key = \"{}\"\n",
-                     id.value, c.name, name_of(c.role), to_hex(c.key.view()), to_hex(c.curve_key.view()));
+  out += fmt::format("\n[[client]]\nid = {}\nname = \"{}\"\nrole = \"{}\"\nkey = \"{}\"\ntransport_key = \"{}\"\n",
+                     id.value, c.name, name_of(c.role), to_hex(c.key.view()), to_hex(c.transport_key.view()));
   if (c.is_revoked) out += "revoked = true\n";
   if (c.version != KeyVersion(0)) out += fmt::format("key_version = {}\n", c.version.value);
   std::vector<Bytes> earlier;
@@ -420,8 +420,8 @@ std::string to_toml(const ClusterConfig& config) {
   for (const auto& [id, r] : config.replicas) {
     out += fmt::format(
         "\n[[replica]]\nid = {}\nhost = \"{}\"\nreplica_port = {}\nclient_port = {}\n"
-        "key = \"{}\"\ncurve_key = \"{}\"\n",
-        id.value, r.host, r.replica_port, r.client_port, to_hex(r.key.view()), to_hex(r.curve_key.view()));
+        "key = \"{}\"\ntransport_key = \"{}\"\n",
+        id.value, r.host, r.replica_port, r.client_port, to_hex(r.key.view()), to_hex(r.transport_key.view()));
   }
   for (const auto& [id, client] : config.clients) write_client(out, id, client);
   if (config.history) write_chain(out, *config.history);
@@ -472,7 +472,7 @@ std::expected<SecretKeys, ConfigError> load_secret_keys(const std::filesystem::p
   const auto seed = from_hex(seed_hex);
   const auto curve = from_hex(curve_hex);
   const auto fixed_seed = seed ? decltype(SecretKeys::seed)::from(*seed) : std::nullopt;
-  const auto fixed_curve = curve ? CurveSecretKey::from(*curve) : std::nullopt;
+  const auto fixed_curve = curve ? TransportSecretKey::from(*curve) : std::nullopt;
   if (!in || (in >> rest) || word1 != "ed25519" || word2 != "curve" || !fixed_seed || !fixed_curve) {
     return std::unexpected(in_file(file, "is not a key file; it must hold 'ed25519 HEX' and 'curve HEX'"));
   }
@@ -480,7 +480,8 @@ std::expected<SecretKeys, ConfigError> load_secret_keys(const std::filesystem::p
 }
 
 std::expected<void, ConfigError> write_secret_keys(const std::filesystem::path& file, const SecretKeys& keys) {
-  const std::string text = fmt::format("ed25519 {}\ncurve {}\n", to_hex(keys.seed.view()), to_hex(keys.curve.view()));
+  const std::string text =
+      fmt::format("ed25519 {}\ncurve {}\n", to_hex(keys.seed.view()), to_hex(keys.transport.view()));
   if (write_durably(file, as_bytes(text))) return {};
   return std::unexpected(in_file(file, "cannot be written; check the directory's permissions and free space"));
 }

@@ -173,7 +173,7 @@ BOOST_AUTO_TEST_CASE(a_key_that_has_signed_readiness_outlives_its_plan) {
   for (int round = 0; round < 2; ++round) {
     world.run_for(31'000);
     for (int i = 0; i < 20; ++i)
-      world.ask(0, 1, {.with_next_keys = true, .challenge = new_curve_key_pair().public_key});
+      world.ask(0, 1, {.with_next_keys = true, .challenge = new_transport_key_pair().public_key});
   }
   const std::vector<SecretKeys> spares = world.key_ring(1).spares();
   BOOST_TEST(spares.size() == 9u);

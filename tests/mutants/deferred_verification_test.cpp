@@ -159,7 +159,7 @@ BOOST_AUTO_TEST_CASE(a_bad_signature_under_a_later_key_hides_no_proof) {
   open(fixture);
   RotateClient rotation;
   rotation.name = world.replica(1).group().client(ClientId(17))->name;
-  rotation.keys.key.bytes[0] = rotation.keys.curve_key.bytes[0] = 77;
+  rotation.keys.key.bytes[0] = rotation.keys.transport_key.bytes[0] = 77;
   world.submit_to_group(0, Approve{rotation});
   world.run_for(500);
   world.use_key(17, KeyVersion(1));

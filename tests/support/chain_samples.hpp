@@ -40,12 +40,12 @@ inline Chain chain() {
   return made;
 }
 
-inline PublicKeys keys_of(std::uint8_t n) { return {PublicKey{{n}}, CurvePublicKey{{n, 1}}}; }
+inline PublicKeys keys_of(std::uint8_t n) { return {PublicKey{{n}}, TransportPublicKey{{n, 1}}}; }
 
 // A founder, a founder with its third key, and a later client that was revoked.
 inline Clients clients() {
   const auto entry = [](std::uint8_t n, ClientRole role, const std::string& name, std::uint32_t version) {
-    return ClientEntry{keys_of(n).key, role, name, keys_of(n).curve_key, KeyVersion(version)};
+    return ClientEntry{keys_of(n).key, role, name, keys_of(n).transport_key, KeyVersion(version)};
   };
   Clients made{{ClientId(0), entry(1, ClientRole::operator_role, "operator", 0)},
                {ClientId(1), entry(2, ClientRole::writer, "desk-1", 2)},

@@ -119,7 +119,7 @@ struct Node {
 
 // Two replicas that know each other and the clients 10 and 11.
 struct Group {
-  CurveKeyPair client_keys[2] = {new_curve_key_pair(), new_curve_key_pair()};
+  TransportKeyPair client_keys[2] = {new_transport_key_pair(), new_transport_key_pair()};
   Node nodes[2];
 
   explicit Group(int handshake_ms = TransportLimits{}.handshake_ms) : handshake_ms_(handshake_ms) {
@@ -136,7 +136,7 @@ struct Group {
       node.client_port = ports[2 * id + 1];
       node.config = {};
       node.config.self = ReplicaId(id);
-      node.config.keys = new_curve_key_pair();
+      node.config.keys = new_transport_key_pair();
       node.config.bind_replicas = endpoint(node.replica_port);
       node.config.bind_clients = endpoint(node.client_port);
       node.config.limits.client_message_bytes = 64 << 10;
@@ -158,7 +158,7 @@ struct Group {
   }
 
   // A client that talks to replica 0, at the port that `port` names.
-  std::shared_ptr<ClientTransport> client(const CurveKeyPair& keys, int port, TransportLimits limits = {},
+  std::shared_ptr<ClientTransport> client(const TransportKeyPair& keys, int port, TransportLimits limits = {},
                                           std::shared_ptr<ClientIo> io = nullptr) {
     ClientTransportConfig config;
     config.io = std::move(io);
@@ -235,7 +235,7 @@ class RawDealer {
   RawDealer(const RawDealer&) = delete;
   RawDealer& operator=(const RawDealer&) = delete;
 
-  void use_curve(const CurveKeyPair& keys, const CurvePublicKey& server) {
+  void use_curve(const TransportKeyPair& keys, const TransportPublicKey& server) {
     set(ZMQ_CURVE_PUBLICKEY, keys.public_key.view());
     set(ZMQ_CURVE_SECRETKEY, keys.secret_key.view());
     set(ZMQ_CURVE_SERVERKEY, server.view());

@@ -76,7 +76,7 @@ std::uint64_t next_lowest_request(std::uint64_t before) {
 void expect_unused_keys(const ClusterDir& cluster, const Configuration& next) {
   const Chain chain = cluster.config.chain();
   for (const auto& [id, member] : next.replicas) {
-    const ChainEntry* const chain_entry = member.is_vacant() ? nullptr : chain.entry_with_key(member.curve_key);
+    const ChainEntry* const chain_entry = member.is_vacant() ? nullptr : chain.entry_with_key(member.transport_key);
     if (chain_entry == nullptr) continue;
     const bool is_done = chain_entry == &chain.latest() && !chain.reconfigurations().empty() &&
                          chain.reconfigurations().back().is_restore;
@@ -108,7 +108,7 @@ void make_missing_keys(const ClusterDir& cluster, Configuration& next) {
     std::filesystem::remove_all(waiting);
     const PublicKeys keys = next_keys_in(cluster, waiting);
     member.key = keys.key;
-    member.curve_key = keys.curve_key;
+    member.transport_key = keys.transport_key;
   }
 }
 
@@ -128,7 +128,7 @@ std::optional<std::string> difference(const Configuration& drafted, Configuratio
     const Member* const other = drafted.member(id);
     if (other != nullptr && member.is_vacant()) {
       member.key = other->key;
-      member.curve_key = other->curve_key;
+      member.transport_key = other->transport_key;
     }
     if (other == nullptr || other->is_vacant() || *other != member)
       return fmt::format("the address or the keys of replica {}", id.value);

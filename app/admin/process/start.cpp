@@ -34,7 +34,7 @@ std::set<ReplicaId> stopped_leavers(const ClusterDir& cluster) {
       return !member.is_vacant() && (member.id == id || has_its_port);
     });
     const std::optional<SecretKeys> keys = KeyFiles(cluster.replica_dir(id)).current();
-    if (is_succeeded || !keys || keys->public_keys().curve_key != leaver.curve_key) continue;
+    if (is_succeeded || !keys || keys->public_keys().transport_key != leaver.transport_key) continue;
     const bool has_store = cluster.has_store(id);
     if (has_store && is_local(leaver.host) && process_of(cluster, leaver) == ReplicaProcess::gone) ids.insert(id);
   }

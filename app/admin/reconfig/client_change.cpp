@@ -53,7 +53,7 @@ ClientEntry rotated(ClientEntry client, const PublicKeys& keys) {
   if (client.keys() == keys) return client;
   client.earlier.push_back(client.keys());
   client.key = keys.key;
-  client.curve_key = keys.curve_key;
+  client.transport_key = keys.transport_key;
   client.version = client.version.next();
   return client;
 }

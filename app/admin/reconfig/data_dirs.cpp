@@ -86,7 +86,7 @@ Member prepare_request(const ClusterDir& cluster, ReplicaId id, const std::strin
       throw UserError(name +
                       " has a member's keys, and gets new ones in every change; if its store is lost, add --lost");
     }
-    if (cluster.config.chain().entry_with_key(current->public_keys().curve_key) == nullptr) {
+    if (cluster.config.chain().entry_with_key(current->public_keys().transport_key) == nullptr) {
       throw UserError(files.where() + " is not in this cluster.toml; take the latest cluster.toml first");
     }
     for (const SecretKeys& spare : files.spares()) {  // they may be old, and stolen
@@ -98,7 +98,7 @@ Member prepare_request(const ClusterDir& cluster, ReplicaId id, const std::strin
   }
   const PublicKeys keys = next_keys_in(cluster, cluster.replica_dir(id));
   member.key = keys.key;
-  member.curve_key = keys.curve_key;
+  member.transport_key = keys.transport_key;
   return member;
 }
 
@@ -120,7 +120,7 @@ Member prepare_founding_request(const std::filesystem::path& dir, ReplicaId id, 
       throw UserError(written.error().message);
   }
   member.key = keys->public_keys().key;
-  member.curve_key = keys->public_keys().curve_key;
+  member.transport_key = keys->public_keys().transport_key;
   return member;
 }
 

@@ -146,7 +146,7 @@ class Planner {
       return plan_.next.member(id) != nullptr && stays(id) && !plan_.absent.contains(id) && !reports_.contains(id) &&
              is_out_of_reach(member);
     };
-    const CurveKeyPair challenge = new_curve_key_pair();
+    const TransportKeyPair challenge = new_transport_key_pair();
     do {
       reports_ = session_.ask({.with_next_keys = true, .challenge = challenge.public_key}, session_.timeout());
     } while (std::ranges::any_of(cluster_.config.replicas, is_awaited) && OperatorSession::Clock::now() < deadline);
@@ -219,7 +219,7 @@ class Planner {
     std::map<Bytes, int> uses;
     const auto count = [&](const PublicKeys& keys, int more) {
       const auto of = [&](ByteView key) { return uses[Bytes(key.begin(), key.end())] += more; };
-      return std::max(of(keys.key.view()), of(keys.curve_key.view()));
+      return std::max(of(keys.key.view()), of(keys.transport_key.view()));
     };
     count({}, 1);
     for (const ChainEntry& chain_entry : session_.chain().entries()) {
@@ -252,7 +252,7 @@ class Planner {
       keys = keys_for_absent(member.id);
     }
     member.key = keys->key;
-    member.curve_key = keys->curve_key;
+    member.transport_key = keys->transport_key;
   }
 
   // With these, it can follow when it is back. They are new for the reasons in Reconfigurator::keys_to_offer, and
@@ -337,7 +337,7 @@ void prepare_data_dirs(OperatorSession& session, ConfigDraft& draft) {
     }
     const PublicKeys keys = next_keys_in(cluster, cluster.replica_dir(id));
     member.key = keys.key;
-    member.curve_key = keys.curve_key;
+    member.transport_key = keys.transport_key;
   }
 }
 

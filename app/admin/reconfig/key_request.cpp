@@ -16,8 +16,8 @@ constexpr const char* kNewCluster = "new";  // in place of a cluster's id
 
 void write_lines(const std::filesystem::path& file, const std::string& cluster, const std::string& who,
                  const PublicKeys& keys) {
-  const std::string text = fmt::format("breakwater-request 1\ncluster {}\n{}\nkey {}\ncurve_key {}\n", cluster, who,
-                                       to_hex(keys.key.view()), to_hex(keys.curve_key.view()));
+  const std::string text = fmt::format("breakwater-request 1\ncluster {}\n{}\nkey {}\ntransport_key {}\n", cluster, who,
+                                       to_hex(keys.key.view()), to_hex(keys.transport_key.view()));
   if (const auto written = write_new_file(file, to_bytes(text)); !written) throw UserError(written.error());
 }
 
@@ -51,12 +51,12 @@ class RequestLines {
     return value;
   }
   PublicKeys last_lines() {
-    const std::optional<Bytes> key = from_hex(text("key")), curve_key = from_hex(text("curve_key"));
-    if (!key || !curve_key || key->size() != curve_key->size() || in_.peek() != EOF) fail();
-    const Bytes both = Writer().raw(*key).raw(*curve_key).take();
+    const std::optional<Bytes> key = from_hex(text("key")), transport_key = from_hex(text("transport_key"));
+    if (!key || !transport_key || key->size() != transport_key->size() || in_.peek() != EOF) fail();
+    const Bytes both = Writer().raw(*key).raw(*transport_key).take();
     Reader in(both);
     const PublicKeys keys = decode_public_keys(in);
-    if (!in.finished() || keys.key.is_zero() || keys.curve_key.is_zero()) fail();
+    if (!in.finished() || keys.key.is_zero() || keys.transport_key.is_zero()) fail();
     return keys;
   }
 
@@ -82,7 +82,7 @@ Member read_member(const std::filesystem::path& file, const std::string& cluster
       ReplicaId(in.number("replica")), in.text("host"), in.number("replica_port"), in.number("client_port"), {}, {}};
   const PublicKeys keys = in.last_lines();
   member.key = keys.key;
-  member.curve_key = keys.curve_key;
+  member.transport_key = keys.transport_key;
   return member;
 }
 

@@ -48,7 +48,7 @@ class ReconfigurationDriver {
       if (is_local_newcomer(cluster, *plan_.next.member(id)) && !running_replica(cluster.dir, id.value))
         started_[id] = spawn_replica(cluster, id, "");
     }
-    const CurveKeyPair keys = keys_of_client(cluster, session.name()).channel();
+    const TransportKeyPair keys = keys_of_client(cluster, session.name()).channel();
     auto transport = ClientTransport::open({nullptr, keys, std::move(servers), cluster.config.limits, 0});
     if (!transport) throw UserError(transport.error().message);
     to_newcomers_ = std::move(*transport);

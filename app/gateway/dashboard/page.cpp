@@ -6,7 +6,7 @@
 
 #include "app/gateway/http/json.hpp"
 #include "core/assert.hpp"
-#include "crypto/box.hpp"
+#include "crypto/transport_key.hpp"
 
 namespace breakwater::gateway {
 

@@ -20,12 +20,12 @@ class Impersonator : public LiveAttack {
       : LiveAttack(cluster), self_(cluster.config.replicas.rbegin()->second), keys_(keys_of(cluster)) {
     ReplicaTransportConfig config;
     config.self = self_.id;
-    config.keys = {self_.curve_key, keys_.curve};
+    config.keys = {self_.transport_key, keys_.transport};
     config.bind_replicas = endpoint(self_.host, self_.replica_port);
     config.bind_clients = endpoint(self_.host, self_.client_port);
     for (const auto& [id, peer] : cluster.config.replicas) {
       if (id == self_.id) continue;
-      config.peers[id] = {endpoint(peer.host, peer.replica_port), peer.curve_key};
+      config.peers[id] = {endpoint(peer.host, peer.replica_port), peer.transport_key};
       peers_.push_back(id);
     }
     config.limits = with_tiny_buffers(cluster).config.limits;

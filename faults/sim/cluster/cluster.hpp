@@ -249,7 +249,7 @@ class Cluster {
   // What the transport knows about one end of a connection.
   struct Channel {
     Digest latest;  // the name of its latest configuration
-    CurvePublicKey key;
+    TransportPublicKey key;
     bool is_member = false;  // the key is one of that configuration
     bool leaves = false;
   };

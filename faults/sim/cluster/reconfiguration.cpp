@@ -24,9 +24,9 @@ bool is_answer_to_learner(const Message& m) {
   return chain_body<CatchUpResponse>(m) != nullptr || dynamic_cast<const StateAnswer*>(&m) != nullptr;
 }
 
-bool names_channel(const Configuration& configuration, ReplicaId id, const CurvePublicKey& key) {
+bool names_channel(const Configuration& configuration, ReplicaId id, const TransportPublicKey& key) {
   const Member* const member = configuration.member(id);
-  return member != nullptr && member->curve_key == key;
+  return member != nullptr && member->transport_key == key;
 }
 
 }  // namespace
@@ -74,7 +74,7 @@ EngineParts Cluster::make_parts(Node& node, const Assignment& assignment) {
                      latest.configuration.number));
     if (node.channel.latest != latest.name) announce_reconfiguration(node, assignment.chain, node.channel.latest);
   }
-  const CurvePublicKey key = curve_public_key(assignment.keys.curve);
+  const TransportPublicKey key = transport_public_key(assignment.keys.transport);
   node.channel = {latest.name, key, names_channel(latest.configuration, node.id, key),
                   assignment.member_role == MemberRole::leaves};
 

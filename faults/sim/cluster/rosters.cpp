@@ -28,7 +28,7 @@ SecretKeys keys_of_host(const Digest& cluster, std::uint32_t host, std::uint64_t
 }
 
 Member member_at(ReplicaId id, const PublicKeys& keys) {
-  return {id, fmt::format("host-{}", id.value), 7000, 7001, keys.key, keys.curve_key};
+  return {id, fmt::format("host-{}", id.value), 7000, 7001, keys.key, keys.transport_key};
 }
 
 Configuration first_configuration(const ClusterOptions& options) {

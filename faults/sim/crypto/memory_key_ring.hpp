@@ -32,7 +32,7 @@ class MemoryKeyRing final : public KeyRing {
   }
   Changed erase(const SecretKeys& keys) override {
     if (!survives_()) return died();
-    if (current_ && current_->curve == keys.curve) current_.reset();
+    if (current_ && current_->transport == keys.transport) current_.reset();
     std::erase(spares_, keys);
     return {};
   }

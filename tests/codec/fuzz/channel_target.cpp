@@ -11,7 +11,7 @@ namespace breakwater::fuzz {
 // follows unchanged. So zeros give the genuine bytes, and the fuzzer can reach the code behind each check.
 bool channel(ByteView bytes) {
   constexpr std::size_t kMaxBytes = 4096, kMaxHeld = 32 << 10;
-  static const CurveKeyPair client_keys = new_curve_key_pair(), server_keys = new_curve_key_pair();
+  static const TransportKeyPair client_keys = new_transport_key_pair(), server_keys = new_transport_key_pair();
   if (bytes.size() < 2) return false;
   const std::size_t steps = bytes[0] % 6, piece = bytes[1] + std::size_t{1};
   const ByteView mask = bytes.subspan(2);

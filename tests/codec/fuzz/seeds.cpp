@@ -190,12 +190,12 @@ void add_texts(std::vector<Seed>& out) {
     replica.replica_port = static_cast<std::uint16_t>(7000 + id);
     replica.client_port = static_cast<std::uint16_t>(7100 + id);
     replica.key.bytes.fill(static_cast<std::uint8_t>(id + 1));
-    replica.curve_key.bytes.fill(static_cast<std::uint8_t>(id + 11));
+    replica.transport_key.bytes.fill(static_cast<std::uint8_t>(id + 11));
     config.replicas.emplace(replica.id, replica);
   }
   ClientEntry client{{}, ClientRole::operator_role, "operator"};
   client.key.bytes.fill(21);
-  client.curve_key.bytes.fill(22);
+  client.transport_key.bytes.fill(22);
   config.clients.emplace(ClientId(0), client);
   out.push_back({"cluster_toml", "group_of_four", to_bytes(to_toml(config))});
   config.engine = "raft";

@@ -144,7 +144,7 @@ struct Requests {
   testing::Scratch scratch;
   ClusterDir cluster{scratch.path(), config_at(samples::first_chain())};
   fs::path file = scratch.path() / "request";
-  Member member{ReplicaId(4), "host-4", 7008, 7009, samples::keys_of(9).key, samples::keys_of(9).curve_key};
+  Member member{ReplicaId(4), "host-4", 7008, 7009, samples::keys_of(9).key, samples::keys_of(9).transport_key};
 };
 
 BOOST_FIXTURE_TEST_SUITE(request_files, Requests)
@@ -179,8 +179,8 @@ BOOST_AUTO_TEST_CASE(an_edited_request_is_refused) {
 
 BOOST_AUTO_TEST_CASE(the_fingerprint_covers_both_keys) {
   const PublicKeys keys = samples::keys_of(1), other = samples::keys_of(2);
-  BOOST_TEST(fingerprint(keys) != fingerprint({keys.key, other.curve_key}));
-  BOOST_TEST(fingerprint(keys) != fingerprint({other.key, keys.curve_key}));
+  BOOST_TEST(fingerprint(keys) != fingerprint({keys.key, other.transport_key}));
+  BOOST_TEST(fingerprint(keys) != fingerprint({other.key, keys.transport_key}));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

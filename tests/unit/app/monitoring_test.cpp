@@ -74,7 +74,7 @@ struct HealthCheckFixture {
       Member& member = health_check.cluster.config.replicas[id];
       member.id = id;
       member.host = "192.0.2.1";
-      member.key.bytes[0] = member.curve_key.bytes[0] = 1;
+      member.key.bytes[0] = member.transport_key.bytes[0] = 1;
       report(id.value).replica = id;
       report(id.value).role = id.value == 0 ? "primary" : "backup";
     }

@@ -35,13 +35,13 @@ struct Pair {
   }
   // A WELCOME with any content, as the owner of the server's key can make it.
   Bytes welcome(ByteView text) const {
-    const auto transient = CurvePublicKey::from(ByteView(hello).subspan(kGreetingBytes + 2 + 80, 32)).value();
+    const auto transient = TransportPublicKey::from(ByteView(hello).subspan(kGreetingBytes + 2 + 80, 32)).value();
     const Bytes rest(16, 1);
     const Bytes box = BoxKey::between(transient, server_keys.secret_key)->seal(nonce("WELCOME-", rest), text);
     return command(Writer().raw(as_bytes("\x07WELCOME")).raw(rest).raw(box));
   }
 
-  CurveKeyPair client_keys = new_curve_key_pair(), server_keys = new_curve_key_pair();
+  TransportKeyPair client_keys = new_transport_key_pair(), server_keys = new_transport_key_pair();
   Channel client = Channel::of_client(client_keys, server_keys.public_key, kLimit);
   Channel server = Channel::of_server(server_keys, kLimit);
   Bytes hello = client.opening();
@@ -54,7 +54,7 @@ BOOST_FIXTURE_TEST_CASE(a_renewal_changes_the_key_in_both_directions, Pair) {
   BOOST_REQUIRE(shake_hands());
   Channel stolen_server = server, stolen_client = client;  // a thief has read the key of the connection
   const Bytes late_answer = server.seal(Bytes(5000));
-  server_keys = new_curve_key_pair();
+  server_keys = new_transport_key_pair();
   const Bytes offer = server.offer_renewal();
   BOOST_TEST(answer_of(server, client.seal(Bytes(5000))).empty());
   client.expect_renewal(server_keys.public_key);
@@ -74,7 +74,7 @@ BOOST_FIXTURE_TEST_CASE(a_renewal_changes_the_key_in_both_directions, Pair) {
 
 BOOST_FIXTURE_TEST_CASE(a_server_without_the_new_key_cannot_renew, Pair) {
   BOOST_REQUIRE(shake_hands());
-  client.expect_renewal(new_curve_key_pair().public_key);
+  client.expect_renewal(new_transport_key_pair().public_key);
   const Bytes offer = server.offer_renewal();
   BOOST_TEST(answer_of(server, answer_of(client, offer)).empty());
   BOOST_TEST((server.is_broken() && !client.is_open()));
@@ -181,11 +181,11 @@ BOOST_FIXTURE_TEST_CASE(a_renewal_command_out_of_turn_breaks_the_channel, Pair) 
 }
 
 BOOST_AUTO_TEST_CASE(a_channel_opens_only_with_a_key_that_the_server_has) {
-  const CurveKeyPair own = new_curve_key_pair(), server = new_curve_key_pair(), other = new_curve_key_pair(),
-                     anonymous = new_curve_key_pair();
+  const TransportKeyPair own = new_transport_key_pair(), server = new_transport_key_pair(),
+                         other = new_transport_key_pair(), anonymous = new_transport_key_pair();
   struct Case {
     const char* name;
-    const CurveKeyPair &client, &expected_server;
+    const TransportKeyPair &client, &expected_server;
     bool admits_anonymous, opens;
   };
   const Case cases[] = {
@@ -216,7 +216,7 @@ BOOST_FIXTURE_TEST_CASE(a_welcome_has_one_size, Pair) {
 
 BOOST_FIXTURE_TEST_CASE(a_box_needs_a_valid_key, Pair) {
   BOOST_TEST(BoxKey::between(server_keys.public_key, client_keys.secret_key).has_value());
-  BOOST_TEST(!BoxKey::between(CurvePublicKey{}, client_keys.secret_key).has_value());
+  BOOST_TEST(!BoxKey::between(TransportPublicKey{}, client_keys.secret_key).has_value());
 }
 
 BOOST_FIXTURE_TEST_CASE(a_command_that_is_too_large_is_refused_by_its_header, Pair) {
@@ -229,13 +229,13 @@ BOOST_FIXTURE_TEST_CASE(a_command_that_is_too_large_is_refused_by_its_header, Pa
 }
 
 BOOST_FIXTURE_TEST_CASE(nobody_gets_in_under_the_key_of_another, Pair) {
-  client_keys.public_key = new_curve_key_pair().public_key;
+  client_keys.public_key = new_transport_key_pair().public_key;
   shake_hands();
   BOOST_TEST(server.is_broken());
 }
 
 BOOST_FIXTURE_TEST_CASE(a_vouch_for_another_server_is_refused, Pair) {
-  server_keys.public_key = new_curve_key_pair().public_key;
+  server_keys.public_key = new_transport_key_pair().public_key;
   shake_hands();
   BOOST_TEST(server.is_broken());
 }
@@ -251,14 +251,14 @@ BOOST_FIXTURE_TEST_CASE(a_recorded_handshake_opens_nothing, Pair) {
 BOOST_FIXTURE_TEST_CASE(only_the_owner_of_a_key_can_make_a_token_and_gets_one_turn, Pair) {
   server.arrived(hello);
   BOOST_REQUIRE(server.has_step());
-  BOOST_TEST((server.admission_token().value().client == CurvePublicKey{}));  // a first attempt names nobody
+  BOOST_TEST((server.admission_token().value().client == TransportPublicKey{}));  // a first attempt names nobody
 
   client = Channel::of_client(client_keys, server_keys.public_key, kLimit, true);
   server = Channel::of_server(server_keys, kLimit);
   server.arrived(client.opening());
   BOOST_REQUIRE(server.has_step());
   const AdmissionToken admission_token = server.admission_token().value();
-  const CurveKeyPair other = new_curve_key_pair();
+  const TransportKeyPair other = new_transport_key_pair();
   AdmissionTokenChecker checker;
   const AdmissionTokenChecker::Clock::time_point now{std::chrono::hours(1)};
   BOOST_TEST(

@@ -99,7 +99,7 @@ BOOST_AUTO_TEST_CASE(a_handshake_that_drips_is_ended) {
 BOOST_AUTO_TEST_CASE(a_client_gets_in_while_its_own_address_floods_the_port) {
   Group group;
   Node& zero = group.nodes[0];
-  const Bytes noise = Channel::of_client(new_curve_key_pair(), new_curve_key_pair().public_key, 0).opening();
+  const Bytes noise = Channel::of_client(new_transport_key_pair(), new_transport_key_pair().public_key, 0).opening();
   std::deque<TcpSocket> unauthenticated;
   const auto flood = [&] {
     for (int i = 0; i < 40; ++i) {
@@ -157,7 +157,7 @@ BOOST_AUTO_TEST_CASE(a_refused_connection_leaves_no_descriptor) {
 
 BOOST_AUTO_TEST_CASE(a_listener_that_falls_behind_takes_no_connections_until_it_has_caught_up) {
   zmq::context_t context;
-  const CurveKeyPair keys = new_curve_key_pair();
+  const TransportKeyPair keys = new_transport_key_pair();
   TransportCounters counters;
   Listener listener(context, keys, {}, {{}, kReplicaConnectionLimits, 1000, false, {kReadAheadChunksPerClient, 0}},
                     counters);

@@ -218,7 +218,7 @@ BOOST_AUTO_TEST_CASE(a_client_that_reconnects_is_read_as_before) {
 // matter.
 BOOST_AUTO_TEST_CASE(new_connections_do_not_help_a_client_that_sends_too_fast) {
   zmq::context_t context;
-  const CurveKeyPair keys = new_curve_key_pair(), sender_keys = new_curve_key_pair();
+  const TransportKeyPair keys = new_transport_key_pair(), sender_keys = new_transport_key_pair();
   const std::string message(1 << 20, 'x');
   TransportCounters counters;
   Listener listener(context, keys, {},
@@ -245,7 +245,7 @@ BOOST_AUTO_TEST_CASE(new_connections_do_not_help_a_client_that_sends_too_fast) {
 
 BOOST_AUTO_TEST_CASE(unfinished_messages_are_bounded_in_total) {
   zmq::context_t context;
-  const CurveKeyPair keys = new_curve_key_pair(), peer = new_curve_key_pair();
+  const TransportKeyPair keys = new_transport_key_pair(), peer = new_transport_key_pair();
   const std::string message(kMaxPartialMessageBytes + (8 << 20), 'x');
   TransportCounters counters;
   Listener listener(context, keys, {},

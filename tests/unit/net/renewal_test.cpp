@@ -36,20 +36,20 @@ struct Reconfiguration : Group {
     BOOST_REQUIRE(until([&] { return zero.transport->open_links() == 1 && one.transport->open_links() == 1; }));
   }
 
-  TestClient& call(const CurveKeyPair& keys, const CurvePublicKey& server) {
+  TestClient& call(const TransportKeyPair& keys, const TransportPublicKey& server) {
     ClientTransportConfig config;
     config.io = io;
     config.keys = keys;
     config.servers = {{kZero, {zero.config.bind_clients, server}}};
     return callers.emplace_back(ClientTransport::open(config).value());
   }
-  TestClient& connected(const CurveKeyPair& keys, const CurvePublicKey& server) {
+  TestClient& connected(const TransportKeyPair& keys, const TransportPublicKey& server) {
     TestClient& caller = call(keys, server);
     BOOST_REQUIRE(soon([&] { return caller.transport->open_links() == 1; }));
     return caller;
   }
   TestClient& connect_client(std::size_t which) { return connected(client_keys[which], key_of(zero)); }
-  static CurvePublicKey key_of(const Node& node) { return node.config.keys.public_key; }
+  static TransportPublicKey key_of(const Node& node) { return node.config.keys.public_key; }
 
   template <class Done>
   bool soon(const Done& done) {
@@ -71,7 +71,7 @@ struct Reconfiguration : Group {
 
   // Gives both replicas new keys on paper. Each takes them with renew().
   void plan_new_keys() {
-    for (Node& node : nodes) node.config.keys = new_curve_key_pair();
+    for (Node& node : nodes) node.config.keys = new_transport_key_pair();
     zero.config.peers.at(kOne).key = key_of(one);
     one.config.peers.at(kZero).key = key_of(zero);
   }
@@ -84,7 +84,7 @@ struct Reconfiguration : Group {
   }
 
   Node &zero = nodes[0], &one = nodes[1];
-  const CurveKeyPair anonymous = new_curve_key_pair();
+  const TransportKeyPair anonymous = new_transport_key_pair();
   std::shared_ptr<ClientIo> io = make_client_io();
   std::deque<TestClient> callers;
 };
@@ -108,7 +108,7 @@ BOOST_FIXTURE_TEST_CASE(old_keys_are_refused_in_both_directions, Reconfiguration
 }
 
 BOOST_FIXTURE_TEST_CASE(a_peers_old_key_is_refused_while_our_own_stays, Reconfiguration) {
-  zero.config.peers.at(kOne).key = new_curve_key_pair().public_key;
+  zero.config.peers.at(kOne).key = new_transport_key_pair().public_key;
   renew(zero);
   one.transport->send(kZero, as_bytes("old"));
   BOOST_TEST(refuses_more(zero));
@@ -328,7 +328,8 @@ BOOST_AUTO_TEST_CASE(a_members_key_holds_few_connections_at_the_clients_listener
 }
 
 BOOST_FIXTURE_TEST_CASE(the_anonymous_key_opens_nothing_else, Reconfiguration) {
-  const auto is_refused = [&](const CurveKeyPair& keys, const CurvePublicKey& server, const std::string& address) {
+  const auto is_refused = [&](const TransportKeyPair& keys, const TransportPublicKey& server,
+                              const std::string& address) {
     callers.clear();
     pass(50ms);
     TestClient& caller = call(keys, server);

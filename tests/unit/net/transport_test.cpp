@@ -66,7 +66,7 @@ BOOST_AUTO_TEST_CASE(replicas_and_clients_exchange_frames) {
 BOOST_AUTO_TEST_CASE(keys_outside_the_roster_are_refused_and_counted) {
   Group group;
   Node& zero = group.nodes[0];
-  const CurveKeyPair unauthenticated_peer = new_curve_key_pair();
+  const TransportKeyPair unauthenticated_peer = new_transport_key_pair();
   for (const int port : {zero.client_port, zero.replica_port}) {
     const std::uint64_t before = zero.transport->counters().refused_handshakes;
     const auto intruder = group.client(unauthenticated_peer, port);
@@ -82,7 +82,7 @@ BOOST_AUTO_TEST_CASE(keys_outside_the_roster_are_refused_and_counted) {
 BOOST_AUTO_TEST_CASE(a_refused_key_is_let_in_once_the_roster_knows_it) {
   Group group;
   Node& zero = group.nodes[0];
-  const CurveKeyPair newcomer = new_curve_key_pair();
+  const TransportKeyPair newcomer = new_transport_key_pair();
   const auto client = group.client(newcomer, zero.client_port);
   client->send(ReplicaId(0), as_bytes("hello"));
   let_go(*client);
@@ -462,7 +462,7 @@ BOOST_AUTO_TEST_CASE(a_port_in_use_is_named_with_the_fix) {
   const int port = holder.bind_free_port();
   holder.listen();
   ReplicaTransportConfig config;
-  config.keys = new_curve_key_pair();
+  config.keys = new_transport_key_pair();
   config.bind_replicas = endpoint(port);
   config.bind_clients = "tcp://127.0.0.1:*";
   const auto opened = ReplicaTransport::open(config);
@@ -474,7 +474,7 @@ BOOST_AUTO_TEST_CASE(a_port_in_use_is_named_with_the_fix) {
 
 BOOST_AUTO_TEST_CASE(bad_addresses_are_named) {
   ReplicaTransportConfig config;
-  config.keys = new_curve_key_pair();
+  config.keys = new_transport_key_pair();
   config.bind_replicas = "tcp://127.0.0.1:*";
   config.bind_clients = "nonsense";
   const auto listening = ReplicaTransport::open(config);
@@ -482,7 +482,7 @@ BOOST_AUTO_TEST_CASE(bad_addresses_are_named) {
   BOOST_TEST(listening.error().message.starts_with("cannot listen on nonsense: "));
 
   config.bind_clients = "tcp://127.0.0.1:*";
-  config.peers = {{ReplicaId(1), {"tcp://127.0.0.1", new_curve_key_pair().public_key}}};
+  config.peers = {{ReplicaId(1), {"tcp://127.0.0.1", new_transport_key_pair().public_key}}};
   const auto connecting = ReplicaTransport::open(config);
   BOOST_REQUIRE(!connecting.has_value());
   BOOST_TEST(connecting.error().message.starts_with("cannot connect to tcp://127.0.0.1: "));
@@ -491,7 +491,7 @@ BOOST_AUTO_TEST_CASE(bad_addresses_are_named) {
 BOOST_AUTO_TEST_CASE(limits_below_one_are_refused) {
   const auto refuses = [](TransportLimits limits) {
     ReplicaTransportConfig config;
-    config.keys = new_curve_key_pair();
+    config.keys = new_transport_key_pair();
     config.bind_replicas = config.bind_clients = "tcp://127.0.0.1:*";
     config.limits = limits;
     const auto opened = ReplicaTransport::open(config);
@@ -506,14 +506,14 @@ BOOST_AUTO_TEST_CASE(limits_below_one_are_refused) {
 
 BOOST_AUTO_TEST_CASE(a_host_given_by_name_is_listened_for) {
   ReplicaTransportConfig config;
-  config.keys = new_curve_key_pair();
+  config.keys = new_transport_key_pair();
   config.bind_replicas = "tcp://localhost:*";
   config.bind_clients = "tcp://a-name-of-no-host:*";
   BOOST_TEST(ReplicaTransport::open(config).has_value());
 }
 
 BOOST_AUTO_TEST_CASE(new_keys_differ_and_belong_together) {
-  const CurveKeyPair a = new_curve_key_pair(), b = new_curve_key_pair();
+  const TransportKeyPair a = new_transport_key_pair(), b = new_transport_key_pair();
   BOOST_TEST((a.public_key != b.public_key && a.secret_key != b.secret_key));
   char secret[41], derived[41], shown[41];
   BOOST_REQUIRE(zmq_z85_encode(secret, a.secret_key.bytes.data(), 32) != nullptr);

@@ -55,12 +55,12 @@ ClusterConfig sample(std::uint32_t replicas = 4) {
                                      port,
                                      static_cast<std::uint16_t>(port + 1),
                                      filled<PublicKey>(0x10 + static_cast<int>(i)),
-                                     filled<CurvePublicKey>(0x50 + static_cast<int>(i))};
+                                     filled<TransportPublicKey>(0x50 + static_cast<int>(i))};
   }
   for (std::uint32_t i = 0; i < 2; ++i) {
-    config.clients[ClientId(i)] = {filled<PublicKey>(0x30 + static_cast<int>(i)),
-                                   i == 0 ? ClientRole::operator_role : ClientRole::writer,
-                                   i == 0 ? "operator" : "desk-1", filled<CurvePublicKey>(0x40 + static_cast<int>(i))};
+    config.clients[ClientId(i)] = {
+        filled<PublicKey>(0x30 + static_cast<int>(i)), i == 0 ? ClientRole::operator_role : ClientRole::writer,
+        i == 0 ? "operator" : "desk-1", filled<TransportPublicKey>(0x40 + static_cast<int>(i))};
   }
   return config;
 }
@@ -133,7 +133,7 @@ BOOST_AUTO_TEST_CASE(what_is_written_is_read_back) {
   for (const auto& [id, r] : written.replicas) {
     const Member& read = parsed->replicas.at(id);
     BOOST_TEST((read.id == id && read.host == r.host && read.key == r.key && read.replica_port == r.replica_port &&
-                read.client_port == r.client_port && read.curve_key == r.curve_key));
+                read.client_port == r.client_port && read.transport_key == r.transport_key));
   }
   BOOST_TEST((parsed->clients == written.clients));
   BOOST_TEST(to_toml(*parsed) == to_toml(written));
@@ -269,9 +269,9 @@ const Fault kFaults[] = {
     {hex_of(0xc1), hex_of(0xc1).substr(2), "cluster.id must be 64 hexadecimal digits"},
     {hex_of(0xc1), hex_of(0xc1) + "00", "cluster.id must be 64 hexadecimal digits"},
     {hex_of(0x12), "g" + hex_of(0x12).substr(1), "replica[2].key must be 64 hexadecimal digits"},
-    {hex_of(0x52), "xy", "replica[2].curve_key must be 64 hexadecimal digits"},
+    {hex_of(0x52), "xy", "replica[2].transport_key must be 64 hexadecimal digits"},
     {hex_of(0x31), "0x" + hex_of(0x31).substr(2), "client[1].key must be 64 hexadecimal digits"},
-    {hex_of(0x41), hex_of(0x41).substr(1), "client[1].curve_key must be 64 hexadecimal digits"},
+    {hex_of(0x41), hex_of(0x41).substr(1), "client[1].transport_key must be 64 hexadecimal digits"},
     // Who belongs to the group.
     {"engine = \"pbft\"", "engine = \"paxos\"", "cluster.engine must be"},
     {"id = 1\n", "id = 2\n", "replica[1].id must be 1"},
@@ -313,7 +313,7 @@ BOOST_AUTO_TEST_CASE(the_same_port_on_another_host_is_fine) {
 // One key for two replicas is one vote counted twice.
 BOOST_AUTO_TEST_CASE(a_key_given_twice_is_refused) {
   BOOST_TEST(mentions(fault_of(sample_with(hex_of(0x12), hex_of(0x11))), "replica[2].key"));
-  BOOST_TEST(mentions(fault_of(sample_with(hex_of(0x52), hex_of(0x51))), "replica[2].curve_key"));
+  BOOST_TEST(mentions(fault_of(sample_with(hex_of(0x52), hex_of(0x51))), "replica[2].transport_key"));
 }
 
 BOOST_AUTO_TEST_CASE(a_text_that_is_no_toml_is_refused_by_file_and_line) {
@@ -413,7 +413,7 @@ BOOST_AUTO_TEST_CASE(the_file_is_named_when_it_cannot_be_read) {
   BOOST_TEST(load_cluster_config(scratch / "cluster.toml").has_value());
 }
 
-const SecretKeys kSecret{filled<decltype(SecretKeys::seed)>(0xa1), filled<CurveSecretKey>(0xb2)};
+const SecretKeys kSecret{filled<decltype(SecretKeys::seed)>(0xa1), filled<TransportSecretKey>(0xb2)};
 
 mode_t mode_of(const fs::path& file) {
   struct stat info{};
@@ -430,7 +430,7 @@ BOOST_AUTO_TEST_CASE(secret_keys_are_written_for_their_owner_alone) {
   BOOST_TEST(mode_of(scratch / "key") == 0600u);
   const auto loaded = load_secret_keys(scratch / "key");
   BOOST_REQUIRE(loaded.has_value());
-  BOOST_TEST((loaded->seed == kSecret.seed && loaded->curve == kSecret.curve));
+  BOOST_TEST((loaded->seed == kSecret.seed && loaded->transport == kSecret.transport));
   // A key that exists is never overwritten: it may be the only one.
   const auto again = write_secret_keys(scratch / "key", {});
   BOOST_REQUIRE(!again.has_value());

@@ -30,7 +30,7 @@ BatchPtr signed_batch(const Keys& keys, ClientId client, std::uint64_t number, c
 void change_without_3(ChangingGroup& group, const std::string& engine) {
   Reconfiguration reconfiguration = group.reconfiguration_to(engine);
   reconfiguration.next.replicas[ReplicaId(3)].key = {};
-  reconfiguration.next.replicas[ReplicaId(3)].curve_key = {};
+  reconfiguration.next.replicas[ReplicaId(3)].transport_key = {};
   for (auto& [id, vote] : reconfiguration.votes) vote = member_key(1, id).sign(reconfiguration.statement(id).encode());
   group.up.erase(3);
   group.present.erase(3);

@@ -8,7 +8,7 @@
 namespace breakwater::testing::possession_test {
 
 struct Members {
-  const CurveKeyPair challenge = new_curve_key_pair();
+  const TransportKeyPair challenge = new_transport_key_pair();
   const ReplicaId correct{0}, byzantine{3};
   const SecretKeys of_correct = SecretKeys::random(), of_byzantine = SecretKeys::random();
   const Signature true_proof = prove_possession(correct, of_correct, challenge.public_key).value();
@@ -20,18 +20,18 @@ BOOST_FIXTURE_TEST_SUITE(possession, Members)
 BOOST_AUTO_TEST_CASE(a_proof_holds_for_its_member_and_its_challenge_only) {
   BOOST_TEST(proves_possession(true_proof, correct, of_correct.public_keys(), challenge));
   BOOST_TEST(!proves_possession(true_proof, byzantine, of_correct.public_keys(), challenge));
-  BOOST_TEST(!proves_possession(true_proof, correct, of_correct.public_keys(), new_curve_key_pair()));
+  BOOST_TEST(!proves_possession(true_proof, correct, of_correct.public_keys(), new_transport_key_pair()));
 }
 
 BOOST_AUTO_TEST_CASE(a_proof_needs_both_keys) {
   const PublicKeys own = of_byzantine.public_keys(), others = of_correct.public_keys();
   BOOST_TEST(proves_possession(byzantine_proof, byzantine, own, challenge));
-  BOOST_TEST(!proves_possession(byzantine_proof, byzantine, {own.key, others.curve_key}, challenge));
-  BOOST_TEST(!proves_possession(byzantine_proof, byzantine, {others.key, own.curve_key}, challenge));
+  BOOST_TEST(!proves_possession(byzantine_proof, byzantine, {own.key, others.transport_key}, challenge));
+  BOOST_TEST(!proves_possession(byzantine_proof, byzantine, {others.key, own.transport_key}, challenge));
 }
 
 BOOST_AUTO_TEST_CASE(a_weak_key_proves_nothing) {
-  BOOST_TEST(!prove_possession(correct, of_correct, CurvePublicKey{}));
+  BOOST_TEST(!prove_possession(correct, of_correct, TransportPublicKey{}));
   BOOST_TEST(!proves_possession(byzantine_proof, byzantine, {of_byzantine.public_keys().key, {}}, challenge));
 }
 

@@ -1,4 +1,4 @@
-#include "crypto/box.hpp"
+#include "crypto/transport_key.hpp"
 
 #include <sodium.h>
 
@@ -7,25 +7,26 @@
 
 namespace breakwater {
 
-static_assert(CurvePublicKey::kSize == crypto_box_PUBLICKEYBYTES && CurveSecretKey::kSize == crypto_box_SECRETKEYBYTES);
+static_assert(TransportPublicKey::kSize == crypto_box_PUBLICKEYBYTES &&
+              TransportSecretKey::kSize == crypto_box_SECRETKEYBYTES);
 static_assert(BoxKey::Nonce::kSize == crypto_box_NONCEBYTES && BoxKey::kTagBytes == crypto_box_MACBYTES);
 
-CurveKeyPair new_curve_key_pair() {
-  CurveKeyPair keys;
+TransportKeyPair new_transport_key_pair() {
+  TransportKeyPair keys;
   BW_ASSERT(crypto_box_keypair(keys.public_key.bytes.data(), keys.secret_key.bytes.data()) == 0);
   return keys;
 }
 
-CurvePublicKey curve_public_key(const CurveSecretKey& secret) {
+TransportPublicKey transport_public_key(const TransportSecretKey& secret) {
   const auto name = [&] { return hash("recalled curve key", secret.view()); };
   return MemoizationScope::memoized(name, [&] {
-    CurvePublicKey key;
+    TransportPublicKey key;
     BW_ASSERT(crypto_scalarmult_base(key.bytes.data(), secret.bytes.data()) == 0);
     return key;
   });
 }
 
-void wipe(CurveSecretKey& secret) { sodium_memzero(secret.bytes.data(), secret.bytes.size()); }
+void wipe(TransportSecretKey& secret) { sodium_memzero(secret.bytes.data(), secret.bytes.size()); }
 
 Bytes random_bytes(std::size_t count) {
   Bytes bytes(count);
@@ -35,7 +36,7 @@ Bytes random_bytes(std::size_t count) {
 
 std::uint64_t random_u64() { return Reader(random_bytes(8)).u64(); }
 
-std::optional<BoxKey> BoxKey::between(const CurvePublicKey& theirs, const CurveSecretKey& own) {
+std::optional<BoxKey> BoxKey::between(const TransportPublicKey& theirs, const TransportSecretKey& own) {
   BoxKey shared;
   static_assert(sizeof shared.key_ == crypto_box_BEFORENMBYTES);
   if (crypto_box_beforenm(shared.key_.data(), theirs.bytes.data(), own.bytes.data()) != 0) return std::nullopt;

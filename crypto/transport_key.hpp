@@ -5,15 +5,15 @@
 
 namespace breakwater {
 
-using CurvePublicKey = FixedBytes<struct CurvePublicTag, 32>;
-using CurveSecretKey = FixedBytes<struct CurveSecretTag, 32>;
-struct CurveKeyPair {
-  CurvePublicKey public_key;
-  CurveSecretKey secret_key;
+using TransportPublicKey = FixedBytes<struct TransportPublicTag, 32>;
+using TransportSecretKey = FixedBytes<struct TransportSecretTag, 32>;
+struct TransportKeyPair {
+  TransportPublicKey public_key;
+  TransportSecretKey secret_key;
 };
-CurveKeyPair new_curve_key_pair();
-CurvePublicKey curve_public_key(const CurveSecretKey& secret);
-void wipe(CurveSecretKey& secret);
+TransportKeyPair new_transport_key_pair();
+TransportPublicKey transport_public_key(const TransportSecretKey& secret);
+void wipe(TransportSecretKey& secret);
 // Both draw from the system's secure random source.
 Bytes random_bytes(std::size_t count);
 std::uint64_t random_u64();
@@ -25,7 +25,7 @@ class BoxKey {
   static constexpr std::size_t kTagBytes = 16;  // a box is its tag, then the encrypted text
 
   // Returns nothing if `theirs` is one of the few keys that would make the shared key public.
-  static std::optional<BoxKey> between(const CurvePublicKey& theirs, const CurveSecretKey& own);
+  static std::optional<BoxKey> between(const TransportPublicKey& theirs, const TransportSecretKey& own);
   BoxKey(const BoxKey&) = default;
   BoxKey& operator=(const BoxKey&) = default;
   ~BoxKey();
