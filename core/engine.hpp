@@ -17,7 +17,9 @@
 
 #include "core/bytes.hpp"
 #include "core/ids.hpp"
+#include "core/message_kind.hpp"
 #include "core/reject_reason.hpp"
+#include "core/replica_role.hpp"
 #include "core/request.hpp"
 #include "core/request_number.hpp"
 #include "core/timing.hpp"
@@ -36,8 +38,9 @@ struct Step {
 class Message {
  public:
   virtual ~Message() = default;
-  // The kind, as traces and metrics print it: "prepare", "append-entries". The text lives as long as the program.
-  virtual std::string_view name() const = 0;
+  // It also tells the class of the message, among those of one engine.
+  virtual MessageKind kind() const = 0;
+  std::string_view name() const { return name_of(kind()); }
   // The replica that the message names as its author. This is only a claim until the message is Verified.
   virtual ReplicaId sender() const = 0;
   // If this message only relays a client's request, returns that request. A request that has already executed need not
@@ -48,16 +51,12 @@ class Message {
 };
 using MessagePtr = std::shared_ptr<const Message>;
 
-// A message with a valid outer signature and an invalid signature inside the signed body. Its sender signed something
-// that no correct replica signs.
-struct ProvableFault {
+// A message that no correct replica sends.
+struct Fault {
   MessagePtr message;  // never null
-};
-
-// A message that came over its sender's authenticated channel, but whose signature or signed digest is wrong. The
-// receiver knows that the channel's owner is faulty, but cannot prove that to others.
-struct UnprovableFault {
-  MessagePtr message;  // never null
+  // True: its outer signature is valid, and what that covers is not, so anybody can convict the signer. False: it came
+  // over its sender's authenticated channel with a wrong signature or digest, which only the receiver knows.
+  bool is_provable;
 };
 
 // Durable tables. The store lays them out, and orders keys as bytes. An engine writes only four of them: `journal` (its
@@ -94,14 +93,7 @@ struct Execution {
   std::optional<Digest> state;  // the root after the slot; present exactly when a checkpoint was due
   // For the clients in the slot: the request numbers that are now spent, whether they executed or not.
   std::vector<std::pair<ClientId, SpentNumbers>> spent;
-  // The requests that had not executed before, in their order.
-  struct Fresh {
-    ClientId client;
-    RequestNumber number;
-    std::uint64_t work;        // work_of() the request, plus the usual cost of its commands
-    std::uint64_t extra_work;  // what its commands cost beyond the usual, in the same unit
-  };
-  std::vector<Fresh> fresh;
+  std::vector<RequestKey> fresh;  // the requests that had not executed before, in their order
 };
 
 // Decided slots that a peer asked for; the EffectHandler reads them from the archive and sends them.
@@ -146,9 +138,7 @@ struct EvidenceFound {
 // An input that the engine ignored.
 struct Rejected {
   RejectReason reason;
-  std::string_view message;         // the kind of the input; the text lives as long as the program
-  std::optional<ReplicaId> sender;  // absent if the engine knows no replica that sent it
-  MessagePtr input = nullptr;       // for traces: the message, if the engine rejected it in step()
+  MessagePtr input = nullptr;  // for traces: the message, if the engine rejected it in step()
 };
 
 // All effects since the last call; core/loop.hpp performs them. One Ready may hold effects of every kind,
@@ -175,29 +165,13 @@ struct Ready {
   std::optional<Install> install;       // after `execute`; answered with Engine::installed
   std::vector<EvidenceFound> evidence;  // reported at once, before `persist`
   std::vector<Rejected> rejected;       // counted, traced, tested
+  MessagePtr verify;                    // deferred signatures to check; a failure is reported with Engine::on_fault
 
   // Whether there is no effect. `token` alone is not an effect.
   bool empty() const {
     return persist.empty() && send.empty() && execute.empty() && serve.empty() && answer.empty() && !load_snapshot &&
-           !fetch && !install && evidence.empty() && rejected.empty();
+           !fetch && !install && evidence.empty() && rejected.empty() && verify == nullptr;
   }
-};
-
-// What an engine reports about itself. Use it for status pages and tests, never for decisions.
-struct EngineStatus {
-  std::string role;  // "primary", "backup", "view-changing", "quarantined", "silent"; "leader", "follower", "candidate"
-  bool quarantined = false;  // its state is known to be wrong: it must not sign that state or answer from it
-  bool old_copy = false;     // the store was restored from a copy: it lacks signed statements that peers hold
-  bool silent = false;       // it waits to hear that its store is not an old copy: nothing is signed or answered
-  ViewNumber view;           // the view or term that it is in, or is changing to
-  SequenceNumber chosen;     // highest sequence number known decided by a quorum
-  SequenceNumber executed;   // every slot up to here is applied
-  SequenceNumber stable_checkpoint;     // PBFT: the low watermark. Raft: its last checkpoint.
-  std::vector<ReplicaId> suspects;      // proved or believed faulty
-  bool answers = true;                  // this replica sends results to clients; if false, another replica does
-  std::string waiting_for;              // one line, empty when idle
-  std::string_view view_change_reason;  // why this replica asked for its view; empty if it only followed. A literal.
-  bool fetches_state = false;           // a state transfer is under way; the replica sets this, not the engine
 };
 
 // The oldest slot that is not decided, though a request waits or somebody has voted on it.
@@ -216,6 +190,37 @@ struct Held {
   std::size_t bound;
 };
 
+// What an engine reports about itself. Use it for status pages and tests, never for decisions.
+struct EngineStatus {
+  ReplicaRole role = ReplicaRole::joining;
+  bool quarantined = false;  // its state is known to be wrong: it must not sign that state or answer from it
+  bool old_copy = false;     // the store was restored from a copy: it lacks signed statements that peers hold
+  bool silent = false;       // it waits to hear that its store is not an old copy: nothing is signed or answered
+  ViewNumber view;           // the view or term that it is in, or is changing to
+  SequenceNumber chosen;     // highest sequence number known decided by a quorum
+  SequenceNumber executed;   // every slot up to here is applied
+  SequenceNumber stable_checkpoint;     // PBFT: the low watermark. Raft: its last checkpoint.
+  std::vector<ReplicaId> suspects;      // proved or believed faulty
+  bool answers = true;                  // this replica sends results to clients; if false, another replica does
+  std::string waiting_for;              // one line, empty when idle
+  std::string_view view_change_reason;  // why this replica asked for its view; empty if it only followed. A literal.
+  bool fetches_state = false;           // a state transfer is under way; the replica sets this, not the engine
+  // Who orders requests now, if that is known and this engine does not relay requests. A client whose request was
+  // refused as `not_leader` is sent there (dissertation 6.2).
+  std::optional<ReplicaId> redirect;
+  // Only with Detail::full:
+  std::optional<OpenSlot> open_slot;  // absent if no slot waits, or if this replica cannot tell
+  std::vector<Held> held;             // every collection that others can grow, so that tests can check its bound
+};
+enum class Detail : std::uint8_t { brief, full };
+
+// A transaction that is synced.
+struct Persisted {
+  PersistToken token;  // that of its Ready
+  // The store has dropped the archived slots below this one, because it ran out of space.
+  SequenceNumber archive_start = {};
+};
+
 // A consensus engine: a state machine without I/O, clock or randomness. The same inputs give the same effects, byte for
 // byte. One thread makes all calls, and no call blocks.
 //
@@ -232,46 +237,29 @@ class Engine {
   // --- before authentication
 
   // Cheap checks that run before any signature check: sender, view, watermarks, duplicates and capacity (OSDI '99,
-  // section 4.2). They return the reason to drop the input, or nothing. step() and submit() check again.
-  virtual std::optional<RejectReason> admit(const Message& message) const = 0;
+  // section 4.2). step() and submit() check again.
+  //
+  // Returns the reason to drop a message, or the part of it that is worth a signature check now, which is never null.
+  // `from` is the replica whose channel the message came over, if that is known.
+  virtual std::expected<MessagePtr, RejectReason> admit(MessagePtr message, std::optional<ReplicaId> from) const = 0;
+  // Returns the reason to drop a request, or nothing.
   virtual std::optional<RejectReason> admit(const RequestHead& request) const = 0;
-  // Returns the part of a message that is worth a signature check now: the whole message, or a short form of it. Never
-  // null. Call it before admit().
-  virtual MessagePtr part_to_verify(MessagePtr message) const { return message; }
-
-  // --- deferred verification (not in the papers; see docs/protocol.md)
-
-  // For an admitted message that came over its sender's own channel. Returns it without the client signatures that
-  // need no check now, because their clients have sent request authenticators. Never null.
-  virtual MessagePtr defer_verification(MessagePtr message) const { return message; }
-  // Returns a message with deferred signatures that are to be checked now, or null. Call it at each tick. Report only
-  // a failed check, with convict() or on_unprovable_fault().
-  virtual MessagePtr next_deferred_verification() { return nullptr; }
-  // Records a request authenticator that came over the client's own channel. `key` is the version of that channel's
-  // key. Returns false if the caller should penalize the client.
-  virtual bool add_request_auth(ClientId, KeyVersion /*key*/, const RequestAuth&) { return false; }
-
-  // --- penalties (core/admission/penalty_meter.hpp)
-
-  // Call it after step(). Returns true if the sender cannot repeat such messages without limit. Otherwise the caller
-  // penalizes the sender.
-  virtual bool is_single_use(const Message&) const { return true; }
-  // Call it after submit(). Returns true if the caller should penalize the client for this request, in place of
-  // earlier requests that the client made useless.
-  virtual bool pay_debt(const Request&) { return false; }
 
   // --- inputs
 
-  // Handles one message of another replica (OSDI '99, sections 4.2 to 4.4; dissertation, figure 3.1).
-  virtual void step(Verified<MessagePtr> message) = 0;
-  // Handles a message that convicts its signer. The engine reports the rejection. PBFT also keeps the evidence, passes
-  // it on, and leaves the view of a convicted primary.
-  virtual void convict(Verified<ProvableFault> provable_fault) = 0;
-  // Lets the engine suspect the sender. The caller counts the rejection.
-  virtual void on_unprovable_fault(Verified<UnprovableFault>) {}
-  // Queues a client's request for a slot (OSDI '99, section 4.1; dissertation 6.2). `relayed` means that another
-  // replica passed the request on, so this replica does not pass it on again.
-  virtual void submit(Verified<RequestPtr> request, bool relayed) = 0;
+  // Handles one message of another replica (OSDI '99, sections 4.2 to 4.4; dissertation, figure 3.1). Returns whether
+  // it was useful. Otherwise its sender could repeat such messages without limit, and the caller charges it.
+  virtual bool step(Verified<MessagePtr> message) = 0;
+  // Lets the engine suspect or convict the sender. The engine reports the rejection if the fault is provable, and
+  // otherwise the caller counts it.
+  virtual void on_fault(Verified<Fault>) {}
+  // Queues a client's request for a slot (OSDI '99, section 4.1; dissertation 6.2). `is_read` may be set only under
+  // EngineFactory::serves_reads. The request may then appear in Ready::answer instead of a slot (dissertation 6.4).
+  virtual void submit(Verified<RequestPtr> request, bool is_read) = 0;
+  // Records a request authenticator that came over the client's own channel, so that the check of the request's
+  // signature can be deferred (docs/protocol.md). `key` is the version of that channel's key. Returns whether it was
+  // useful.
+  virtual bool add_request_auth(ClientId, KeyVersion /*key*/, const RequestAuth&) { return false; }
   // Advances all timers by one tick; they advance only here. Call it every Config::tick_us microseconds. `wall_clock`
   // is in microseconds since the Unix epoch. A primary proposes it as agreed time, and a backup checks proposals
   // against it (OSDI '99, section 4.6). After a pause, the caller drains its input and ticks once.
@@ -283,25 +271,14 @@ class Engine {
   // executed. The engine still votes and answers, and its next effects archive all slots up to `last`. It hands out no
   // slot after one that may_end_configuration() until that one has executed, so this call never comes too late.
   virtual void end_at(SequenceNumber last) = 0;
-  // Reports that the store dropped the archived slots below the given one because it ran out of space.
-  virtual void set_archive_start(SequenceNumber) {}
-
-  // --- reads without a slot (dissertation 6.4)
-
-  // Whether read() ever takes a request. The caller asks this before it checks whether a request is read-only.
-  virtual bool serves_reads() const { return false; }
-  // Offers a read-only request. Returns true if the engine takes it: it then appears in Ready::answer, unless this
-  // replica stops leading or the configuration ends first. Otherwise the caller submits the request.
-  virtual bool read(const Verified<RequestPtr>&) { return false; }
 
   // --- effects, and their completions
 
   // Ends a round of inputs and hands out all effects since the last call, each once. A primary proposes here, so that a
   // burst of requests forms one batch. Completions may cause more effects, so call it until the result is empty.
   virtual Ready finish_round() = 0;
-  // Reports that Ready::persist is synced; `token` is that Ready's. No input comes between finish_round() and this
-  // call.
-  virtual void persisted(PersistToken token) = 0;
+  // Reports that Ready::persist is synced. No input comes between finish_round() and this call.
+  virtual void persisted(const Persisted&) {}
   // Reports that a slot of Ready::execute was applied. The caller guarantees the same order, each slot once, and a
   // root in `execution` exactly if a checkpoint was due (OSDI '99, section 4.3).
   virtual void executed(const Committed& slot, const Execution& execution) = 0;
@@ -318,14 +295,7 @@ class Engine {
   // --- queries
 
   // Describes the engine as it is now. It allocates, so do not call it for each message.
-  virtual EngineStatus status() const = 0;
-  // Returns the slot that the group waits for. Returns nothing if no slot waits, or if this replica cannot tell.
-  virtual std::optional<OpenSlot> open_slot() const { return std::nullopt; }
-  // Returns the replica that orders requests now, if it is known and this engine does not relay requests to it. The
-  // caller names it to a client whose request was refused as `not_leader` (dissertation 6.2).
-  virtual std::optional<ReplicaId> redirect() const { return std::nullopt; }
-  // Returns every collection that others can grow, so that tests can check its bound.
-  virtual std::vector<Held> held() const { return {}; }
+  virtual EngineStatus status(Detail detail = Detail::brief) const = 0;
 };
 
 // What the store held when the process started. Every slot from `archived_from` to `delivered` is in the archive;
@@ -354,6 +324,8 @@ class EngineFactory {
   // check no signature, and return nothing or null if the record does not decode.
   virtual std::optional<Committed> read_archived(ByteView record) const = 0;
   virtual MessagePtr slot_message(ByteView record) const = 0;
+
+  bool serves_reads = false;  // its engines may answer a read-only request without a slot
 };
 
 }  // namespace breakwater

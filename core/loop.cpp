@@ -27,6 +27,7 @@ std::expected<void, PersistError> EffectLoop::run(Engine& engine, EffectHandler&
 void EffectLoop::announce(const Ready& ready, EffectHandler& handler) {
   for (const Rejected& rejected : ready.rejected) handler.rejected(rejected);
   for (const EvidenceFound& evidence : ready.evidence) handler.found(evidence);
+  if (ready.verify != nullptr) handler.verify(ready.verify);
   for (const Outbound& outbound : ready.send) {
     if (!waits_for_sync(outbound)) handler.send(outbound);
   }
@@ -43,8 +44,9 @@ void EffectLoop::send_durable(const Ready& ready, EffectHandler& handler) {
 std::expected<void, PersistError> EffectLoop::perform(Engine& engine, EffectHandler& handler) {
   if (!is_durable_) {
     if (!ready_.persist.empty()) {
-      if (auto done = handler.persist(ready_.persist); !done) return done;
-      engine.persisted(ready_.token);
+      const std::expected<SequenceNumber, PersistError> archive_start = handler.persist(ready_.persist);
+      if (!archive_start) return std::unexpected(archive_start.error());
+      engine.persisted({ready_.token, *archive_start});
     }
     is_durable_ = true;
     send_durable(ready_, handler);

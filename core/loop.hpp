@@ -21,7 +21,8 @@ class EffectHandler {
  public:
   virtual ~EffectHandler() = default;
   // Writes the records in order, in one transaction, and blocks until it is synced. `records` is never empty.
-  virtual std::expected<void, PersistError> persist(std::span<const Record> records) = 0;
+  // Returns Persisted::archive_start.
+  virtual std::expected<SequenceNumber, PersistError> persist(std::span<const Record> records) = 0;
   // Sends the message now; the loop has already waited for its transaction. The message may be lost.
   virtual void send(const Outbound& outbound) = 0;
   // Applies the slot to the state. The result has the state's root exactly if a checkpoint is due.
@@ -40,6 +41,8 @@ class EffectHandler {
   virtual void found(const EvidenceFound& evidence) = 0;
   // Counts an input that the engine ignored.
   virtual void rejected(const Rejected& rejected) = 0;
+  // Checks the deferred signatures of a message, now or soon.
+  virtual void verify(const MessagePtr& message) = 0;
 };
 
 // Persist before send is enforced here and nowhere else: a message leaves only when the transaction that it names is

@@ -23,9 +23,10 @@ class Outbox {
   void send_after_persist(MessagePtr message, std::optional<ReplicaId> to) {
     ready_.send.push_back({to, std::move(message), latest_token()});
   }
-  void reject(RejectReason reason, std::string_view message, std::optional<ReplicaId> sender) {
-    const bool is_input = input_ != nullptr && input_->name() == message && input_->sender() == sender;
-    ready_.rejected.push_back({reason, message, sender, is_input ? input_ : nullptr});
+  void reject(RejectReason reason) { ready_.rejected.push_back({reason}); }
+  void reject(RejectReason reason, const Message& message) {
+    const bool is_input = input_ != nullptr && input_->kind() == message.kind() && input_->sender() == message.sender();
+    ready_.rejected.push_back({reason, is_input ? input_ : nullptr});
   }
   // Names the message that the engine is handling, or null, for Rejected::input.
   void set_input(MessagePtr input) { input_ = std::move(input); }

@@ -12,22 +12,11 @@ namespace breakwater::raft {
 inline constexpr std::size_t kMaxEntriesPerAppend = 64;
 inline constexpr std::size_t kMaxAppendBytes = 2 * 1024 * 1024;  // one batch always fits
 
-enum class MessageKind : std::uint8_t {
-  request_vote = 1,
-  request_vote_result = 2,
-  append_entries = 3,
-  append_entries_result = 4,
-  install_snapshot = 5,
-  install_snapshot_result = 6,
-  committed_slot = 7,
-  status = 8,
-};
+using breakwater::MessageKind;
 
 class RaftMessage : public Message {
  public:
   RaftMessage(ReplicaId from, ViewNumber t) : sender_(from), term(t) {}
-  virtual MessageKind kind() const = 0;
-  std::string_view name() const override;
   ReplicaId sender() const override { return sender_; }
 
  private:
@@ -46,7 +35,7 @@ class RequestVote final : public RaftMessage {
   bool pre_vote;
   SequenceNumber last_index;
   ViewNumber last_term;
-  MessageKind kind() const override { return MessageKind::request_vote; }
+  MessageKind kind() const override { return pre_vote ? MessageKind::pre_vote : MessageKind::request_vote; }
 };
 
 // A granted pre-vote names the term that was asked about. Every other result names the sender's own term.

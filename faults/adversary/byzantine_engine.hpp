@@ -14,39 +14,25 @@ class ForwardingEngine : public Engine {
   // Gives the wrapped engine back. No other call may follow.
   virtual std::unique_ptr<Engine> unwrap() { return std::move(correct_); }
 
-  std::optional<RejectReason> admit(const Message& message) const override { return correct_->admit(message); }
-  std::optional<RejectReason> admit(const RequestHead& request) const override { return correct_->admit(request); }
-  MessagePtr part_to_verify(MessagePtr message) const override { return correct_->part_to_verify(std::move(message)); }
-  MessagePtr defer_verification(MessagePtr message) const override {
-    return correct_->defer_verification(std::move(message));
+  std::expected<MessagePtr, RejectReason> admit(MessagePtr message, std::optional<ReplicaId> from) const override {
+    return correct_->admit(std::move(message), from);
   }
-  MessagePtr next_deferred_verification() override { return correct_->next_deferred_verification(); }
+  std::optional<RejectReason> admit(const RequestHead& request) const override { return correct_->admit(request); }
+  bool step(Verified<MessagePtr> message) override { return correct_->step(std::move(message)); }
+  void on_fault(Verified<Fault> fault) override { correct_->on_fault(std::move(fault)); }
+  void submit(Verified<RequestPtr> request, bool is_read) override { correct_->submit(std::move(request), is_read); }
   bool add_request_auth(ClientId client, KeyVersion key, const RequestAuth& request_auth) override {
     return correct_->add_request_auth(client, key, request_auth);
   }
-  void set_timing(const Timing& timing) override { correct_->set_timing(timing); }
-  bool is_single_use(const Message& message) const override { return correct_->is_single_use(message); }
-  bool pay_debt(const Request& request) override { return correct_->pay_debt(request); }
-  void step(Verified<MessagePtr> message) override { correct_->step(std::move(message)); }
-  void convict(Verified<ProvableFault> provable_fault) override { correct_->convict(std::move(provable_fault)); }
-  void on_unprovable_fault(Verified<UnprovableFault> unprovable_fault) override {
-    correct_->on_unprovable_fault(std::move(unprovable_fault));
-  }
-  void submit(Verified<RequestPtr> request, bool relayed) override { correct_->submit(std::move(request), relayed); }
   void tick(AgreedTime wall_clock) override { correct_->tick(wall_clock); }
-  void persisted(PersistToken token) override { correct_->persisted(token); }
-  void executed(const Committed& slot, const Execution& execution) override { correct_->executed(slot, execution); }
+  void set_timing(const Timing& timing) override { correct_->set_timing(timing); }
   void end_at(SequenceNumber last) override { correct_->end_at(last); }
-  void set_archive_start(SequenceNumber first) override { correct_->set_archive_start(first); }
-  bool serves_reads() const override { return correct_->serves_reads(); }
-  bool read(const Verified<RequestPtr>& request) override { return correct_->read(request); }
+  void persisted(const Persisted& transaction) override { correct_->persisted(transaction); }
+  void executed(const Committed& slot, const Execution& execution) override { correct_->executed(slot, execution); }
   void snapshot_loaded(SnapshotPtr snapshot) override { correct_->snapshot_loaded(std::move(snapshot)); }
   void fetched(SequenceNumber n, bool whole) override { correct_->fetched(n, whole); }
   void installed(bool installed) override { correct_->installed(installed); }
-  EngineStatus status() const override { return correct_->status(); }
-  std::optional<OpenSlot> open_slot() const override { return correct_->open_slot(); }
-  std::optional<ReplicaId> redirect() const override { return correct_->redirect(); }
-  std::vector<Held> held() const override { return correct_->held(); }
+  EngineStatus status(Detail detail = Detail::brief) const override { return correct_->status(detail); }
   Ready finish_round() override { return correct_->finish_round(); }
 
  protected:
@@ -59,9 +45,9 @@ class ByzantineEngine : public ForwardingEngine {
   ByzantineEngine(std::unique_ptr<Engine> correct, const Strategy& strategy, ReplicaId self, const Quorums& quorums)
       : ForwardingEngine(std::move(correct)), from_(strategy.from), self_(self), quorums_(quorums) {}
 
-  void step(Verified<MessagePtr> message) override {
+  bool step(Verified<MessagePtr> message) override {
     observe(*message);
-    correct_->step(std::move(message));
+    return correct_->step(std::move(message));
   }
   Ready finish_round() final {
     Ready ready = correct_->finish_round();

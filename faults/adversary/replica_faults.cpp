@@ -37,8 +37,8 @@ class ReplicaFaults::SwitchingEngine final : public ForwardingEngine {
     correct_ = wrap_(std::move(correct_), false);
   }
 
-  void step(Verified<MessagePtr> message) override { current().step(std::move(message)); }
-  void submit(Verified<RequestPtr> request, bool relayed) override { current().submit(std::move(request), relayed); }
+  bool step(Verified<MessagePtr> message) override { return current().step(std::move(message)); }
+  void submit(Verified<RequestPtr> request, bool is_read) override { current().submit(std::move(request), is_read); }
   void tick(AgreedTime wall_clock) override { current().tick(wall_clock); }
   Ready finish_round() override {
     faults_.labels_.clear();
@@ -121,7 +121,7 @@ bool ReplicaFaults::must_lead() const {
   return byzantine_.contains(self_) && std::ranges::any_of(rules_, [&](const Rule& rule) {
            if (rule.from.empty() ? !rule.is_lie() : !rule.from.contains(self_)) return false;
            if (rule.messages.empty()) return rule.action == Action::equivocate || append.field(rule.field).has_value();
-           return rule.messages.contains(append.name) || rule.messages.contains("install-snapshot");
+           return rule.messages.contains(append.kind) || rule.messages.contains(MessageKind::install_snapshot);
          });
 }
 
@@ -169,7 +169,7 @@ std::string ReplicaFaults::cause_of_lie(ReplicaId to, const Message& message) co
       Rule rule = rules_[i];
       if (!is_exact) rule.view = rule.slot = std::nullopt;
       const bool is_for_receiver = !is_exact || rule.to.empty() || rule.to.contains(to);
-      if (rule.is_lie() && is_for_receiver && rule.matches(self_, message.name(), subject_of(message)))
+      if (rule.is_lie() && is_for_receiver && rule.matches(self_, message.kind(), subject_of(message)))
         return "rule " + std::to_string(i + 1);
     }
   }
@@ -185,7 +185,7 @@ Delivery ReplicaFaults::delivery(ReplicaId to, const Message& message) {
   for (std::size_t i = 0; i < rules_.size(); ++i) {
     const Rule& rule = rules_[i];
     const bool is_for_receiver = rule.to.empty() || rule.to.contains(to);
-    if (rule.is_lie() || !is_for_receiver || !rule.matches(self_, message.name(), subject)) continue;
+    if (rule.is_lie() || !is_for_receiver || !rule.matches(self_, message.kind(), subject)) continue;
     ++fired_[i];
     if (delivery.copies > 0) delivery.rule = i + 1;
     if (rule.action == Action::delay) delivery.delay_ms += rule.ms;

@@ -15,57 +15,52 @@ Range only_slot(SequenceNumber n) { return {n.value, n.value}; }
 bool overlap(const Range& a, const Range& b) { return a.first <= b.last && b.first <= a.last; }
 
 Subject pbft_subject(const pbft::PbftMessage& m) {
-  using Kind = pbft::MessageKind;
   const auto* statement = dynamic_cast<const pbft::StatementMessage*>(&m);
   switch (m.kind()) {
-    case Kind::pre_prepare:
-    case Kind::prepare:
-    case Kind::commit: return {statement->view().value, only_slot(statement->sequence())};
-    case Kind::checkpoint: return {{}, only_slot(statement->sequence())};
-    case Kind::view_change:
-    case Kind::view_change_header:
-    case Kind::new_view: return {statement->view().value, {}};
-    case Kind::status: return {static_cast<const pbft::Status&>(m).view.value, {}};
-    case Kind::decided_slot: {
+    case MessageKind::pre_prepare:
+    case MessageKind::prepare:
+    case MessageKind::commit: return {statement->view().value, only_slot(statement->sequence())};
+    case MessageKind::checkpoint: return {{}, only_slot(statement->sequence())};
+    case MessageKind::view_change:
+    case MessageKind::view_change_header:
+    case MessageKind::new_view: return {statement->view().value, {}};
+    case MessageKind::status: return {static_cast<const pbft::Status&>(m).view.value, {}};
+    case MessageKind::decided_slot: {
       const Statement& commit = static_cast<const pbft::DecidedSlot&>(m).commits.statement;
       return {commit.view.value, only_slot(commit.sequence)};
     }
-    case Kind::stable_checkpoint:
+    case MessageKind::stable_checkpoint:
       return {{}, only_slot(static_cast<const pbft::StableCheckpoint&>(m).votes.statement.sequence)};
-    case Kind::proof: {
+    case MessageKind::proof: {
       const Statement& lie = static_cast<const pbft::Proof&>(m).first.statement;
       return {lie.view.value, only_slot(lie.sequence)};
     }
-    case Kind::relayed_request:
-    case Kind::batch_body: break;
+    default: break;
   }
   return {};
 }
 
 Subject raft_subject(const raft::RaftMessage& m) {
-  using Kind = raft::MessageKind;
   const std::uint64_t term = m.term.value;
   switch (m.kind()) {
-    case Kind::append_entries: {
+    case MessageKind::append_entries: {
       const auto& append = static_cast<const raft::AppendEntries&>(m);
       if (append.entries.empty()) break;
       return {term, Range{append.previous_index.value + 1, append.previous_index.value + append.entries.size()}};
     }
-    case Kind::append_entries_result: {  // the answer to a heartbeat accepts the latest entry again
+    case MessageKind::append_entries_result: {  // the answer to a heartbeat accepts the latest entry again
       const auto& result = static_cast<const raft::AppendEntriesResult&>(m);
       if (!result.success) break;
       return {term, Range{std::min(result.previous_index.value + 1, result.index.value), result.index.value}};
     }
-    case Kind::install_snapshot: return {term, only_slot(static_cast<const raft::InstallSnapshot&>(m).sequence)};
-    case Kind::install_snapshot_result:
+    case MessageKind::install_snapshot: return {term, only_slot(static_cast<const raft::InstallSnapshot&>(m).sequence)};
+    case MessageKind::install_snapshot_result:
       return {term, only_slot(static_cast<const raft::InstallSnapshotResult&>(m).sequence)};
-    case Kind::committed_slot: {
+    case MessageKind::committed_slot: {
       const raft::ArchivedEntry& archived = static_cast<const raft::CommittedSlot&>(m).archived;
       return {archived.entry.term.value, only_slot(archived.sequence)};
     }
-    case Kind::request_vote:
-    case Kind::request_vote_result:
-    case Kind::status: break;
+    default: break;
   }
   return {term, {}};
 }
@@ -79,47 +74,47 @@ Subject subject_of(const Message& message) {
   return {};
 }
 
-bool Rule::matches(ReplicaId sender, std::string_view message, const Subject& subject) const {
+bool Rule::matches(ReplicaId sender, MessageKind message, const Subject& subject) const {
   if (view && !(subject.view && overlap(*view, {*subject.view, *subject.view}))) return false;
   if (slot && !(subject.slots && overlap(*slot, *subject.slots))) return false;
   return (from.empty() || from.contains(sender)) && (messages.empty() || messages.contains(message));
 }
 
 std::span<const MessageType> message_types(ProtocolKind protocol) {
-  // Name, has a view, has a slot, can equivocate, fields. The files fields.cpp say what each field is.
+  // Kind, has a view, has a slot, can equivocate, fields. The files fields.cpp say what each field is.
   static const MessageType pbft_types[] = {
-      {"pre-prepare", true, true, true, {"view", "slot", "digest", "time", "requests"}},
-      {"prepare", true, true, true, {"view", "slot", "digest"}},
-      {"commit", true, true, true, {"view", "slot", "digest"}},
-      {"checkpoint", false, true, true, {"slot", "digest"}},
-      {"view-change", true, false, true, {"view", "checkpoint", "prepared"}},
-      {"new-view", true, false, true, {"view", "checkpoint", "digest", "pre_prepares", "view_changes"}},
-      {"view-change-header", true, false, false, {}},
-      {"status", true, false, false, {"view", "checkpoint", "decided"}},
-      {"relayed-request", false, false, false, {}},
-      {"batch-body", false, false, false, {}},
-      {"decided-slot", true, true, false, {}},
-      {"stable-checkpoint", false, true, false, {}},
-      {"proof", true, true, false, {}},
-      {"state-request", false, true, false, {}},
-      {"state-answer", false, true, false, {}},
+      {MessageKind::pre_prepare, true, true, true, {"view", "slot", "digest", "time", "requests"}},
+      {MessageKind::prepare, true, true, true, {"view", "slot", "digest"}},
+      {MessageKind::commit, true, true, true, {"view", "slot", "digest"}},
+      {MessageKind::checkpoint, false, true, true, {"slot", "digest"}},
+      {MessageKind::view_change, true, false, true, {"view", "checkpoint", "prepared"}},
+      {MessageKind::new_view, true, false, true, {"view", "checkpoint", "digest", "pre_prepares", "view_changes"}},
+      {MessageKind::view_change_header, true, false, false, {}},
+      {MessageKind::status, true, false, false, {"view", "checkpoint", "decided"}},
+      {MessageKind::relayed_request, false, false, false, {}},
+      {MessageKind::batch_body, false, false, false, {}},
+      {MessageKind::decided_slot, true, true, false, {}},
+      {MessageKind::stable_checkpoint, false, true, false, {}},
+      {MessageKind::proof, true, true, false, {}},
+      {MessageKind::state_request, false, true, false, {}},
+      {MessageKind::state_answer, false, true, false, {}},
   };
   static const MessageType raft_types[] = {
-      {"append-entries",
+      {MessageKind::append_entries,
        true,
        true,
        true,
        {"term", "index", "previous_index", "previous_term", "commit_index", "entries", "time", "requests"}},
-      {"append-entries-result", true, true, false, {"term", "index", "commit_index", "success"}},
-      {"pre-vote", true, false, false, {"term", "last_index", "last_term"}},
-      {"request-vote", true, false, false, {"term", "last_index", "last_term"}},
-      {"request-vote-result", true, false, true, {"term", "granted"}},
-      {"install-snapshot", true, true, false, {"term", "index", "digest"}},
-      {"install-snapshot-result", true, true, false, {"term", "index"}},
-      {"committed-slot", true, true, false, {}},
-      {"status", true, false, false, {}},
-      {"state-request", false, true, false, {}},
-      {"state-answer", false, true, false, {}},
+      {MessageKind::append_entries_result, true, true, false, {"term", "index", "commit_index", "success"}},
+      {MessageKind::pre_vote, true, false, false, {"term", "last_index", "last_term"}},
+      {MessageKind::request_vote, true, false, false, {"term", "last_index", "last_term"}},
+      {MessageKind::request_vote_result, true, false, true, {"term", "granted"}},
+      {MessageKind::install_snapshot, true, true, false, {"term", "index", "digest"}},
+      {MessageKind::install_snapshot_result, true, true, false, {"term", "index"}},
+      {MessageKind::committed_slot, true, true, false, {}},
+      {MessageKind::status, true, false, false, {}},
+      {MessageKind::state_request, false, true, false, {}},
+      {MessageKind::state_answer, false, true, false, {}},
   };
   if (protocol == ProtocolKind::pbft) return pbft_types;
   return raft_types;

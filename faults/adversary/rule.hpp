@@ -30,8 +30,8 @@ Subject subject_of(const Message& message);
 // the other message.
 struct Rule {
   std::set<ReplicaId> from = {}, to = {};
-  std::set<std::string, std::less<>> messages = {};  // as Message::name() gives them
-  std::optional<Range> view = {}, slot = {};         // under Raft: the term and the index
+  std::set<MessageKind> messages = {};
+  std::optional<Range> view = {}, slot = {};  // under Raft: the term and the index
   Action action = Action::drop;
   std::uint64_t ms = 0;                     // for delay
   std::string field = {};                   // for mutate: one of the mutable fields
@@ -40,13 +40,13 @@ struct Rule {
 
   bool is_lie() const { return action == Action::equivocate || action == Action::mutate; }
   // Checks all conditions but `to`.
-  bool matches(ReplicaId sender, std::string_view message, const Subject& subject) const;
+  bool matches(ReplicaId sender, MessageKind message, const Subject& subject) const;
   bool operator==(const Rule&) const = default;
 };
 
 // What a rule can say about one kind of message. The texts live as long as the program.
 struct MessageType {
-  std::string_view name;
+  MessageKind kind;
   bool has_view, has_slot, can_equivocate;
   // A list counts as its length, a flag as 0 or 1, and `time` is in microseconds. A digest of 0 is the null request.
   std::vector<std::string_view> mutable_fields;

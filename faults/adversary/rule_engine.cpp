@@ -19,19 +19,19 @@ RuleEngine::RuleEngine(std::unique_ptr<Engine> correct, Lies lies, ProtocolKind 
       lies_(std::move(lies)),
       max_wait_ticks_(timeout_ticks / 4),
       protocol_(protocol),
-      proposal_(protocol == ProtocolKind::pbft ? "pre-prepare" : "append-entries") {
+      proposal_(protocol == ProtocolKind::pbft ? MessageKind::pre_prepare : MessageKind::append_entries) {
   std::vector<ReplicaId> victims = quorums.ids();
   std::erase_if(victims, [this](ReplicaId id) { return is_accomplice(id); });
   later_half_.insert(victims.begin() + std::ssize(victims) / 2, victims.end());
 }
 
 // A Raft voter equivocates by granting its vote to every candidate, so that lie has no halves.
-bool RuleEngine::is_for(const Rule& rule, ReplicaId to, std::string_view message) const {
+bool RuleEngine::is_for(const Rule& rule, ReplicaId to, MessageKind message) const {
   if (!rule.to.empty()) return rule.to.contains(to);
-  return rule.action != Action::equivocate || message == "request-vote-result" || later_half_.contains(to);
+  return rule.action != Action::equivocate || message == MessageKind::request_vote_result || later_half_.contains(to);
 }
 
-bool RuleEngine::equivocates(ReplicaId sender, std::string_view message, ViewNumber view, SequenceNumber n,
+bool RuleEngine::equivocates(ReplicaId sender, MessageKind message, ViewNumber view, SequenceNumber n,
                              std::optional<ReplicaId> to) const {
   const Subject subject{view.value, Range{n.value, n.value}};
   return is_accomplice(sender) && std::ranges::any_of(lies_.rules, [&](const Rule& rule) {
@@ -47,15 +47,15 @@ bool RuleEngine::postpones_lie(ReplicaId leader, const Batch& batch, ViewNumber 
 }
 
 std::vector<MessagePtr> RuleEngine::messages_for(ReplicaId to, const MessagePtr& honest, const Subject& subject) {
-  const std::string_view name = honest->name();
+  const MessageKind kind = honest->kind();
   const std::span<const MessageType> types = message_types(protocol_);
-  const auto type = std::ranges::find(types, name, &MessageType::name);
+  const auto type = std::ranges::find(types, kind, &MessageType::kind);
   std::vector<MessagePtr> told{honest};
   // `lie` returns whether it has changed anything.
   const auto for_each_rule = [&](Action action, const auto& lie) {
     for (std::size_t i = 0; i < lies_.rules.size() && type != types.end(); ++i) {
       const Rule& rule = lies_.rules[i];
-      const bool applies = rule.action == action && rule.matches(self_, name, subject) && is_for(rule, to, name);
+      const bool applies = rule.action == action && rule.matches(self_, kind, subject) && is_for(rule, to, kind);
       if (applies && lie(rule) && lies_.fired != nullptr) ++(*lies_.fired)[i];
     }
   };
@@ -82,7 +82,7 @@ void RuleEngine::rewrite(Outbound outbound, std::vector<Outbound>& out) {
   const MessagePtr& honest = outbound.message;
   if (!is_active() || honest->sender() != self_) return out.push_back(std::move(outbound));
   const Subject subject = subject_of(*honest);
-  if (honest->name() == proposal_ && subject.slots) {
+  if (honest->kind() == proposal_ && subject.slots) {
     proposed_ = std::max(proposed_, std::pair(*subject.view, subject.slots->last));
   }
   std::vector<Outbound> told;
@@ -100,7 +100,7 @@ void RuleEngine::rewrite(Outbound outbound, std::vector<Outbound>& out) {
 bool RuleEngine::wants_two_requests() const {
   if (!lies_.waits) return false;
   const EngineStatus now = status();
-  if (now.role != "primary" && now.role != "leader") return false;
+  if (!is_leading(now.role)) return false;
   const SequenceNumber last(std::max(now.chosen.value, proposed_.first == now.view.value ? proposed_.second : 0));
   return equivocates(self_, proposal_, now.view, last.plus(1)) || equivocates(self_, proposal_, now.view, last.plus(2));
 }
@@ -119,14 +119,15 @@ void RuleEngine::stop_waiting() {
   if (const std::optional<WaitingRequest> waiting = std::exchange(waiting_, std::nullopt)) waiting->pass_on();
 }
 
-void RuleEngine::submit(Verified<RequestPtr> request, bool relayed) {
-  pair_up(*request, [this, request, relayed] { correct_->submit(request, relayed); });
+void RuleEngine::submit(Verified<RequestPtr> request, bool is_read) {
+  pair_up(*request, [this, request, is_read] { correct_->submit(request, is_read); });
 }
 
-void RuleEngine::step(Verified<MessagePtr> message) {
+bool RuleEngine::step(Verified<MessagePtr> message) {
   RequestPtr request = (*message)->relayed_client_request();
-  if (request == nullptr) return ByzantineEngine::step(std::move(message));
-  pair_up(std::move(request), [this, message] { correct_->step(message); });
+  if (request == nullptr) ByzantineEngine::step(std::move(message));
+  else pair_up(std::move(request), [this, message] { correct_->step(message); });
+  return true;  // the correct engine does not see every message, so it cannot tell
 }
 
 void RuleEngine::tick(AgreedTime wall_clock) {

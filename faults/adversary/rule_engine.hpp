@@ -36,10 +36,9 @@ class RuleEngine : public ByzantineEngine {
   RuleEngine(std::unique_ptr<Engine> correct, Lies lies, ProtocolKind protocol, ReplicaId self, const Quorums& quorums,
              std::uint64_t timeout_ticks);
 
-  void submit(Verified<RequestPtr> request, bool relayed) override;
-  void step(Verified<MessagePtr> message) override;
+  void submit(Verified<RequestPtr> request, bool is_read) override;
+  bool step(Verified<MessagePtr> message) override;
   void tick(AgreedTime wall_clock) override;
-  bool is_single_use(const Message&) const override { return true; }  // the correct engine does not see every message
   std::unique_ptr<Engine> unwrap() override;
 
  protected:
@@ -49,7 +48,7 @@ class RuleEngine : public ByzantineEngine {
   virtual MessagePtr mutate(const MessagePtr& message, Mutation& mutation) const = 0;
 
   // Whether a rule makes `sender` equivocate on this message: to `to`, or to anybody.
-  bool equivocates(ReplicaId sender, std::string_view message, ViewNumber view, SequenceNumber n,
+  bool equivocates(ReplicaId sender, MessageKind message, ViewNumber view, SequenceNumber n,
                    std::optional<ReplicaId> to = std::nullopt) const;
   // Whether the leader tells the truth about this batch and lies in the next slot instead. It does so for a single
   // request of the operator, because a suite cannot be sold twice unless its voyage is open.
@@ -67,14 +66,14 @@ class RuleEngine : public ByzantineEngine {
     std::function<void()> pass_on;
   };
 
-  bool is_for(const Rule& rule, ReplicaId to, std::string_view message) const;
+  bool is_for(const Rule& rule, ReplicaId to, MessageKind message) const;
   std::vector<MessagePtr> messages_for(ReplicaId to, const MessagePtr& honest, const Subject& subject);
   bool wants_two_requests() const;
   void pair_up(RequestPtr request, std::function<void()> pass_on);
   void stop_waiting();
 
   const ProtocolKind protocol_;
-  const std::string_view proposal_;                   // the name of the message that proposes a batch
+  const MessageKind proposal_;                        // the message that proposes a batch
   std::set<ReplicaId> later_half_;                    // of the correct replicas
   std::pair<std::uint64_t, std::uint64_t> proposed_;  // the view and slot of the latest proposal
   std::optional<WaitingRequest> waiting_;

@@ -33,8 +33,8 @@ constexpr std::string_view kWith = "with";  // replicas, as "1" or "1+4": a bit 
 // To add a strategy, add a row here. If no rule can express it, write a file for it and name its function above.
 struct Entry {
   std::string_view name, summary;
-  std::string_view option = {};                      // what it takes in addition to `from`, as KEY=FORM
-  std::array<std::string_view, 4> equivocates = {};  // the strategy is a rule that equivocates on these messages
+  std::string_view option = {};                 // what it takes in addition to `from`, as KEY=FORM
+  std::array<MessageKind, 4> equivocates = {};  // the strategy is a rule that equivocates on these; the rest is zero
   EngineMaker* pbft = nullptr;
   RaftMaker* raft = nullptr;
   SenderMaker* sender = nullptr;      // for what no engine sends: answers to clients, archived slots, state
@@ -46,7 +46,7 @@ struct Entry {
 // clang-format off
 constexpr Entry kStrategies[] = {
     {.name = "equivocate", .summary = "proposes different batches for one slot; as a backup, sends conflicting votes",
-     .equivocates = {"pre-prepare", "prepare", "commit", "append-entries"}, .campaigns = true},
+     .equivocates = {MessageKind::pre_prepare, MessageKind::prepare, MessageKind::commit, MessageKind::append_entries}, .campaigns = true},
     {.name = "silent", .summary = "sends nothing",
      .pbft = make_silent, .raft = make_raft_silent, .sender = make_silent_sender, .campaigns = true},
     {.name = "slow", .summary = "delays each proposal", .option = "delay_ms=MILLISECONDS",
@@ -62,9 +62,9 @@ constexpr Entry kStrategies[] = {
     {.name = "forge", .summary = "edits or invents a client's command",
      .pbft = make_forger, .raft = make_raft_forger, .campaigns = true},
     {.name = "double-vote", .summary = "votes for two batches in one slot, or for two candidates in one term",
-     .equivocates = {"prepare", "commit", "request-vote-result"}},
+     .equivocates = {MessageKind::prepare, MessageKind::commit, MessageKind::request_vote_result}},
     {.name = "bad-checkpoint", .summary = "signs false state roots for some replicas",
-     .equivocates = {"checkpoint"}, .not_in_raft = "its replicas sign no state"},
+     .equivocates = {MessageKind::checkpoint}, .not_in_raft = "its replicas sign no state"},
     {.name = "bad-view-change", .summary = "lies about its log when it leaves a view",
      .pbft = make_bad_view_changer, .raft = make_raft_bad_candidate, .campaigns = true},
     {.name = "bad-new-view", .summary = "begins a view that it has no right to, or omits a batch from it",
@@ -80,7 +80,7 @@ constexpr Entry kStrategies[] = {
     {.name = "corrupt", .summary = "flips bits in its messages",
      .pbft = make_corrupter, .raft = make_raft_corrupter, .campaigns = true},
     {.name = "collude", .summary = "equivocates together with the named replicas when two requests race",
-     .option = "with=ID+ID+...", .equivocates = {"pre-prepare", "prepare", "commit"},
+     .option = "with=ID+ID+...", .equivocates = {MessageKind::pre_prepare, MessageKind::prepare, MessageKind::commit},
      .not_in_raft = "one liar is enough to break Raft, and needs no accomplice"},
     {.name = "bad-votes", .summary = "floods the other replicas with bad signatures", .option = "kb_per_s=KILOBYTES",
      .pbft = make_bad_voter, .not_in_raft = "its replicas sign nothing"},
@@ -203,7 +203,7 @@ std::unique_ptr<Engine> decorate(std::unique_ptr<Engine> correct, const Strategy
   const Entry* entry = find(strategy.name);
   if (entry == nullptr) return correct;
   if (entry->pbft != nullptr) return entry->pbft(std::move(correct), strategy, config, signer);
-  if (entry->equivocates.front().empty()) return correct;
+  if (entry->equivocates.front() == MessageKind{}) return correct;
   Lies lies = lies_of(*entry, strategy, config.self);
   lies.postpones_for_operator = false;  // the operator's command may be the only one that a user sends
   return make_rule_engine(std::move(correct), std::move(lies), config, signer);
@@ -215,7 +215,7 @@ std::unique_ptr<Engine> decorate(std::unique_ptr<Engine> correct, const Strategy
   if (entry == nullptr || !is_known(*entry, ProtocolKind::raft)) return correct;
   if (entry->campaigns) correct = make_campaigner(std::move(correct), config, strategy.deposes);
   if (entry->raft != nullptr) return entry->raft(std::move(correct), strategy, config);
-  if (entry->equivocates.front().empty()) return correct;
+  if (entry->equivocates.front() == MessageKind{}) return correct;
   Lies lies = lies_of(*entry, strategy, config.self);
   lies.waits = false;  // nobody replaces this leader, so every later request would wait too
   // A vote has no slot that the rule could match.

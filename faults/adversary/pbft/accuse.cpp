@@ -11,10 +11,10 @@ class Accuser final : public PbftAdversary {
   using PbftAdversary::PbftAdversary;
 
   // Ignores the primary's status messages, so that the primary gets no retransmissions either.
-  void step(Verified<MessagePtr> message) override {
+  bool step(Verified<MessagePtr> message) override {
     const bool asks = dynamic_cast<const pbft::Status*>(message->get()) != nullptr;
-    if (asks && accuses((*message)->sender())) return;
-    PbftAdversary::step(std::move(message));
+    if (asks && accuses((*message)->sender())) return true;
+    return PbftAdversary::step(std::move(message));
   }
 
  protected:

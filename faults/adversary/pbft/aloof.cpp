@@ -10,9 +10,9 @@ class Aloof final : public PbftAdversary {
  public:
   using PbftAdversary::PbftAdversary;
 
-  void submit(Verified<RequestPtr> request, bool relayed) override {
+  void submit(Verified<RequestPtr> request, bool is_read) override {
     const bool leads = config_.primary_of(status().view) == config_.self;
-    if (relayed || !leads || !is_active()) PbftAdversary::submit(std::move(request), relayed);
+    if (!leads || !is_active()) PbftAdversary::submit(std::move(request), is_read);
   }
 
  protected:

@@ -37,7 +37,7 @@ class BadNewViewer final : public PbftAdversary {
 
   // Only a primary can lie about a new view, so this replica asks for the next view in which it is the primary.
   void add_unsolicited(std::vector<Outbound>& out) override {
-    if (!std::exchange(asks_, false) || status().role == "view-changing") return;
+    if (!std::exchange(asks_, false) || status().role == ReplicaRole::view_changing) return;
     ViewNumber mine = status().view.next();
     while (config_.primary_of(mine) != config_.self) mine = mine.next();
     out.push_back({std::nullopt, byzantine_signer_.view_change(mine, SequenceNumber(0), {}), std::nullopt});

@@ -41,7 +41,7 @@ class BadViewChanger final : public PbftAdversary {
 
   // Asks for the next view once per timeout, without waiting for the others to leave the current view.
   void add_unsolicited(std::vector<Outbound>& out) override {
-    if (!std::exchange(asks_, false) || status().role == "view-changing") return;
+    if (!std::exchange(asks_, false) || status().role == ReplicaRole::view_changing) return;
     const std::optional<Certificate>& stable = last_body_.stable_checkpoint;
     const SequenceNumber low = stable ? stable->statement.sequence : SequenceNumber(0);
     out.push_back({std::nullopt, falsified_view_change(status().view.next(), low, last_body_), std::nullopt});

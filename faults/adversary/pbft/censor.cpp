@@ -18,12 +18,12 @@ class Censor final : public PbftAdversary {
     else victim_ = chosen_client(strategy);
   }
 
-  void submit(Verified<RequestPtr> request, bool relayed) override {
-    if (!is_ignored(**request)) PbftAdversary::submit(std::move(request), relayed);
+  void submit(Verified<RequestPtr> request, bool is_read) override {
+    if (!is_ignored(**request)) PbftAdversary::submit(std::move(request), is_read);
   }
-  void step(Verified<MessagePtr> message) override {
+  bool step(Verified<MessagePtr> message) override {
     const RequestPtr request = (*message)->relayed_client_request();
-    if (request == nullptr || !is_ignored(*request)) PbftAdversary::step(std::move(message));
+    return (request != nullptr && is_ignored(*request)) || PbftAdversary::step(std::move(message));
   }
 
  protected:

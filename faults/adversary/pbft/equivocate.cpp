@@ -22,14 +22,14 @@ class PbftRuleEngine final : public RuleEngine {
         config_(config),
         signer_(config_, signer) {}
 
-  std::optional<RejectReason> admit(const Message& message) const override {
-    return is_other_header(message) ? std::nullopt : RuleEngine::admit(message);
+  std::expected<MessagePtr, RejectReason> admit(MessagePtr message, std::optional<ReplicaId> from) const override {
+    return is_other_header(*message) ? message : RuleEngine::admit(message, from);
   }
   using RuleEngine::admit;
 
   // The correct engine sees only one branch of a fork. It never gets its own lies back, or a proof against a liar.
-  void step(Verified<MessagePtr> message) override {
-    if ((*message)->sender() == self_ || betrays(**message)) return;
+  bool step(Verified<MessagePtr> message) override {
+    if ((*message)->sender() == self_ || betrays(**message)) return true;
     const pbft::StatementMessage* const m = in_normal_case(**message);
     Fork* const fork = m == nullptr ? nullptr : fork_of(*m);
     if (fork == nullptr) return RuleEngine::step(std::move(message));
@@ -42,6 +42,7 @@ class PbftRuleEngine final : public RuleEngine {
       fork->held.push_back(std::move(message));
     }
     release(*fork);
+    return true;
   }
   void tick(AgreedTime wall_clock) override {
     RuleEngine::tick(wall_clock);
@@ -58,7 +59,7 @@ class PbftRuleEngine final : public RuleEngine {
     else RuleEngine::rewrite(outbound, out);
     // The correct engine may never be prepared. So a liar commits at once, and each side gets all that it needs.
     if (fork->other != nullptr && m->kind() != pbft::MessageKind::commit &&
-        equivocates(self_, "commit", m->view(), m->sequence())) {
+        equivocates(self_, MessageKind::commit, m->view(), m->sequence())) {
       const auto commit = std::make_shared<pbft::Commit>(sign(StatementKind::commit, *m, m->digest()));
       lies_.label(commit, "early commit");
       RuleEngine::rewrite({outbound.to, commit, outbound.after}, out);
@@ -109,7 +110,7 @@ class PbftRuleEngine final : public RuleEngine {
     return m != nullptr && m->kind() <= pbft::MessageKind::commit ? m : nullptr;
   }
   bool forks(const pbft::StatementMessage& m) const {
-    return equivocates(config_.primary_of(m.view()), "pre-prepare", m.view(), m.sequence());
+    return equivocates(config_.primary_of(m.view()), MessageKind::pre_prepare, m.view(), m.sequence());
   }
   bool can_fork(const pbft::PrePrepare& m) const {
     if (m.batch == nullptr) return false;

@@ -17,15 +17,16 @@ class Favour final : public PbftAdversary {
         accomplice_(chosen_client(strategy)),
         pause_ticks_(kPauseMs / strategy.tick_ms) {}
 
-  void submit(Verified<RequestPtr> request, bool relayed) override {
+  void submit(Verified<RequestPtr> request, bool is_read) override {
     const RequestPtr input = *request;
-    if (!is_held(*input)) return PbftAdversary::submit(std::move(request), relayed);
+    if (!is_held(*input)) return PbftAdversary::submit(std::move(request), is_read);
     hold(input->client, std::move(request));
   }
-  void step(Verified<MessagePtr> message) override {
+  bool step(Verified<MessagePtr> message) override {
     const RequestPtr request = (*message)->relayed_client_request();
     if (request == nullptr || !is_held(*request)) return PbftAdversary::step(std::move(message));
     hold(request->client, std::move(message));
+    return true;
   }
   void tick(AgreedTime wall_clock) override {
     ++ticks_;

@@ -214,6 +214,7 @@ MessagePtr Mutator::mutated(const MessagePtr& message, Scope scope) {
       const SignedStatement& header = static_cast<const pbft::ViewChangeHeader&>(*m).header;
       return std::make_shared<pbft::ViewChangeHeader>(signed_again(header, moved(header.statement, scope)));
     }
+    default: break;
   }
   return message;
 }

@@ -15,7 +15,7 @@ class RaftAdversary : public ByzantineEngine {
       : ByzantineEngine(std::move(correct), strategy, config.self, config.quorums), config_(config) {}
 
  protected:
-  bool leads() const { return status().role == "leader"; }
+  bool leads() const { return status().role == ReplicaRole::leader; }
 
   // Whether this replica proposed the entry's batch itself, as the leader of the message's term.
   static bool is_own(const raft::AppendEntries& m, const raft::Entry& entry) {

@@ -12,10 +12,11 @@ class BadCandidate final : public RaftAdversary {
  public:
   using RaftAdversary::RaftAdversary;
 
-  void step(Verified<MessagePtr> message) override {
+  bool step(Verified<MessagePtr> message) override {
     const bool is_append = dynamic_cast<const raft::AppendEntries*>(message->get()) != nullptr;
     if (!is_append || !is_active()) return RaftAdversary::step(std::move(message));
     if (late_.size() < kLateMessages) late_.push_back({ticks_ + kLateTicks, std::move(message)});
+    return true;
   }
   void tick(AgreedTime wall_clock) override {
     ++ticks_;

@@ -18,12 +18,12 @@ class Campaigner final : public RaftAdversary {
   void tick(AgreedTime wall_clock) override {
     ++ticks_;
     deposes_ = deposes_ && !leads();
-    if (deposes_ && redirect() && ticks_ >= attempt_ends_) {
+    if (deposes_ && status().redirect && ticks_ >= attempt_ends_) {
       is_due_ = true;
       attempt_ends_ = ticks_ + 2 * config_.election_timeout_ticks;
     }
     // After it has deposed a leader, it needs one timeout to learn the new term, and a second one to stand.
-    const int ticks = deposes_ && ticks_ < attempt_ends_ ? 2 * kTicksPerTick : redirect() ? 1 : kTicksPerTick;
+    const int ticks = deposes_ && ticks_ < attempt_ends_ ? 2 * kTicksPerTick : status().redirect ? 1 : kTicksPerTick;
     for (int i = 0; i < ticks; ++i) correct_->tick(wall_clock);
   }
 

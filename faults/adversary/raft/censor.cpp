@@ -11,11 +11,9 @@ class RaftCensor final : public RaftAdversary {
   RaftCensor(std::unique_ptr<Engine> correct, const Strategy& strategy, const raft::Config& config)
       : RaftAdversary(std::move(correct), strategy, config), victim_(chosen_client(strategy)) {}
 
-  void submit(Verified<RequestPtr> request, bool relayed) override {
-    if (!is_ignored(**request)) RaftAdversary::submit(std::move(request), relayed);
+  void submit(Verified<RequestPtr> request, bool is_read) override {
+    if (!is_ignored(**request)) RaftAdversary::submit(std::move(request), is_read);
   }
-  // A censored read is accepted but never answered.
-  bool read(const Verified<RequestPtr>& request) override { return is_ignored(**request) || correct_->read(request); }
 
  protected:
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override { out.push_back(std::move(outbound)); }

@@ -33,7 +33,7 @@ class RaftRuleEngine final : public RuleEngine {
     for (raft::Entry& entry : other->entries) {
       n = n.next();
       const bool is_own = entry.batch != nullptr && entry.term == other->term;
-      if (!is_own || !equivocates(self_, other->name(), other->term, n, to)) continue;
+      if (!is_own || !equivocates(self_, other->kind(), other->term, n, to)) continue;
       const BatchPtr batch = other_batch_for(entry, n);
       differs |= batch != entry.batch;
       entry.batch = batch;

@@ -94,6 +94,7 @@ MessagePtr RaftMutator::mutated(const MessagePtr& message, Scope scope) {
   const auto* m = dynamic_cast<const RaftMessage*>(message.get());
   if (m == nullptr) return message;
   switch (m->kind()) {
+    case MessageKind::pre_vote:
     case MessageKind::request_vote: return mutated_vote_request(static_cast<const RequestVote&>(*m), scope);
     case MessageKind::request_vote_result: return mutated_vote(static_cast<const RequestVoteResult&>(*m), scope);
     case MessageKind::append_entries: return mutated_append(static_cast<const AppendEntries&>(*m), scope);
@@ -104,6 +105,7 @@ MessagePtr RaftMutator::mutated(const MessagePtr& message, Scope scope) {
       return mutated_snapshot_result(static_cast<const InstallSnapshotResult&>(*m), scope);
     case MessageKind::committed_slot: return mutated_slot(static_cast<const CommittedSlot&>(*m), random_);
     case MessageKind::status: return mutated_status(static_cast<const Status&>(*m), scope);
+    default: break;
   }
   return message;
 }

@@ -1,0 +1,43 @@
+// What a replica does at the moment, as it reports it.
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <ostream>
+#include <string_view>
+
+namespace breakwater {
+
+enum class ReplicaRole : std::uint8_t {
+  joining,  // it may not vote yet
+  primary,
+  backup,
+  view_changing,
+  quarantined,  // its state is known to be wrong
+  silent,       // it waits to hear that its store is not an old copy
+  leader,
+  follower,
+  candidate,
+  learner,
+  left,    // it is no member any more
+  paused,  // its disk is full
+};
+inline constexpr std::array<std::string_view, 12> kReplicaRoleNames = {
+    "joining", "primary",  "backup",    "view-changing", "quarantined", "silent",
+    "leader",  "follower", "candidate", "learner",       "left",        "paused"};
+
+constexpr std::string_view name_of(ReplicaRole role) { return kReplicaRoleNames[static_cast<std::size_t>(role)]; }
+// Returns nothing for a name that no role has.
+constexpr std::optional<ReplicaRole> replica_role_named(std::string_view name) {
+  const auto* const found = std::ranges::find(kReplicaRoleNames, name);
+  if (found == kReplicaRoleNames.end()) return std::nullopt;
+  return static_cast<ReplicaRole>(found - kReplicaRoleNames.begin());
+}
+inline std::ostream& operator<<(std::ostream& out, ReplicaRole role) { return out << name_of(role); }
+
+// Whether the replica orders requests, under either engine.
+constexpr bool is_leading(ReplicaRole role) { return role == ReplicaRole::primary || role == ReplicaRole::leader; }
+
+}  // namespace breakwater
