@@ -14,20 +14,14 @@ void ClientRoutes::heard(ClientId client, const ClientRoute& route, SessionId se
   sessions[session].last_heard = ++frames_;
   if (sessions.size() > kMaxSessions + 1)
     sessions.erase(std::ranges::min_element(sessions, {}, [](const auto& other) { return other.second.last_heard; }));
-  std::vector<Recent>& recent = sessions[session].recent;
-  const auto known =
-      std::ranges::find(recent, route.routing_id, [](const Recent& r) -> const Bytes& { return r.route.routing_id; });
+  std::vector<ClientRoute>& recent = sessions[session].recent;
+  const auto known = std::ranges::find(recent, route.routing_id, &ClientRoute::routing_id);
   if (known != recent.end()) {
     std::rotate(known, known + 1, recent.end());
     return;
   }
   if (recent.size() == kRecentRoutes) recent.erase(recent.begin());
-  recent.push_back({route});
-}
-
-void ClientRoutes::wants_silence(ClientId client, const ClientRoute& route, bool silence, SessionId session) {
-  heard(client, route, session);
-  clients_[client][session].recent.back().wants_silence = silence;
+  recent.push_back(route);
 }
 
 void ClientRoutes::asked(ClientId client, RequestNumber number, const ClientRoute& route) {
@@ -44,24 +38,12 @@ const ClientRoutes::Session* ClientRoutes::find(ClientId client, RequestNumber n
   return session == sessions->second.end() ? nullptr : &session->second;
 }
 
-bool ClientRoutes::has_route(ClientId client, RequestNumber number) const {
-  const Session* const known = find(client, number);
-  if (known == nullptr) return false;
-  return known->askers.contains(number) ||
-         std::ranges::any_of(known->recent, [](const Recent& recent) { return !recent.wants_silence; });
-}
-
-std::vector<ClientRoute> ClientRoutes::routes_of(ClientId client, RequestNumber number, std::size_t bytes) const {
+std::vector<ClientRoute> ClientRoutes::routes_of(ClientId client, RequestNumber number) const {
   const Session* const known = find(client, number);
   if (known == nullptr) return {};
   const auto asker = known->askers.find(number);
   if (asker != known->askers.end()) return {asker->second};
-  std::vector<ClientRoute> routes;
-  for (const Recent& recent : known->recent) {
-    if (!recent.wants_silence) routes.push_back(recent.route);
-  }
-  if (bytes > kMaxCopiedBytes && routes.size() > 1) return {routes.back()};
-  return routes;
+  return known->recent;
 }
 
 }  // namespace breakwater

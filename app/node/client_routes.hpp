@@ -17,26 +17,21 @@ class ClientRoutes {
   static constexpr std::size_t kRecentRoutes = 4;   // per session; a new route replaces the least recently heard
   static constexpr std::size_t kNumbersKept = 256;  // routes by request number, per session; drops the lowest first
 
-  // Records a frame from `client` on `route`. Unrequested answers may go there, unless the route asked for silence.
+  // Records a frame from `client` on `route`. Unrequested answers may go there.
   void heard(ClientId client, const ClientRoute& route, SessionId session = kSharedSession);
-  void wants_silence(ClientId client, const ClientRoute& route, bool silence, SessionId session = kSharedSession);
   // Records that `route` sent request `number`. The answer goes to the last route that sent it.
   void asked(ClientId client, RequestNumber number, const ClientRoute& route);
 
   // Returns the route that sent request `number`. A replica also answers requests that the client did not send to it.
-  // For those, returns the session's recent routes that did not ask for silence, oldest first. Returns no route for a
-  // session that was never heard. `bytes` is the size of the answer.
-  std::vector<ClientRoute> routes_of(ClientId client, RequestNumber number, std::size_t bytes = 0) const;
+  // For those, returns the session's recent routes, oldest first. Returns no route for a
+  // session that was never heard.
+  std::vector<ClientRoute> routes_of(ClientId client, RequestNumber number) const;
   // Whether routes_of() would return a route.
-  bool has_route(ClientId client, RequestNumber number) const;
+  bool has_route(ClientId client, RequestNumber number) const { return find(client, number) != nullptr; }
 
  private:
-  struct Recent {
-    ClientRoute route;
-    bool wants_silence = false;
-  };
   struct Session {
-    std::vector<Recent> recent;  // the most recently heard comes last
+    std::vector<ClientRoute> recent;  // the most recently heard comes last
     std::map<RequestNumber, ClientRoute> askers;
     std::uint64_t last_heard = 0;  // a value of `frames_`
   };

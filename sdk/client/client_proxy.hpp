@@ -12,8 +12,6 @@
 #include "crypto/signer.hpp"
 #include "net/codec/codec.hpp"
 #include "net/transport/transport.hpp"
-#include "sdk/client/repliers.hpp"
-#include "sdk/client/routes.hpp"
 #include "sdk/client/routing_policy.hpp"
 
 namespace breakwater {
@@ -39,8 +37,11 @@ struct ClientIdentity {
   KeyVersion version = {};  // of its key
 };
 
-// Sends one client's requests; several may be outstanding. The caller passes in the time. One thread. The transport and
-// the signer must outlive the client.
+// Sends one client's requests; several may be outstanding. A request goes to the presumed primary or leader. One timer
+// runs for the oldest request, as in TCP (RFC 6298, section 5). When it expires, all waiting requests go to all
+// replicas (OSDI '99, section 4.1). Under PBFT, new requests then do the same until the view changes.
+//
+// The caller passes in the time. One thread. The transport and the signer must outlive the client.
 class ClientProxy {
  public:
   using Clock = std::chrono::steady_clock;
@@ -85,9 +86,8 @@ class ClientProxy {
   // nothing until a quorum has answered since the last announce().
   std::optional<RequestNumber> spent() const;
 
-  // Sends the commands under `number`, which the caller has reserved (sdk/client/number_source.hpp). The
-  // request goes to the presumed primary or leader. It goes to all replicas if that replica is unknown, is slow to
-  // answer, or has often been slow lately. Every retry sends the same bytes. Calls `done` once.
+  // Sends the commands under `number`, which the caller has reserved (sdk/client/number_source.hpp). Every retry sends
+  // the same bytes. Calls `done` once.
   void submit(RequestNumber number, const std::vector<Bytes>& commands, Clock::time_point now, Clock::duration timeout,
               Done done);
 
@@ -106,11 +106,7 @@ class ClientProxy {
     Request request;
     Bytes frame;
     Done done;
-    Clock::time_point started, deadline, next_send;
-    Clock::duration pause;
-    Route route = Route::all;
-    std::optional<Clock::time_point> broadcast_at;  // when it was sent to all replicas because no outcome came
-    std::optional<Clock::time_point> first_reply;
+    Clock::time_point started, deadline;
     std::map<ReplicaId, Reply> replies;
     std::optional<Outcome> outcome;  // once set, the request only waits for a receipt
     Reply agreed;                    // what f+1 said, once `outcome` is known
@@ -125,22 +121,14 @@ class ClientProxy {
   void sign_and_encode(Pending& pending);
   void on_reply(ReplicaId from, Reply reply, Clock::time_point now);
   bool conclude(Pending& pending, const Reply& last, Clock::time_point now);
-  void send_to_leader(const Bytes& frame);
-  void send_to_helpers(RequestNumber number, const Bytes& frame);
-  void redirect();
-  void queue_request_auth(const Request& request, Clock::time_point now);
-  void send_request_auths();
-  void on_echo(ReplicaId from, const Echo& echo, Clock::time_point now);
-  void measure_round_trip(Clock::time_point now);
-  Clock::duration first_pause() const;
-  void learn_from(const Pending& pending, Clock::time_point now);
   bool is_agreed(Pending& pending, const Reply& last, Clock::time_point now);
   void try_make_receipt(Pending& pending) const;
-  void evaluate_repliers(const Pending& pending, Clock::time_point now);
-  void broadcast_request(Pending& pending, Clock::time_point now);
-  void defer_retry_on_progress(Pending& pending) const;
-  void note_due(const Pending& pending);
-  void announce_repliers();
+  void give_up_late_requests(Clock::time_point now);
+  void on_timer(Clock::time_point now);
+  void on_echo(ReplicaId from, const Echo& echo, Clock::time_point now);
+  void send_hints_for(const Request& request, Clock::time_point now);
+  void send_to_leader(const Bytes& frame);
+  void redirect();
   template <class Number>
   Number weak_quorum_value(const std::map<ReplicaId, Number>& claimed) const;
   ViewNumber current_view() const;
@@ -150,10 +138,6 @@ class ClientProxy {
   SessionId session_ = kSharedSession;
   std::unique_ptr<RoutingPolicy> routing_policy_;
   Quorums quorums_;
-  ReplierSelector repliers_;
-  RouteSelector routes_;
-  Clock::duration usual_latency_{};                          // a moving average; 0 before the first outcome
-  std::pair<RequestNumber, Clock::time_point> last_served_;  // the last request served without asking all replicas
   ClientTransport& transport_;
   Signer& signer_;
   std::map<SequenceNumber, ReceiptsWanted> receipts_wanted_;  // by base
@@ -161,13 +145,17 @@ class ClientProxy {
   std::map<ReplicaId, ViewNumber> claimed_views_;
   std::map<ReplicaId, RequestNumber> last_requests_;  // since the last announce()
   bool sends_hints_ = false;
-  std::vector<Bytes> request_auths_;  // not sent yet
-  Clock::time_point request_auths_due_;
   RoundTripEstimator round_trips_;
-  Clock::duration network_delay_{};  // what distance adds to each pause
+  Clock::duration network_delay_{};  // what distance adds to the timer
+  struct Timer {
+    Clock::time_point started;
+    Clock::duration length;
+  };
+  std::optional<Timer> timer_;              // only an outcome stops it
+  std::optional<ViewNumber> timed_out_in_;  // the view whose primary was too slow
   Clock::time_point next_echo_;
   Clock::time_point next_leader_search_;
-  Clock::time_point next_due_;  // when a pending request must next be resent or given up
+  Clock::time_point next_deadline_;  // no request must be given up before this
 };
 
 }  // namespace breakwater

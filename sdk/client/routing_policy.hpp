@@ -20,6 +20,8 @@ class RoutingPolicy {
   virtual bool signs_requests() const = 0;
   // Whether the replicas that do not order requests would check that signature.
   virtual bool sends_request_auths() const { return false; }
+  // Whether those replicas pass a request on.
+  bool do_backups_relay() const { return quorums().weak > 1; }
 
   // The replica that orders requests, as far as is known; `view` is what the client believes to be the view or term.
   virtual std::optional<ReplicaId> presumed_leader(ViewNumber view) const = 0;

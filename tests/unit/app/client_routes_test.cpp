@@ -45,35 +45,11 @@ BOOST_AUTO_TEST_CASE(an_unrequested_answer_goes_to_the_recent_routes) {
   BOOST_TEST(names(routes.routes_of(kClient, RequestNumber(1))) == "5 6 3 7 ");
 }
 
-BOOST_AUTO_TEST_CASE(a_route_that_wants_silence_gets_what_it_asked_alone) {
-  ClientRoutes routes;
-  routes.heard(kClient, route(1));
-  routes.wants_silence(kClient, route(2), true);
-  BOOST_TEST(names(routes.routes_of(kClient, RequestNumber(1))) == "1 ");
-  routes.asked(kClient, RequestNumber(1), route(2));
-  BOOST_TEST(names(routes.routes_of(kClient, RequestNumber(1))) == "2 ");
-  routes.heard(kClient, route(2));  // hearing of it changes nothing
-  BOOST_TEST(names(routes.routes_of(kClient, RequestNumber(2))) == "1 ");
-  routes.wants_silence(kClient, route(2), false);
-  BOOST_TEST(names(routes.routes_of(kClient, RequestNumber(2))) == "1 2 ");
-}
-
 BOOST_AUTO_TEST_CASE(clients_are_apart) {
   ClientRoutes routes;
   routes.asked(kClient, RequestNumber(1), route(10));
   BOOST_TEST(routes.routes_of(ClientId(2), RequestNumber(1)).empty());
   BOOST_TEST(!routes.has_route(ClientId(2), RequestNumber(1)));
-}
-
-BOOST_AUTO_TEST_CASE(has_route_is_true_only_when_an_answer_has_a_route) {
-  ClientRoutes routes;
-  routes.wants_silence(kClient, route(1), true);
-  BOOST_TEST(!routes.has_route(kClient, RequestNumber(1)));
-  routes.asked(kClient, RequestNumber(1), route(1));
-  BOOST_TEST(routes.has_route(kClient, RequestNumber(1)));
-  BOOST_TEST(!routes.has_route(kClient, RequestNumber(2)));
-  routes.heard(kClient, route(2));
-  BOOST_TEST(routes.has_route(kClient, RequestNumber(2)));
 }
 
 BOOST_AUTO_TEST_CASE(numbers_are_bounded_and_the_lowest_go_first) {
@@ -89,16 +65,16 @@ BOOST_AUTO_TEST_CASE(numbers_are_bounded_and_the_lowest_go_first) {
 BOOST_AUTO_TEST_CASE(a_long_answer_is_sent_once) {
   ClientRoutes routes;
   for (std::uint8_t i = 1; i <= 3; ++i) routes.heard(kClient, route(i));
-  routes.asked(kClient, RequestNumber(2), route(4));
-  routes.wants_silence(kClient, route(4), true);
-  BOOST_TEST(names(routes.routes_of(kClient, RequestNumber(1), kMaxCopiedBytes)) == "1 2 3 ");
-  BOOST_TEST(names(routes.routes_of(kClient, RequestNumber(1), kMaxCopiedBytes + 1)) == "3 ");
-  BOOST_TEST(names(routes.routes_of(kClient, RequestNumber(2), kMaxCopiedBytes + 1)) == "4 ");
+  routes.asked(kClient, RequestNumber(2), route(3));
+  routes.heard(kClient, route(4));
+  BOOST_TEST(names(routes.routes_of(kClient, RequestNumber(1), kMaxCopiedBytes)) == "1 2 3 4 ");
+  BOOST_TEST(names(routes.routes_of(kClient, RequestNumber(1), kMaxCopiedBytes + 1)) == "4 ");
+  BOOST_TEST(names(routes.routes_of(kClient, RequestNumber(2), kMaxCopiedBytes + 1)) == "3 ");
 }
 
 BOOST_AUTO_TEST_CASE(each_session_gets_only_its_own_answers) {
   ClientRoutes routes;
-  for (std::uint8_t i = 0; i <= kMaxSessions + 1; ++i) routes.wants_silence(kClient, route(i), false, SessionId(i));
+  for (std::uint8_t i = 0; i <= kMaxSessions + 1; ++i) routes.heard(kClient, route(i), SessionId(i));
   BOOST_TEST(!routes.has_route(kClient, number_in(SessionId(0), 1)));  // one too many, and least recently heard
   for (std::uint8_t i = 1; i <= kMaxSessions + 1; ++i)
     BOOST_TEST(names(routes.routes_of(kClient, number_in(SessionId(i), 1))) == std::to_string(i) + " ");

@@ -218,22 +218,24 @@ BOOST_AUTO_TEST_CASE(the_same_bytes_go_to_all_after_a_pause_that_grows) {
     BOOST_TEST(rig.transport.receivers() == "0 1 2 3 ");
     for (const auto& [to, again] : rig.transport.sent) BOOST_TEST((again == frame));
   }
-  // 250 ms, doubled up to 4 s.
-  const std::vector<std::int64_t> expected = {250, 750, 1750, 3750, 7750, 11750, 15750, 19750};
+  // 500 ms, doubled up to 4 s.
+  const std::vector<std::int64_t> expected = {500, 1500, 3500, 7500, 11500, 15500, 19500};
   BOOST_TEST(sent_at_ms == expected, boost::test_tools::per_element());
 }
 
-BOOST_AUTO_TEST_CASE(a_request_waits_while_lower_numbers_are_answered_but_not_for_ever) {
+BOOST_AUTO_TEST_CASE(a_long_queue_is_not_late_while_its_oldest_requests_are_answered) {
   ClientRig rig;
   for (std::uint64_t number = 1; number <= 30; ++number) rig.submit(number);
   rig.transport.sent.clear();
   for (std::uint64_t number = 1; number <= 24; ++number) {
-    rig.after(20ms);
+    rig.after(400ms);
     for (const std::uint32_t from : {0, 1}) rig.hear(ClientRig::reply(from, number));
   }
+  rig.after(400ms);
+  for (const std::uint32_t from : {0, 1}) rig.hear(ClientRig::reply(from, 26));  // the primary skips 25
   BOOST_TEST(rig.transport.sent.empty());
-  rig.after(20ms);
-  BOOST_TEST(rig.transport.sent.size() == 6u * 4);
+  rig.after(100ms);
+  BOOST_TEST(rig.transport.sent.size() == 5u * 4);
 }
 
 BOOST_AUTO_TEST_CASE(the_deadline_gives_an_outcome_without_a_status) {
@@ -294,146 +296,51 @@ BOOST_AUTO_TEST_CASE(an_outcome_may_submit_the_next_request) {
   BOOST_TEST(rig.client.outstanding() == 2u);
 }
 
-// Which replicas the client asked to be silent, and which to answer, in its last round: "silence 2 3, answers 0 1".
-std::string told(const ClientRig& rig) {
-  std::string silence, answers;
-  for (const auto& [to, frame] : rig.transport.sent) {
-    const auto decoded = decode_client_frame(frame);
-    const auto* query = decoded ? std::get_if<StatusQuery>(&*decoded) : nullptr;
-    if (query != nullptr) (query->silence ? silence : answers) += " " + std::to_string(to);
-  }
-  return "silence" + silence + ", answers" + answers;
-}
-
-// Completes requests, each answered by all replicas, until the client asks some replicas to be silent.
-void settle(ClientRig& rig, std::uint64_t first) {
-  for (std::uint64_t number = first; number < first + ReplierSelector::kFirstTrial + 1; ++number) {
-    rig.transport.sent.clear();
-    rig.submit(number);
-    rig.now += 4ms;
-    for (const std::uint32_t id : {0u, 1u, 2u, 3u}) rig.hear(ClientRig::reply(id, number));
-    if (told(rig) != "silence, answers") return;
-  }
-}
-
-// Replica 0 is the primary, which gets the request directly.
-BOOST_AUTO_TEST_CASE(a_client_that_knows_the_replicas_asks_some_for_silence) {
-  ClientRig rig;
-  settle(rig, 1);
-  BOOST_TEST(told(rig) == "silence 0 2 3, answers 1");
+std::string receivers_of(ClientRig& rig, std::uint64_t number) {
   rig.transport.sent.clear();
-  rig.submit(100);
-  BOOST_TEST(rig.transport.receivers() == "0 ");
-}
-
-// The chosen replica may be the farthest one.
-BOOST_AUTO_TEST_CASE(a_client_far_from_the_replicas_lets_all_of_them_answer) {
-  ClientRig rig;
-  settle(rig, 1);
-  const auto sent = std::chrono::duration_cast<std::chrono::microseconds>((rig.now - 80ms).time_since_epoch());
-  for (const std::uint32_t id : {0u, 1u, 2u, 3u})
-    rig.hear(id, encode_frame(Echo{static_cast<std::uint64_t>(sent.count()), true}));
-  settle(rig, 100);
-  BOOST_TEST(told(rig) == "silence, answers 0 1 2 3");
-  settle(rig, 200);
-  settle(rig, 300);  // the second trial is twice as long as the first
-  BOOST_TEST(told(rig) == "silence, answers");
-}
-
-BOOST_AUTO_TEST_CASE(answers_that_disagree_make_it_ask_everybody_at_once) {
-  ClientRig rig;
-  settle(rig, 1);
-  rig.transport.sent.clear();
-  rig.submit(100);
-  rig.transport.sent.clear();
-  Reply forgery = ClientRig::reply(1, 100);
-  forgery.sequence = forgery.sequence.next();
-  rig.hear(ClientRig::reply(0, 100));
-  BOOST_TEST(rig.transport.sent.empty());
-  rig.hear(forgery);
-  BOOST_TEST(told(rig) == "silence, answers 0 1 2 3");
-  BOOST_TEST(rig.transport.receivers() == "0 1 2 3 0 1 2 3 ");  // and the request itself
-  rig.hear(ClientRig::reply(3, 100));
-  BOOST_TEST(rig.client.outstanding() == 0u);
-  // A replica that lied is not chosen again.
-  settle(rig, 200);
-  settle(rig, 300);
-  BOOST_TEST(told(rig) == "silence 0 1 3, answers 2");
-}
-
-BOOST_AUTO_TEST_CASE(an_answer_that_is_late_for_this_group_makes_it_ask_everybody) {
-  ClientRig rig;
-  settle(rig, 1);
-  rig.submit(100);
-  rig.hear(ClientRig::reply(0, 100));
-  rig.transport.sent.clear();
-  rig.after(49ms);
-  BOOST_TEST(rig.transport.sent.empty());
-  rig.after(1ms);  // an outcome takes 4 ms here, and usually all four answer
-  BOOST_TEST(told(rig) == "silence, answers 0 1 2 3");
-  rig.hear(ClientRig::reply(2, 100));
-  BOOST_TEST(rig.client.outstanding() == 0u);
-  settle(rig, 200);
-  settle(rig, 300);
-  BOOST_TEST(told(rig) == "silence 0 1 3, answers 2");  // 1 was silent
-}
-
-// A liar may answer just before everybody would be asked, and make each outcome take that long.
-BOOST_AUTO_TEST_CASE(a_replica_that_is_often_late_is_no_longer_chosen) {
-  ClientRig rig;
-  settle(rig, 1);
-  rig.transport.sent.clear();
-  std::uint64_t number = 100;
-  for (; rig.transport.sent.size() == number - 100; ++number) {
-    rig.submit(number);
-    rig.after(4ms);
-    rig.hear(ClientRig::reply(0, number));
-    rig.after(45ms);  // nothing is resent: the late answers did not change the usual latency
-    rig.hear(ClientRig::reply(1, number));
-  }
-  BOOST_TEST(number == 107u);
-  rig.transport.sent.clear();
-  settle(rig, 200);
-  settle(rig, 300);
-  BOOST_TEST(told(rig) == "silence 0 1 3, answers 2");
-}
-
-// Each answer arrives `after` the client resent its request to all replicas.
-void answer_late(ClientRig& rig, std::chrono::milliseconds after, std::uint64_t requests) {
-  settle(rig, 1);
-  for (std::uint64_t number = 100; number < 100 + requests; ++number) {
-    rig.submit(number);
-    rig.after(50ms);  // an outcome takes 4 ms here
-    rig.after(after);
-    for (const std::uint32_t id : {0u, 1u, 2u, 3u}) rig.hear(ClientRig::reply(id, number));
-  }
-}
-
-std::string told_of(ClientRig& rig, std::initializer_list<std::uint64_t> numbers) {
-  rig.transport.sent.clear();
-  for (const std::uint64_t number : numbers) rig.submit(number);
+  rig.submit(number);
   return rig.transport.receivers();
 }
 
-// Sending every request to all replicas makes a busy group busier.
-BOOST_AUTO_TEST_CASE(where_the_answer_was_about_to_come_all_are_told_needlessly) {
-  ClientRig needless, needed;
-  answer_late(needless, 0ms, 100);
-  BOOST_TEST(told_of(needless, {200}) == "0 ");
-  answer_late(needed, 4ms, 100);
-  BOOST_TEST(told_of(needed, {200}) == "0 1 2 3 ");
+BOOST_AUTO_TEST_CASE(after_a_timeout_requests_go_to_all_until_the_view_changes) {
+  ClientRig rig;
+  rig.submit(3);
+  rig.after(500ms);
+  for (const std::uint32_t from : {1, 2}) rig.hear(ClientRig::reply(from));
+  BOOST_TEST(receivers_of(rig, 4) == "0 1 2 3 ");
+  const auto answers_in_view_1 = [&](std::uint32_t from) {
+    Reply reply = ClientRig::reply(from, 4);
+    reply.view = ViewNumber(1);
+    rig.hear(reply);
+  };
+  answers_in_view_1(3);
+  BOOST_TEST(receivers_of(rig, 5) == "0 1 2 3 ");  // one replica alone is not believed
+  answers_in_view_1(2);
+  BOOST_TEST(receivers_of(rig, 6) == "1 ");
 }
 
-// If every backup got every request, all would relay the same ones, and their limit would be the group's.
-BOOST_AUTO_TEST_CASE(backups_take_turns_when_the_primary_is_not_enough) {
-  for (const auto& [n, expected] : {std::pair{4u, "0 3 0 1 0 2 "}, {7u, "0 6 1 0 1 2 0 2 3 "}}) {
-    ClientRig rig(n);
-    answer_late(rig, 4ms, 5);
-    std::uint64_t number = 200;
-    while (number < 200 + 2 * RouteSelector::kCounted) rig.submit(number++);
-    while (number < 280 && told_of(rig, {number}).size() < 2 * n) ++number;  // up to one that goes to all
-    BOOST_TEST(told_of(rig, {299, 300, 301}) == expected);
+// Otherwise the backups would never hear of this caller's requests, and a dead primary would stay.
+BOOST_AUTO_TEST_CASE(the_timer_outlives_requests_that_are_given_up_early) {
+  ClientRig rig;
+  for (std::uint64_t number = 1; number <= 2; ++number) {
+    rig.submit(number, 200ms);
+    rig.after(200ms);
   }
+  BOOST_TEST(receivers_of(rig, 3) == "0 ");
+  rig.after(100ms);
+  BOOST_TEST(rig.transport.receivers() == "0 0 1 2 3 ");
+}
+
+BOOST_AUTO_TEST_CASE(the_timer_allows_for_distance) {
+  ClientRig rig;
+  const auto sent = std::chrono::duration_cast<std::chrono::microseconds>((rig.now - 200ms).time_since_epoch());
+  for (const std::uint32_t id : {0u, 1u, 2u, 3u})
+    rig.hear(id, encode_frame(Echo{static_cast<std::uint64_t>(sent.count()), true}));
+  rig.submit();
+  rig.after(1099ms);
+  BOOST_TEST(rig.transport.receivers() == "0 ");
+  rig.after(1ms);
+  BOOST_TEST(rig.transport.receivers() == "0 0 1 2 3 ");
 }
 
 BOOST_AUTO_TEST_CASE(announce_asks_all_and_learns_the_view) {
@@ -449,7 +356,7 @@ BOOST_AUTO_TEST_CASE(announce_asks_all_and_learns_the_view) {
   }
   StatusReport report;
   report.engine = "pbft";
-  report.role = "backup";
+  report.role = ReplicaRole::backup;
   report.view = ViewNumber(6);
   report.replica = ReplicaId(3);
   rig.hear(2, encode_frame(report));  // another replica's report

@@ -22,7 +22,7 @@ class FakeTransport final : public ClientTransport {
     for (const auto& [from, frame] : arrived) on_frame(from, frame);
     return arrived.size();
   }
-  std::optional<TransportError> renew(std::map<ReplicaId, ClientTransportConfig::Server>, std::size_t) override {
+  std::optional<TransportError> renew(std::map<ReplicaId, ClientTransportConfig::Server>) override {
     return std::nullopt;
   }
   std::size_t open_links() const override { return 4; }
@@ -113,7 +113,7 @@ BOOST_AUTO_TEST_CASE(the_outcome_waits_for_more_signed_replies_and_asks_for_them
   rig.hear(rig.signed_reply(1));
   BOOST_TEST(rig.outcomes.empty());
   const std::size_t sent = rig.transport.sent;
-  rig.after(100ms);
+  rig.after(500ms);
   BOOST_TEST(rig.transport.sent == sent + 4);  // every replica was asked again
   rig.hear(rig.signed_reply(3));
   BOOST_TEST(rig.has_receipt());
