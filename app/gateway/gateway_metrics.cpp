@@ -20,6 +20,7 @@ void GatewayMetrics::count(const HttpRequest& request, const HttpResponse& respo
   });
   const double seconds = std::chrono::duration<double>(duration).count();
   ++counts.by_status[response.status];
+  if (!response.reason.empty()) ++problems_[response.reason];
   ++counts.by_duration[std::ranges::lower_bound(kBoundsSeconds, seconds) - kBoundsSeconds.begin()];
   counts.seconds += seconds;
 }
@@ -42,6 +43,8 @@ void GatewayMetrics::add_answers(PrometheusWriter& out) const {
     for (const auto& [status, count] : route.by_status)
       out.put(fmt::format(R"({},status="{}")", labels(route), status), count);
   }
+  out.begin("problems_total", "counter", "Error answers and failed TLS handshakes.");
+  for (const auto& [reason, count] : problems_) out.put(fmt::format(R"(reason="{}")", reason), count);
   out.begin("answer_seconds", "histogram", "From the end of a request to the header of its answer.");
   for (const RouteCounts& route : routes_) {
     if (route.by_status.empty()) continue;

@@ -28,6 +28,7 @@ class GatewayMetrics {
   void add_answers(PrometheusWriter& out) const;
   void add_bookings(PrometheusWriter& out, bool is_forked, bool is_ready_for_writes) const;
 
+  std::map<std::string, std::uint64_t> problems_;  // by reason; callers cannot choose its text
   const HttpServer& server_;
   const BookingApi* const booking_api_;
   std::vector<RouteCounts> routes_;  // the last is "other"

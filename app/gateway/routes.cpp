@@ -117,7 +117,9 @@ void route(const std::vector<Route>& routes, const HttpRequest& request, const H
 
 HttpServer::Handler make_routes(const HttpServer& server, const RouteContext& site) {
   return [&server, site, routes = routes_of(site)](const HttpRequest& request, const HttpServer::Respond& respond) {
-    if (may_be_rebound(request, site)) {
+    const bool is_certified =
+        server.certificate() != nullptr && server.certificate()->is_valid_for(name_in(request.host));
+    if (!is_certified && may_be_rebound(request, site)) {
       return respond(problem(403, "foreign_host",
                              fmt::format("the gateway does not know this host; send its token, or start it with "
                                          "--name {}",

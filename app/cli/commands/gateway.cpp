@@ -29,12 +29,25 @@ struct GatewayArguments {
   std::vector<std::string> names;
   std::string play, page;
   std::string as, reader, operator_client, token_file;
+  std::string tls_cert, tls_key;
   bool no_auth = false;
+  std::optional<gateway::TlsCertificate> certificate;  // from those two files
 };
 
-int serve_site(const GlobalOptions& options, gateway::HttpServer& server, const gateway::RouteContext& site,
-               gateway::BookingApi* booking_api = nullptr, const std::string& token_file = "") {
-  const std::string url = "http://" + server.address();
+// A renewal may have replaced only one of the two files so far.
+void reload(gateway::TlsCertificate& certificate) {
+  try {
+    certificate.reload();
+  } catch (const UserError& error) {
+    std::cerr << "breakwater: the earlier certificate stays: " << error.what() << "\n";
+  }
+}
+
+int serve_site(const GlobalOptions& options, GatewayArguments& a, gateway::HttpServer& server,
+               const gateway::RouteContext& site, gateway::BookingApi* booking_api = nullptr,
+               const std::string& token_file = "") {
+  if (a.certificate) server.use_tls(*a.certificate);
+  const std::string url = (a.certificate ? "https://" : "http://") + server.address();
   const std::string dashboard = url + (site.fault_injector != nullptr ? "/#token=" + site.fault_token : "/");
   if (options.json) {
     print_json({{"url", url},
@@ -54,6 +67,7 @@ int serve_site(const GlobalOptions& options, gateway::HttpServer& server, const 
   notify_systemd("READY=1");
   const auto should_stop = [&] {
     if (booking_api != nullptr) booking_api->tick();
+    if (a.certificate) reload(*a.certificate);
     if (!was_interrupted()) return false;
     if (!server.is_stopping()) {
       exit_on_next_interrupt();
@@ -96,7 +110,7 @@ std::string token_file_of(const GatewayArguments& a, const ClusterDir& cluster, 
                               cluster.dir.string()));
 }
 
-int serve_group(const GlobalOptions& options, const GatewayArguments& a) {
+int serve_group(const GlobalOptions& options, GatewayArguments& a) {
   const ClusterDir cluster = open_cluster(options.cluster());
   keys_of_client(cluster, asking_client(cluster));  // report a missing key now, and not to each caller
   expect_files_for(cluster);
@@ -114,7 +128,7 @@ int serve_group(const GlobalOptions& options, const GatewayArguments& a) {
   const gateway::StatusPoller poller(cluster, event_buffer);
   std::optional<gateway::FaultInjector> fault_injector;
   if (cluster.config.fault_injection) fault_injector.emplace(cluster, event_buffer);
-  return serve_site(options, server,
+  return serve_site(options, a, server,
                     {event_buffer,
                      true,
                      fault_injector ? &*fault_injector : nullptr,
@@ -168,17 +182,18 @@ int export_page(const GlobalOptions& options, const GatewayArguments& a, const g
   return kDone;
 }
 
-int run_gateway(const GlobalOptions& options, const GatewayArguments& a) {
+int run_gateway(const GlobalOptions& options, GatewayArguments& a) {
   if (a.play.empty() && !a.page.empty())
     throw UserError("--export needs --play FILE; for a group that runs, give the directory of one of its replicas");
   catch_interrupts();
+  if (!a.tls_cert.empty()) a.certificate.emplace(a.tls_cert, a.tls_key);
   if (a.play.empty()) return serve_group(options, a);
   if (!a.page.empty()) options.limit_duration();
   const std::unique_ptr<gateway::EventBuffer> event_buffer = read_recording(a.play);
   options.note_unused_dir("--play names the recording");
   if (!a.page.empty()) return export_page(options, a, *event_buffer);
   gateway::HttpServer server(a.listen);
-  return serve_site(options, server, {*event_buffer, false, nullptr, {a.names.begin(), a.names.end()}, "", {}});
+  return serve_site(options, a, server, {*event_buffer, false, nullptr, {a.names.begin(), a.names.end()}, "", {}});
 }
 
 }  // namespace
@@ -195,11 +210,19 @@ void add_gateway_command(Subcommand app, const GlobalOptions& options) {
       command.add_flag("--no-auth", a->no_auth,
                        "on loopback, let callers write without the token, unless a proxy says that it forwarded them; "
                        "BREAKWATER_NO_AUTH=1 does the same");
+  const Option tls_cert =
+      command
+          .add_option("--tls-cert", a->tls_cert,
+                      "serve HTTPS with this PEM certificate chain; it is read again when it changes")
+          .not_empty("give a PEM file");
+  const Option tls_key = command.add_option("--tls-key", a->tls_key, "the certificate's PEM key").needs(tls_cert);
+  tls_cert.needs(tls_key);
   const Option play = command.add_option(
       "--play", a->play, "show a recording instead: a file written by --trace, or a replica's directory");
   command.add_option("--export", a->page, "with --play: write the recording as one self-contained HTML page, and exit")
       .excludes(listen)
       .excludes(name)
+      .excludes(tls_cert)
       .excludes(no_auth);
   const auto add_for_bookings = [&](const char* option, std::string& value, const char* help) {
     if (options.program.books()) command.add_option(option, value, help).excludes(play);

@@ -93,6 +93,7 @@ struct HttpServer::Inner {
   Connections idle;     // between two requests, the longest first
   std::size_t streams_to_poll = 0;
   std::optional<SteadyClock::time_point> stopping_since;
+  const TlsCertificate* certificate = nullptr;
   Handler handler;
   Observer observer;
   asio::io_context io{1};
@@ -198,10 +199,10 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
 
   void receive() {
     constexpr std::size_t kReadBytes = 4096;
-    socket_.async_read_some(in_.prepare(kReadBytes),
-                            [self = shared_from_this()](const Failure& failure, std::size_t size) {
-                              if (self->socket_.is_open()) self->on_received(failure, size);
-                            });
+    read_into_ = in_.prepare(kReadBytes);
+    socket_.async_read_some(read_into_, [self = shared_from_this()](const Failure& failure, std::size_t size) {
+      if (self->socket_.is_open()) self->on_received(failure, size);
+    });
   }
 
   void on_received(const Failure& failure, std::size_t size) {
@@ -212,8 +213,24 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
       return linger();
     }
     if (is_draining_) return receive();
+    if (server_.certificate != nullptr && !std::exchange(has_received_, true) && begins_handshake())
+      tls_.emplace(*server_.certificate);
+    if (tls_) return decrypt(size);
     in_.commit(size);
     parse();
+  }
+
+  bool begins_handshake() { return *static_cast<const char*>(read_into_.data()) == '\x16'; }  // RFC 8446, §5.1
+
+  void decrypt(std::size_t size) {
+    if (const auto text = tls_->decrypt({static_cast<const char*>(read_into_.data()), size})) {
+      in_.commit(asio::buffer_copy(in_.prepare(text->size()), asio::buffer(*text)));
+      return parse();
+    }
+    if (server_.observer) server_.observer({}, problem(400, "bad_tls", ""), {});
+    reader_.reset();
+    framing_.keeps_alive = false;
+    send({});  // the alert
   }
 
   // The caller sends no more. Its connection counts until it has taken its responses, or until close().
@@ -229,7 +246,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
     if (progress && *progress == RequestReader::Progress::needs_continue) return send(continue_bytes());
     if (progress && *progress == RequestReader::Progress::needs_more) {
       if (wait_.is_in(server_.idle) && has_begun_request()) wait_in(server_.waiting);
-      return receive();
+      return tls_ && tls_->has_output() ? send({}) : receive();
     }
     wait_.remove();
     const auto request = request_ = std::make_shared<HttpRequest>(std::move(reader_->request()));
@@ -239,6 +256,10 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
     if (!progress) {
       framing_.keeps_alive = false;
       return write(progress.error());
+    }
+    if (server_.certificate != nullptr && !tls_) {
+      framing_.keeps_alive = false;
+      return write(problem(400, "https_required", "this port speaks HTTPS; begin the URL with https://"));
     }
     // The last owner must let go on the server's thread.
     const auto owner = std::make_shared<std::shared_ptr<Connection>>(shared_from_this());
@@ -286,7 +307,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
   // Callers that do not read their responses lose their connections, the oldest first.
   void send(std::string bytes) {
     wait_in(server_.waiting);
-    hold(std::move(bytes));
+    hold(tls_ ? tls_->encrypt(bytes, !reader_ && !more_ && !framing_.keeps_alive) : std::move(bytes));
     send_from(0);
     while (server_.unsent_bytes > kMaxUnsentBytes) {
       (*std::ranges::find_if(server_.waiting, [](const Connection* c) { return !c->out_.empty(); }))->close();
@@ -306,7 +327,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
 
   void on_sent() {
     hold({});
-    if (reader_) return receive();  // that was status 100
+    if (reader_) return receive();  // that was status 100, or a step of the handshake
     if (more_) {
       wait_.remove();
       return asio::post(server_.io, [self = shared_from_this()] { self->pull(); });
@@ -327,12 +348,15 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
   asio::steady_timer lingering_{server_.io};
   Entry place_, wait_;  // in `open` or `streams`; in `waiting` or `idle`
   SteadyClock::time_point waiting_since_, asked_at_;
-  boost::beast::flat_buffer in_;           // received, and not used yet
+  boost::beast::flat_buffer in_;    // received, and not used yet
+  asio::mutable_buffer read_into_;  // the free part of `in_`
+  std::optional<TlsSession> tls_;
   std::unique_ptr<RequestReader> reader_;  // until a request is whole
   std::shared_ptr<HttpRequest> request_;   // from then until it is answered
   Framing framing_;
   std::string out_;  // not empty only while it waits for its client
   std::function<std::optional<std::string>()> more_;
+  bool has_received_ = false;
   bool is_endless_ = false;
   bool is_draining_ = false;  // it has sent its last response, and drops all input
 };
@@ -399,6 +423,8 @@ void HttpServer::wake_streams() {
 
 void HttpServer::post(std::function<void()> work) { asio::post(inner_->io, std::move(work)); }
 
+void HttpServer::use_tls(const TlsCertificate& certificate) { inner_->certificate = &certificate; }
+const TlsCertificate* HttpServer::certificate() const { return inner_->certificate; }
 bool HttpServer::is_stopping() const { return inner_->stopping_since.has_value(); }
 void HttpServer::on_answer(Observer observer) { inner_->observer = std::move(observer); }
 std::size_t HttpServer::open_connections() const { return inner_->open.size(); }

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "app/gateway/http/json.hpp"
+#include "app/gateway/http/tls.hpp"
 
 namespace breakwater::gateway {
 
@@ -77,6 +78,10 @@ class HttpServer {
   // and at least a quarter of all. Throws UserError.
   explicit HttpServer(const std::string& listen, std::size_t own_files = 0);
   ~HttpServer();
+
+  // Serves HTTPS in place of HTTP. Call it before run(). `certificate` must outlive the server's connections.
+  void use_tls(const TlsCertificate& certificate);
+  const TlsCertificate* certificate() const;  // or null
 
   std::string address() const;  // ADDRESS:PORT
   bool is_on_loopback() const;

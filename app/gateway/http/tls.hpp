@@ -1,0 +1,53 @@
+// HTTPS for the server: TLS 1.2 and 1.3 from OpenSSL, as a filter on a connection's bytes. One thread.
+#pragma once
+
+#include <array>
+#include <filesystem>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "sdk/config/file_stamp.hpp"
+
+struct ssl_ctx_st;
+struct ssl_st;
+
+namespace breakwater::gateway {
+
+// The server's certificate chain and its key, from two PEM files.
+class TlsCertificate {
+ public:
+  // Throws UserError if a file is unreadable, or if the two do not belong together.
+  TlsCertificate(std::filesystem::path chain_file, std::filesystem::path key_file);
+
+  // Reads the files again if they have changed; open connections go on. Throws like the constructor, once for each
+  // change, and keeps the earlier certificate then.
+  void reload();
+  bool is_valid_for(std::string_view host_name) const;
+
+ private:
+  friend class TlsSession;
+
+  std::filesystem::path chain_file_, key_file_;
+  std::array<FileStamp, 2> stamps_;
+  std::shared_ptr<ssl_ctx_st> context_;
+};
+
+// The server's side of one connection.
+class TlsSession {
+ public:
+  explicit TlsSession(const TlsCertificate& certificate);
+
+  // Takes bytes from the caller, and returns the text that they complete. Returns nothing if they break the protocol.
+  std::optional<std::string> decrypt(std::string_view received);
+  // Whether encrypt("") has something to send: a step of the handshake, or an alert.
+  bool has_output() const;
+  // Returns all bytes that are due, with `text` at their end. `is_last` adds close_notify.
+  std::string encrypt(std::string_view text, bool is_last);
+
+ private:
+  std::unique_ptr<ssl_st, void (*)(ssl_st*)> ssl_;
+};
+
+}  // namespace breakwater::gateway
