@@ -49,12 +49,11 @@ std::optional<Applied> CallTable::admit(const Attempt& attempt, const CommandCon
   if (attempt.deadline.value == 0 || context.now <= attempt.deadline || mutant(Mutant::deadline_ignored))
     return std::nullopt;
   // Another attempt may have a later deadline. It must not execute after this one was refused.
-  if (!mutant(Mutant::refusal_forgotten)) remember(attempt, context, {CallStatus::deadline_passed});
+  if (attempt.key && !mutant(Mutant::refusal_forgotten)) remember(attempt, context, {CallStatus::deadline_passed});
   return turned_away(CallStatus::deadline_passed);
 }
 
 void CallTable::remember(const Attempt& attempt, const CommandContext& context, const CallResult& for_later_attempts) {
-  if (!attempt.key) return;
   if (mutant(Mutant::full_table_forgets) &&
       !records_.make_room(context.client, context.settings.get(kIdempotencyTableBytes), context.now))
     return;

@@ -23,7 +23,7 @@ class CallTable {
   };
 
   // Returns the result of the attempt's header if its commands must not run. Otherwise the caller runs them, and then
-  // calls remember() unless the attempt turns out to be `busy`.
+  // calls remember() if the attempt has a key and does not turn out to be `busy`.
   std::optional<Applied> admit(const Attempt& attempt, const CommandContext& context);
   void remember(const Attempt& attempt, const CommandContext& context, const CallResult& for_later_attempts);
 

@@ -1,9 +1,9 @@
 #include "app/feed/event_text.hpp"
+#include "core/whole_number.hpp"
 
 #include <fmt/format.h>
 
 #include <array>
-#include <charconv>
 #include <ctime>
 
 namespace breakwater::feed {
@@ -48,18 +48,12 @@ std::string iso_time(std::uint64_t us) {
   return fmt::format("{}{:06}Z", std::string_view(text.data(), size), us % 1'000'000);
 }
 
-std::optional<std::uint64_t> parse_number(std::string_view digits) {
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(digits.begin(), digits.end(), number);
-  return error == std::errc() && end == digits.end() ? std::optional(number) : std::nullopt;
-}
-
 std::string EventId::text() const { return fmt::format("{}/{}", slot, index); }
 
 std::optional<EventId> EventId::parse(std::string_view text) {
   const std::size_t slash = text.find('/');
-  const auto slot = parse_number(text.substr(0, slash));
-  const auto index = slash == std::string_view::npos ? kEnd : parse_number(text.substr(slash + 1));
+  const auto slot = whole_number(text.substr(0, slash));
+  const auto index = slash == std::string_view::npos ? kEnd : whole_number(text.substr(slash + 1));
   if (!slot || !index || *slot > kEnd || *index > kEnd) return std::nullopt;
   return EventId{*slot, *index};
 }

@@ -43,7 +43,6 @@ struct EventId {
   std::string text() const;  // "SLOT/INDEX"
   auto operator<=>(const EventId&) const = default;
 };
-std::optional<std::uint64_t> parse_number(std::string_view digits);
 
 // Returns one line, without the newline. An event of a checkpoint has no id.
 std::string event_json(const booking::Event& event, EventId id, AgreedTime time, std::string_view client);

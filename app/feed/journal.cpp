@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/whole_number.hpp"
 #include "crypto/digest.hpp"
 #include "sdk/config/user_error.hpp"
 
@@ -25,7 +26,7 @@ std::string sum_of(std::string_view a, std::string_view b, std::string_view c, s
 
 Row checked(std::span<const std::string_view> row) {
   if (row[4] != sum_of(row[0], row[1], row[2], row[3])) throw UserError(kDamaged);
-  return {parse_number(row[0]).value_or(0), parse_number(row[1]).value_or(0), row[2],
+  return {whole_number(row[0]).value_or(0), whole_number(row[1]).value_or(0), row[2],
           EventId::parse(row[3]).value_or(kNoEvent)};
 }
 
@@ -61,7 +62,7 @@ Journal::Head Journal::head() {
   Head head{{}, kNoEvent};
   database_->run("SELECT gone_to, last, line, newest, sum FROM span", {}, [&](std::span<const std::string_view> row) {
     const auto [pruned_to, last, timeline, newest] = checked(row);
-    head = {{pruned_to, last, parse_number(timeline).value_or(0)}, newest};
+    head = {{pruned_to, last, whole_number(timeline).value_or(0)}, newest};
     return false;
   });
   return head;

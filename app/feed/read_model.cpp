@@ -10,6 +10,7 @@
 #include "app/feed/event_text.hpp"
 #include "app/feed/tables.hpp"
 #include "core/printable.hpp"
+#include "core/whole_number.hpp"
 #include "crypto/transport_key.hpp"
 
 namespace breakwater::feed {
@@ -103,7 +104,7 @@ void ReadModel::read_position() {
   bool has_row = false;
   database_->run("SELECT cluster, slot, line, name FROM progress", {}, [&](std::span<const std::string_view> row) {
     if (row[0] != group_) throw UserError("--to: this database holds the bookings of another group; name an empty one");
-    position_ = {parse_number(row[1]).value_or(0), parse_number(row[2]).value_or(0)};
+    position_ = {whole_number(row[1]).value_or(0), whole_number(row[2]).value_or(0)};
     name_ = to_hex(as_bytes(row[3].substr(0, 8)));
     return has_row = true;
   });

@@ -4,6 +4,7 @@
 #include "app/gateway/api/responses.hpp"
 #include "app/gateway/http/body.hpp"
 #include "app/gateway/http/shared_bodies.hpp"
+#include "core/whole_number.hpp"
 
 namespace breakwater::gateway {
 
@@ -75,7 +76,7 @@ void get_booking(ReadReplica& read_replica, const RouteCall& call) {
 }  // namespace
 
 std::uint64_t slot_to_await(const RouteCall& call) {
-  const std::optional<std::uint64_t> after = feed::parse_number(call.parameter("after").value_or("0"));
+  const std::optional<std::uint64_t> after = whole_number(call.parameter("after").value_or("0"));
   if (!after) throw BadRequest("ask with ?after=SLOT");
   return *after;
 }
