@@ -86,7 +86,12 @@ std::vector<BenchCase> custom_cases(const Choice& choice) {
                                         or_else(choice.payloads, product().payload_bytes))) {
       bench_case.round_trip_ms = round_trip_ms;
       bench_case.loss_ppm = choice.loss_ppm;
-      cases.push_back(bench_case);
+      bench_case.slow_primary_ms = choice.slow_primary_ms;
+      if (choice.terms_ms.empty()) cases.push_back(bench_case);
+      for (const std::uint32_t term_ms : choice.terms_ms) {
+        bench_case.term_ms = term_ms;
+        cases.push_back(bench_case);
+      }
     }
   }
   return cases;
@@ -98,6 +103,12 @@ std::vector<BenchCase> unbundled_cases() {
       combine({kUnsignedRaft, {Protocol::raft, 3, false, true}, {Protocol::pbft, 4, true, false}, product().kind},
               {true}, {1}, {64}, {kPayloads[0]});
   for (BenchCase& bench_case : cases) bench_case.bundling = false;
+  return cases;
+}
+
+std::vector<BenchCase> small_client_cases() {
+  std::vector<BenchCase> cases = combine({kUnsignedRaft, product().kind}, {true}, {1}, {1600}, {kPayloads[0]});
+  for (BenchCase& bench_case : cases) bench_case.has_small_client = true;
   return cases;
 }
 
@@ -138,9 +149,12 @@ std::string Kind::title() const {
 std::string BenchCase::name(double open_loop_per_s) const {
   const std::string load =
       open_loop_per_s > 0 ? fmt::format("{}/s", std::llround(open_loop_per_s)) : fmt::format("o{}", outstanding);
-  return fmt::format("{}{} {} {} {}B{}{}", kind.name(), durable ? " durable" : " memory",
+  const std::string term = !term_ms ? "" : *term_ms == 0 ? " no term" : fmt::format(" term {}s", *term_ms / 1000.0);
+  return fmt::format("{}{} {} {} {}B{}{}{}", kind.name(), durable ? " durable" : " memory",
                      bundling ? fmt::format("b{}", bundle) : "unbundled", load, payload_bytes,
-                     round_trip_ms > 0 ? fmt::format(" {}ms", round_trip_ms) : "", loss_ppm > 0 ? " lossy" : "");
+                     round_trip_ms > 0 ? fmt::format(" {}ms", round_trip_ms) : "", loss_ppm > 0 ? " lossy" : "",
+                     has_small_client ? " +small" : "") +
+         term + (slow_primary_ms > 0 ? " slow" : "");
 }
 
 const std::vector<Kind>& kinds() { return kKinds; }
@@ -172,6 +186,7 @@ std::vector<BenchCase> default_cases() {
   }
   add(product().kind, [](BenchCase& r) { r.payload_bytes = 1024; });
   std::ranges::copy(unbundled_cases(), std::back_inserter(cases));
+  std::ranges::copy(small_client_cases(), std::back_inserter(cases));
   std::ranges::copy(wide_area_cases(), std::back_inserter(cases));
   return cases;
 }
@@ -180,6 +195,7 @@ std::vector<BenchCase> all_cases() {
   const auto list = [](const auto& figures) { return std::vector(std::begin(figures), std::end(figures)); };
   std::vector<BenchCase> cases = combine(kKinds, {true, false}, list(kBundles), list(kOutstanding), list(kPayloads));
   std::ranges::copy(unbundled_cases(), std::back_inserter(cases));
+  std::ranges::copy(small_client_cases(), std::back_inserter(cases));
   std::ranges::copy(wide_area_cases(), std::back_inserter(cases));
   return cases;
 }
@@ -190,7 +206,7 @@ bool matches_pattern(std::string_view pattern, std::string_view name) {
 
 bool Choice::is_custom() const {
   return protocol || !replicas.empty() || !bundles.empty() || !outstanding.empty() || !payloads.empty() || in_memory ||
-         !round_trips_ms.empty() || loss_ppm > 0;
+         !round_trips_ms.empty() || loss_ppm > 0 || !terms_ms.empty() || slow_primary_ms > 0;
 }
 
 std::vector<BenchCase> choose(const Choice& choice) {

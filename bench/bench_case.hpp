@@ -37,6 +37,9 @@ struct BenchCase {
   std::uint32_t round_trip_ms = 0;   // on every link, those of clients too; 0 is loopback
   std::uint32_t loss_ppm = 0;        // of the messages on every link
   bool bundling = true;  // if not, each call is a request of its own, and "unbundled" replaces "b1" in the name
+  bool has_small_client = false;  // ten clients share the load, and a small one joins them afterwards: "+small"
+  std::optional<std::uint32_t> term_ms = {};  // of a primary, if not the product's; 0 turns rotation off
+  std::uint32_t slow_primary_ms = 0;          // the first primary delays each proposal by this much, and never resigns
 
   bool operator==(const BenchCase&) const = default;
   bool has_slow_links() const { return round_trip_ms > 0 || loss_ppm > 0; }
@@ -71,7 +74,8 @@ struct Choice {
   std::vector<std::uint32_t> replicas;                        // every kind of these sizes
   std::vector<std::uint32_t> bundles, outstanding, payloads;  // empty: the product's
   std::vector<std::uint32_t> round_trips_ms;                  // empty: loopback
-  std::uint32_t loss_ppm = 0;
+  std::vector<std::uint32_t> terms_ms;                        // empty: the product's
+  std::uint32_t loss_ppm = 0, slow_primary_ms = 0;
   bool in_memory = false;  // instead of durable
   std::string pattern;     // a part of a case's name, in which * stands for anything; empty: all
 

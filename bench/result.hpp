@@ -27,6 +27,12 @@ struct CheckedWindow {
   std::optional<std::string> invalid;  // why the window is invalid
 };
 
+// One client with one request in flight, beside busy ones.
+struct SmallClient {
+  double share_kept = 0;  // the busy clients' throughput beside it, divided by that without it
+  Histogram latency_us;   // of its requests
+};
+
 // The observations of one case.
 struct Measurement {
   BenchCase bench_case;
@@ -37,11 +43,14 @@ struct Measurement {
   bool has_own_group = true;                // if not, the replicas' processor times are unknown
   std::optional<Placement> placement = {};  // in regions; the leader comes first
   double bound_ms = 0;                      // the latency that the placement allows at best
+  std::optional<SmallClient> small_client = {};
+  std::optional<double> slow_primary_led_s = {};  // under the load, before the windows began
 
   std::string name() const {
     return bench_case.name(open_loop_per_s) + (placement ? " leader in " + placement->replicas.front() : "");
   }
   std::size_t valid_windows() const;
+  std::uint64_t hand_overs() const;  // in all windows
   // The windows from which all figures come: the valid ones, or all if none is valid.
   std::vector<const Window*> counted_windows() const;
   // A case is valid if most of its windows are. For an invalid case, returns the most common reason in one line.

@@ -32,10 +32,10 @@ constexpr bool kOnlyReads = C::kKind.effect == Effect::reads;
 template <class C>
 constexpr bool kFencesOthers = C::kKind.effect == Effect::fences_others;
 
-static_assert(kMaxSuitesPerVoyage * kWorkPerSuiteListed <= kMaxExtraWork, "any voyage can be shown");
+static_assert(kSuitesPerPage * kWorkPerSuiteListed <= kMaxExtraWork, "any page can be shown");
 static_assert(kMaxSuitesPerClass * kWorkPerSuiteOpened <= kMaxExtraWork, "any class can be opened");
 constexpr std::size_t kNameBytes = 4 + kMaxNameBytes;
-constexpr std::size_t kLineBytes = 3 * kNameBytes + 1 + 1;  // of an encoded SuiteView; no unit of work lists more
+constexpr std::size_t kLineBytes = 3 * kNameBytes + 1 + 1;                        // of an encoded SuiteView
 constexpr std::size_t kMaxOtherBytes = 64 + (1 + kMaxClassesNamed) * kNameBytes;  // of a ClassesView, the longest
 static_assert(kMaxVoyagesPerBooking * kNameBytes + 2 * kMaxPartySize * kNameBytes + 256 <= kMaxCommandBytes);
 static_assert(kMaxExtraWork / kWorkPerSuiteListed * kLineBytes + kMaxCommandsPerRequest * kMaxOtherBytes <=
@@ -140,7 +140,7 @@ std::uint64_t BookingMachine::extra_work(const Command& command, const CommandCo
         } else if constexpr (OneOf<C, Show>) {
           if (c.booking) return of_booking(*c.booking);
           const Voyage* const voyage = c.suite ? nullptr : inventory_.find_voyage(*c.voyage);
-          return voyage == nullptr ? 0 : voyage->size() * kWorkPerSuiteListed;
+          return voyage == nullptr ? 0 : std::min<std::size_t>(voyage->size(), kSuitesPerPage) * kWorkPerSuiteListed;
         } else {
           return 0;
         }
@@ -345,14 +345,28 @@ Result BookingMachine::show_voyage(const Show& show, AgreedTime now) const {
     if (!index) return unknown_suite(*voyage);
     return accepted(VoyageView{*show.voyage, {line_of(*voyage, voyage->suite(*index), now)}});
   }
-  VoyageView view{*show.voyage, {}};
-  view.suites.reserve(voyage->size());
-  for (const auto& [class_name, position] : voyage->classes()) {
-    for (const SuiteIndex index : voyage->suite_class(position).suites) {
-      view.suites.push_back(line_of(*voyage, voyage->suite(index), now));
+  const std::optional<SuiteIndex> after = show.after ? voyage->find_suite(*show.after) : std::nullopt;
+  if (show.after && !after) return unknown_suite(*voyage);
+  return accepted(page_of(*voyage, after, kSuitesPerPage, now));
+}
+
+VoyageView BookingMachine::page_of(const Voyage& voyage, std::optional<SuiteIndex> after, std::size_t limit,
+                                   AgreedTime now) const {
+  VoyageView page{voyage.name(), {}};
+  auto next = voyage.classes().begin();
+  std::size_t place = 0;
+  if (after) {
+    next = voyage.classes().find(voyage.suite_class(voyage.suite(*after).suite_class).name);
+    place = voyage.suite(*after).place + 1;
+  }
+  for (; next != voyage.classes().end(); ++next, place = 0) {
+    for (const SuiteIndex index : std::span(voyage.suite_class(next->second).suites).subspan(place)) {
+      page.has_more = page.suites.size() == limit;
+      if (page.has_more) return page;
+      page.suites.push_back(line_of(voyage, voyage.suite(index), now));
     }
   }
-  return accepted(std::move(view));
+  return page;
 }
 
 SuiteView BookingMachine::line_of(const Voyage& voyage, const Suite& suite, AgreedTime now) const {
@@ -408,14 +422,7 @@ std::optional<BookingMachine::VoyageSummary> BookingMachine::summarize_voyage(st
                                                                               AgreedTime now) const {
   if (inventory_.latest() == nullptr) return std::nullopt;
   const Voyage& voyage = inventory_.find(name) ? *inventory_.find_voyage(name) : *inventory_.latest();
-  VoyageSummary summary{{voyage.name(), {}}, voyage.size()};
-  for (const auto& [class_name, position] : voyage.classes()) {
-    for (const SuiteIndex index : voyage.suite_class(position).suites) {
-      if (summary.first.suites.size() == limit) return summary;
-      summary.first.suites.push_back(line_of(voyage, voyage.suite(index), now));
-    }
-  }
-  return summary;
+  return VoyageSummary{page_of(voyage, std::nullopt, limit, now), voyage.size()};
 }
 
 std::vector<BookingMachine::Occupied> BookingMachine::occupied() const {

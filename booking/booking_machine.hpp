@@ -167,6 +167,7 @@ class BookingMachine final : public StateMachine {
   WaitView wait_view_of(const BookingId& id, const Booking& booking) const;
   Result read_command(const Command& command, const CommandContext& context) const;
   Result show_voyage(const Show& show, AgreedTime now) const;
+  VoyageView page_of(const Voyage& voyage, std::optional<SuiteIndex> after, std::size_t limit, AgreedTime now) const;
   template <class Run>
   Applied answer(ByteView bytes, const CommandContext& context, const Run& run) const;
   std::uint64_t extra_work(const Command& command, const CommandContext& context) const;

@@ -18,11 +18,11 @@ inline constexpr std::size_t kMaxWaitingPerVoyage = 10000;
 inline constexpr std::size_t kMaxJobs = 10000;
 inline constexpr std::size_t kMaxShards = 10000;
 
-// Costs in addition to kWorkPerCommand. kMaxExtraWork must be enough to show the largest voyage in one piece.
-inline constexpr std::uint64_t kWorkPerSuiteListed = 1;
-inline constexpr std::uint64_t kWorkPerSuiteOpened = 2;  // named, looked up and sorted
-inline constexpr std::uint64_t kWorkPerVoyage = 1;       // of a booking, after the first
-inline constexpr std::uint64_t kWorkPerPartyMember = 2;  // after the first
-inline constexpr std::uint64_t kSearchStepsPerWork = 8;  // of a SuiteSearch
+// Costs in addition to kWorkPerCommand.
+inline constexpr std::uint64_t kWorkPerSuiteListed = 10;  // so a client gets two pages in a slot
+inline constexpr std::uint64_t kWorkPerSuiteOpened = 2;   // named, looked up and sorted
+inline constexpr std::uint64_t kWorkPerVoyage = 1;        // of a booking, after the first
+inline constexpr std::uint64_t kWorkPerPartyMember = 2;   // after the first
+inline constexpr std::uint64_t kSearchStepsPerWork = 8;   // of a SuiteSearch
 
 }  // namespace breakwater::booking

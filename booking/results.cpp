@@ -47,6 +47,7 @@ void put(Writer& out, const VoyageView& view) {
     out.text(suite.suite).text(suite.suite_class).u8(static_cast<std::uint8_t>(suite.state));
     put_optional(out, suite.booking);
   }
+  out.u8(view.has_more ? 1 : 0);
 }
 
 void put(Writer& out, const ShardView& view) {
@@ -115,6 +116,7 @@ VoyageView get_voyage_view(Reader& in) {
     suite.booking = get_optional_name(in);
     view.suites.push_back(std::move(suite));
   }
+  view.has_more = get_enum<bool>(in, view.suites.empty() ? 1 : 2);
   return view;
 }
 
@@ -185,6 +187,23 @@ std::optional<Result> decode_result(ByteView bytes) {
   if (std::holds_alternative<ClassesView>(result.view) && result.reason != Reason::unknown_suite) in.fail();
   if (!in.finished()) return std::nullopt;
   return result;
+}
+
+std::optional<Result> show_all_pages(Show show, const std::function<std::optional<Result>(const Show&)>& ask) {
+  std::vector<SuiteView> suites;
+  for (;;) {
+    std::optional<Result> result = ask(show);
+    if (result && result->reason == Reason::too_much_at_once) continue;
+    auto* const page = result ? std::get_if<VoyageView>(&result->view) : nullptr;
+    if (page == nullptr) return result;
+    std::ranges::move(page->suites, std::back_inserter(suites));
+    if (suites.size() > kMaxSuitesPerVoyage) return std::nullopt;  // only from a Raft leader that lies
+    if (!page->has_more) {
+      page->suites = std::move(suites);
+      return result;
+    }
+    show.after = suites.back().suite;
+  }
 }
 
 }  // namespace breakwater::booking

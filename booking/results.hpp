@@ -1,9 +1,10 @@
-// Helps the service to build results, and the decoder to check them.
+// Helps the service to build results, the decoder to check them, and callers to join the pages of a list.
 #pragma once
 
+#include <functional>
 #include <utility>
 
-#include "breakwater/booking_results.hpp"
+#include "breakwater/booking.hpp"
 
 namespace breakwater::booking {
 
@@ -12,5 +13,9 @@ inline constexpr std::size_t kMaxClassesNamed = 16;  // in a ClassesView
 
 inline Result refused(Reason reason) { return {false, reason, {}}; }
 inline Result accepted(decltype(Result::view) view) { return {true, Reason::none, std::move(view)}; }
+
+// Asks for one page after the other, and returns them as one list. A refusal of any page is the result, except that a
+// page which found too little work left in its slot is asked for again. Returns nothing as soon as `ask` does.
+std::optional<Result> show_all_pages(Show show, const std::function<std::optional<Result>(const Show&)>& ask);
 
 }  // namespace breakwater::booking

@@ -77,6 +77,8 @@ inline constexpr Digest kNullDigest{};
 // The cost of ordering and executing a request, in bytes: the size of its body plus this fixed cost.
 inline constexpr std::uint64_t kMinRequestWork = 4096;
 inline std::uint64_t work_of(const Request& request) { return kMinRequestWork + request.body.size(); }
+// The work that one client may have waiting for a slot. A replica refuses more, and a correct client sends no more.
+inline constexpr std::uint64_t kCreditWindow = std::uint64_t{2} << 20;
 
 // Enough of a request to decide whether there is capacity for it, before any work is spent on its body.
 struct RequestHead {

@@ -5,14 +5,13 @@
 
 namespace breakwater {
 
-std::uint64_t RoundTripEstimator::returned(ReplicaId from, std::uint64_t sent, std::uint64_t now) {
+void RoundTripEstimator::returned(ReplicaId from, std::uint64_t sent, std::uint64_t now) {
   constexpr std::size_t kMaxSamples = 16;
   const Sample sample{now, std::min(now - std::min(now, sent), kLongest)};
   std::deque<Sample>& kept = samples_[from];
   while (!kept.empty() && kept.back().took >= sample.took) kept.pop_back();
   kept.push_back(sample);
   while (kept.size() > kMaxSamples || kept.front().at + kRecent < now) kept.pop_front();
-  return sample.took;
 }
 
 std::uint64_t RoundTripEstimator::to_quorum(const Quorums& quorums, std::size_t others, std::uint64_t now) const {

@@ -16,10 +16,10 @@ namespace breakwater {
 class RoundTripEstimator {
  public:
   static constexpr std::uint64_t kLongest = 1'000'000;  // the result is never more
-  static constexpr std::uint64_t kRecent = 500'000, kSilence = 4'000'000;
+  static constexpr std::uint64_t kRecent = 1'500'000, kSilence = 4'000'000;
 
-  // The caller guarantees that `from` is a member. Returns the time that this echo took.
-  std::uint64_t returned(ReplicaId from, std::uint64_t sent, std::uint64_t now);
+  // The caller guarantees that `from` is a member.
+  void returned(ReplicaId from, std::uint64_t sent, std::uint64_t now);
   // `others` is how many replicas are asked. Returns 0 if more than f of them are silent.
   std::uint64_t to_quorum(const Quorums& quorums, std::size_t others, std::uint64_t now) const;
   bool has_answered(ReplicaId replica) const { return samples_.contains(replica); }

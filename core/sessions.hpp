@@ -25,15 +25,15 @@ inline constexpr std::uint64_t kSessionWindow = 256;
 inline constexpr std::size_t kMaxSessions = 64;
 // Encoded bytes of results kept for one session. Above this limit, the results of the oldest numbers are dropped, and a
 // repetition of those requests is answered as expired. The results of the newest number stay.
-inline constexpr std::size_t kMaxCachedBytesPerSession = 4608 * 1024;
+inline constexpr std::size_t kMaxCachedBytesPerSession = 1280 * 1024;
 // Results longer than this get their own leaf, which is encoded, hashed and written once. All other results share the
 // session's leaf, which changes with each request of that session. This limit keeps that leaf within 80 KiB; a usual
 // result has 40 bytes. Long results of read-only requests are not part of the state. Otherwise every checkpoint would
-// write 4 MiB for each client that reads long lists. A replica keeps them only while it runs, and the state treats them
+// write 1 MiB for each client that reads long lists. A replica keeps them only while it runs, and the state treats them
 // as dropped.
 inline constexpr std::size_t kMaxSharedResultBytes = 256;
 // Limits the long results of all clients in the state. A replica may keep the same amount again outside the state. The
-// sessions with most lose results first. Without this limit, a hundred clients that read long lists would take 400 MiB.
+// sessions with most lose results first. Without this limit, a hundred clients that read long lists would take 125 MiB.
 inline constexpr std::size_t kMaxLongBytes = 32 * 1024 * 1024;
 
 // It must be equal on all replicas. So it omits the view: replicas may decide one slot in different views.

@@ -2,7 +2,6 @@
 // depends on it.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 
 namespace breakwater {
@@ -11,19 +10,10 @@ namespace breakwater {
 struct Timing {
   std::uint64_t now = 0;         // on a steady clock
   std::uint64_t round_trip = 0;  // to a quorum; liars cannot choose it (core/round_trip_estimator.hpp)
-  std::uint64_t slot_gap = 0;  // slots that open more often than this cost more than they save (app/node/slot_cost.hpp)
+  bool is_slow = false;          // this replica's syncs are far slower than those of a quorum, so it should not lead
 
-  // On a busy machine, even loopback takes a few milliseconds.
-  static constexpr std::uint64_t kHighRoundTripUs = 12'000;
-  bool is_high_latency() const { return round_trip >= kHighRoundTripUs; }
-  // How many slots may be open. The setting `pipeline` is enough for a round trip of 16 ms.
-  std::uint64_t max_open(std::uint64_t pipeline) const {
-    constexpr std::uint64_t kCovered = 16'000, kMaxTimes = 16;
-    return std::clamp(pipeline * round_trip / kCovered, pipeline, kMaxTimes * pipeline);
-  }
-  std::uint64_t round_trip_ticks(std::uint64_t tick_us) const {
-    return is_high_latency() ? (round_trip + tick_us - 1) / tick_us : 0;
-  }
+  // Rounded down, so it is 0 on a local network.
+  std::uint64_t round_trip_ticks(std::uint64_t tick_us) const { return round_trip / tick_us; }
 };
 
 }  // namespace breakwater

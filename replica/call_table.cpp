@@ -15,7 +15,7 @@ Applied turned_away(CallStatus status) { return {encode(CallResult{status})}; }
 
 // Long results cost work each time that they are repeated. So the answer to a request stays bounded.
 Applied repeat(ByteView result, const CommandContext& context) {
-  constexpr std::size_t kFreeBytes = 1024, kBytesPerUnit = 128;
+  constexpr std::size_t kFreeBytes = 1024, kBytesPerUnit = 32;
   static_assert(CallTable::kMaxResultBytes / kBytesPerUnit <= kMaxExtraWork);
   const std::uint64_t work = (std::max(result.size(), kFreeBytes) - kFreeBytes) / kBytesPerUnit;
   if (work > context.extra_work_left) return turned_away(CallStatus::busy);

@@ -10,6 +10,7 @@
 #include "app/cli/receipt_writer.hpp"
 #include "booking/command_kind.hpp"
 #include "booking/limits.hpp"
+#include "booking/results.hpp"
 #include "core/plural.hpp"
 #include "sdk/verify/proofs.hpp"
 
@@ -33,6 +34,19 @@ Answer ask(const ClusterDir& cluster, ClusterClient& client, const booking::Comm
            ClientProxy::Clock::duration timeout) {
   const SendResult send_result = send_and_wait(cluster, client, booking::encode(command), timeout);
   return {send_result, send_result.outcome ? result_of(*send_result.outcome) : std::nullopt};
+}
+
+// The outcome is that of the last page, with the time of all.
+Answer ask_for_all_pages(const ClusterDir& cluster, ClusterClient& client, const booking::Show& show,
+                         ClientProxy::Clock::duration timeout) {
+  Answer answer;
+  std::chrono::microseconds latency{};
+  answer.result = booking::show_all_pages(show, [&](const booking::Show& page) {
+    answer = ask(cluster, client, page, timeout - latency);
+    if (answer.outcome) latency = answer.outcome->latency += latency;
+    return answer.result;
+  });
+  return answer;
 }
 
 // The flags of `book show` that tell whether a command happened. Empty if the command only reads.
@@ -136,6 +150,8 @@ std::string view_text(const booking::VoyageView& view) {
     lines += fmt::format("\n  {}  {}", s.suite, name_of(s.state));
     if (s.booking) lines += fmt::format("  {}", *s.booking);
   }
+  if (view.has_more)
+    lines += "\n  more suites follow; to see them, add --after " + shell_word(view.suites.back().suite);
   return lines;
 }
 
@@ -269,7 +285,10 @@ int book(const GlobalOptions& options, const std::string& as, const std::string&
   if (!receipt_file.empty()) receipt.emplace(cluster, receipt_file);
   ClusterClient client(cluster, as, nullptr, ClusterClient::kOne);
   if (receipt) receipt->ask(client);
-  const Answer answer = ask(cluster, client, command, options.timeout_or(30));
+  const auto* const show = std::get_if<booking::Show>(&command);
+  // A receipt proves the result of one request, so it is for one page.
+  const Answer answer = show != nullptr && !receipt ? ask_for_all_pages(cluster, client, *show, options.timeout_or(30))
+                                                    : ask(cluster, client, command, options.timeout_or(30));
   if (receipt && answer.outcome) receipt->save(*answer.outcome, client.chain());
   if (options.json) {
     Json json = answer_json(answer, as, cluster.config.clients);
@@ -285,7 +304,7 @@ int book(const GlobalOptions& options, const std::string& as, const std::string&
   }
   const booking::Result& result = *answer.result;
   if (!options.json) {
-    const bool is_show = std::holds_alternative<booking::Show>(command);
+    const bool is_show = show != nullptr;
     if (!result.accepted) std::cout << refusal(result, command, cluster) << "\n";
     else
       std::cout << "accepted  " << (is_show ? shown_text(result, cluster.config.clients) : result_text(result)) << "\n";

@@ -3,10 +3,8 @@
 namespace breakwater {
 
 namespace {
-// Each echo wakes four threads, so a near group sends few. One slow answer may be a queue, so more echoes follow it.
-constexpr auto kEchoInterval = std::chrono::milliseconds(100), kFastEchoInterval = std::chrono::milliseconds(40);
-constexpr auto kFastEchoPeriod = std::chrono::seconds(1);
-constexpr std::size_t kMaxEchoesInTick = 32;  // after a pause, many arrive at once
+constexpr auto kEchoInterval = std::chrono::milliseconds(100);  // each echo wakes four threads
+constexpr std::size_t kMaxEchoesInTick = 32;                    // after a pause, many arrive at once
 
 std::uint64_t in_microseconds(TimingEstimator::Clock::duration time) {
   return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(time).count());
@@ -16,7 +14,7 @@ std::uint64_t in_microseconds(TimingEstimator::Clock::duration time) {
 std::optional<std::pair<ReplicaId, Echo>> TimingEstimator::tick(Clock::time_point now) {
   taken_.clear();
   if (now < next_echo_ || peers_.empty()) return std::nullopt;
-  next_echo_ = now + (now < fast_echoes_until_ ? kFastEchoInterval : kEchoInterval);
+  next_echo_ = now + kEchoInterval;
   const std::uint64_t us = in_microseconds(now.time_since_epoch());
   round_trip_ = round_trips_.to_quorum(quorums_, peers_.size(), us);
   return std::pair(peers_[turn_++ % peers_.size()], Echo{us});
@@ -26,13 +24,10 @@ bool TimingEstimator::take(ReplicaId from, const Echo& echo, Clock::time_point n
   if (++taken_[from] > kMaxEchoesInTick) return false;
   if (!echo.is_answer || !quorums_.has(from)) return true;
   const std::uint64_t us = in_microseconds(now.time_since_epoch());
-  if (round_trips_.returned(from, echo.sent, us) >= Timing::kHighRoundTripUs)
-    fast_echoes_until_ = now + kFastEchoPeriod;
+  round_trips_.returned(from, echo.sent, us);
   return true;
 }
 
-Timing TimingEstimator::timing(Clock::time_point now) {
-  return {in_microseconds(now.time_since_epoch()), round_trip_, in_microseconds(slot_cost_.gap(now))};
-}
+Timing TimingEstimator::timing(Clock::time_point now) { return {in_microseconds(now.time_since_epoch()), round_trip_}; }
 
 }  // namespace breakwater

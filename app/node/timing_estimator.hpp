@@ -1,9 +1,9 @@
-// Estimates the round trip and the gap between slots, from a replica's echoes and its own load.
+// Estimates the round trip from a replica's echoes.
 #pragma once
 
+#include <chrono>
 #include <vector>
 
-#include "app/node/slot_cost.hpp"
 #include "core/round_trip_estimator.hpp"
 #include "core/timing.hpp"
 #include "net/codec/codec.hpp"
@@ -23,17 +23,15 @@ class TimingEstimator {
   // Takes an echo from a peer. Returns false if the peer has sent too many in this tick.
   bool take(ReplicaId from, const Echo& echo, Clock::time_point now);
   Timing timing(Clock::time_point now);
-  SlotCost& slot_cost() { return slot_cost_; }
 
  private:
   Quorums quorums_;
   std::vector<ReplicaId> peers_;
   std::size_t turn_ = 0;
-  Clock::time_point next_echo_, fast_echoes_until_;
+  Clock::time_point next_echo_;
   std::map<ReplicaId, std::size_t> taken_;  // in this tick
   RoundTripEstimator round_trips_;
   std::uint64_t round_trip_ = 0;
-  SlotCost slot_cost_;
 };
 
 }  // namespace breakwater

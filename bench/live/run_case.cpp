@@ -3,12 +3,37 @@
 #include <linux/magic.h>
 #include <sys/vfs.h>
 
+#include <algorithm>
+
 #include "app/admin/interrupts.hpp"
 #include "app/admin/temporary_directory.hpp"
 #include "bench/live/case_cluster.hpp"
 #include "bench/live/group_meter.hpp"
+#include "bench/live/small_client.hpp"
 
 namespace breakwater {
+
+namespace {
+
+// Applies the load until a quorum has left the first view. Returns how many seconds that took.
+double outlast_first_primary(const ClusterDir& cluster, BenchLoad& load, std::uint32_t calls) {
+  using namespace std::chrono_literals;
+  StatusSampler sampler(cluster);
+  const auto has_left = [](const auto& report) { return report.second.view > ViewNumber(0); };
+  const auto begun = BenchLoad::Clock::now();
+  const auto deadline = begun + std::chrono::milliseconds(cluster.config.protocol.primary_term_ms) + 30s;
+  load.begin(calls);
+  do {
+    if (BenchLoad::Clock::now() > deadline) throw ExperimentFailed("the slow primary still leads, long after its term");
+    sampler.ask();
+    load.run_until(BenchLoad::Clock::now() + 100ms, [&] { sampler.receive(); });
+  } while (std::ranges::count_if(sampler.latest(), has_left) < cluster.quorums().quorum);
+  const std::chrono::duration<double> led = BenchLoad::Clock::now() - begun;
+  load.drain();
+  return led.count();
+}
+
+}  // namespace
 
 bool is_on_a_disk(const std::filesystem::path& dir) {
   struct statfs where{};
@@ -18,15 +43,26 @@ bool is_on_a_disk(const std::filesystem::path& dir) {
 bench::Measurement measure_case(const bench::BenchCase& bench_case, const BenchTiming& timing,
                                 const std::filesystem::path& dir, const PrepareGroup& prepare) {
   const TemporaryDirectory temporary(dir);
-  const LoadOptions options = load_options(bench_case, timing);
-  const ClusterDir cluster = make_bench_cluster(bench_case, {options.clients, prepare != nullptr}, dir);
+  LoadOptions options = load_options(bench_case, timing);
+  if (bench_case.has_small_client) options.clients = 10;
+  const std::uint32_t desks = options.clients + (bench_case.has_small_client ? 1 : 0);
+  const ClusterDir cluster = make_bench_cluster(bench_case, {desks, prepare != nullptr}, dir);
   bench::Measurement measured{bench_case, {}, {}, timing.open_loop_per_s.value_or(0)};
   try {
-    LiveGroup group(cluster);
+    std::map<ReplicaId, std::string> byzantine;
+    if (bench_case.slow_primary_ms > 0)
+      byzantine[cluster.quorums().first] = "slow:delay_ms=" + std::to_string(bench_case.slow_primary_ms);
+    LiveGroup group(cluster, byzantine);
     slow_down_links(cluster, bench_case);
     if (prepare) prepare(group);
     BenchLoad load(cluster, options);
+    if (!byzantine.empty())
+      measured.slow_primary_led_s = outlast_first_primary(cluster, load, bench_case.calls_in_flight());
     GroupMeter(cluster, load, group.processes()).measure(measured, timing.at(bench_case));
+    if (bench_case.has_small_client) {
+      measured.small_client =
+          measure_small_client(cluster, "desk-" + std::to_string(desks), load, bench_case.calls_in_flight(), timing);
+    }
   } catch (const ExperimentFailed& failed) {
     if (was_interrupted()) throw;
     measured.failure = failed.what();

@@ -56,12 +56,6 @@ class FairScheduler {
   }
 
   std::size_t waiting() const { return queue_.size(); }  // keys
-  // How much more service `key` has had than the least served waiting key.
-  std::uint64_t lead(const Key& key) const {
-    const auto account = accounts_.find(key);
-    if (queue_.empty() || account == accounts_.end()) return 0;
-    return account->second.used - std::min(account->second.used, queue_.back().first);
-  }
 
  private:
   struct Account {

@@ -18,17 +18,17 @@ struct ProtocolSettings {
   std::uint64_t checkpoint_interval = 128;  // K, in slots
   std::uint64_t log_window = 512;           // L, in slots: a multiple of K, at least 2K
   std::uint32_t max_batch_requests = 64;
-  std::uint32_t pipeline = 8;  // outstanding sequence numbers of the primary or leader
+  std::uint32_t pipeline = 2;  // open slots of the primary or leader, on a local network
   std::uint32_t tick_ms = 10;
   std::uint64_t archive_retention = 1000000;  // decided slots kept, at least 100,000
   std::uint64_t archive_mib = 16384;          // the most disk space that those slots may take
   std::uint32_t max_clock_skew_ms = 5000;
   std::uint32_t operators_needed = 1;  // how many operators must approve a change of the group or its clients
-  std::uint64_t lowest_request = 0;    // of every client; a restore raises it
   // PBFT only
   std::uint32_t view_change_timeout_ms = 2000;
   std::uint32_t view_change_timeout_cap_ms = 30000;
-  std::uint32_t verify_threads = 0;  // 0: inline
+  std::uint32_t primary_term_ms = 20000;  // only time with work counts
+  std::uint32_t verify_threads = 0;       // 0: inline
   // Raft only
   std::uint32_t election_timeout_ms = 1000;
   std::uint32_t heartbeat_ms = 100;

@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "booking/command_kind.hpp"
+#include "booking/results.hpp"
 #include "core/call.hpp"
 #include "crypto/transport_key.hpp"
 #include "net/transport/client_io.hpp"
@@ -81,6 +82,19 @@ class Client::Inner {
   }
 
   std::chrono::milliseconds timeout() const { return options_.timeout; }
+
+  // A receipt proves the result of one request, so it is for one page.
+  Answer with_all_pages(const booking::Command& command, const std::function<Answer(Bytes)>& execute) const {
+    const auto* const show = std::get_if<booking::Show>(&command);
+    if (show == nullptr || !books_ || options_.wants_receipts) return execute(booking::encode(command));
+    Answer answer{};
+    const std::optional<booking::Result> all = booking::show_all_pages(*show, [&](const booking::Show& page) {
+      answer = execute(booking::encode(page));
+      return answer.result();
+    });
+    if (all) answer.results = {booking::encode(*all)};
+    return answer;
+  }
 
   void send(std::vector<Bytes> commands, Call call, Done done) {
     std::size_t bytes = 0;
@@ -335,12 +349,23 @@ Client::Answer Client::execute(std::vector<Bytes> commands, Call call) {
   return answer_of(*this, std::move(commands), std::move(call)).get();
 }
 
+Client::Answer Client::execute(const booking::Command& command) {
+  return execute(command, new_call(inner_->timeout()));
+}
+
+Client::Answer Client::execute(const booking::Command& command, const Call& call) {
+  return inner_->with_all_pages(command, [&](Bytes bytes) { return execute({std::move(bytes)}, call); });
+}
+
 Client::Answer Client::execute(const booking::Command& command, std::chrono::milliseconds timeout) {
   timeout = std::min(timeout, inner_->timeout());
   const Call call = new_call(timeout);
-  std::future<Answer> later = answer_of(*this, {booking::encode(command)}, call);
-  if (later.wait_for(timeout) == std::future_status::ready) return later.get();
-  return {.status = Status::unknown, .error = ErrorCode::no_quorum, .call = call};
+  const auto end = std::chrono::steady_clock::now() + timeout;
+  return inner_->with_all_pages(command, [&](Bytes bytes) {
+    std::future<Answer> later = answer_of(*this, {std::move(bytes)}, call);
+    if (later.wait_until(end) == std::future_status::ready) return later.get();
+    return Answer{.status = Status::unknown, .error = ErrorCode::no_quorum, .call = call};
+  });
 }
 
 }  // namespace breakwater

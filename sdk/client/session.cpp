@@ -11,14 +11,16 @@ constexpr auto kQuestionPause = std::chrono::milliseconds(250);  // a question m
 void ClientSession::submit(std::vector<Bytes> commands, Clock::time_point now, Clock::duration timeout,
                            ClientProxy::Done done) {
   ++outstanding_;
-  waiting_.push_back({std::move(commands), now, now + timeout, std::move(done)});
+  std::uint64_t work = kMinRequestWork + 4 + 8 + 4;  // with the head of the body: see encode_commands()
+  for (const Bytes& command : commands) work += 4 + command.size();
+  waiting_.push_back({std::move(commands), now, now + timeout, std::move(done), std::min(work, kCreditWindow)});
 }
 
 std::expected<void, std::string> ClientSession::drive(Clock::time_point now) {
   give_up(now, now);
   if (waiting_.empty()) return {};
   if (!spent_) ask_for_spent(now);
-  while (spent_ && !waiting_.empty()) {
+  while (spent_ && !waiting_.empty() && work_in_flight_ + waiting_.front().work <= kCreditWindow) {
     const auto number = numbers_.take(*spent_);
     if (!number) {
       give_up(now, Clock::time_point::max());
@@ -66,9 +68,11 @@ void ClientSession::send(RequestNumber number, Waiting request, Clock::time_poin
   const std::vector<Bytes> commands = request.commands;
   const Clock::duration left = request.deadline - now;
   const auto queued = std::chrono::duration_cast<std::chrono::microseconds>(now - request.submitted);
+  work_in_flight_ += request.work;
   client_.submit(number, commands, now, left, [this, number, queued, request = std::move(request)](Outcome outcome) {
     outcome.latency += queued;  // it counts from the caller's call
     numbers_.release(number);
+    work_in_flight_ -= request.work;
     const bool is_reused = outcome.status == ReplyStatus::number_reused;
     if (is_reused || outcome.status == ReplyStatus::expired) {  // others used more numbers than we knew
       numbers_.collided(number);

@@ -14,7 +14,8 @@ namespace breakwater {
 // request may have run, so the caller gets "expired" as its outcome.
 //
 // A request waits here until the group has answered that question, and while its number would move the window past one
-// in use (sdk/client/number_source.hpp). One thread. The ClientProxy and its parts must outlive the session.
+// in use (sdk/client/number_source.hpp), or its work would exceed kCreditWindow. One thread. The ClientProxy and its
+// parts must outlive the session.
 class ClientSession {
  public:
   using Clock = ClientProxy::Clock;
@@ -42,6 +43,7 @@ class ClientSession {
     std::vector<Bytes> commands;
     Clock::time_point submitted, deadline;
     ClientProxy::Done done;
+    std::uint64_t work;  // at least work_of() the request
   };
   void ask_for_spent(Clock::time_point now);
   void give_up(Clock::time_point now, Clock::time_point latest_deadline);
@@ -51,6 +53,7 @@ class ClientSession {
   NumberSource& numbers_;
   std::deque<Waiting> waiting_;  // in sending order
   std::size_t outstanding_ = 0;
+  std::uint64_t work_in_flight_ = 0;
   bool is_asking_ = false;  // asking the group which numbers are spent
   std::optional<RequestNumber> spent_;
   Clock::time_point next_question_;

@@ -115,6 +115,18 @@ void an_attempt_in_paused_replicas_does_not_execute_later(const ClusterRig& rig,
 
 }  // namespace
 
+void a_long_list_comes_whole_unless_it_has_a_receipt(const ClusterRig& rig, bool has_receipts) {
+  rig.ask({"book", "--as", "operator", "open", "--voyage", "W", "--class", "C", "--suites", "2500"});
+  const Json suites = rig.ask({"book", "show", "--voyage", "W"})["result"]["suites"];
+  BOOST_TEST((suites.size() == 2500u && suites.back()["suite"] == "C-2500"));
+  const Client::Answer answer = Client({.dir = rig.dir(), .client = "desk-3"}).execute(booking::Show{"W", {}, {}});
+  BOOST_TEST(std::get<booking::VoyageView>(answer.result().value().view).suites.size() == 2500u);
+  if (!has_receipts) return;
+  const std::string file = rig.scratch_path("page").string();
+  const ProcessResult page = rig.run({"book", "--receipt", file, "show", "--voyage", "W", "--after", "C-7"});
+  BOOST_TEST(page.out.contains("add --after C-1007"), page);
+}
+
 BOOST_AUTO_TEST_SUITE(calls)
 
 BOOST_DATA_TEST_CASE(a_call_takes_effect_once_and_never_after_its_deadline, boost::unit_test::data::make(kEngines),
@@ -126,6 +138,7 @@ BOOST_DATA_TEST_CASE(a_call_takes_effect_once_and_never_after_its_deadline, boos
   Client client({.dir = rig.dir(), .client = "desk-2", .wants_receipts = has_receipts});
   a_repeat_gets_the_first_outcome(rig, client, has_receipts);
   a_passed_deadline_is_final(client);
+  a_long_list_comes_whole_unless_it_has_a_receipt(rig, has_receipts);
   an_attempt_in_paused_replicas_does_not_execute_later(rig, client);
 }
 

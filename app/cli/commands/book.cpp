@@ -183,6 +183,7 @@ booking::Command show_of(ShowArguments a) {
         "show one thing: a voyage (--voyage V [--suite S]), --booking B, --shard H, --job J or the --epoch");
   }
   if (a.show.suite && !a.show.voyage) throw UserError("--suite goes with --voyage and nothing else");
+  if (a.show.after && (!a.show.voyage || a.show.suite)) throw UserError("--after goes with --voyage and nothing else");
   if (!a.shard.empty()) return booking::ShowShard{a.shard};
   if (!a.job.empty()) return booking::ShowJob{a.job};
   if (a.epoch) return booking::ShowEpoch{};

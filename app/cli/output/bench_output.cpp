@@ -151,6 +151,15 @@ Json case_json(const CaseResult& r, double Spread::* average) {
                  {"place", r.placement->replicas},
                  {"lower_bound_us", rounded(1000 * r.bound_ms)}});
   }
+  json["hand_overs"] = r.hand_overs();
+  if (r.bench_case.term_ms) json["term_ms"] = *r.bench_case.term_ms;
+  if (r.slow_primary_led_s) json["slow_primary_led_s"] = rounded(*r.slow_primary_led_s);
+  if (r.small_client) {
+    const bench::Histogram& waits = r.small_client->latency_us;
+    json["small_client"] = {
+        {"share_kept", rounded(r.small_client->share_kept)},
+        {"latency_us", {{"p50", waits.percentile(0.5)}, {"p99", waits.percentile(0.99)}, {"max", waits.max()}}}};
+  }
   if (r.windows.empty()) {
     for (const char* figure : {"throughput_per_s", "latency_us", "cpu_us_per_command", "signature_floor_us_per_command",
                                "latency_floor_us"}) {
@@ -221,9 +230,19 @@ void print_case(const CaseResult& r) {
                            figure(r.cpu_us_per_command.median), figure(r.floor.cpu_us_per_command),
                            share ? bench::percent(*share) : "-", figure(r.requests_per_slot.median), windows);
   if (r.bench_case.round_trip_ms > 0) std::cout << "  " << figure(r.p50_in_round_trips()) << " round trips";
+  if (r.hand_overs() > 0) std::cout << "  " << plural(r.hand_overs(), "hand-over");
   if (r.bench_case.kind.is_insecure()) std::cout << "  INSECURE";
   if (const auto reason = r.invalid_reason()) std::cout << "  INVALID: " << *reason;
   std::cout << "\n";
+  if (r.slow_primary_led_s)
+    std::cout << "  Before that, the slow primary led for " << figure(*r.slow_primary_led_s) << " s.\n";
+  if (!r.small_client) return;
+  const auto ms = [&](double part) {
+    return figure(static_cast<double>(r.small_client->latency_us.percentile(part)) / 1000);
+  };
+  std::cout << fmt::format(
+      "  Beside one small client, these ten keep {} of that. The small one waits {} ms (p50), {} ms (p99).\n",
+      bench::percent(r.small_client->share_kept), ms(0.5), ms(0.99));
 }
 
 // Reports how much processor time other processes took. That loss affects every figure.

@@ -108,7 +108,9 @@ Json view_json(const booking::Result& result, const Clients& clients) {
           [](const booking::VoyageView& v) {
             Json suites = Json::array();
             for (const booking::SuiteView& suite : v.suites) suites.push_back(suite_json(suite));
-            return Json{{"voyage", v.voyage}, {"suites", std::move(suites)}};
+            Json json{{"voyage", v.voyage}, {"suites", std::move(suites)}};
+            if (v.has_more) json["has_more"] = true;
+            return json;
           },
           [](const booking::ShardView& v) {
             return Json{{"shard", v.shard}, {"owner", v.owner ? Json(*v.owner) : Json(nullptr)}, {"epoch", v.epoch}};

@@ -4,6 +4,7 @@
 #include "app/gateway/api/responses.hpp"
 #include "app/gateway/http/body.hpp"
 #include "app/gateway/http/shared_bodies.hpp"
+#include "booking/results.hpp"
 #include "core/whole_number.hpp"
 
 namespace breakwater::gateway {
@@ -31,10 +32,9 @@ void query_when_fresh(ReadReplica& read_replica, const RouteCall& call, Query qu
 // A list takes long to make, so it is made once for each slot.
 class VoyageListCache {
  public:
-  // An empty name stands for the list of all voyages. `line` is the learner's (app/feed/restore_history.hpp).
-  HttpResponse of(const std::string& name, const booking::BookingMachine& machine, std::uint64_t slot,
-                  std::uint64_t line) {
-    if (std::exchange(cached_for_, {slot, line}) != std::pair(slot, line)) cache_.clear();
+  // An empty name stands for the list of all voyages.
+  HttpResponse of(const std::string& name, const booking::BookingMachine& machine, std::uint64_t slot) {
+    if (std::exchange(cached_for_, slot) != slot) cache_.clear();
     const auto cached = cache_.find(name);
     if (cached != cache_.end() && !cached->second->bytes.empty())
       return SharedBodies::response(kType, cached->second, slot);
@@ -53,13 +53,14 @@ class VoyageListCache {
     return object_response(feed::JsonObject().raw("voyages", voyages + "]").close(), slot);
   }
   static HttpResponse one(const std::string& name, const booking::BookingMachine& machine, std::uint64_t slot) {
-    const booking::Result shown = machine.show({name, {}, {}});
+    const booking::Result shown =
+        booking::show_all_pages({name, {}, {}}, [&](const booking::Show& page) { return machine.show(page); }).value();
     const auto* const suites = std::get_if<booking::VoyageView>(&shown.view);
     if (suites == nullptr) return not_found_response(shown.reason, slot);
     return object_response(voyage_json(*machine.inventory().find_voyage(name), suites), slot);
   }
 
-  std::pair<std::uint64_t, std::uint64_t> cached_for_;
+  std::uint64_t cached_for_ = 0;
   std::map<std::string, std::shared_ptr<SharedBodies::Text>> cache_;
   SharedBodies texts_;  // also of earlier slots, while callers read them
 };
@@ -84,10 +85,8 @@ std::uint64_t slot_to_await(const RouteCall& call) {
 std::vector<Route> read_routes(ReadReplica& read_replica) {
   const auto get_list = [&read_replica, lists = std::make_shared<VoyageListCache>()](const RouteCall& call) {
     query_when_fresh(read_replica, call,
-                     [&read_replica, lists, name = call.words.empty() ? "" : call.words[0]](const auto& machine,
-                                                                                            std::uint64_t slot) {
-                       return lists->of(name, machine, slot, read_replica.progress().span.timeline);
-                     });
+                     [&read_replica, lists, name = call.words.empty() ? "" : call.words[0]](
+                         const auto& machine, std::uint64_t slot) { return lists->of(name, machine, slot); });
   };
   return {read_route("/v1/bookings/*", {"after"},
                      [&read_replica](const RouteCall& call) { get_booking(read_replica, call); }),

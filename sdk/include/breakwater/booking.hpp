@@ -30,6 +30,8 @@ namespace breakwater::booking {
 inline constexpr std::size_t kMaxNameBytes = 64;
 // The most suites that Open and Extend can give to one class, and to one voyage.
 inline constexpr std::uint32_t kMaxSuitesPerClass = 10000, kMaxSuitesPerVoyage = 20000;
+// The most suites in the result of one Show.
+inline constexpr std::uint32_t kSuitesPerPage = 1000;
 // The most names in one Open or Extend.
 inline constexpr std::size_t kMaxNamesPerOpen = 48;
 // The most voyages of one booking.
@@ -206,10 +208,11 @@ struct Cancel {
   bool operator==(const Cancel&) const = default;
 };
 
-// Reads either a voyage (one suite or all of them; a VoyageView) or a booking (a BookingView or a WaitView).
+// Reads either a voyage (one suite, or a page of its suites; a VoyageView) or a booking (a BookingView or a WaitView).
 struct Show {
   std::optional<std::string> voyage, suite;
   std::optional<BookingId> booking;
+  std::optional<std::string> after = {};  // the page begins after this suite: see VoyageView::has_more
 
   static constexpr detail::Kind kKind{6, "show", detail::Effect::reads, "",
                                       "show a voyage's suites, a booking, a shard, a job or the epoch"};
@@ -217,8 +220,11 @@ struct Show {
     visit(detail::optional_field("voyage"), c.voyage);
     visit(detail::optional_field("suite"), c.suite);
     visit(detail::optional_field("booking"), c.booking);
+    visit(detail::optional_field("after", "list only the suites after this one"), c.after);
   }
-  bool is_valid() const { return booking ? !voyage && !suite && is_booking_id(*booking) : voyage.has_value(); }
+  bool is_valid() const {
+    return booking ? !voyage && !suite && !after && is_booking_id(*booking) : voyage && !(suite && after);
+  }
   bool operator==(const Show&) const = default;
 };
 

@@ -94,6 +94,7 @@ struct SuiteView {
 struct VoyageView {
   std::string voyage;
   std::vector<SuiteView> suites;  // by class, then by number, then by name
+  bool has_more = false;          // for the next page, send a Show whose `after` is the last of these suites
   bool operator==(const VoyageView&) const = default;
 };
 

@@ -119,11 +119,10 @@ class Client {
   // Like send(), but waits for the answer. Failures are in the answer.
   Answer execute(std::vector<Bytes> commands);
   Answer execute(std::vector<Bytes> commands, Call call);
-  // The same for one booking command.
-  Answer execute(const booking::Command& command) { return execute(std::vector<Bytes>{booking::encode(command)}); }
-  Answer execute(const booking::Command& command, Call call) {
-    return execute(std::vector<Bytes>{booking::encode(command)}, std::move(call));
-  }
+  // The same for one booking command. For a Show, they ask for all pages and return one list, whose `slot` is that of
+  // the last page. Each page is read at its own slot. A client that wants receipts gets only one page.
+  Answer execute(const booking::Command& command);
+  Answer execute(const booking::Command& command, const Call& call);
   // The same with a shorter timeout, which is also the deadline.
   Answer execute(const booking::Command& command, std::chrono::milliseconds timeout);
 

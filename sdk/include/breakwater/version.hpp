@@ -7,7 +7,7 @@ namespace breakwater {
 
 // The oldest and the latest version of the rules that this build runs. The rules decide the results of commands. Each
 // configuration of a cluster names one version, and a program refuses a version that it does not run.
-inline constexpr std::uint32_t kOldestRules = 4, kLatestRules = 4;
+inline constexpr std::uint32_t kOldestRules = 5, kLatestRules = 5;
 
 // Returns the release as "MAJOR.MINOR.PATCH". The text is static. Never fails; any thread.
 const char* version();

@@ -315,6 +315,7 @@ const CommandCase kNonsense[] = {
     {"hold of a suite and a class", Hold{{{"V"}, "C-1", "C"}, "1", 1}},
     {"show of nothing", Show{std::nullopt, std::nullopt, std::nullopt}},
     {"show of a voyage and a booking", Show{"V", std::nullopt, "1"}},
+    {"show of a suite and a page", Show{"V", "C-1", std::nullopt, "C-1"}},
     {"show of a suite of no voyage", Show{std::nullopt, "C-1", std::nullopt}},
     {"show of a suite and a booking", Show{std::nullopt, "C-1", "1"}},
     {"no voyage", Reserve{{{}, "C-1"}, "1"}},

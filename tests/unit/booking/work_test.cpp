@@ -59,17 +59,36 @@ const Show kWhole{"V", std::nullopt, std::nullopt};
 
 BOOST_AUTO_TEST_SUITE(booking_work)
 
-BOOST_AUTO_TEST_CASE(one_request_lists_the_largest_voyage_once) {
+BOOST_AUTO_TEST_CASE(one_request_lists_two_pages) {
   Copy copy;
   copy.open_largest();
-  const Copy::Answer once = copy.ask(kDesk, {kWhole});
-  BOOST_TEST((once.reasons[0] == Reason::none));
-  BOOST_TEST(once.work == kWorkPerCommand + booking::kMaxSuitesPerVoyage);
-
   const Copy::Answer often = copy.ask(kDesk, std::vector<booking::Command>(kMaxCommandsPerRequest, kWhole));
-  BOOST_TEST((often.reasons[0] == Reason::none));
-  BOOST_TEST(std::ranges::count(often.reasons, Reason::too_much_at_once) == kMaxCommandsPerRequest - 1);
-  BOOST_TEST(often.work == kMaxCommandsPerRequest * kWorkPerCommand + booking::kMaxSuitesPerVoyage);
+  BOOST_TEST(std::ranges::count(often.reasons, Reason::none) == 2);
+  BOOST_TEST(std::ranges::count(often.reasons, Reason::too_much_at_once) == kMaxCommandsPerRequest - 2);
+  BOOST_TEST(often.work == kMaxCommandsPerRequest * kWorkPerCommand + kMaxExtraWork);
+}
+
+// The pages end with a class, inside a class, and with the voyage. A suite is added before the cursor meanwhile.
+BOOST_AUTO_TEST_CASE(the_pages_of_a_voyage_hold_each_suite_once) {
+  Copy copy;
+  std::vector<std::string> expected, listed;
+  for (const auto& [name, suites] : {std::pair("B", 1000u), {"C", 1500u}, {"D", 500u}}) {
+    copy.ask(kOperator, {Open{"V", name, suites, {}}});
+    for (std::uint32_t i = 1; i <= suites; ++i) expected.push_back(std::string(name) + "-" + std::to_string(i));
+  }
+  int questions = 0;
+  const auto all = booking::show_all_pages(kWhole, [&](const Show& page) {
+    if (++questions == 2) {
+      copy.ask(kOperator, {Open{"V", "A", 1, {}}});
+      return booking::decode_result(encode(booking::refused(Reason::too_much_at_once)));
+    }
+    return booking::decode_result(encode(copy.machine.show(page)));
+  });
+  for (const booking::SuiteView& suite : std::get<booking::VoyageView>(all.value().view).suites)
+    listed.push_back(suite.suite);
+  BOOST_TEST((listed == expected));
+  BOOST_TEST(questions == 4);
+  BOOST_TEST((copy.machine.show({"V", {}, {}, "E-1"}).reason == Reason::unknown_suite));
 }
 
 // Otherwise a hundred requests in the same slot would keep every replica busy for a second.
@@ -78,7 +97,7 @@ BOOST_AUTO_TEST_CASE(requests_of_a_desk_in_one_slot_share_a_budget) {
   copy.open_largest();
   const auto request = [&](ClientId client, std::uint64_t number) {
     return std::make_shared<const Request>(
-        make_request(client, RequestNumber(number), encode_commands({encode(booking::Command(kWhole))}), {}));
+        make_request(client, RequestNumber(number), encode_commands({encode(kWhole), encode(kWhole)}), {}));
   };
   const auto answers =
       copy.application.apply({SequenceNumber(copy.slots + 1), ViewNumber(0),
@@ -86,9 +105,7 @@ BOOST_AUTO_TEST_CASE(requests_of_a_desk_in_one_slot_share_a_budget) {
                                                            request(kOperator, 100), request(kOperator, 101)}),
                               false});
   std::vector<Reason> reasons;
-  for (const auto& answer : answers) {
-    for (const Bytes& result : answer.results) reasons.push_back(booking::decode_result(result).value().reason);
-  }
+  for (const auto& answer : answers) reasons.push_back(booking::decode_result(answer.results[1]).value().reason);
   BOOST_TEST((reasons == std::vector{Reason::none, Reason::too_much_at_once, Reason::none, Reason::none}));
   BOOST_TEST((copy.ask(kDesk, {kWhole}).reasons[0] == Reason::none));  // the next slot
 }
@@ -98,8 +115,9 @@ BOOST_AUTO_TEST_CASE(a_spent_budget_bars_listings_alone) {
   Copy copy;
   copy.open_largest();
   const booking::Reserve reserve{{{"V"}, std::nullopt, "A"}, "7"};
-  const Copy::Answer answer = copy.ask(kDesk, {kWhole, reserve, kWhole, Show{"V", "A-1", std::nullopt}});
-  BOOST_TEST((answer.reasons == std::vector{Reason::none, Reason::none, Reason::too_much_at_once, Reason::none}));
+  const Copy::Answer answer = copy.ask(kDesk, {kWhole, kWhole, reserve, kWhole, Show{"V", "A-1", std::nullopt}});
+  BOOST_TEST((answer.reasons ==
+              std::vector{Reason::none, Reason::none, Reason::none, Reason::too_much_at_once, Reason::none}));
 }
 
 BOOST_AUTO_TEST_CASE(opening_suites_is_work_too) {

@@ -68,6 +68,17 @@ using Numbers = std::vector<std::uint64_t>;
 
 BOOST_AUTO_TEST_SUITE(client_session)
 
+BOOST_AUTO_TEST_CASE(large_requests_wait_for_credit) {
+  SessionRig rig;
+  const std::vector<Bytes> commands(15, Bytes(kMaxCommandBytes));
+  for (int i = 0; i < 10; ++i) rig.session.submit(commands, rig.now, 30s, [](const Outcome&) {});
+  rig.drive();
+  rig.report({0, 0, 0});
+  BOOST_TEST(rig.sent() == (Numbers{1, 2, 3, 4, 5, 6, 7, 8}));
+  rig.answer(3, ReplyStatus::key_refused);
+  BOOST_TEST(rig.sent() == Numbers{9});
+}
+
 BOOST_AUTO_TEST_CASE(latency_counts_from_the_call) {
   SessionRig rig;
   rig.ask();
@@ -178,7 +189,7 @@ BOOST_AUTO_TEST_CASE(a_process_that_meets_another_in_its_session_moves_to_a_new_
   PrivateNumbers numbers([draws = std::uint64_t{0}]() mutable { return draws++; });
   SessionRig rig(&numbers);
   const auto asked_for = [&] {
-    return std::get<StatusQuery>(decode_client_frame(rig.transport.sent.back().second).value()).session.value;
+    return std::get<StatusQuery>(decode_client_frame(rig.transport.sent.back().second).value()).session.value().value;
   };
   const auto in = [](std::uint16_t session, std::uint64_t position) {
     return number_in(SessionId(session), position).value;
