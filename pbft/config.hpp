@@ -13,8 +13,6 @@ struct Config {
   Digest cluster;               // the configuration's name
   std::optional<Digest> group;  // the id that clients sign, if it differs from that name
   SequenceNumber base;          // the last slot of the previous configuration; it counts as the first stable checkpoint
-  // A restored group has forgotten which requests below this position it executed, so it orders none of them.
-  RequestNumber lowest_request{0};
 
   std::uint64_t checkpoint_interval = 128;    // K, slots
   std::uint64_t log_window = 512;             // L, slots: a multiple of K, at least 2K, at most kMaxLogWindow
@@ -28,8 +26,10 @@ struct Config {
   std::uint64_t rollback_detection_ticks = 0;
   std::uint64_t view_change_timeout_ticks = 200;
   std::uint64_t view_change_timeout_cap_ticks = 3000;
+  std::uint64_t primary_term_ticks = 2000;
   std::uint64_t status_interval_ticks = 10;  // while something is outstanding
   std::uint64_t idle_status_interval_ticks = 100;
+  std::uint64_t secret = 0;  // chooses which deferred signatures are checked; no other replica may know it
   bool checks_all_invariants = kIsDebugBuild;  // if false, only the cheap ones
 
   const Digest& signed_by_clients() const { return group ? *group : cluster; }

@@ -1,58 +1,24 @@
 // How requests enter. Every replica queues them, and a backup relays them to the primary. OSDI '99, section 4.1.
 #include <algorithm>
 
-#include "core/admission/shares.hpp"
-#include "core/mutant.hpp"
 #include "pbft/engine.hpp"
 
 namespace breakwater::pbft {
 
-namespace {
-
-bool other_timers_run_on() { return !mutant(Mutant::timer_reset_by_any); }
-
-}  // namespace
-
-void PbftEngine::submit(Verified<RequestPtr> request, bool relayed) {
-  if (const auto reason = admit(**request)) return reject(*reason, "request", std::nullopt);
-  enqueue(*request, relayed);
+// During a view change, the request goes to the next primary.
+void PbftEngine::submit(Verified<RequestPtr> request, bool) {
+  if (const auto reason = admit(**request)) return reject(*reason);
+  enqueue(*request);
+  if (requests_.is_unproposed({(*request)->client, (*request)->number})) relay(*request);
 }
 
-// A relay into a full window displaces a request whose signature was checked too. We cannot charge the backup for that,
-// because the client may have filled the window. So each backup gets one such relay for each window in a tick.
-// It gets kLowestRelays more for numbers below all others there.
-std::optional<PbftEngine::RelayQuotaKey> PbftEngine::relay_quota_key_of(const RelayedRequest& m) const {
-  const Request& request = *m.request;
-  if (!requests_.is_window_full(request)) return std::nullopt;
-  return RelayQuotaKey{m.sender(), request.client, RequestQueue::is_large(request), requests_.would_be_next(request)};
-}
-
-std::optional<RejectReason> PbftEngine::admit_relay(const RelayedRequest& m) const {
-  if (!is_primary()) return RejectReason::not_primary;
-  if (const auto reason = admit(*m.request)) return reason;
-  const std::optional<RelayQuotaKey> place = relay_quota_key_of(m);
-  const auto taken = place ? relay_quota_used_.find(*place) : relay_quota_used_.end();
-  if (taken == relay_quota_used_.end() || (place->is_lowest && taken->second < kLowestRelays)) return std::nullopt;
-  return RejectReason::client_window_full;
-}
-
-void PbftEngine::on_relayed_request(const RelayedRequest& m) {
-  if (const std::optional<RelayQuotaKey> place = relay_quota_key_of(m)) ++relay_quota_used_[*place];
-  enqueue(m.request, true);
-}
-
-void PbftEngine::enqueue(RequestPtr request, bool relayed) {
-  // Only the primary takes relayed requests. When a client retries, it sends its request to every replica itself.
-  if (relayed && !is_primary()) return reject(RejectReason::not_primary, "relayed-request", std::nullopt);
+// Any replica takes a relayed request, because it may be the next primary without knowing it yet.
+void PbftEngine::enqueue(RequestPtr request) {
   const RequestQueue::Key key{request->client, request->number};
-  for (std::size_t displaced = requests_.add(std::move(request)).size(); displaced > 0; --displaced) {
-    reject(RejectReason::overloaded, "request", std::nullopt);
+  for (std::size_t displaced = requests_.add(std::move(request)); displaced > 0; --displaced) {
+    reject(RejectReason::overloaded);
   }
   if (is_proposed(key)) requests_.mark_proposed(key);
-  batcher_.asked(requests_, key.first);
-  if (view_changing_ || is_primary()) return;
-  requests_.relay(key);
-  relay();
 }
 
 // Whether the request is in an undecided slot of this view, with no gap before that slot.
@@ -65,44 +31,32 @@ bool PbftEngine::is_proposed(const RequestQueue::Key& key) const {
   });
 }
 
-// Relays only a few requests per tick. Whole windows of large requests from every backup would keep the primary from
-// proposing.
-void PbftEngine::relay() {
-  constexpr std::int64_t kMinBytes = 512;  // the fixed cost of a request, however small
-  for (const bool large : {false, true}) {
-    std::int64_t& budget = relay_budget_[large ? 1 : 0];
-    while (budget > 0) {
-      RequestPtr request = requests_.take_relay(large, request_clock_.now());
-      if (request == nullptr) break;
-      if (!requests_.is_unproposed({request->client, request->number})) continue;
-      budget -= kMinBytes + static_cast<std::int64_t>(request->body.size());
-      send_now(std::make_shared<RelayedRequest>(config_.self, std::move(request)), config_.primary_of(view_));
-    }
+void PbftEngine::relay(RequestPtr request) {
+  if (is_primary()) return;
+  send_now(std::make_shared<RelayedRequest>(config_.self, std::move(request)), config_.primary_of(view_));
+}
+
+// Relays the undecided requests of `clients`, which are ascending. They share a limit in equal parts, because full
+// queues from all backups would delay the votes. A client's first request always goes.
+void PbftEngine::relay_requests_of(std::span<const ClientId> clients) {
+  constexpr std::size_t kMaxRelayedBytes = 1024 * 1024;
+  if (clients.empty() || is_primary()) return;
+  std::map<ClientId, std::size_t> bytes;
+  for (RequestPtr& request : requests_.undecided()) {
+    std::size_t& relayed = bytes[request->client];
+    if (relayed > kMaxRelayedBytes / clients.size() || !std::ranges::binary_search(clients, request->client)) continue;
+    relayed += Signature::kSize + request->body.size();
+    relay(std::move(request));
   }
 }
 
-// Relays the waiting requests to the new primary, each with a fresh timer.
-void PbftEngine::resume_requests() {
-  if (is_primary()) return;
-  requests_.relay_all();
-  relay();
-}
-
-// The timers of other requests run on. Otherwise a primary could censor one client.
-void PbftEngine::stop_timers_of(const Batch& batch) {
-  for (const RequestPtr& request : batch.requests) requests_.decided({request->client, request->number});
-  if (other_timers_run_on()) return;
-  requests_.disarm_all();
-  requests_.arm_all(request_clock_.now());
-}
-
+// A relay may be lost or refused. So it is repeated three times before the client's timer expires, and so on after
+// that.
 void PbftEngine::tick_requests() {
-  relay_quota_used_.clear();
-  for (std::int64_t& budget : relay_budget_) budget = std::min<std::int64_t>(budget, 0) + kMaxRelayedBytes;
-  request_clock_.tick(stable_ > delivered_, timeout_ticks());
-  if (request_clock_.runs())
-    requests_.relay_again(request_clock_.now(), std::max<std::uint64_t>(1, monitor_time().max_response_time()));
-  relay();
+  std::vector<ClientId> clients = requests_.waiting_clients();
+  timers_.tick(clients);
+  std::erase_if(clients, [&](ClientId client) { return timers_.waited(client) % (timeout_ticks() / 4 + 1) != 0; });
+  relay_requests_of(clients);
 }
 
 }  // namespace breakwater::pbft

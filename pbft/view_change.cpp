@@ -29,27 +29,28 @@ bool PbftEngine::have_others_entered(ViewNumber view) const {
 
 // Every way out of a view passes through here.
 void PbftEngine::close_view() {
-  back_off_.leave_view(view_changing_ || monitor_.blames(), request_clock_.now());
-  monitor_.left_view();
+  timers_.leave_view(view_changing_ || timers_.has_expired());
+  term_ = {};
   must_resign_ = false;
 }
 
-// Leaves the current view for `next`: from here on this replica votes in no view below it.
-void PbftEngine::leave_view_unless_silent(ViewNumber next, std::string_view why) {
-  BW_ASSERT(next > view_);
+// Leaves the current view for the next one whose primary can lead, or for `at_least` if that is later. From here on
+// this replica votes in no view below the new one.
+void PbftEngine::leave_view_unless_silent(std::string_view why, ViewNumber at_least) {
   if (!may_ask_for_views()) return;
   close_view();
   view_change_reason_ = why;
-  view_ = next;
+  left_at_ = ticks_;
+  view_ = std::max(next_led_view(), at_least);
   view_changing_ = true;
   new_view_ = nullptr;
   new_view_deadline_.reset();
-  requests_.disarm_all();
   early_.clear();
   for (auto& [n, slot] : log_) {
     if (stops_voting_on(slot)) slot.leave_view();
   }
   ask_for_view();
+  relay_requests_of(requests_.waiting_clients());
 }
 
 // Signs and sends this replica's view-change for view_.
@@ -77,7 +78,7 @@ bool PbftEngine::record_view_change_header(const StatementMessage& m) {
   if (asked != asked_.end() && asked->second.statement.view == m.view() &&
       asked->second.statement != m.header.statement) {
     check_contradiction(asked->second, m.header);
-    reject(RejectReason::contradicts_vote, m.name(), m.sender());
+    reject(RejectReason::contradicts_vote, m);
     return false;
   }
   asked_[m.sender()] = m.header;
@@ -86,9 +87,7 @@ bool PbftEngine::record_view_change_header(const StatementMessage& m) {
 
 void PbftEngine::on_view_change_header(const ViewChangeHeader& m) {
   if (!record_view_change_header(m)) return;
-  join_if_weak_quorum_left();
-  follow_resignation();
-  consider_view_changes();
+  follow_others();
 }
 
 void PbftEngine::on_view_change(std::shared_ptr<const ViewChange> m) {
@@ -96,12 +95,16 @@ void PbftEngine::on_view_change(std::shared_ptr<const ViewChange> m) {
   if (!is_valid(*m, config_)) {
     // The sender signed this view-change, and no correct replica would.
     if (keep_evidence({EvidenceKind::bad_view_change, m->header, std::nullopt, m->encoded_body})) send_now(m);
-    return reject(RejectReason::bad_view_change, m->name(), m->sender());
+    return reject(RejectReason::bad_view_change, *m);
   }
   check_hidden_prepared(*m);
   view_changes_[m->sender()] = m;
-  join_if_weak_quorum_left();
+  follow_others();
+}
+
+void PbftEngine::follow_others() {
   follow_resignation();
+  join_if_weak_quorum_left();
   consider_view_changes();
 }
 
@@ -115,7 +118,7 @@ void PbftEngine::join_if_weak_quorum_left() {
   if (!are_enough_to_join(asked.size(), config_)) return;
   std::ranges::sort(asked, std::greater{});
   const ViewNumber supported = asked[config_.quorums.weak - 1];
-  if (supported > view_) leave_view_unless_silent(supported, "others left it");
+  if (supported > view_) leave_view_unless_silent("others left it", supported);
 }
 
 // Returns the view-change with which the primary of `view` has left that view, or null.
@@ -125,11 +128,13 @@ const SignedStatement* PbftEngine::resignation_from(ViewNumber view) const {
 }
 
 // A view without its primary decides nothing. A liar could resign to one backup only, so each backup tells the others.
+// The view that the primary names does not matter, so it cannot choose its successor.
 void PbftEngine::follow_resignation() {
   const SignedStatement* const resignation = resignation_from(view_);
-  if (resignation == nullptr || view_changing_ || is_primary() || !may_ask_for_views()) return;
+  const bool is_alone = view_changing_ && !new_view_deadline_;
+  if (resignation == nullptr || is_alone || !may_ask_for_views()) return;
   send_now(std::make_shared<ViewChangeHeader>(*resignation));
-  leave_view_unless_silent(next_led_view(), "its primary has left it");
+  leave_view_unless_silent(is_resignation_planned() ? kPlannedHandOver : "its primary has left it");
 }
 
 // Once a quorum asks for view_ or a later view, the timer starts and the view's primary proposes the new view.
@@ -202,10 +207,10 @@ void PbftEngine::send_new_view(std::vector<ViewChangePtr> view_changes) {
 void PbftEngine::on_new_view(std::shared_ptr<const NewView> m) {
   if (new_view_ != nullptr && m->view() == view_) check_contradiction(new_view_->header, m->header);
   if (m->view() < view_ || (m->view() == view_ && !view_changing_)) {
-    return reject(RejectReason::contradicts_vote, m->name(), m->sender());
+    return reject(RejectReason::contradicts_vote, *m);
   }
   if (!is_valid(*m, config_)) {
-    reject(RejectReason::bad_new_view, m->name(), m->sender());
+    reject(RejectReason::bad_new_view, *m);
     if (!keep_evidence({EvidenceKind::bad_new_view, m->header, std::nullopt, m->encoded_body})) return;
     send_now(m);
     return skip_view_of(*m);
@@ -230,16 +235,13 @@ void PbftEngine::check_view_changes_in(const NewView& m) {
 void PbftEngine::enter_view(std::shared_ptr<const NewView> m) {
   if (quarantined_) return;
   for (auto& [n, slot] : log_) slot.leave_view();
-  if (m->view() > view_) close_view();
-  back_off_.enter_view(requests_, request_clock_.now());
+  const bool is_unasked = m->view() > view_;
+  if (is_unasked) close_view();
   view_ = m->view();
   view_changing_ = false;
   new_view_ = m;
   new_view_deadline_.reset();
   early_.clear();
-  requests_.disarm_all();
-  request_clock_.enter_view();
-  has_decided_ = false;
   requests_.forget_proposals();
   proposed_ = delivered_;
 
@@ -252,7 +254,7 @@ void PbftEngine::enter_view(std::shared_ptr<const NewView> m) {
     if (in_window(pre_prepare.statement.sequence)) adopt_proposal(pre_prepare);
   }
   note_missing_bodies();
-  resume_requests();
+  if (is_unasked) relay_requests_of(requests_.waiting_clients());
   next_status_tick_ = ticks_;  // tell the others at once what is missing here
 }
 
@@ -272,10 +274,13 @@ void PbftEngine::adopt_proposal(const SignedStatement& pre_prepare) {
 
 // Adopts the proposals of the O set that were outside the window while this replica was behind.
 void PbftEngine::adopt_late_proposals() {
-  if (new_view_ == nullptr || view_changing_) return;
-  for (const SignedStatement& pre_prepare : new_view_->body.pre_prepares) {
+  if (new_view_ == nullptr || !active()) return;
+  const std::shared_ptr<const NewView> new_view = new_view_;
+  const std::vector<SignedStatement>& set = new_view->body.pre_prepares;
+  if (set.empty() || set.back().statement.sequence <= delivered_) return;
+  for (const SignedStatement& pre_prepare : set) {
     const SequenceNumber n = pre_prepare.statement.sequence;
-    if (in_window(n) && n > delivered_ && !log_[n].pre_prepare) adopt_proposal(pre_prepare);
+    if (active() && in_window(n) && n > delivered_ && !log_[n].pre_prepare) adopt_proposal(pre_prepare);
   }
 }
 

@@ -81,55 +81,22 @@ BOOST_AUTO_TEST_CASE(hazard_03_bites_when_one_more_is_silent) {
   BOOST_TEST(fixture.violation() == "");
 }
 
-// Fifteen clients each keep one request in flight, and send it to all replicas in `recipients`. Returns how many
-// requests replica 1 executes in `ms`.
-static std::uint64_t served_in(Fixture& fixture, const Ids& recipients, std::uint64_t ms) {
-  std::uint64_t served = 0;
-  for (const std::uint64_t end = fixture.now_ms() + ms; fixture.now_ms() < end;) {
-    const std::uint64_t number = fixture.now_ms();  // rises
-    const auto all_are = [&] {
-      for (std::uint32_t client = 1; client < 16; ++client) {
-        if (!fixture.has_executed(1, ClientId(client), number)) return false;
-      }
-      return true;
-    };
-    for (std::uint32_t client = 1; client < 16; ++client) {
-      const RequestPtr request = fixture.reserve_request(client, number, number * 16 + client);
-      for (const std::uint32_t id : recipients) fixture.send_request(request, ReplicaId(id));
-    }
-    if (!fixture.run_until(all_are, ms)) break;
-    served += 15;
+// The primary delays each proposal by 45 % of the timeout, so no timer expires. Returns whether it keeps the lead.
+static bool slow_primary_stays(std::uint64_t term_ticks) {
+  sim::ClusterOptions options = group_of(4, {{0, "slow:delay_ms=900"}});
+  options.primary_term_ticks = term_ticks;
+  Fixture fixture(options);
+  for (std::uint64_t booking = 1; fixture.now_ms() < 24'000; ++booking) {
+    fixture.reserve(1, booking);
+    BOOST_TEST_REQUIRE(fixture.answered());
   }
-  return served;
-}
-
-// The primary delays each proposal by 45 % of the timeout. So even a request that waits for two proposals is not late.
-static const std::string kSlowPrimary = "slow:delay_ms=900,from=200";
-
-BOOST_AUTO_TEST_CASE(hazard_04_slow_primary_just_under_the_timeout) {
-  Fixture fixture(group_of(4, {{0, kSlowPrimary}}));
-  fixture.open();
-  const Ids all{0, 1, 2, 3};
-  const std::uint64_t before = served_in(fixture, all, 2'000);
-  while (fixture.status(1).executed.value < 200) served_in(fixture, all, 100);
-  BOOST_TEST(fixture.highest_view() == 0u);
-  served_in(fixture, all, 6'000);
-  BOOST_TEST(fixture.highest_view() == 1u);
-  BOOST_TEST(served_in(fixture, all, 2'000) >= before / 2);
   BOOST_TEST(fixture.accused().empty());  // slowness is not evidence
-  BOOST_TEST(fixture.heals_and_converges());
+  return fixture.highest_view() == 0;
 }
 
-BOOST_AUTO_TEST_CASE(hazard_04_bites_when_too_few_replicas_know_who_waits) {
-  Fixture fixture(group_of(4, {{0, kSlowPrimary}}));
-  fixture.open();
-  const Ids too_few{0, 3};
-  const std::uint64_t before = served_in(fixture, too_few, 2'000);
-  while (fixture.status(1).executed.value < 200) served_in(fixture, too_few, 100);
-  served_in(fixture, too_few, 20'000);
-  BOOST_TEST(fixture.status(1).view.value == 0u);  // one backup cannot change the view, and no timer expires
-  BOOST_TEST(served_in(fixture, too_few, 2'000) < before / 10);
-}
+BOOST_AUTO_TEST_CASE(hazard_04_slow_primary_just_under_the_timeout) { BOOST_TEST(!slow_primary_stays(2000)); }
+
+BOOST_AUTO_TEST_CASE(hazard_04_bites_when_terms_do_not_end) { BOOST_TEST(slow_primary_stays(1'000'000)); }
 
 // A correct backup pauses now and then, and f liars send the primary nothing. So the primary cannot decide in time, or
 // its window is full. The liars blame it for that.

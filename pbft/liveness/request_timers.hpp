@@ -1,0 +1,44 @@
+// How long each client has waited, and how long a replica waits for a primary.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <span>
+
+#include "pbft/config.hpp"
+
+namespace breakwater::pbft {
+
+// The timer of OSDI '99, section 4.4, kept for each client. It runs while the client has an undecided request, and
+// restarts when any request of that client executes for the first time. The timeout doubles with each view that fails.
+// It halves when it has been far too long for as long as it lasts. So it never shrinks while a client starves
+// (docs/protocol.md, "Why no client starves").
+//
+// Time is in ticks, and passes only in tick(). One thread. Bounded by the number of waiting clients.
+class RequestTimers {
+ public:
+  explicit RequestTimers(const Config& config)
+      : shortest_(config.view_change_timeout_ticks), longest_(config.view_change_timeout_cap_ticks) {}
+
+  // `waiting`: the clients that have an undecided request, ascending.
+  void tick(std::span<const ClientId> waiting);
+  void served(ClientId client) { waited_.erase(client); }
+  // Stops all timers. A view has also failed if some client waited through all of it.
+  void leave_view(bool has_failed);
+  void set_round_trip(std::uint64_t ticks) { round_trip_ = ticks; }
+
+  std::uint64_t timeout() const;
+  std::uint64_t waited(ClientId client) const;
+  bool has_expired() const { return longest_wait() >= timeout(); }
+
+ private:
+  std::uint64_t longest_wait() const;
+
+  const std::uint64_t shortest_, longest_;
+  std::uint64_t backed_off_ = shortest_, round_trip_ = 0;
+  std::uint64_t in_view_ = 0;
+  std::uint64_t without_long_wait_ = 0;
+  std::map<ClientId, std::uint64_t> waited_;
+};
+
+}  // namespace breakwater::pbft

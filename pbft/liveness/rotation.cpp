@@ -1,0 +1,125 @@
+// When a view ends, and who leads next (docs/protocol.md, "Judging the primary"). Deviations from OSDI '99,
+// section 4.4: a backup leaves only if f others complain too, and a primary leads for one term, as in SmartBFT (Barger
+// et al., 2021).
+#include <algorithm>
+
+#include "core/mutant.hpp"
+#include "pbft/engine.hpp"
+
+namespace breakwater::pbft {
+
+// `passed_ticks`: since the last call. It is more than one if this replica was too busy to tick. The term counts those
+// ticks, because a liar can keep its backups busy. The request timers do not.
+void PbftEngine::tick_view(std::uint64_t passed_ticks) {
+  if (must_resign_) leave_view_unless_silent("it restarted while it led");
+  // Others may have left the view while this replica was silent. They do not say it again.
+  if (!mutant(Mutant::left_while_silent)) follow_others();
+  if (view_changing_) {
+    if (new_view_deadline_ && ticks_ >= *new_view_deadline_)
+      leave_view_unless_silent("its new-view did not come in time");
+    return;
+  }
+  if (may_ask_for_views() && !is_behind_by(config_.pipeline + max_open())) tick_requests();
+  if (has_work()) term_.ticks += std::min(passed_ticks, timeout_ticks() / 4 + 1);
+  const bool complains = !complaint().empty();
+  if (complains && !term_.has_complained) next_status_tick_ = ticks_;  // the others are waiting to hear of it
+  term_.has_complained = complains;
+  leave_if_others_complain();
+}
+
+// One of f+1 replicas that report being ahead is correct. A stable checkpoint proves the same.
+bool PbftEngine::is_behind_by(std::uint64_t slots) const {
+  const SequenceNumber limit = delivered_.plus(slots);
+  const auto is_ahead = [&](const auto& peer) { return peer.second.decided > limit; };
+  const bool is_behind = stable_ > limit || std::ranges::count_if(peers_, is_ahead) >= config_.quorums.weak;
+  return is_behind && !mutant(Mutant::blames_from_memory);
+}
+
+// A backup does not see a request that waits only at the primary, so work lasts for a while after each decision. A
+// replica that waits in a later view comes back only when the group gets there, so that is work too. But a view must
+// have decided something first, or one liar could keep an idle group rotating.
+bool PbftEngine::has_work() const {
+  if (requests_.size() > 0) return true;
+  if (!term_.decided_at) return false;
+  const auto waits_ahead = [&](const auto& asked) {
+    return asked.second.statement.view > view_ && !evidence_.convicts(asked.second.statement.signer);
+  };
+  return ticks_ - *term_.decided_at < config_.view_change_timeout_ticks || std::ranges::any_of(asked_, waits_ahead);
+}
+
+// The back-off lengthens the term too. Otherwise, on a slow network, each term could end before anybody is served.
+std::uint64_t PbftEngine::term_ticks() const {
+  return config_.primary_term_ticks + timeout_ticks() - config_.view_change_timeout_ticks;
+}
+
+// The best moment is when a checkpoint has just become stable: the next view then repeats only the slots in flight.
+void PbftEngine::resign_if_due() {
+  if (!active() || !is_primary() || must_resign_ || overstays_) return;
+  const std::uint64_t term = declines_lead() ? std::min(term_ticks(), timeout_ticks() / 2) : term_ticks();
+  if (term_.ticks >= (term_.stable_at == ticks_ ? term - term / 8 : term)) leave_view_unless_silent(kPlannedHandOver);
+}
+
+// Returns why this backup wants another primary, or nothing.
+std::string_view PbftEngine::complaint() const {
+  if (view_changing_ || is_primary()) return {};
+  if (term_.saw_lie || evidence_.convicts(config_.signatory(config_.primary_of(view_)))) return "its primary lies";
+  if (timers_.has_expired()) return "a request waited too long";
+  const bool overstays = term_.ticks >= term_ticks() + timeout_ticks() / 2 && !mutant(Mutant::term_unenforced);
+  return overstays ? "its primary did not hand over" : "";
+}
+
+// Clients or its own machine sometimes mislead a single backup. If that backup left alone, the group would lack its
+// votes for the rest of the term. A backup that has left the view counts as complaining.
+void PbftEngine::leave_if_others_complain() {
+  const std::string_view why = complaint();
+  if (why.empty()) return;
+  std::set<ReplicaId> others;
+  for (const auto& [id, asked] : asked_) {
+    if (asked.statement.view > view_) others.insert(id);
+  }
+  for (const auto& [id, peer] : peers_) {
+    if (peer.suspected == view_ || peer.entered > view_) others.insert(id);
+  }
+  others.erase(config_.primary_of(view_));
+  if (others.size() >= config_.quorums.f || mutant(Mutant::leaves_alone)) leave_view_unless_silent(why);
+}
+
+// A primary also leaves its view when it has restarted, and when f+1 backups have left. Both show in earlier statuses.
+bool PbftEngine::is_resignation_planned() const {
+  const auto complains = [&](const auto& peer) { return peer.second.suspected == view_; };
+  const auto primary = peers_.find(config_.primary_of(view_));
+  return !view_changing_ && !term_.saw_lie && !timers_.has_expired() &&
+         (primary == peers_.end() || !complains(*primary)) &&
+         std::ranges::count_if(peers_, complains) < config_.quorums.weak;
+}
+
+bool PbftEngine::declines_lead() const {
+  return timing_.is_slow || quarantined_ || fetching_ || is_behind_by(config_.log_window);
+}
+
+// Returns the next view whose primary can lead, as far as this replica knows. A replica that hears fewer than f backups
+// may be the one that was cut off, so it skips nobody. If replicas disagree, the lower view times out or succeeds, and
+// the others wait in theirs. Neither does harm.
+ViewNumber PbftEngine::next_led_view() const {
+  const auto is_heard = [&](ReplicaId id) {
+    const auto peer = peers_.find(id);
+    return ticks_ - (peer == peers_.end() ? 0 : peer->second.heard) < 2 * config_.idle_status_interval_ticks;
+  };
+  const auto can_lead = [&](ViewNumber view) {
+    const ReplicaId id = config_.primary_of(view);
+    if (id == config_.self) return !declines_lead();
+    const auto peer = peers_.find(id);
+    return is_heard(id) && (peer == peers_.end() || !peer->second.declines_lead) &&
+           !evidence_.convicts(config_.signatory(id)) && resignation_from(view) == nullptr;
+  };
+  const auto is_heard_backup = [&](ReplicaId id) {
+    return id != config_.self && id != config_.primary_of(view_) && is_heard(id);
+  };
+  if (std::ranges::count_if(config_.quorums.ids(), is_heard_backup) < config_.quorums.f) return view_.next();
+  for (ViewNumber view = view_.next(); view < view_.plus(config_.quorums.n); view = view.next()) {
+    if (can_lead(view) || mutant(Mutant::nobody_skipped)) return view;
+  }
+  return view_.next();
+}
+
+}  // namespace breakwater::pbft
