@@ -14,6 +14,7 @@ namespace {
 
 constexpr std::size_t kMaxRuleBytes = 256;
 const Bytes kIdentityKey = to_bytes("identity");  // format u32, cluster 32, replica u32, service, rules: name, value
+const Bytes kBlankKey = to_bytes("blank");        // replica u32; a store has this key until it has an identity
 
 StoreError damaged(const std::string& where, Table table, ByteView key) {
   return {fmt::format(
@@ -96,18 +97,42 @@ std::expected<Store, StoreError> Store::open_any(Disk& disk) {
     store.identity_.rules[name] = in.text(kMaxRuleBytes);
   }
   if (!in.finished()) return std::unexpected(damaged(disk.where(), Table::meta, kIdentityKey));
-  const auto head = store.get(Table::meta, head_key());
+  if (auto read = store.read_head(); !read) return std::unexpected(read.error());
+  return store;
+}
+
+std::expected<void, StoreError> Store::read_head() {
+  const auto head = get(Table::meta, head_key());
   if (!head) return std::unexpected(head.error());
   const std::optional<StoreHead> known = *head ? decode_head(**head) : std::nullopt;
-  if (!known) return std::unexpected(damaged(disk.where(), Table::meta, head_key()));
-  store.head_ = *known;
-  return store;
+  if (!known) return std::unexpected(damaged(where(), Table::meta, head_key()));
+  head_ = *known;
+  return {};
+}
+
+std::expected<void, StoreError> Store::make_blank(Disk& disk, ReplicaId replica, std::vector<Record> records) {
+  records.push_back({Table::meta, kBlankKey, Writer().u32(replica.value).take()});
+  return Store(disk).commit(records);
 }
 
 std::expected<Store, StoreError> Store::open(Disk& disk, const StoreIdentity& identity) {
   const auto present = disk.get(Table::meta, kIdentityKey);
   if (!present) return std::unexpected(present.error());
   if (!*present) {
+    Store store(disk);
+    store.identity_ = identity;
+    store.was_empty_ = true;
+    const auto blank = store.get(Table::meta, kBlankKey);
+    if (!blank) return std::unexpected(blank.error());
+    if (*blank) {
+      if (const std::uint32_t owner = Reader(**blank).u32(); owner != identity.replica.value) {
+        return std::unexpected(StoreError{
+            fmt::format("{} was made for replica {}; give each replica its own directory", disk.where(), owner)});
+      }
+      store.was_blank_ = true;
+      if (auto read = store.read_head(); !read) return std::unexpected(read.error());
+      return store;
+    }
     for (std::size_t t = 0; t < kTableCount; ++t) {
       const auto last = disk.last_key(static_cast<Table>(t));
       if (!last) return std::unexpected(last.error());
@@ -118,9 +143,6 @@ std::expected<Store, StoreError> Store::open(Disk& disk, const StoreIdentity& id
                                    disk.where())});
       }
     }
-    Store store(disk);
-    store.identity_ = identity;
-    store.was_empty_ = true;
     return store;
   }
   std::expected<Store, StoreError> store = open_any(disk);
@@ -151,6 +173,7 @@ std::expected<void, StoreError> Store::claim(std::vector<Record> extra_records) 
     return std::unexpected(
         StoreError{fmt::format("{} was claimed by another process meanwhile; stop that process", where())});
   identity_.rules.clear();
+  if (was_blank_) extra_records.push_back({Table::meta, kBlankKey, std::nullopt});
   return write_identity(std::move(extra_records));
 }
 

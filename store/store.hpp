@@ -48,11 +48,16 @@ class Store {
   // Opens a store of any owner, for offline readers.
   static std::expected<Store, StoreError> open_any(Disk& disk);
 
+  // Writes a blank store, with `records`, to an empty disk. It is made together with a replica's first key, perhaps
+  // before the group has an id. open() treats it as empty, except that was_blank() is true.
+  static std::expected<void, StoreError> make_blank(Disk& disk, ReplicaId replica, std::vector<Record> records);
+
   const StoreIdentity& identity() const { return identity_; }
   const StoreHead& head() const { return head_; }
   bool was_empty() const { return was_empty_; }
-  // Writes the identity into an empty store, without the rules. A replica calls this once it knows that it may start
-  // empty. `extra_records` are written in the same transaction. The errors are those of commit().
+  bool was_blank() const { return was_blank_; }
+  // Writes the identity into an empty store, without the rules.
+  // `extra_records` are written in the same transaction. The errors are those of commit().
   std::expected<void, StoreError> claim(std::vector<Record> extra_records = {});
   // Saves the rules, once the group is known to use the same ones. Does nothing if the store already has rules.
   std::expected<void, StoreError> keep_rules(const Rules& rules);
@@ -65,6 +70,7 @@ class Store {
   // caller still owns them.
   std::expected<void, StoreError> commit_sealed(std::vector<Record>& records);
   bool may_have_space() { return disk_->may_have_space(); }  // see Disk
+  std::expected<void, StoreError> check_in_place() const { return disk_->check_in_place(); }
   std::uint64_t bytes_in(Table table) const { return disk_->bytes_in(table); }
   bool is_low_on_space() const { return disk_->is_low_on_space(); }
   // A damaged value is an error that names table and key.
@@ -82,11 +88,12 @@ class Store {
  private:
   explicit Store(Disk& disk) : disk_(&disk) {}
   std::expected<void, StoreError> write_identity(std::vector<Record> extra_records = {});
+  std::expected<void, StoreError> read_head();
   std::expected<void, StoreError> count(std::span<const Record> records, StoreHead& head) const;
   Disk* disk_;
   StoreIdentity identity_{};
   StoreHead head_;  // as of the last transaction
-  bool was_empty_ = false;
+  bool was_empty_ = false, was_blank_ = false;
 };
 
 }  // namespace breakwater

@@ -20,6 +20,7 @@
 #include "sdk/config/cluster_dir.hpp"
 #include "sdk/config/host_name.hpp"
 #include "store/files/durable_file.hpp"
+#include "store/lmdb/blank_store.hpp"
 
 namespace breakwater {
 
@@ -49,7 +50,7 @@ std::map<ReplicaId, Member> make_members(const InitArguments& a, const std::file
     const std::size_t port = std::size_t{2} * id;
     members[ReplicaId(id)] = {ReplicaId(id),   host_of(a, id), ports[port],
                               ports[port + 1], keys.key,       keys.transport_key};
-    write_keys(dir / fmt::format("replica-{}", id), keys.secret);
+    make_founder_dir({dir, {}}, ReplicaId(id), keys.secret);
   }
   return members;
 }
@@ -65,6 +66,7 @@ ClusterConfig make_config(const InitArguments& a, const std::filesystem::path& d
   config.replicas = a.members.empty() ? make_members(a, dir) : a.members;
   if (const auto error = a.members.empty() ? std::nullopt : validation_error(config))
     throw UserError("--request: " + *error);
+  fit_log_window(config, config.limits);
   for (std::uint32_t id = 0; id <= a.desks.value_or(kDefaultDesks); ++id) {
     const NewKeys keys = new_keys();
     const std::string name = id == 0 ? "operator" : fmt::format("desk-{}", id);
@@ -79,8 +81,6 @@ ClusterConfig make_config(const InitArguments& a, const std::filesystem::path& d
 }
 
 void check(const InitArguments& a, const EngineKind& kind) {
-  if (!a.members.empty() && a.members.rbegin()->first.value + 1 != a.members.size())
-    throw UserError("--request: a new group has the ids 0, 1, 2 and so on; give one request for each");
   const std::uint32_t replicas = *a.replicas;
   if (replicas < kind.min_replicas || replicas > kMaxReplicas) {
     throw UserError(fmt::format("--replicas {}: a {} group has {} to {} replicas ({})", replicas, a.engine,
@@ -129,10 +129,19 @@ std::vector<std::uint16_t> free_ports(std::size_t count) {
   throw UserError("no free ports on this machine; choose them with --base-port");
 }
 
+// The key comes last, so a key always has its store.
+void make_founder_dir(const ClusterDir& cluster, ReplicaId id, const SecretKeys& keys) {
+  const std::filesystem::path data_dir = cluster.replica_dir(id);
+  if (std::filesystem::create_directory(data_dir))
+    std::filesystem::permissions(data_dir, std::filesystem::perms::owner_all);
+  if (const auto made = create_blank_store(data_dir / "store", id); !made) throw UserError(made.error().message);
+  write_keys(data_dir, keys);
+}
+
 NewKeys new_keys() {
-  const TransportKeyPair curve = new_transport_key_pair();
+  const TransportKeyPair transport = new_transport_key_pair();
   const auto seed = SigningKey::random_seed();
-  return {{seed, curve.secret_key}, SigningKey::from_seed(seed).public_key(), curve.public_key};
+  return {{seed, transport.secret_key}, SigningKey::from_seed(seed).public_key(), transport.public_key};
 }
 
 std::string conflicting_options(const InitArguments& a, const ClusterConfig& made) {

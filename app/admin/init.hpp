@@ -1,8 +1,7 @@
 // Creates a cluster directory.
 #pragma once
 
-#include "sdk/config/cluster_config.hpp"
-#include "sdk/config/user_error.hpp"
+#include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater {
 
@@ -27,13 +26,15 @@ struct NewKeys {
   TransportPublicKey transport_key;
 };
 NewKeys new_keys();
+// Makes the directory of a first member: its keys, which must be new, and its blank store. Throws UserError.
+void make_founder_dir(const ClusterDir& cluster, ReplicaId id, const SecretKeys& keys);
 
 // Returns ports that are free on this machine now. Throws UserError.
 std::vector<std::uint16_t> free_ports(std::size_t count);
 
 // Returns the options that contradict the existing cluster, such as "--desks, --hosts".
 std::string conflicting_options(const InitArguments& arguments, const ClusterConfig& made);
-// Creates the keys, cluster.toml and the directories atomically, and returns the configuration. Refuses to overwrite a
+// Creates the keys, the stores and cluster.toml atomically, and returns the configuration. Refuses to overwrite a
 // cluster. Throws UserError.
 ClusterConfig init_cluster(const std::filesystem::path& dir, InitArguments arguments);
 

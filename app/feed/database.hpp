@@ -20,7 +20,9 @@ struct DatabaseError : UserError {
     cannot_connect,  // a mistake in the address looks like an outage
   };
   DatabaseError(Kind of_kind, const std::string& what_failed, const std::string& fix)
-      : UserError(what_failed + "; " + fix), kind(of_kind), cause(what_failed) {}
+      : UserError(what_failed + "; " + fix), kind(of_kind), cause(what_failed) {
+    is_transient = kind == Kind::transient;
+  }
 
   Kind kind;
   std::string cause;  // the message without the fix
@@ -40,6 +42,8 @@ class Database {
   virtual void begin_write() = 0;
   // Makes other callers of this function wait until the transaction ends.
   virtual void lock_schema() = 0;
+  // True once its file was deleted or replaced. Nobody would see what this connection writes.
+  virtual bool is_gone() { return false; }
 };
 
 std::unique_ptr<Database> open_sqlite(const std::filesystem::path& file);

@@ -9,10 +9,9 @@
 #include "app/node/engines/engine_config.hpp"
 #include "app/node/monitoring/log.hpp"
 #include "app/node/node.hpp"
-#include "app/node/os/process_table.hpp"
 #include "app/node/program.hpp"
+#include "app/node/replica_process.hpp"
 #include "breakwater/client.hpp"
-#include "core/assert.hpp"
 #include "core/printable.hpp"
 #include "sdk/config/key_files.hpp"
 #include "store/lmdb/store_guard.hpp"
@@ -36,13 +35,9 @@ std::string choose_client(const ClusterDir& cluster, const std::string& given) {
       "following the log needs the key of a reader or an operator; see 'breakwater client add NAME --role reader'");
 }
 
-RestoreHistory restores_in(const ClusterDir& cluster) {
-  RestoreHistory restores;
-  const Chain chain = cluster.config.chain();
-  for (const Reconfiguration& reconfiguration : chain.reconfigurations()) {
-    if (reconfiguration.is_restore) restores.timelines[reconfiguration.slot.value] = reconfiguration.next.number;
-  }
-  return restores;
+EventIds event_ids_of(const ClusterConfig& config) {
+  if (config.first_state.slot.value == 0) return {};
+  return {(std::uint64_t{Reader(config.cluster.view()).u32()} + 1) * EventIds::kIndexes};
 }
 
 }  // namespace
@@ -54,13 +49,13 @@ class EmbeddedLearner::Inner {
     lock_data_dir();
     try {
       journal_.emplace(journal_file()).check();
-    } catch (const UserError&) {  // damaged; if the disk is at fault, the second attempt throws
-      journal_.reset();
-      for (const char* end : {"", "-wal", "-shm"}) std::filesystem::remove(journal_file().string() + end);
-      journal_.emplace(journal_file());
+    } catch (const UserError& error) {  // damaged; if the disk is at fault, the second attempt throws
+      if (error.is_transient) throw;
+      renew_journal();
     }
-    auto opened = open_trusted(data_dir_ / "store", store_identity(cluster_.config, kSelf), [] { return false; });
-    if (opened) {
+    auto opened = open_trusted(data_dir_ / "store", store_identity(cluster_.config, kSelf));
+    if (!opened && opened.error().is_transient) throw UserError(opened.error().message).passing_if(true);
+    if (opened && !opened->store.was_empty()) {  // otherwise the journal may be of another group
       disk_ = std::move(opened->disk);
       store_.emplace(opened->store);
     }
@@ -86,6 +81,7 @@ class EmbeddedLearner::Inner {
     return progress_;
   }
   std::chrono::steady_clock::duration state_age() const { return Clock::now() - current_at_.load(); }
+  const EventIds& ids() const { return ids_; }
   const LockedMachine& booking_state() const { return booking_state_; }
   std::optional<std::string> client_name(ClientId id) const {
     const std::lock_guard lock(mutex_);
@@ -99,7 +95,7 @@ class EmbeddedLearner::Inner {
     return booking_state_.inspect([&](const booking::BookingMachine& machine, std::uint64_t slot) {
       const std::lock_guard lock(mutex_);
       const AgreedTime now = kSystemClocks.wall_time();
-      Checkpoint state{progress_.restores.end_of(slot), ""};
+      Checkpoint state{ids_.end_of(slot), ""};
       machine.replay_state(
           [&](const booking::Event& event) { state.lines += event_json(event, {slot}, now, owner_of(event)) + "\n"; });
       return state;
@@ -128,6 +124,20 @@ class EmbeddedLearner::Inner {
     }
   }
 
+  // Its files only repeat what the members have, so it fills new ones.
+  void replace_deleted_files() {
+    if (store_ && store_->check_in_place() && !journal_->is_gone()) return;
+    store_.reset();
+    std::filesystem::create_directories(data_dir_);
+    if (!lock_.emplace(data_dir_ / "lock").take())
+      throw UserError(data_dir_.string() + " is in use by another process");
+    if (journal_->is_gone()) renew_journal();
+  }
+  void renew_journal() {
+    for (const char* end : {"", "-wal", "-shm"}) std::filesystem::remove(journal_file().string() + end);
+    journal_ = Journal(journal_file());
+  }
+
   void work() {
     for (std::string last_error; !is_stopping_;) {
       try {
@@ -153,7 +163,7 @@ class EmbeddedLearner::Inner {
 
   // A new file needs no check, so this does not fork.
   void reset_storage() {
-    next_.span = {.timeline = next_.restores.latest()};
+    next_.span = {};
     next_.last_event_slot = 0;
     clear_state();
     {
@@ -177,21 +187,21 @@ class EmbeddedLearner::Inner {
     throw UserError(error.message);
   }
 
-  void note_restores() {
-    next_.restores = restores_in(cluster_);
+  void reset_storage_if_incomplete() {
     // A rebuilt journal lacks the slots before the store's checkpoint.
     const auto saved = store_ ? store_->get(Table::meta, to_bytes("checkpoint")) : std::optional<Bytes>();
     const bool has_gap = !saved || (*saved && Reader(**saved).u64() > next_.span.last);
-    if (!store_ || has_gap || next_.restores.latest() != next_.span.timeline) reset_storage();
+    if (!store_ || has_gap) reset_storage();
   }
 
   // Returns when it should stop, or when cluster.toml has a change that no member can report.
   void follow() {
     cluster_ = open_again(cluster_);
     keys_ = keys_of_client(cluster_, options_.client);
+    replace_deleted_files();
     next_.span = journal_->span();
     next_.last_event_slot = next_.span.last;
-    note_restores();
+    reset_storage_if_incomplete();
     events_.clear();
     ended_ = 0;
     booking_state_.clear();
@@ -214,7 +224,7 @@ class EmbeddedLearner::Inner {
     heard_at_ = advanced_at_ = Clock::now();
     const auto stop_signal = [&] { return should_continue(reconfigurator) ? std::nullopt : std::optional(0); };
     Node node({kSelf, cluster_.config, cluster_.cluster_file(), *store_, host, reconfigurator, kSystemClocks,
-               stop_signal, *log, metrics, booking_state_, false});
+               stop_signal, *log, metrics, booking_state_});
     watch(replica);
     const auto code = node.run();
     if (!code) throw UserError(code.error().message);
@@ -237,17 +247,15 @@ class EmbeddedLearner::Inner {
       booking_state_.commit_slot(slot.value);
       events_.clear();
       ended_ = 0;
-      if (slot.value > next_.span.last) journal_->clear(next_.span = {slot.value, slot.value, next_.span.timeline});
+      if (slot.value > next_.span.last) journal_->clear(next_.span = {slot.value, slot.value});
     };
   }
 
   void end_slot(std::uint64_t slot) {
-    for (std::uint64_t index = next_.restores.timeline_of(slot) * RestoreHistory::kIndexes; ended_ < events_.size();
-         ++index)
-      events_[ended_++].id = {slot, index};
+    for (std::uint64_t index = ids_.first_index; ended_ < events_.size(); ++index) events_[ended_++].id = {slot, index};
   }
 
-  // Within one history, clients are only added.
+  // Clients are only added.
   void learn_names(const Replica& replica) {
     if (names_.size() == replica.group().clients().size()) return;
     const std::lock_guard lock(mutex_);
@@ -267,7 +275,7 @@ class EmbeddedLearner::Inner {
     ended_ = 0;
     const std::uint64_t last = replica.executed().value, kept = cluster_.config.protocol.archive_retention;
     if (last <= next_.span.last) return;
-    const Journal::Span now{std::max(next_.span.pruned_to, last - std::min(last, kept)), last, next_.span.timeline};
+    const Journal::Span now{std::max(next_.span.pruned_to, last - std::min(last, kept)), last};
     journal_->append(lines, next_.span, now);
     next_.span = now;
     advanced_at_ = Clock::now();
@@ -275,10 +283,14 @@ class EmbeddedLearner::Inner {
   }
 
   bool should_continue(const Reconfigurator& reconfigurator) {
-    write_journal(reconfigurator.replica());
     const Clock::time_point now = Clock::now();
+    if (now >= next_file_check_) {
+      next_file_check_ = now + kRetryInterval / 4;
+      if (journal_->is_gone())
+        throw UserError(journal_file().string() + " was deleted or replaced; it is filled again");
+    }
+    write_journal(reconfigurator.replica());
     update_sync_status(reconfigurator, now);
-    if (was_restored()) return false;
     publish();
     if (now < next_try_ || is_stopping_) return !is_stopping_;
     const std::optional<AgreedTime> expiry = booking_state_.next_expiry();
@@ -292,22 +304,6 @@ class EmbeddedLearner::Inner {
     const ClusterDir latest = open_again(cluster_);
     return keys_of_client(latest, options_.client) == keys_ &&
            reconfigurator.chain().named(latest.config.chain().latest().name) != nullptr;
-  }
-
-  // The restored group uses our slot numbers again. So our state must go before that group answers its first write.
-  bool was_restored() {
-    const FileStamp stamp = cluster_file_stamp();
-    if (stamp == next_.cluster_file_stamp) return false;
-    if (file_has_newer_restore()) return true;
-    next_.cluster_file_stamp = stamp;
-    return false;
-  }
-  bool file_has_newer_restore() const {
-    try {
-      return restores_in(open_again(cluster_)).latest() > next_.restores.latest();
-    } catch (const UserError&) {  // somebody is editing it; should_continue() reports that when the file is needed
-      return false;
-    }
   }
 
   // A liar can claim any slot. So it has caught up when n-f members claim no later one. If fewer answer, it trusts them
@@ -332,8 +328,6 @@ class EmbeddedLearner::Inner {
   }
 
   void publish() {
-    BW_ASSERT(next_.span.timeline ==
-              next_.restores.latest());  // or a void slot would get an id of the restored history
     {
       const std::lock_guard lock(mutex_);
       if (std::exchange(progress_, next_) == next_) return;
@@ -344,6 +338,7 @@ class EmbeddedLearner::Inner {
   Options options_;
   ClusterDir cluster_;
   const std::filesystem::path cluster_file_ = cluster_.cluster_file();
+  const EventIds ids_ = event_ids_of(cluster_.config);
   SecretKeys keys_;
   std::filesystem::path data_dir_;
   std::optional<FileLock> lock_;
@@ -354,7 +349,7 @@ class EmbeddedLearner::Inner {
   std::vector<PendingEvent> events_;
   std::size_t ended_ = 0;  // how many of them have their id
   Progress next_;
-  Clock::time_point heard_at_, connected_at_, advanced_at_, next_try_;
+  Clock::time_point heard_at_, connected_at_, advanced_at_, next_try_, next_file_check_;
   std::optional<AgeMark> age_mark_;
   std::atomic<Clock::time_point> current_at_ = Clock::now();
   std::optional<Client> expiry_client_;
@@ -372,6 +367,7 @@ EmbeddedLearner::~EmbeddedLearner() = default;
 void EmbeddedLearner::start(std::function<void()> on_progress) { inner_->start(std::move(on_progress)); }
 EmbeddedLearner::Progress EmbeddedLearner::progress() const { return inner_->progress(); }
 std::chrono::steady_clock::duration EmbeddedLearner::state_age() const { return inner_->state_age(); }
+const EventIds& EmbeddedLearner::ids() const { return inner_->ids(); }
 const LockedMachine& EmbeddedLearner::booking_state() const { return inner_->booking_state(); }
 std::optional<std::string> EmbeddedLearner::client_name(ClientId id) const { return inner_->client_name(id); }
 std::filesystem::path EmbeddedLearner::journal_file() const { return inner_->journal_file(); }

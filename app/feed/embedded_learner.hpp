@@ -5,7 +5,6 @@
 
 #include "app/feed/journal.hpp"
 #include "app/feed/locked_machine.hpp"
-#include "app/feed/restore_history.hpp"
 #include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater::feed {
@@ -32,17 +31,16 @@ class EmbeddedLearner {
     Journal::Span span;
     std::uint64_t last_event_slot = 0;  // no later slot has an event
     std::uint64_t group_slot = 0;       // how far the group says it is
-    RestoreHistory restores;
-    FileStamp cluster_file_stamp;  // it knows of the restores in that cluster.toml
-    bool is_connected = false;     // a member answers
-    bool has_caught_up = false;    // at some moment since it began
-    bool is_isolated = false;      // no member has answered for two seconds
-    bool hears_quorum = false;     // a quorum of members answers now
-    bool is_stalled = false;       // it hears no quorum, and has got no slot for two seconds
-    double call_table_usage = 0;   // see ExpiringTable::usage()
+    bool is_connected = false;          // a member answers
+    bool has_caught_up = false;         // at some moment since it began
+    bool is_isolated = false;           // no member has answered for two seconds
+    bool hears_quorum = false;          // a quorum of members answers now
+    bool is_stalled = false;            // it hears no quorum, and has got no slot for two seconds
+    double call_table_usage = 0;        // see ExpiringTable::usage()
     bool operator==(const Progress&) const = default;
   };
   Progress progress() const;
+  const EventIds& ids() const;
   // Since it last had every slot that a quorum of members reported. If it never had, since it began.
   std::chrono::steady_clock::duration state_age() const;
   const LockedMachine& booking_state() const;

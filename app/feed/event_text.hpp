@@ -44,6 +44,21 @@ struct EventId {
   auto operator<=>(const EventId&) const = default;
 };
 
+// The event ids of one group. In a restored group, the indexes of each slot begin at a number that follows from the
+// group's id. So an id of another group is refused, also after two restores from one snapshot.
+struct EventIds {
+  static constexpr std::uint64_t kIndexes = 100'000'000;  // of one slot
+  std::uint64_t first_index = 0;                          // a multiple of kIndexes
+
+  // An id that comes after all events of the slot.
+  EventId end_of(std::uint64_t slot) const { return {slot, first_index + kIndexes - 1}; }
+  // Returns the position in the journal, or nothing for an id of another group.
+  std::optional<EventId> place_of(EventId given) const {
+    if (given.index == EventId::kEnd || given == end_of(given.slot)) return EventId{given.slot};
+    return given.index / kIndexes == first_index / kIndexes ? std::optional(given) : std::nullopt;
+  }
+};
+
 // Returns one line, without the newline. An event of a checkpoint has no id.
 std::string event_json(const booking::Event& event, EventId id, AgreedTime time, std::string_view client);
 // Says that all events up to `end` have been sent. If that is within a slot, it names the slot before.

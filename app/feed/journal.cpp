@@ -37,12 +37,12 @@ std::vector<Database::Value> values_of(const Row& row) {
 
 }  // namespace
 
-Journal::Journal(const std::filesystem::path& file) : database_(open_sqlite(file)) {
+Journal::Journal(const std::filesystem::path& file) : file_(file), database_(open_sqlite(file)) {
   database_->run(
       "CREATE TABLE IF NOT EXISTS events (slot INTEGER, place INTEGER, json TEXT, previous TEXT, sum TEXT, "
       "PRIMARY KEY (slot, place)) WITHOUT ROWID");
   database_->run(
-      "CREATE TABLE IF NOT EXISTS span (one INTEGER PRIMARY KEY, gone_to INTEGER, last INTEGER, line INTEGER, "
+      "CREATE TABLE IF NOT EXISTS span (one INTEGER PRIMARY KEY, gone_to INTEGER, last INTEGER, "
       "newest TEXT, sum TEXT)");
 }
 
@@ -60,9 +60,9 @@ void Journal::in_transaction(const std::function<void()>& work) {
 
 Journal::Head Journal::head() {
   Head head{{}, kNoEvent};
-  database_->run("SELECT gone_to, last, line, newest, sum FROM span", {}, [&](std::span<const std::string_view> row) {
-    const auto [pruned_to, last, timeline, newest] = checked(row);
-    head = {{pruned_to, last, whole_number(timeline).value_or(0)}, newest};
+  database_->run("SELECT gone_to, last, '', newest, sum FROM span", {}, [&](std::span<const std::string_view> row) {
+    const auto [pruned_to, last, no_text, newest] = checked(row);
+    head = {{pruned_to, last}, newest};
     return false;
   });
   return head;
@@ -95,8 +95,9 @@ void Journal::check() {
 }
 
 void Journal::save(const Span& now, EventId newest) {
-  database_->run("REPLACE INTO span VALUES (1, $1, $2, $3, $4, $5)",
-                 values_of({now.pruned_to, now.last, std::to_string(now.timeline), newest}));
+  std::vector<Database::Value> values = values_of({now.pruned_to, now.last, "", newest});
+  values.erase(values.begin() + 2);
+  database_->run("REPLACE INTO span VALUES (1, $1, $2, $3, $4)", values);
 }
 
 void Journal::append(const std::vector<Line>& lines, const Span& before, const Span& now) {
@@ -120,11 +121,11 @@ void Journal::clear(const Span& now) {
   });
 }
 
-std::optional<Journal::Page> Journal::read(EventId after, std::uint64_t timeline, std::size_t bytes, bool whole_slots) {
+std::optional<Journal::Page> Journal::read(EventId after, std::size_t bytes, bool whole_slots) {
+  if (is_gone()) *this = Journal(file_);
   Page page{.lines = {}, .end = after};
   in_transaction([&] {
     const Head kept = head();
-    if (kept.span.timeline != timeline) return;
     page.is_gone = kept.span.has_lost(after);
     if (page.is_gone) return;
     page.end = std::max(after, EventId{kept.span.last});

@@ -18,12 +18,12 @@ class Journal {
   // It has all events after slot `pruned_to`, up to slot `last`.
   struct Span {
     std::uint64_t pruned_to = 0, last = 0;
-    std::uint64_t timeline = 0;  // the latest one (app/feed/restore_history.hpp)
     // True if some events after that position are no longer kept.
     bool has_lost(EventId after) const { return pruned_to > 0 && after < EventId{pruned_to}; }
     bool operator==(const Span&) const = default;
   };
   Span span() { return head().span; }
+  bool is_gone() { return database_->is_gone(); }  // see Database; read() opens the file again
   // Reads the whole file, and throws if it is damaged. read() also checks each event.
   void check();
 
@@ -40,8 +40,8 @@ class Journal {
     EventId end;  // the position to continue from; the end of a slot, unless the page ends within one
   };
   // Returns the next events, until they have `bytes`. With `whole_slots`, it then goes on to the end of the slot.
-  // The learner must have reported slots after that position, in that timeline. Returns nothing if the file lacks them.
-  std::optional<Page> read(EventId after, std::uint64_t timeline, std::size_t bytes, bool whole_slots = false);
+  // The learner must have reported slots after that position. Returns nothing if the file lacks them.
+  std::optional<Page> read(EventId after, std::size_t bytes, bool whole_slots = false);
 
  private:
   struct Head {
@@ -54,6 +54,7 @@ class Journal {
   // Passes the events after that position to `take`, until it returns false. Throws if one is changed or missing.
   void walk(EventId after, EventId newest, const std::function<bool(EventId, std::string_view)>& take);
 
+  std::filesystem::path file_;
   std::unique_ptr<Database> database_;
 };
 

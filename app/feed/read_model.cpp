@@ -39,8 +39,8 @@ void ReadModel::refresh() {
   with_retries([&] { read_position(); });
 }
 
-bool ReadModel::advance(const std::vector<std::string_view>& events, Position end) {
-  const Position from = position_;
+bool ReadModel::advance(const std::vector<std::string_view>& events, std::uint64_t end) {
+  const std::uint64_t from = position_;
   bool is_applied = false, is_retry = false;
   with_retries([&] {
     // The last attempt may have committed, although its answer was lost.
@@ -58,7 +58,9 @@ void ReadModel::with_retries(const std::function<void()>& work) {
     try {
       if (!database_) connect();
       work();
-      if (failed_at) std::cerr << fmt::format("breakwater: reconnected; the database is at slot {}\n", position_.slot);
+      if (database_->is_gone())
+        throw DatabaseError(DatabaseError::Kind::transient, "the database's file was deleted or replaced", "");
+      if (failed_at) std::cerr << fmt::format("breakwater: reconnected; the database is at slot {}\n", position_);
       return;
     } catch (const DatabaseError& error) {
       using enum DatabaseError::Kind;
@@ -83,16 +85,15 @@ void ReadModel::connect() {
   database_->lock_schema();
   database_->run(
       "CREATE TABLE IF NOT EXISTS progress (one INTEGER PRIMARY KEY, cluster TEXT NOT NULL, slot BIGINT NOT NULL, "
-      "line BIGINT NOT NULL, name TEXT NOT NULL, version INTEGER NOT NULL)");
+      "name TEXT NOT NULL, version INTEGER NOT NULL)");
   bool is_new = true;
   database_->run("SELECT * FROM progress", {}, [&](std::span<const std::string_view> row) {
-    if (row.size() != 6 || row[5] != kTablesVersion)
+    if (row.size() != 5 || row[4] != kTablesVersion)
       throw UserError("--to: another version of Breakwater made the tables in this database; name an empty one");
     return is_new = false;
   });
   if (is_new) {
-    database_->run("INSERT INTO progress VALUES (1, $1, 0, 0, $2, $3)",
-                   {group_, to_hex(random_bytes(4)), kTablesVersion});
+    database_->run("INSERT INTO progress VALUES (1, $1, 0, $2, $3)", {group_, to_hex(random_bytes(4)), kTablesVersion});
     create_tables(*database_);
   }
   database_->run("UPDATE progress SET one = 1");  // waits for a commit that is still under way
@@ -102,23 +103,23 @@ void ReadModel::connect() {
 
 void ReadModel::read_position() {
   bool has_row = false;
-  database_->run("SELECT cluster, slot, line, name FROM progress", {}, [&](std::span<const std::string_view> row) {
-    if (row[0] != group_) throw UserError("--to: this database holds the bookings of another group; name an empty one");
-    position_ = {whole_number(row[1]).value_or(0), whole_number(row[2]).value_or(0)};
-    name_ = to_hex(as_bytes(row[3].substr(0, 8)));
+  database_->run("SELECT cluster, slot, name FROM progress", {}, [&](std::span<const std::string_view> row) {
+    if (row[0] != group_)
+      throw UserError(
+          "--to: this database holds the bookings of another group, or of one before a restore; name an empty one");
+    position_ = whole_number(row[1]).value_or(0);
+    name_ = to_hex(as_bytes(row[2].substr(0, 8)));
     return has_row = true;
   });
   if (!has_row) throw UserError("--to: somebody has emptied the table 'progress'; name an empty database");
 }
 
-bool ReadModel::try_advance(const std::vector<std::string_view>& events, Position from, Position end) {
+bool ReadModel::try_advance(const std::vector<std::string_view>& events, std::uint64_t from, std::uint64_t end) {
   database_->begin_write();
   bool is_next = false;
-  database_->run(
-      "UPDATE progress SET slot = $1, line = $2 WHERE slot = $3 AND line = $4 AND cluster = $5 RETURNING one",
-      {std::to_string(end.slot), std::to_string(end.timeline), std::to_string(from.slot), std::to_string(from.timeline),
-       group_},
-      [&](std::span<const std::string_view>) { return is_next = true; });
+  database_->run("UPDATE progress SET slot = $1 WHERE slot = $2 AND cluster = $3 RETURNING one",
+                 {std::to_string(end), std::to_string(from), group_},
+                 [&](std::span<const std::string_view>) { return is_next = true; });
   for (std::size_t place = 0; is_next && place < events.size(); ++place) apply_event(*database_, events[place], place);
   database_->run("COMMIT");
   if (is_next) position_ = end;

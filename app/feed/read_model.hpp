@@ -21,30 +21,27 @@ class ReadModel {
 
   // Hex digits that stay with this database, whatever its address is.
   const std::string& name() const { return name_; }
-  struct Position {
-    std::uint64_t slot = 0, timeline = 0;  // app/feed/restore_history.hpp explains timelines
-    bool operator==(const Position&) const = default;
-  };
-  // As last seen. Another process may move it forward, and a failover of the database may move it back.
-  Position position() const { return position_; }
+  // The last slot that it has, as last seen. Another process may move it forward, and a failover of the database may
+  // move it back.
+  std::uint64_t position() const { return position_; }
   void refresh();
 
   // Applies the events after position(), up to `end`. They are lines of JSON. Returns false if the database was
   // elsewhere; the caller then goes on from the new position().
-  bool advance(const std::vector<std::string_view>& events, Position end);
+  bool advance(const std::vector<std::string_view>& events, std::uint64_t end);
 
  private:
   void with_retries(const std::function<void()>& work);
   void connect();
   void read_position();
-  bool try_advance(const std::vector<std::string_view>& events, Position from, Position end);
+  bool try_advance(const std::vector<std::string_view>& events, std::uint64_t from, std::uint64_t end);
 
   const std::string target_, group_;
   const std::optional<std::chrono::milliseconds> timeout_;
   std::unique_ptr<Database> database_;  // null during an outage
   bool has_connected_ = false;
   std::string name_;
-  Position position_;
+  std::uint64_t position_ = 0;
 };
 
 }  // namespace breakwater::feed

@@ -5,6 +5,8 @@
 #include <map>
 
 #include "app/feed/database.hpp"
+#include "sdk/config/file_stamp.hpp"
+#include "store/files/system_errors.hpp"
 
 namespace breakwater::feed {
 
@@ -19,6 +21,7 @@ class Sqlite final : public Database {
     connection_.reset(opened);
     if (code != SQLITE_OK) throw failure();
     sqlite3_busy_timeout(opened, kBusyTimeoutMs);
+    inode_ = stamp_of(file_).inode;
   }
 
   void run(const std::string& sql, const std::vector<Value>& parameters, const OnRow& on_row) override {
@@ -41,6 +44,13 @@ class Sqlite final : public Database {
   void begin_write() override { run("BEGIN IMMEDIATE", {}, nullptr); }
   void lock_schema() override {}  // a writer locks the whole file
 
+  // The write-ahead log appears with the first transaction, and stays while a connection is open.
+  bool is_gone() override {
+    const std::uint64_t file = stamp_of(file_).inode, log = stamp_of(file_ + "-wal").inode;
+    if (log_inode_ == 0) log_inode_ = log;
+    return file != inode_ || log != log_inode_;
+  }
+
  private:
   struct Close {
     void operator()(sqlite3* connection) const { sqlite3_close(connection); }
@@ -59,11 +69,17 @@ class Sqlite final : public Database {
   }
   DatabaseError failure() const {
     using enum DatabaseError::Kind;
-    return {sqlite3_errcode(connection_.get()) == SQLITE_BUSY ? transient : permanent,
-            fmt::format("{}: {}", file_, sqlite3_errmsg(connection_.get())), "check that file and its disk"};
+    const int code = sqlite3_errcode(connection_.get());
+    const int cause = code == SQLITE_FULL                               ? ENOSPC
+                      : code == SQLITE_IOERR || code == SQLITE_CANTOPEN ? sqlite3_system_errno(connection_.get())
+                                                                        : 0;
+    return {code == SQLITE_BUSY || is_transient_errno(cause) ? transient : permanent,
+            fmt::format("{}: {}", file_, sqlite3_errmsg(connection_.get())),
+            fix_for_errno(cause, "check that file and its disk")};
   }
 
   std::string file_;
+  std::uint64_t inode_ = 0, log_inode_ = 0;
   std::unique_ptr<sqlite3, Close> connection_;
   std::map<std::string, std::unique_ptr<sqlite3_stmt, Close>> statements_;
 };

@@ -6,7 +6,7 @@
 namespace breakwater::feed {
 
 // Raise it whenever the tables change.
-inline constexpr const char* kTablesVersion = "2";
+inline constexpr const char* kTablesVersion = "3";
 
 // The caller has begun a transaction. Both throw UserError.
 void create_tables(Database& database);

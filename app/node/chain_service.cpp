@@ -1,30 +1,40 @@
 #include "app/node/chain_service.hpp"
 
+#include "app/node/os/replica_lock.hpp"
 #include "net/codec/codec.hpp"
 
 namespace breakwater {
 
-ChainService::Taken ChainService::take(const FromClient& from, ByteView frame) {
+bool ChainService::take(const FromClient& from, ByteView frame) {
   if (is_chain_frame(frame)) {
     const auto body = decode_chain_frame(frame);
-    return body ? take(from, *body) : refuse(body.error());
+    body ? take(from, *body) : refuse(body.error());
+  } else if (is_transfer_frame(frame)) {
+    take_state_request(from, frame);
+  } else if (from.client > kLastClient) {
+    refuse(RejectReason::not_permitted);
+  } else if (parts_.reconfigurator.member_role() == MemberRole::leaves) {
+    const Chain& chain = parts_.reconfigurator.chain();
+    take(from, ChainRequest{chain.entry_with_key(parts_.host.address()->transport_key)->name});
+  } else {
+    return false;
   }
-  if (is_transfer_frame(frame)) {
-    const auto message = decode_transfer_frame(frame);
-    if (!message) return refuse(message.error());
-    const auto* const request = dynamic_cast<const StateRequest*>(message->get());
-    if (request == nullptr) return refuse(RejectReason::unexpected_message);
-    return take_from_learner(from, [&](ReplicaId as) {
-      return std::make_shared<StateRequest>(as, request->id, request->checkpoint, request->part, request->wants);
-    });
-  }
-  if (from.client > kLastClient) return refuse(RejectReason::not_permitted);
-  if (parts_.reconfigurator.member_role() != MemberRole::leaves) return Taken::no;
-  const Chain& chain = parts_.reconfigurator.chain();
-  return take(from, ChainRequest{chain.entry_with_key(parts_.host.address()->transport_key)->name});
+  return true;
 }
 
-ChainService::Taken ChainService::take(const FromClient& from, const ChainMessage::Body& body) {
+void ChainService::take_state_request(const FromClient& from, ByteView frame) {
+  const auto message = decode_transfer_frame(frame);
+  if (!message) return refuse(message.error());
+  const auto* const request = dynamic_cast<const StateRequest*>(message->get());
+  if (request == nullptr) return refuse(RejectReason::unexpected_message);
+  take_from_learner(from, [&](ReplicaId as) {
+    auto renamed = std::make_shared<StateRequest>(as, request->id, request->checkpoint, request->part, request->wants);
+    renamed->window = request->window;
+    return renamed;
+  });
+}
+
+void ChainService::take(const FromClient& from, const ChainMessage::Body& body) {
   if (std::holds_alternative<CatchUpRequest>(body)) {
     return take_from_learner(from, [&](ReplicaId as) { return std::make_shared<ChainMessage>(as, body); });
   }
@@ -37,13 +47,11 @@ ChainService::Taken ChainService::take(const FromClient& from, const ChainMessag
   } else {
     return refuse(RejectReason::not_permitted);
   }
-  parts_.host.transport().reply(from.route, encode_chain_frame(answer));
-  return Taken::useless;  // it costs this replica, and decides nothing
+  parts_.host.message_sender().send_past_faults(from.route, encode_chain_frame(answer));
 }
 
 // The log shows every client's bookings, and learners share the budget of peers. So writers may not follow it.
-ChainService::Taken ChainService::take_from_learner(const FromClient& from,
-                                                    const std::function<MessagePtr(ReplicaId as)>& message) {
+void ChainService::take_from_learner(const FromClient& from, const std::function<MessagePtr(ReplicaId as)>& message) {
   if (!is_learner_only(from.client) && !parts_.host.has_role(from.client, ClientRole::reader) &&
       !parts_.host.has_role(from.client, ClientRole::operator_role))
     return refuse(RejectReason::not_permitted);
@@ -51,28 +59,22 @@ ChainService::Taken ChainService::take_from_learner(const FromClient& from,
   Replica& replica = parts_.reconfigurator.replica();
   const auto admitted = replica.admit(message(as));
   if (!admitted) return refuse(admitted.error());
-  const std::uint64_t& dropped = replica.counters().rejected[static_cast<std::size_t>(RejectReason::throttled)];
-  const std::uint64_t before = dropped;
   replica.step(ChannelAuthenticator().authenticate(*admitted, as));
-  return dropped == before ? Taken::useful : Taken::useless;
 }
 
-ChainService::Taken ChainService::refuse(RejectReason reason) {
-  parts_.reconfigurator.replica().count_rejected(reason);
-  return Taken::useless;
-}
+void ChainService::refuse(RejectReason reason) { parts_.reconfigurator.replica().count_rejected(reason); }
 
-bool ChainService::tick() {
+void ChainService::tick() {
   constexpr std::chrono::milliseconds kSaveInterval{250};
   const Clock::time_point now = parts_.clocks.steady();
   if (now >= next_save_) {
     next_save_ = now + kSaveInterval;
     save();
   }
-  return run_discovery(now);
+  run_discovery(now);
 }
 
-bool ChainService::run_discovery(Clock::time_point now) {
+void ChainService::run_discovery(Clock::time_point now) {
   Reconfigurator& reconfigurator = parts_.reconfigurator;
   const std::size_t reached =
       parts_.host.transport().open_links() + (reconfigurator.member_role() == MemberRole::votes ? 1 : 0);
@@ -86,20 +88,19 @@ bool ChainService::run_discovery(Clock::time_point now) {
   if (!member_discovery_ && reconfigurator.member_role() == MemberRole::leaves) {
     member_discovery_.emplace(reconfigurator.chain(), Discovery::Asks::members, parts_.cluster.limits);
   }
-  bool has_learned = false;
   if (any_discovery_)
-    any_discovery_->poll(now, {},
-                         [&](ReplicaId, const ChainResponse& answer) { has_learned |= reconfigurator.take(answer); });
+    any_discovery_->poll(now, {}, [&](ReplicaId, const ChainResponse& answer) { reconfigurator.take(answer); });
   if (member_discovery_)
     member_discovery_->poll(now, {},
                             [&](ReplicaId from, const ChainResponse& answer) { reconfigurator.take(answer, from); });
-  return has_learned;
 }
 
 void ChainService::save() {
   const Chain& chain = parts_.reconfigurator.chain();
   const std::pair known(chain.reconfigurations().size(), parts_.reconfigurator.replica().group().changes());
-  if (std::exchange(saved_, known) == known) return;
+  // Another writer of the file may be suspended, and votes must not wait for it.
+  if (saved_ == known || is_locked(parts_.cluster_file.parent_path())) return;
+  saved_ = known;
   const auto saved = update_cluster_config(parts_.cluster_file, chain, parts_.host.clients());
   if (!saved) parts_.log.warn("{}; this replica goes on, because its store holds the chain", saved.error().message);
 }

@@ -22,11 +22,9 @@ class ChainService {
   explicit ChainService(Parts parts) : parts_(std::move(parts)) {}
 
   // Handles a frame from the client port if it is about the chain, or from a learner or an anonymous peer. Otherwise it
-  // returns Taken::no. A replica that has left takes every frame, and answers it with the reconfigurations.
-  enum class Taken : std::uint8_t { no, useful, useless };
-  Taken take(const FromClient& from, ByteView frame);
-  // Returns true if it has learned of a reconfiguration.
-  bool tick();
+  // returns false. A replica that has left takes every frame, and answers it with the reconfigurations.
+  bool take(const FromClient& from, ByteView frame);
+  void tick();
   // Call it when the member's role changes.
   void reset_discovery() {
     any_discovery_.reset();
@@ -38,10 +36,11 @@ class ChainService {
 
  private:
   using Clock = std::chrono::steady_clock;
-  Taken take(const FromClient& from, const ChainMessage::Body& body);
-  Taken take_from_learner(const FromClient& from, const std::function<MessagePtr(ReplicaId as)>& message);
-  Taken refuse(RejectReason reason);
-  bool run_discovery(Clock::time_point now);
+  void take(const FromClient& from, const ChainMessage::Body& body);
+  void take_state_request(const FromClient& from, ByteView frame);
+  void take_from_learner(const FromClient& from, const std::function<MessagePtr(ReplicaId as)>& message);
+  void refuse(RejectReason reason);
+  void run_discovery(Clock::time_point now);
 
   Parts parts_;
   std::optional<Discovery> any_discovery_, member_discovery_;

@@ -10,10 +10,10 @@
 #include "app/admin/process/live_group.hpp"
 #include "app/admin/process/process.hpp"
 #include "app/admin/stores/store_copy.hpp"
-#include "app/node/os/process_table.hpp"
-#include "app/node/startup/first_start.hpp"
+#include "app/node/old_copy.hpp"
 #include "app/scenario/report.hpp"
 #include "faults/scenario/file.hpp"
+#include "store/lmdb/blank_store.hpp"
 
 namespace breakwater::scenario {
 
@@ -59,6 +59,12 @@ std::string rules_as_toml(const Scenario& scenario) {
   rules.byzantine = scenario.byzantine;
   rules.rules = scenario.rules;
   return to_toml(rules);
+}
+
+// This puts a blank store next to a key that may have voted, as only a Byzantine replica may.
+void forget_store(const std::filesystem::path& data_dir, ReplicaId id) {
+  std::filesystem::remove_all(data_dir / "store");
+  if (const auto made = create_blank_store(data_dir / "store", id); !made) throw UserError(made.error().message);
 }
 
 void add_fired(const StatusReport& report, std::vector<std::uint64_t>& fired) {
@@ -130,7 +136,7 @@ void ControlledGroup::kill(ReplicaId id) {
 
 void ControlledGroup::restart(const Restart& step) {
   kill(step.replica);
-  if (step.amnesia) std::filesystem::remove_all(cluster().replica_dir(step.replica) / "store");
+  if (step.amnesia) forget_store(cluster().replica_dir(step.replica), step.replica);
   start({{step.replica}});
 }
 
@@ -142,6 +148,7 @@ void ControlledGroup::start_twin(ReplicaId id, bool copies_store) {
     clear_old_copy_mark(data_dir / "store");
   }
   std::filesystem::create_directories(data_dir);
+  if (!copies_store) forget_store(data_dir, id);
   std::filesystem::copy_file(cluster().replica_dir(id) / "key", data_dir / "key");
   if (traces_) begin_trace(data_dir);
   start({{id, true}});
@@ -168,7 +175,7 @@ std::vector<std::uint64_t> ControlledGroup::end_rules() {
 
 void ControlledGroup::follow_change() {
   for (const ReplicaId id : cluster().data_dir_ids()) {
-    if (const auto pid = running_replica(cluster().dir, id.value)) processes_.try_emplace({id}, Process{*pid});
+    if (const auto pid = replica_pid(cluster(), id)) processes_.try_emplace({id}, Process{*pid});
   }
   directories_.front().cluster = open_again(cluster());
   directories_.front().poller = make_poller(cluster());
@@ -187,11 +194,7 @@ void ControlledGroup::stop() {
 // --- starting processes
 
 void ControlledGroup::start(const std::set<ProcessId>& process_ids) {
-  const auto pid_file = [this](ProcessId process_id) {
-    return cluster_of(process_id).replica_dir(process_id.replica) / "pid";
-  };
   for (const ProcessId process_id : process_ids) {
-    std::filesystem::remove(pid_file(process_id));
     const ClusterDir& cluster = cluster_of(process_id);
     const auto lock = lock_forks();
     const pid_t pid = spawn_program(
@@ -203,7 +206,7 @@ void ControlledGroup::start(const std::set<ProcessId>& process_ids) {
     const auto listens = [&] {
       forget_ended();
       if (!processes_.contains(process_id)) throw ExperimentFailed(unexpected_exits_.at(process_id.replica));
-      return std::filesystem::exists(pid_file(process_id));
+      return is_listening(cluster_of(process_id).config.replicas.at(process_id.replica));
     };
     wait_for(listens, kProcessTimeout, fmt::format("the start of replica {}", process_id.replica.value));
   }

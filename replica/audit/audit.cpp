@@ -23,6 +23,9 @@ class Auditor {
       : group_(group), stores_(stores), progress_(progress) {
     report_.uncertainties = unread;
     if (group.chain() != nullptr) report_.chain = *group.chain();
+    const FirstState first = report_.chain ? report_.chain->first_state() : FirstState{};
+    report_.from = first.slot.next();
+    if (first.slot.value > 0) states_.note(first.slot, first.root, "cluster.toml", false);
     for (const auto& [id, audited] : stores) {
       if (audited.store != nullptr) sources_.push_back({id, audited.store, &summaries_[id]});
     }
@@ -242,7 +245,10 @@ class Auditor {
     }
     report_.signatures = signatures_.counts();
     report_.evidence = signatures_.evidence();
-    report_.name_accused();
+    for (const pbft::Evidence& proof : report_.evidence) {
+      const bool has_ended = report_.chain && proof.first.statement.cluster != group_.latest().name();
+      (has_ended ? report_.accused_before : report_.accused).insert(proof.accused());
+    }
     for (const Period& period : group_.periods()) count_convicted(period);
   }
 
@@ -329,12 +335,7 @@ class Auditor {
             fmt::format("replica {} fetched a state during the audit; audit again", source.replica.value));
       }
       source.summary->installed = installed_checkpoints(*source.store).value_or(std::set<SequenceNumber>{});
-      // A state that a store installed beyond a restore belongs to the abandoned history.
-      const Reconfiguration* const ahead = reconfiguration_ahead_of(group_, *source.store);
-      const auto is_void = [&](SequenceNumber n) { return ahead != nullptr && ahead->is_restore && n > ahead->slot; };
-      std::erase_if(source.summary->installed, is_void);
       for (const auto& [n, root] : installed.value_or(InstalledStates{})) {
-        if (is_void(n)) continue;
         note_state(n, root, source);
         source.summary->installed.insert(n);
       }
@@ -525,7 +526,8 @@ class Auditor {
     report_.sales_are_known = is_one_history() && recomputed_to_ > SequenceNumber(0) && recomputed_to_ >= report_.to;
     const bool stores_overlap = report_.from <= report_.to;
     exclude_coverage_gaps();
-    if (report_.slots > 0 && report_.to < report_.from && !(stores_overlap && has_just_begun())) {
+    if (report_.slots > group_.periods().front().base().value && report_.to < report_.from &&
+        !(stores_overlap && has_just_begun())) {
       report_.uncertainties.push_back(
           fmt::format("these stores have no slot in common that can be compared; audit again when every replica has "
                       "executed slot {}",

@@ -94,19 +94,12 @@ struct Report {
   std::vector<Damage> damage;                       // in the stores that are here
   std::set<ReplicaId> missing;                      // members without a store here
   std::vector<std::string> former_damage;           // in the members' earlier stores, one line each
-  std::size_t abandoned = 0;                        // stores of histories that the group gave up
-  std::optional<SequenceNumber> abandoned_at;       // set if the verdict is about such a history
   std::uint64_t transcripts = 0;                    // kept new-views that were read; only when there is a conflict
   Accountability accountability = Accountability::no_conflict;
-  std::string indeterminate_because;     // a line; empty unless indeterminate
-  std::optional<Chain> chain;            // the configurations that the stores were checked against
-  std::optional<Chain> abandoned_chain;  // those of the history that was given up at `abandoned_at`
+  std::string indeterminate_because;  // a line; empty unless indeterminate
+  std::optional<Chain> chain;         // the configurations that the stores were checked against
 
   bool violated() const { return verdict == Verdict::violated; }
-  // Returns the chain that has the configuration in which the evidence was made, or null.
-  const Chain* chain_of(const pbft::Evidence& proof) const;
-  // Fills `accused` and `accused_before` from `evidence`.
-  void name_accused();
 };
 
 // How far the audit has read one store.

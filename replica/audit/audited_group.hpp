@@ -76,7 +76,7 @@ class AuditedGroup {
   MakeService make_service_ = nullptr;
 };
 
-// Adds the valid reconfigurations of `store` to `chain`. A store cannot prove a restore.
+// Adds the valid reconfigurations of `store` to `chain`.
 void follow_reconfigurations_in(const Store& store, Chain& chain);
 // Reports a reconfiguration or a membership record of `store` that is not in the group's chain.
 void note_foreign_reconfigurations(const AuditedGroup& group, const Store& store, Findings& findings);

@@ -37,22 +37,12 @@ std::expected<Chain, std::string> carried_chain(const CheckpointFile& file, cons
   for (const Reconfiguration& reconfiguration : file.reconfigurations) {
     if (reconfiguration.slot > file.sequence)
       return std::unexpected("it carries a reconfiguration after its checkpoint");
-    // A second restore from this checkpoint has taken the place of the first one.
-    const Reconfiguration* const again =
-        reconfiguration.slot == file.sequence ? reconfiguration_at(file.sequence, trusted) : nullptr;
-    const bool is_restored_again = again != nullptr && again->is_restore && again->previous == reconfiguration.previous;
-    const bool is_confirmed =
-        reconfiguration.votes.empty() && (trusted.named(reconfiguration.name()) != nullptr || is_restored_again);
-    const auto added =
-        carried.add(reconfiguration, is_confirmed ? Chain::RestorePolicy::trusted : Chain::RestorePolicy::refused);
+    const auto added = carried.add(reconfiguration);
     if (!added) return std::unexpected(fmt::format("its {}", added.error()));
   }
-  // A restore from a checkpoint at a reconfiguration takes the place of that reconfiguration. So only the root must be
-  // the same there.
   const Chain known = chain_with(file, trusted);
   if (known.of_slot(file.sequence).name != carried.of_slot(file.sequence).name) {
-    return std::unexpected(
-        fmt::format("its configuration had ended before {}, or a restore has given it up", at(file.sequence)));
+    return std::unexpected(fmt::format("its configuration had ended before {}", at(file.sequence)));
   }
   for (const Reconfiguration* const reconfiguration :
        {file.reconfiguration(), reconfiguration_at(file.sequence, known)}) {
@@ -64,10 +54,8 @@ std::expected<Chain, std::string> carried_chain(const CheckpointFile& file, cons
     const ChainEntry* const ending = trusted.named(reconfiguration.previous);
     const Reconfiguration* const real = ending == nullptr ? nullptr : trusted.end_of(*ending);
     if (real == nullptr || real->name() == reconfiguration.name()) continue;
-    if (real->is_restore && real->slot == reconfiguration.slot && reconfiguration.slot == file.sequence) continue;
     return std::unexpected(
-        fmt::format("it carries another end of configuration {} than cluster.toml: a restore has given it up, or old "
-                    "keys have forged it",
+        fmt::format("it carries another end of configuration {} than cluster.toml: old keys have forged it",
                     ending->configuration.number));
   }
   return carried;
@@ -113,6 +101,12 @@ std::expected<void, StoreError> read_leaves(Store& store, CheckpointFile& file) 
 }
 
 }  // namespace
+
+Digest root_of(const std::vector<std::pair<Bytes, Bytes>>& leaves) {
+  StateTree tree;
+  for (const auto& [key, value] : leaves) tree.put(key, value);
+  return tree.root();
+}
 
 Bytes encode(const CheckpointFile& file) {
   Writer out;
@@ -169,14 +163,16 @@ std::optional<std::string> refusal_of(const CheckpointFile& file, const Chain& t
   if (!carried) return carried.error();
   const std::string& engine = carried->of_slot(file.sequence).configuration.engine;
   if (file.engine != engine) return fmt::format("it is for engine {}, this cluster's is {}", file.engine, engine);
-  StateTree tree;
   const Bytes* before = nullptr;
   for (const auto& [key, value] : file.leaves) {
     if (key.empty() || (before != nullptr && *before >= key)) return "its leaves are out of order";
-    tree.put(key, value);
     before = &key;
   }
-  if (tree.root() != file.root) return "its leaves do not hash to its root";
+  if (root_of(file.leaves) != file.root) return "its leaves do not hash to its root";
+  if (const FirstState& first = trusted.first_state(); first.slot.value > 0 && file.sequence <= first.slot) {
+    if (first == FirstState{file.sequence, file.root} && file.slot.empty() && !file.certificate) return std::nullopt;
+    return "it is not the state from which this group was restored";
+  }
   return refusal_of_proof(file, AuditedGroup(*carried, {}).of_slot(file.sequence));
 }
 
@@ -194,16 +190,16 @@ std::expected<CheckpointFile, StoreError> read_checkpoint(Store& store, Chain tr
   for (const Reconfiguration& reconfiguration : trusted.reconfigurations()) {
     if (reconfiguration.slot > *sequence) break;
     file.reconfigurations.push_back(reconfiguration);
-    if (reconfiguration.is_restore)
-      file.reconfigurations.back().votes.clear();  // only the reader's own chain can confirm a restore
   }
-  if (file.reconfiguration() == nullptr) {  // the next configuration needs nothing but the state
+  // The chain vouches for the state with which a configuration begins, and that needs nothing but the state.
+  const bool is_in_chain = file.reconfiguration() != nullptr || *sequence == trusted.first_state().slot;
+  if (!is_in_chain) {
     const auto slot = store.get(Table::archive, sequence_key(*sequence));
     if (!slot) return std::unexpected(slot.error());
     file.slot = slot->value_or(Bytes{});
     if (signs && !file.reconfigurations.empty() && decode_raft_slot(file.slot)) file.slot.clear();  // it is void
   }
-  if (file.reconfiguration() == nullptr && signs) {
+  if (!is_in_chain && signs) {
     const auto certificate = stable_certificate(store);
     if (!certificate) return std::unexpected(certificate.error());
     const std::string certified = *certificate ? at((*certificate)->statement.sequence) : "none";
@@ -221,18 +217,9 @@ std::expected<CheckpointFile, StoreError> read_checkpoint(Store& store, Chain tr
     file.certificate = **certificate;
   }
   if (auto read = read_leaves(store, file); !read) return std::unexpected(read.error());
-  StateTree tree;
-  for (const auto& [key, value] : file.leaves) tree.put(key, value);
-  file.root = tree.root();
+  file.root = root_of(file.leaves);
   std::ranges::sort(file.leaves);  // the store has them by bucket
   return file;
-}
-
-void drop_unproven_restore(CheckpointFile& file, const Chain& trusted) {
-  const Reconfiguration* const own = file.reconfiguration();
-  if (own == nullptr || !own->is_restore || trusted.named(own->name()) != nullptr) return;
-  file.reconfigurations.back() = *reconfiguration_at(file.sequence, trusted);
-  file.reconfigurations.back().votes.clear();
 }
 
 Chain chain_with(const CheckpointFile& file, Chain trusted) {
@@ -250,37 +237,13 @@ std::expected<Clients, std::string> clients_in(const CheckpointFile& file, const
   return state.clients();
 }
 
-std::uint32_t operators_needed_at(const CheckpointFile& file, const Chain& trusted) {
-  std::uint32_t needed = trusted.of_slot(file.sequence).configuration.protocol.operators_needed;
-  for (const Reconfiguration* const reconfiguration :
-       {file.reconfiguration(), reconfiguration_at(file.sequence, trusted)}) {
-    if (reconfiguration != nullptr) needed = std::max(needed, reconfiguration->next.protocol.operators_needed);
-  }
-  return needed;
-}
-
-std::optional<std::string> refusal_of_restore(const CheckpointFile& file, const Chain& trusted, const Clients& known) {
-  const Reconfiguration* const reconfiguration = reconfiguration_at(file.sequence, trusted);
-  if (reconfiguration == nullptr || !reconfiguration->is_restore) return std::nullopt;
-  const auto clients = clients_in(file, known);
-  if (!clients) return clients.error();
-  const auto signers = std::ranges::count_if(reconfiguration->votes, [&](const auto& vote) {
-    const auto signer = clients->find(ClientId(vote.first));
-    return signer != clients->end() && signer->second.is_live_operator() &&
-           verify_ed25519(signer->second.key, reconfiguration->statement(vote.first).encode(), vote.second);
-  });
-  const std::uint32_t needed = operators_needed_at(file, trusted);
-  if (signers >= needed) return std::nullopt;
-  return fmt::format("cluster.toml restores the group from it, but {} of its operators signed that, and {} must",
-                     signers, needed);
-}
-
-std::expected<void, StoreError> fill(Store& empty, const CheckpointFile& file, const Chain& trusted) {
+std::expected<void, StoreError> fill(Store& empty, const CheckpointFile& file, const Chain& trusted, bool votes) {
   const Chain chain = chain_with(file, trusted);
   std::vector<Record> records{checkpoint_record(file.sequence)};
   records.push_back({Table::roots, sequence_key(file.sequence), Bytes(file.root.bytes.begin(), file.root.bytes.end())});
   records.push_back(installed_states_record({{file.sequence, file.root}}));
-  records.push_back(membership_record({chain.of_slot(file.sequence.next()).name, false, SequenceNumber(0)}));
+  const SequenceNumber next = file.sequence.next();
+  records.push_back(membership_record({chain.of_slot(next).name, votes, votes ? next : SequenceNumber(0)}));
   for (const Reconfiguration& reconfiguration : chain.reconfigurations())
     records.push_back(reconfiguration_record(reconfiguration));
   // The next configuration needs nothing but the state, and nobody vouches for a slot of Raft.

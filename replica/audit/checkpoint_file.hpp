@@ -40,13 +40,13 @@ std::expected<CheckpointFile, std::string> decode_checkpoint_file(ByteView bytes
 // its slot is not the checkpoint's, or it has too few valid signatures. Between its reconfigurations, a group that
 // signs nothing has to take the file's content on trust.
 std::optional<std::string> refusal_of(const CheckpointFile& file, const Chain& trusted);
-// Call this after refusal_of() has found nothing. Nothing proves a restore that a second one from the same checkpoint
-// has replaced, so the file gets the reader's own restore instead.
-void drop_unproven_restore(CheckpointFile& file, const Chain& trusted);
 
 // Reads the checkpoint from a sound store, whose replica may be running. Returns an error if the store has no
 // checkpoint yet, or if its state is not at the checkpoint that the group certified last.
 std::expected<CheckpointFile, StoreError> read_checkpoint(Store& store, Chain trusted);
+
+// Returns the root of the state that has these leaves.
+Digest root_of(const std::vector<std::pair<Bytes, Bytes>>& leaves);
 
 // For the functions below, the file must have passed refusal_of().
 
@@ -54,14 +54,11 @@ std::expected<CheckpointFile, StoreError> read_checkpoint(Store& store, Chain tr
 Chain chain_with(const CheckpointFile& file, Chain trusted);
 // Returns the clients in the checkpoint's state. `known` must have the founders.
 std::expected<Clients, std::string> clients_in(const CheckpointFile& file, const Clients& known);
-// Returns the largest operators_needed of the configuration that made this checkpoint, and of any that begins with it.
-std::uint32_t operators_needed_at(const CheckpointFile& file, const Chain& trusted);
-// If `trusted` has a restore at this checkpoint, that many operators of that state must have signed it. So they are
-// also enough to direct the restored group. Returns the reason why they have not, or nothing.
-std::optional<std::string> refusal_of_restore(const CheckpointFile& file, const Chain& trusted, const Clients& known);
 
-// Fills an empty store for a learner, in transactions of a bounded size. The identity is written last, so a store that
-// a crash left incomplete is refused at the next opening.
-std::expected<void, StoreError> fill(Store& empty, const CheckpointFile& file, const Chain& trusted);
+// Fills an empty store, in transactions of a bounded size. The identity is written last, so a store that a crash left
+// incomplete is refused at the next start. With `votes`, the file must hold the chain's first state, and the store
+// becomes that of a first member; otherwise that of a learner.
+std::expected<void, StoreError> fill(Store& empty, const CheckpointFile& file, const Chain& trusted,
+                                     bool votes = false);
 
 }  // namespace breakwater::audit

@@ -40,7 +40,6 @@ Coverage coverage_of_ended(const AuditedGroup& group, std::span<const StoreCover
       if (!seen)
         coverage_gaps.insert_or_assign(id, CoverageGap{id, configuration.number, period.end->slot, seen.error()});
     }
-    if (period.end->is_restore) coverage_gaps.clear();  // those stores were given up, so bringing them would not help
   }
   for (const auto& [id, gap] : coverage_gaps) coverage.coverage_gaps.push_back(gap);
   return coverage;

@@ -33,7 +33,7 @@ struct CoverageGap {
 
 struct Coverage {
   SequenceNumber from{1};                  // from this slot on, no decision of an ended configuration is unknown
-  std::vector<CoverageGap> coverage_gaps;  // one per replica; none for slots that expired or came before a restore
+  std::vector<CoverageGap> coverage_gaps;  // one per replica; none for slots that expired
 };
 
 // A convicted member is needed like any other: its key may have leaked after the end, so it may have been correct.

@@ -179,8 +179,7 @@ class HistoryWalker {
     previous_ = n;
 
     HistorySlot visited{*slot, period, SlotValidity::decided, is_superseded, {}, {}, {}, application_.group()};
-    if (period.signatures)
-      visited.validity = signatures_.verify(*period.signatures, *slot, can_apply_ ? &clients_ : nullptr);
+    if (period.signatures) visited.validity = signatures_.verify(*period.signatures, *slot);
     if (visited.validity == SlotValidity::unproven) is_whole_ = false;
     if (visited.validity == SlotValidity::unproven && applies_only_certified_slots()) can_apply_ = false;
     if (is_whole_ && is_archived) report_.last = n;

@@ -2,10 +2,8 @@
 
 #include <fmt/format.h>
 #include <algorithm>
-#include <utility>
 
 #include "crypto/digest.hpp"
-#include "crypto/keys.hpp"
 #include "pbft/limits.hpp"
 #include "pbft/validation.hpp"
 
@@ -19,38 +17,24 @@ bool certifies(const SignedGroup& group, const DecidedSlot& slot) {
          });
 }
 
-SlotValidity Signatures::verify(const SignedGroup& group, const DecidedSlot& slot, const Roster* replayed) {
+SlotValidity Signatures::verify(const SignedGroup& group, const DecidedSlot& slot) {
   ++counts_.certificates_checked;
   if (!certifies(group, slot)) {
     ++counts_.certificates_invalid;
     return SlotValidity::unproven;
   }
-  return slot.batch == nullptr || requests_hold(group, *slot.batch, replayed) ? SlotValidity::decided
-                                                                              : SlotValidity::forged;
+  return slot.batch == nullptr || requests_hold(group, *slot.batch) ? SlotValidity::decided : SlotValidity::forged;
 }
 
-bool Signatures::requests_hold(const SignedGroup& group, const Batch& batch, const Roster* replayed) {
+bool Signatures::requests_hold(const SignedGroup& group, const Batch& batch) {
   const auto [known, is_new] = batches_.try_emplace(batch.digest);
-  Checked& checked = known->second;
-  const std::vector<RequestPtr> open = std::exchange(checked.open, {});
-  counts_.requests_unchecked -= open.size();
-  for (const RequestPtr& request : is_new ? batch.requests : open) {
-    const SignedStatement asked{request_statement(group.config.signed_by_clients(), *request), request->signature};
-    const Signatory& signer = asked.statement.signer;
-    const bool is_later_key = signer.version != KeyVersion(0);
-    const PublicKey* const learned = is_later_key && replayed != nullptr ? replayed->key_of(signer) : nullptr;
-    if (is_later_key && learned == nullptr && !group.checker.knows(signer)) {
-      ++counts_.requests_unchecked;
-      checked.open.push_back(request);
-      continue;
-    }
-    ++counts_.requests_checked;
-    if (group.checker.verifies(asked)) continue;
-    if (learned != nullptr && verify_ed25519(*learned, asked.statement.encode(), asked.signature)) continue;
-    ++counts_.requests_forged;
-    checked.verifies = false;
-  }
-  return checked.verifies;
+  if (!is_new) return known->second;
+  const auto forged = std::ranges::count_if(batch.requests, [&](const RequestPtr& request) {
+    return !signature_of(*request, group.config.signed_by_clients()).verifies(group.checker);
+  });
+  counts_.requests_checked += batch.requests.size();
+  counts_.requests_forged += static_cast<std::uint64_t>(forged);
+  return known->second = forged == 0;
 }
 
 void Signatures::read_evidence(const AuditedGroup& group, const Store& store, Findings& findings) {

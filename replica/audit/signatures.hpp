@@ -12,7 +12,7 @@
 namespace breakwater::audit {
 
 enum class SlotValidity : std::uint8_t {
-  decided,   // a quorum signed it, and each request in it was signed by its client
+  decided,   // a quorum signed it, and each request in it has a valid signature
   forged,    // a quorum signed it, but a request in it has no valid signature
   unproven,  // no quorum signed it: anybody may have written it
 };
@@ -20,9 +20,9 @@ enum class SlotValidity : std::uint8_t {
 // Uses only public keys. Checks each batch and each piece of evidence once, however many stores hold it. One thread.
 class Signatures {
  public:
-  // Checks the slot against the keys of `group`. `replayed` may know client keys that `group` lacks: those that the
-  // earlier slots of this history introduced.
-  SlotValidity verify(const SignedGroup& group, const DecidedSlot& slot, const Roster* replayed = nullptr);
+  // Checks the slot against the keys of `group`, and each request under the key that it names. A request whose key is
+  // not its client's does not execute.
+  SlotValidity verify(const SignedGroup& group, const DecidedSlot& slot);
   // Reads a store's evidence, but no more than a correct replica would keep.
   void read_evidence(const AuditedGroup& group, const Store& store, Findings& findings);
   // Returns true if the evidence convicts a replica.
@@ -31,23 +31,17 @@ class Signatures {
   struct Counts {
     std::uint64_t certificates_checked = 0, certificates_invalid = 0;
     std::uint64_t requests_checked = 0, requests_forged = 0;
-    std::uint64_t evidence_rejected = 0;   // stored evidence that convicts nobody
-    std::uint64_t requests_unchecked = 0;  // under a later key that the reader does not know
+    std::uint64_t evidence_rejected = 0;  // stored evidence that convicts nobody
   };
   const Counts& counts() const { return counts_; }
   // Returns the evidence that convicts, with each contradiction once, in order.
   std::vector<pbft::Evidence> evidence() const;
 
  private:
-  bool requests_hold(const SignedGroup& group, const Batch& batch, const Roster* replayed);
-
-  struct Checked {
-    bool verifies = true;          // no request was found to be forged
-    std::vector<RequestPtr> open;  // their keys were not known; another store's replay may know them
-  };
+  bool requests_hold(const SignedGroup& group, const Batch& batch);
 
   Counts counts_;
-  std::map<Digest, Checked> batches_;
+  std::map<Digest, bool> batches_;            // whether all their requests verify
   std::set<Digest> verified_evidence_;        // digests of the stored evidence that was checked
   std::map<Bytes, pbft::Evidence> evidence_;  // by canonical bytes
 };

@@ -60,8 +60,7 @@ void Reconfigurator::count_end_votes() {
     if (vote.slot == reconfiguration.slot && vote.next == name && reconfiguration.votes.size() < needed)
       reconfiguration.votes[id.value] = vote.signature;
   }
-  if (reconfiguration.votes.size() == needed)
-    BW_ASSERT(learned_chain_.add(reconfiguration, Chain::RestorePolicy::refused));
+  if (reconfiguration.votes.size() == needed) BW_ASSERT(learned_chain_.add(reconfiguration));
 }
 
 GroupReport Reconfigurator::answer(const GroupQuery& question) {

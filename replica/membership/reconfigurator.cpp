@@ -20,14 +20,13 @@ std::string name_of(const ChainEntry& chain_entry) {
   return fmt::format("configuration {}", chain_entry.configuration.number);
 }
 
-// The caller guarantees a reconfiguration. After a restore, the earlier members are gone.
+// The caller guarantees a reconfiguration.
 std::vector<Member> last_leavers(const Chain& chain) {
   const Reconfiguration& reconfiguration = chain.reconfigurations().back();
   std::vector<Member> leavers;
   for (const auto& [id, member] : chain.named(reconfiguration.previous)->configuration.replicas) {
     const Member* const successor = reconfiguration.next.member(id);
-    if (!reconfiguration.is_restore && !member.is_vacant() && (successor == nullptr || successor->is_vacant()))
-      leavers.push_back(member);
+    if (!member.is_vacant() && (successor == nullptr || successor->is_vacant())) leavers.push_back(member);
   }
   return leavers;
 }
@@ -50,7 +49,8 @@ std::expected<std::unique_ptr<Reconfigurator>, StoreError> Reconfigurator::recov
   if (!transition) return std::unexpected(transition.error());
   if (transition->member_role == MemberRole::votes && !self->membership_.votes)
     transition = Transition{self->membership_, MemberRole::learns, transition->keys};
-  if (transition->membership != self->membership_) {
+  const bool changes_membership = transition->membership != self->membership_;
+  if (changes_membership) {
     if (store.was_empty()) transition->membership.votes_from = SequenceNumber(0);
     std::vector<Record> records{membership_record(transition->membership)};
     if (self->membership_.votes && !store.was_empty())
@@ -64,12 +64,12 @@ std::expected<std::unique_ptr<Reconfigurator>, StoreError> Reconfigurator::recov
   auto replica = Replica::recover(*replica_parts);
   if (!replica) return std::unexpected(replica.error());
   self->replica_ = std::move(*replica);
-  const Reconfiguration* const end = self->chain_.end_of(self->chain_entry());
-  if (end != nullptr && end->is_restore && self->replica_->executed() > end->slot) {
-    return fatal_error(
-        fmt::format("{} holds slots after checkpoint {}, from which the group was restored; put it aside, and import "
-                    "that checkpoint",
-                    store.where(), end->slot.value));
+  if (self->membership_.votes && self->replica_->executed() < self->chain_.first_state().slot) {
+    return fatal_error(fmt::format(
+        "{} lacks the state from which this group was restored; run 'breakwater group restore apply'", store.where()));
+  }
+  if (store.was_empty() && !changes_membership) {
+    if (auto claimed = store.claim(); !claimed) return std::unexpected(claimed.error());
   }
   return self;
 }
@@ -80,11 +80,9 @@ std::expected<void, StoreError> Reconfigurator::read_store() {
   if (!membership) return std::unexpected(membership.error());
   const auto reconfigurations = reconfigurations_of(store);
   if (!reconfigurations) return std::unexpected(reconfigurations.error());
-  if (!learned_chain_.follow(*reconfigurations, Chain::RestorePolicy::trusted) ||
-      learned_chain_.named(membership->chain_entry) == nullptr) {
+  if (!learned_chain_.follow(*reconfigurations) || learned_chain_.named(membership->chain_entry) == nullptr) {
     return fatal_error(
-        fmt::format("{} and cluster.toml have different chains of configurations: a restore has given one of them up; "
-                    "take the latest cluster.toml, or put this store aside",
+        fmt::format("{} and cluster.toml have different chains of configurations; take cluster.toml from another host",
                     store.where()));
   }
   chain_ = learned_chain_;
@@ -290,7 +288,6 @@ std::expected<ReplicaParts, StoreError> Reconfigurator::make_parts(const Transit
                       .decorate = member_role_ == MemberRole::votes ? engine_parts->decorate : nullptr,
                       .on_replay = parts_.on_replay,
                       .archive_bytes = latest.protocol.archive_mib << 20,
-                      .service_per_tick = latest.kind().needs_a_leader ? kServicePerTickOfLeader : kServicePerTick,
                       .chain_entry = &chain_entry(),
                       .donors = std::move(others),
                       .keys_are_new = ready_keys_.contains(keys_.public_keys().key)};

@@ -104,7 +104,7 @@ class Reconfigurator {
 
   // A spare for a plan that would end the latest configuration.
   struct Offer {
-    TransportPublicKey challenge;
+    Digest challenge;
     SecretKeys keys;
     AgreedTime made;
   };

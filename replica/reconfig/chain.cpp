@@ -25,10 +25,7 @@ bool is_end_certificate(const Reconfiguration& reconfiguration, const Configurat
 }
 
 void encode_content(Writer& out, const Reconfiguration& reconfiguration) {
-  out.fixed(reconfiguration.previous)
-      .u64(reconfiguration.slot.value)
-      .fixed(reconfiguration.root)
-      .u8(reconfiguration.is_restore ? 1 : 0);
+  out.fixed(reconfiguration.previous).u64(reconfiguration.slot.value).fixed(reconfiguration.root);
   encode(out, reconfiguration.next);
 }
 
@@ -61,9 +58,7 @@ Statement end_statement(const Digest& configuration, ReplicaId signer, SequenceN
 }
 
 Statement Reconfiguration::statement(std::uint32_t signer) const {
-  Statement statement = end_statement(previous, ReplicaId(signer), slot, name());
-  if (is_restore) statement.signer.role = SignerRole::client;
-  return statement;
+  return end_statement(previous, ReplicaId(signer), slot, name());
 }
 
 void encode(Writer& out, const Reconfiguration& reconfiguration) {
@@ -76,7 +71,6 @@ Reconfiguration decode_reconfiguration(Reader& in) {
   reconfiguration.previous = in.fixed<Digest>();
   reconfiguration.slot = SequenceNumber(in.u64());
   reconfiguration.root = in.fixed<Digest>();
-  reconfiguration.is_restore = in.flag();
   reconfiguration.next = decode_configuration(in);
   reconfiguration.votes = decode_signatures(in);
   return reconfiguration;
@@ -129,23 +123,17 @@ const ChainEntry* Chain::entry_with_key(const TransportPublicKey& key) const {
   return nullptr;
 }
 
-std::expected<void, std::string> Chain::add(const Reconfiguration& reconfiguration, RestorePolicy restore_policy) {
+std::expected<void, std::string> Chain::add(const Reconfiguration& reconfiguration) {
   const ChainEntry& ending = latest();
   const std::string name = fmt::format("configuration {}", reconfiguration.next.number);
   const std::uint32_t before = ending.configuration.number;
-  // A restore may give up some configurations. Their numbers are not used again.
-  const bool is_next =
-      reconfiguration.is_restore ? reconfiguration.next.number > before : reconfiguration.next.number == before + 1;
+  const bool is_next = reconfiguration.next.number == before + 1;
   if (reconfiguration.previous != ending.name || reconfiguration.slot <= ending.base || !is_next) {
     return std::unexpected(fmt::format("{} does not follow configuration {}", name, before));
   }
   if (const auto fault = validation_error(reconfiguration.next))
     return std::unexpected(fmt::format("{} is not valid: {}", name, *fault));
-  if (reconfiguration.is_restore && restore_policy == RestorePolicy::refused) {
-    return std::unexpected(
-        fmt::format("{} comes from a restore, which only an operator's cluster.toml can confirm", name));
-  }
-  if (!reconfiguration.is_restore && !is_end_certificate(reconfiguration, ending.configuration)) {
+  if (!is_end_certificate(reconfiguration, ending.configuration)) {
     return std::unexpected(fmt::format("{} lacks a valid end certificate of configuration {}", name, before));
   }
   entries_.push_back({reconfiguration.next, reconfiguration.name(), reconfiguration.slot});
@@ -153,11 +141,10 @@ std::expected<void, std::string> Chain::add(const Reconfiguration& reconfigurati
   return {};
 }
 
-std::expected<void, std::string> Chain::follow(std::span<const Reconfiguration> reconfigurations,
-                                               RestorePolicy restore_policy) {
+std::expected<void, std::string> Chain::follow(std::span<const Reconfiguration> reconfigurations) {
   for (const Reconfiguration& reconfiguration : reconfigurations) {
     if (named(reconfiguration.name()) != nullptr) continue;
-    if (auto added = add(reconfiguration, restore_policy); !added) return added;
+    if (auto added = add(reconfiguration); !added) return added;
   }
   return {};
 }

@@ -23,13 +23,11 @@ struct Reconfiguration {
   SequenceNumber slot;  // its last slot
   Digest root;          // of the state after that slot
   Configuration next;
-  // After a disaster, operators begin `next` from a checkpoint. The members of `previous` did not agree to that.
-  bool is_restore = false;
-  Signatures votes = {};  // the end certificate; for a restore, the operators' signatures
+  Signatures votes = {};  // the end certificate
 
   // The name of `next`. It covers everything but the votes.
   Digest name() const;
-  // What a member of the ending configuration signs. For a restore, `signer` is an operator.
+  // What a member of the ending configuration signs.
   Statement statement(std::uint32_t signer) const;
 };
 void encode(Writer& out, const Reconfiguration& reconfiguration);
@@ -50,12 +48,21 @@ struct ChainEntry {
   Roster roster(const Roster& group) const;
 };
 
+// The state from which a restored group begins. In any other group both fields are zero, and the state is empty.
+struct FirstState {
+  SequenceNumber slot;  // the group decides the slots after this one
+  Digest root;
+  bool operator==(const FirstState&) const = default;
+};
+
 // It only grows, and references to its configurations stay valid meanwhile. One thread.
 class Chain {
  public:
-  Chain(const Digest& group, Configuration first) : entries_{{std::move(first), group, SequenceNumber(0)}} {}
+  Chain(const Digest& group, Configuration first, const FirstState& state = {})
+      : entries_{{std::move(first), group, state.slot}}, first_state_(state) {}
 
   const Digest& group() const { return entries_.front().name; }
+  const FirstState& first_state() const { return first_state_; }
   const std::deque<ChainEntry>& entries() const { return entries_; }
   const ChainEntry& latest() const { return entries_.back(); }
   const std::vector<Reconfiguration>& reconfigurations() const { return reconfigurations_; }
@@ -72,19 +79,17 @@ class Chain {
   // Returns the latest configuration in which a member has this key, or null.
   const ChainEntry* entry_with_key(const TransportPublicKey& key) const;
 
-  // No peer can prove a restore. So trust one only if it comes from cluster.toml or from the replica's own store.
-  enum class RestorePolicy : std::uint8_t { refused, trusted };
   // Checks a reconfiguration and appends it. The error is a few words about the reconfiguration.
-  std::expected<void, std::string> add(const Reconfiguration& reconfiguration, RestorePolicy restore_policy);
+  std::expected<void, std::string> add(const Reconfiguration& reconfiguration);
   // Skips the reconfigurations that are known, and appends the others. After an error, the earlier ones stay appended.
-  std::expected<void, std::string> follow(std::span<const Reconfiguration> reconfigurations,
-                                          RestorePolicy restore_policy = RestorePolicy::refused);
+  std::expected<void, std::string> follow(std::span<const Reconfiguration> reconfigurations);
   // Returns the part of this chain that ends with `last`, which must be one of its configurations.
   Chain up_to(const ChainEntry& last) const;
 
  private:
   std::deque<ChainEntry> entries_;
   std::vector<Reconfiguration> reconfigurations_;  // reconfigurations_[i] ends entries_[i]
+  FirstState first_state_;
 };
 
 }  // namespace breakwater

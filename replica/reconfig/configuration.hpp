@@ -54,7 +54,7 @@ std::optional<std::string> rules_version_error(std::uint32_t rules);
 std::optional<std::string> validation_error(const Configuration& configuration);
 
 // Layout: number u32 | engine text | rules u32 | each of all_settings() u64 | first u32 | count u32 | per member,
-// ascending: id u32, host text, two ports u16, key 32, CURVE key 32.
+// ascending: id u32, host text, two ports u16, key 32, transport key 32.
 void encode(Writer& out, const Configuration& configuration);
 // Fails the reader unless the bytes are canonical. The result may still be invalid.
 Configuration decode_configuration(Reader& in);

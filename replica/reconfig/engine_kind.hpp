@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "core/quorum.hpp"
+#include "core/replica_role.hpp"
 
 namespace breakwater {
 
@@ -17,9 +18,9 @@ struct EngineKind {
   Quorums (*quorums)(std::uint32_t n);
   // What f replicas may do, as in "1 of 4 may ...".
   std::string_view may;
-  // The role names of working replicas: the one that orders requests, and the others.
-  std::string_view leading_role;
-  std::string_view following_role;
+  // The roles of working replicas: the one that orders requests, and the others.
+  ReplicaRole leading_role;
+  ReplicaRole following_role;
   // If true, nothing is decided until a leader is elected. If false, a quorum replaces a missing primary as soon as a
   // request arrives.
   bool needs_a_leader;
@@ -27,9 +28,10 @@ struct EngineKind {
 };
 
 inline constexpr EngineKind kEngineKinds[] = {
-    {"pbft", 4, 4, "3f+1 survive f liars", Quorums::byzantine, "may lie or crash", "primary", "backup", false, true},
-    {"raft", 3, 3, "2f+1 survive f crashes", Quorums::crash, "may crash; none may lie", "leader", "follower", true,
-     false},
+    {"pbft", 4, 4, "3f+1 survive f liars", Quorums::byzantine, "may lie or crash", ReplicaRole::primary,
+     ReplicaRole::backup, false, true},
+    {"raft", 3, 3, "2f+1 survive f crashes", Quorums::crash, "may crash; none may lie", ReplicaRole::leader,
+     ReplicaRole::follower, true, false},
 };
 inline constexpr std::uint32_t kMaxReplicas = Quorums::kIdLimit;
 

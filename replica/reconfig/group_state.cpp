@@ -58,15 +58,16 @@ const ClientEntry* GroupState::client(ClientId id) const {
 }
 
 // An unknown client's request can be in a slot only if the group's fault model is broken. It has a writer's rights.
-bool GroupState::accepts(ClientId id, KeyVersion version) const {
+bool GroupState::accepts(ClientId id, const ClientKey& key) const {
   const ClientEntry* const entry = client(id);
-  if (entry == nullptr) return version == KeyVersion(0);
-  return (!entry->is_revoked && entry->version == version) || mutant(Mutant::old_client_key_counts);
+  if (entry == nullptr) return key.version == KeyVersion(0);
+  const bool is_its_key = key.version == KeyVersion(0) || key.key == entry->key || mutant(Mutant::any_named_key);
+  return (!entry->is_revoked && entry->version == key.version && is_its_key) || mutant(Mutant::old_client_key_counts);
 }
 
 bool GroupState::is_outdated(ClientId id, KeyVersion version) const {
   const ClientEntry* const entry = client(id);
-  return entry != nullptr && !accepts(id, version) && (entry->is_revoked || version < entry->version);
+  return entry != nullptr && (entry->is_revoked || version < entry->version) && !mutant(Mutant::old_client_key_counts);
 }
 
 PendingChanges GroupState::pending_changes() const {
@@ -149,8 +150,7 @@ GroupReason GroupState::refusal(const PlannedChange& change) const {
   const Configuration& next = change.next;
   if (change.ends != chain_entry_.name || next.number != chain_entry_.configuration.number + 1)
     return GroupReason::configuration_ended;
-  const bool goes_back = next.rules < chain_entry_.configuration.rules ||
-                         next.protocol.lowest_request != chain_entry_.configuration.protocol.lowest_request;
+  const bool goes_back = next.rules < chain_entry_.configuration.rules;
   if (goes_back || validation_error(next) || change.absent.size() > next.quorums().f ||
       change.absent.contains(next.first)) {
     return GroupReason::cannot_start;
@@ -288,6 +288,18 @@ std::optional<Bytes> GroupState::leaf(ByteView key) const {
     encode(out, clients_.at(ClientId(Reader(key.subspan(2)).u32())));
   }
   return out.take();
+}
+
+std::vector<std::pair<Bytes, Bytes>> GroupState::leaves_with(const Clients& clients) {
+  const Clients initial = initial_clients_of(clients);
+  std::vector<std::pair<Bytes, Bytes>> leaves;
+  for (const auto& [id, client] : clients) {
+    if (initial.contains(id) && initial.at(id) == client) continue;
+    Writer out;
+    encode(out, client);
+    leaves.emplace_back(client_leaf(id), out.take());
+  }
+  return leaves;
 }
 
 bool GroupState::load_leaf(ByteView key, ByteView value) {

@@ -39,7 +39,7 @@ class GroupState {
   const Clients& clients() const { return clients_; }
   const ClientEntry* client(ClientId id) const;
   // Whether a request under this key may execute now.
-  bool accepts(ClientId id, KeyVersion version) const;
+  bool accepts(ClientId id, const ClientKey& key) const;
   // Whether a request under this key can never execute again.
   bool is_outdated(ClientId id, KeyVersion version) const;
   // Leaves out the changes that were meant for an earlier configuration.
@@ -60,6 +60,8 @@ class GroupState {
   std::optional<Bytes> leaf(ByteView key) const;
   bool load_leaf(ByteView key, ByteView value);
   void clear();
+  // Returns the keys and values of the leaves of a state with these clients, in which no change is pending.
+  static std::vector<std::pair<Bytes, Bytes>> leaves_with(const Clients& clients);
 
  private:
   GroupResult approve(const Proposal& proposal, ClientId by);

@@ -3,14 +3,12 @@
 #include <algorithm>
 #include <array>
 
-#include "core/admission/shares.hpp"
-
 namespace breakwater {
 
 namespace {
 
 constexpr std::size_t kMaxRecordBytes = 2 * kMaxBatchBytes;
-constexpr std::size_t kMaxAnswerBytes = kMaxUnreadByAnonymous - 1024;  // of reconfigurations; the frame adds a little
+constexpr std::size_t kMaxAnswerBytes = 63 * 1024;  // of reconfigurations; an anonymous peer may have 64 KiB unread
 constexpr std::size_t kMaxReasonBytes = 1024;
 
 Writer& flag(Writer& out, bool value) { return out.u8(value ? 1 : 0); }
@@ -31,7 +29,7 @@ void write(Writer& out, const ChainResponse& m) {
   encode(out.u32(m.votes_in), std::span<const Reconfiguration>(m.reconfigurations));
 }
 void write(Writer& out, const CatchUpRequest& m) {
-  flag(flag(out.u64(m.after.value), m.with_slots), m.with_checkpoint);
+  flag(out.u64(m.after.value).u32(m.window), m.with_checkpoint).u64(m.number);
 }
 
 void write(Writer& out, const GroupQuery& m) {
@@ -42,7 +40,7 @@ void write(Writer& out, const GroupQuery& m) {
 void write(Writer& out, const CatchUpResponse& m) {
   flag(flag(out.u64(m.executed.value), m.leads), m.checkpoint.has_value());
   if (m.checkpoint) out.u64(m.checkpoint->sequence.value).blob(m.checkpoint->slot).fixed(m.checkpoint->root);
-  flag(out.u64(m.after.value), m.slots.has_value());
+  flag(out.u64(m.after.value).u64(m.number), m.slots.has_value());
   if (!m.slots) return;
   out.u32(static_cast<std::uint32_t>(m.slots->size()));
   for (const Bytes& record : *m.slots) out.blob(record);
@@ -58,7 +56,7 @@ void write(Writer& out, const GroupReport& m) {
   if (m.ready)
     out.fixed(m.ready->plan).u64(m.ready->readiness_check.value).fixed(m.ready->root).fixed(m.ready->signature);
   out.text(std::string_view(m.why_not_ready).substr(0, kMaxReasonBytes));
-  if (m.possession) out.fixed(*m.possession);
+  if (m.possession) out.fixed(m.possession->by_key).fixed(m.possession->by_transport_key);
 }
 
 ChainResponse read_chain_response(Reader& in) {
@@ -70,6 +68,7 @@ CatchUpResponse read_catch_up_response(Reader& in) {
   CatchUpResponse m{SequenceNumber(in.u64()), in.flag()};
   if (in.flag()) m.checkpoint = Snapshot{SequenceNumber(in.u64()), read_record(in), in.fixed<Digest>()};
   m.after = SequenceNumber(in.u64());
+  m.number = in.u64();
   if (!in.flag()) return m;
   m.slots.emplace();
   for (std::uint32_t left = in.count(kMaxSlotsPerAnswer, 4); left > 0; --left) m.slots->push_back(read_record(in));
@@ -90,7 +89,7 @@ GroupReport read_group_report(Reader& in) {
   if (in.flag()) m.next_keys = decode_public_keys(in);
   if (in.flag()) m.ready = {in.fixed<Digest>(), SequenceNumber(in.u64()), in.fixed<Digest>(), in.fixed<Signature>()};
   m.why_not_ready = in.text(kMaxReasonBytes);
-  m.possession = read_last<Signature>(in);
+  if (const auto by_key = read_last<Signature>(in)) m.possession = {*by_key, in.fixed<Signature>()};
   return m;
 }
 
@@ -99,21 +98,15 @@ std::optional<ChainMessage::Body> read_body(Reader& in) {
     case 0: return EndVote{SequenceNumber(in.u64()), in.fixed<Digest>(), in.fixed<Signature>()};
     case 1: return ChainRequest{in.fixed<Digest>()};
     case 2: return read_chain_response(in);
-    case 3: return CatchUpRequest{SequenceNumber(in.u64()), in.flag(), in.flag()};
+    case 3: return CatchUpRequest{SequenceNumber(in.u64()), in.u32(), in.flag(), in.u64()};
     case 4: return read_catch_up_response(in);
-    case 5: return GroupQuery{in.flag(), in.flag(), read_last<TransportPublicKey>(in)};
+    case 5: return GroupQuery{in.flag(), in.flag(), read_last<Digest>(in)};
     case 6: return read_group_report(in);
     default: return std::nullopt;
   }
 }
 
 }  // namespace
-
-std::string_view ChainMessage::name() const {
-  constexpr std::array<std::string_view, std::variant_size_v<Body>> kNames = {
-      "end-vote", "chain-question", "chain-answer", "follow", "followed", "group-question", "group-report"};
-  return kNames[body.index()];
-}
 
 Bytes encode(const ChainMessage::Body& body) {
   Writer out;

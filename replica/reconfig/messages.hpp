@@ -31,22 +31,27 @@ struct ChainResponse {
 // Learner to member.
 struct CatchUpRequest {
   SequenceNumber after;
-  bool with_slots = false, with_checkpoint = false;
+  std::uint32_t window = 0;  // bytes of slots (core/pull.hpp)
+  bool with_checkpoint = false;
+  std::uint64_t number = 0;
 };
 struct CatchUpResponse {
   SequenceNumber executed;
   bool leads = false;
   std::optional<Snapshot> checkpoint = {};       // the sender's last one; with its slot only if that has no certificate
   SequenceNumber after = {};                     // as asked
-  std::optional<std::vector<Bytes>> slots = {};  // the archive's records from there on; absent if not asked for
+  std::optional<std::vector<Bytes>> slots = {};  // the archive's records from there on; absent in a poll's answer
+  std::uint64_t number = 0;                      // as asked
 };
 
 // Client to replica.
 struct GroupQuery {
   bool with_clients = false;
-  bool with_next_keys = false;  // for operators: the replica makes them if it has none
-  std::optional<TransportPublicKey> challenge =
-      {};  // asks for a proof that it has them (replica/reconfig/proof_of_possession.hpp)
+  bool with_next_keys = false;           // for operators: the replica makes them if it has none
+  std::optional<Digest> challenge = {};  // asks for a proof that it has them (replica/reconfig/proof_of_possession.hpp)
+};
+struct Possession {
+  Signature by_key, by_transport_key;
 };
 struct Readiness {
   Digest plan;
@@ -63,8 +68,8 @@ struct GroupReport {
   Clients clients;
   std::optional<PublicKeys> next_keys;
   std::optional<Readiness> ready;
-  std::string why_not_ready;                 // if the sender cannot run the plan
-  std::optional<Signature> possession = {};  // of `next_keys`
+  std::string why_not_ready;                  // if the sender cannot run the plan
+  std::optional<Possession> possession = {};  // of `next_keys`
 };
 
 class ChainMessage final : public Message {
@@ -74,7 +79,9 @@ class ChainMessage final : public Message {
 
   // `from` is not encoded: the channel names the sender.
   ChainMessage(ReplicaId from, Body content) : body(std::move(content)), from_(from) {}
-  std::string_view name() const override;
+  MessageKind kind() const override {
+    return static_cast<MessageKind>(static_cast<std::size_t>(MessageKind::end_vote) + body.index());
+  }
   ReplicaId sender() const override { return from_; }
 
   Body body;

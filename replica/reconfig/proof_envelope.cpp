@@ -8,13 +8,9 @@ namespace {
 constexpr std::string_view kChainMagic = "breakwater-chain/1\n";
 }
 
-// A restore's signatures are for those who import the checkpoint. A reader trusts only its own roster for a restore.
 Bytes with_reconfigurations(const Chain& chain, const ChainEntry& chain_entry, ByteView proof) {
-  std::vector<Reconfiguration> reconfigurations = chain.up_to(chain_entry).reconfigurations();
+  const std::vector<Reconfiguration> reconfigurations = chain.up_to(chain_entry).reconfigurations();
   Writer out;
-  for (Reconfiguration& reconfiguration : reconfigurations) {
-    if (reconfiguration.is_restore) reconfiguration.votes.clear();
-  }
   if (!reconfigurations.empty())
     encode(out.raw(as_bytes(kChainMagic)), std::span<const Reconfiguration>(reconfigurations));
   return out.raw(proof).take();
@@ -29,14 +25,9 @@ std::expected<ProofEnvelope, std::string> open_proof_envelope(ByteView file, Cha
   // Check the known reconfigurations too, so that no byte of the file can be changed.
   Chain carried = trusted.up_to(trusted.entries().front());
   for (const Reconfiguration& reconfiguration : reconfigurations) {
-    const bool is_confirmed = reconfiguration.votes.empty() && trusted.named(reconfiguration.name()) != nullptr;
-    const auto added =
-        carried.add(reconfiguration, is_confirmed ? Chain::RestorePolicy::trusted : Chain::RestorePolicy::refused);
-    if (!added) return std::unexpected(added.error());
+    if (const auto added = carried.add(reconfiguration); !added) return std::unexpected(added.error());
   }
-  if (!trusted.follow(reconfigurations)) {
-    return std::unexpected("its configuration is not in this roster's history; a restore may have given it up");
-  }
+  if (!trusted.follow(reconfigurations)) return std::unexpected("its configuration is not in this roster's history");
   return ProofEnvelope{file.last(in.remaining()), carried.latest().name};
 }
 

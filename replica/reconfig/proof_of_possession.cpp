@@ -6,26 +6,26 @@ namespace breakwater {
 
 namespace {
 
-// Only the two sides can compute this, and the proof is a signature on it. So the proof needs both of the member's
-// keys. It names the member, so a liar cannot pass on another's proof. No box with this nonce ever leaves the process.
-std::optional<Digest> shared_secret(ReplicaId member, const TransportPublicKey& theirs, const TransportSecretKey& own) {
-  const std::optional<BoxKey> shared = BoxKey::between(theirs, own);
-  if (!shared) return std::nullopt;
-  return hash("possession", shared->seal({}, Writer().u32(member.value).bytes()));
+// It names the member and both keys, so a liar cannot pass on another's proof, or half of it. Statements, certificates
+// and TLS handshakes are longer than a digest, so the signatures mean nothing there.
+Digest possession_digest(ReplicaId member, const PublicKeys& keys, const Digest& challenge) {
+  Writer out;
+  encode(out.u32(member.value).fixed(challenge), keys);
+  return hash("possession", out.bytes());
 }
 
 }  // namespace
 
-std::optional<Signature> prove_possession(ReplicaId member, const SecretKeys& keys,
-                                          const TransportPublicKey& challenge) {
-  const std::optional<Digest> secret = shared_secret(member, challenge, keys.transport);
-  return secret ? std::optional(SigningKey::from_seed(keys.seed).sign(secret->view())) : std::nullopt;
+Possession prove_possession(ReplicaId member, const SecretKeys& keys, const Digest& challenge) {
+  const Digest digest = possession_digest(member, keys.public_keys(), challenge);
+  return {SigningKey::from_seed(keys.seed).sign(digest.view()),
+          SigningKey::from_transport_key(keys.transport).sign(digest.view())};
 }
 
-bool proves_possession(const Signature& proof, ReplicaId member, const PublicKeys& keys,
-                       const TransportKeyPair& challenge) {
-  const std::optional<Digest> secret = shared_secret(member, keys.transport_key, challenge.secret_key);
-  return secret && verify_ed25519(keys.key, secret->view(), proof);
+bool proves_possession(const Possession& proof, ReplicaId member, const PublicKeys& keys, const Digest& challenge) {
+  const Digest digest = possession_digest(member, keys, challenge);
+  return verify_ed25519(keys.key, digest.view(), proof.by_key) &&
+         verify_ed25519(PublicKey{keys.transport_key.bytes}, digest.view(), proof.by_transport_key);
 }
 
 }  // namespace breakwater

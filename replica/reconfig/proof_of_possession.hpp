@@ -3,13 +3,12 @@
 #pragma once
 
 #include "crypto/keys.hpp"
+#include "replica/reconfig/messages.hpp"
 
 namespace breakwater {
 
-// `challenge` is the public half of a key that the operator made for this question. Returns nothing for a weak one.
-std::optional<Signature> prove_possession(ReplicaId member, const SecretKeys& keys,
-                                          const TransportPublicKey& challenge);
-bool proves_possession(const Signature& proof, ReplicaId member, const PublicKeys& keys,
-                       const TransportKeyPair& challenge);
+// `challenge` is a random value that the operator made for this question. Any thread.
+Possession prove_possession(ReplicaId member, const SecretKeys& keys, const Digest& challenge);
+bool proves_possession(const Possession& proof, ReplicaId member, const PublicKeys& keys, const Digest& challenge);
 
 }  // namespace breakwater

@@ -1,6 +1,7 @@
 # Installs Breakwater on an inventory, forms a group, and measures it. inventory.yml explains the variables.
 #   ansible-playbook -i inventory.yml scripts/ansible/cluster.yml
-# Each replica makes its keys on its own host, and only public keys leave it. A second run changes nothing.
+# Each replica makes its keys and its blank store on its own host, and only public keys leave it. A second run changes
+# nothing: it never gives a member another store, because the member may have voted.
 - name: Install Breakwater, form a group, and measure it
   hosts: replicas:operator
   gather_facts: false
@@ -69,7 +70,7 @@
               a backup, or name it with breakwater_operator_dir.
             quiet: true
 
-        - name: Make each replica's keys on its own host
+        - name: Make each replica's keys and store on its own host
           when: is_replica | bool
           become: true
           ansible.builtin.shell: |

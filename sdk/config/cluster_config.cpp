@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <toml++/toml.h>
@@ -13,7 +14,6 @@
 #include <set>
 
 #include "core/printable.hpp"
-#include "core/sessions.hpp"
 #include "crypto/certificate.hpp"
 #include "pbft/limits.hpp"
 #include "sdk/config/host_name.hpp"
@@ -24,8 +24,7 @@ namespace breakwater {
 
 namespace {
 
-constexpr std::size_t kMaxFileBytes = std::size_t{8} << 20;  // 10,000 clients take 3 MiB
-constexpr std::size_t kMaxLineBytes = 16 * 1024;             // checked before the text is parsed
+constexpr std::size_t kMaxLineBytes = 16 * 1024;  // checked before the text is parsed
 
 static_assert(kLongestLogWindow == pbft::kMaxLogWindow);
 
@@ -61,7 +60,7 @@ void read_chain(const toml::table& table, ClusterConfig& config, std::string& fi
   if (!first_error.empty() || (links.empty() && config.number == 1)) return;
   const std::string fix = "; take cluster.toml from another host";
   Reader first(links.empty() ? ByteView() : ByteView(links.front()));
-  Chain chain(config.cluster, decode_configuration(first));
+  Chain chain(config.cluster, decode_configuration(first), config.first_state);
   if (const auto too_old = rules_version_error(chain.latest().configuration.rules); too_old && first.finished()) {
     first_error = *too_old;
     return;
@@ -73,7 +72,7 @@ void read_chain(const toml::table& table, ClusterConfig& config, std::string& fi
     Reader in(link);
     const Reconfiguration reconfiguration = decode_reconfiguration(in);
     if (!in.finished()) return s.report_error("links", "is damaged" + fix);
-    const auto added = chain.add(reconfiguration, Chain::RestorePolicy::trusted);
+    const auto added = chain.add(reconfiguration);
     if (!added) return s.report_error("links", fmt::format("is damaged: {}{}", added.error(), fix));
   }
   if (chain.latest().configuration != static_cast<const Configuration&>(config)) {
@@ -182,19 +181,11 @@ std::string BenchSettings::warning() const {
 }
 
 std::string message_size_error(const Configuration& configuration, const TransportLimits& limits) {
-  if (configuration.engine == "pbft") {
-    const pbft::BodyLimits largest =
-        pbft::body_limits(configuration.quorums().quorum, configuration.protocol.log_window);
-    if (largest.new_view <= static_cast<std::uint64_t>(limits.replica_message_bytes)) return "";
-    return "protocol.log_window is too large for so many replicas: a new-view might not fit limits."
-           "replica_message_bytes; lower the first or raise the second";
-  }
-  // A snapshot is sent in whole leaves. The largest leaf holds what one request listed.
-  constexpr std::int64_t kLargestSnapshotFrame = std::int64_t{6} << 20;
-  static_assert(kLargestSnapshotFrame > std::int64_t{kMaxCachedBytesPerSession} + (1 << 20));
-  if (limits.replica_message_bytes >= kLargestSnapshotFrame) return "";
-  return fmt::format("limits.replica_message_bytes must be at least {}: a part of a snapshot might not fit",
-                     kLargestSnapshotFrame);
+  if (configuration.engine != "pbft") return "";
+  const pbft::BodyLimits largest = pbft::body_limits(configuration.quorums().quorum, configuration.protocol.log_window);
+  if (largest.new_view <= static_cast<std::uint64_t>(limits.replica_message_bytes)) return "";
+  return "protocol.log_window is too large for so many replicas: a new-view might not fit limits."
+         "replica_message_bytes; lower the first or raise the second";
 }
 
 void ClusterConfig::move_to(const Chain& later) {
@@ -247,6 +238,8 @@ std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string
   {
     TomlSection s(table("cluster"), "cluster", first_error);
     config.cluster = s.hex<Digest>("id");
+    config.first_state.slot = SequenceNumber(s.number("first_slot", 1, INT64_MAX / 2, 1) - 1);
+    if (config.first_state.slot.value > 0) config.first_state.root = s.hex<Digest>("first_state");
     if (table("cluster").contains("service")) config.service = s.text("service");
     if (!is_service_name(config.service))
       s.report_error("service", "must have 1 to 64 lowercase letters, digits or hyphens");
@@ -296,12 +289,12 @@ std::expected<ClusterConfig, ConfigError> load_cluster_config(const std::filesys
         in_file(file, "cannot be read; check the path (--dir or --roster), or make a cluster with 'breakwater init'"));
   }
   std::string text;
-  for (char block[65536]; in && text.size() <= kMaxFileBytes;) {
+  for (char block[65536]; in && text.size() <= kMaxClusterFileBytes;) {
     in.read(block, sizeof block);
     text.append(block, static_cast<std::size_t>(in.gcount()));
   }
   if (in.bad()) return std::unexpected(in_file(file, "cannot be read completely; copy it from another host"));
-  if (text.size() > kMaxFileBytes) return std::unexpected(in_file(file, "is too large for a cluster.toml"));
+  if (text.size() > kMaxClusterFileBytes) return std::unexpected(in_file(file, "is too large for a cluster.toml"));
   return parse_cluster_config(text, file.string());
 }
 
@@ -338,7 +331,6 @@ void write_protocol(std::string& out, const ProtocolSettings& p, const std::stri
       p.service.get(booking::kMaxHoldsPerClient), p.service.get(kIdempotencyWindow),
       p.service.get(kIdempotencyTableBytes));
   if (p.operators_needed > 1) out += fmt::format("operators_needed = {}\n", p.operators_needed);
-  if (p.lowest_request > 0) out += fmt::format("lowest_request = {}  # set by a restore\n", p.lowest_request);
   if (engine == "raft") {
     out += fmt::format(
         "# A follower that hears no leader for one to two times this long stands for election.\n"
@@ -349,8 +341,9 @@ void write_protocol(std::string& out, const ProtocolSettings& p, const std::stri
     out += fmt::format(
         "view_change_timeout_ms = {}\n"
         "view_change_timeout_cap_ms = {}\n"
+        "primary_term_ms = {}  # a primary hands over to the next replica after this much time with work\n"
         "verify_threads = {}  # 0: signatures are checked on the event loop\n",
-        p.view_change_timeout_ms, p.view_change_timeout_cap_ms, p.verify_threads);
+        p.view_change_timeout_ms, p.view_change_timeout_cap_ms, p.primary_term_ms, p.verify_threads);
   }
 }
 
@@ -404,6 +397,10 @@ std::string to_toml(const ClusterConfig& config) {
       "\n[cluster]\nid = \"{}\"\nservice = \"{}\"\nengine = \"{}\"\nreplicas = {}\n"
       "# Allows `start --byzantine`: for experiments only.\nfault_injection = {}\n",
       to_hex(config.cluster.view()), config.service, config.engine, config.replicas.size(), config.fault_injection);
+  if (const auto& [slot, root] = config.first_state; slot.value > 0) {
+    out += fmt::format("# The group was restored from a snapshot.\nfirst_slot = {}\nfirst_state = \"{}\"\n",
+                       slot.value + 1, to_hex(root.view()));
+  }
   if (config.number > 1)
     out += fmt::format("configuration = {}\nleads_first = {}\n", config.number, config.first.value);
   out += fmt::format("rules = {}\n", config.rules);
@@ -444,9 +441,7 @@ std::expected<ClusterConfig, ConfigError> update_cluster_config(const std::files
   if (config) {
     Chain known = config->chain();
     const std::size_t reconfigurations = known.reconfigurations().size();
-    // After a restore, the file and the caller may have different histories, with different clients.
-    const bool is_same = known.follow(chain.reconfigurations(), Chain::RestorePolicy::trusted) &&
-                         known.latest().name == chain.latest().name;
+    const bool is_same = known.follow(chain.reconfigurations()) && known.latest().name == chain.latest().name;
     config->move_to(known);
     const bool has_clients = is_same && merge(config->clients, clients);
     if (has_clients || known.reconfigurations().size() > reconfigurations) {
@@ -462,26 +457,29 @@ std::expected<SecretKeys, ConfigError> load_secret_keys(const std::filesystem::p
   if (::stat(file.c_str(), &info) != 0) {
     return std::unexpected(in_file(file, "the key is missing; restore it from a copy"));
   }
-  if ((info.st_mode & 077) != 0) {
+  // Containers get their secrets on a read-only mount, by default with a mode that lets all their users read.
+  struct statvfs mount{};
+  const bool is_read_only = ::statvfs(file.c_str(), &mount) == 0 && (mount.f_flag & ST_RDONLY) != 0;
+  if ((info.st_mode & (S_IWGRP | S_IRWXO)) != 0 && !is_read_only) {
     return std::unexpected(in_file(file, "the key is open to others; run: chmod 600 " + file.string()));
   }
   std::ifstream in(file);
   if (!in) return std::unexpected(in_file(file, "the key cannot be read by this user; run this as its owner"));
-  std::string word1, seed_hex, word2, curve_hex, rest;
-  in >> word1 >> seed_hex >> word2 >> curve_hex;
+  std::string word1, seed_hex, word2, transport_hex, rest;
+  in >> word1 >> seed_hex >> word2 >> transport_hex;
   const auto seed = from_hex(seed_hex);
-  const auto curve = from_hex(curve_hex);
+  const auto transport = from_hex(transport_hex);
   const auto fixed_seed = seed ? decltype(SecretKeys::seed)::from(*seed) : std::nullopt;
-  const auto fixed_curve = curve ? TransportSecretKey::from(*curve) : std::nullopt;
-  if (!in || (in >> rest) || word1 != "ed25519" || word2 != "curve" || !fixed_seed || !fixed_curve) {
-    return std::unexpected(in_file(file, "is not a key file; it must hold 'ed25519 HEX' and 'curve HEX'"));
+  const auto fixed_transport = transport ? TransportSecretKey::from(*transport) : std::nullopt;
+  if (!in || (in >> rest) || word1 != "ed25519" || word2 != "transport" || !fixed_seed || !fixed_transport) {
+    return std::unexpected(in_file(file, "is not a key file; it must hold 'ed25519 HEX' and 'transport HEX'"));
   }
-  return SecretKeys{*fixed_seed, *fixed_curve};
+  return SecretKeys{*fixed_seed, *fixed_transport};
 }
 
 std::expected<void, ConfigError> write_secret_keys(const std::filesystem::path& file, const SecretKeys& keys) {
   const std::string text =
-      fmt::format("ed25519 {}\ncurve {}\n", to_hex(keys.seed.view()), to_hex(keys.transport.view()));
+      fmt::format("ed25519 {}\ntransport {}\n", to_hex(keys.seed.view()), to_hex(keys.transport.view()));
   if (write_durably(file, as_bytes(text))) return {};
   return std::unexpected(in_file(file, "cannot be written; check the directory's permissions and free space"));
 }

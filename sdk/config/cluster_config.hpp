@@ -14,6 +14,8 @@
 
 namespace breakwater {
 
+inline constexpr std::size_t kMaxClusterFileBytes = std::size_t{8} << 20;  // 10,000 clients take 3 MiB
+
 // A user's mistake or a broken environment: one line that names the problem and the fix. The exit code is 2.
 struct ConfigError {
   std::string message;
@@ -40,7 +42,8 @@ struct LogSettings {
 
 // The base class is the latest configuration that the file knows.
 struct ClusterConfig : Configuration {
-  Digest cluster;                        // the group's id: random, fixed at init
+  Digest cluster;                        // the group's id: fixed at init, or by a restore
+  FirstState first_state;                // of a restored group
   std::string service{kBookingService};  // Program::service of the program that made the cluster
   bool fault_injection = false;
   LogSettings log;
@@ -50,7 +53,7 @@ struct ClusterConfig : Configuration {
   std::optional<Chain> history;  // set once the group has changed
 
   const Configuration& present() const { return *this; }
-  Chain chain() const { return history ? *history : Chain(cluster, present()); }
+  Chain chain() const { return history ? *history : Chain(cluster, present(), first_state); }
   // Makes the latest configuration of `later` the present one.
   void move_to(const Chain& later);
   Roster roster() const;  // of the present configuration
@@ -60,6 +63,9 @@ struct ClusterConfig : Configuration {
 
 // Returns why the messages of this configuration might not fit the limits, or an empty string.
 std::string message_size_error(const Configuration& configuration, const TransportLimits& limits);
+// A new-view grows with the log window and with the square of the quorum. This halves the window and the checkpoint
+// interval until it fits, or as often as they allow. The defaults fit up to 30 replicas.
+void fit_log_window(Configuration& configuration, const TransportLimits& limits);
 
 // Errors name the file, the key and the fix. Unknown keys are refused.
 std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string& toml_text,
@@ -74,7 +80,7 @@ std::expected<void, ConfigError> save_cluster_config(const std::filesystem::path
 std::expected<ClusterConfig, ConfigError> update_cluster_config(const std::filesystem::path& file, const Chain& chain,
                                                                 const Clients& clients = {});
 
-// A secret key file: two lines, "ed25519 <hex seed>" and "curve <hex secret>"; mode 0600 or it is refused.
+// A secret key file: two lines, "ed25519 <hex seed>" and "transport <hex seed>"; mode 0600 or it is refused.
 std::expected<SecretKeys, ConfigError> load_secret_keys(const std::filesystem::path& file);
 // Creates a new file, which is durable when this returns.
 std::expected<void, ConfigError> write_secret_keys(const std::filesystem::path& file, const SecretKeys& keys);

@@ -52,7 +52,8 @@ ClusterDir open_cluster(const std::filesystem::path& dir, const std::string& id)
   ClusterDir cluster{dir, std::move(*config)};
   if (!id.empty() && cluster.id() != id) {
     throw config_error(
-        fmt::format("{} holds another group now; put the old one back, or start this program again", dir.string()));
+        fmt::format("{} holds another group now, as after a restore; start this program again, or put the old one back",
+                    dir.string()));
   }
   return cluster;
 }
@@ -75,14 +76,8 @@ SecretKeys keys_of_client(const ClusterDir& cluster, const std::string& name) {
   KeyFiles files(cluster.client_dir(name));
   for (const SecretKeys& spare : files.spares()) {
     if (spare.public_keys() != client->second.keys()) continue;
-    // Only the keys that a snapshot names can restore it, so an operator keeps its earlier ones.
-    const bool may_replace = client->second.role != ClientRole::operator_role || files.keep_current_as_former();
-    if (may_replace) std::ignore = files.make_current(spare);  // if that fails, the spare is found again next time
+    std::ignore = files.make_current(spare);  // if that fails, the spare is found again next time
     return spare;
-  }
-  // A restore brings back the keys of its snapshot.
-  if (std::ranges::any_of(cluster.config.chain().reconfigurations(), &Reconfiguration::is_restore)) {
-    if (const std::optional<SecretKeys> found = files.find(client->second.keys())) return *found;
   }
   const auto keys = load_secret_keys(files.where());
   if (!keys) throw key_error(keys.error().message);

@@ -2,38 +2,27 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
 
 #include "sdk/config/cluster_config.hpp"
-#include "sdk/config/file_stamp.hpp"
 #include "store/files/durable_file.hpp"
 
 namespace breakwater {
 
 namespace {
-constexpr std::string_view kSpare = "key.next-", kKept = "key.former-";
+constexpr std::string_view kSpare = "key.next-";
 }  // namespace
-
-KeyFiles::KeyFiles(std::filesystem::path directory)
-    : directory_(std::move(directory)), inode_(stamp_of(directory_).inode) {}
-
-bool KeyFiles::has_moved() const { return inode_ != 0 && stamp_of(directory_).inode != inode_; }
-
-std::unexpected<std::string> KeyFiles::moved() const {
-  return std::unexpected(fmt::format(
-      "{} was moved or replaced while this process ran; move it back, or restart the process", directory_.string()));
-}
 
 std::optional<SecretKeys> KeyFiles::current() const {
   const auto keys = load_secret_keys(directory_ / "key");
-  return keys && !has_moved() ? std::optional(*keys) : std::nullopt;
+  return keys ? std::optional(*keys) : std::nullopt;
 }
 
 std::vector<SecretKeys> KeyFiles::spares() const {
-  if (has_moved()) return {};
   std::set<std::filesystem::path> files;
   std::error_code none;
   for (const auto& entry : std::filesystem::directory_iterator(directory_, none)) {
@@ -55,26 +44,17 @@ std::filesystem::path KeyFiles::file_of_spare(const SecretKeys& keys) const {
   return directory_ / (std::string(kSpare) + to_hex(keys.public_keys().key.view().first(8)));
 }
 
-std::filesystem::path KeyFiles::file_of_former(const PublicKeys& keys) const {
-  return directory_ / (std::string(kKept) + to_hex(keys.key.view().first(8)));
-}
-
-KeyRing::Changed KeyFiles::keep_current_as_former() {
-  const std::optional<SecretKeys> keys = current();
-  return keys ? write(file_of_former(keys->public_keys()), *keys) : Changed();
-}
-
-std::optional<SecretKeys> KeyFiles::find(const PublicKeys& keys) const {
-  std::vector<SecretKeys> all = spares();
-  for (const std::filesystem::path& file : {directory_ / "key", file_of_former(keys)}) {
-    if (const auto loaded = load_secret_keys(file)) all.push_back(*loaded);
-  }
-  const auto found = std::ranges::find(all, keys, &SecretKeys::public_keys);
-  return found == all.end() ? std::nullopt : std::optional(*found);
+KeyRing::Changed KeyFiles::can_change() const {
+  struct statx key{};
+  if (::statx(AT_FDCWD, where().c_str(), AT_SYMLINK_NOFOLLOW, 0, &key) != 0 ||
+      (key.stx_attributes & STATX_ATTR_MOUNT_ROOT) == 0)
+    return {};
+  return std::unexpected(
+      where() + " is a mount point, so new keys cannot take its place; mount it elsewhere, and link to it from here");
 }
 
 std::expected<SecretKeys, std::string> KeyFiles::make_spare() {
-  if (has_moved()) return moved();
+  if (const Changed changeable = can_change(); !changeable) return std::unexpected(changeable.error());
   const SecretKeys keys = SecretKeys::random();
   std::error_code reported_below;
   std::filesystem::create_directories(directory_, reported_below);
@@ -96,7 +76,6 @@ KeyRing::Changed KeyFiles::erase_current() { return destroy(directory_ / "key");
 
 // The file appears whole or not at all.
 KeyRing::Changed KeyFiles::write(const std::filesystem::path& file, const SecretKeys& keys) const {
-  if (has_moved()) return moved();
   const std::filesystem::path fresh = directory_ / ("new-key-" + std::to_string(::getpid()));
   ::unlink(fresh.c_str());
   if (const auto written = write_secret_keys(fresh, keys); !written) return std::unexpected(written.error().message);
@@ -104,7 +83,6 @@ KeyRing::Changed KeyFiles::write(const std::filesystem::path& file, const Secret
 }
 
 KeyRing::Changed KeyFiles::destroy(const std::filesystem::path& old, const std::filesystem::path& successor) const {
-  if (has_moved()) return moved();
   const int fd = ::open(old.c_str(), O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
   const bool is_durable = successor.empty()
                               ? (::unlink(old.c_str()) == 0 || errno == ENOENT) && sync_directory(directory_)

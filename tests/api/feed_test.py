@@ -3,7 +3,6 @@ import contextlib
 import http.client
 import json
 import shutil
-import signal
 import sqlite3
 
 from api_rig import Books, ApiTest, wait_until
@@ -148,54 +147,6 @@ class Feed(ApiTest):
         self.read(200, "/v1/voyages")
         self.assertEqual([event["booking"] for event in self.events() if event["type"] == "reserved"], ["1", "2", "3"])
 
-    def test_a_restore_reaches_a_paused_gateway_and_a_slow_reader(self):
-        self.start()
-        self.start_gateway()
-        self.open("W", "C", 4800)
-        for first in range(1000, 5800, 16):  # more than a pipe and a page hold
-            self.call(201, "POST", "/v1/parties", {"voyage": "W", "class": "C", "bookings": list(map(str, range(first, first + 16)))})
-        self.change("--rotate", 1)
-        self.wait_for_votes(0)
-        self.run_words("store", "export", "--replica", 0, self.tmp / "snapshot")
-        for number in range(1, 6):
-            self.put(201, number)
-        self.read(200, "/v1/voyages")
-        slow = self.begin("changes", "--json")
-        slow.stdout.readline()
-        self.gateway.send_signal(signal.SIGSTOP)
-        self.addCleanup(self.gateway.send_signal, signal.SIGCONT)
-        self.run_words("stop")
-        self.ask("group", "restore", self.tmp / "snapshot")
-        self.run_words("start", "--detach")
-        with contextlib.closing(self.connection()) as caller:
-            caller.request("GET", f"/v1/bookings/1?after={self.reserve(9)['sequence']}")
-            self.gateway.send_signal(signal.SIGCONT)
-            self.assertIn(caller.getresponse().status, (404, 503))
-        slow.communicate(timeout=120)
-        self.assertNotEqual(slow.returncode, 0)
-
-    def test_a_feed_reader_of_a_restored_group_outlives_a_missing_cluster_file(self):
-        self.start()
-        self.change("--rotate", 1)
-        self.wait_for_votes(0)
-        self.run_words("store", "export", "--replica", 0, self.tmp / "snapshot")
-        self.run_words("stop")
-        self.ask("group", "restore", self.tmp / "snapshot")
-        self.run_words("start", "--detach")
-        self.changes("--checkpoint")
-        file = self.dir / "followers/changes-1/events.sqlite"
-        (file.parent / "lock").unlink()
-        with contextlib.closing(sqlite3.connect(file, isolation_level=None)) as journal:
-            journal.executescript("PRAGMA locking_mode = EXCLUSIVE; BEGIN EXCLUSIVE")  # holds it before its first try
-            reader = self.begin("changes", "--checkpoint")
-            wait_until((file.parent / "lock").exists, "it has read cluster.toml")
-            (self.dir / "cluster.toml").rename(self.tmp / "away")
-        complaint = reader.stderr.readline()
-        (self.tmp / "away").rename(self.dir / "cluster.toml")
-        self.assertIn("cluster.toml is missing", complaint)
-        self.assertIn("opened", reader.communicate(timeout=120)[0])
-        self.assertEqual(reader.returncode, 0)
-
     def test_python_ends_at_the_present_although_it_goes_on_writing(self):
         self.start()
         self.start_gateway()
@@ -205,7 +156,7 @@ class Feed(ApiTest):
             site.reserve(number, "V", suite_class="C")
         self.assertEqual(number, 3)
 
-    def test_after_a_restore_history_is_gone_and_a_checkpoint_takes_its_place(self):
+    def test_after_a_restore_no_reader_goes_on_from_the_abandoned_history(self):
         self.start()
         self.start_gateway()
         self.put(201, 1)
@@ -213,29 +164,28 @@ class Feed(ApiTest):
         self.wait_for_votes(0)
         self.run_words("store", "export", "--replica", 0, self.tmp / "snapshot")
         self.put(201, 2)
-        site = self.site()
-        for _ in range(20):  # more slots than the restored group will have
-            site.confirm(2)
-        self.assertEqual(self.call(503, "GET", "/v1/changes?after=1/399999999"), "behind")
-        idle = self.begin("changes", "--json", "--follow", "--after", self.changes()[-1]["slot"])
-        self.assertTrue(json.loads(idle.stdout.readline())["connected"])
-        for number in (3, 4):  # the same backup twice
+        first_slot, old = self.slot, None
+        for number in (3, 4):  # the same snapshot twice
             self.read(200, "/v1/voyages/V")
             model = ("changes", "--to", f"sqlite:{self.tmp}/{number}")
             self.run_words(*model, "--checkpoint")
-            self.events("/v1/checkpoint")
             void = json.loads(self.exchange("GET", f"/v1/changes?follow=false&after={self.slot}")[1].splitlines()[-1])["after"]
-            self.run_words("stop")
-            self.ask("group", "restore", self.tmp / "snapshot")
-            self.assertIn("was restored", self.run_words("changes", "--json", "--follow", "--after", void, expect=1)[1])
+            reader = self.begin("changes", "--json", "--follow", "--after", void)
+            reader.stdout.readline()
+            self.gateway.kill()
+            self.gateway.wait()
+            aside = self.restore(self.tmp / "snapshot", old=old)
+            old = old or aside
+            self.assertIn("before a restore", self.run_words("changes", "--follow", "--after", void, expect=1)[1])
+            self.assertIn("before a restore", self.run_words(*model, expect=2)[1])
+            shutil.copytree(aside / "followers", self.dir / "followers", dirs_exist_ok=True)  # as if only cluster.toml were new
             self.run_words("start", "--detach")
-            self.slot = self.reserve(number)["sequence"]
-            self.read(200, f"/v1/bookings/{number}")  # at once, and not from the void history, which has that slot too
+            self.start_gateway()
+            self.put(201, number)
             self.assertEqual(self.read(200, "/v1/voyages/V")["suites"][1]["booking"], str(number))
-            self.assertEqual(self.call(410, "GET", "/v1/changes?after=0"), "history_gone")
+            self.assertEqual(self.call(410, "GET", f"/v1/changes?after={first_slot}"), "history_gone")
             self.assertEqual(self.call(410, "GET", f"/v1/changes?after={void}"), "restored")
             self.assertEqual(Books(self.events("/v1/checkpoint")).suites, {("V", "C-1"): "1", ("V", "C-2"): str(number)})
-            self.assertIn("was restored", self.run_words(*model, expect=1)[1])
-        self.assertIsNone(site.booking(2))
-        self.assertIn("was restored", idle.communicate(timeout=120)[1])
-        self.assertIn("history is gone", self.run_words("changes", "--to", f"sqlite:{self.tmp}/new", expect=1)[1])
+            self.assertIn("holds another group now", reader.communicate(timeout=120)[1])
+            self.assertEqual(reader.returncode, 2)
+        self.assertIn("history is gone", self.run_words("changes", "--after", first_slot, expect=1)[1])

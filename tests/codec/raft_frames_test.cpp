@@ -30,7 +30,8 @@ const T& sample(std::string_view name) {
 bool same(const Entry& a, const Entry& b) { return raft::encode_entry(a) == raft::encode_entry(b); }
 
 bool same_content(const raft::RequestVote& a, const raft::RequestVote& b) {
-  return a.pre_vote == b.pre_vote && a.last_index == b.last_index && a.last_term == b.last_term;
+  return a.pre_vote == b.pre_vote && a.is_transfer == b.is_transfer && a.last_index == b.last_index &&
+         a.last_term == b.last_term;
 }
 bool same_content(const raft::RequestVoteResult& a, const raft::RequestVoteResult& b) {
   return a.pre_vote == b.pre_vote && a.granted == b.granted && a.clock == b.clock;
@@ -53,9 +54,7 @@ bool same_content(const raft::InstallSnapshotResult& a, const raft::InstallSnaps
 bool same_content(const raft::CommittedSlot& a, const raft::CommittedSlot& b) {
   return a.archived.sequence == b.archived.sequence && same(a.archived.entry, b.archived.entry);
 }
-bool same_content(const raft::Status& a, const raft::Status& b) {
-  return a.last_index == b.last_index && a.committed == b.committed && a.asks == b.asks && a.has_begun == b.has_begun;
-}
+bool same_content(const raft::TimeoutNow&, const raft::TimeoutNow&) { return true; }
 
 template <class... Kinds>
 bool same_of(const raft::RaftMessage& a, const raft::RaftMessage& b) {
@@ -67,7 +66,7 @@ bool same_of(const raft::RaftMessage& a, const raft::RaftMessage& b) {
 bool same(const raft::RaftMessage& a, const raft::RaftMessage& b) {
   return a.kind() == b.kind() && a.sender() == b.sender() && a.term == b.term &&
          same_of<raft::RequestVote, raft::RequestVoteResult, raft::AppendEntries, raft::AppendEntriesResult,
-                 raft::InstallSnapshot, raft::InstallSnapshotResult, raft::CommittedSlot, raft::Status>(a, b);
+                 raft::InstallSnapshot, raft::InstallSnapshotResult, raft::CommittedSlot, raft::TimeoutNow>(a, b);
 }
 
 Bytes raft_frame(flatbuffers::FlatBufferBuilder& builder, wire::raft::Message kind, flatbuffers::Offset<void> message,
@@ -76,9 +75,9 @@ Bytes raft_frame(flatbuffers::FlatBufferBuilder& builder, wire::raft::Message ki
   return wire::take_frame(builder);
 }
 
-Bytes status_frame(std::uint16_t protocol, wire::raft::Message kind) {
+Bytes small_frame(std::uint16_t protocol, wire::raft::Message kind) {
   flatbuffers::FlatBufferBuilder builder;
-  return raft_frame(builder, kind, wire::raft::CreateStatus(builder, 1, 2, 3, 4, true).Union(), protocol);
+  return raft_frame(builder, kind, wire::raft::CreateInstallSnapshotResult(builder, 1, 2, 3).Union(), protocol);
 }
 
 // An entry that says it is `bytes` long.
@@ -100,7 +99,7 @@ BOOST_AUTO_TEST_SUITE(raft_frames)
 BOOST_AUTO_TEST_CASE(there_is_a_sample_of_every_kind) {
   std::set<raft::MessageKind> kinds;
   for (const auto& item : raft_samples()) kinds.insert(item.message->kind());
-  BOOST_TEST(kinds.size() == static_cast<std::size_t>(raft::MessageKind::status));
+  BOOST_TEST(kinds.size() == static_cast<std::size_t>(MessageKind::state_request) - pbft::kMessageKinds - 1);
 }
 
 BOOST_AUTO_TEST_CASE(messages_round_trip) {
@@ -171,16 +170,16 @@ BOOST_AUTO_TEST_CASE(random_bytes_are_refused) {
 
 BOOST_AUTO_TEST_CASE(another_protocol_or_message_is_unexpected) {
   using Kind = wire::raft::Message;
-  BOOST_TEST(outcome(status_frame(wire::kProtocol, Kind::Status)) == "decoded");
-  BOOST_TEST(outcome(status_frame(wire::kProtocol - 1, Kind::Status)) == "unexpected_message");
-  BOOST_TEST(outcome(status_frame(wire::kProtocol, static_cast<Kind>(77))) == "unexpected_message");
-  BOOST_TEST(outcome(status_frame(wire::kProtocol, Kind::NONE)) == "unexpected_message");
+  BOOST_TEST(outcome(small_frame(wire::kProtocol, Kind::InstallSnapshotResult)) == "decoded");
+  BOOST_TEST(outcome(small_frame(wire::kProtocol - 1, Kind::InstallSnapshotResult)) == "unexpected_message");
+  BOOST_TEST(outcome(small_frame(wire::kProtocol, static_cast<Kind>(77))) == "unexpected_message");
+  BOOST_TEST(outcome(small_frame(wire::kProtocol, Kind::NONE)) == "unexpected_message");
 }
 
 BOOST_AUTO_TEST_CASE(frames_of_the_other_schemas_are_refused) {
-  const Bytes status = encode_frame(sample<raft::Status>("raft_status"));
-  BOOST_TEST(!decode_pbft_frame(status).has_value());
-  BOOST_TEST(!decode_client_frame(status).has_value());
+  const Bytes frame = encode_frame(sample<raft::InstallSnapshotResult>("raft_install_snapshot_result"));
+  BOOST_TEST(!decode_pbft_frame(frame).has_value());
+  BOOST_TEST(!decode_client_frame(frame).has_value());
   BOOST_TEST(outcome(encode_frame(*samples::replica_samples()[0].message)) == "malformed");
   BOOST_TEST(outcome(encode_frame(samples::signed_reply())) == "malformed");
   BOOST_TEST(outcome(Bytes(wire::kMaxReplicaFrameBytes + 1)) == "oversized");

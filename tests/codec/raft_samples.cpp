@@ -30,7 +30,8 @@ const std::vector<RaftSample>& raft_samples() {
       {"raft_pre_vote",
        std::make_shared<RequestVote>(ReplicaId(2), ViewNumber(6), true, SequenceNumber(130), ViewNumber(5))},
       {"raft_request_vote",
-       std::make_shared<RequestVote>(ReplicaId(2), ViewNumber(6), false, SequenceNumber(130), ViewNumber(5))},
+       std::make_shared<RequestVote>(ReplicaId(2), ViewNumber(6), false, SequenceNumber(130), ViewNumber(5), true)},
+      {"raft_timeout_now", std::make_shared<raft::TimeoutNow>(ReplicaId(1), ViewNumber(5))},
       {"raft_request_vote_result", std::make_shared<RequestVoteResult>(ReplicaId(0), ViewNumber(6), false, true,
                                                                        AgreedTime(1'700'000'000'000'002))},
       {"raft_append_entries", append({entry(4, 41), {ViewNumber(5), nullptr}, entry(5, 42)})},
@@ -47,8 +48,6 @@ const std::vector<RaftSample>& raft_samples() {
        std::make_shared<CommittedSlot>(ReplicaId(1), ArchivedEntry{SequenceNumber(129), entry(5, 41)})},
       {"raft_committed_null",
        std::make_shared<CommittedSlot>(ReplicaId(1), ArchivedEntry{SequenceNumber(1), {ViewNumber(1), nullptr}})},
-      {"raft_status",
-       std::make_shared<raft::Status>(ReplicaId(0), ViewNumber(5), SequenceNumber(131), SequenceNumber(127), true)},
   };
   return kSamples;
 }

@@ -125,29 +125,6 @@ BOOST_AUTO_TEST_CASE(the_rules_in_a_liars_store_are_neither_advice_nor_lines_of_
   BOOST_TEST(even.out.contains("?  accused: replica 2?[2J"), even);
 }
 
-BOOST_AUTO_TEST_CASE(a_store_that_a_restore_gave_up_is_known_by_its_chain) {
-  const ClusterRig rig({"--engine", "raft"});
-  const std::string file = rig.scratch_path("snapshot").string();
-  const auto work = [&](int seed) {
-    expect_all_answered(rig.run({"replay", rig.trace(seed, 10).string(), "--desks", "2", "--json"}), 10);
-    expect_agreement(rig);
-  };
-  rig.start();
-  rig.ask({"group", "change", "--rotate", "0"});
-  rig.ask({"store", "export", "--replica", "0", file});
-  work(16);
-  rig.stop();
-  fs::copy(rig.replica_dir(2) / "store", rig.scratch_path("retired"));
-  rig.ask({"group", "restore", file});
-  rig.start();
-  work(17);
-  rig.stop();
-  fs::rename(rig.scratch_path("retired"), rig.replica_dir(2) / "store.former");
-  const Json report = rig.ask({"audit"});
-  BOOST_TEST((report["verdict"] == "safe" && report["former_damage"].empty()), report.dump());
-  BOOST_TEST(report["given_up_stores"] == rig.replicas() + 1);
-}
-
 // Only the store of replica 0 knows the reconfiguration, and the audit closes it because the other store names other
 // rules.
 BOOST_AUTO_TEST_CASE(the_audit_ends_if_it_cannot_check_the_store_that_knows_a_reconfiguration) {

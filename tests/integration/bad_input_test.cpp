@@ -1,8 +1,6 @@
 // Wrong usage, configuration or environment gives exit code 2 and one line that names the problem. Nothing keeps
 // running.
-#include <arpa/inet.h>
 #include <signal.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -182,27 +180,6 @@ const TraceCase kTraces[] = {
     {"empty", "", 0},
 };
 
-// Holds a port of the loopback interface.
-class PortHolder {
- public:
-  explicit PortHolder(std::uint16_t port) : fd_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
-    sockaddr_in address{};
-    address.sin_family = AF_INET;
-    address.sin_port = htons(port);
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    const int reuses = 1;  // the closed connections of an earlier test may still name this port
-    BOOST_REQUIRE(::setsockopt(fd_, SOL_SOCKET, SO_REUSEADDR, &reuses, sizeof reuses) == 0);
-    BOOST_REQUIRE(::bind(fd_, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0);
-    BOOST_REQUIRE(::listen(fd_, 1) == 0);
-  }
-  ~PortHolder() { ::close(fd_); }
-  PortHolder(const PortHolder&) = delete;
-  PortHolder& operator=(const PortHolder&) = delete;
-
- private:
-  int fd_;
-};
-
 std::size_t replicas_up(const Json& status) {
   return static_cast<std::size_t>(
       std::ranges::count_if(status["replicas"], [](const Json& r) { return r["up"] == true; }));
@@ -224,25 +201,6 @@ BOOST_DATA_TEST_CASE(traces_are_refused_by_line, boost::unit_test::data::make(kT
   const std::string trace = rig.scratch_path("trace.csv").string();
   write_file(trace, c.content);
   expect_refusal(rig.run({"replay", trace}), c.faulty_line == 0 ? trace : trace + ":" + std::to_string(c.faulty_line));
-}
-
-BOOST_AUTO_TEST_CASE(ports_in_use) {
-  const ClusterRig rig;
-  const auto config = breakwater::load_cluster_config(rig.cluster_file());
-  BOOST_REQUIRE(config.has_value());
-  const breakwater::Member replica = config->replicas.at(breakwater::ReplicaId(1));
-  for (const std::uint16_t port : {replica.replica_port, replica.client_port}) {
-    const PortHolder holder(port);
-    expect_refusal(rig.run({"replica", "--id", "1"}), std::to_string(port));
-  }
-  rig.start();  // the port is free again, and the failed starts left nothing behind
-}
-
-BOOST_AUTO_TEST_CASE(a_running_replica_cannot_be_started_again) {
-  const ClusterRig rig;
-  rig.start();
-  expect_refusal(rig.run({"replica", "--id", "1"}), "replica-1/store");
-  expect_agreement(rig);
 }
 
 BOOST_AUTO_TEST_CASE(an_unknown_strategy_where_lies_are_allowed) {

@@ -143,8 +143,7 @@ BOOST_AUTO_TEST_CASE(a_running_group) {
   BOOST_TEST(wait_until([&] { return rig.run({"book", "show", "--booking", "2"}).exit_code == 0; }));
 }
 
-// Both attack tests check only effects that are certain. A window lasts a tenth of the time after which a silent
-// primary is replaced.
+// The attack tests check only effects that are certain. With such short windows, a term lasts half a second.
 Json attacked_by(const char* name, const TemporaryDirectory& place) {
   const fs::path page = place.path() / "report.html";
   const ProcessResult finished = run_process(
@@ -164,9 +163,8 @@ Json attacked_by(const char* name, const TemporaryDirectory& place) {
   }
   BOOST_TEST(attack["holds"] == attack["broken_promises"].empty(), attack.dump());
   BOOST_TEST(finished.exit_code == (attack["holds"] == true ? 0 : 1), finished);
-  BOOST_TEST(attack["recovered"] == attack["recovery_ms"].is_number(), attack.dump());
-  BOOST_TEST(attack["ratio_to_fault_free"].is_null() == attack["recovered_throughput_per_s"].is_null());
-  BOOST_TEST(attack["timeline"]["commands"].size() > attack["timeline"]["attack_at"].get<std::size_t>());
+  BOOST_TEST((is_positive(attack["required_share"]) && is_positive(attack["bound_us"])), attack.dump());
+  BOOST_TEST(!attack["timeline"]["commands"].empty());
   return attack;
 }
 
@@ -174,8 +172,8 @@ BOOST_AUTO_TEST_CASE(an_attack_by_the_primary) {
   const TemporaryDirectory place;
   const Json attack = attacked_by("silent", place);
   BOOST_TEST(attack["attacker"] == "primary");
-  BOOST_TEST(attack["strategy"].get<std::string>().starts_with("silent:from="));
-  BOOST_TEST((attack["fell_below_half"] == true && attack["flood"].is_null()), attack.dump());
+  BOOST_TEST((attack["strategy"] == "silent" && attack["flood"].is_null()), attack.dump());
+  BOOST_TEST((attack["primary_term_ms"] == 500 && attack["views"] >= 4), attack.dump());
   BOOST_TEST(attack["attacker_accused"] == false, "silence is not evidence");
 }
 
@@ -185,7 +183,7 @@ BOOST_AUTO_TEST_CASE(an_attack_by_a_client) {
   BOOST_TEST(attack["attacker"] == "client");
   BOOST_TEST((attack["strategy"].is_null() && attack["attacker_accused"].is_null()), attack.dump());
   BOOST_TEST(is_positive(attack["flood"]["requests_per_s"]), attack.dump());
-  BOOST_TEST(is_positive(attack["flood"]["attacker_cpus"]), attack.dump());
+  BOOST_TEST(is_positive(attack["attacker_cpus"]), attack.dump());
 }
 
 BOOST_AUTO_TEST_CASE(an_attack_by_an_impersonated_backup) {
@@ -295,11 +293,11 @@ BOOST_AUTO_TEST_CASE(in_memory_leaves_no_store) {
   write_file(rig.cluster_file(), text + "\n[bench]\nin_memory = true\n");
   rig.start();
   rig.ask({"book", "--as", "operator", "open", "--voyage", "V", "--class", "S", "--suites", "3"});
-  BOOST_TEST(!fs::exists(rig.replica_dir(0) / "store"));
+  BOOST_TEST(rig.run({"log", "--replica", "0"}).exit_code == 2);
   BOOST_TEST(rig.status()["insecure"].get<std::string>().contains("stores end with their processes"));
   rig.kill_replica(2);
   const ProcessResult again = rig.run({"replica", "--id", "2"});
-  BOOST_TEST((again.exit_code == 2 && again.err.contains("is empty but the group has history")), again);
+  BOOST_TEST((again.exit_code == 2 && again.err.contains("must not vote again")), again);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

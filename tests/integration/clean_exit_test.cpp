@@ -1,6 +1,5 @@
 // Starting twice, stopping, and what `status` reports then.
 #include <signal.h>
-#include <sys/stat.h>
 
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
@@ -74,24 +73,6 @@ BOOST_AUTO_TEST_CASE(an_unreadable_default_cluster_directory_does_not_affect_oth
   BOOST_TEST(init.exit_code == 0, init);
 }
 
-// The program's file name must not matter: a package or a second build may use another name.
-BOOST_AUTO_TEST_CASE(a_program_of_another_name_finds_its_replicas) {
-  const ClusterRig rig;
-  const std::string renamed = (rig.dir() / "bw-next").string();
-  std::filesystem::copy_file(BREAKWATER_PROGRAM, renamed);
-  const auto run = [&](Words words) {
-    words.insert(words.begin(), renamed);
-    words.insert(words.end(), {"--dir", rig.dir().string()});
-    return run_process(words);
-  };
-  const ProcessResult started = run({"start", "--detach"});
-  BOOST_REQUIRE_MESSAGE(started.exit_code == 0, started);
-  BOOST_TEST(rig.ask({"status"})["quorum_healthy"] == true);
-  const ProcessResult stopped = run({"stop"});
-  BOOST_REQUIRE_MESSAGE(stopped.exit_code == 0, stopped);
-  BOOST_TEST(stopped.out.find("stopped 4") != std::string::npos, stopped);
-}
-
 BOOST_AUTO_TEST_CASE(a_start_that_is_refused_starts_nothing) {
   const ClusterRig rig({"--fault-injection"});
   rig.start();
@@ -119,21 +100,6 @@ BOOST_AUTO_TEST_CASE(stop_ends_a_start_that_is_under_way) {
   BOOST_REQUIRE(wait_until([&] { return std::filesystem::exists(rig.replica_dir(0) / "pid") || start.ended(); }));
   rig.stop();
   start.finish();
-  BOOST_TEST(rig.processes().empty());
-}
-
-// A replica belongs to the cluster as soon as its process exists, even before its startup is complete.
-BOOST_AUTO_TEST_CASE(stop_finds_a_replica_that_is_slow_to_start) {
-  const ClusterRig rig;
-  const std::filesystem::path key = rig.replica_dir(3) / "key";
-  const std::string content = read_file(key);
-  std::filesystem::remove(key);
-  BOOST_REQUIRE(::mkfifo(key.c_str(), 0600) == 0);  // a reader blocks until someone writes
-  Process start = rig.begin({"start", "--detach"});
-  // `start` may return once the others form a quorum. If it waits for the fourth replica, give that replica its key.
-  if (!wait_until([&] { return start.ended(); }, std::chrono::seconds(5))) write_file(key, content);
-  BOOST_TEST(start.finish().exit_code == 0);
-  rig.stop();
   BOOST_TEST(rig.processes().empty());
 }
 

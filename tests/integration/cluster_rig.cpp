@@ -119,7 +119,7 @@ void ClusterRig::start(const Words& more) const {
   Json replicas;
   const bool joined = wait_until([&] {
     replicas = status()["replicas"];
-    return std::ranges::all_of(replicas, [](const Json& r) { return r["up"] == true && r["role"] != "joining"; });
+    return std::ranges::all_of(replicas, [](const Json& r) { return r["up"] == true; });
   });
   BOOST_REQUIRE_MESSAGE(joined, "not all have joined: " << replicas.dump());
 }

@@ -11,6 +11,7 @@
 
 #include "sdk/config/cluster_config.hpp"
 #include "tests/integration/expectations.hpp"
+#include "tests/support/channel_pair.hpp"
 
 namespace garbage_test {
 
@@ -32,8 +33,11 @@ int connect_to(std::uint16_t port) {
   return -1;
 }
 
-// A ZeroMQ greeting. It makes the receiver read on, so that the garbage reaches deeper code.
-const std::string kGreeting = std::string("\xFF\0\0\0\0\0\0\0\x01\x7F\x03\0CURVE", 17) + std::string(47, '\0');
+// A valid ClientHello makes the receiver read on, so that the garbage reaches deeper code.
+const std::string& client_hello() {
+  static const std::string hello(breakwater::as_text(ChannelPair(0).client.take_output()));
+  return hello;
+}
 
 // Writes to one port after another until `done`, by connections of its own.
 class GarbageSender {
@@ -50,7 +54,7 @@ class GarbageSender {
     while (!done_ && bytes_ < kMaxBytes) {
       const int fd = connect_to(ports_[random_() % ports_.size()]);
       if (fd < 0) continue;
-      if (random_() % 2 == 0) say(fd, kGreeting);
+      if (random_() % 2 == 0) say(fd, client_hello());
       for (unsigned i = random_() % 4; i > 0 && !done_; --i) {
         if (!say(fd, garbage_bytes())) break;
       }

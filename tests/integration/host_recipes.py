@@ -353,6 +353,16 @@ def absent_member(site):
     site.change(*request)
 
 
+def put_aside(machine):
+    """Moves the machine's part of the cluster to old/, and returns that place."""
+    (machine.files / "old").mkdir()
+    for path in (machine.files / CLUSTER, *machine.files.glob("clients"), *machine.files.glob("replica-*")):
+        path.rename(machine.files / "old" / path.name)
+    place = Place(machine.program, machine.dir / "old", machine.before)
+    place.name = machine.name
+    return place
+
+
 def restore(site):
     """All but one host lose their disks. Two operators sign. Bookings before the snapshot stay."""
     kept, slot = set(site.desk.booked), max(r["executed"] for r in site.all_vote()["replicas"])
@@ -370,31 +380,32 @@ def restore(site):
     site.audit()
     for number in sorted(site.hosts)[1:]:
         shutil.rmtree(site.hosts[number].files / f"replica-{number}")
-    requests = [word for number, host in site.hosts.items() for word in site.request(host, number, "--lost")]
-    assert "more operators" in site.do(site.operator, "group", "restore", site.operator.dir / "backup.bwc", *requests,
-                                       expect=(1,))
-    second.take(site.operator, "restore.pending", move=True)
-    own_requests = requests
-    requests = [word if word == "--request" else second.take(site.operator, word.name) for word in requests]
-    snapshot = second.take(site.operator, "backup.bwc")
-    assert "operators_needed will be 2" in site.do(second, "group", "restore", snapshot, *requests, "--dry-run")
-    fingerprint = re.search(r"has the fingerprint \w+", site.do(second, "group", "restore", snapshot, *requests))[0]
-    site.operator.take(second, "restore.signed")
-    (site.operator.files / "restore.signed").rename(site.operator.files / "restore.pending")
-    assert fingerprint in site.do(site.operator, "group", "restore", site.operator.dir / "backup.bwc", *own_requests)
+    site.hosts, site.unused_id = dict(enumerate(site.hosts.values())), len(site.hosts)
+    old = {machine: put_aside(machine) for machine in (*site.hosts.values(), site.operator, second)}
+
+    def step(machine, name, *words):
+        return site.do(old[machine], "group", "restore", name, machine.dir / "backup.bwc", machine.dir / "manifest", *words)
+
+    requests = [word for number, host in site.hosts.items()
+                for word in site.request(host, number, "--new", "--host", f"{host.address}:7400")]
+    step(site.operator, "plan", *requests)
+    step(site.operator, "sign")
+    for name in ("backup.bwc", "manifest"):
+        second.take(site.operator, name)
+    assert "signed by operator, bob" in step(second, "sign")
+    for machine in old:
+        for name in ("backup.bwc", "manifest") if machine is not second else ():
+            machine.take(second, name)
+        step(machine, "apply", "--into", machine.dir)
     for number, host in site.hosts.items():
-        host.take(site.operator, CLUSTER)
-        assert fingerprint in site.do(host, "store", "import", "--replica", number, host.take(site.operator, "backup.bwc"))
         host.start(number)
     site.counter.take(site.operator, CLUSTER)
     site.all_vote()
     assert kept <= site.bookings()
     watcher.take(site.operator, CLUSTER)
-    store = watcher.files / f"replica-{LEARNER}" / "store"
-    store.rename(store.with_name(f"store.given-up-at-{checkpoint}"))
-    site.do(watcher, "store", "import", "--replica", LEARNER, watcher.take(site.operator, "backup.bwc"))
+    shutil.rmtree(watcher.files / f"replica-{LEARNER}")
     watcher.start(LEARNER, learn=True)
-    wait_until_learned(watcher, checkpoint + 1)
+    wait_until_learned(watcher, max(r["executed"] for r in site.status()["replicas"]))
     watcher.stop()
     site.desk = Desk(site.counter, site.desk.next)
     site.desk.booked |= kept

@@ -91,7 +91,7 @@ class Group:
     def is_in_sync(self):
         """Returns the reports if all replicas have the same state. Asking again could miss one: packets get lost."""
         replicas = self.status()
-        return (all(r["up"] and r["role"] not in ("joining", "catching-up") for r in replicas)
+        return (all(r["up"] and r["role"] != "catching-up" for r in replicas)
                 and len({(r["executed"], r["state_digest"]) for r in replicas}) == 1 and replicas)
 
     def leader(self):

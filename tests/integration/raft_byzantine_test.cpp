@@ -114,15 +114,6 @@ BOOST_AUTO_TEST_CASE(an_equivocating_leader_splits_the_logs) {
   BOOST_TEST(rig.run({"audit", "--json"}).json()["verdict"] == "indeterminate");
   std::filesystem::rename(rig.dir() / "replica-1" / "store.elsewhere", rig.dir() / "replica-1" / "store.former");
   BOOST_TEST(rig.run({"audit", "--json"}).json()["verdict"] == "violated");
-
-  // Stores from a history that the group gave up are not compared with any other. Two such histories may share a name.
-  const auto give_up = [&](const char* replica, const char* name) {
-    std::filesystem::rename(rig.dir() / replica / name, rig.dir() / replica / "store.given-up-at-128");
-  };
-  give_up("replica-1", "store.former");
-  BOOST_TEST(rig.run({"audit", "--json"}).json()["verdict"] == "indeterminate");
-  std::filesystem::copy(rig.dir() / "replica-2" / "store", rig.dir() / "replica-2" / "store.given-up-at-128");
-  BOOST_TEST(rig.run({"audit", "--json"}).json()["verdict"] == "indeterminate");
 }
 
 BOOST_AUTO_TEST_CASE(one_suite_is_sold_to_two_bookings) {

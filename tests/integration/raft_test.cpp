@@ -46,9 +46,9 @@ void edit_engine(const ClusterRig& rig, const std::string& engine) {
   for (std::size_t at = 0; at < text.size();) {
     const std::size_t end = text.find('\n', at) + 1;
     const std::string line = text.substr(at, end - at);
-    const bool is_special =
-        std::ranges::any_of(Words{"view_change_", "verify_threads", "election_timeout_ms", "heartbeat_ms"},
-                            [&](const std::string& name) { return line.starts_with(name); });
+    const bool is_special = std::ranges::any_of(
+        Words{"view_change_", "primary_term_ms", "verify_threads", "election_timeout_ms", "heartbeat_ms"},
+        [&](const std::string& name) { return line.starts_with(name); });
     if (!is_special) kept += line;
     at = end;
   }
@@ -166,7 +166,7 @@ BOOST_AUTO_TEST_CASE(a_follower_that_was_away_catches_up) {
   expect_equal_logs(rig);
 }
 
-// The replica may have voted in a term that it has forgotten. One peer that remembers is enough to keep it out.
+// The replica may have voted in a term that it has forgotten.
 BOOST_AUTO_TEST_CASE(a_replica_that_lost_its_store_stays_out) {
   const ClusterRig rig(kRaft);
   rig.start();
@@ -175,8 +175,8 @@ BOOST_AUTO_TEST_CASE(a_replica_that_lost_its_store_stays_out) {
   rig.kill_replica(follower);
   fs::remove_all(rig.replica_dir(follower) / "store");
   const std::string why = refusal(rig, follower);
-  BOOST_TEST(why.contains("replica-" + std::to_string(follower) + "/store is empty"), why);
-  BOOST_TEST(why.contains("group has history"), why);
+  BOOST_TEST(why.contains("replica-" + std::to_string(follower) + "/store is missing or empty"), why);
+  BOOST_TEST(why.contains("group change --replace"), why);
   expect_all_answered(rig.run({"replay", rig.trace(5, 100).string(), "--json"}), 100);
 }
 

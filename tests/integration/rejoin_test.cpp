@@ -36,7 +36,7 @@ BOOST_AUTO_TEST_CASE(a_lost_disk) {
   // The replica refuses to start, and names the fix.
   const ProcessResult refused = rig.run({"replica", "--id", "2"});
   BOOST_TEST(refused.exit_code == 2);
-  BOOST_TEST(refused.err.find("is empty but the group has history") != std::string::npos, refused);
+  BOOST_TEST(refused.err.find("is missing or empty") != std::string::npos, refused);
   BOOST_TEST(refused.err.find("breakwater rejoin --id 2") != std::string::npos, refused);
   const ProcessResult started = rig.run({"start", "--detach"});  // a quorum answers, but one replica fails
   BOOST_TEST(started.exit_code == 2, started);

@@ -34,11 +34,6 @@ void work_and_stop(const ClusterRig& rig, int seed, int commands = 300) {
   rig.stop();
 }
 
-// Every replica starts again from the checkpoint, as docs/operations.md describes.
-void restore(const ClusterRig& rig, const std::string& file) {
-  BOOST_TEST(rig.ask({"group", "restore", file})["outcome"] == "restored");
-}
-
 ProcessResult check(const ClusterRig& rig, int id) {
   return rig.run({"store", "check", "--replica", std::to_string(id), "--json"});
 }
@@ -269,7 +264,7 @@ BOOST_AUTO_TEST_CASE(old_archived_slots_are_given_up_and_the_replica_goes_on) {
   BOOST_TEST(json["contents"]["first_slot"] == 4);
 }
 
-BOOST_AUTO_TEST_CASE(a_group_comes_back_from_one_exported_checkpoint) {
+BOOST_AUTO_TEST_CASE(a_snapshot_is_private_and_belongs_to_its_group) {
   const ClusterRig rig;
   work_and_stop(rig, 66);
   const std::string file = rig.scratch_path("checkpoint.bwc").string();
@@ -278,7 +273,6 @@ BOOST_AUTO_TEST_CASE(a_group_comes_back_from_one_exported_checkpoint) {
   BOOST_TEST(exported["certified"] == true);
   BOOST_TEST(owner_of(file) == owner);
   BOOST_TEST((fs::status(file).permissions() == (fs::perms::owner_read | fs::perms::owner_write)));
-  const std::uint64_t sequence = exported["sequence"];
   BOOST_TEST(rig.run({"store", "export", file, "--replica", "2"}).exit_code == 2);  // never overwritten
   BOOST_TEST(rig.ask({"store", "verify", file})["root"] == exported["root"]);
   BOOST_TEST(rig.run({"store", "import", file, "--replica", "0"}).exit_code == 2);  // it is a member
@@ -288,90 +282,10 @@ BOOST_AUTO_TEST_CASE(a_group_comes_back_from_one_exported_checkpoint) {
   const ProcessResult foreign = other_cluster.run({"store", "import", file, "--replica", "0"});
   BOOST_TEST(foreign.exit_code == 2);
   BOOST_TEST(mentions(foreign.err, "it belongs to cluster"), foreign.err);
-  BOOST_TEST(!fs::exists(data_file(other_cluster, 0)));
-  BOOST_TEST(mentions(other_cluster.run({"group", "restore", file}).err, "it belongs to cluster"));
   const std::string damaged = rig.scratch_path("damaged.bwc").string();
   fs::copy_file(file, damaged);
   flip(damaged, 200);
   BOOST_TEST(mentions(rig.run({"store", "verify", damaged}).err, "its checksum does not hold"));
-
-  write_file(rig.replica_dir(3) / "store" / "refused", "");  // the old one was an old copy, as the others found out
-  for (int id = 0; id < ClusterRig::kReplicas; ++id) {
-    if (id == 3) fs::remove(data_file(rig, id));
-    else fs::remove_all(rig.replica_dir(id) / "store");
-  }
-  restore(rig, file);
-  for (int id = 0; id < ClusterRig::kReplicas; ++id) {
-    for (const char* name : {"", "data.mdb", "lock.mdb"}) {
-      BOOST_TEST(owner_of(rig.replica_dir(id) / "store" / name) == owner);
-    }
-    BOOST_TEST(check(rig, id).exit_code == 0);
-  }
-  rig.start();
-  BOOST_TEST(highest_executed(rig.status()) >= sequence);
-  BOOST_TEST(
-      rig.run({"book", "--as", "operator", "open", "--voyage", "AFTER", "--class", "C", "--suites", "2"}).exit_code ==
-      0);
-  BOOST_TEST(rig.run({"book", "reserve", "--voyage", "AFTER", "--class", "C", "--booking", "77001"}).exit_code == 0);
-  expect_agreement(rig);
-  rig.stop();
-  // Once it has joined, the store remembers like any other.
-  rig.start();
-  BOOST_TEST(rig.run({"book", "reserve", "--voyage", "AFTER", "--class", "C", "--booking", "77002"}).exit_code == 0);
-}
-
-// Two of four replicas collude, and the other two do not hear each other.
-BOOST_AUTO_TEST_CASE(what_was_sold_twice_before_a_restore_is_seen_after_it) {
-  const ClusterRig rig({"--fault-injection"});
-  work_and_stop(rig, 73);
-  const std::string file = rig.scratch_path("checkpoint.bwc").string();
-  BOOST_TEST(rig.run({"store", "export", file, "--replica", "2"}).exit_code == 0);
-  rig.start({"--byzantine", "0=collude:with=1", "--byzantine", "1=collude:with=0"});
-  const auto open = rig.run({"book", "--as", "operator", "open", "--voyage", "TWICE", "--class", "C", "--suites", "9"});
-  BOOST_TEST(open.exit_code == 0, open);
-  using breakwater::ReplicaId;
-  BOOST_REQUIRE(!breakwater::crypto_init());
-  const breakwater::ClusterDir cluster = breakwater::open_cluster(rig.dir().string());
-  BOOST_REQUIRE(breakwater::set_links(cluster, {ReplicaId(2)}, {ReplicaId(3)}, breakwater::kCut, kTimeout).empty());
-  bool is_violated = false;
-  for (int suite = 1; suite <= 9 && !is_violated; ++suite) {
-    std::vector<Process> desks;
-    for (const std::string desk : {"1", "2"}) {
-      desks.push_back(rig.begin({"book", "--as", "desk-" + desk, "reserve", "--voyage", "TWICE", "--suite",
-                                 "C-" + std::to_string(suite), "--booking", desk + "990" + std::to_string(suite)}));
-    }
-    for (Process& desk : desks) static_cast<void>(desk.finish());
-    is_violated = rig.run({"audit"}).exit_code == 1;
-  }
-  BOOST_REQUIRE(is_violated);
-  rig.stop();
-  restore(rig, file);
-  rig.start();
-  const ProcessResult audit = rig.run({"audit", "--json"});
-  BOOST_TEST(audit.exit_code == 1, audit);
-  // The restore has ended the configuration in which the two lied.
-  const Json liars = {{{"replica", 0}, {"configuration", 1}}, {{"replica", 1}, {"configuration", 1}}};
-  BOOST_TEST((audit.json()["accused"].empty() && audit.json()["accused_under_replaced_keys"] == liars), audit);
-  rig.stop();
-
-  // Restore again from the same checkpoint. Now two histories were given up, and they do not contradict each other.
-  restore(rig, file);
-  rig.start();
-  BOOST_TEST(rig.run({"audit", "--json"}).json()["accused_under_replaced_keys"] == liars);
-}
-
-BOOST_AUTO_TEST_CASE(a_raft_group_comes_back_from_one_exported_checkpoint) {
-  const ClusterRig rig({"--engine", "raft"});
-  work_and_stop(rig, 70);
-  const std::string file = rig.scratch_path("checkpoint.bwc").string();
-  BOOST_TEST(rig.run({"store", "export", file, "--replica", "0"}).exit_code == 0);
-  for (const int id : {2, 0, 1}) fs::remove_all(rig.replica_dir(id) / "store");
-  restore(rig, file);
-  rig.start();
-  BOOST_TEST(rig.status()["voting"] == 3);
-  BOOST_TEST(
-      rig.run({"book", "--as", "operator", "open", "--voyage", "AFTER", "--class", "C", "--suites", "2"}).exit_code ==
-      0);
 }
 
 BOOST_AUTO_TEST_CASE(a_replica_that_lost_its_store_cannot_return_by_an_import) {

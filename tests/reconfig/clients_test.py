@@ -74,6 +74,20 @@ class Clients(ClusterTest):
         self.assertEqual([(member["what"], member["fingerprint"]) for member in self.proposal()["change"]["members"]],
                          [("stays", None), ("stays", None), ("is replaced", asked)])
 
+    def test_a_forged_request_under_a_later_key_convicts_its_primary(self):
+        self.start("--fault-injection", settings={"primary_term_ms": 0})
+        first_roster = shutil.copy(self.dir / "cluster.toml", self.tmp / "first.toml")
+        self.ask("client", "add", "night", "--role", "desk")
+        self.ask("client", "rotate", "night")
+        self.reserve(1, "--as", "night")
+        primary = self.replicas()[0]["view"] % 4
+        self.ask("fault", "set", primary, "forge")
+        self.reserve(2, "--as", "night")
+        self.run_words("stop")
+        evidence = self.ask("audit")["evidence"]
+        self.assertEqual({(piece["accused"], piece["kind"]) for piece in evidence}, {(primary, "forged_request")})
+        self.assertTrue(self.ask("evidence", "verify", evidence[0]["file"], "--roster", first_roster)["convicts"])
+
     def test_a_rotation_never_takes_keys_that_were_in_use(self):
         self.start_with_two_operators()
         office = self.elsewhere("office", "operator")

@@ -59,6 +59,15 @@ class ClusterTest(unittest.TestCase):
     def change(self, *words, **more):
         return self.ask("group", "change", *words, **more)
 
+    def restore(self, snapshot, *words, old=None):
+        """Restores the group on this machine, and returns the old cluster directory."""
+        self.run_words("stop")
+        aside = self.dir.rename(self.tmp / f"old-{len(list(self.tmp.glob('old-*')))}")
+        files = (snapshot, aside.with_suffix(".manifest"))
+        for step in (("plan", "--into", self.dir, *words), ("sign",), ("apply", "--into", self.dir)):
+            self.run_words("group", "restore", step[0], *files, *step[1:], cluster=old or aside)
+        return aside
+
     def start(self, *init, start=(), settings=None):
         self.run_words("init", "--desks", 4, *init)
         file = self.dir / "cluster.toml"

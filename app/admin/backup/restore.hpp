@@ -1,28 +1,29 @@
-// Restores a group after a disaster: operators begin a new configuration from a checkpoint, on their own authority.
+// Restores a group after a disaster: its operators found a new group that begins from a snapshot (docs/protocol.md,
+// "Restoring a group"). `old` is the cluster directory of the group that is given up. Each step checks everything
+// before it writes, and throws UserError or GroupCommandError.
 #pragma once
 
-#include <functional>
-#include <ostream>
-
+#include "app/admin/backup/manifest.hpp"
 #include "app/admin/reconfig/change_options.hpp"
-#include "replica/reconfig/commands.hpp"
 
 namespace breakwater {
 
-struct RestorePlan {
-  PlannedChange change;
-  Configuration given_up;
-  std::set<ReplicaId> without_request;  // this machine makes their keys; until then they are vacant
-  std::uint32_t signers;                // how many operators must sign
+struct RestoreFiles {
+  std::string snapshot, manifest;
+  std::filesystem::path into;  // the new cluster directory
 };
 
-// Adds the signature of the operator `as`, but only to the restore that `options` describe. With enough signatures, it
-// gives up the present configuration: it changes cluster.toml, and fills the stores of the members that sent no
-// request. `on_plan` gets the plan before it is signed. A dry run ends there, changes nothing and returns nothing.
-// Throws GroupCommandError or UserError; after that, the same command goes on. It takes the ClusterLock.
-std::optional<Reconfiguration> restore_group(const std::filesystem::path& dir, const std::string& checkpoint_file,
-                                             const ChangeOptions& options, const std::string& as, bool is_dry_run,
-                                             const std::function<void(const RestorePlan&)>& on_plan,
-                                             std::ostream& advice);
+// Writes the manifest, without signatures. The new members are those of `options.requests`. Without requests, they have
+// the addresses that the other options leave, and this makes their keys and blank stores in `files.into`.
+Manifest plan_restore(const ClusterDir& old, const RestoreFiles& files, const ChangeOptions& options);
+
+// Checks the manifest against `old` and the snapshot. Unless `as` is empty, it then adds the signature of that
+// operator, provided that the old group does not answer.
+Manifest sign_restore(const ClusterDir& old, const RestoreFiles& files, const std::string& as);
+
+// Fills the blank stores in `files.into`, copies the clients' directories from `old`, and writes cluster.toml last.
+// Returns the new cluster. Running it again finishes an interrupted run, and never touches a store that was filled. A
+// process of root belongs to the owner of `files.into` afterwards.
+ClusterDir apply_restore(const ClusterDir& old, const RestoreFiles& files);
 
 }  // namespace breakwater

@@ -6,10 +6,10 @@
 
 #include "app/admin/init.hpp"
 #include "app/admin/process/hosts.hpp"
+#include "app/admin/process/process.hpp"
 #include "app/admin/reconfig/key_request.hpp"
 #include "app/admin/reconfig/operator_session.hpp"
 #include "app/admin/stores/proof_file.hpp"
-#include "app/node/os/process_table.hpp"
 #include "core/whole_number.hpp"
 #include "crypto/digest.hpp"
 #include "sdk/config/host_name.hpp"
@@ -48,6 +48,7 @@ class DraftBuilder {
       throw refused("max_clock_skew_ms must be at least four times tick_ms; nothing was changed");
     }
     if (const auto fault = validation_error(next_)) throw refused(*fault + "; nothing was changed");
+    if (options.set.empty()) fit_log_window(next_, cluster_.config.limits);
     if (const std::string why = message_size_error(next_, cluster_.config.limits); !why.empty()) throw refused(why);
     return draft_;
   }
@@ -108,8 +109,7 @@ class DraftBuilder {
     const Chain chain = cluster_.config.chain();
     std::optional<ReplicaId> used_before;
     for (ReplicaId id; id.value < kMaxReplicas; id = id.next()) {
-      const bool is_a_reader =
-          running_replica(cluster_.dir, id.value) && KeyFiles(cluster_.replica_dir(id)).spares().empty();
+      const bool is_a_reader = is_running(cluster_, id) && KeyFiles(cluster_.replica_dir(id)).spares().empty();
       if (next_.replicas.contains(id) || cluster_.config.member(id) != nullptr || is_a_reader) continue;
       if (std::ranges::none_of(chain.entries(), [&](const ChainEntry& chain_entry) {
             return chain_entry.configuration.member(id) != nullptr;
@@ -133,7 +133,7 @@ class DraftBuilder {
   void set(const std::string& text) {
     const std::size_t equals = text.find('=');
     const std::string name = text.substr(0, equals);
-    const auto may_be_set = [&](const Setting& s) { return s.is_for(next_.engine) && s.name != "lowest_request"; };
+    const auto may_be_set = [&](const Setting& s) { return s.is_for(next_.engine); };
     const auto setting = std::ranges::find(all_settings(), name, &Setting::name);
     if (equals == std::string::npos || setting == all_settings().end() || !may_be_set(*setting)) {
       std::string names;

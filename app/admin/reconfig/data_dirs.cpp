@@ -1,19 +1,27 @@
 #include "app/admin/reconfig/data_dirs.hpp"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 
+#include <unistd.h>
 #include <cstring>
 
 #include "app/admin/init.hpp"
 #include "app/admin/ownership.hpp"
 #include "app/admin/process/process.hpp"
+#include "app/admin/process/stop.hpp"
 #include "app/admin/reconfig/change_options.hpp"
 #include "app/admin/reconfig/operator_session.hpp"
+#include "app/admin/stores/former_stores.hpp"
 #include "app/admin/stores/supported_lmdb.hpp"
-#include "app/node/os/process_table.hpp"
-#include "app/node/startup/former_stores.hpp"
+#include "app/node/old_copy.hpp"
+#include "replica/membership/membership_record.hpp"
 #include "sdk/config/key_files.hpp"
+#include "store/files/descriptor.hpp"
 #include "store/files/durable_file.hpp"
+#include "store/files/system_errors.hpp"
+#include "store/lmdb/blank_store.hpp"
+#include "store/lmdb/lmdb_disk.hpp"
 #include "store/lmdb/salvage.hpp"
 
 namespace breakwater {
@@ -25,13 +33,34 @@ KeyFiles keys_to_change(const ClusterDir& cluster, const std::filesystem::path& 
   return KeyFiles(directory);
 }
 
+void expect_writable(const std::filesystem::path& directory) {
+  if (::access(directory.c_str(), W_OK) == 0 || errno == ENOENT) return;
+  throw UserError(
+      fmt::format("{} cannot be changed, so nothing was erased; {}", directory.string(), fix_for_errno(errno)));
+}
+
+// Gives the store's file a second, synced name in `place`. The store's directory may be a volume or a link to one, so
+// it stays.
+void keep_store_in(const std::filesystem::path& place, const std::filesystem::path& data) {
+  std::error_code error;
+  std::filesystem::create_directory(place, data.parent_path(), error);
+  if (!error) std::filesystem::create_hard_link(std::filesystem::canonical(data), place / "data.mdb", error);
+  if (error) std::filesystem::copy_file(data, place / "data.mdb", error);
+  const Descriptor kept(::open((place / "data.mdb").c_str(), O_RDONLY | O_CLOEXEC));
+  if (!error && ::fsync(kept.get()) == 0 && sync_directory(place) && sync_directory(place.parent_path())) return;
+  const std::string why = error ? error.message() : std::strerror(errno);
+  std::filesystem::remove_all(place, error);
+  throw UserError(fmt::format("{} cannot be kept as {}: {}; nothing was erased. Move it away, and run this again",
+                              data.string(), place.string(), why));
+}
+}  // namespace
+
 void act_as_owner_of(const std::filesystem::path& dir) {
   if (const int error = become_owner_of(dir); error != 0) {
     throw UserError(fmt::format("cannot act as the owner of {}: {}; run this as that user, as with 'runuser -u'",
                                 dir.string(), std::strerror(error)));
   }
 }
-}  // namespace
 
 PublicKeys next_keys_in(const ClusterDir& cluster, const std::filesystem::path& directory) {
   const auto keys = keys_to_change(cluster, directory).next_or_new(cluster.config.chain());
@@ -45,30 +74,56 @@ PublicKeys new_keys_in(const ClusterDir& cluster, const std::filesystem::path& d
   return keys->public_keys();
 }
 
+// The store says that it has not voted in the first configuration. So a first member's key is refused next to it.
+PublicKeys newcomer_keys(const ClusterDir& cluster, ReplicaId id) {
+  const std::filesystem::path data_dir = cluster.replica_dir(id), store = data_dir / "store";
+  if (!has_store_file(store)) {
+    KeyFiles files = keys_to_change(cluster, data_dir);
+    for (const SecretKeys& spare : files.spares()) {
+      if (const auto erased = files.erase(spare); !erased) throw UserError(erased.error());
+    }
+    std::filesystem::create_directories(data_dir);
+    clear_old_copy_mark(store);
+    const auto made = create_blank_store(store, id, {membership_record({cluster.config.cluster, false, {}})});
+    if (!made) throw UserError(made.error().message);
+  }
+  return next_keys_in(cluster, data_dir);
+}
+
+void expect_blank_store(const ClusterDir& cluster, ReplicaId id) {
+  const std::filesystem::path directory = cluster.replica_dir(id) / "store";
+  if (has_store_file(directory)) {
+    const auto disk = LmdbDisk::open(directory, OpenMode::read_only);
+    if (!disk) throw UserError(disk.error().message);
+    if (const auto store = Store::open(**disk, {{}, id}); store && store->was_blank()) return;
+  }
+  throw UserError(
+      fmt::format("{} has lost its store, or has been in a group; move it away, and make a new request with "
+                  "'breakwater group request --new'",
+                  cluster.replica_dir(id).string()));
+}
+
 // The keys go first: a store without them cannot vote, but spare keys without their store might vote twice.
-std::optional<std::filesystem::path> clear_data_dir(const ClusterDir& cluster, ReplicaId id,
-                                                    std::filesystem::path place) {
+std::optional<std::filesystem::path> clear_data_dir(const ClusterDir& cluster, ReplicaId id) {
   const std::filesystem::path data_dir = cluster.replica_dir(id);
   KeyFiles keys = keys_to_change(cluster, data_dir);
-  if (const auto pid = running_replica(cluster.dir, id.value)) stop_processes({*pid}, std::chrono::seconds(10));
-  wait_for_predecessor(cluster.dir, id.value);
+  const std::filesystem::path store = data_dir / "store";
   if (!std::filesystem::exists(data_dir)) return std::nullopt;
+  for (const std::filesystem::path& directory : {data_dir, store}) expect_writable(directory);
+  if (const auto changeable = keys.can_change(); !changeable) throw UserError(changeable.error());
+  if (std::filesystem::is_symlink(store) && !std::filesystem::exists(store))
+    throw UserError(store.string() +
+                    " is a link to nothing, so nothing was erased; mount its disk, or remove the link");
+  stop_replica(cluster, id);
+  const auto place =
+      std::filesystem::exists(store / "data.mdb") ? std::optional(path_for_former_store(data_dir)) : std::nullopt;
+  if (place) keep_store_in(*place, store / "data.mdb");
   for (const SecretKeys& spare : keys.spares()) {
     if (const auto erased = keys.erase(spare); !erased) throw UserError(erased.error());
   }
   if (const auto erased = keys.erase_current(); !erased) throw UserError(erased.error());
-  const std::filesystem::path store = data_dir / "store";
-  if (!std::filesystem::exists(store) || std::filesystem::is_empty(store)) {
-    clear_write_failure(store);
-    return std::nullopt;
-  }
-  if (place.empty()) place = path_for_former_store(data_dir);
-  std::error_code error;
-  std::filesystem::rename(store, place, error);
-  if (error)
-    throw UserError(
-        fmt::format("{} cannot be put aside: {}; empty it, and run this again", store.string(), error.message()));
-  static_cast<void>(sync_directory(data_dir));
+  for (const char* const file : {"data.mdb", "lock.mdb"}) std::filesystem::remove(store / file);
+  static_cast<void>(sync_directory(store));
   clear_write_failure(store);
   return place;
 }
@@ -82,7 +137,7 @@ Member prepare_request(const ClusterDir& cluster, ReplicaId id, const std::strin
   if (is_lost) clear_data_dir(cluster, id);
   KeyFiles files(cluster.replica_dir(id));
   if (const std::optional<SecretKeys> current = files.current()) {
-    if (running_replica(cluster.dir, id.value) || (present != nullptr && present->keys() == current->public_keys())) {
+    if (is_running(cluster, id) || (present != nullptr && present->keys() == current->public_keys())) {
       throw UserError(name +
                       " has a member's keys, and gets new ones in every change; if its store is lost, add --lost");
     }
@@ -96,7 +151,7 @@ Member prepare_request(const ClusterDir& cluster, ReplicaId id, const std::strin
     if (const auto erased = files.erase_current(); !erased)
       throw UserError(erased.error());  // of an ended configuration
   }
-  const PublicKeys keys = next_keys_in(cluster, cluster.replica_dir(id));
+  const PublicKeys keys = newcomer_keys(cluster, id);
   member.key = keys.key;
   member.transport_key = keys.transport_key;
   return member;
@@ -106,19 +161,13 @@ Member prepare_founding_request(const std::filesystem::path& dir, ReplicaId id, 
   Member member = parse_address(id, address, "--host");
   if (member.replica_port == 0) throw UserError(fmt::format("--host {}: a new group needs HOST:PORT", address));
   const ClusterDir cluster{dir, {}};
-  if (std::filesystem::exists(cluster.cluster_file()) || cluster.has_store(id))
+  if (std::filesystem::exists(cluster.cluster_file()))
     throw UserError(dir.string() + " belongs to a group already; leave --new out, or name another --dir");
   std::filesystem::create_directories(dir);
   act_as_owner_of(dir);
-  const std::filesystem::path data_dir = cluster.replica_dir(id);
-  if (std::filesystem::create_directory(data_dir))
-    std::filesystem::permissions(data_dir, std::filesystem::perms::owner_all);
-  std::optional<SecretKeys> keys = KeyFiles(data_dir).current();
-  if (!keys) {
-    keys = new_keys().secret;
-    if (const auto written = write_secret_keys(data_dir / "key", *keys); !written)
-      throw UserError(written.error().message);
-  }
+  std::optional<SecretKeys> keys = KeyFiles(cluster.replica_dir(id)).current();
+  if (keys || cluster.has_store(id)) expect_blank_store(cluster, id);
+  if (!keys) make_founder_dir(cluster, id, keys.emplace(new_keys().secret));
   member.key = keys->public_keys().key;
   member.transport_key = keys->public_keys().transport_key;
   return member;

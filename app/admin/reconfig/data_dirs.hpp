@@ -11,9 +11,17 @@ PublicKeys next_keys_in(const ClusterDir& cluster, const std::filesystem::path& 
 // Makes new spare keys, even if the directory has unused ones.
 PublicKeys new_keys_in(const ClusterDir& cluster, const std::filesystem::path& directory);
 
-// Stops the replica, erases its keys and puts its store aside, at `place` if that is given. Returns where the store is.
-std::optional<std::filesystem::path> clear_data_dir(const ClusterDir& cluster, ReplicaId id,
-                                                    std::filesystem::path place = {});
+// Like next_keys_in(), for a replica that has no current keys. If it has no store either, it gets a blank one and new
+// keys, because a key votes only from the store that it was made with.
+PublicKeys newcomer_keys(const ClusterDir& cluster, ReplicaId id);
+
+// Stops the replica, erases its keys and puts its store aside. Returns where the store is.
+std::optional<std::filesystem::path> clear_data_dir(const ClusterDir& cluster, ReplicaId id);
+
+// Throws unless the replica's store is blank: it was made with a key, and no replica has run on it.
+void expect_blank_store(const ClusterDir& cluster, ReplicaId id);
+// A process of root belongs to the owner of `dir` afterwards.
+void act_as_owner_of(const std::filesystem::path& dir);
 
 // On a host: makes the keys that a request names. `address` is HOST[:PORT], or empty for the replica's present one.
 Member prepare_request(const ClusterDir& cluster, ReplicaId id, const std::string& address, bool is_lost);

@@ -80,7 +80,7 @@ bool is_needed_again(const OperatorSession& session, const ChangeOptions& option
     const Member* const member = cluster.config.member(ReplicaId(number));
     if (member == nullptr || !is_local(member->host) || is_listening(*member)) return false;
     const KeyFiles keys(cluster.replica_dir(member->id));
-    return !keys.has_spare(member->keys()) && !(keys.current() && cluster.has_store(member->id));
+    return !(keys.has_spare(member->keys()) || keys.current()) || !cluster.has_store(member->id);
   };
   const auto knows_later_rules = [&](const auto& report) { return report.second.latest_rules > cluster.config.rules; };
   if (!options.add.empty() || !options.remove.empty() || !options.move.empty() || !options.requests.empty())
@@ -146,9 +146,9 @@ class Planner {
       return plan_.next.member(id) != nullptr && stays(id) && !plan_.absent.contains(id) && !reports_.contains(id) &&
              is_out_of_reach(member);
     };
-    const TransportKeyPair challenge = new_transport_key_pair();
+    const Digest challenge{SigningKey::random_seed().bytes};
     do {
-      reports_ = session_.ask({.with_next_keys = true, .challenge = challenge.public_key}, session_.timeout());
+      reports_ = session_.ask({.with_next_keys = true, .challenge = challenge}, session_.timeout());
     } while (std::ranges::any_of(cluster_.config.replicas, is_awaited) && OperatorSession::Clock::now() < deadline);
     for (auto& [id, r] : reports_) {
       if (!r.next_keys || !r.possession || !proves_possession(*r.possession, id, *r.next_keys, challenge))
@@ -260,7 +260,7 @@ class Planner {
   PublicKeys keys_for_absent(ReplicaId id) {
     const std::filesystem::path data_dir = cluster_.replica_dir(id);
     const KeyFiles files(data_dir);
-    if (!files.current()) return next_keys_in(cluster_, data_dir);  // a newcomer, which connects with its only spare
+    if (!files.current()) return newcomer_keys(cluster_, id);  // it connects with its only spare
     const bool must_repeat = cluster_.config.protocol.operators_needed > 1;
     if (const auto group = must_repeat ? session_.agreed_report(session_.timeout()) : std::nullopt) {
       for (const PublicKeys& keys : group->pending_changes.planned_keys_of(id)) {
@@ -319,12 +319,12 @@ class Planner {
   GroupReports reports_;
 };
 
-// Gives each fresh member a directory with keys. An interrupted run may have done that already.
+// Gives each fresh member a directory with keys and a store. An interrupted run may have done that already.
 void prepare_data_dirs(OperatorSession& session, ConfigDraft& draft) {
   const ClusterDir& cluster = session.cluster();
   for (const ReplicaId id : draft.fresh) {
     Member& member = draft.next.replicas.at(id);
-    const bool has_keys = KeyFiles(cluster.replica_dir(id)).has_spare(member.keys());
+    const bool has_keys = KeyFiles(cluster.replica_dir(id)).has_spare(member.keys()) && cluster.has_store(id);
     if (has_keys || (!member.is_vacant() && !is_local(member.host))) continue;
     const bool was_used = std::ranges::any_of(session.chain().entries(), [&](const ChainEntry& chain_entry) {
       return chain_entry.configuration.member(id) != nullptr;
@@ -335,7 +335,7 @@ void prepare_data_dirs(OperatorSession& session, ConfigDraft& draft) {
     if (const auto place = was_used ? clear_data_dir(cluster, id) : std::nullopt) {
       session.progress() << "the old store of replica " << id.value << " is now " << place->string() << std::endl;
     }
-    const PublicKeys keys = next_keys_in(cluster, cluster.replica_dir(id));
+    const PublicKeys keys = newcomer_keys(cluster, id);
     member.key = keys.key;
     member.transport_key = keys.transport_key;
   }

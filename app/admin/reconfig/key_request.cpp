@@ -105,7 +105,18 @@ void write_founding_request(const std::filesystem::path& file, const Member& mem
   write_member(file, kNewCluster, member);
 }
 
-Member read_founding_request(const std::filesystem::path& file) { return read_member(file, kNewCluster); }
+std::map<ReplicaId, Member> read_founding_requests(const std::vector<std::string>& files) {
+  std::map<ReplicaId, Member> members;
+  for (const std::string& file : files) {
+    const Member member = read_member(file, kNewCluster);
+    if (!members.emplace(member.id, member).second)
+      throw UserError(
+          fmt::format("{} is a second request for replica {}; give each host its own --id", file, member.id.value));
+  }
+  if (!members.empty() && members.rbegin()->first.value + 1 != members.size())
+    throw UserError("--request: a new group has the ids 0, 1, 2 and so on; give one request for each");
+  return members;
+}
 
 PublicKeys read_client_request(const std::filesystem::path& file, const ClusterDir& cluster,
                                const std::string& client) {

@@ -12,7 +12,8 @@ void write_request(const std::filesystem::path& file, const ClusterDir& cluster,
 Member read_member_request(const std::filesystem::path& file, const ClusterDir& cluster);
 // The same for a member of a group that does not exist yet.
 void write_founding_request(const std::filesystem::path& file, const Member& member);
-Member read_founding_request(const std::filesystem::path& file);
+// The files must have the ids 0, 1, 2 and so on, in any order.
+std::map<ReplicaId, Member> read_founding_requests(const std::vector<std::string>& files);
 PublicKeys read_client_request(const std::filesystem::path& file, const ClusterDir& cluster, const std::string& client);
 
 // A few digits that the host's owner and the operator can compare over the telephone.

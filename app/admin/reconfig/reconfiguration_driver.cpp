@@ -7,7 +7,6 @@
 #include "app/admin/process/hosts.hpp"
 #include "app/admin/process/process.hpp"
 #include "app/admin/reconfig/group_change.hpp"
-#include "app/node/os/process_table.hpp"
 #include "core/printable.hpp"
 #include "sdk/config/key_files.hpp"
 
@@ -45,11 +44,11 @@ class ReconfigurationDriver {
     std::erase_if(servers, [&](const auto& server) { return !newcomers_.contains(server.first); });
     const ClusterDir& cluster = session.cluster();
     for (const ReplicaId id : newcomers_) {
-      if (is_local_newcomer(cluster, *plan_.next.member(id)) && !running_replica(cluster.dir, id.value))
+      if (is_local_newcomer(cluster, *plan_.next.member(id)) && !is_running(cluster, id))
         started_[id] = spawn_replica(cluster, id, "");
     }
     const TransportKeyPair keys = keys_of_client(cluster, session.name()).channel();
-    auto transport = ClientTransport::open({nullptr, keys, std::move(servers), cluster.config.limits, 0});
+    auto transport = ClientTransport::open({nullptr, keys, std::move(servers), cluster.config.limits});
     if (!transport) throw UserError(transport.error().message);
     to_newcomers_ = std::move(*transport);
   }
@@ -277,7 +276,7 @@ ChangeResult wait_until_begun(OperatorSession& session, const Digest& ended,
     changed.left.push_back(member);
     // It ends by itself. A script may want its ports or its store next.
     const Clock::time_point end = Clock::now() + std::chrono::seconds(3);
-    while (next == nullptr && running_replica(session.cluster().dir, id.value) && Clock::now() < end)
+    while (next == nullptr && is_running(session.cluster(), id) && Clock::now() < end)
       std::this_thread::sleep_for(milliseconds(20));
   }
   return changed;
@@ -286,7 +285,7 @@ ChangeResult wait_until_begun(OperatorSession& session, const Digest& ended,
 void stop_newcomers(const ClusterDir& cluster, const PlannedChange& plan) {
   std::vector<pid_t> pids;
   for (const auto& [id, member] : plan.next.replicas) {
-    const auto pid = is_local_newcomer(cluster, member) ? running_replica(cluster.dir, id.value) : std::nullopt;
+    const auto pid = is_local_newcomer(cluster, member) ? replica_pid(cluster, id) : std::nullopt;
     if (pid) pids.push_back(*pid);
   }
   stop_processes(pids, std::chrono::seconds(10));

@@ -3,13 +3,12 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include "app/admin/backup/pre_restore_files.hpp"
 #include "app/admin/ownership.hpp"
+#include "app/admin/process/process.hpp"
+#include "app/admin/stores/former_stores.hpp"
 #include "app/admin/stores/offline_store.hpp"
 #include "app/admin/stores/proof_file.hpp"
 #include "app/admin/stores/store_files.hpp"
-#include "app/node/os/process_table.hpp"
-#include "app/node/startup/former_stores.hpp"
 #include "crypto/digest.hpp"
 #include "replica/membership/membership_record.hpp"
 #include "replica/reconfig/proof_envelope.hpp"
@@ -24,7 +23,6 @@ struct StoreLocation {
   ReplicaId replica;
   std::filesystem::path directory;
   bool is_former = false;  // put aside; once the chain is known, also the store of a replica that is not a member
-  SequenceNumber abandoned_at = {};  // app/node/startup/former_stores.hpp
   // What we found there. With neither a file nor a problem, there is no store or its replica has not begun yet.
   bool can_be_read = false;
   bool has_other_rules = false;  // its rules differ from cluster.toml
@@ -38,7 +36,7 @@ std::vector<StoreLocation> store_locations(const ClusterDir& cluster, audit::Unr
   for (const ReplicaId id : cluster.data_dir_ids()) {
     locations.push_back({id, cluster.replica_dir(id) / "store"});
     const FormerStores former = former_stores(cluster.replica_dir(id));
-    for (const FormerDirectory& d : former.found) locations.push_back({id, d.path, true, d.abandoned_at});
+    for (const std::filesystem::path& store : former.found) locations.push_back({id, store, true});
     if (!former.incomplete.empty()) unread.push_back(former.incomplete);
   }
   return locations;
@@ -54,13 +52,13 @@ void inspect_store(const ClusterDir& cluster, StoreLocation& location) {
     location.unread = fmt::format("{} cannot be read: {}; run this as its owner", directory.string(), why.message());
     return;
   }
-  if (!location.is_former && running_replica(cluster.dir, location.replica.value)) {
+  if (!location.is_former && is_running(cluster, location.replica)) {
     const auto read = try_reading(directory);
     location.can_be_read = read.has_value();
     if (!read) location.problems.push_back(read.error().message);
     return;
   }
-  const auto checked = check_in_child(directory, [] { return false; });
+  const auto checked = check_in_child(directory);
   if (!checked) {
     location.unread = checked.error().message;
     return;
@@ -109,84 +107,12 @@ void resolve_rules_mismatch(const ClusterDir& cluster, std::vector<StoreLocation
   }
 }
 
-// A restore renames only the stores that it finds. Any other store of the history that it gave up shows that by its
-// chain, which goes on differently where the group's has the restore.
-void detect_pre_restore_store(const Chain& chain, StoreLocation& location) {
-  if (location.file == nullptr || location.abandoned_at != SequenceNumber(0)) return;
-  for (const Reconfiguration& reconfiguration :
-       reconfigurations_of(location.file->store()).value_or(std::vector<Reconfiguration>{})) {
-    const std::span<const Reconfiguration> real = chain.after(reconfiguration.previous);
-    if (real.empty() || !real.front().is_restore || real.front().name() == reconfiguration.name()) continue;
-    location.abandoned_at = real.front().slot;
-    location.is_former = true;
-    return;
-  }
-}
-
-// Returns `chain`, with the later reconfigurations that the stores of its history prove.
+// Returns `chain`, with the later reconfigurations that the stores prove.
 Chain latest_chain(Chain chain, const std::vector<StoreLocation>& locations) {
   for (const StoreLocation& location : locations) {
-    if (location.file != nullptr && location.abandoned_at == SequenceNumber(0))
-      audit::follow_reconfigurations_in(location.file->store(), chain);
+    if (location.file != nullptr) audit::follow_reconfigurations_in(location.file->store(), chain);
   }
   return chain;
-}
-
-// What the operators know of the histories that they gave up when they restored the group from `checkpoint`: their
-// files of that time, and the present chain up to that restore.
-std::vector<Chain> chains_given_up_at(SequenceNumber checkpoint, const ClusterDir& cluster) {
-  const Chain present = cluster.config.chain();
-  const ChainEntry& then = present.of_slot(checkpoint);
-  const Reconfiguration* const end = present.end_of(then);
-  const bool is_in_chain = end != nullptr && end->is_restore && end->slot == checkpoint;
-  const Chain before = present.up_to(is_in_chain ? then : present.entries().front());
-  // A restore may have been signed here, and never finished.
-  const auto could_be_it = [&](const Reconfiguration& reconfiguration) {
-    return reconfiguration.is_restore && reconfiguration.slot <= checkpoint;
-  };
-  if (std::ranges::none_of(present.reconfigurations(), could_be_it)) return {};
-  std::vector<Chain> chains;
-  for (const ClusterConfig& former : pre_restore_files(cluster, checkpoint)) {
-    chains.push_back(former.chain());
-    static_cast<void>(
-        chains.back().follow(before.reconfigurations(), Chain::RestorePolicy::trusted));  // the file may be older
-  }
-  const auto is_it = [&](const Chain& chain) { return chain.latest().name == before.latest().name; };
-  if (is_in_chain && std::ranges::none_of(chains, is_it))
-    chains.push_back(before);  // another operator may have that file
-  return chains;
-}
-
-// Audits the stores of a history that a restore gave up. Returns a report only if it proves a violation.
-std::optional<audit::Report> violation_in(const std::vector<audit::FormerStore>& abandoned, Chain chain,
-                                          const ClusterDir& cluster, const audit::OnProgress& progress,
-                                          const Program& program) {
-  // That history may have had other later client keys than the present one.
-  audit::AuditedGroup group(std::move(chain), initial_clients_of(cluster.config.clients));
-  group.replay_with(program.make_service);
-  if (!group.ever_signs()) return std::nullopt;
-  audit::Report report = audit::run_audit(group, {}, progress, abandoned, {});
-  // Without signatures, we cannot tell apart two histories that ended at the same checkpoint.
-  const auto signs = [](const audit::Period& period) { return period.signatures.has_value(); };
-  const auto is_signed = [&](const audit::Conflict& conflict) { return signs(group.of_slot(conflict.sequence)); };
-  const bool is_proven = std::ranges::all_of(group.periods(), signs) ||
-                         std::ranges::any_of(report.conflicts, is_signed) || !report.checkpoints_in_conflict.empty() ||
-                         report.signatures.requests_forged != 0;
-  return report.violated() && is_proven ? std::optional(std::move(report)) : std::nullopt;
-}
-
-// The stores may add reconfigurations only to a history that was really given up. A directory's name proves no restore,
-// and old keys may have leaked.
-std::optional<audit::Report> violation_at(SequenceNumber checkpoint, const std::vector<audit::FormerStore>& abandoned,
-                                          const ClusterDir& cluster, const audit::OnProgress& progress,
-                                          const Program& program) {
-  std::vector<Chain> chains = chains_given_up_at(checkpoint, cluster);
-  if (chains.empty()) return violation_in(abandoned, cluster.config.chain(), cluster, progress, program);
-  for (Chain& chain : chains) {
-    for (const audit::FormerStore& former : abandoned) audit::follow_reconfigurations_in(*former.store, chain);
-    if (auto report = violation_in(abandoned, std::move(chain), cluster, progress, program)) return report;
-  }
-  return std::nullopt;
 }
 
 // Audits the stores by `chain` and by the reconfigurations that they add to it. Returns nothing if they show another
@@ -205,7 +131,6 @@ std::optional<audit::Report> audit_once(const ClusterDir& cluster, Chain& chain,
       }
     }
   }
-  for (StoreLocation& location : locations) detect_pre_restore_store(chain, location);
   chain = latest_chain(std::move(chain), locations);
   const audit::AuditedGroup group = audit_group(chain, cluster.config.clients, program);
   const std::set<ReplicaId> members = group.members();
@@ -218,19 +143,16 @@ std::optional<audit::Report> audit_once(const ClusterDir& cluster, Chain& chain,
   }
 
   std::map<ReplicaId, audit::AuditedStore> present;
-  std::vector<audit::FormerStore> former;                               // of the present history
-  std::map<SequenceNumber, std::vector<audit::FormerStore>> abandoned;  // by the checkpoint of the restore
+  std::vector<audit::FormerStore> former;
   for (const StoreLocation& location : locations) {
     const Store* store = location.file == nullptr ? nullptr : &location.file->store();
     if (!location.is_former) {
       if (store != nullptr || !location.problems.empty()) present[location.replica] = {store, location.problems};
-    } else if (store != nullptr && location.abandoned_at == SequenceNumber(0)) {
-      former.push_back({location.replica, store, !location.problems.empty()});
     } else if (store != nullptr) {
-      abandoned[location.abandoned_at].push_back({location.replica, store});
+      former.push_back({location.replica, store, !location.problems.empty()});
     }
   }
-  if (present.empty() && abandoned.empty()) {
+  if (present.empty()) {
     throw UserError(fmt::format("no replica of {} has a store yet; start the group first", cluster.dir.string()));
   }
   audit::Report report = audit::run_audit(group, present, progress, former, unread);
@@ -238,23 +160,6 @@ std::optional<audit::Report> audit_once(const ClusterDir& cluster, Chain& chain,
   if (chain.latest().name != group.latest().name()) return std::nullopt;
   for (const StoreLocation& location : locations) {
     if (location.is_former) std::ranges::copy(location.problems, std::back_inserter(report.former_damage));
-  }
-  for (const auto& [checkpoint, stores] : abandoned) {
-    report.abandoned += stores.size();
-    std::optional<audit::Report> violation =
-        report.violated() ? std::nullopt : violation_at(checkpoint, stores, cluster, progress, program);
-    if (!violation) continue;
-    audit::Report& before = *violation;
-    before.abandoned_chain = std::exchange(before.chain, report.chain);
-    before.missing = report.missing;
-    std::ranges::move(report.evidence, std::back_inserter(before.evidence));
-    before.slots = report.slots;
-    before.abandoned = report.abandoned;
-    before.abandoned_at = checkpoint;
-    std::ranges::move(report.damage, std::back_inserter(before.damage));
-    before.former_damage = report.former_damage;
-    report = std::move(before);
-    report.name_accused();
   }
   return report;
 }
@@ -281,7 +186,7 @@ std::vector<EvidenceFile> write_evidence(const ClusterDir& cluster, const audit:
   // An audit takes long. If the cluster directory was moved meanwhile, this must not create it again.
   if (std::filesystem::create_directory(directory)) static_cast<void>(chown_like(cluster.dir, directory));
   for (const pbft::Evidence& evidence : report.evidence) {
-    const Chain& chain = *report.chain_of(evidence);
+    const Chain& chain = *report.chain;
     const Bytes bytes =
         with_reconfigurations(chain, *chain.named(evidence.first.statement.cluster), pbft::encode(evidence));
     const std::string name = fmt::format("replica-{}-{}-v{}-s{}-{}.bwe", evidence.accused().value,

@@ -15,6 +15,7 @@
 #include "app/admin/stores/supported_lmdb.hpp"
 #include "core/assert.hpp"
 #include "sdk/config/user_error.hpp"
+#include "store/lmdb/lmdb_files.hpp"
 
 namespace breakwater {
 
@@ -29,14 +30,24 @@ void become_reader(pid_t parent) {
   ::setrlimit(RLIMIT_CORE, &no_core);
 }
 
+bool has_pid_of_a_reader(const std::filesystem::path& cluster) {
+  std::error_code reported_later;
+  return std::ranges::any_of(std::filesystem::directory_iterator(cluster, reported_later),
+                             [](const auto& entry) { return is_own_pid_taken(entry.path() / "store"); });
+}
+
 }  // namespace
 
-void continue_in_child_process() {
+void continue_in_child_process(const std::filesystem::path& cluster) {
   expect_supported_lmdb();
   const pid_t self = ::getpid();
   const pid_t child = ::fork();
   if (child < 0) throw UserError("cannot start another process; raise this user's process limit (ulimit -u)");
-  if (child == 0) return become_reader(self);
+  if (child == 0) {
+    become_reader(self);
+    if (has_pid_of_a_reader(cluster)) continue_in_child_process(cluster);
+    return;
+  }
   int ended = 0;
   while (::waitpid(child, &ended, 0) < 0) BW_ASSERT(errno == EINTR);
   if (WIFEXITED(ended)) ::_exit(WEXITSTATUS(ended));

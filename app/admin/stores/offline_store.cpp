@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "app/node/os/process_table.hpp"
+#include "app/admin/process/process.hpp"
 #include "store/lmdb/store_guard.hpp"
 
 namespace breakwater {
@@ -15,8 +15,9 @@ ReplicaId known_replica(const ClusterDir& cluster, std::uint32_t id) {
 }
 
 void expect_stopped(const ClusterDir& cluster, ReplicaId id) {
-  if (running_replica(cluster.dir, id.value)) {
-    throw UserError(fmt::format("replica {} runs; stop it first, because it changes its store", id.value));
+  if (is_running(cluster, id)) {
+    throw UserError(fmt::format("replica {} runs; stop it first, because it changes its store: {}", id.value,
+                                command_for(cluster.dir, fmt::format("stop --id {}", id.value))));
   }
 }
 
@@ -27,7 +28,7 @@ ReplicaId stopped_replica(const ClusterDir& cluster, std::uint32_t id) {
 }
 
 FileCheck check_offline(const ClusterDir& cluster, ReplicaId id) {
-  const auto verdict = check_in_child(cluster.replica_dir(id) / "store", [] { return false; });
+  const auto verdict = check_in_child(cluster.replica_dir(id) / "store");
   if (!verdict) throw UserError(verdict.error().message);
   if (!verdict->exists || (verdict->check.content.empty && verdict->check.sound())) {
     throw UserError(fmt::format("replica {} has no store in {}; start it first, or run this on its host", id.value,

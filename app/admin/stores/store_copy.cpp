@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
-#include "app/node/startup/first_start.hpp"
-#include "app/node/startup/former_stores.hpp"
+#include "app/admin/stores/former_stores.hpp"
+#include "app/node/old_copy.hpp"
 #include "store/lmdb/lmdb_disk.hpp"
 
 namespace breakwater {
@@ -38,12 +38,9 @@ void copy_stores(const ClusterDir& cluster, ReplicaId id, const std::filesystem:
   try {
     std::filesystem::permissions(target, std::filesystem::perms::owner_all);  // a store holds all bookings
     copy_one_store(from / "store", target / "store", true);
-    for (const FormerDirectory& store : former.found) copy_one_store(store.path, target / store.path.filename(), false);
-    for (const auto& file : std::filesystem::directory_iterator(cluster.dir)) {  // also those from before a restore
-      const std::string name = file.path().filename().string();
-      if (name == "cluster.toml" || name.starts_with("cluster.toml.given-up-at-"))
-        std::filesystem::copy_file(file, to / name, std::filesystem::copy_options::skip_existing);
-    }
+    for (const std::filesystem::path& store : former.found) copy_one_store(store, target / store.filename(), false);
+    std::filesystem::copy_file(cluster.cluster_file(), copy.cluster_file(),
+                               std::filesystem::copy_options::skip_existing);
   } catch (const std::runtime_error&) {   // UserError, or a file
     std::filesystem::remove_all(target);  // an audit would call half a copy damaged
     throw;

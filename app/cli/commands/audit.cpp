@@ -22,12 +22,8 @@ namespace {
 
 const Configuration& latest_of(const audit::Report& report) { return report.chain->latest().configuration; }
 
-const Chain& audited_chain(const audit::Report& report) {
-  return report.abandoned_chain ? *report.abandoned_chain : *report.chain;
-}
-
 std::uint32_t configuration_of(const pbft::Evidence& evidence, const audit::Report& report) {
-  return report.chain_of(evidence)->named(evidence.first.statement.cluster)->configuration.number;
+  return report.chain->named(evidence.first.statement.cluster)->configuration.number;
 }
 
 // Returns each replica that is convicted in a configuration that has ended, with the number of that configuration.
@@ -49,7 +45,7 @@ Json conflicts_json(const audit::Report& report) {
       replicas.push_back(events::numbers_of(holders));
     }
     conflicts.push_back({{"sequence", conflict.sequence.value},
-                         {"configuration", audited_chain(report).of_slot(conflict.sequence).configuration.number},
+                         {"configuration", report.chain->of_slot(conflict.sequence).configuration.number},
                          {"digests", std::move(digests)},
                          {"replicas", std::move(replicas)},
                          {"guilty", events::numbers_of(conflict.guilty)}});
@@ -87,7 +83,7 @@ Json accountability_json(const audit::Report& report) {
 
 void print_accountability(const audit::Report& report) {
   if (report.accountability == audit::Accountability::no_conflict) return;
-  const ChainEntry& chain_entry = audited_chain(report).of_slot(report.conflicts.front().sequence);
+  const ChainEntry& chain_entry = report.chain->of_slot(report.conflicts.front().sequence);
   if (chain_entry.configuration.kind().signs) {
     const Quorums quorums = chain_entry.configuration.quorums();
     std::set<ReplicaId> guilty;
@@ -138,40 +134,36 @@ Json report_json(const audit::Report& report, const std::vector<EvidenceFile>& f
   for (const audit::CallViolation& v : report.call_violations)
     call_violations.push_back({{"sequence", v.sequence.value}, {"client", v.client.value}, {"what", v.what}});
   for (const audit::Damage& d : report.damage) damage.push_back({{"replica", d.replica.value}, {"what", d.what}});
-  return {{"verdict", name_of(report.verdict)},
-          {"doubts", report.uncertainties},
-          {"configuration", latest.number},
-          {"engine", latest.engine},
-          {"survives", survives(latest.kind(), latest.quorums())},
-          {"slots", report.slots},
-          {"from", report.from.value},
-          {"to", report.to.value},
-          {"unknown_decisions", std::move(coverage_gaps)},
-          {"too_many_liars", std::move(fault_bound_exceeded)},
-          {"conflicts", conflicts_json(report)},
-          {"checkpoints_in_conflict", std::move(checkpoints)},
-          {"double_sold", sales_json(report.double_sold)},
-          {"call_violations", std::move(call_violations)},
-          {"sales_are_known", report.sales_are_known},
-          {"certificates",
-           {{"checked", report.signatures.certificates_checked}, {"invalid", report.signatures.certificates_invalid}}},
-          {"requests",
-           {{"checked", report.signatures.requests_checked},
-            {"forged", report.signatures.requests_forged},
-            {"unchecked", report.signatures.requests_unchecked}}},
-          {"evidence", std::move(evidence)},
-          {"evidence_rejected", report.signatures.evidence_rejected},
-          {"accused", events::numbers_of(report.accused)},
-          {"accused_before", events::numbers_of(report.accused_before)},
-          {"accused_under_replaced_keys", std::move(replaced)},
-          {"accountability", accountability_json(report)},
-          {"state_digests_equal", !report.states_differ_at},
-          {"common_checkpoint", report.common_checkpoint ? Json(report.common_checkpoint->value) : Json(nullptr)},
-          {"damage", std::move(damage)},
-          {"missing_stores", events::numbers_of(report.missing)},
-          {"given_up_stores", report.abandoned},
-          {"given_up_at", report.abandoned_at ? Json(report.abandoned_at->value) : Json(nullptr)},
-          {"former_damage", report.former_damage}};
+  return {
+      {"verdict", name_of(report.verdict)},
+      {"doubts", report.uncertainties},
+      {"configuration", latest.number},
+      {"engine", latest.engine},
+      {"survives", survives(latest.kind(), latest.quorums())},
+      {"slots", report.slots},
+      {"from", report.from.value},
+      {"to", report.to.value},
+      {"unknown_decisions", std::move(coverage_gaps)},
+      {"too_many_liars", std::move(fault_bound_exceeded)},
+      {"conflicts", conflicts_json(report)},
+      {"checkpoints_in_conflict", std::move(checkpoints)},
+      {"double_sold", sales_json(report.double_sold)},
+      {"call_violations", std::move(call_violations)},
+      {"sales_are_known", report.sales_are_known},
+      {"certificates",
+       {{"checked", report.signatures.certificates_checked}, {"invalid", report.signatures.certificates_invalid}}},
+      {"requests", {{"checked", report.signatures.requests_checked}, {"forged", report.signatures.requests_forged}}},
+      {"evidence", std::move(evidence)},
+      {"evidence_rejected", report.signatures.evidence_rejected},
+      {"accused", events::numbers_of(report.accused)},
+      {"accused_before", events::numbers_of(report.accused_before)},
+      {"accused_under_replaced_keys", std::move(replaced)},
+      {"accountability", accountability_json(report)},
+      {"state_digests_equal", !report.states_differ_at},
+      {"common_checkpoint", report.common_checkpoint ? Json(report.common_checkpoint->value) : Json(nullptr)},
+      {"damage", std::move(damage)},
+      {"missing_stores", events::numbers_of(report.missing)},
+      {"former_damage", report.former_damage}};
 }
 
 // Prints the grounds for the verdict.
@@ -189,11 +181,11 @@ void print_checks(const audit::Report& report) {
                                                                            : "\n");
   }
   const auto signs = [](const ChainEntry& chain_entry) { return chain_entry.configuration.kind().signs; };
-  if (std::ranges::any_of(audited_chain(report).entries(), signs)) {
+  if (std::ranges::any_of(report.chain->entries(), signs)) {
     std::cout << "  " << plural(counts.certificates_checked, "commit certificate") << " checked, "
               << counts.certificates_invalid << " invalid; " << plural(counts.requests_checked, "client signature")
               << " checked, " << counts.requests_forged << " forged\n";
-    for (const ChainEntry& chain_entry : audited_chain(report).entries()) {
+    for (const ChainEntry& chain_entry : report.chain->entries()) {
       if (!signs(chain_entry))
         std::cout << "  configuration " << chain_entry.configuration.number
                   << " signs nothing, so the audit only compares its logs\n";
@@ -201,21 +193,9 @@ void print_checks(const audit::Report& report) {
   } else {
     std::cout << "  nothing here is signed, so the audit can compare the logs, but cannot identify a liar\n";
   }
-  if (counts.requests_unchecked != 0) {
-    std::cout << "  " << plural(counts.requests_unchecked, "client signature was", "client signatures were")
-              << " not checked, because cluster.toml lacks their keys\n";
-  }
   for (const std::string& line : report.former_damage) {
     std::cout << "  a former store is damaged, and may have held slots that contradict the others: " << printable(line)
               << "\n";
-  }
-  if (report.abandoned_at) {
-    std::cout << "  this verdict is about the history that was given up at checkpoint " << report.abandoned_at->value
-              << "; to audit the present one, move the stores store.given-up-at-* out of the cluster directory\n";
-  } else if (report.abandoned > 0 && !report.violated()) {
-    std::cout << "  " << plural(report.abandoned, "store is", "stores are")
-              << " from before the group was restored from a checkpoint: this verdict "
-              << "does not cover their slots\n";
   }
   for (const SequenceNumber n : report.checkpoints_in_conflict) {
     std::cout << "  a quorum certified another state at checkpoint " << n.value << "\n";
@@ -258,7 +238,7 @@ void print_verdict(const audit::Report& report) {
   };
   const auto stores = std::ranges::count_if(latest.replicas, is_here);
   const std::string from = std::to_string(report.from.value);
-  std::string range = plural(report.slots, "slot");
+  std::string range = plural(report.slots - report.chain->first_state().slot.value, "slot");
   if (report.to < report.from) {
     if (report.verdict == audit::Verdict::safe && report.slots > 0)
       range = fmt::format("slots from {} on (none yet)", from);
@@ -286,10 +266,9 @@ void print_verdict(const audit::Report& report) {
       std::cout << ": any later decisions of that replica are not known\n";
     }
   }
-  for (const Reconfiguration& reconfiguration : audited_chain(report).reconfigurations()) {
+  for (const Reconfiguration& reconfiguration : report.chain->reconfigurations()) {
     std::cout << "  configuration " << reconfiguration.next.number << " (" << reconfiguration.next.engine
-              << ") decides from slot " << reconfiguration.slot.value + 1
-              << (reconfiguration.is_restore ? ", after a restore\n" : "\n");
+              << ") decides from slot " << reconfiguration.slot.value + 1 << "\n";
   }
 }
 
@@ -321,7 +300,7 @@ void print_report(const audit::Report& report, const std::vector<EvidenceFile>& 
        std::span(report.double_sold).first(std::min(kListed, report.double_sold.size()))) {
     std::cout << "  voyage " << sale.suite.voyage << ", suite " << sale.suite.suite << " was sold to bookings "
               << fmt::format("{}", fmt::join(sale.bookings, ", "));
-    if (!audited_chain(report).reconfigurations().empty()) std::cout << ", last in slot " << sale.sequence.value;
+    if (!report.chain->reconfigurations().empty()) std::cout << ", last in slot " << sale.sequence.value;
     std::cout << "\n";
   }
   print_rest(report.double_sold.size(), "suite");
@@ -368,7 +347,7 @@ void add_audit_command(Subcommand app, const GlobalOptions& options) {
   Subcommand command =
       app.add_subcommand("audit", "check all stores in the cluster directory: do they agree, and did a replica lie?");
   command.runs([&options] {
-    continue_in_child_process();
+    continue_in_child_process(options.cluster());
     return audit_cluster(options);
   });
 }

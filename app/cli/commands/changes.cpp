@@ -54,14 +54,21 @@ class ChangeReader {
                feed::EventId after)
       : options_(options),
         a_(arguments),
+        cluster_(cluster),
         at_(after),
         model_(open_model(cluster, a_, options.timeout_or(30))),
         learner_(cluster, {model_ ? "database-" + model_->name() : "changes", a_.as, a_.follow}) {
-    if (model_) at_ = model_position();
+    if (model_) at_ = {model_->position()};
   }
 
   // Until now a signal ends the process at once, because opening a locked database may take for ever.
   int run() {
+    const std::optional<feed::EventId> position = learner_.ids().place_of(at_);
+    if (!position) {
+      return fail(kRefused,
+                  "that id belongs to another group, such as the one before a restore; begin again with --checkpoint");
+    }
+    at_ = *position;
     catch_interrupts();
     learner_.start([] {});
     const std::jthread guard(end_soon_after_interrupt, a_.follow ? kDone : kUnknown);
@@ -72,24 +79,12 @@ class ChangeReader {
     if (a_.checkpoint && !model_) take_checkpoint();
     while (!was_interrupted() && std::cout.good()) {
       const feed::EmbeddedLearner::Progress now = learner_.progress();
-      if (now.restores.is_from_later_restore(at_))
-        return fail(
-            kUnknown,
-            "that position is from a restore that this cluster.toml does not know; copy the group's cluster.toml here");
-      // A bare slot would not show that a later restore has undone it.
-      if (at_.index == feed::EventId::kEnd && at_.slot <= now.span.last) at_ = now.restores.end_of(at_.slot);
-      const std::optional<feed::EventId> position = now.restores.place_of(at_);
-      if (!position) {
-        return fail(kRefused, fmt::format("the group was restored from a backup, and some events that you have are "
-                                          "void; begin again with --checkpoint{}",
-                                          empty_database_hint()));
-      }
-      const bool has_more = *position < feed::EventId{now.span.last};
+      const bool has_more = at_ < feed::EventId{now.span.last};
       if (has_more && a_.checkpoint && model_ && at_.slot == 0) {
         take_checkpoint();
         continue;
       }
-      if (has_more && !take_page(*position, now.restores)) {
+      if (has_more && !take_page()) {
         return fail(kRefused,
                     fmt::format("history is gone up to slot {}; begin from the present state with --checkpoint{}",
                                 now.span.pruned_to, empty_database_hint()));
@@ -97,10 +92,9 @@ class ChangeReader {
       if (!a_.follow && at_.slot >= end) break;
       if (has_more) continue;
       if (!a_.follow)
-        return fail(
-            kUnknown,
-            "the output is incomplete: the group was restored, or this follower started over; run the command again");
-      emit_heartbeat(now.restores.end_of(now.span.last), now.is_connected);
+        return fail(kUnknown, "the output is incomplete: this follower started over; run the command again");
+      emit_heartbeat({now.span.last}, now.is_connected);
+      if (!now.is_connected) expect_same_group();
       refresh_model();
       std::this_thread::sleep_for(kPause);
     }
@@ -137,10 +131,9 @@ class ChangeReader {
       if (now.has_caught_up) return true;
       if (std::exchange(reached, now.span.last) != now.span.last) moved = Clock::now();
       if ((!a_.follow || options_.timeout_s) && Clock::now() - moved > options_.timeout_or(30)) break;
-      if (now.is_isolated && !now.restores.place_of(at_)) return true;  // the caller can report that without a member
       // A heartbeat would look like the end of an empty checkpoint.
-      if (a_.follow && now.is_isolated && !a_.checkpoint)
-        emit_heartbeat(at_.index == feed::EventId::kEnd ? now.restores.end_of(at_.slot) : at_, false);
+      if (a_.follow && now.is_isolated && !a_.checkpoint) emit_heartbeat(at_, false);
+      if (now.is_isolated) expect_same_group();
       if (!line && now.group_slot > reached) line.emplace("slots", now.group_slot);
       if (line) line->show(reached, "");
     }
@@ -152,32 +145,31 @@ class ChangeReader {
     std::vector<std::string_view> lines;
     for (std::string_view rest = state.lines; !rest.empty(); rest.remove_prefix(lines.back().size() + 1))
       lines.push_back(rest.substr(0, rest.find('\n')));
-    take(lines, state.end);
+    take(lines, state.end.slot);
     if (!model_)
       std::cout << (options_.json ? feed::heartbeat_json(state.end, true)
                                   : fmt::format("that was the state at slot {}", state.end.slot))
                 << std::endl;
   }
 
-  bool take_page(feed::EventId after, const feed::RestoreHistory& restores) {
-    const std::optional<feed::Journal::Page> page = journal_.read(after, restores.latest(), kPageBytes, true);
-    if (!page && learner_.progress().restores != restores) return true;  // the group was restored meanwhile
+  bool take_page() {
+    const std::optional<feed::Journal::Page> page = journal_.read(at_, kPageBytes, true);
     if (!page) throw UserError("this follower's journal has lost events; run it again");
     if (page->is_gone) return false;
     std::vector<std::string_view> lines;
     lines.reserve(page->lines.size());
     for (const feed::Journal::Line& line : page->lines) lines.push_back(line.json);
-    take(lines, restores.end_of(page->end.slot));
+    take(lines, page->end.slot);
     return true;
   }
 
-  void take(const std::vector<std::string_view>& lines, feed::EventId end) {
+  void take(const std::vector<std::string_view>& lines, std::uint64_t end) {
     if (model_) {
-      if (model_->advance(lines, {end.slot, end.index / feed::RestoreHistory::kIndexes})) events_ += lines.size();
-      at_ = model_position();
+      if (model_->advance(lines, end)) events_ += lines.size();
+      at_ = {model_->position()};
       return;
     }
-    at_ = end;
+    at_ = {end};
     for (const std::string_view line : lines) {
       if (options_.json) std::cout << line << "\n";
       else print_event(line);
@@ -185,28 +177,34 @@ class ChangeReader {
     std::cout.flush();
   }
 
-  feed::EventId model_position() const {
-    const auto [slot, timeline] = model_->position();
-    return {slot, (timeline + 1) * feed::RestoreHistory::kIndexes - 1};
+  // After a restore, the directory holds a group that this reader cannot follow. Other errors in the file may pass.
+  void expect_same_group() {
+    const FileStamp stamp = learner_.cluster_file_stamp();
+    if (std::exchange(checked_file_, stamp) != stamp && load_cluster_config(cluster_.cluster_file()))
+      open_again(cluster_);
   }
 
   // A database that fails over may lose its last commits, also while no slot comes.
   void refresh_model() {
     if (!model_ || Clock::now() < next_refresh_) return;
     model_->refresh();
-    at_ = model_position();
+    at_ = {model_->position()};
     next_refresh_ = Clock::now() + feed::kHeartbeatInterval;
   }
 
   void emit_heartbeat(feed::EventId end, bool is_connected) {
     if (model_ || !options_.json || Clock::now() < next_heartbeat_) return;
     next_heartbeat_ = Clock::now() + feed::kHeartbeatInterval;
-    std::cout << feed::heartbeat_json(end, is_connected, (end.index + 1) % feed::RestoreHistory::kIndexes != 0)
+    const bool is_within_slot = end.index != feed::EventId::kEnd;
+    std::cout << feed::heartbeat_json(is_within_slot ? end : learner_.ids().end_of(end.slot), is_connected,
+                                      is_within_slot)
               << std::endl;
   }
 
   const GlobalOptions& options_;
   const ChangesArguments& a_;
+  const ClusterDir cluster_;
+  FileStamp checked_file_;
   feed::EventId at_;
   std::uint64_t events_ = 0;
   Clock::time_point next_heartbeat_, next_refresh_;
@@ -236,7 +234,8 @@ void add_changes_command(Subcommand app, const GlobalOptions& options) {
     if (!position)
       throw UserError(fmt::format("--after {}: give a slot such as 12, or an event's id such as 12/0", a->after));
     if (a->checkpoint && a->after != "0") throw UserError("give --after or --checkpoint, but not both");
-    return ChangeReader(options, open_cluster(options.cluster()), *a, *position).run();
+    const auto read = [&] { return ChangeReader(options, open_cluster(options.cluster()), *a, *position).run(); };
+    return a->follow ? run_as_daemon(read) : read();
   });
 }
 

@@ -22,6 +22,7 @@ void add_health_command(Subcommand app, const GlobalOptions& options);
 void add_gateway_command(Subcommand app, const GlobalOptions& options);
 void add_help_commands(Subcommand app, const GlobalOptions& options);
 void add_group_commands(Subcommand app, const GlobalOptions& options);
+void add_restore_commands(Subcommand group, const GlobalOptions& options);
 int show_group(const GlobalOptions& options, bool only_clients);
 void add_client_command(Subcommand app, const GlobalOptions& options);
 void add_book_command(Subcommand app, const GlobalOptions& options);

@@ -3,7 +3,6 @@
 #include <iostream>
 #include <memory>
 
-#include "app/admin/backup/restore.hpp"
 #include "app/admin/reconfig/client_change.hpp"
 #include "app/admin/reconfig/data_dirs.hpp"
 #include "app/admin/reconfig/group_change.hpp"
@@ -135,7 +134,7 @@ void print_request(const GlobalOptions& options, const GroupArguments& a, const 
                        {"member", member_json(made, a.is_new ? "votes" : "learns")}});
   std::cout << a.file << " asks for replica " << a.id << " at " << address_text(made)
             << ", with the keys of fingerprint " << fingerprint(made.keys()) << "\nGive it to an operator, for "
-            << (a.is_new ? "'breakwater init --request FILE'. Afterwards, copy the operator's cluster.toml here.\n"
+            << (a.is_new ? "'breakwater init --request FILE' or 'breakwater group restore plan'.\n"
                          : "'breakwater group change --request FILE', and start the replica.\n");
 }
 
@@ -153,58 +152,6 @@ int request(const GlobalOptions& options, const GroupArguments& a) {
     write_request(a.file, cluster, made);
     print_request(options, a, made);
   });
-}
-
-void print_restore(const GlobalOptions& options, const RestorePlan& plan, bool is_dry_run) {
-  std::set<ReplicaId> all;
-  for (const auto& [id, member] : plan.change.next.replicas) all.insert(id);
-  const std::uint32_t needed = plan.change.next.protocol.operators_needed;
-  if (needed < plan.given_up.protocol.operators_needed) {
-    std::cerr << "breakwater: WARNING: operators_needed falls to " << needed
-              << ", because the snapshot has too few of the present operators; add them, and raise it again\n";
-  }
-  if (!options.json) {
-    print_plan(plan.change, plan.given_up, all);
-    if (!plan.without_request.empty())
-      std::cout << "  without a request, so this machine makes their keys, and all must sign here: "
-                << listed(plan.without_request) << "\n";
-    std::cout << "  operators that must sign: " << plan.signers << "; operators_needed will be " << needed << std::endl;
-  } else if (is_dry_run) {
-    Json json = {{"outcome", "dry_run"},
-                 {"change", plan_json(plan.change, plan.given_up, all)},
-                 {"signers", plan.signers},
-                 {"without_request", Json::array()}};
-    for (const ReplicaId id : plan.without_request) json["without_request"].push_back(id.value);
-    print_json(json);
-  }
-}
-
-int restore(const GlobalOptions& options, const GroupArguments& a) {
-  return run_group_command(options, [&] {
-    const std::string as = operator_name(open_cluster(options.cluster()), a.as);
-    const auto on_plan = [&](const RestorePlan& plan) { print_restore(options, plan, a.dry_run); };
-    const auto restored = restore_group(options.cluster(), a.file, a.change_options, as, a.dry_run, on_plan, std::cerr);
-    if (!restored) return;
-    const Reconfiguration& reconfiguration = *restored;
-    if (options.json)
-      return print_json({{"outcome", "restored"},
-                         {"configuration", reconfiguration.next.number},
-                         {"sequence", reconfiguration.slot.value}});
-    std::cout << "configuration " << reconfiguration.next.number << " begins from checkpoint "
-              << reconfiguration.slot.value << ": " << summary(reconfiguration.next)
-              << "\nBookings after that checkpoint are lost. Give every client the new cluster.toml, and start the "
-                 "replicas.\n";
-  });
-}
-
-void add_common_change_options(Subcommand command, ChangeOptions& options) {
-  command.add_option("--add", options.add, "HOST[:PORT]: add a replica there").one_value_each_time();
-  command.add_option("--remove", options.remove, "remove the replica with this id").one_value_each_time();
-  command.add_option("--move", options.move, "ID=HOST[:PORT]: give this replica another address").one_value_each_time();
-  command.add_option("--request", options.requests, "a host's file from 'group request': adds or replaces that replica")
-      .one_value_each_time();
-  command.add_option("--set", options.set, "NAME=VALUE: change a setting under [protocol] in cluster.toml")
-      .one_value_each_time();
 }
 
 }  // namespace
@@ -230,7 +177,16 @@ void add_group_commands(Subcommand app, const GlobalOptions& options) {
 
   Subcommand command =
       for_operator(group, "change", "begin the next configuration; all options together are one change");
-  add_common_change_options(command, a->change_options);
+  command.add_option("--add", a->change_options.add, "HOST[:PORT]: add a replica there").one_value_each_time();
+  command.add_option("--remove", a->change_options.remove, "remove the replica with this id").one_value_each_time();
+  command.add_option("--move", a->change_options.move, "ID=HOST[:PORT]: give this replica another address")
+      .one_value_each_time();
+  command
+      .add_option("--request", a->change_options.requests,
+                  "a host's file from 'group request': adds or replaces that replica")
+      .one_value_each_time();
+  command.add_option("--set", a->change_options.set, "NAME=VALUE: change a setting under [protocol] in cluster.toml")
+      .one_value_each_time();
   command.add_option("--replace", a->change_options.replace, "replace the replica with this id, whose disk is lost")
       .one_value_each_time();
   command
@@ -265,17 +221,12 @@ void add_group_commands(Subcommand app, const GlobalOptions& options) {
   const Option lost = command.add_flag(
       "--lost", a->is_lost,
       "the replica's store is lost or damaged: stop the replica, erase its keys, and move the store aside");
-  command.add_flag("--new", a->is_new, "the group does not exist yet; 'init --request' will create it")
+  command.add_flag("--new", a->is_new, "the group does not exist yet; 'init --request' or a restore will create it")
       .needs(host)
       .excludes(lost);
   command.runs([&options, a] { return request(options, *a); });
 
-  command =
-      for_operator(group, "restore", "after a disaster: give up the present configuration, and begin from a snapshot");
-  command.add_option("FILE", a->file, "a snapshot file from 'store export'").required();
-  add_common_change_options(command, a->change_options);
-  command.add_flag("--dry-run", a->dry_run, "only show what you would sign");
-  command.runs([&options, a] { return restore(options, *a); });
+  add_restore_commands(group, options);
 
   command = app.add_subcommand("rejoin", "another name for 'group change --replace'");
   command.add_option("--as", a->as, "the operator (default: one whose key is here)");

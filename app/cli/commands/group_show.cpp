@@ -61,7 +61,6 @@ Json group_json(OperatorSession& session, const GroupView& view) {
     json["name"] = to_hex(chain_entry.name.view());
     json["from"] = chain_entry.base.value + 1;
     json["to"] = end != nullptr ? Json(end->slot.value) : Json(nullptr);
-    json["ended_by_restore"] = end != nullptr && end->is_restore;
     json["members"] = Json::array();
     for (const auto& [id, member] : chain_entry.configuration.replicas)
       json["members"].push_back(member_json(member, view.role_of(member)));
@@ -73,6 +72,7 @@ Json group_json(OperatorSession& session, const GroupView& view) {
 }
 
 void print_group(OperatorSession& session, const GroupView& view) {
+  if (view.chain.first_state().slot.value > 0) std::cout << "this group was restored from a snapshot\n";
   for (const ChainEntry& chain_entry : view.chain.entries()) {
     const Reconfiguration* const end = view.chain.end_of(chain_entry);
     const std::uint64_t first = chain_entry.base.value + 1;
@@ -80,8 +80,6 @@ void print_group(OperatorSession& session, const GroupView& view) {
         end != nullptr ? fmt::format("{} to {}", first, end->slot.value) : fmt::format("{} on", first);
     std::cout << fmt::format("configuration {:<3}{}  slots {:<16} {}\n", chain_entry.configuration.number,
                              to_hex(chain_entry.name.view().first(4)), slots, summary(chain_entry.configuration));
-    if (end != nullptr && end->is_restore)
-      std::cout << "  operators restored the group from checkpoint " << end->slot.value << "\n";
   }
   const Configuration& present = view.chain.latest().configuration;
   for (const auto& [id, member] : present.replicas) {

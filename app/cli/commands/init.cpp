@@ -25,12 +25,12 @@ void print_steps_for_hosts(const ClusterDir& cluster) {
     std::cout << "\n  on " << member.host << ": open TCP port " << member.replica_port << " to the other replicas, and "
               << member.client_port << " to clients.\n  Copy cluster.toml and " << data_dir << "/ there, and run:\n"
               << install << "-m 0640 cluster.toml /var/lib/breakwater/\n"
-              << install << "-m 0700 -d /var/lib/breakwater/" << data_dir << "\n"
-              << install << "-m 0600 " << data_dir << "/key /var/lib/breakwater/" << data_dir << "/\n"
+              << "    cp -r " << data_dir << " /var/lib/breakwater/\n"
+              << "    chown -R breakwater: /var/lib/breakwater/" << data_dir << "\n"
               << "    systemctl enable --now breakwater-replica@" << id.value << "\n";
   }
-  std::cout << "\nStart all replicas at about the same time: one that joins late counts as failed.\n"
-            << "Then delete the directories replica-* here. Keep clients/operator/ off the replicas' hosts.\n"
+  std::cout << "\nThen delete the directories replica-* here: a second copy must never start.\n"
+            << "Keep clients/operator/ off the replicas' hosts.\n"
             << "next: " << command_for(cluster.dir, "status --wait") << "\n";
 }
 
@@ -39,8 +39,8 @@ void print_steps_after_requests(const ClusterDir& cluster) {
     std::cout << fmt::format("  replica {} on {}, ports {} and {}, has the keys of fingerprint {}\n", id.value,
                              member.host, member.replica_port, member.client_port, fingerprint(member.keys()));
   }
-  std::cout << "Compare the fingerprints with the hosts' owners. Then copy cluster.toml to each host, and start all "
-               "replicas together.\nnext: "
+  std::cout << "Compare the fingerprints with the hosts' owners. Then copy cluster.toml to each host, and start its "
+               "replica.\nnext: "
             << command_for(cluster.dir, "status --wait") << "\n";
 }
 
@@ -77,12 +77,7 @@ void add_init_command(Subcommand app, const GlobalOptions& options) {
       "a host's file from 'group request --new'; give one for each replica, and no replica's key is made here");
   for (const Option other : placement) request.excludes(other);
   command.runs([&options, a, requests] {
-    for (const std::string& file : *requests) {
-      const Member member = read_founding_request(file);
-      if (!a->members.emplace(member.id, member).second)
-        throw UserError(
-            fmt::format("{} is a second request for replica {}; give each host its own --id", file, member.id.value));
-    }
+    a->members = read_founding_requests(*requests);
     const ClusterConfig made = init_cluster(options.cluster(), *a);
     const std::size_t replicas = made.replicas.size(), desks = made.clients.size() - 1;  // without the operator
     if (options.json) {

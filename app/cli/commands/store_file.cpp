@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "app/admin/backup/backup.hpp"
+#include "app/admin/stores/isolated_read.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/output.hpp"
 #include "core/plural.hpp"
@@ -35,7 +36,8 @@ std::string described(const CheckpointFile& file) {
                                  plural(file.leaves.size(), "leaf", "leaves"), to_hex(file.root.view()).substr(0, 16));
   if (const Reconfiguration* const reconfiguration = file.reconfiguration()) {
     text += fmt::format(", the first state of configuration {}", reconfiguration->next.number);
-    if (reconfiguration->is_restore) return text + " after a restore";
+  } else if (file.slot.empty() && !file.certificate) {
+    return text + ", the state from which the group was restored";
   } else if (!file.certificate) {
     return text + "; unsigned: its configuration's replicas sign nothing, so nothing proves it";
   }
@@ -52,7 +54,7 @@ Json file_json(const CheckpointFile& file) {
           {"sequence", file.sequence.value},
           {"root", to_hex(file.root.view())},
           {"leaves", file.leaves.size()},
-          {"certified", file.certificate || file.reconfiguration() != nullptr},
+          {"certified", file.certificate || file.reconfiguration() != nullptr || file.slot.empty()},
           {"signers", signers_of(file)}};
 }
 
@@ -62,6 +64,7 @@ void print_checkpoint(const GlobalOptions& options, const CheckpointFile& file, 
 }
 
 int run_export(const GlobalOptions& options, const FileArguments& a) {
+  continue_in_child_process(options.cluster());
   const ClusterDir cluster = open_cluster(options.cluster());
   print_checkpoint(options, export_checkpoint(cluster, a.replica, a.file, options.timeout_or(10), std::cerr), a.file);
   return kDone;
@@ -70,7 +73,6 @@ int run_export(const GlobalOptions& options, const FileArguments& a) {
 int run_import(const GlobalOptions& options, const FileArguments& a) {
   const ClusterDir cluster = open_cluster(options.cluster());
   const CheckpointFile file = import_checkpoint(cluster.dir, a.replica, a.file, std::cerr);
-  std::cerr << "breakwater: cluster.toml has the fingerprint " << fingerprint(cluster.config) << "\n";
   print_checkpoint(options, file, (cluster.replica_dir(ReplicaId(a.replica)) / "store").string());
   return kDone;
 }
@@ -80,7 +82,6 @@ int verify_checkpoint(const GlobalOptions& options, const FileArguments& a) {
   if (!config) throw UserError(config.error().message);
   const ClusterDir cluster{options.cluster(), *config};
   const CheckpointFile file = read_verified_checkpoint(a.file, cluster);
-  warn_of_later_operators(file, cluster, std::cerr);
   print_checkpoint(options, file, a.file);
   return kDone;
 }
@@ -98,7 +99,7 @@ void add_store_file_commands(Subcommand store, const GlobalOptions& options) {
   add("export", "write a snapshot of the replica's certified checkpoint to a file", run_export)
       .add_option("--replica", a->replica, "the replica to export from")
       .required();
-  add("import", "load a snapshot into the empty store of a learner, or of a member after a restore", run_import)
+  add("import", "load a snapshot into the empty store of a learner", run_import)
       .add_option("--replica", a->replica, "the replica to import into")
       .required();
   add("verify", "check a snapshot against the group's public keys", verify_checkpoint)

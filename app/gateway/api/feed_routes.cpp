@@ -21,7 +21,7 @@ struct Feed {
   // All callers share one checkpoint, because it may be large. It is made again only when it is old.
   struct Checkpoint {
     std::shared_ptr<SharedBodies::Text> text;  // its last line is a heartbeat
-    std::uint64_t slot, line;
+    std::uint64_t slot;
     bool is_connected;  // as its heartbeat says
     std::chrono::steady_clock::time_point until;
   };
@@ -33,7 +33,7 @@ struct Feed {
 // The learner has reported events after `position`. Returns nothing if the journal cannot be read, or lacks them.
 std::optional<feed::Journal::Page> page_after(Feed& feed, feed::EventId position) {
   try {
-    return feed.journal.read(position, feed.read_replica.progress().span.timeline, kFeedPageBytes);
+    return feed.journal.read(position, kFeedPageBytes);
   } catch (const std::runtime_error& error) {
     if (std::exchange(feed.last_error, error.what()) != error.what())
       std::cerr << fmt::format("breakwater: {}\n", printable(error.what()));
@@ -48,13 +48,11 @@ class EventStream {
         at_(after),
         is_sse_(is_sse),
         follows_(follows),
-        line_(progress().span.timeline),
         end_(follows ? UINT64_MAX : progress().span.last) {}
 
   // When it is cut off, the caller asks again with its last id, and learns why.
   std::optional<std::string> operator()() {
     if (is_over_) return std::nullopt;
-    if (progress().span.timeline != line_) throw StreamAborted();
     return has_sent_all() ? heartbeat() : next_page();
   }
 
@@ -82,13 +80,13 @@ class EventStream {
     if (now < next_heartbeat_) return "";
     next_heartbeat_ = now + feed::kHeartbeatInterval;
     is_over_ = !follows_;
-    return framed(feed::heartbeat_json(progress().restores.end_of(slot), progress().is_connected));
+    return framed(feed::heartbeat_json(feed_->read_replica.learner().ids().end_of(slot), progress().is_connected));
   }
 
   std::shared_ptr<Feed> feed_;
   feed::EventId at_;
   bool is_sse_, follows_, is_over_ = false;
-  std::uint64_t line_, end_;  // it sends no slot after `end_`
+  std::uint64_t end_;  // it sends no slot after `end_`
   std::chrono::steady_clock::time_point next_heartbeat_;
 };
 
@@ -98,14 +96,13 @@ const Feed::Checkpoint& recent_checkpoint(Feed& feed) {
   const feed::Journal::Span& span = feed.read_replica.progress().span;
   std::optional<Feed::Checkpoint>& kept = feed.checkpoint;
   const bool is_connected = feed.read_replica.progress().is_connected;
-  if (kept && kept->line == span.timeline && kept->is_connected == is_connected && kept->slot >= span.pruned_to &&
+  if (kept && kept->is_connected == is_connected && kept->slot >= span.pruned_to &&
       (kept->slot == span.last || now < kept->until))
     return *kept;
   kept.reset();
   feed::EmbeddedLearner::Checkpoint made = feed.read_replica.learner().checkpoint();
   made.lines += feed::heartbeat_json(made.end, is_connected) + "\n";
-  return *(
-      kept = {feed.texts.add(std::move(made.lines)), made.end.slot, span.timeline, is_connected, now + kCacheLifetime});
+  return *(kept = {feed.texts.add(std::move(made.lines)), made.end.slot, is_connected, now + kCacheLifetime});
 }
 
 HttpResponse gone(Feed& feed, const std::string& reason, const std::string& why) {
@@ -126,11 +123,9 @@ void get_changes(const std::shared_ptr<Feed>& feed, const RouteCall& call) {
   feed->read_replica.await(0, [=, respond = call.respond](bool is_ready) {
     if (!is_ready) return respond(ReadReplica::stale_response());
     const feed::Journal::Span& span = feed->read_replica.progress().span;
-    if (feed->read_replica.progress().restores.is_from_later_restore(*after))
-      return respond(unavailable("behind", "that id comes from a restore that this gateway has not heard of"));
-    const std::optional<feed::EventId> position = feed->read_replica.progress().restores.place_of(*after);
+    const std::optional<feed::EventId> position = feed->read_replica.learner().ids().place_of(*after);
     if (!position)
-      return respond(gone(*feed, "restored", "the group was restored from a backup, and that event is void"));
+      return respond(gone(*feed, "restored", "that id belongs to another group, such as the one before a restore"));
     if (span.has_lost(*position))
       return respond(
           gone(*feed, "history_gone", fmt::format("the events up to slot {} are no longer kept", span.pruned_to)));

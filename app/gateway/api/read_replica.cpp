@@ -13,22 +13,10 @@ ReadReplica::ReadReplica(HttpServer& server, std::unique_ptr<feed::EmbeddedLearn
 }
 
 bool ReadReplica::has(std::uint64_t slot) const {
-  return progress_.span.last >= slot &&
-         (progress_.has_caught_up || (progress_.is_stalled && progress_.span.last > 0)) && has_read_cluster_file();
+  return progress_.span.last >= slot && (progress_.has_caught_up || (progress_.is_stalled && progress_.span.last > 0));
 }
 
 bool ReadReplica::can_read() const { return has(0) && learner_->booking_state().slot() >= progress_.span.last; }
-
-// The file may record a restore. The learner may be busy, or this whole process may have been paused.
-bool ReadReplica::has_read_cluster_file() const {
-  constexpr std::chrono::milliseconds kPollInterval{10};  // no restored group starts and answers in that time
-  const Clock::time_point now = Clock::now();
-  if (now >= next_poll_ || cluster_file_stamp_ != progress_.cluster_file_stamp) {
-    cluster_file_stamp_ = learner_->cluster_file_stamp();
-    next_poll_ = now + kPollInterval;
-  }
-  return cluster_file_stamp_ == progress_.cluster_file_stamp;
-}
 
 // Callers that ask for slots in the far future must not take the places of the others.
 void ReadReplica::await(std::uint64_t slot, std::function<void(bool)> then) {
@@ -42,7 +30,6 @@ void ReadReplica::serve_waiters() {
 }
 
 void ReadReplica::tick() {
-  serve_waiters();  // cluster.toml may be back, which the learner does not report
   const Clock::time_point now = Clock::now();
   for (auto next = waiters_.begin(); next != waiters_.end();) {
     const auto waiter = next++;

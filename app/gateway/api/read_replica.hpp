@@ -37,13 +37,10 @@ class ReadReplica {
   };
   void on_progress();
   void serve_waiters();
-  bool has_read_cluster_file() const;
 
   HttpServer& server_;
   const std::chrono::milliseconds timeout_;
   feed::EmbeddedLearner::Progress progress_;
-  mutable FileStamp cluster_file_stamp_;
-  mutable Clock::time_point next_poll_;           // of cluster.toml
   std::multimap<std::uint64_t, Waiter> waiters_;  // by slot
   std::atomic<bool> has_update_ = false;
   std::unique_ptr<feed::EmbeddedLearner> learner_;  // last, so that its thread ends first

@@ -85,8 +85,9 @@ std::uint64_t slot_to_await(const RouteCall& call) {
 std::vector<Route> read_routes(ReadReplica& read_replica) {
   const auto get_list = [&read_replica, lists = std::make_shared<VoyageListCache>()](const RouteCall& call) {
     query_when_fresh(read_replica, call,
-                     [&read_replica, lists, name = call.words.empty() ? "" : call.words[0]](
-                         const auto& machine, std::uint64_t slot) { return lists->of(name, machine, slot); });
+                     [lists, name = call.words.empty() ? "" : call.words[0]](const auto& machine, std::uint64_t slot) {
+                       return lists->of(name, machine, slot);
+                     });
   };
   return {read_route("/v1/bookings/*", {"after"},
                      [&read_replica](const RouteCall& call) { get_booking(read_replica, call); }),

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "app/node/engines/engine_adapters.hpp"
-#include "core/admission/shares.hpp"
 #include "net/codec/codec.hpp"
 
 namespace breakwater {
@@ -46,7 +45,8 @@ std::expected<MessagePtr, RejectReason> EngineAdapter::decode(ByteView frame, Re
   std::expected<MessagePtr, RejectReason> message =
       is_transfer_frame(frame) ? decode_transfer_frame(frame) : decode_own(frame);
   // A frame may hold bytes that no field refers to. Refuse it, or a liar could pad useful messages for free.
-  const bool is_padded = message && frame.size() > kMinReadBytes && frame.size() > 2 * encode(**message).size();
+  constexpr std::size_t kMinPaddedBytes = 2048;
+  const bool is_padded = message && frame.size() > kMinPaddedBytes && frame.size() > 2 * encode(**message).size();
   if (is_padded) return std::unexpected(RejectReason::oversized);
   return message;
 }

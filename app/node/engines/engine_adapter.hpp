@@ -3,7 +3,6 @@
 
 #include <memory>
 
-#include "app/node/startup/history_probe.hpp"
 #include "crypto/authenticator.hpp"
 #include "crypto/keys.hpp"
 #include "faults/adversary/replica_faults.hpp"
@@ -29,18 +28,10 @@ class EngineAdapter {
   Bytes encode(const Message& message) const;
   std::expected<MessagePtr, RejectReason> decode(ByteView frame, ReplicaId from = {}) const;
 
-  // question() returns the message that a replica sends to its peers before it has begun. The peers take it as evidence
-  // that the sender has no history, and answer. report_of() reads from a peer's message, if
-  // possible, whether the peer knows of any.
-  virtual MessagePtr question(bool has_joined) const = 0;
-  virtual std::optional<PeerReport> report_of(const Message& message) const = 0;
-  // How long a replica with an empty store waits for its last peer. No value means forever.
-  virtual std::optional<std::uint64_t> probe_grace_ms() const = 0;
-
   // Fault injection: wraps the engine so that it lies as `faults` says. `faults` must outlive the result.
   virtual std::unique_ptr<Engine> corrupt(std::unique_ptr<Engine> correct, adversary::ReplicaFaults& faults) = 0;
   // Fault injection, before the engine is made: the engine votes at once, and does not wait for its peers to show that
-  // its store is neither lost nor an old copy.
+  // its store is not an old copy.
   virtual void trust_store() = 0;
 
   struct SignatureCounts {

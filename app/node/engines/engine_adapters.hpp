@@ -9,7 +9,7 @@ namespace breakwater {
 std::unique_ptr<EngineAdapter> make_pbft_adapter(const ClusterConfig& cluster, const ChainEntry& chain_entry,
                                                  ReplicaId self, const Seed& seed, const Roster& roster);
 
-// Nothing is signed, except requests if the BenchSettings ask for that. The CURVE connection identifies the sender, and
+// Nothing is signed, except requests if the BenchSettings ask for that. The TLS connection identifies the sender, and
 // every member is trusted.
 std::unique_ptr<EngineAdapter> make_raft_adapter(const ClusterConfig& cluster, const ChainEntry& chain_entry,
                                                  ReplicaId self, const Seed& seed, const Roster& roster);

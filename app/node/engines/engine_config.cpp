@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "crypto/digest.hpp"
+#include "crypto/keys.hpp"
 #include "sdk/verify/verification_config.hpp"
 
 namespace breakwater {
@@ -11,7 +12,7 @@ pbft::Config pbft_config(const Digest& group, const ChainEntry& chain_entry, Rep
   const ProtocolSettings& p = chain_entry.configuration.protocol;
   pbft::Config config = audit::verification_config(group, chain_entry);
   config.self = self;
-  config.lowest_request = RequestNumber(p.lowest_request);
+  config.secret = Reader(SigningKey::random_seed().view()).u64();
   config.archive_retention = p.archive_retention;
   config.pipeline = p.pipeline;
   config.max_clock_skew_us = std::uint64_t{p.max_clock_skew_ms} * 1000;
@@ -19,6 +20,7 @@ pbft::Config pbft_config(const Digest& group, const ChainEntry& chain_entry, Rep
   config.tick_us = std::uint64_t{1000} * p.tick_ms;
   config.view_change_timeout_ticks = p.ticks(p.view_change_timeout_ms);
   config.view_change_timeout_cap_ticks = p.ticks(p.view_change_timeout_cap_ms);
+  config.primary_term_ticks = p.ticks(p.primary_term_ms);
   config.status_interval_ticks = p.ticks(100);
   config.idle_status_interval_ticks = p.ticks(1000);
   return config;
@@ -54,6 +56,8 @@ StoreIdentity store_identity(const ClusterConfig& cluster, ReplicaId self) {
                  {"max_hold_seconds", std::to_string(p.service.get(booking::kMaxHoldSeconds))},
                  {"max_holds_per_client", std::to_string(p.service.get(booking::kMaxHoldsPerClient))}};
   if (cluster.service != kBookingService) rules["service"] = cluster.service;  // so that peers compare it too
+  if (const auto& [slot, root] = cluster.first_state; slot.value > 0)
+    rules["first state"] = fmt::format("{} {}", slot.value, to_hex(root.view()));
   if (p.operators_needed > 1) rules["operators_needed"] = std::to_string(p.operators_needed);
   for (const auto& [id, client] : initial_clients_of(cluster.clients)) {
     rules[fmt::format("client {}", id.value)] = fmt::format("{} {}", name_of(client.role), to_hex(client.key.view()));

@@ -43,21 +43,6 @@ class PbftAdapter final : public EngineAdapter {
     return [this](ByteView record) { return factory_->proves(record, authenticator_); };
   }
 
-  MessagePtr question(bool has_joined) const override {
-    auto status = std::make_shared<pbft::Status>(config_.self);
-    status->joining = !has_joined;
-    return status;
-  }
-  std::optional<PeerReport> report_of(const Message& message) const override {
-    const auto* status = dynamic_cast<const pbft::Status*>(&message);
-    if (status == nullptr) return std::nullopt;
-    // Votes without a proposal do not count as history, nor does a view change: a single liar can cause both.
-    const bool has_proposals = std::ranges::any_of(status->slots, [](const auto& slot) { return slot.has != 0; });
-    const bool has_history = status->decided.value > 0 || status->stable_checkpoint.value > 0 || has_proposals;
-    return PeerReport{status->sender(), has_history, !status->joining};
-  }
-  std::optional<std::uint64_t> probe_grace_ms() const override { return 5000; }
-
   std::unique_ptr<Engine> corrupt(std::unique_ptr<Engine> correct, adversary::ReplicaFaults& faults) override {
     auto* const engine = dynamic_cast<pbft::PbftEngine*>(correct.get());
     if (engine != nullptr && faults.strategy()) engine->skip_resignation();

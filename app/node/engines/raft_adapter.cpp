@@ -25,29 +25,10 @@ class RaftAdapter final : public EngineAdapter {
 
   std::function<bool(ByteView)> slot_checker() const override { return nullptr; }
 
-  MessagePtr question(bool) const override {
-    return std::make_shared<const raft::Status>(config_.self, ViewNumber(0), SequenceNumber(0), SequenceNumber(0),
-                                                true);
-  }
-  std::optional<PeerReport> report_of(const Message& message) const override {
-    const auto* status = dynamic_cast<const raft::Status*>(&message);
-    if (status == nullptr) return std::nullopt;
-    // No term begins before all have joined. So a peer that has begun knows an earlier store of ours.
-    const bool has_history =
-        status->has_begun || status->term.value > 0 || status->last_index.value > 0 || status->committed.value > 0;
-    const bool has_joined = true;  // raft/election.cpp waits for members that have not joined
-    return PeerReport{status->sender(), has_history, has_joined};
-  }
-  // All peers must vouch for a member that joins: raft/election.cpp says why.
-  std::optional<std::uint64_t> probe_grace_ms() const override { return std::nullopt; }
-
   std::unique_ptr<Engine> corrupt(std::unique_ptr<Engine> correct, adversary::ReplicaFaults& faults) override {
     return faults.decorate(std::move(correct), config_);
   }
-  void trust_store() override {
-    config_.bootstrap_needs_all = false;
-    factory_ = raft::RaftFactory(config_);
-  }
+  void trust_store() override {}
   SignatureCounts signatures() const override { return {0, checker_.verifications()}; }
 
  private:

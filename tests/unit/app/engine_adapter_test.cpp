@@ -1,5 +1,4 @@
-// What a replica process does differently for each engine: frames, the question that it asks when its store is empty,
-// and how peers report the group's history.
+// What a replica process does differently for each engine: frames and signatures.
 #include "app/node/engines/engine_adapter.hpp"
 
 #include <boost/test/data/monomorphic.hpp>
@@ -32,20 +31,14 @@ struct Bench {
       : cluster(with(cluster_of(engine), settings)),
         roster(cluster.roster()),
         adapter(make_engine_adapter(cluster, cluster.chain().latest(), ReplicaId(1), Seed{{1}}, roster)) {}
-  bool has_history(const Message& message) const {
-    const std::optional<PeerReport> report = adapter->report_of(message);
-    BOOST_REQUIRE(report.has_value());
-    BOOST_TEST((report->peer == message.sender()));
-    return report->has_history;
+  MessagePtr message() const {
+    if (cluster.engine == "pbft") return std::make_shared<pbft::Status>(ReplicaId(1));
+    return std::make_shared<raft::InstallSnapshotResult>(ReplicaId(1), ViewNumber(0), SequenceNumber(0));
   }
   ClusterConfig cluster;
   Roster roster;
   std::unique_ptr<EngineAdapter> adapter;
 };
-
-raft::Status raft_status(std::uint64_t term, std::uint64_t last, std::uint64_t committed) {
-  return {ReplicaId(2), ViewNumber(term), SequenceNumber(last), SequenceNumber(committed), false};
-}
 
 const char* const kEngines[] = {"pbft", "raft"};
 
@@ -53,76 +46,15 @@ BOOST_AUTO_TEST_SUITE(engine_adapter)
 
 BOOST_DATA_TEST_CASE(a_padded_frame_is_refused, boost::unit_test::data::make(kEngines), engine) {
   const Bench bench(engine);
-  Bytes frame = bench.adapter->encode(*bench.adapter->question(false));
+  Bytes frame = bench.adapter->encode(*bench.message());
   frame.resize(100'000);
   BOOST_TEST((bench.adapter->decode(frame) == std::unexpected(RejectReason::oversized)));
 }
 
-BOOST_DATA_TEST_CASE(the_question_travels_and_shows_no_history, boost::unit_test::data::make(kEngines), engine) {
-  const Bench bench(engine);
-  const MessagePtr question = bench.adapter->question(false);
-  BOOST_TEST((question->sender() == ReplicaId(1)));
-  const auto received = bench.adapter->decode(bench.adapter->encode(*question));
-  BOOST_REQUIRE(received.has_value());
-  BOOST_TEST(!bench.has_history(**received));
-}
-
-BOOST_AUTO_TEST_CASE(the_question_shows_whether_its_sender_has_joined) {
-  const Bench bench("pbft");
-  for (const bool has_joined : {false, true}) {
-    const auto received = bench.adapter->decode(bench.adapter->encode(*bench.adapter->question(has_joined)));
-    BOOST_TEST(bench.adapter->report_of(**received)->has_joined == has_joined);
-  }
-}
-
-// No term begins before all have joined, so the asking member has lost a store.
-BOOST_AUTO_TEST_CASE(a_raft_member_that_has_begun_shows_history) {
-  const Bench bench("raft");
-  raft::Status status = raft_status(0, 0, 0);
-  for (const bool has_begun : {false, true}) {
-    status.has_begun = has_begun;
-    const auto received = bench.adapter->decode(bench.adapter->encode(status));
-    BOOST_TEST(bench.has_history(**received) == has_begun);
-  }
-}
-
 BOOST_AUTO_TEST_CASE(a_frame_of_the_other_engine_is_refused) {
   const Bench pbft("pbft"), raft("raft");
-  BOOST_TEST(
-      (raft.adapter->decode(pbft.adapter->encode(*pbft.adapter->question(false))).error() == RejectReason::malformed));
-  BOOST_TEST(
-      (pbft.adapter->decode(raft.adapter->encode(*raft.adapter->question(false))).error() == RejectReason::malformed));
-}
-
-// A single liar can cause the other signs of activity, and a new group must wait for hosts that come late.
-BOOST_AUTO_TEST_CASE(proposals_are_pbfts_history) {
-  const Bench bench("pbft");
-  const auto shows = [&](auto change) {
-    pbft::Status status{ReplicaId(2)};
-    change(status);
-    return bench.has_history(status);
-  };
-  BOOST_TEST(!shows([](pbft::Status&) {}));
-  BOOST_TEST(!shows([](pbft::Status& s) { s.view = ViewNumber(1); }));
-  BOOST_TEST(!shows([](pbft::Status& s) { s.view_changing = true; }));
-  BOOST_TEST(!shows([](pbft::Status& s) { s.slots = {{SequenceNumber(5), 0}}; }));
-  BOOST_TEST(shows([](pbft::Status& s) { s.decided = SequenceNumber(1); }));
-  BOOST_TEST(shows([](pbft::Status& s) { s.stable_checkpoint = SequenceNumber(128); }));
-  BOOST_TEST(shows([](pbft::Status& s) { s.slots = {{SequenceNumber(1), pbft::Status::kHasPrePrepare}}; }));
-}
-
-BOOST_AUTO_TEST_CASE(any_trace_of_rafts_work_is_history) {
-  const Bench bench("raft");
-  BOOST_TEST(!bench.has_history(raft_status(0, 0, 0)));
-  BOOST_TEST(bench.has_history(raft_status(1, 0, 0)));
-  BOOST_TEST(bench.has_history(raft_status(0, 1, 0)));
-  BOOST_TEST(bench.has_history(raft_status(0, 0, 1)));
-}
-
-BOOST_AUTO_TEST_CASE(other_messages_tell_nothing) {
-  const Bench bench("raft");
-  const raft::RequestVoteResult vote(ReplicaId(2), ViewNumber(3), false, true, AgreedTime(0));
-  BOOST_TEST(!bench.adapter->report_of(vote).has_value());
+  BOOST_TEST((raft.adapter->decode(pbft.adapter->encode(*pbft.message())).error() == RejectReason::malformed));
+  BOOST_TEST((pbft.adapter->decode(raft.adapter->encode(*raft.message())).error() == RejectReason::malformed));
 }
 
 BOOST_AUTO_TEST_CASE(raft_signs_nothing) {
@@ -158,10 +90,10 @@ BOOST_AUTO_TEST_CASE(an_unsigned_replica_makes_no_signature) {
 
 BOOST_AUTO_TEST_CASE(the_channel_alone_says_who_sends_in_raft) {
   const Bench bench("raft");
-  const MessagePtr question = bench.adapter->question(false);
-  BOOST_TEST(bench.adapter->authenticator().authenticate(question, ReplicaId(1)).good.has_value());
+  const MessagePtr message = bench.message();
+  BOOST_TEST(bench.adapter->authenticator().authenticate(message, ReplicaId(1)).good.has_value());
   BOOST_TEST(
-      (bench.adapter->authenticator().authenticate(question, ReplicaId(2)).dropped == RejectReason::sender_mismatch));
+      (bench.adapter->authenticator().authenticate(message, ReplicaId(2)).dropped == RejectReason::sender_mismatch));
 }
 
 BOOST_AUTO_TEST_CASE(strategies_are_refused_where_they_make_no_sense) {

@@ -1,5 +1,5 @@
 // Which former stores an audit is given.
-#include "app/node/startup/former_stores.hpp"
+#include "app/admin/stores/former_stores.hpp"
 
 #include <boost/test/unit_test.hpp>
 
@@ -20,7 +20,7 @@ BOOST_AUTO_TEST_CASE(there_are_only_so_many_former_stores) {
   std::filesystem::create_directory(scratch.path() / "store.former-1000");
   const FormerStores some = former_stores(scratch.path());
   BOOST_TEST((some.found.size() == FormerStores::kLimit && !some.incomplete.empty()));
-  BOOST_TEST(some.found.front().path.filename() == "store.former-1000");
+  BOOST_TEST(some.found.front().filename() == "store.former-1000");
 }
 
 }  // namespace breakwater::former_stores_test

@@ -9,6 +9,7 @@
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 
+#include "store/lmdb/blank_store.hpp"
 #include "store/lmdb/lmdb_disk.hpp"
 #include "store/memory_disk.hpp"
 #include "store/repair.hpp"
@@ -23,7 +24,6 @@ const StoreIdentity kOurs{Digest{{1}}, ReplicaId(2)};
 constexpr std::uint64_t kSlots = 12, kCheckpoint = 8;
 
 bool mentions(const std::string& text, const std::string& part) { return text.find(part) != std::string::npos; }
-bool never() { return false; }
 
 // A store with slots 1 to kSlots and a checkpoint among them.
 void fill(Disk& disk) {
@@ -48,14 +48,29 @@ std::vector<std::uint64_t> archived(const Store& store) {
 
 BOOST_AUTO_TEST_SUITE(store_guard)
 
+BOOST_AUTO_TEST_CASE(a_blank_store_is_sound_and_is_claimed_once_by_its_replica) {
+  Scratch scratch;
+  BOOST_REQUIRE(create_blank_store(scratch.path(), kOurs.replica).has_value());
+  BOOST_TEST(check_in_child(scratch.path()).value().check.sound());
+  {
+    const auto disk = LmdbDisk::open(scratch.path(), OpenMode::read_write).value();
+    BOOST_TEST(!Store::open(*disk, {kOurs.cluster, ReplicaId(3)}).has_value());
+    BOOST_TEST(Store::open(*disk, kOurs).value().was_blank());
+    fill(*disk);
+    BOOST_TEST(!Store::open(*disk, kOurs).value().was_blank());
+    BOOST_TEST(!Store::open(*disk, {Digest{{9}}, kOurs.replica}).has_value());
+  }
+  BOOST_TEST(check_in_child(scratch.path()).value().check.sound());
+}
+
 BOOST_AUTO_TEST_CASE(a_sound_or_missing_store_passes) {
   Scratch scratch;
-  BOOST_TEST(!check_in_child(scratch.path() / "none", never).value().exists);
-  BOOST_TEST(!check_in_child(scratch.path(), never).value().exists);
+  BOOST_TEST(!check_in_child(scratch.path() / "none").value().exists);
+  BOOST_TEST(!check_in_child(scratch.path()).value().exists);
   testing::write_to_file(scratch.path() / "data.mdb", {});
-  BOOST_TEST(!check_in_child(scratch.path(), never).value().exists);
+  BOOST_TEST(!check_in_child(scratch.path()).value().exists);
   fill(*LmdbDisk::open(scratch.path(), OpenMode::read_write).value());
-  const GuardVerdict verdict = check_in_child(scratch.path(), never).value();
+  const GuardVerdict verdict = check_in_child(scratch.path()).value();
   BOOST_TEST(verdict.exists);
   BOOST_TEST(verdict.check.sound());
   BOOST_TEST(verdict.check.content.of(Table::archive).records == kSlots);
@@ -67,7 +82,7 @@ BOOST_AUTO_TEST_CASE(damage_is_a_verdict) {
   Bytes file = testing::content_of_file(scratch.path() / "data.mdb");
   file[4096 + 20] ^= 1;
   testing::write_to_file(scratch.path() / "data.mdb", file);
-  const GuardVerdict verdict = check_in_child(scratch.path(), never).value();
+  const GuardVerdict verdict = check_in_child(scratch.path()).value();
   BOOST_TEST(!verdict.check.sound());
   BOOST_TEST(mentions(verdict.check.problems().front(), "page 1"), verdict.check.problems().front());
 }
@@ -87,7 +102,7 @@ BOOST_AUTO_TEST_CASE(a_child_that_dies_is_damage_and_harms_nobody) {
   fill(*LmdbDisk::open(scratch.path(), OpenMode::read_write).value());
   BOOST_TEST(try_reading(scratch.path()).has_value());
   children_die = true;
-  const auto verdict = check_in_child(scratch.path(), never);
+  const auto verdict = check_in_child(scratch.path());
   const auto read = try_reading(scratch.path());
   children_die = false;
   BOOST_TEST(mentions(verdict.value().check.fault.value_or(""), "died of signal"));
@@ -100,12 +115,6 @@ BOOST_AUTO_TEST_CASE(a_store_in_use_is_not_read) {
   const auto verdict = check_in_process(scratch.path());
   BOOST_REQUIRE(!verdict.has_value());
   BOOST_TEST(mentions(verdict.error().message, "is in use by another process"), verdict.error().message);
-}
-
-BOOST_AUTO_TEST_CASE(a_check_can_be_called_off) {
-  Scratch scratch;
-  fill(*LmdbDisk::open(scratch.path(), OpenMode::read_write).value());
-  BOOST_TEST(!check_in_child(scratch.path(), [] { return true; }).has_value());
 }
 
 // --- what may be given up

@@ -20,8 +20,8 @@ std::string objections(const Report& report) {
 }
 
 BatchPtr signed_batch(const Keys& keys, ClientId client, std::uint64_t number, const Bytes& command, const Seed& seed,
-                      std::uint32_t version = 0) {
-  Request request = make_request(client, RequestNumber(number), encode_commands({command}, 0, KeyVersion(version)), {});
+                      const ClientKey& key = {}) {
+  Request request = make_request(client, RequestNumber(number), encode_commands({command}, 0, key), {});
   request.signature = SigningKey::from_seed(seed).sign(request_statement(keys.cluster, request).encode());
   return AuditRig::batch(2, {std::make_shared<Request>(request)});
 }
@@ -107,32 +107,17 @@ BOOST_AUTO_TEST_CASE(old_keys_certify_nothing_in_the_next_configuration) {
 }
 
 BOOST_AUTO_TEST_CASE(a_store_cannot_extend_the_chain_by_its_own_word) {
-  for (const bool is_restore : {false, true}) {
-    ChangingGroup group("pbft");
-    Reconfiguration forged = group.reconfiguration_to("raft");
-    forged.is_restore = is_restore;
-    forged.votes[2] = forged.votes[1];
-    ChangingGroup::write(group[3], reconfiguration_record(forged));
-    group.decide(group.sale(kWriter, 11));
-    const Report report = group.run_audit();
-    BOOST_TEST(report.chain->reconfigurations().empty());
-    BOOST_TEST(report.verdict == Verdict::indeterminate);
-    BOOST_REQUIRE(report.damage.size() == 1u);
-    BOOST_TEST(report.damage[0].replica.value == 3u);
-    BOOST_TEST(read_store(group.group(group.first), group[3].store).problems.size() == 1u);
-  }
-}
-
-BOOST_AUTO_TEST_CASE(the_replay_continues_after_a_restore_that_the_reader_trusts) {
   ChangingGroup group("pbft");
-  group.decide_up_to(4);
-  Reconfiguration restore = group.reconfiguration_to("pbft");
-  restore.is_restore = true;
-  group.enter_next(restore);
+  Reconfiguration forged = group.reconfiguration_to("raft");
+  forged.votes[2] = forged.votes[1];
+  ChangingGroup::write(group[3], reconfiguration_record(forged));
   group.decide(group.sale(kWriter, 11));
-  BOOST_TEST(objections(group.run_audit(group.chain)) == "");
-  BOOST_TEST(group.run_audit(group.chain).sales_are_known);
-  BOOST_TEST(group.run_audit().verdict == Verdict::indeterminate);
+  const Report report = group.run_audit();
+  BOOST_TEST(report.chain->reconfigurations().empty());
+  BOOST_TEST(report.verdict == Verdict::indeterminate);
+  BOOST_REQUIRE(report.damage.size() == 1u);
+  BOOST_TEST(report.damage[0].replica.value == 3u);
+  BOOST_TEST(read_store(group.group(group.first), group[3].store).problems.size() == 1u);
 }
 
 BOOST_AUTO_TEST_CASE(evidence_of_an_ended_configuration_accuses_no_present_member) {
@@ -314,14 +299,15 @@ BOOST_AUTO_TEST_CASE(a_request_is_checked_under_the_key_that_it_names) {
     ChangingGroup group("pbft");
     group.decide(group.sale(kWriter, 11));
     group.decide(signed_batch(group.keys, kOperator, 2, rotation, seed_of(2, kOperator.value)));
-    group.decide(signed_batch(group.keys, kWriter, 12, command, is_forged ? seed_of(9, 1) : new_seed, 1));
-    group.decide(signed_batch(group.keys, kWriter, 13, command, seed_of(9, 2), 2));  // nobody knows this key
+    group.decide(
+        signed_batch(group.keys, kWriter, 12, command, is_forged ? seed_of(9, 1) : new_seed, {KeyVersion(1), new_key}));
+    group.decide(signed_batch(group.keys, kWriter, 13, command, seed_of(9, 2),  // it does not execute
+                              {KeyVersion(1), SigningKey::from_seed(seed_of(9, 2)).public_key()}));
     const Report report = group.run_audit();
     BOOST_TEST(report.signatures.requests_forged == (is_forged ? 1u : 0u));
     if (is_forged) BOOST_TEST(objections(report).starts_with("a decided request has no valid signature"));
     else BOOST_TEST(objections(report) == "");
-    BOOST_TEST(report.signatures.requests_checked == 4u);
-    BOOST_TEST(report.signatures.requests_unchecked == 1u);
+    BOOST_TEST(report.signatures.requests_checked == 5u);
   }
 }
 
@@ -387,16 +373,17 @@ BOOST_AUTO_TEST_CASE(a_wrong_raft_state_is_remembered_after_it_was_replaced) {
 }
 
 // The first store has dropped slot 1, so it cannot replay the rotation.
-BOOST_AUTO_TEST_CASE(a_request_that_one_store_leaves_unchecked_is_checked_by_the_next) {
+BOOST_AUTO_TEST_CASE(a_request_under_a_later_key_is_checked_without_a_replay) {
   const PublicKey new_key = SigningKey::from_seed(seed_of(9, 0)).public_key();
   const Bytes rotation = encode(GroupCommand(Approve{RotateClient{"desk", KeyVersion(0), {new_key, {new_key.bytes}}}}));
   ChangingGroup group("pbft");
   group.decide(signed_batch(group.keys, kOperator, 2, rotation, seed_of(2, kOperator.value)));
-  group.decide(signed_batch(group.keys, kWriter, 12, booking::encode(reserve_of_class(12)), seed_of(9, 1), 1));
+  group.decide(signed_batch(group.keys, kWriter, 12, booking::encode(reserve_of_class(12)), seed_of(9, 1),
+                            {KeyVersion(1), new_key}));
   ChangingGroup::write(group[0], {Table::archive, sequence_key(SequenceNumber(1)), std::nullopt});
   const Report report = group.run_audit();
   BOOST_TEST(report.verdict == Verdict::indeterminate);  // its client may have vouched for it
-  BOOST_TEST((report.signatures.requests_forged == 1 && report.signatures.requests_unchecked == 0));
+  BOOST_TEST(report.signatures.requests_forged == 1u);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -44,13 +44,6 @@ bool convicts(const Bytes& file, Chain trusted) {
   return opened && verify(*opened, trusted, {});
 }
 
-Reconfiguration restore_at(ChangingGroup& group) {
-  Reconfiguration reconfiguration = group.reconfiguration_to("pbft");
-  reconfiguration.is_restore = true;
-  reconfiguration.votes.clear();
-  return reconfiguration;
-}
-
 std::string refusal(const CheckpointFile& file, const Chain& trusted) {
   return refusal_of(decode_checkpoint_file(encode(file)).value(), trusted).value_or("");
 }
@@ -103,14 +96,6 @@ BOOST_AUTO_TEST_CASE(any_changed_byte_is_refused) {
   for (std::size_t i = 0; i < evidence.size(); ++i) BOOST_TEST(!convicts(flipped(evidence, i), group.first));
 }
 
-BOOST_AUTO_TEST_CASE(only_the_readers_own_chain_confirms_a_restore) {
-  ChangingGroup group("pbft");
-  group.enter_next(restore_at(group));
-  const Bytes file = with_reconfigurations(group.chain, group.chain.latest(), receipt_in(group.chain.latest(), 2));
-  BOOST_TEST(refusal_of_receipt(file, group.chain) == "");
-  BOOST_TEST(refusal_of_receipt(file, group.first) != "");
-}
-
 BOOST_AUTO_TEST_CASE(a_reconfiguration_certifies_the_checkpoint_at_its_slot) {
   ChangingGroup group("raft");
   group.change_to("pbft");
@@ -143,31 +128,6 @@ BOOST_AUTO_TEST_CASE(a_later_checkpoint_becomes_the_store_of_a_learner) {
   BOOST_TEST(read_store(group.group(group.first), store).problems.empty());
 }
 
-BOOST_AUTO_TEST_CASE(a_checkpoint_that_a_restore_gave_up_is_refused) {
-  ChangingGroup group("raft");
-  Chain restored = group.first;
-  BOOST_REQUIRE(restored.add(restore_at(group), Chain::RestorePolicy::trusted));
-  group.decide_up_to(4);
-  const CheckpointFile file = read_checkpoint(group[0].store, group.first).value();
-  BOOST_TEST(refusal(file, group.first) == "");
-  BOOST_TEST(refusal(file, restored) != "");
-}
-
-BOOST_AUTO_TEST_CASE(a_restore_that_another_has_replaced_is_not_trusted) {
-  ChangingGroup group("pbft");
-  Chain restored = group.first;
-  Reconfiguration real = restore_at(group);
-  BOOST_REQUIRE(restored.add(real, Chain::RestorePolicy::trusted));
-  group.change_to("pbft");
-  CheckpointFile file = read_checkpoint(group[0].store, group.first).value();
-  real.votes.clear();
-  file.reconfigurations = {real};
-  file.reconfigurations[0].next.protocol.operators_needed = 64;
-  BOOST_TEST(refusal(file, restored) == "");
-  drop_unproven_restore(file, restored);
-  BOOST_TEST((file.reconfiguration()->name() == real.name()));
-}
-
 BOOST_AUTO_TEST_CASE(a_reconfiguration_that_the_readers_chain_refutes_is_refused) {
   for (const std::uint64_t real_end : {1, 3}) {
     ChangingGroup real("pbft"), forged("pbft");
@@ -178,24 +138,6 @@ BOOST_AUTO_TEST_CASE(a_reconfiguration_that_the_readers_chain_refutes_is_refused
     BOOST_TEST(refusal(file, real.first) == "");
     BOOST_TEST(refusal(file, real.chain).starts_with("it carries another end of configuration 1"));
   }
-}
-
-BOOST_AUTO_TEST_CASE(a_restore_needs_the_operators_of_the_checkpoint) {
-  ChangingGroup group("pbft");
-  Reconfiguration restore = restore_at(group);
-  group.change_to("pbft");  // the restore takes the place of this reconfiguration
-  const CheckpointFile file = read_checkpoint(group[0].store, group.first).value();
-  const auto accepts = [&](ClientId named, ClientId signer) {
-    restore.votes = {
-        {named.value, SigningKey::from_seed(seed_of(2, signer.value)).sign(restore.statement(named.value).encode())}};
-    Chain restored = group.first;
-    BOOST_REQUIRE(restored.add(restore, Chain::RestorePolicy::trusted));
-    BOOST_TEST(refusal(file, restored) == "");
-    return !refusal_of_restore(file, restored, group.keys.roster.clients());
-  };
-  BOOST_TEST(accepts(kOperator, kOperator));
-  BOOST_TEST(!accepts(kOperator, kWriter));
-  BOOST_TEST(!accepts(kWriter, kWriter));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -1,17 +1,17 @@
 // A store that was found to be an old copy stays refused.
-#include "app/node/startup/first_start.hpp"
+#include "app/node/old_copy.hpp"
 
 #include <boost/test/unit_test.hpp>
 
 #include "store/memory_disk.hpp"
 #include "tests/support/scratch.hpp"
 
-namespace breakwater::first_start_test {
+namespace breakwater::old_copy_test {
 namespace {
 
 using testing::Scratch;
 
-BOOST_AUTO_TEST_SUITE(first_start)
+BOOST_AUTO_TEST_SUITE(old_copy)
 
 BOOST_AUTO_TEST_CASE(a_store_that_was_refused_stays_refused) {
   const Scratch scratch;
@@ -35,4 +35,4 @@ BOOST_AUTO_TEST_CASE(clearing_the_mark_leaves_no_file) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::first_start_test
+}  // namespace breakwater::old_copy_test

@@ -1,4 +1,4 @@
-#include "app/node/startup/first_start.hpp"
+#include "app/node/old_copy.hpp"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-// Whether a replica may begin with the store that it has.
+// Remembers that rollback detection has refused a store.
 #pragma once
 
 #include <expected>

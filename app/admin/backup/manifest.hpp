@@ -1,0 +1,34 @@
+// The manifest of a restore: the new group, and the operators of the old group who have signed it.
+#pragma once
+
+#include "sdk/config/cluster_dir.hpp"
+
+namespace breakwater {
+
+// A text file without secrets:
+//
+//   breakwater-restore 1
+//   replaces <the old group's id>
+//   snapshot <its slot> <its root>
+//   signature <an operator's client id> <signature>     (any number of them)
+//   <an empty line, and the new cluster.toml with an id of zeros>
+struct Manifest {
+  Digest replaces;
+  FirstState snapshot;  // as it was exported
+  Signatures signatures;
+  std::string toml;
+
+  // The new group's id is a digest of everything but the signatures.
+  Digest id() const;
+  Statement statement(ClientId signer) const;
+  // Returns the operators of `old` whose signatures hold.
+  std::vector<std::string> signers(const ClusterConfig& old) const;
+  // Returns the new cluster.toml, with its id. Throws UserError, which names `file`.
+  ClusterConfig group(const std::string& file) const;
+  std::string text() const;
+};
+
+// Throws UserError.
+Manifest read_manifest(const std::string& file);
+
+}  // namespace breakwater

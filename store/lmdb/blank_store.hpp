@@ -1,0 +1,18 @@
+// Makes the store that comes with a replica's first key (docs/protocol.md, "Restarts and lost stores").
+#pragma once
+
+#include <filesystem>
+
+#include "store/store.hpp"
+
+namespace breakwater {
+
+// Writes a blank store (Store::make_blank) in place of `directory`/data.mdb. The file has a few pages and no
+// reserved space, and works on any host. It appears whole or not at all. The caller syncs the parent of `directory`.
+std::expected<void, StoreError> create_blank_store(const std::filesystem::path& directory, ReplicaId replica,
+                                                   std::vector<Record> records = {});
+
+// Whether `directory` has a data.mdb that is not empty. Opening a store for writing creates one.
+bool has_store_file(const std::filesystem::path& directory);
+
+}  // namespace breakwater
