@@ -15,28 +15,28 @@ constexpr std::uint32_t kHasNonce = 0x8000'0000, kHasKeyVersion = 0x4000'0000;  
 struct BodyHead {
   std::uint32_t count;
   std::uint64_t nonce = 0;
-  KeyVersion key = {};
+  ClientKey key = {};
 };
 
 BodyHead read_head(Reader& in) {
   const std::uint32_t marked = in.u32();
   BodyHead head{marked & ~(kHasNonce | kHasKeyVersion)};
   if ((marked & kHasNonce) != 0) head.nonce = in.u64();
-  if ((marked & kHasKeyVersion) != 0) head.key = KeyVersion(in.u32());
-  if (((marked & kHasNonce) != 0 && head.nonce == 0) || ((marked & kHasKeyVersion) != 0 && head.key.value == 0))
+  if ((marked & kHasKeyVersion) != 0) head.key = {KeyVersion(in.u32()), in.fixed<PublicKey>()};
+  if (((marked & kHasNonce) != 0 && head.nonce == 0) || ((marked & kHasKeyVersion) != 0 && head.key.version.value == 0))
     in.fail();
   return head;
 }
 
 }  // namespace
 
-Bytes encode_commands(const std::vector<Bytes>& commands, std::uint64_t nonce, KeyVersion key) {
-  const bool has_nonce = nonce != 0 && tells_equal_requests_apart(), has_version = key.value != 0;
+Bytes encode_commands(const std::vector<Bytes>& commands, std::uint64_t nonce, const ClientKey& key) {
+  const bool has_nonce = nonce != 0 && tells_equal_requests_apart(), has_version = key.version.value != 0;
   Writer out;
   out.u32(static_cast<std::uint32_t>(commands.size()) | (has_nonce ? kHasNonce : 0) |
           (has_version ? kHasKeyVersion : 0));
   if (has_nonce) out.u64(nonce);
-  if (has_version) out.u32(key.value);
+  if (has_version) out.u32(key.version.value).fixed(key.key);
   for (const Bytes& command : commands) out.blob(command);
   return out.take();
 }
@@ -46,9 +46,14 @@ std::uint64_t nonce_of(ByteView body) {
   return read_head(in).nonce;
 }
 
-KeyVersion key_version_of(ByteView body) {
+ClientKey client_key_of(ByteView body) {
   Reader in(body);
   return read_head(in).key;
+}
+
+std::size_t count_commands(ByteView body) {
+  Reader in(body);
+  return read_head(in).count;
 }
 
 bool may_end_configuration(const BatchPtr& batch) {

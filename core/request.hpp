@@ -33,16 +33,24 @@ struct Request {
 };
 using RequestPtr = std::shared_ptr<const Request>;
 
+// The key that a request is signed with. Version 0 is in the group's first roster, and `key` is then zero. A later key
+// comes from the replicated state. The request names it, so that anybody can check the signature without that state.
+struct ClientKey {
+  KeyVersion version = {};
+  PublicKey key = {};
+};
+
 // These encode and decode the canonical body of a list of commands. Layout: count u32 | each command as a blob. If
 // there is a nonce, the highest bit of the count is set, and the nonce (u64, not 0) follows the count. Decoding refuses
 // an empty list, an oversized command or list, and left-over bytes. A client may use one number twice by mistake, for
 // example after its counter was restored from a copy. The nonce tells the two requests apart: even with equal commands,
 // the second gets `number_reused` and is not treated as a repetition. Unless the client's key has version 0, the
-// next bit of the count is set, and the version (u32) follows the nonce.
-Bytes encode_commands(const std::vector<Bytes>& commands, std::uint64_t nonce = 0, KeyVersion key = {});
+// next bit of the count is set, and the version (u32) and the public key follow the nonce.
+Bytes encode_commands(const std::vector<Bytes>& commands, std::uint64_t nonce = 0, const ClientKey& key = {});
 std::optional<std::vector<ByteView>> decode_commands(ByteView body);
 std::uint64_t nonce_of(ByteView body);  // `body` must be valid; returns 0 if it has no nonce
-KeyVersion key_version_of(ByteView body);
+ClientKey client_key_of(ByteView body);
+inline KeyVersion key_version_of(ByteView body) { return client_key_of(body).version; }
 
 // A request authenticator. With it, a client tells a backup that it has sent this request to the primary.
 // crypto/batch.hpp makes it.

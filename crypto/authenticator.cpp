@@ -30,17 +30,31 @@ bool is_signed_by(const SignedStatement& outer, ReplicaId sender) {
 
 }  // namespace
 
-bool SignatureAuthenticator::verifies(const SignedStatement& s) const {
+bool SignatureAuthenticator::verifies(const CarriedSignature& item, std::size_t& signatures) const {
+  const SignedStatement& s = item.signed_statement;
+  ++signatures;
   if (!needs_signature(s.statement.kind)) return true;
   if (!signature_names_kind(s.statement.kind)) {
     SignedStatement as_prepare = s;  // as if both kinds signed the same bytes
     as_prepare.statement.kind = StatementKind::prepare;
     if (checker_.verifies(as_prepare)) return true;
   }
-  return checker_.verifies(s);
+  return item.verifies(checker_);
+}
+
+bool SignatureAuthenticator::has_its_signers_key(const CarriedSignature& item) const {
+  return !item.key || checker_.is_key_of(item.signed_statement.statement.signer, *item.key);
 }
 
 Authenticated SignatureAuthenticator::authenticate(MessagePtr message, ReplicaId channel_sender) const {
+  std::size_t signatures = 0;
+  Authenticated result = judge(std::move(message), channel_sender, signatures);
+  result.signatures = signatures;
+  return result;
+}
+
+Authenticated SignatureAuthenticator::judge(MessagePtr message, ReplicaId channel_sender,
+                                            std::size_t& signatures) const {
   BW_ASSERT(message != nullptr);
   const auto* signed_message = dynamic_cast<const SignedMessage*>(message.get());
   if (signed_message == nullptr) {
@@ -49,7 +63,7 @@ Authenticated SignatureAuthenticator::authenticate(MessagePtr message, ReplicaId
   }
   const auto unprovable_fault = [&](RejectReason reason) {
     Authenticated result = dropped(reason, message);
-    if (message->sender() == channel_sender) result.unprovable_fault = mint(UnprovableFault{std::move(message)});
+    if (message->sender() == channel_sender) result.fault = mint(Fault{std::move(message), false});
     return result;
   };
   if (!signed_message->digests_match()) return unprovable_fault(RejectReason::digest_mismatch);
@@ -61,47 +75,39 @@ Authenticated SignatureAuthenticator::authenticate(MessagePtr message, ReplicaId
   if (has_outer) {
     const SignedStatement& outer = rest.front().signed_statement;
     if (!is_signed_by(outer, message->sender())) return dropped(RejectReason::sender_mismatch, message);
-    if (!verifies(outer)) return unprovable_fault(RejectReason::bad_signature);
+    if (!verifies(rest.front(), signatures)) return unprovable_fault(RejectReason::bad_signature);
     rest = rest.subspan(1);
-    if (is_sound_ && !is_sound_(*message)) return {.provable_fault = mint(ProvableFault{std::move(message)})};
+    if (is_sound_ && !is_sound_(*message)) return {.fault = mint(Fault{std::move(message), true})};
   } else if (message->sender() != channel_sender) {
     return dropped(RejectReason::sender_mismatch, message);
   }
 
-  // A failure under a later key proves nothing to others. It must not hide a proof further on, which a replica that
-  // skipped this signature has found.
-  std::optional<Authenticated> unproven;
+  // Only the log says which keys clients got later, and this replica may be behind. So a key that it does not know
+  // proves nothing. But it must not hide a proof further on.
+  bool has_unknown_key = false;
   for (const CarriedSignature& item : rest) {
     const Signatory& signer = item.signed_statement.statement.signer;
-    // Only the log says which keys clients got later, and this replica may be behind.
-    const bool is_later_key = signer.role == SignerRole::client && signer.version != KeyVersion(0);
-    const bool may_convict = has_outer && item.carriage == SignatureScope::covered && !is_later_key;
-    if ((unproven && !may_convict) || verifies(item.signed_statement)) continue;
-    if (may_convict) return {.provable_fault = mint(ProvableFault{std::move(message)})};
-    if ((item.carriage != SignatureScope::covered || is_later_key) && !checker_.knows(signer)) {
-      // Do not blame a sender for relaying a statement by a signer that we do not know. The sender may know more.
-      unproven = dropped(
-          signer.role == SignerRole::client ? RejectReason::unknown_client : RejectReason::unknown_sender, message);
-    } else if (item.carriage != SignatureScope::covered) {
-      unproven = dropped(RejectReason::bad_carried_signature, message);
-    } else if (!has_outer) {  // only the channel identifies the sender, and that proves nothing to others
-      unproven = dropped(RejectReason::bad_nested_signature, message);
-    } else if (message->sender() != channel_sender) {  // a correct replica may have had its request authenticator
-      unproven = dropped(RejectReason::not_permitted, message);
-    } else {  // more than f liars could tell a correct replica another key of that version, so this convicts nobody
-      unproven = unprovable_fault(RejectReason::bad_nested_signature);
-    }
-    if (!is_later_key) break;
+    const bool is_covered = item.carriage == SignatureScope::covered;
+    has_unknown_key = has_unknown_key || !has_its_signers_key(item);
+    if (has_unknown_key && !is_covered) break;
+    if (verifies(item, signatures)) continue;
+    if (is_covered && has_outer) return {.fault = mint(Fault{std::move(message), true})};
+    if (is_covered) return dropped(RejectReason::bad_nested_signature, message);  // only the channel names the sender
+    if (checker_.knows(signer)) return dropped(RejectReason::bad_carried_signature, message);
+    // Do not blame a sender for relaying a statement by a signer that we do not know. The sender may know more.
+    return dropped(signer.role == SignerRole::client ? RejectReason::unknown_client : RejectReason::unknown_sender,
+                   message);
   }
-  if (unproven) return std::move(*unproven);
+  if (has_unknown_key) return dropped(RejectReason::unknown_client, message);
   return {.good = mint(std::move(message))};
 }
 
 std::expected<Verified<RequestPtr>, RejectReason> SignatureAuthenticator::authenticate(RequestPtr request) const {
   BW_ASSERT(request != nullptr);
-  const SignedStatement signed_statement{request_statement(cluster_, *request), request->signature};
-  if (!checker_.knows(signed_statement.statement.signer)) return std::unexpected(RejectReason::unknown_client);
-  if (!checker_.verifies(signed_statement)) return std::unexpected(RejectReason::bad_signature);
+  const CarriedSignature item = signature_of(*request, cluster_);
+  if (!checker_.knows(item.signed_statement.statement.signer) || !has_its_signers_key(item))
+    return std::unexpected(RejectReason::unknown_client);
+  if (!item.verifies(checker_)) return std::unexpected(RejectReason::bad_signature);
   return mint(std::move(request));
 }
 

@@ -13,11 +13,12 @@ namespace breakwater {
 // The result of authentication: the message is good, or it convicts its sender, or it is dropped.
 struct Authenticated {
   std::optional<Verified<MessagePtr>> good = {};
-  std::optional<Verified<ProvableFault>> provable_fault = {};
+  std::optional<Verified<Fault>> fault = {};  // an unprovable one comes with `dropped`
   std::optional<RejectReason> dropped = {};
-  std::optional<Verified<UnprovableFault>> unprovable_fault =
-      {};                                // set with `dropped` if the channel's replica is to blame
   MessagePtr dropped_message = nullptr;  // for traces; set with `dropped`
+  std::size_t signatures = 0;            // how many were checked
+
+  bool convicts() const { return fault && (*fault)->is_provable; }
 };
 
 // The interface that the gate calls. Any thread, if its dependencies allow it.
@@ -45,7 +46,9 @@ class SignatureAuthenticator final : public GateAuthenticator {
   std::expected<Verified<RequestPtr>, RejectReason> authenticate(RequestPtr request) const override;
 
  private:
-  bool verifies(const SignedStatement& signed_statement) const;
+  Authenticated judge(MessagePtr message, ReplicaId channel_sender, std::size_t& signatures) const;
+  bool verifies(const CarriedSignature& item, std::size_t& signatures) const;
+  bool has_its_signers_key(const CarriedSignature& item) const;
 
   const SignatureChecker& checker_;
   Digest cluster_;

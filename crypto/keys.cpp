@@ -95,8 +95,8 @@ Signature Ed25519Signer::sign(const Statement& statement) {
 }
 
 // Valid signatures are cached, because a statement comes back in certificates, view-changes and retransmissions. The
-// cache key is the statement *and* the signature, because a signer can make many valid signatures. Failures are not
-// cached, because anyone can send any number of them.
+// cache key is the key, the statement *and* the signature, because a signer can make many valid signatures. Failures
+// are not cached, because anyone can send any number of them.
 struct Ed25519Checker::State {
   static constexpr std::size_t kCacheEntries = 65'536;
   std::atomic<std::uint64_t> verifications = 0;
@@ -108,9 +108,16 @@ Ed25519Checker::~Ed25519Checker() = default;
 
 bool Ed25519Checker::knows(const Signatory& signer) const { return roster_.key_of(signer) != nullptr; }
 
+bool Ed25519Checker::is_key_of(const Signatory& signer, const PublicKey& key) const {
+  const PublicKey* const known = roster_.key_of(signer);
+  return known != nullptr && *known == key;
+}
+
 namespace {
-Digest cache_key(ByteView statement, const Signature& signature) {
-  return hash("verified", statement, signature.view());
+Digest cache_key(const PublicKey& key, ByteView statement, const Signature& signature) {
+  std::array<std::uint8_t, PublicKey::kSize + Signature::kSize> rest{};
+  std::ranges::copy(signature.bytes, std::ranges::copy(key.bytes, rest.begin()).out);
+  return hash("verified", statement, rest);
 }
 }  // namespace
 
@@ -121,20 +128,24 @@ Signature CachingSigner::sign(const Statement& statement) {
 }
 
 void Ed25519Checker::remember(const SignedStatement& signed_here) {
-  state_->cache.insert(cache_key(signed_here.statement.encode(), signed_here.signature));
+  if (const PublicKey* const key = roster_.key_of(signed_here.statement.signer))
+    state_->cache.insert(cache_key(*key, signed_here.statement.encode(), signed_here.signature));
 }
 
 bool Ed25519Checker::verifies(const SignedStatement& signed_statement) const {
-  const Statement& statement = signed_statement.statement;
+  const PublicKey* const key = roster_.key_of(signed_statement.statement.signer);
+  return key != nullptr && verifies_under(*key, signed_statement);
+}
+
+bool Ed25519Checker::verifies_under(const PublicKey& key, const SignedStatement& request) const {
+  const Statement& statement = request.statement;
   const bool is_of_client = statement.signer.role == SignerRole::client;
   if (statement.cluster != (is_of_client ? roster_.group() : roster_.cluster())) return false;
-  const PublicKey* key = roster_.key_of(statement.signer);
-  if (key == nullptr) return false;
   const auto bytes = statement.encode();
-  const Digest remembered = cache_key(bytes, signed_statement.signature);
+  const Digest remembered = cache_key(key, bytes, request.signature);
   if (state_->cache.contains(remembered)) return true;
   state_->verifications.fetch_add(1, std::memory_order_relaxed);
-  if (!verify_ed25519(*key, bytes, signed_statement.signature)) return false;
+  if (!verify_ed25519(key, bytes, request.signature)) return false;
   state_->cache.insert(remembered);
   return true;
 }

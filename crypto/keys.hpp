@@ -19,7 +19,8 @@ using Seed = FixedBytes<struct SeedTag, 32>;
 class SigningKey {
  public:
   static SigningKey from_seed(const Seed& seed);
-  static Seed random_seed();  // for new keys and client nonces; nothing else here is random
+  static SigningKey from_transport_key(const TransportSecretKey& secret);
+  static Seed random_seed();  // for new keys, nonces and local secrets; nothing else here is random
   SigningKey(SigningKey&&) noexcept;
   SigningKey& operator=(SigningKey&&) noexcept;
   ~SigningKey();
@@ -39,7 +40,7 @@ struct SecretKeys {
 
   PublicKeys public_keys() const { return {SigningKey::from_seed(seed).public_key(), transport_public_key(transport)}; }
   TransportKeyPair channel() const { return {transport_public_key(transport), transport}; }
-  static SecretKeys random() { return {SigningKey::random_seed(), new_transport_key_pair().secret_key}; }
+  static SecretKeys random() { return {SigningKey::random_seed(), new_transport_secret_key()}; }
   bool operator==(const SecretKeys&) const = default;
 };
 
@@ -73,6 +74,8 @@ class Ed25519Checker final : public SignatureChecker {
   explicit Ed25519Checker(const Roster& roster);
   ~Ed25519Checker() override;
   bool verifies(const SignedStatement& signed_statement) const override;
+  bool verifies_under(const PublicKey& key, const SignedStatement& request) const override;
+  bool is_key_of(const Signatory& signer, const PublicKey& key) const override;
   bool knows(const Signatory& signer) const override;
   // Caches the signature as valid without checking it. The caller guarantees that this process made it.
   void remember(const SignedStatement& signed_here);

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "core/engine.hpp"
-#include "crypto/statement.hpp"
+#include "crypto/signer.hpp"
 
 namespace breakwater {
 
@@ -18,7 +18,22 @@ enum class SignatureScope : std::uint8_t {
 struct CarriedSignature {
   SignatureScope carriage;
   SignedStatement signed_statement;
+  std::optional<PublicKey> key = {};  // that a request names (ClientKey)
+
+  // Says nothing on whether `key` belongs to the signer.
+  bool verifies(const SignatureChecker& checker) const {
+    return key ? checker.verifies_under(*key, signed_statement) : checker.verifies(signed_statement);
+  }
 };
+
+// `group` is the id that clients sign.
+inline CarriedSignature signature_of(const Request& request, const Digest& group,
+                                     SignatureScope carriage = SignatureScope::beside) {
+  const ClientKey named = client_key_of(request.body);
+  return {carriage,
+          {request_statement(group, request), request.signature},
+          named.version == KeyVersion(0) ? std::nullopt : std::optional(named.key)};
+}
 
 // A message that lists every statement and signature it carries, the outer one first. Messages without an outer
 // signature (they promise nothing) are authenticated by the channel alone.

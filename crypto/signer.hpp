@@ -21,6 +21,11 @@ class SignatureChecker {
   virtual ~SignatureChecker() = default;
   // Returns false for an unknown signer, another cluster, or an invalid signature.
   virtual bool verifies(const SignedStatement& signed_statement) const = 0;
+  // The same under the key that a request names (ClientKey), whoever owns that key. The default suits only a checker
+  // that has no keys.
+  virtual bool verifies_under(const PublicKey&, const SignedStatement& request) const { return verifies(request); }
+  // Whether `signer` is known to have this key.
+  virtual bool is_key_of(const Signatory& signer, const PublicKey&) const { return knows(signer); }
   // Returns false if no key is known for `signer`. This only gives rejections a better reason; safety never needs it.
   virtual bool knows(const Signatory& signer) const {
     static_cast<void>(signer);

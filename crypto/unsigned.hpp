@@ -30,6 +30,12 @@ class WaivingChecker final : public SignatureChecker {
  public:
   WaivingChecker(const SignatureChecker& checker, WaivedSignatures waived) : checker_(checker), waived_(waived) {}
   bool verifies(const SignedStatement& signed_statement) const override;
+  bool verifies_under(const PublicKey& key, const SignedStatement& request) const override {
+    return waived_.requests || checker_.verifies_under(key, request);
+  }
+  bool is_key_of(const Signatory& signer, const PublicKey& key) const override {
+    return checker_.is_key_of(signer, key);
+  }
   bool knows(const Signatory& signer) const override { return checker_.knows(signer); }
 
  private:

@@ -14,12 +14,16 @@ bool reads_bodies_only_when_needed() { return !mutant(Mutant::bodies_unasked); }
 
 }  // namespace
 
-std::optional<RejectReason> PbftEngine::admit(const RequestHead& request) const {
-  if (position_of(request.number) < config_.lowest_request.value) return RejectReason::already_executed;
-  return requests_.refusal(request);
+std::optional<RejectReason> PbftEngine::admit(const RequestHead& request) const { return requests_.refusal(request); }
+
+std::expected<MessagePtr, RejectReason> PbftEngine::admit(MessagePtr message, std::optional<ReplicaId> from) const {
+  const bool is_direct = from == message->sender();
+  message = part_to_verify(std::move(message));
+  if (const std::optional<RejectReason> reason = refusal_of(*message)) return std::unexpected(*reason);
+  return is_direct && from == message->sender() ? defer_verification(std::move(message)) : message;
 }
 
-std::optional<RejectReason> PbftEngine::admit(const Message& message) const {
+std::optional<RejectReason> PbftEngine::refusal_of(const Message& message) const {
   const auto* m = dynamic_cast<const PbftMessage*>(&message);
   if (m == nullptr) return RejectReason::unexpected_message;
   if (m->sender() == config_.self) return admit_own(*m);
@@ -42,11 +46,11 @@ std::optional<RejectReason> PbftEngine::admit(const Message& message) const {
 
 // A message that changed the state is refused when it comes again. One that left no trace could be repeated for ever.
 bool PbftEngine::is_single_use(const Message& message) const {
-  if (!admit(message)) return false;
+  if (!refusal_of(message)) return false;
   const auto* proposal = dynamic_cast<const PrePrepare*>(&message);
   if (proposal != nullptr && proposal->header.statement == last_deferred_verification_) return false;
   // A liar can make any number of different messages of these kinds.
-  const MessageKind kind = static_cast<const PbftMessage&>(message).kind();
+  const MessageKind kind = message.kind();
   return kind != MessageKind::checkpoint && kind != MessageKind::view_change_header && kind != MessageKind::proof;
 }
 
@@ -150,7 +154,10 @@ MessagePtr PbftEngine::part_to_verify(MessagePtr message) const {
     return std::make_shared<PrePrepare>(proposal->header, proposal->batch);
   const auto* m = dynamic_cast<const ViewChange*>(message.get());
   if (m == nullptr || !reads_bodies_only_when_needed()) return message;
-  if (m->view() == view_) return message;
+  const bool hands_over_to_this_replica = !view_changing_ && may_ask_for_views() && m->view() > view_ &&
+                                          m->sender() == config_.primary_of(view_) &&
+                                          config_.primary_of(m->view()) == config_.self;
+  if (m->view() == view_ || hands_over_to_this_replica) return message;
   return std::make_shared<ViewChangeHeader>(m->header);
 }
 
@@ -200,9 +207,9 @@ void PbftEngine::note_checked(const PrePrepare& m) {
 }
 
 // A busy replica checks one request in each tick. An idle one catches up.
-MessagePtr PbftEngine::next_deferred_verification() {
+void PbftEngine::tick_deferred_verification() {
   const bool is_idle = ticks_ - last_proposal_tick_ >= kIdleTicks + 3 * round_trip_ticks();
-  return deferred_verification_.take(is_idle ? config_.max_batch_requests : 1);
+  outbox_.ready().verify = deferred_verification_.take(is_idle ? config_.max_batch_requests : 1);
 }
 
 // Handles a view-change with or without its body.
@@ -248,7 +255,7 @@ std::optional<RejectReason> PbftEngine::admit_new_view(const NewView& m) const {
 std::optional<RejectReason> PbftEngine::admit_channel(const PbftMessage& m) const {
   switch (m.kind()) {
     case MessageKind::status: return std::nullopt;
-    case MessageKind::relayed_request: return admit_relay(static_cast<const RelayedRequest&>(m));
+    case MessageKind::relayed_request: return admit(*static_cast<const RelayedRequest&>(m).request);
     case MessageKind::batch_body: {
       const BatchPtr& batch = static_cast<const BatchBody&>(m).batch;
       for (const auto& [n, slot] : log_) {

@@ -40,50 +40,57 @@ bool RequestAuthTable::covers(const Request& request) const {
 
 void DeferredVerificationQueue::add(const PrePrepare& proposal, std::shared_ptr<const NewView> new_view) {
   if (proposal.deferred_signatures.empty() || mutant(Mutant::never_checked_later)) return;
-  if (!entries_.try_emplace(place_of(proposal.header), proposal, std::move(new_view)).second) return;
+  if (contains(proposal.header)) return;
+  entries_.insert(place_of(proposal.header), std::make_unique<Entry>(Entry{proposal, std::move(new_view)}));
   bytes_ += bytes_held(proposal);
   while (bytes_ > kMaxBytes) erase(entries_.begin());
 }
 
-const DeferredVerificationQueue::Entry* DeferredVerificationQueue::at(const SignedStatement& proposal) const {
-  const auto entry = entries_.find(place_of(proposal));
-  const bool is_it = entry != entries_.end() && entry->second.proposal.header.statement == proposal.statement;
-  return is_it ? &entry->second : nullptr;
+auto DeferredVerificationQueue::place_of(const SignedStatement& proposal) const -> Entries::const_iterator {
+  return std::ranges::lower_bound(
+      entries_, std::pair(proposal.statement.view, proposal.statement.sequence), {},
+      [](const auto& entry) { return std::pair(entry->proposal.view(), entry->proposal.sequence()); });
 }
 
-void DeferredVerificationQueue::erase(std::map<Place, Entry>::iterator entry) {
-  bytes_ -= bytes_held(entry->second.proposal);
+auto DeferredVerificationQueue::find(const SignedStatement& proposal) const -> Entries::const_iterator {
+  const auto entry = place_of(proposal);
+  return entry != entries_.end() && (*entry)->proposal.header.statement == proposal.statement ? entry : entries_.end();
+}
+
+void DeferredVerificationQueue::erase(const Entries::const_iterator& entry) {
+  bytes_ -= bytes_held((*entry)->proposal);
   entries_.erase(entry);
 }
 
 void DeferredVerificationQueue::forget(const SignedStatement& proposal) {
-  if (contains(proposal)) erase(entries_.find(place_of(proposal)));
+  if (const auto entry = find(proposal); entry != entries_.end()) erase(entry);
 }
 
 std::shared_ptr<const PrePrepare> DeferredVerificationQueue::take(std::size_t limit) {
   if (entries_.empty()) return nullptr;
-  const auto newest = std::prev(entries_.end());
-  taken_ = newest->second;
-  std::vector<bool>& open = newest->second.proposal.deferred_signatures;
-  auto part = std::make_shared<PrePrepare>(newest->second.proposal);
-  part->deferred_signatures.assign(open.size(), true);
-  // The digest chooses where to begin, so that no place in a batch is safe from a check.
-  const std::size_t first = Reader(part->digest().view()).u32();
-  for (std::size_t step = 0; step < open.size() && limit > 0; ++step) {
-    const std::size_t i = (first + step) % open.size();
-    if (!open[i]) continue;
-    open[i] = part->deferred_signatures[i] = false;
-    --limit;
+  if (mutant(Mutant::check_predictable)) random_ = Random(0);
+  const auto chosen = entries_.cbegin() + static_cast<std::ptrdiff_t>(random_.below(entries_.size()));
+  taken_ = **chosen;
+  std::vector<bool>& deferred = (*chosen)->proposal.deferred_signatures;
+  auto part = std::make_shared<PrePrepare>((*chosen)->proposal);
+  part->deferred_signatures.assign(deferred.size(), true);
+  std::vector<std::size_t> open;
+  for (std::size_t i = 0; i < deferred.size(); ++i) {
+    if (deferred[i]) open.push_back(i);
   }
-  if (std::ranges::find(open, true) == open.end()) erase(newest);
+  for (; limit > 0 && !open.empty(); --limit, open.pop_back()) {
+    std::swap(open[random_.below(open.size())], open.back());
+    deferred[open.back()] = part->deferred_signatures[open.back()] = false;
+  }
+  if (open.empty()) erase(chosen);
   return part;
 }
 
 std::optional<std::shared_ptr<const NewView>> DeferredVerificationQueue::new_view_of(
     const SignedStatement& proposal) const {
   if (taken_ && taken_->proposal.header.statement == proposal.statement) return taken_->new_view;
-  const Entry* const entry = at(proposal);
-  return entry == nullptr ? std::nullopt : std::optional(entry->new_view);
+  const auto entry = find(proposal);
+  return entry == entries_.end() ? std::nullopt : std::optional((*entry)->new_view);
 }
 
 }  // namespace breakwater::pbft

@@ -2,10 +2,12 @@
 // authenticator (docs/protocol.md).
 #pragma once
 
+#include <deque>
 #include <map>
 #include <memory>
 #include <vector>
 
+#include "core/random.hpp"
 #include "core/sessions.hpp"
 #include "pbft/messages.hpp"
 
@@ -39,28 +41,31 @@ class DeferredVerificationQueue {
  public:
   static constexpr std::size_t kMaxBytes = 4 * 1024 * 1024;
 
+  explicit DeferredVerificationQueue(std::uint64_t secret) : random_(secret) {}
+
   // `new_view` began the proposal's view; evidence needs it. Does nothing if the proposal has no such signatures.
   void add(const PrePrepare& proposal, std::shared_ptr<const NewView> new_view);
-  bool contains(const SignedStatement& proposal) const { return at(proposal) != nullptr; }
+  bool contains(const SignedStatement& proposal) const { return find(proposal) != entries_.end(); }
   void forget(const SignedStatement& proposal);
-  // Returns the newest proposal, or null. At most `limit` of its deferred signatures are no longer marked as deferred
-  // in the result. Those count as checked from now on.
+  // Returns a proposal, or null. At most `limit` of its deferred signatures are no longer marked as deferred in the
+  // result. Those count as checked from now on. The secret chooses the proposal and the signatures.
   std::shared_ptr<const PrePrepare> take(std::size_t limit);
   // For a proposal that is here, or that take() returned last. Returns nothing for any other.
   std::optional<std::shared_ptr<const NewView>> new_view_of(const SignedStatement& proposal) const;
   std::size_t bytes() const { return bytes_; }
 
  private:
-  using Place = std::pair<ViewNumber, SequenceNumber>;
   struct Entry {
     PrePrepare proposal;
     std::shared_ptr<const NewView> new_view;
   };
-  static Place place_of(const SignedStatement& s) { return {s.statement.view, s.statement.sequence}; }
-  const Entry* at(const SignedStatement& proposal) const;
-  void erase(std::map<Place, Entry>::iterator entry);
+  using Entries = std::deque<std::unique_ptr<Entry>>;
+  Entries::const_iterator place_of(const SignedStatement& proposal) const;
+  Entries::const_iterator find(const SignedStatement& proposal) const;
+  void erase(const Entries::const_iterator& entry);
 
-  std::map<Place, Entry> entries_;
+  Random random_;
+  Entries entries_;  // by view and slot
   std::optional<Entry> taken_;
   std::size_t bytes_ = 0;
 };

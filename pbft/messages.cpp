@@ -7,33 +7,11 @@ namespace breakwater::pbft {
 
 namespace {
 
-constexpr std::string_view name_of_kind(MessageKind kind) {
-  switch (kind) {
-    case MessageKind::pre_prepare: return "pre-prepare";
-    case MessageKind::prepare: return "prepare";
-    case MessageKind::commit: return "commit";
-    case MessageKind::checkpoint: return "checkpoint";
-    case MessageKind::view_change: return "view-change";
-    case MessageKind::new_view: return "new-view";
-    case MessageKind::status: return "status";
-    case MessageKind::relayed_request: return "relayed-request";
-    case MessageKind::batch_body: return "batch-body";
-    case MessageKind::decided_slot: return "decided-slot";
-    case MessageKind::proof: return "proof";
-    case MessageKind::view_change_header: return "view-change-header";
-    case MessageKind::stable_checkpoint: return "stable-checkpoint";
-  }
-  return "";
-}
-static_assert(name_of_kind(static_cast<MessageKind>(kMessageKinds + 1)).empty(),
-              "kMessageKinds must name the last kind");
-
 void list_requests(std::vector<CarriedSignature>& out, const BatchPtr& batch, const Digest& cluster,
                    SignatureScope carriage, const std::vector<bool>& deferred_signatures = {}) {
   for (std::size_t i = 0; batch != nullptr && i < batch->requests.size(); ++i) {
     const Request& request = *batch->requests[i];
-    if (deferred_signatures.empty() || !deferred_signatures[i])
-      out.push_back({carriage, {request_statement(cluster, request), request.signature}});
+    if (deferred_signatures.empty() || !deferred_signatures[i]) out.push_back(signature_of(request, cluster, carriage));
   }
 }
 
@@ -49,8 +27,6 @@ void list_view_change_body(std::vector<CarriedSignature>& out, const ViewChange:
 }
 
 }  // namespace
-
-std::string_view PbftMessage::name() const { return name_of_kind(kind()); }
 
 void StatementMessage::list_carried(std::vector<CarriedSignature>& out, const Digest&) const {
   out.push_back({SignatureScope::outer, header});
@@ -177,7 +153,7 @@ std::shared_ptr<const NewView> decode_transcript(ByteView bytes) {
 }
 
 void RelayedRequest::list_carried(std::vector<CarriedSignature>& out, const Digest& cluster) const {
-  out.push_back({SignatureScope::beside, {request_statement(cluster, *request), request->signature}});
+  out.push_back(signature_of(*request, cluster));
 }
 
 void BatchBody::list_carried(std::vector<CarriedSignature>& out, const Digest& cluster) const {

@@ -11,21 +11,7 @@
 
 namespace breakwater::pbft {
 
-enum class MessageKind : std::uint8_t {
-  pre_prepare = 1,
-  prepare = 2,
-  commit = 3,
-  checkpoint = 4,
-  view_change = 5,
-  new_view = 6,
-  status = 7,
-  relayed_request = 8,
-  batch_body = 9,
-  decided_slot = 10,
-  proof = 11,
-  view_change_header = 12,
-  stable_checkpoint = 13,
-};
+using breakwater::MessageKind;
 inline constexpr auto kMessageKinds = static_cast<std::size_t>(MessageKind::stable_checkpoint);  // the last one
 
 inline constexpr std::size_t kMaxSlotsInStatus = 1024;  // at least the log window
@@ -33,11 +19,7 @@ inline constexpr std::size_t kMaxWantedBatches = 1024;
 // Nearly the largest frame (net/codec/frame.hpp): what arrives can be kept as evidence, read back and passed on.
 inline constexpr std::size_t kMaxProofBodyBytes = 15 * 1024 * 1024;
 
-class PbftMessage : public SignedMessage {
- public:
-  virtual MessageKind kind() const = 0;
-  std::string_view name() const override;
-};
+class PbftMessage : public SignedMessage {};
 
 // A message whose outer part is one statement signed by its sender.
 class StatementMessage : public PbftMessage {
@@ -183,13 +165,20 @@ class Status final : public ChannelMessage {
   ViewNumber view;
   bool view_changing = false;
   bool fetching = false;          // the sender is fetching a checkpoint's state
-  bool joining = false;           // the sender's store is not claimed, so it may have to start again
   bool suspects_primary = false;  // the sender wants the primary of `view` replaced
+  bool declines_lead = false;     // the sender would lead badly, so the others should skip its turn
+  AgreedTime clock;               // its wall clock; 0 before its first tick
   SequenceNumber stable_checkpoint;
   SequenceNumber decided;               // every slot up to here is decided and kept
   std::vector<Slot> slots;              // slots above `decided` that are neither empty nor decided
   std::vector<ReplicaId> view_changes;  // whose view-change for `view` the sender holds
   std::vector<Digest> wanted_batches;
+  std::uint64_t number = 0;  // grows with each status of the sender
+  // The number of the last status that came from the receiver. What the receiver sent before that has arrived, or is
+  // lost. The default says that nothing is under way.
+  std::uint64_t echo = UINT64_MAX;
+  // If not 0, the receiver is the donor: it sends this many bytes of slots and batches, and then a status.
+  std::uint32_t window = 0;
   MessageKind kind() const override { return MessageKind::status; }
 };
 

@@ -12,8 +12,6 @@ namespace {
 bool keeps_vote_within_term() { return !mutant(Mutant::raft_vote_cleared); }
 bool leader_needs_agreeing_clocks() { return !mutant(Mutant::raft_any_clock_leads); }
 
-bool first_term_needs_all_members() { return !mutant(Mutant::raft_begins_early); }
-
 }  // namespace
 
 // The deadline is one to two timeouts away. It differs for each election and replica, so that votes do not stay split.
@@ -25,6 +23,7 @@ void RaftEngine::set_election_deadline() {
   }
   Random jitter((term_.value << 20) ^ (elections_ << 8) ^ config_.self.value);
   election_deadline_ = ticks_ + election_timeout() + jitter.below(election_timeout());
+  if (timing_.is_slow) election_deadline_ += 2 * election_timeout();  // every other replica campaigns first
 }
 
 bool RaftEngine::leader_is_alive() const {
@@ -46,7 +45,6 @@ void RaftEngine::become_follower(ViewNumber term, std::optional<ReplicaId> leade
   if (is_new_term) leader_heard_tick_.reset();
   if (role_ == Role::leader) {
     requests_.clear();
-    cooldown_ = {};
     progress_.clear();
     drop_reads();
     append_is_due_ = false;
@@ -61,6 +59,7 @@ void RaftEngine::become_follower(ViewNumber term, std::optional<ReplicaId> leade
 void RaftEngine::follow(ReplicaId leader) {
   if (role_ != Role::follower || leader_ != leader) become_follower(term_, leader);
   leader_heard_tick_ = ticks_;
+  last_leader_ = {term_, leader};
   set_election_deadline();
 }
 
@@ -78,32 +77,15 @@ void RaftEngine::campaign(bool pre_vote) {
   }
   set_election_deadline();
   const ViewNumber asked = pre_vote ? term_.next() : term_;
+  const bool is_transfer = !pre_vote && planned_term_ == term_;
   outbox_.send_after_persist(
-      std::make_shared<RequestVote>(config_.self, asked, pre_vote, log_.last(), log_.last_term()), std::nullopt);
+      std::make_shared<RequestVote>(config_.self, asked, pre_vote, log_.last(), log_.last_term(), is_transfer),
+      std::nullopt);
   count_votes();
 }
 
-// Normally a majority, but a new group begins with all of its members. A member with an empty store asks the others
-// before it takes part (app/node/startup/history_probe.hpp). It is refused if one of them has been in a term, because
-// it may have lost its store, and with it a vote. So that a new member is never refused, no term may begin before every
-// store is claimed:
-//
-// 1. A store is claimed once every other member has said that it has never been in a term. A member makes a promise (a
-//    vote, or that it holds entries) only to a member that has durably entered a term before asking. So a member that
-//    claims a store has promised nothing yet, and it writes each later promise to that store before sending it.
-// 2. Only a member with a claimed store sends a pre-vote. The first term needs the pre-votes of all members.
-// 3. So a claimed store without a term belongs to a member that never voted. That member takes part at once, however
-//    late it is and however often it crashed. And if a store is empty although a term has begun, it was claimed and
-//    then lost.
-std::size_t RaftEngine::votes_needed() const {
-  // A later configuration has new keys, and each of them votes from one store only (replica/reconfig/key_ring.hpp).
-  const bool is_bootstrap =
-      config_.bootstrap_needs_all && config_.base.value == 0 && !has_been_in_a_term_ && first_term_needs_all_members();
-  return is_bootstrap ? config_.quorums.n : config_.quorums.quorum;
-}
-
 void RaftEngine::count_votes() {
-  if (votes_.size() < votes_needed() || !agrees_with_majority()) return;
+  if (votes_.size() < config_.quorums.quorum || !agrees_with_majority()) return;
   if (role_ == Role::pre_candidate) return campaign(false);
   become_leader();
 }
@@ -113,7 +95,8 @@ void RaftEngine::on_request_vote(const RequestVote& m) {
   // term.
   std::optional<RejectReason> refusal;
   if (m.term < term_ || (m.pre_vote && m.term == term_)) refusal = RejectReason::stale_term;
-  else if (m.term > term_ && leader_is_alive()) refusal = RejectReason::leader_is_alive;
+  else if (m.term > term_ && leader_is_alive() && !m.is_transfer) refusal = RejectReason::leader_is_alive;
+  if (!refusal && m.is_transfer) planned_term_ = m.term;
   if (!refusal && !m.pre_vote && m.term > term_) become_follower(m.term, std::nullopt);
   if (!refusal && !is_up_to_date(m)) refusal = RejectReason::log_behind;
   if (!refusal && !m.pre_vote && voted_for_ && voted_for_ != m.sender()) refusal = RejectReason::already_voted;
@@ -146,6 +129,7 @@ void RaftEngine::become_leader() {
   leader_ = config_.self;
   votes_.clear();
   progress_.clear();
+  hand_over_.reset();
   for (const ReplicaId peer : peers()) {
     Progress& progress = progress_[peer];
     progress.next = log_.last().next();

@@ -9,7 +9,7 @@ namespace breakwater::raft {
 
 class RaftFactory final : public EngineFactory {
  public:
-  explicit RaftFactory(const Config& config) : config_(config) {}
+  explicit RaftFactory(const Config& config) : config_(config) { serves_reads = true; }
   std::expected<std::unique_ptr<Engine>, std::string> create(const Recovered& recovered) override;
   std::optional<Committed> read_archived(ByteView record) const override;
   MessagePtr slot_message(ByteView record) const override;

@@ -30,9 +30,11 @@ using RaftMessagePtr = std::shared_ptr<const RaftMessage>;
 // A `pre_vote` (dissertation 9.6) asks: would you vote for me in `term`, which I have not begun? It changes no state.
 class RequestVote final : public RaftMessage {
  public:
-  RequestVote(ReplicaId from, ViewNumber t, bool pre, SequenceNumber index, ViewNumber index_term)
-      : RaftMessage(from, t), pre_vote(pre), last_index(index), last_term(index_term) {}
+  RequestVote(ReplicaId from, ViewNumber t, bool pre, SequenceNumber index, ViewNumber index_term,
+              bool transfer = false)
+      : RaftMessage(from, t), pre_vote(pre), is_transfer(transfer), last_index(index), last_term(index_term) {}
   bool pre_vote;
+  bool is_transfer;  // the leader has asked for this election, so a voter that hears the leader votes all the same
   SequenceNumber last_index;
   ViewNumber last_term;
   MessageKind kind() const override { return pre_vote ? MessageKind::pre_vote : MessageKind::request_vote; }
@@ -68,6 +70,7 @@ class AppendEntries final : public RaftMessage {
   std::uint64_t round;
   AgreedTime clock;  // what the leader's wall clock reads
   std::vector<Entry> entries;
+  SequenceNumber acknowledged;  // the receiver has told this leader, in this term, that it holds the log up to here
   MessageKind kind() const override { return MessageKind::append_entries; }
   std::optional<Step> step() const override {
     if (entries.empty()) return std::nullopt;
@@ -94,6 +97,7 @@ class AppendEntriesResult final : public RaftMessage {
   SequenceNumber previous_index;  // of the append that this answers
   std::uint64_t round;            // of the same append
   AgreedTime clock;               // what the sender's wall clock reads
+  bool is_fetching = false;       // the sender is fetching the state of a snapshot
   MessageKind kind() const override { return MessageKind::append_entries_result; }
   std::optional<Step> step() const override {
     return success ? std::optional(Step{Step::Kind::last_vote, index}) : std::nullopt;
@@ -121,26 +125,19 @@ class InstallSnapshotResult final : public RaftMessage {
   MessageKind kind() const override { return MessageKind::install_snapshot_result; }
 };
 
+// The leader asks a follower that has all its entries to campaign at once (dissertation 3.10).
+class TimeoutNow final : public RaftMessage {
+ public:
+  using RaftMessage::RaftMessage;
+  MessageKind kind() const override { return MessageKind::timeout_now; }
+};
+
 // A committed slot from the sender's archive, for a follower far behind. A commit is final, so it is valid in any term.
 class CommittedSlot final : public RaftMessage {
  public:
   CommittedSlot(ReplicaId from, ArchivedEntry slot) : RaftMessage(from, ViewNumber(0)), archived(std::move(slot)) {}
   ArchivedEntry archived;
   MessageKind kind() const override { return MessageKind::committed_slot; }
-};
-
-// What a replica has. With `asks`, the sender wants the receiver's status in return. A replica that starts with an
-// empty store uses this to learn whether it lost an earlier store.
-class Status final : public RaftMessage {
- public:
-  Status(ReplicaId from, ViewNumber t, SequenceNumber last, SequenceNumber commit, bool wants_answer,
-         bool begun = false)
-      : RaftMessage(from, t), last_index(last), committed(commit), asks(wants_answer), has_begun(begun) {}
-  SequenceNumber last_index;
-  SequenceNumber committed;
-  bool asks;
-  bool has_begun;  // the sender has been in a term since its store was made or imported
-  MessageKind kind() const override { return MessageKind::status; }
 };
 
 }  // namespace breakwater::raft

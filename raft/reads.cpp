@@ -8,13 +8,13 @@ namespace breakwater::raft {
 
 // A new leader's state is up to date only after it has executed an entry of its own term. Until then the caller cannot
 // tell whether a lease in that state has ended, so the read goes through the log.
-bool RaftEngine::read(const Verified<RequestPtr>& request) {
+bool RaftEngine::take_read(const RequestPtr& request) {
   if (role_ != Role::leader || executed_ < term_start_index_) return false;
   if (last_ && !mutant(Mutant::reads_after_the_end)) return false;  // the next configuration may have changed the state
   if (reads_.size() + new_reads_.size() >= kMaxWaitingReads) return false;
-  if (readers_.count((*request)->client) >= kMaxReadsOfClient) return false;
-  readers_.insert((*request)->client);
-  new_reads_.push_back(*request);
+  if (readers_.count(request->client) >= kMaxReadsOfClient) return false;
+  readers_.insert(request->client);
+  new_reads_.push_back(request);
   return true;
 }
 

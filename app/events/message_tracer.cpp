@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <array>
 #include <ranges>
 
 #include "pbft/messages.hpp"
@@ -17,42 +18,49 @@ constexpr std::size_t kMaxTopics = 512, kMaxUntracedRecords = 1024, kMaxCarriedS
 constexpr std::size_t kMaxEventsPerPeer = 24, kMaxEventsPerPeerOfAll = 256;  // of one topic
 constexpr std::uint64_t kMaxUnsampledTopicsPerSecond = 3, kMinMsBetweenLies = 10'000;
 
-bool is_about_view_change(std::string_view kind) {
-  return kind.starts_with("view-change") || kind == "new-view" || kind == "pre-vote" ||
-         kind.starts_with("request-vote");
+bool is_about_view_change(MessageKind kind) {
+  return kind == MessageKind::view_change || kind == MessageKind::view_change_header || kind == MessageKind::new_view ||
+         kind == MessageKind::pre_vote || kind == MessageKind::request_vote || kind == MessageKind::request_vote_result;
 }
 
 // The batch that the message proposes, votes for, or reports as decided.
 std::optional<Digest> batch_digest_in(const Message& message, std::uint64_t slot) {
-  if (const auto* m = dynamic_cast<const pbft::StatementMessage*>(&message))
-    return m->kind() == pbft::MessageKind::checkpoint ? std::nullopt : std::optional(m->digest());
-  if (const auto* m = dynamic_cast<const raft::AppendEntries*>(&message)) {
-    const std::uint64_t at = slot - m->previous_index.value - 1;
-    return at < m->entries.size() ? std::optional(raft::digest_of(m->entries[at])) : std::nullopt;
+  switch (message.kind()) {
+    case MessageKind::pre_prepare:
+    case MessageKind::prepare:
+    case MessageKind::commit: return static_cast<const pbft::StatementMessage&>(message).digest();
+    case MessageKind::decided_slot: return static_cast<const pbft::DecidedSlot&>(message).commits.statement.digest;
+    case MessageKind::committed_slot:
+      return raft::digest_of(static_cast<const raft::CommittedSlot&>(message).archived.entry);
+    case MessageKind::append_entries: {
+      const auto& append = static_cast<const raft::AppendEntries&>(message);
+      const std::uint64_t at = slot - append.previous_index.value - 1;
+      return at < append.entries.size() ? std::optional(raft::digest_of(append.entries[at])) : std::nullopt;
+    }
+    default: return std::nullopt;
   }
-  if (const auto* m = dynamic_cast<const pbft::DecidedSlot*>(&message)) return m->commits.statement.digest;
-  if (const auto* m = dynamic_cast<const raft::CommittedSlot*>(&message)) return raft::digest_of(m->archived.entry);
-  return std::nullopt;
 }
 
 // A few words about the rest of the message.
-std::string detail_in(const Message& message) {
-  const std::string_view kind = message.name();
-  Numbers signers;
-  if (kind == "append-entries-result")
+std::string_view detail_in(const Message& message) {
+  if (message.kind() == MessageKind::append_entries_result)
     return static_cast<const raft::AppendEntriesResult&>(message).success ? "stored" : "not stored";
-  if (kind == "request-vote-result") {
-    const auto& result = static_cast<const raft::RequestVoteResult&>(message);
-    return std::string(result.pre_vote ? "pre-vote " : "") + (result.granted ? "granted" : "denied");
-  }
-  if (kind == "new-view") {
+  if (message.kind() != MessageKind::request_vote_result) return "";
+  const auto& result = static_cast<const raft::RequestVoteResult&>(message);
+  if (result.pre_vote) return result.granted ? "pre-vote granted" : "pre-vote denied";
+  return result.granted ? "granted" : "denied";
+}
+
+std::string signers_in(const Message& message) {
+  Numbers signers;
+  if (message.kind() == MessageKind::new_view) {
     for (const auto& m : static_cast<const pbft::NewView&>(message).body.view_changes)
       signers.push_back(m->sender().value);
-  } else if (kind == "decided-slot") {
+  } else if (message.kind() == MessageKind::decided_slot) {
     for (const auto& entry : static_cast<const pbft::DecidedSlot&>(message).commits.entries)
       signers.push_back(entry.signer.value);
   }
-  return signers.empty() ? "" : fmt::format("{}", fmt::join(signers, " "));
+  return fmt::format("{}", fmt::join(signers, " "));
 }
 
 // The last slots that a view-change reports as prepared, or that a new-view proposes again.
@@ -106,28 +114,30 @@ void MessageTracer::clear() {
 }
 
 void MessageTracer::sent(ReplicaId to, const Message& message, const adversary::Delivery& delivery) {
+  if (delivery.rule == 0 && delivery.lie.empty()) return add({.type = Type::sent, .peer = to}, message);
   const char* const action = delivery.copies == 0 ? "dropped" : delivery.delay_ms > 0 ? "delayed" : "duplicated";
   const std::string fault = delivery.rule == 0 ? "" : fmt::format("{} by rule {}", action, delivery.rule);
-  add({.type = "sent", .peer = to, .lie = delivery.lie, .fault = delivery.copies == 0 ? "" : fault}, message);
+  const auto extra = std::make_shared<Extra>(Extra{delivery.lie, delivery.copies == 0 ? "" : fault});
+  add({.type = Type::sent, .peer = to, .extra = extra}, message);
   if (delivery.copies == 0) lost(to, message, fault);
 }
 
 void MessageTracer::lost(ReplicaId to, const Message& message, const std::string& why) {
-  add({.type = "lost", .peer = to, .fault = why}, message);
+  add({.type = Type::lost, .peer = to, .extra = std::make_shared<Extra>(Extra{.fault = why})}, message);
 }
 
 void MessageTracer::arrived(ReplicaId from, const Message& message, std::optional<RejectReason> refusal) {
-  if (refusal) add({.type = "refused", .peer = from, .why = name_of(*refusal), .stage = "admission"}, message);
-  else add({.type = "arrived", .peer = from}, message);
+  if (refusal) add({.type = Type::not_admitted, .peer = from, .why = name_of(*refusal)}, message);
+  else add({.type = Type::arrived, .peer = from}, message);
 }
 
 void MessageTracer::refused(const Message& message, RejectReason reason) {
   if (message.sender().value >= Quorums::kIdLimit) return;  // it is only a claim
-  add({.type = "refused", .peer = message.sender(), .why = name_of(reason), .stage = "processing"}, message);
+  add({.type = Type::refused, .peer = message.sender(), .why = name_of(reason)}, message);
 }
 
 void MessageTracer::executed(const Committed& slot) {
-  add({.type = "quorum",
+  add({.type = Type::quorum,
        .peer = self_,
        .kind = "committed",
        .view = slot.view.value,
@@ -138,8 +148,8 @@ void MessageTracer::executed(const Committed& slot) {
 // An engine sends a commit when it is prepared, a new-view when it has a quorum of view-changes, and an append when
 // it is elected. So these marks show what the engine did, and not what the paper says.
 void MessageTracer::add_quorum(std::string_view kind, const Record& cause) {
-  if (cause.type != "sent" || cause.author != self_ || !cause.lie.empty()) return;
-  add({.type = "quorum",
+  if (cause.type != Type::sent || cause.author != self_ || cause.is_lie()) return;
+  add({.type = Type::quorum,
        .peer = self_,
        .kind = kind,
        .view = cause.view,
@@ -148,27 +158,33 @@ void MessageTracer::add_quorum(std::string_view kind, const Record& cause) {
 }
 
 void MessageTracer::add(Record record, const Message& message) {
-  record.kind = message.name();
-  if (record.kind == "status") return;
+  const MessageKind kind = message.kind();
+  if (kind == MessageKind::status || kind == MessageKind::relayed_request) return;
+  record.kind = name_of(kind);
   const adversary::Subject subject = adversary::subject_of(message);
   record.author = message.sender();
   record.view = subject.view.value_or(0);
   record.detail = detail_in(message);
-  const bool is_sent = record.type == "sent";
-  if (record.kind == "proof") {
+  if (is_about_view_change(kind) || kind == MessageKind::decided_slot) {
+    Extra extra = record.extra != nullptr ? *record.extra : Extra{};
+    extra.signers = signers_in(message);
+    extra.carried = slots_carried_by(message);
+    record.extra = std::make_shared<Extra>(std::move(extra));
+  }
+  const bool is_sent = record.type == Type::sent;
+  if (kind == MessageKind::proof) {
     const Statement& lie = static_cast<const pbft::Proof&>(message).second.statement;
     record.view = lie.view.value;
     record.topic = topic_of(lie);
     return add(std::move(record));
   }
-  if (is_about_view_change(record.kind)) {
+  if (is_about_view_change(kind)) {
     record.topic = {Topic::Kind::view_change, record.view};
-    record.carried = slots_carried_by(message);
     if (is_sent) trace_unsampled(record.topic);
-    if (record.kind == "new-view") add_quorum("view-change", record);
+    if (kind == MessageKind::new_view) add_quorum("view-change", record);
     return add(std::move(record));
   }
-  if (is_sent && record.kind == "append-entries" && record.lie.empty() &&
+  if (is_sent && kind == MessageKind::append_entries && !record.is_lie() &&
       std::exchange(led_term_, record.view) != record.view) {
     record.topic = {Topic::Kind::view_change, record.view};
     add_quorum("election", record);
@@ -180,11 +196,11 @@ void MessageTracer::add(Record record, const Message& message) {
        before-- > 0;) {
     record.topic = {Topic::Kind::slot, last - before};
     record.digest = batch_digest_in(message, last - before);
-    if (!record.lie.empty() && (!lie_traced_at_ || clock_() - *lie_traced_at_ >= kMinMsBetweenLies)) {
+    if (record.is_lie() && (!lie_traced_at_ || clock_() - *lie_traced_at_ >= kMinMsBetweenLies)) {
       lie_traced_at_ = clock_();
       trace(record.topic);
     }
-    if (record.kind == "commit") add_quorum("prepared", record);
+    if (kind == MessageKind::commit) add_quorum("prepared", record);
     add(record);
   }
 }
@@ -199,13 +215,15 @@ void MessageTracer::add(Record record) {
 
 // Whether to emit the record. A refusal during processing is emitted only if the arrival of its message was. The next
 // arrival of that message is then emitted too, because it may succeed.
-bool MessageTracer::is_news(const Record& r, EmittedOfPeer& emitted) const {
-  std::string message = fmt::format("{} {} {} {} ", r.kind, r.author.value, r.view, r.detail);
+bool MessageTracer::is_news(const Record& r, const Extra& extra, EmittedOfPeer& emitted) const {
+  std::string message = fmt::format("{} {} {} {}{} ", r.kind, r.author.value, r.view, r.detail, extra.signers);
   if (r.digest) message += short_hex(*r.digest);
-  for (const auto& [slot, digest] : r.carried) message += short_hex(digest);
-  const auto hash_of = [&](const std::string& event) { return std::hash<std::string>()(event + message); };
+  for (const auto& [slot, digest] : extra.carried) message += short_hex(digest);
+  const auto hash_of = [&](Type type, const std::string& rest) {
+    return std::hash<std::string>()(fmt::format("{} {}{}", static_cast<int>(type), rest, message));
+  };
   const auto arrival =
-      r.stage == "processing" ? emitted.is_repeated.find(hash_of("arrived")) : emitted.is_repeated.end();
+      r.type == Type::refused ? emitted.is_repeated.find(hash_of(Type::arrived, "")) : emitted.is_repeated.end();
   if (arrival != emitted.is_repeated.end()) {
     if (arrival->second) return false;
     emitted.is_repeated.erase(arrival);
@@ -213,37 +231,40 @@ bool MessageTracer::is_news(const Record& r, EmittedOfPeer& emitted) const {
   }
   if (emitted.count >= (traces_all_ ? kMaxEventsPerPeerOfAll : kMaxEventsPerPeer)) return false;
   const auto [entry, is_new] =
-      emitted.is_repeated.try_emplace(hash_of(fmt::format("{}{}{}{}{}", r.type, r.lie, r.fault, r.why, r.stage)));
+      emitted.is_repeated.try_emplace(hash_of(r.type, extra.lie + extra.fault + std::string(r.why)));
   entry->second = !is_new;
   emitted.count += is_new ? 1 : 0;
   return is_new;
 }
 
 void MessageTracer::emit(const Record& r, Emitted& emitted) const {
-  if (!is_news(r, emitted[r.peer])) return;
+  constexpr std::array kEventOfType = {"sent", "lost", "arrived", "refused", "refused", "quorum"};
+  const Extra extra = r.extra != nullptr ? *r.extra : Extra{};
+  if (!is_news(r, extra, emitted[r.peer])) return;
   const std::string digest = r.digest ? short_hex(*r.digest) : "";
   Numbers slots;
   Texts digests;
-  for (const auto& [slot, its_digest] : r.carried) {
+  for (const auto& [slot, its_digest] : extra.carried) {
     slots.push_back(slot.value);
     digests.push_back(short_hex(its_digest));
   }
-  Event event{std::string(r.type),
+  Event event{kEventOfType[static_cast<std::size_t>(r.type)],
               r.ms,
               self_,
               {{"kind", std::string(r.kind)},
                {"view", r.view},
                {"slot", r.topic.kind == Topic::Kind::slot ? r.topic.number : 0},
                {"digest", digest}}};
-  if (r.type == "quorum") return emit_(event);
+  if (r.type == Type::quorum) return emit_(event);
   event.fields.insert({{"peer", std::uint64_t{r.peer.value}},
                        {"author", std::uint64_t{r.author.value}},
-                       {"detail", r.detail},
+                       {"detail", std::string(r.detail) + extra.signers},
                        {"slots", std::move(slots)},
                        {"digests", std::move(digests)}});
-  if (r.type == "sent") event.fields.insert({{"lie", r.lie}, {"fault", r.fault}});
-  if (r.type == "lost") event.fields.emplace("why", r.fault);
-  if (r.type == "refused") event.fields.insert({{"why", std::string(r.why)}, {"stage", std::string(r.stage)}});
+  if (r.type == Type::sent) event.fields.insert({{"lie", extra.lie}, {"fault", extra.fault}});
+  if (r.type == Type::lost) event.fields.emplace("why", extra.fault);
+  if (r.type == Type::not_admitted || r.type == Type::refused)
+    event.fields.insert({{"why", std::string(r.why)}, {"stage", r.type == Type::refused ? "processing" : "admission"}});
   emit_(event);
 }
 

@@ -49,19 +49,26 @@ class MessageTracer {
   void executed(const Committed& slot);
 
  private:
-  // An event that is not formatted yet. Each string_view refers to a string literal.
+  enum class Type : std::uint8_t { sent, lost, arrived, not_admitted, refused, quorum };
+  // What only faults and view changes have.
+  struct Extra {
+    std::string lie = {}, fault = {}, signers = {};
+    std::vector<std::pair<SequenceNumber, Digest>> carried = {};
+  };
+  // An event that is not formatted yet. Most are never emitted, so in the normal case it allocates nothing. Each
+  // string_view refers to a string literal.
   struct Record {
-    std::string_view type;
+    Type type;
     ReplicaId peer;
-    std::string_view why = {}, stage = {};
-    std::string lie = {}, fault = {};
-    std::string_view kind = {};
+    std::string_view why = {};
+    std::shared_ptr<const Extra> extra = nullptr;
+    std::string_view kind = {}, detail = {};
     ReplicaId author = {};
     std::uint64_t ms = 0, view = 0;
     Topic topic = {};
     std::optional<Digest> digest = {};
-    std::string detail = {};
-    std::vector<std::pair<SequenceNumber, Digest>> carried = {};
+
+    bool is_lie() const { return extra != nullptr && !extra->lie.empty(); }
   };
   struct EmittedOfPeer {
     std::map<std::size_t, bool> is_repeated;  // by the hash of the event
@@ -73,7 +80,7 @@ class MessageTracer {
   void add(Record record);
   void add_quorum(std::string_view kind, const Record& cause);
   void trace_unsampled(Topic topic);
-  bool is_news(const Record& record, EmittedOfPeer& emitted) const;
+  bool is_news(const Record& record, const Extra& extra, EmittedOfPeer& emitted) const;
   void emit(const Record& record, Emitted& emitted) const;
 
   const ReplicaId self_;

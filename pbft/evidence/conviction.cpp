@@ -45,16 +45,17 @@ bool PbftEngine::keep_evidence(const Evidence& evidence) {
 // that cannot be proved to others counts as an ordinary suspicion.
 void PbftEngine::leave_view_of(ReplicaId accused, ViewNumber view, bool evidence_was_sent) {
   if (view != view_ || view_changing_ || config_.primary_of(view_) != accused || accused == config_.self) return;
-  if (evidence_was_sent) return leave_view_unless_silent(view_.next(), "its primary lies");
-  if (!monitor_.suspects_primary()) next_status_tick_ = ticks_;
-  monitor_.record_misbehavior();
-  leave_if_others_suspect();
+  term_.saw_lie = true;
+  if (evidence_was_sent) return leave_view_unless_silent("its primary lies");
+  leave_if_others_complain();
 }
 
-// The channel shows that the primary sent this message, at least to this replica. No correct primary does that, but the
-// message is not evidence. If it is a new-view, another replica may have received a valid one and will pass it on.
-void PbftEngine::on_unprovable_fault(Verified<UnprovableFault> unprovable_fault) {
-  const auto* m = dynamic_cast<const StatementMessage*>(unprovable_fault->message.get());
+// If the fault is not provable, the channel shows that the primary sent this message, at least to this replica. No
+// correct primary does that, but the message is not evidence. If it is a new-view, another replica may have received a
+// valid one and will pass it on.
+void PbftEngine::on_fault(Verified<Fault> fault) {
+  if (fault->is_provable) return convict(fault->message);
+  const auto* m = dynamic_cast<const StatementMessage*>(fault->message.get());
   if (m != nullptr) leave_view_of(m->sender(), m->view(), false);
 }
 
@@ -62,8 +63,7 @@ void PbftEngine::on_proof(const Proof& m) { check_contradiction(m.first, m.secon
 
 // The outer signature is valid, but a signature inside the signed body is not: the sender signed a lie. The message is
 // passed on unchanged, so that every correct replica convicts from the same bytes.
-void PbftEngine::convict(Verified<ProvableFault> provable_fault) {
-  MessagePtr message = provable_fault->message;
+void PbftEngine::convict(MessagePtr message) {
   const auto m = std::dynamic_pointer_cast<const StatementMessage>(message);
   RejectReason reason = RejectReason::bad_nested_signature;
   if (!is_sound(*message, config_)) {
@@ -71,7 +71,7 @@ void PbftEngine::convict(Verified<ProvableFault> provable_fault) {
     reason = is_new_view ? RejectReason::bad_new_view : RejectReason::bad_view_change;
   }
   outbox_.set_input(message);
-  reject(reason, message->name(), message->sender());
+  reject(reason, *message);
   outbox_.set_input(nullptr);
   if (m == nullptr || m->sender() == config_.self || !config_.knows(m->header.statement.signer)) return;
   Evidence evidence{EvidenceKind::forged_request, m->header, std::nullopt, {}};
@@ -107,7 +107,7 @@ void PbftEngine::convict(Verified<ProvableFault> provable_fault) {
 // No correct replica can follow this new-view, so move on to the next primary at once.
 void PbftEngine::skip_view_of(const StatementMessage& bad_new_view) {
   if (bad_new_view.view() != view_ || bad_new_view.sender() == config_.self) return;
-  leave_view_unless_silent(view_.next(), "nobody can follow its new-view");
+  leave_view_unless_silent("nobody can follow its new-view");
 }
 
 }  // namespace breakwater::pbft

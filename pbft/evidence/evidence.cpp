@@ -106,7 +106,7 @@ std::string why_of(const Evidence& evidence) {
 }
 
 bool all_verify(const std::vector<CarriedSignature>& carried, const SignatureChecker& checker) {
-  return std::ranges::all_of(carried, [&](const CarriedSignature& c) { return checker.verifies(c.signed_statement); });
+  return std::ranges::all_of(carried, [&](const CarriedSignature& c) { return c.verifies(checker); });
 }
 
 bool needs_new_view(const Evidence& evidence) {
@@ -138,10 +138,6 @@ bool body_convicts(const Evidence& evidence, const SignatureChecker& checker, co
     }
     std::vector<CarriedSignature> carried;
     PrePrepare(header, batch).list_carried(carried, config.signed_by_clients());
-    // More than f liars could tell a correct replica other keys than the roster's. Only keys of version 0 are certain.
-    std::erase_if(carried, [](const CarriedSignature& c) {
-      return c.signed_statement.statement.signer.version != KeyVersion(0);
-    });
     return is_own_proposal(evidence, checker) && !all_verify(carried, checker);
   }
   if (evidence.kind == EvidenceKind::bad_view_change) {

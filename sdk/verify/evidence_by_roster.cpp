@@ -10,17 +10,17 @@ namespace breakwater::audit {
 
 namespace {
 
-// A request from a client that is missing from the roster would look forged. Returns such a client, unless the batch
-// also holds a forged request of a known client.
+// A request that names no key would look forged if its client is missing from the roster. Returns such a client,
+// unless the batch also holds a request that is certainly forged.
 std::optional<ClientId> unknown_client_in(const pbft::Evidence& evidence, const Roster& roster) {
   const BatchPtr batch = evidence.kind == pbft::EvidenceKind::forged_request ? decode_batch(evidence.body) : nullptr;
   if (batch == nullptr) return std::nullopt;
   const Ed25519Checker checker(roster);
   std::optional<ClientId> unknown_client;
   for (const RequestPtr& request : batch->requests) {
-    if (key_version_of(request->body) != KeyVersion(0)) continue;  // only a client's first key can convict
-    if (roster.client(request->client) == nullptr) unknown_client = request->client;
-    else if (!checker.verifies({request_statement(roster.group(), *request), request->signature})) return std::nullopt;
+    const CarriedSignature signature = signature_of(*request, roster.group());
+    if (!signature.key && roster.client(request->client) == nullptr) unknown_client = request->client;
+    else if (!signature.verifies(checker)) return std::nullopt;
   }
   return unknown_client;
 }

@@ -4,6 +4,7 @@
 #include "crypto/batch.hpp"
 #include "pbft/deferred_verification.hpp"
 #include "tests/mutants/fixture.hpp"
+#include "tests/support/engine_rig.hpp"
 
 namespace breakwater::testing::deferred_verification_test {
 
@@ -82,7 +83,7 @@ BOOST_AUTO_TEST_CASE(notice_of_any_body) {
 // A thief with the client's old key must not vouch for requests under the next one.
 BOOST_AUTO_TEST_CASE(notice_of_any_key) {
   const Request request =
-      make_request(ClientId(1), RequestNumber(1), encode_commands({to_bytes("book")}, 1, KeyVersion(1)), {});
+      make_request(ClientId(1), RequestNumber(1), encode_commands({to_bytes("book")}, 1, {KeyVersion(1)}), {});
   RequestAuthTable request_auths;
   request_auths.add(request.client, KeyVersion(0), request_auth_of(request));
   if (request_auths.covers(request)) BOOST_ERROR("violated: the channel of an old key vouches for a new one");
@@ -101,6 +102,60 @@ BOOST_AUTO_TEST_CASE(never_checked_later) {
   BOOST_TEST(has_voted_on_slot_2(fixture, 1));
   fixture.reserve(1, 101);
   fixture.check_safe_and_live();
+}
+
+BOOST_AUTO_TEST_CASE(operator_deferred) {
+  Fixture fixture(with_scripted_primary());
+  open(fixture);
+  Request request = *fixture.cluster.make_signed_request(0, 1000, booking::Open{"W", "A", 1, {}});
+  request.signature.bytes[0] ^= 1;
+  send_request_auths(fixture, request, {1, 2, 3});
+  propose(fixture, std::make_shared<const Request>(request), {1, 2, 3});
+  BOOST_TEST(all_suspect_the_primary(fixture));
+  if (has_voted_on_slot_2(fixture, 1)) BOOST_ERROR("violated: a backup prepared a command that no operator signed");
+}
+
+// Backups with different secrets hold the same proposals. Each signature must be the first choice of some backup.
+BOOST_AUTO_TEST_CASE(check_predictable) {
+  const EngineRig rig(1);
+  std::set<std::pair<SequenceNumber, std::ptrdiff_t>> chosen;
+  for (std::uint64_t secret = 0; secret < 100; ++secret) {
+    DeferredVerificationQueue queue(secret);
+    for (std::uint64_t n = 1; n <= 3; ++n) {
+      const auto proposal = rig.pre_prepare(0, n, make_batch(AgreedTime(1), {rig.request(1, n), rig.request(2, n)}));
+      proposal->deferred_signatures = {true, true};
+      queue.add(*proposal, nullptr);
+    }
+    const auto part = queue.take(1);
+    BOOST_REQUIRE(std::ranges::count(part->deferred_signatures, false) == 1);
+    chosen.emplace(part->sequence(), part->deferred_signatures.front() ? 1 : 0);
+  }
+  if (chosen.size() < 6) BOOST_ERROR("violated: a primary knows where a bad signature is not checked next");
+}
+
+// Slot 33 was prepared in view 0. It is outside the window of a backup that enters view 1 without having executed a
+// slot.
+BOOST_AUTO_TEST_CASE(fresh_in_new_view) {
+  EngineRig rig(2);
+  const Certificate stable =
+      rig.certificate(StatementKind::checkpoint, {0, 1, 3}, 0, 8, rig.root_of(SequenceNumber(8)));
+  const ViewChange::Body body{stable, {rig.prepared(0, 33, rig.batch(1)->digest, {1, 3})}};
+  rig.step(rig.honest_new_view(
+      1, {rig.view_change(0, 1, 8, body), rig.view_change(1, 1, 8, body), rig.view_change(3, 1, 8, body)}));
+  BOOST_REQUIRE(rig.engine->status().view == ViewNumber(1));
+  const BatchPtr fresh = rig.batch(2);
+  rig.step(rig.pre_prepare(1, 33, fresh));
+  rig.one_round = true;
+  for (std::uint64_t n = 1; n <= 32; ++n) {
+    const Certificate commits = rig.certificate(StatementKind::commit, {0, 1, 3}, n <= 8 ? 0 : 1, n, kNullDigest);
+    rig.step(std::make_shared<DecidedSlot>(ReplicaId(0), commits, nullptr));
+  }
+  rig.perform();
+  BOOST_REQUIRE(rig.executed.size() == 32u);
+  for (const auto& vote : rig.sent_of<Prepare>()) {
+    if (vote->digest() == fresh->digest) BOOST_ERROR("violated: a backup voted against the new-view that it follows");
+  }
+  BOOST_TEST(rig.accuses(1, EvidenceKind::conflicting_pre_prepares));
 }
 
 // Replicas 1 and 2 prepare before they verify. Replica 3 has no request authenticator, and the next view needs its
@@ -150,34 +205,69 @@ BOOST_AUTO_TEST_CASE(a_backup_that_finds_a_bad_signature_is_not_left_alone) {
   for (const std::uint32_t id : {1u, 2u, 3u}) BOOST_TEST(fixture.cluster.replica(id).status().view.value == 1u);
 }
 
-// Replica 3 skips the first request, and finds proof in the second. The others must read on after the first.
-BOOST_AUTO_TEST_CASE(a_bad_signature_under_a_later_key_hides_no_proof) {
-  ClusterOptions options = with_scripted_primary();
-  options.may_change = true;
-  Fixture fixture(options);
-  Cluster& world = fixture.cluster;
-  open(fixture);
-  RotateClient rotation;
-  rotation.name = world.replica(1).group().client(ClientId(17))->name;
-  rotation.keys.key.bytes[0] = rotation.keys.transport_key.bytes[0] = 77;
-  world.submit_to_group(0, Approve{rotation});
-  world.run_for(500);
-  world.use_key(17, KeyVersion(1));
-  std::vector<RequestPtr> requests;
-  for (const std::uint32_t client : {17u, 18u}) {
-    Request request = *world.make_signed_request(client, 1, booking::Cancel{"1"});
-    request.signature.bytes[0] ^= 1;
-    requests.push_back(std::make_shared<const Request>(request));
+namespace {
+
+// The Byzantine client has rotated its key in slot 2. The test speaks for the primary from slot 3 on.
+struct RotatedFixture : Fixture {
+  RotatedFixture() : Fixture(options()) {
+    open(*this);
+    RotateClient rotation;
+    rotation.name = cluster.replica(1).group().client(ClientId(kByzantineClient))->name;
+    rotation.keys.key.bytes[0] = rotation.keys.transport_key.bytes[0] = 77;
+    cluster.submit_to_group(0, Approve{rotation});
+    BOOST_REQUIRE(settles());
+    cluster.run_for(100);
+    cluster.use_key(kByzantineClient, KeyVersion(1));
   }
-  send_request_auths(fixture, *requests[0], {3});
-  const BatchPtr batch = make_batch(AgreedTime(Cluster::kEpochUs + 1000 * world.now_ms()), requests);
-  const pbft::Config& config = world.config(0);
-  const Statement statement{StatementKind::pre_prepare,      config.cluster,
-                            config.signatory(ReplicaId(0)),  ViewNumber(0),
-                            world.status(1).executed.next(), batch->digest};
-  fixture.send_as(
-      0, {3}, std::make_shared<pbft::PrePrepare>(SignedStatement{statement, world.signer(0).sign(statement)}, batch));
+  static ClusterOptions options() {
+    ClusterOptions o;
+    o.byzantine = {{0, "silent:from=3"}};
+    o.may_change = true;
+    return o;
+  }
+  // Its signature holds under the key that it names.
+  RequestPtr under_a_false_key() {
+    const Bytes command = booking::encode(booking::Reserve{{{"V"}, std::nullopt, "A"}, "9"});
+    Request request = make_request(ClientId(kByzantineClient), RequestNumber(2),
+                                   encode_commands({command}, 0, {KeyVersion(1), PublicKey{{78}}}), {});
+    request.signature = cluster.crypto().sign(request_statement(cluster.config(0).cluster, request));
+    return std::make_shared<const Request>(std::move(request));
+  }
+  void propose_in_slot_3(std::vector<RequestPtr> requests) {
+    const BatchPtr proposed = make_batch(AgreedTime(Cluster::kEpochUs + 1000 * cluster.now_ms()), std::move(requests));
+    send_as(0, {1, 2, 3},
+            std::make_shared<PrePrepare>(sign(StatementKind::pre_prepare, 0, 0, 3, proposed->digest), proposed));
+  }
+};
+
+}  // namespace
+
+BOOST_AUTO_TEST_CASE(a_bad_signature_under_a_later_key_convicts_even_behind_a_false_key) {
+  RotatedFixture fixture;
+  fixture.propose_in_slot_3({fixture.under_a_false_key(), badly_signed(fixture)});
   BOOST_TEST(all_suspect_the_primary(fixture));
+  BOOST_TEST(fixture.cluster.convictions(1).size() == 1u);
+}
+
+BOOST_AUTO_TEST_CASE(a_false_key_gets_no_vote_and_convicts_nobody) {
+  RotatedFixture fixture;
+  fixture.propose_in_slot_3({fixture.under_a_false_key()});
+  fixture.cluster.run_for(200);
+  BOOST_TEST(fixture.last_sent<Prepare>(1, 0)->sequence().value == 2u);
+  BOOST_TEST(fixture.cluster.convictions(1).empty());
+}
+
+// With its client's authenticators the request is decided. Nothing convicts the primary, so it must not execute.
+BOOST_AUTO_TEST_CASE(any_named_key) {
+  RotatedFixture fixture;
+  const RequestPtr request = fixture.under_a_false_key();
+  send_request_auths(fixture, *request, {1, 2, 3});
+  fixture.propose_in_slot_3({request});
+  fixture.cluster.run_for(200);
+  const Replica& backup = fixture.cluster.replica(1);
+  BOOST_REQUIRE(backup.executed() == SequenceNumber(3));
+  if (backup.last_position(request->client, session_of(request->number)) != 0)
+    BOOST_ERROR("violated: a request executed under a key that is not its client's");
 }
 
 BOOST_AUTO_TEST_CASE(a_backup_that_was_cut_off_skips_no_view_after_a_late_resignation) {
@@ -258,7 +348,7 @@ BOOST_AUTO_TEST_CASE(a_liar_that_resigns_to_one_backup_moves_all) {
   fixture.cluster.run_for(100);
   for (const std::uint32_t id : {1u, 2u, 3u}) {
     const EngineStatus status = fixture.cluster.replica(id).status();
-    BOOST_TEST((status.view == ViewNumber(1) && status.role != "view-changing"));
+    BOOST_TEST((status.view == ViewNumber(1) && status.role != ReplicaRole::view_changing));
   }
 }
 

@@ -16,6 +16,13 @@ class MemberChecker final : public SignatureChecker {
     const Digest& name = is_clients ? roster_.group() : roster_.cluster();
     return crypto_.verifies(s) && s.statement.cluster == name && knows(s.statement.signer);
   }
+  bool verifies_under(const PublicKey&, const SignedStatement& request) const override {
+    return crypto_.verifies(request) && request.statement.cluster == roster_.group();
+  }
+  bool is_key_of(const Signatory& signer, const PublicKey& key) const override {
+    const PublicKey* const known = roster_.key_of(signer);
+    return known != nullptr && *known == key;
+  }
   bool knows(const Signatory& signer) const override {
     return signer.version == KeyVersion(0) || roster_.key_of(signer) != nullptr;
   }

@@ -67,6 +67,9 @@ std::string describe(const FaultEvent& event, std::uint32_t places) {
     case FaultKind::freeze_clock: return fmt::format("the clock of replica {} stops", event.place);
     case FaultKind::byzantine_client: return fmt::format("a lying client {}", describe_lying_client(value));
     case FaultKind::impersonate: return fmt::format("a liar forges {} in the names of others", kForged[value % 3]);
+    case FaultKind::slow_disk: return replica(fmt::format("needs {} ms for each sync", value));
+    case FaultKind::thin_link: return replica(fmt::format("receives only {} kbit/s", value));
+    case FaultKind::roll_back: return replica(fmt::format("will be reset to its present store in {} ms", value));
     case FaultKind::change_group: return "an operator begins to change the configuration";
     case FaultKind::change_client: return "an operator adds, rotates or revokes a client";
     case FaultKind::leak_keys: return "a thief forges reconfigurations with the keys of ended configurations";

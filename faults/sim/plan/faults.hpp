@@ -32,6 +32,9 @@ enum class FaultKind : std::uint8_t {
   freeze_clock,      // its wall clock stands still
   byzantine_client,  // a client reuses or skips numbers, signs wrongly, or sends false request authenticators
   impersonate,       // a liar sends messages in the names of others, without their signatures
+  slow_disk,         // each of its syncs takes `value` ms from now
+  thin_link,         // all that other replicas send to it shares `value` kbit/s, until heal
+  roll_back,         // Raft: `value` ms later it restarts with the store that it has now, if no promise depends on that
   // This kind is not drawn at random. It follows disk_full.
   disk_freed,  // its disk has free space again
   // Only in worlds that may change. `other` chooses one of two operators, and `value` seeds what it wants.
@@ -41,14 +44,14 @@ enum class FaultKind : std::uint8_t {
   // Only in worlds with callers. `value` seeds the call, and `place` may be the replica that holds its first attempt.
   late_attempt,  // a caller gives up on an attempt and calls again; the first attempt arrives later
 };
-inline constexpr std::size_t kDrawnFaultKinds = 22;
-inline constexpr std::size_t kFaultKinds = 27;
+inline constexpr std::size_t kDrawnFaultKinds = 25;
+inline constexpr std::size_t kFaultKinds = 30;
 inline constexpr std::array<std::string_view, kFaultKinds> kFaultNames = {
-    "crash",         "restart",      "crash-at-send", "crash-at-commit", "commit-error", "sync-error",
-    "disk-full",     "bit-flip",     "disk-wiped",    "kill-all",        "pause",        "isolation",
-    "partition",     "one-way-link", "clog",          "swizzled-clog",   "heal",         "old-replay",
-    "clock-skew",    "clock-frozen", "lying-client",  "impersonation",   "disk-room",    "group-change",
-    "client-change", "leaked-keys",  "late-attempt"};
+    "crash",      "restart",      "crash-at-send", "crash-at-commit", "commit-error", "sync-error",
+    "disk-full",  "bit-flip",     "disk-wiped",    "kill-all",        "pause",        "isolation",
+    "partition",  "one-way-link", "clog",          "swizzled-clog",   "heal",         "old-replay",
+    "clock-skew", "clock-frozen", "lying-client",  "impersonation",   "slow-disk",    "thin-link",
+    "rollback",   "disk-room",    "group-change",  "client-change",   "leaked-keys",  "late-attempt"};
 
 // One fault at one moment of a plan. A place is a process: replica ids first, then the second copies of twins.
 struct FaultEvent {
