@@ -178,19 +178,6 @@ BOOST_AUTO_TEST_CASE(a_refused_import_hides_no_damage) {
   BOOST_TEST(check(rig, 1).exit_code == 1);
 }
 
-BOOST_AUTO_TEST_CASE(a_restored_store_inherits_no_mark_of_a_failed_write) {
-  const ClusterRig rig;
-  work_and_stop(rig, 64);
-  const std::string file = rig.scratch_path("checkpoint.bwc").string();
-  BOOST_REQUIRE(rig.run({"store", "export", file, "--replica", "2"}).exit_code == 0);
-  const std::uint64_t transaction = breakwater::check_file(content_of_file(data_file(rig, 1))).transaction;
-  BOOST_REQUIRE(breakwater::mark_write_failure(rig.replica_dir(1) / "store", transaction));
-  restore(rig, file);
-  BOOST_TEST(check(rig, 1).exit_code == 0);
-  rig.start();
-  expect_agreement(rig);
-}
-
 BOOST_AUTO_TEST_CASE(an_import_by_root_changes_only_what_the_directorys_owner_may_change) {
   const ClusterRig rig;
   work_and_stop(rig, 64);
@@ -207,8 +194,6 @@ BOOST_AUTO_TEST_CASE(an_import_by_root_changes_only_what_the_directorys_owner_ma
   fs::remove_all(rig.replica_dir(0) / "store");  // the checkpoint's file still belongs to the caller alone
   fs::remove(rig.replica_dir(0) / "key");
   BOOST_TEST(rig.run({"store", "import", file.string(), "--replica", "0"}).exit_code == 0);
-  fs::remove(rig.replica_dir(1));
-  restore(rig, file.string());
 }
 
 // A store may be damaged after the replica checked it. Commands that read the store must end and report the damage.

@@ -11,6 +11,7 @@ class FirstStart(ClusterTest):
     def test_a_replica_without_its_store_is_refused_before_anything_is_made(self):
         self.run_words("init", "--desks", 1)
         self.assertLess((self.dir / "replica-0/store/data.mdb").stat().st_size, 2**19)
+        self.assertTrue(self.ask("store", "check", "--replica", 0)["sound"])
         shutil.rmtree(self.dir / "replica-0/store")
         (self.dir / "replica-1/store/data.mdb").unlink()
         (self.dir / "replica-2/store/data.mdb").write_bytes(b"")

@@ -1,8 +1,10 @@
 // store: works on one replica's store. `store check` shows which parts are sound, and `store copy` is for audits.
 #include <fmt/format.h>
+#include <unistd.h>
 #include <iostream>
 #include <memory>
 
+#include "app/admin/reconfig/data_dirs.hpp"
 #include "app/admin/stores/isolated_read.hpp"
 #include "app/admin/stores/offline_store.hpp"
 #include "app/admin/stores/store_copy.hpp"
@@ -12,6 +14,8 @@
 #include "core/plural.hpp"
 #include "core/printable.hpp"
 #include "replica/audit/store_report.hpp"
+#include "store/lmdb/blank_store.hpp"
+#include "store/lmdb/store_guard.hpp"
 #include "store/repair.hpp"
 
 namespace breakwater::cli {
@@ -83,6 +87,7 @@ void print_check(const FileCheck& check, const std::optional<audit::StoreReport>
 std::optional<SequenceNumber> fixed_by_a_start(const ClusterDir& cluster, ReplicaId id, const FileCheck& found) {
   if (found.sound() || found.fault) return std::nullopt;
   const auto file = StoreFile::open(cluster, id);
+  if (file == nullptr) return std::nullopt;
   const auto checkpoint = checkpoint_of(file->store());
   return checkpoint ? droppable_archive(found.content, *checkpoint) : std::nullopt;
 }
@@ -93,8 +98,7 @@ int check(const GlobalOptions& options, const StoreArguments& arguments) {
   const FileCheck found = check_offline(cluster, id);
   std::vector<std::string> problems = found.problems();
   std::optional<audit::StoreReport> report;
-  if (found.sound()) {
-    const auto file = StoreFile::open(cluster, id);
+  if (const auto file = found.sound() ? StoreFile::open(cluster, id) : nullptr) {  // a blank store has no contents
     report = audit::read_store(audit_group(cluster.config, file->store(), options.program), file->store());
     problems = report->problems;
   }
@@ -122,8 +126,32 @@ int check(const GlobalOptions& options, const StoreArguments& arguments) {
   return problems.empty() ? kDone : kRefused;
 }
 
+int compact(const GlobalOptions& options, const StoreArguments& arguments) {
+  const ClusterDir cluster = open_cluster(options.cluster());
+  const ReplicaId id = stopped_replica(cluster, arguments.replica);
+  const std::filesystem::path directory = cluster.store_file(id).parent_path();
+  if (!has_store_file(directory))
+    throw UserError(fmt::format("replica {} has no store in {}; run this on its host", id.value, directory.string()));
+  act_as_owner_of(cluster.store_file(id));
+  const auto mib = [](std::uint64_t bytes) {
+    return fmt::format("{:.1f} MiB", static_cast<double>(bytes) / (1 << 20));
+  };
+  if (::isatty(STDERR_FILENO) != 0)
+    std::cerr << "checking and copying " << mib(std::filesystem::file_size(cluster.store_file(id))) << "\n";
+  const auto done = compact_store(directory);
+  if (!done) throw UserError(done.error().message);
+  const auto [before, after] = *done;
+  const std::uint64_t freed = before - std::min(before, after);
+  if (options.json)
+    print_json({{"replica", id.value}, {"bytes_before", before}, {"bytes_after", after}, {"bytes_freed", freed}});
+  else
+    std::cout << fmt::format("compacted the store of replica {} from {} to {}, and gave back {}\n", id.value,
+                             mib(before), mib(after), mib(freed));
+  return kDone;
+}
+
 int copy_for_audit(const GlobalOptions& options, const StoreArguments& arguments) {
-  continue_in_child_process();
+  continue_in_child_process(options.cluster());
   const ClusterDir cluster = open_cluster(options.cluster());
   const ReplicaId id = known_replica(cluster, arguments.replica);
   copy_stores(cluster, id, arguments.directory);
@@ -137,12 +165,16 @@ int copy_for_audit(const GlobalOptions& options, const StoreArguments& arguments
 }  // namespace
 
 void add_store_command(Subcommand app, const GlobalOptions& options) {
-  Subcommand command = app.add_subcommand("store", "check, copy, export or import one replica's store");
+  Subcommand command = app.add_subcommand("store", "check, compact, copy, export or import one replica's store");
   command.needs_subcommand();
   const auto a = std::make_shared<StoreArguments>();
   Subcommand checking = command.add_subcommand("check", "check a store for damage; exit code 1 if it is damaged");
   checking.add_option("--replica", a->replica, "the replica whose store to check").required();
   checking.runs([&options, a] { return check(options, *a); });
+  Subcommand compacting =
+      command.add_subcommand("compact", "give the free pages of a stopped replica's store back to its disk");
+  compacting.add_option("--replica", a->replica, "the replica whose store to compact").required();
+  compacting.runs([&options, a] { return compact(options, *a); });
   Subcommand copying =
       command.add_subcommand("copy", "copy a store for an audit on another machine; the replica may run");
   copying.add_option("DIRECTORY", a->directory, "it gets cluster.toml and replica-N").required();
