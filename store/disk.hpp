@@ -20,8 +20,10 @@ struct StoreError {
   // the same transaction, but must not try a different one first.
   bool no_space = false;
   bool store_is_sound = false;  // the error has another cause
+  bool is_transient = false;    // opening the store again may succeed later: it is in use, or a resource is lacking
 
   static StoreError not_of_the_store(std::string line) { return {std::move(line), false, true}; }
+  static StoreError transient(std::string line) { return {std::move(line), false, false, true}; }
 };
 
 // A snapshot of a table, which can be read piece by piece while commits continue. Holding many snapshots, or one for a
@@ -44,6 +46,9 @@ class Disk {
   // Returns false after a commit found no space, for as long as a retry would fail too. The cost does not depend on the
   // size of that commit.
   virtual bool may_have_space() { return true; }
+  // Fails if the store was deleted or replaced, so that a restart would not find what was committed. Each commit checks
+  // this before it returns; an idle caller should do so regularly.
+  virtual std::expected<void, StoreError> check_in_place() const { return {}; }
   virtual std::expected<std::optional<Bytes>, StoreError> get(Table table, ByteView key) const = 0;
   // Visits records in key order, starting at `from`. `visit` returns false to stop. The views are valid only during the
   // call.

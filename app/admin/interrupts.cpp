@@ -1,5 +1,6 @@
 #include "app/admin/interrupts.hpp"
 
+#include <fmt/format.h>
 #include <sys/time.h>
 #include <unistd.h>
 
@@ -7,6 +8,16 @@
 #include <csignal>
 #include <cstdlib>
 #include <initializer_list>
+#include <iostream>
+#include <thread>
+#include <utility>
+
+#include "app/node/monitoring/log_queue.hpp"
+#include "app/node/monitoring/systemd.hpp"
+#include "app/node/os/signals.hpp"
+#include "core/printable.hpp"
+#include "sdk/config/user_error.hpp"
+#include "store/files/system_errors.hpp"
 
 namespace breakwater {
 
@@ -24,7 +35,29 @@ void catch_interrupts() {
   for (const int number : {SIGINT, SIGTERM, SIGQUIT}) std::signal(number, handler);
   // Under 'nohup', SIGHUP stays ignored: closing the terminal is then not a request to stop.
   if (std::signal(SIGHUP, SIG_IGN) != SIG_IGN) std::signal(SIGHUP, handler);
-  std::signal(SIGPIPE, SIG_IGN);
+  for (const int number : {SIGPIPE, SIGUSR1, SIGUSR2}) std::signal(number, SIG_IGN);
+}
+
+int run_as_daemon(const std::function<int()>& work) {
+  ignore_incidental_signals();
+  const ExitOnStopSignal until_they_are_caught;
+  queue_stderr();
+  for (std::string announced; !was_interrupted(); std::this_thread::sleep_for(std::chrono::milliseconds(500))) {
+    std::string cause;
+    try {
+      return work();
+    } catch (const UserError& error) {
+      if (!error.is_transient) throw;
+      cause = error.what();
+    } catch (const std::system_error& error) {
+      if (!is_transient_errno(error.code().value())) throw;
+      cause = fmt::format("{}; {}", error.what(), fix_for_errno(error.code().value()));
+    }
+    if (std::exchange(announced, cause) == cause) continue;
+    std::cerr << fmt::format("breakwater: waiting, and trying again: {}\n", printable(cause));
+    notify_systemd("READY=1\nSTATUS=waiting: " + cause);
+  }
+  return 0;
 }
 
 void exit_on_next_interrupt() {

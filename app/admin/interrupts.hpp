@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <string>
 
 namespace breakwater {
@@ -10,6 +11,10 @@ namespace breakwater {
 // does not end the process; run() reports it through the exit code.
 void catch_interrupts();
 bool was_interrupted();
+// Runs a command that serves until it is stopped, and returns its exit code. Incidental signals are ignored, and
+// std::cerr never blocks. If `work` throws an error that may pass, it is reported, and `work` begins again. Until
+// `work` calls catch_interrupts(), a stop signal ends the process at once, with exit code 0.
+int run_as_daemon(const std::function<int()>& work);
 // From now on, SIGINT, SIGTERM or SIGQUIT ends the process at once, with exit code 128 + the signal's number.
 void exit_on_next_interrupt();
 // After `time`, writes `line` to stderr and acts like Ctrl-C: it sets the flag if interrupts are caught, and otherwise

@@ -12,13 +12,13 @@
 
 #include "app/admin/interrupts.hpp"
 #include "app/cli/commands/commands.hpp"
-#include "app/node/default_dir.hpp"
 #include "app/node/monitoring/systemd.hpp"
 #include "app/node/os/scheduling.hpp"
 #include "breakwater/version.hpp"
 #include "core/printable.hpp"
 #include "sdk/config/cluster_config.hpp"
 #include "sdk/config/cluster_dir.hpp"
+#include "store/files/system_errors.hpp"
 #include "store/layout.hpp"
 
 namespace breakwater::cli {
@@ -140,9 +140,9 @@ void add_commands(Subcommand app, GlobalOptions& options) {
 }  // namespace
 
 std::filesystem::path GlobalOptions::cluster() const {
-  const char* const variable = std::getenv(kDirVariable);
-  std::filesystem::path path =
-      std::filesystem::absolute(resolve_cluster_dir(dir, variable == nullptr ? "" : variable)).lexically_normal();
+  const char* const variable = std::getenv("BREAKWATER_DIR");
+  const std::string given = !dir.empty() ? dir : variable != nullptr && *variable != 0 ? variable : "cluster";
+  std::filesystem::path path = std::filesystem::absolute(given).lexically_normal();
   const std::filesystem::path file = path / "cluster.toml";
   std::error_code unreadable;
   if (is_service_checked_ || !std::filesystem::is_regular_file(file, unreadable)) return path;
@@ -209,10 +209,10 @@ int breakwater::run(int argc, char** argv, const Program& program) {
         [&](const std::string& command) { apply_global_options(options, command); });
   } catch (const UserError& error) {
     return fail_with(error.what());
-  } catch (const std::filesystem::filesystem_error& error) {
-    return fail_with(fmt::format("{}; check that path", error.what()));
+  } catch (const std::system_error& error) {  // about a file, or a thread
+    return fail_with(fmt::format("{}; {}", error.what(), fix_for_errno(error.code().value(), "check that path")));
   } catch (const std::bad_alloc&) {
-    return fail_with("there is not enough memory for this command");
+    return fail_with(fmt::format("there is not enough memory for this command; {}", fix_for_errno(ENOMEM)));
   }
   std::cout.flush();
   if (std::cout.good()) return exit_code;

@@ -7,18 +7,19 @@
 #include <algorithm>
 
 #include "app/node/engines/engine_config.hpp"
+#include "app/node/host_waiter.hpp"
 #include "app/node/monitoring/log.hpp"
 #include "app/node/monitoring/systemd.hpp"
 #include "app/node/node.hpp"
-#include "app/node/os/pid_file.hpp"
-#include "app/node/os/process_table.hpp"
+#include "app/node/old_copy.hpp"
 #include "app/node/os/scheduling.hpp"
-#include "app/node/os/stop_signals.hpp"
-#include "app/node/startup/first_start.hpp"
+#include "app/node/os/signals.hpp"
 #include "breakwater/version.hpp"
 #include "sdk/config/key_files.hpp"
 #include "sdk/config/suggested_commands.hpp"
+#include "store/files/system_errors.hpp"
 #include "store/layout.hpp"
+#include "store/lmdb/blank_store.hpp"
 #include "store/lmdb/store_guard.hpp"
 #include "store/memory_disk.hpp"
 
@@ -26,13 +27,36 @@ namespace breakwater {
 
 namespace {
 
-std::unexpected<ConfigError> fault(std::string line) { return std::unexpected(ConfigError{std::move(line)}); }
+// Why an attempt to run has failed.
+struct RunFailure {
+  std::string message;
+  bool is_transient;
+};
+using RunResult = std::expected<int, RunFailure>;
+
+std::unexpected<RunFailure> fault(std::string line, bool is_transient = false) {
+  return std::unexpected(RunFailure{std::move(line), is_transient});
+}
+std::unexpected<RunFailure> fault(const StoreError& error) {
+  return fault(error.message, error.is_transient || error.no_space);
+}
 
 // One replica's settings, read from the cluster directory.
 struct Inputs {
   const ReplicaOptions& options;
   ClusterConfig cluster;
   std::filesystem::path data_dir;  // replica-N/
+
+  // The cluster directory is opened once, as the working directory. So the replica keeps its files if that is moved.
+  std::filesystem::path lasting_data_dir() const { return data_dir.filename(); }
+};
+
+// What lasts from one attempt to the next.
+struct HostParts {
+  spdlog::logger& log;
+  HostWaiter& waiter;
+  HealthListener& health;
+  std::optional<ExitOnStopSignal>& starting;
 };
 
 std::optional<ConfigError> check_faults(const ReplicaOptions& options, const ClusterConfig& cluster) {
@@ -47,7 +71,7 @@ std::optional<ConfigError> check_faults(const ReplicaOptions& options, const Clu
   return strategy ? std::nullopt : std::optional(ConfigError{"--byzantine: " + strategy.error()});
 }
 
-// The reconfigurator checks the keys fully. These checks need no store, so they run before a store is created.
+// The reconfigurator checks the keys fully. These checks need no store, so they run first.
 std::optional<ConfigError> check_keys(const ReplicaOptions& options, const ClusterConfig& cluster,
                                       const std::filesystem::path& data_dir) {
   std::error_code none;
@@ -69,17 +93,18 @@ std::expected<Inputs, ConfigError> read_inputs(const ReplicaOptions& options) {
   auto cluster = load_cluster_config(options.cluster / "cluster.toml");
   if (!cluster) return std::unexpected(cluster.error());
   const std::filesystem::path data_dir = options.cluster / fmt::format("replica-{}", options.id.value);
-  if (auto lack = check_keys(options, *cluster, data_dir)) return std::unexpected(std::move(*lack));
+  if (auto lack = std::filesystem::exists(data_dir) ? std::nullopt : check_keys(options, *cluster, data_dir))
+    return std::unexpected(std::move(*lack));
   if (auto mistake = check_faults(options, *cluster)) return std::unexpected(std::move(*mistake));
   return Inputs{options, std::move(*cluster), data_dir};
 }
 
 void announce(spdlog::logger& log, const Inputs& in, const ProcessHost& host, const Replica& replica) {
   const std::optional<Member>& self = host.address();
-  const std::string listeners =
-      self ? fmt::format("replicas at {}, clients at {}", tcp_endpoint(self->host, self->replica_port),
-                         tcp_endpoint(self->host, self->client_port))
-           : "not listening";
+  const std::string listeners = self ? fmt::format("replicas at {}, clients at {}",
+                                                   tcp_endpoint(host.listen_host(self->host), self->replica_port),
+                                                   tcp_endpoint(host.listen_host(self->host), self->client_port))
+                                     : "not listening";
   log.info("breakwater {}: replica {}, {} with {} members, cluster {}, configuration {}, {}, view {}, executed {}",
            version(), in.options.id.value, host.latest().engine, host.latest().replicas.size(),
            to_hex(in.cluster.cluster.view()).substr(0, 16), host.latest().number, listeners,
@@ -91,34 +116,36 @@ void announce(spdlog::logger& log, const Inputs& in, const ProcessHost& host, co
 }
 
 // Creates the parts in dependency order, owns them and runs them.
-std::expected<int, ConfigError> run_with_store(const Inputs& in, Store& store, StopSignals& signals,
-                                               spdlog::logger& log, Metrics& metrics) {
+RunResult run_with_store(const Inputs& in, const HostParts& parts, Store& store, Metrics& metrics) {
+  spdlog::logger& log = parts.log;
   const ReplicaOptions& options = in.options;
   if (const auto fresh = refuse_old_copy(in.data_dir / "store", store); !fresh) return fault(fresh.error());
   const std::unique_ptr<StateMachine> machine = options.program.make_service(random_u64());
-  KeyFiles keys(in.data_dir);
-  ProcessHost host(
-      in.cluster,
-      {options.id, options.byzantine, options.program.latest_rules, in.data_dir, options.clocks, options.is_controlled},
-      log);
+  expect_threads(4 + in.cluster.protocol.verify_threads);  // ZeroMQ has three, and one looks up names
+  KeyFiles keys(in.lasting_data_dir());
+  ProcessHost host(in.cluster,
+                   {options.id, options.byzantine, options.program.latest_rules, in.data_dir, options.clocks,
+                    options.is_controlled, options.listen},
+                   log);
   notify_systemd("STATUS=loading its state");
   const auto reconfigurator =
       Reconfigurator::recover({options.id, store, *machine, host.replica_sender(), keys, host, options.reader,
                                "run: " + rejoin_command(in.data_dir / "store", options.id)},
                               in.cluster.chain());
-  if (!reconfigurator) return fault(reconfigurator.error().message);
+  if (!reconfigurator && host.transport_error()) return fault(host.transport_error()->message, true);
+  if (!reconfigurator) return fault(reconfigurator.error());
   if (const auto admitted = host.admit((*reconfigurator)->replica().group()); !admitted) return fault(admitted.error());
-  if (const auto error = host.transport().listen()) return fault(error->message);
-  // Write the pid file only now: holding the store's lock and the ports proves that no other process runs this replica.
-  const PidFile pid_file(in.data_dir / "pid");
-  if (!pid_file.is_written()) {
-    log.warn("{} cannot be written; the replica works without it. Check the disk's space and inodes (df -i)",
-             (in.data_dir / "pid").string());
+  while (const auto error = host.transport().listen()) {
+    if (!error->is_transient) return fault(error->message);
+    parts.waiter.pause(error->message, parts.health);
   }
+  if (in.cluster.bench.in_memory) mark_old_copy(in.data_dir / "store");  // it will lack all votes from now on
   announce(log, in, host, (*reconfigurator)->replica());
-  return Node({options.id, in.cluster, options.cluster / "cluster.toml", store, host, **reconfigurator, options.clocks,
-               [&] { return signals.take(); }, log, metrics, *machine})
-      .run();
+  Node node({options.id, in.cluster, "./cluster.toml", store, host, **reconfigurator, options.clocks, noted_stop_signal,
+             log, metrics, *machine, &parts.health});
+  parts.starting.reset();
+  const auto code = node.run();
+  return code ? RunResult(*code) : fault(code.error().message);
 }
 
 // Checking a large store takes many seconds.
@@ -132,47 +159,85 @@ void announce_check(spdlog::logger& log, const std::filesystem::path& store) {
   if (mib >= kMinLoggedMib) log.info("{}", line);
 }
 
+// A store is made with the replica's key. Only a learner, which never votes, makes its own.
+std::unexpected<RunFailure> lost_store(const Inputs& in) {
+  const std::filesystem::path store = in.data_dir / "store";
+  return fault(
+      fmt::format("{} is missing or empty: a replica that lost its store must not vote again. Mount its disk, or "
+                  "replace the replica ('group change --replace'); for that, run: {}",
+                  store.string(), rejoin_command(store, in.options.id)));
+}
+
 // Runs from the store on disk, after checking it.
-std::expected<int, ConfigError> run_on_disk(const Inputs& in, const ReplicaOptions& options, StopSignals& signals,
-                                            spdlog::logger& log) {
-  bool stopped = false;
+RunResult run_on_disk(const Inputs& in, const HostParts& parts) {
+  const ReplicaOptions& options = in.options;
+  spdlog::logger& log = parts.log;
   const StoreIdentity identity = store_identity(in.cluster, options.id);
-  const auto stop = [&] { return stopped = stopped || signals.take().has_value(); };
+  if (!options.reader && !has_store_file(in.data_dir / "store")) return lost_store(in);
   announce_check(log, in.data_dir / "store");
   Metrics metrics(options.clocks);
-  auto opened = open_trusted(in.data_dir / "store", identity, stop);
-  if (stopped) return 0;
-  if (!opened) return fault(opened.error().message);
+  auto opened = open_trusted(in.data_dir / "store", identity);
+  if (!opened) return fault(opened.error());
+  opened->disk->use_path(in.lasting_data_dir() / "store");
+  if (!options.reader && opened->store.was_empty() && !opened->store.was_blank()) return lost_store(in);
   for (const std::string& line : opened->fixed) log.warn("{}", line);
   opened->disk->on_commit = [&](std::chrono::nanoseconds time) { metrics.synced(time); };
-  return run_with_store(in, opened->store, signals, log, metrics);
+  return run_with_store(in, parts, opened->store, metrics);
 }
 
 // Runs with the same store code in memory. Every record is sealed and kept, but nothing is written or synced.
-std::expected<int, ConfigError> run_in_memory(const Inputs& in, const ReplicaOptions& options, StopSignals& signals,
-                                              spdlog::logger& log) {
+RunResult run_in_memory(const Inputs& in, const HostParts& parts) {
+  const ReplicaOptions& options = in.options;
   MemoryDisk disk;
   auto store = Store::open(disk, store_identity(in.cluster, options.id));
   if (!store) return fault(store.error().message);
   Metrics metrics(options.clocks);
-  return run_with_store(in, *store, signals, log, metrics);
+  return run_with_store(in, parts, *store, metrics);
+}
+
+RunResult attempt(const Inputs& in, const HostParts& parts) try {
+  if (const auto lack = check_keys(in.options, in.cluster, in.data_dir)) return fault(lack->message);
+  return in.cluster.bench.in_memory ? run_in_memory(in, parts) : run_on_disk(in, parts);
+} catch (const std::system_error& error) {
+  if (!is_transient_errno(error.code().value())) throw;
+  return fault(fmt::format("{}; {}", error.what(), fix_for_errno(error.code().value())), true);
+} catch (const std::bad_alloc&) {
+  return fault(fmt::format("out of memory; {}", fix_for_errno(ENOMEM)), true);
+}
+
+std::expected<int, ConfigError> run_locked(const Inputs& in, spdlog::logger& log) {
+  ReplicaLock lock(in.data_dir);
+  std::optional<ExitOnStopSignal> starting(&lock);
+  HostWaiter waiter(log);
+  if (!waiter.take(lock, in.data_dir, in.options.clocks)) {
+    return std::unexpected(ConfigError{fmt::format(
+        "{} is in use: replica {} runs already; to stop it, run: {}", (in.data_dir / "store").string(),
+        in.options.id.value, command_for(in.options.cluster, fmt::format("stop --id {}", in.options.id.value)))});
+  }
+  if (!lock.has_pid_file())
+    log.warn("{} cannot be written; the replica works without it", (in.data_dir / "pid").string());
+  HealthListener health(in.data_dir);
+  for (;;) {
+    const RunResult code = attempt(in, {log, waiter, health, starting});
+    if (code && *code != Node::kOpenStoreAgain) return *code;
+    if (!code && !code.error().is_transient) return std::unexpected(ConfigError{code.error().message});
+    starting.emplace(&lock);
+    waiter.pause(code ? "a write to its store has failed" : code.error().message, health);
+  }
 }
 
 }  // namespace
 
 std::expected<int, ConfigError> run_replica(const ReplicaOptions& options) {
-  StopSignals signals;         // before any thread starts
-  prefer_throughput();         // also before any thread starts
-  ::signal(SIGPIPE, SIG_IGN);  // keep running if the reader of the log exits
+  prefer_throughput();  // before any thread starts
   if (options.is_controlled) ::prctl(PR_SET_PDEATHSIG, SIGTERM);
   const auto in = read_inputs(options);
   if (!in) return std::unexpected(in.error());
+  std::filesystem::current_path(options.cluster);
   const LogSettings settings{options.logs_json ? "json" : in->cluster.log.format, in->cluster.log.level};
+  queue_log(options.id, settings);
   const std::shared_ptr<spdlog::logger> log = make_log(options.id, settings);
-
-  wait_for_predecessor(options.cluster, options.id.value);
-  auto code = in->cluster.bench.in_memory ? run_in_memory(*in, options, signals, *log)
-                                          : run_on_disk(*in, options, signals, *log);
+  auto code = run_locked(*in, *log);
   if (code || settings.format != "json") return code;
   log->critical("{}", code.error().message);  // the caller's line would not be JSON
   return 2;

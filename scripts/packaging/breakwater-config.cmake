@@ -24,6 +24,7 @@ include(${CMAKE_CURRENT_LIST_DIR}/verify.cmake)
 
 if(_breakwater_wanted MATCHES "client|server")
   pkg_check_modules(ZMQ REQUIRED IMPORTED_TARGET libzmq)
+  find_dependency(OpenSSL 3.0)
   include(${CMAKE_CURRENT_LIST_DIR}/client.cmake)
 endif()
 

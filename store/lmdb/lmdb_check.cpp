@@ -26,7 +26,7 @@ class TreeWalker {
     used_[0] = used_[1] = true;
   }
 
-  std::optional<Fault> run() {
+  std::optional<Damage> run() {
     if (auto fault = walk(meta_.main, "main", kFlat, [&](const Node& node) { return named_tree(node); })) return fault;
     if (auto fault = walk(meta_.free, "the free list", kNumbers, [&](const Node& node) { return freed(node); })) {
       return fault;
@@ -41,7 +41,7 @@ class TreeWalker {
 
  private:
   enum Keys { kFlat, kNumbers };  // ordered as bytes, or as numbers of 8 bytes
-  using Visit = std::function<std::optional<Fault>(const Node&)>;
+  using Visit = std::function<std::optional<Damage>(const Node&)>;
   struct Counted {
     std::uint64_t branches = 0, leaves = 0, overflow = 0, entries = 0;
   };
@@ -54,7 +54,7 @@ class TreeWalker {
     return std::ranges::lexicographical_compare(a, b);
   }
 
-  std::optional<Fault> use(std::uint64_t first, std::uint64_t pages) {
+  std::optional<Damage> use(std::uint64_t first, std::uint64_t pages) {
     for (std::uint64_t n = first; n < first + pages; ++n) {
       if (n > meta_.last_page || used_[n]) return fault_at(n, "it is in two places at once, or outside the file");
       used_[n] = true;
@@ -63,7 +63,7 @@ class TreeWalker {
     return std::nullopt;
   }
 
-  std::optional<Fault> walk(const Tree& tree, const std::string& name, Keys keys, const Visit& visit) {
+  std::optional<Damage> walk(const Tree& tree, const std::string& name, Keys keys, const Visit& visit) {
     const bool is_known =
         keys == kNumbers ? (tree.flags | kMadeAsFile) == (kFreeListFlags | kMadeAsFile) : tree.flags == 0;
     if (!is_known || (tree.pad != 0 && &tree != &meta_.free))
@@ -82,8 +82,8 @@ class TreeWalker {
     return std::nullopt;
   }
 
-  std::optional<Fault> descend(std::uint64_t number, std::size_t depth, Keys keys, const Bounds& bounds,
-                               Counted& counted, const Visit& visit) {
+  std::optional<Damage> descend(std::uint64_t number, std::size_t depth, Keys keys, const Bounds& bounds,
+                                Counted& counted, const Visit& visit) {
     const auto page = file_.page(meta_, number);
     if (!page) return page.error();
     if (auto fault = use(number, 1)) return fault;
@@ -96,7 +96,7 @@ class TreeWalker {
     ++(page->is_leaf ? counted.leaves : counted.branches);
     for (std::size_t i = 0; i < page->nodes.size(); ++i) {
       const Node& node = page->nodes[i];
-      std::optional<Fault> fault;
+      std::optional<Damage> fault;
       if (page->is_leaf) {
         ++counted.entries;
         fault = count_overflow(node, counted);
@@ -112,7 +112,7 @@ class TreeWalker {
     return std::nullopt;
   }
 
-  std::optional<Fault> misordered(const Page& page, Keys keys, const Bounds& bounds) const {
+  std::optional<Damage> misordered(const Page& page, Keys keys, const Bounds& bounds) const {
     const Node* before = nullptr;
     for (std::size_t i = page.is_leaf ? 0 : 1; i < page.nodes.size(); ++i) {
       const ByteView key = page.nodes[i].key;
@@ -126,7 +126,7 @@ class TreeWalker {
     return std::nullopt;
   }
 
-  std::optional<Fault> count_overflow(const Node& node, Counted& counted) {
+  std::optional<Damage> count_overflow(const Node& node, Counted& counted) {
     std::uint64_t pages = 0;
     const auto value = file_.value(meta_, node, &pages);
     if (!value) return value.error();
@@ -134,14 +134,14 @@ class TreeWalker {
     return pages == 0 ? std::nullopt : use(Reader(node.data).u64(), pages);
   }
 
-  std::optional<Fault> named_tree(const Node& node) {
+  std::optional<Damage> named_tree(const Node& node) {
     const std::string name(as_text(node.key));
     const std::optional<Table> table = table_of(name);
     if (node.flags != Node::kIsTree || node.data.size() != Tree::kSize || !table) {
       return fmt::format("the file has a table '{}', which this program does not use", to_hex(node.key));
     }
     Reader in(node.data);
-    return walk(read_tree(in), name, kFlat, [&](const Node& record) -> std::optional<Fault> {
+    return walk(read_tree(in), name, kFlat, [&](const Node& record) -> std::optional<Damage> {
       if ((record.flags & Node::kIsTree) != 0) return fmt::format("a record of {} is a tree", name);
       const auto value = file_.value(meta_, record);
       if (!value) return value.error();
@@ -150,7 +150,7 @@ class TreeWalker {
     });
   }
 
-  std::optional<Fault> freed(const Node& node) {
+  std::optional<Damage> freed(const Node& node) {
     const auto list = file_.value(meta_, node);
     if (!list) return list.error();
     Reader in(*list);
@@ -178,7 +178,7 @@ class TreeWalker {
 };
 
 // Returns the head from the tree of a meta page, or nothing if no head exists yet.
-std::expected<std::optional<StoreHead>, Fault> head_of(const PageFile& file, const Meta& meta) {
+std::expected<std::optional<StoreHead>, Damage> head_of(const PageFile& file, const Meta& meta) {
   const auto table = file.find(meta, meta.main, as_bytes(name_of(Table::meta)));
   if (!table) return std::unexpected(table.error());
   if (!*table) return std::optional<StoreHead>{};
@@ -197,8 +197,8 @@ std::expected<std::optional<StoreHead>, Fault> head_of(const PageFile& file, con
 }
 
 // LMDB always continues from the meta page with the higher transaction number.
-std::optional<Fault> check_meta_pages(const PageFile& file, const ContentCheck& content,
-                                      std::optional<std::uint64_t> last_good) {
+std::optional<Damage> check_meta_pages(const PageFile& file, const ContentCheck& content,
+                                       std::optional<std::uint64_t> last_good) {
   const Meta& newest = file.newest();
   const Meta& older = file.older();
   if (newest.transaction == 0 && older.transaction == 0) return std::nullopt;  // a new, empty LMDB file
@@ -212,9 +212,10 @@ std::optional<Fault> check_meta_pages(const PageFile& file, const ContentCheck& 
   if (newest.transaction == last_good && excuses_a_failed_write()) return std::nullopt;
   const auto before = head_of(file, older);
   if (!before) return fmt::format("the state before the last transaction: {}", before.error());
-  if (!content.head) return *before ? std::optional<Fault>("the last transaction left no head") : std::nullopt;
-  // The heads are equal after an internal transaction that changed no record (store/lmdb/lmdb_disk.cpp).
-  const std::uint64_t earlier = *before ? (*before)->transactions : 0;
+  if (!*before) return std::nullopt;  // so it is not a later state; LMDB's tools leave such a page
+  if (!content.head) return "the last transaction left no head";
+  // The heads are equal after a transaction that changed no record (store/lmdb/lmdb_disk.cpp).
+  const std::uint64_t earlier = (*before)->transactions;
   if (content.head->transactions != earlier + 1 && content.head != *before) {
     return fmt::format(
         "the newest meta page has transaction {} of this store, the other one {}: it is not known which is the last",
@@ -235,7 +236,8 @@ FileCheck check_file(ByteView bytes, std::optional<std::uint64_t> last_good) {
   const Meta& meta = file->newest();
   check.transaction = meta.transaction;
   check.pages = meta.last_page + 1;
-  if (check.pages > bytes.size() / meta.page_bytes) {
+  // LMDB need not write free pages at the end. The free list names each of them in 8 bytes.
+  if (check.pages > bytes.size() / meta.page_bytes + bytes.size() / sizeof(std::uint64_t)) {
     check.fault = "the file ends before its last page";
     return check;
   }

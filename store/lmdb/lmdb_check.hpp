@@ -23,7 +23,8 @@ struct FileCheck {
 // - each page of the file is in exactly one place: one tree, or the free list;
 // - the content matches the store's head (store/content_check.hpp);
 // - the other meta page belongs to the previous transaction, according to both its number and the head in its tree.
-//   Otherwise a damaged number could bring back a state from before the last promise.
+//   Otherwise a damaged number could bring back a state from before the last promise. A tree without a head
+//   passes too: it is older than any promise.
 // The check skips bytes that are never read: in free pages, after the last page, and between the nodes of a page.
 //
 // `last_good` is the last transaction before a write that is known to have failed (store/lmdb/salvage.hpp). If the

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sys/file.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
@@ -13,7 +14,9 @@
 #include <utility>
 
 #include "core/mutant.hpp"
+#include "store/files/descriptor.hpp"
 #include "store/files/durable_file.hpp"
+#include "store/files/system_errors.hpp"
 #include "store/layout.hpp"
 #include "store/lmdb/lmdb_files.hpp"
 #include "store/lmdb/lmdb_handles.hpp"
@@ -21,6 +24,7 @@
 #include "store/lmdb/mapped_pages.hpp"
 #include "store/lmdb/preallocator.hpp"
 #include "store/lmdb/sparse_file.hpp"
+#include "store/lmdb/transaction_size.hpp"
 
 namespace breakwater {
 
@@ -44,10 +48,14 @@ constexpr std::size_t kPieceBytes = std::size_t{1} << 20;
 }  // namespace
 
 struct LmdbDisk::Environment {
-  std::filesystem::path directory;
+  std::filesystem::path directory;  // as it was opened; for messages
+  std::filesystem::path path;       // where it must stay
   MDB_env* env = nullptr;
-  int lock_fd = -1;         // held by a writer
-  int reader_lock_fd = -1;  // held by a reader that may not write LMDB's lock file
+  int data_fd = -1;  // LMDB's; set for a writer, as are the next two
+  std::optional<FileIdentity> identity;
+  std::uint64_t transaction = 0;  // the last one that this process has seen
+  int lock_fd = -1;               // held by a writer
+  int reader_lock_fd = -1;        // held by a reader that may not write LMDB's lock file
   std::array<MDB_dbi, kTableCount> tables{};
   std::array<bool, kTableCount> present{};  // a reader may find that a table does not exist yet
   std::size_t map_bytes = 0;
@@ -79,10 +87,7 @@ struct LmdbDisk::Environment {
   std::expected<void, StoreError> open_tables(bool writes);
 
   // --- call these only between transactions; they return LMDB status codes
-  std::size_t used_bytes() const;
-  std::size_t page_bytes() const;
-  std::size_t allocated_bytes() const { return preallocator.bytes() / page_bytes() * page_bytes(); }
-  std::size_t max_bytes_of(std::span<const Record> records) const;
+  std::size_t allocated_bytes() const { return preallocator.bytes() / page_bytes(env) * page_bytes(env); }
   int set_map(std::size_t bytes);
   int reserve_space(std::size_t bytes);
   int grow();
@@ -93,15 +98,17 @@ struct LmdbDisk::Environment {
   void note_read(std::size_t bytes) const;
 
   StoreError error(const std::string& doing, int status) const {
-    std::string fix = "check the disk and its permissions";
-    if (status == ENOSPC || status == EDQUOT || status == MDB_MAP_FULL) fix = "free space on this disk";
-    if (status == EACCES) fix = "run as the owner of the files";
-    if (status == MDB_INVALID || status == MDB_VERSION_MISMATCH || status == MDB_CORRUPTED) {
-      fix = "it is not a store of this program, or it is damaged";
-    }
-    return {fmt::format("{}: {}: {}; {}", (directory / "data.mdb").string(), doing, mdb_strerror(status), fix)};
+    const bool is_invalid = status == MDB_INVALID || status == MDB_VERSION_MISMATCH || status == MDB_CORRUPTED;
+    const int cause = status == MDB_MAP_FULL ? ENOSPC : status;
+    return {.message =
+                fmt::format("{}: {}: {}; {}", (directory / "data.mdb").string(), doing, mdb_strerror(status),
+                            is_invalid ? "it is not a store of this program, or it is damaged" : fix_for_errno(cause)),
+            .is_transient = is_transient_errno(cause)};
   }
   StoreError no_space() const {
+    rlimit files{};
+    if (::getrlimit(RLIMIT_FSIZE, &files) == 0 && preallocator.bytes() + Preallocator::kStep > files.rlim_cur)
+      return {fmt::format("{}: {}", fix_for_errno(EFBIG), directory.string()), true};
     if (is_disk_full) return {fmt::format("{}: the disk is full; free space on it", directory.string()), true};
     return {fmt::format("{}: the store has reached its greatest size of {} MiB", directory.string(),
                         size.max_map_bytes >> 20),
@@ -144,53 +151,6 @@ class LmdbDisk::Frozen final : public FrozenTable {
   std::unique_ptr<Transaction> txn_;
 };
 
-std::size_t LmdbDisk::Environment::page_bytes() const {
-  MDB_stat stat{};
-  mdb_env_stat(env, &stat);
-  return stat.ms_psize;
-}
-
-std::size_t LmdbDisk::Environment::used_bytes() const {
-  MDB_envinfo info{};
-  mdb_env_info(env, &info);
-  return (info.me_last_pgno + 1) * page_bytes();
-}
-
-// Estimates how much a transaction can add to the file if no freed page is reused. It counts
-// - the tree pages on the path to each key, once each;
-// - the pages that splits add (a split leaves each page at least a quarter full);
-// - the overflow pages of values that are too large for one page;
-// - a new copy of the list of free pages.
-// If the estimate is ever too low, LMDB extends the file itself.
-std::size_t LmdbDisk::Environment::max_bytes_of(std::span<const Record> records) const {
-  struct Tree {
-    std::size_t touches = 0, puts = 0, bytes = 0;
-  };
-  const std::size_t page = page_bytes();
-  std::array<Tree, kTableCount> trees{};
-  std::size_t pages = 64 + used_bytes() / page / (page / sizeof(std::size_t));
-  for (const Record& record : records) {
-    Tree& tree = trees[static_cast<std::size_t>(record.table)];
-    tree.touches += record.value ? 1 : 2;  // erasing a key may merge its page with a neighbor
-    if (!record.value) continue;
-    ++tree.puts;
-    const std::size_t value = record.value->size();
-    const bool apart = value + record.key.size() > page / 4;
-    if (apart) pages += (value + 2 * page) / page;
-    tree.bytes += record.key.size() + 32 + (apart ? 0 : value);
-  }
-  Transaction txn(env, MDB_RDONLY);
-  for (std::size_t t = 0; t < kTableCount; ++t) {
-    MDB_stat stat{};
-    if (txn.status() != 0 || mdb_stat(txn.get(), tables[t], &stat) != 0) continue;
-    const Tree& tree = trees[t];
-    const std::size_t touched =
-        std::min(tree.touches * (stat.ms_depth + 1), std::size_t{stat.ms_branch_pages} + stat.ms_leaf_pages + 1);
-    pages += touched + std::min(2 * tree.puts, 2 * touched + 6 * tree.bytes / page + 2);
-  }
-  return pages * page;
-}
-
 int LmdbDisk::Environment::set_map(std::size_t bytes) {
   for (Frozen* reader : frozen) reader->release();
   const int status = mdb_env_set_mapsize(env, bytes);
@@ -201,7 +161,7 @@ int LmdbDisk::Environment::set_map(std::size_t bytes) {
 
 // Reserves `bytes` after the used space, or as much as is available. Returns an LMDB or system error code.
 int LmdbDisk::Environment::reserve_space(std::size_t bytes) {
-  const std::expected<bool, int> there = preallocator.grow_to(std::min(used_bytes() + bytes, size.max_map_bytes));
+  const std::expected<bool, int> there = preallocator.grow_to(std::min(used_bytes(env) + bytes, size.max_map_bytes));
   if (!there) return there.error();
   is_disk_full = !*there;
   return is_disk_full && map_bytes > allocated_bytes() ? set_map(allocated_bytes()) : 0;
@@ -285,12 +245,35 @@ std::uint64_t LmdbDisk::bytes_in(Table table) const {
 // True when less than 1/32 of the file system is free.
 bool LmdbDisk::is_low_on_space() const {
   struct statvfs disk{};
-  return ::statvfs(environment_->directory.c_str(), &disk) == 0 && disk.f_bavail < disk.f_blocks / 32;
+  return ::fstatvfs(environment_->data_fd, &disk) == 0 && disk.f_bavail < disk.f_blocks / 32;
 }
 
 std::string LmdbDisk::where() const { return environment_->directory.string(); }
 
-// Without MDB_CP_COMPACT: a compacted copy restarts the transaction ids, which the check of a store takes for damage.
+void LmdbDisk::use_path(const std::filesystem::path& directory) { environment_->path = directory; }
+
+// A file that was overwritten keeps its inode. It is then too short to be read, or shows another transaction.
+std::expected<void, StoreError> LmdbDisk::check_in_place() const {
+  const Environment& e = *environment_;
+  if (!e.identity) return {};
+  const std::optional<FileIdentity> found = identity_of(AT_FDCWD, e.path / "data.mdb");
+  if (!found && errno != ENOENT && errno != ENOTDIR) return std::unexpected(e.error("cannot be found", errno));
+  if (found && found->is_same_file(*e.identity) && found->bytes >= e.preallocator.bytes() &&
+      last_transaction(e.env) == e.transaction)
+    return {};
+  return std::unexpected(StoreError{fmt::format("{} was {} while it was in use", (e.directory / "data.mdb").string(),
+                                                found ? "replaced" : "deleted")});
+}
+
+std::expected<void, StoreError> LmdbDisk::copy_compacted_to(const std::filesystem::path& file) const {
+  const Descriptor out(::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  int status = out.is_open() ? mdb_env_copyfd2(environment_->env, out.get(), MDB_CP_COMPACT) : errno;
+  if (status == 0 && ::fsync(out.get()) != 0) status = errno;
+  if (status == 0) return {};
+  return std::unexpected(environment_->error("cannot write a compacted copy", status));
+}
+
+// It copies page by page, so that an audit of the copy also sees any damage.
 std::expected<void, StoreError> LmdbDisk::copy_to(const std::filesystem::path& directory) const {
   const int status = mdb_env_copy(environment_->env, directory.c_str());
   if (status == 0) return {};
@@ -304,7 +287,7 @@ std::expected<std::unique_ptr<LmdbDisk>, StoreError> LmdbDisk::open(const std::f
                                                                     const FileVerifier& verify) {
   if (auto error = lmdb_version_error()) return std::unexpected(std::move(*error));
   auto e = std::make_unique<Environment>();
-  e->directory = directory;
+  e->path = e->directory = directory;
   e->size = size;
   const bool writes = mode == OpenMode::read_write;
   std::error_code failure;
@@ -329,16 +312,18 @@ std::expected<std::unique_ptr<LmdbDisk>, StoreError> LmdbDisk::open(const std::f
     if (auto error = sparse_file_error(directory / "data.mdb")) return std::unexpected(std::move(*error));
   }
   if (writes) {
-    if (!e->lock_directory(e->lock_fd, LOCK_EX)) {
-      return std::unexpected(
-          StoreError{fmt::format("{} is in use by another process; stop that replica first", directory.string())});
-    }
+    if (!e->lock_directory(e->lock_fd, LOCK_EX))
+      return std::unexpected(errno == EWOULDBLOCK ? store_in_use(directory) : e->error("cannot open", errno));
     auto salvaged = salvage_if_marked(directory);
     if (!salvaged) return std::unexpected(std::move(salvaged.error()));
     e->salvaged = *salvaged;
   }
   if (verify) {
     if (auto sound = verify(); !sound) return std::unexpected(std::move(sound.error()));
+  }
+  if (is_own_pid_taken(directory)) {
+    return std::unexpected(StoreError::transient(fmt::format(
+        "{} is open in a process of another container that also has pid {}", directory.string(), ::getpid())));
   }
   if (auto opened = e->open_files(writes); !opened) return std::unexpected(std::move(opened.error()));
   if (auto opened = e->open_tables(writes); !opened) return std::unexpected(std::move(opened.error()));
@@ -350,6 +335,7 @@ std::expected<std::unique_ptr<LmdbDisk>, StoreError> LmdbDisk::open(const std::f
     else clear_write_failure(directory);
     if (status != 0 && status != MDB_MAP_FULL) return std::unexpected(e->error("cannot write", status));
   }
+  e->transaction = last_transaction(e->env);
   return std::unique_ptr<LmdbDisk>(new LmdbDisk(std::move(e)));
 }
 
@@ -381,7 +367,7 @@ std::expected<void, StoreError> LmdbDisk::Environment::open_files(bool writes) {
   }
   // Even a reader must write LMDB's lock file. If it cannot, as in a read-only copy, a lock on the directory keeps
   // writers out instead.
-  if ((status == EACCES || status == ENOSPC) && !writes && lock_directory(reader_lock_fd, LOCK_SH)) {
+  if ((status == EACCES || status == ENOSPC || status == EROFS) && !writes && lock_directory(reader_lock_fd, LOCK_SH)) {
     status = open_environment(writes, flags | MDB_NOLOCK);
   }
   if (status != 0) return std::unexpected(error("cannot open", status));
@@ -391,10 +377,10 @@ std::expected<void, StoreError> LmdbDisk::Environment::open_files(bool writes) {
   map_bytes = info.me_mapsize;
   if (!writes && map_bytes > reader_map_bytes(directory)) return std::unexpected(error("cannot open", MDB_INVALID));
   if (!writes) return {};
-  mdb_filehandle_t file;
-  mdb_env_get_fd(env, &file);
-  preallocator = Preallocator(file);
-  status = preallocator.cut_at_hole(used_bytes());
+  mdb_env_get_fd(env, &data_fd);
+  identity = identity_of(data_fd, "");
+  preallocator = Preallocator(data_fd);
+  status = preallocator.cut_at_hole(used_bytes(env));
   if (status == 0) status = reserve_space(kPreallocatedBytes);
   if (status != 0) return std::unexpected(error("cannot take space", status));
   return {};
@@ -426,7 +412,8 @@ std::expected<void, StoreError> LmdbDisk::commit(std::span<const Record> records
   if (!may_have_space()) return std::unexpected(e.no_space());
   const auto begun = std::chrono::steady_clock::now();
   const std::uint64_t last_good = last_transaction(e.env);
-  e.wanted = std::max(kPreallocatedBytes, e.max_bytes_of(records));
+  if (e.identity && last_good != e.transaction) return check_in_place();
+  e.wanted = std::max(kPreallocatedBytes, max_bytes_of(e.env, e.tables, records));
   int status = e.reserve_space(e.wanted);
   if (status == 0) status = e.write(records);
   while (status == MDB_MAP_FULL) {
@@ -441,8 +428,10 @@ std::expected<void, StoreError> LmdbDisk::commit(std::span<const Record> records
   }
   e.is_out_of_space = status == MDB_MAP_FULL;
   if (status == 0) {
+    e.transaction = last_transaction(e.env);
+    if (auto in_place = check_in_place(); !in_place) return in_place;  // after the sync, so that no moment is missed
     // While the mark exists, the check accepts the loss of this transaction. So remove it before anybody relies on it.
-    if (std::exchange(e.is_marked, false)) clear_write_failure(e.directory);
+    if (std::exchange(e.is_marked, false)) clear_write_failure(e.path);
     if (++e.commits % kCommitsBetweenCleanups == 0) e.clean_up();
     if (on_commit) on_commit(std::chrono::steady_clock::now() - begun);
     return {};
@@ -450,8 +439,8 @@ std::expected<void, StoreError> LmdbDisk::commit(std::span<const Record> records
   if (e.is_out_of_space) return std::unexpected(e.no_space());
   e.failed = true;
   StoreError failure = e.error("a transaction failed", status);
-  if (e.lock_fd >= 0 &&
-      !mark_write_failure(e.directory, last_good)) {  // a reader's commit was refused, and wrote nothing
+  if (e.lock_fd >= 0 && !mark_write_failure(e.path, last_good)) {  // a reader's commit was refused, and wrote nothing
+    failure.is_transient = false;
     failure.message += fmt::format(
         "; {} cannot be written: restart this machine before this replica, or it may trust what is not on disk",
         write_failure_marker(e.directory).string());

@@ -30,6 +30,8 @@ struct StoreSize {
 // the file. LMDB then refuses a transaction that does not fit before it writes anything, and the commit reports a lack
 // of space. Any other failure of a commit marks the store for salvage (store/lmdb/salvage.hpp).
 //
+// A store is not opened while another process with this one's pid has it open (store/lmdb/lmdb_files.hpp).
+//
 // LMDB cannot reuse pages that a reader in another process holds. So a read-only disk reads piece by piece, and ends
 // each transaction before the caller sees the data. A writer also looks for readers that have died.
 class LmdbDisk final : public Disk {
@@ -44,6 +46,10 @@ class LmdbDisk final : public Disk {
 
   std::expected<void, StoreError> commit(std::span<const Record> records) override;
   bool may_have_space() override;
+  std::expected<void, StoreError> check_in_place() const override;
+  // From now on, the store must stay at this path instead of the one that opened it. With a path relative to the
+  // working directory, that directory may be moved.
+  void use_path(const std::filesystem::path& directory);
   std::expected<std::optional<Bytes>, StoreError> get(Table table, ByteView key) const override;
   // A read-only disk also returns an error if the record at which the scan would resume is gone. In that case the
   // writer has overtaken the caller.
@@ -60,6 +66,8 @@ class LmdbDisk final : public Disk {
   // Writes data.mdb into `directory`, as of the last commit. A writer in another process goes on meanwhile,
   // but cannot reuse pages until the copy is done.
   std::expected<void, StoreError> copy_to(const std::filesystem::path& directory) const;
+  // Writes a synced copy without the free pages to a new file of this user. After an error, a part of it may be left.
+  std::expected<void, StoreError> copy_compacted_to(const std::filesystem::path& file) const;
   // Describes the copy that was made at opening, if a sync had failed.
   const std::optional<Salvaged>& salvaged() const;
   // Gets the duration of each commit that succeeded.

@@ -1,15 +1,31 @@
-// The two files of an LMDB environment: data.mdb and lock.mdb. Internal to store/lmdb/.
+// The two files of an LMDB environment: data.mdb and lock.mdb.
 #pragma once
-
-#include <lmdb.h>
 
 #include <cstdint>
 #include <filesystem>
+#include <optional>
+
+#include "store/disk.hpp"
+
+struct MDB_env;
 
 namespace breakwater {
 
+struct FileIdentity {
+  std::uint64_t device, inode, bytes;
+  bool is_same_file(const FileIdentity& other) const { return device == other.device && inode == other.inode; }
+};
+// Describes `path` within the directory `fd`, or else `fd` itself. Returns nothing, and sets errno, if that fails.
+std::optional<FileIdentity> identity_of(int fd, const std::filesystem::path& path);
+
+StoreError store_in_use(const std::filesystem::path& directory);
+
 // A reader writes only to a lock file that is small, regular, and has no other name.
 bool may_write_lock_file(const std::filesystem::path& directory);
+
+// LMDB tells its readers apart by their pids, but processes in two containers can have the same one. Each would then
+// release the other's pages. A process that finds its pid taken can continue in a child.
+bool is_own_pid_taken(const std::filesystem::path& directory);
 
 // Creates an empty store atomically: after a power failure, the file is either complete or absent.
 int create_data_file(const std::filesystem::path& directory);

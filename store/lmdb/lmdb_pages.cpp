@@ -33,7 +33,7 @@ Header read_header(ByteView page) {
   return header;
 }
 
-std::expected<Meta, Fault> read_meta(ByteView file, std::uint64_t number, std::size_t page_bytes) {
+std::expected<Meta, Damage> read_meta(ByteView file, std::uint64_t number, std::size_t page_bytes) {
   if (file.size() < (number + 1) * page_bytes) return std::unexpected(fault_at(number, "the file ends before it"));
   const ByteView page = file.subspan(number * page_bytes, page_bytes);
   const Header header = read_header(page);
@@ -62,8 +62,8 @@ std::expected<Meta, Fault> read_meta(ByteView file, std::uint64_t number, std::s
 }
 
 // Checks that the nodes follow each other without gaps, from `upper` to the end of the page.
-std::optional<Fault> check_node_layout(const std::vector<std::uint16_t>& size_at, std::size_t upper,
-                                       std::size_t page_bytes, std::size_t nodes) {
+std::optional<Damage> check_node_layout(const std::vector<std::uint16_t>& size_at, std::size_t upper,
+                                        std::size_t page_bytes, std::size_t nodes) {
   std::size_t at = upper, seen = 0;
   while (at < page_bytes && size_at[at / 2] != 0) {
     at += size_at[at / 2];
@@ -75,7 +75,7 @@ std::optional<Fault> check_node_layout(const std::vector<std::uint16_t>& size_at
 
 }  // namespace
 
-Fault fault_at(std::uint64_t page, const std::string& what) { return fmt::format("page {}: {}", page, what); }
+Damage fault_at(std::uint64_t page, const std::string& what) { return fmt::format("page {}: {}", page, what); }
 
 Tree read_tree(Reader& in) {
   Tree tree;
@@ -90,7 +90,7 @@ Tree read_tree(Reader& in) {
   return tree;
 }
 
-std::expected<PageFile, Fault> PageFile::open(ByteView file) {
+std::expected<PageFile, Damage> PageFile::open(ByteView file) {
   PageFile pages(file);
   // The page size in the first meta page gives the offset of the second.
   Reader in(file);
@@ -113,7 +113,7 @@ std::expected<PageFile, Fault> PageFile::open(ByteView file) {
   return pages;
 }
 
-std::expected<ByteView, Fault> PageFile::bytes_of(const Meta& meta, std::uint64_t number, std::uint64_t pages) const {
+std::expected<ByteView, Damage> PageFile::bytes_of(const Meta& meta, std::uint64_t number, std::uint64_t pages) const {
   if (number < 2 || number > meta.last_page || pages == 0 || pages > meta.last_page + 1 - number) {
     return std::unexpected(fault_at(number, fmt::format("it is outside the file's {} pages", meta.last_page + 1)));
   }
@@ -122,7 +122,7 @@ std::expected<ByteView, Fault> PageFile::bytes_of(const Meta& meta, std::uint64_
   return file_.subspan(at, pages * meta.page_bytes);
 }
 
-std::expected<Page, Fault> PageFile::page(const Meta& meta, std::uint64_t number) const {
+std::expected<Page, Damage> PageFile::page(const Meta& meta, std::uint64_t number) const {
   const auto bytes = bytes_of(meta, number, 1);
   if (!bytes) return std::unexpected(bytes.error());
   const auto wrong = [number](const char* what) { return std::unexpected(fault_at(number, what)); };
@@ -163,7 +163,7 @@ std::expected<Page, Fault> PageFile::page(const Meta& meta, std::uint64_t number
   return page;
 }
 
-std::expected<ByteView, Fault> PageFile::value(const Meta& meta, const Node& node, std::uint64_t* pages) const {
+std::expected<ByteView, Damage> PageFile::value(const Meta& meta, const Node& node, std::uint64_t* pages) const {
   if (pages != nullptr) *pages = 0;
   if ((node.flags & Node::kInOverflow) == 0) return node.data;
   const std::uint64_t first = Reader(node.data).u64();
@@ -182,7 +182,7 @@ std::expected<ByteView, Fault> PageFile::value(const Meta& meta, const Node& nod
   return all->subspan(kHeaderBytes, node.data_bytes);
 }
 
-std::expected<std::optional<Node>, Fault> PageFile::find(const Meta& meta, const Tree& tree, ByteView key) const {
+std::expected<std::optional<Node>, Damage> PageFile::find(const Meta& meta, const Tree& tree, ByteView key) const {
   std::uint64_t number = tree.root;
   if (number == kNoPage) return std::optional<Node>{};
   for (std::size_t depth = 0; depth < kMaxDepth; ++depth) {

@@ -58,27 +58,27 @@ struct Page {
 };
 
 // What is wrong, in one line.
-using Fault = std::string;
+using Damage = std::string;
 
 // The bytes must outlive this object and everything that it returns.
 class PageFile {
  public:
   // Reads both meta pages. A fault in either page makes the whole file faulty.
-  static std::expected<PageFile, Fault> open(ByteView file);
+  static std::expected<PageFile, Damage> open(ByteView file);
 
   // The meta page with the higher transaction number, as LMDB chooses it.
   const Meta& newest() const { return metas_[newest_]; }
   const Meta& older() const { return metas_[1 - newest_]; }
 
-  std::expected<Page, Fault> page(const Meta& meta, std::uint64_t number) const;
+  std::expected<Page, Damage> page(const Meta& meta, std::uint64_t number) const;
   // Returns the value of a leaf node. `pages` receives the number of its overflow pages, which may be 0.
-  std::expected<ByteView, Fault> value(const Meta& meta, const Node& node, std::uint64_t* pages = nullptr) const;
+  std::expected<ByteView, Damage> value(const Meta& meta, const Node& node, std::uint64_t* pages = nullptr) const;
   // Looks up a key in a tree that is ordered by bytes. Returns nothing if it is absent. Other keys are not checked.
-  std::expected<std::optional<Node>, Fault> find(const Meta& meta, const Tree& tree, ByteView key) const;
+  std::expected<std::optional<Node>, Damage> find(const Meta& meta, const Tree& tree, ByteView key) const;
 
  private:
   explicit PageFile(ByteView file) : file_(file) {}
-  std::expected<ByteView, Fault> bytes_of(const Meta& meta, std::uint64_t number, std::uint64_t pages) const;
+  std::expected<ByteView, Damage> bytes_of(const Meta& meta, std::uint64_t number, std::uint64_t pages) const;
 
   ByteView file_;
   Meta metas_[2];
@@ -86,6 +86,6 @@ class PageFile {
 };
 
 Tree read_tree(Reader& in);
-Fault fault_at(std::uint64_t page, const std::string& what);
+Damage fault_at(std::uint64_t page, const std::string& what);
 
 }  // namespace breakwater::lmdb

@@ -13,6 +13,7 @@
 
 #include "store/files/descriptor.hpp"
 #include "store/files/durable_file.hpp"
+#include "store/files/system_errors.hpp"
 
 namespace breakwater {
 
@@ -27,7 +28,9 @@ Descriptor open_file(const fs::path& path, int flags) {
 }
 
 StoreError failure(const fs::path& path, const std::string& doing, int error) {
-  return {fmt::format("{}: {}: {}; check the disk", path.string(), doing, std::strerror(error))};
+  return {.message = fmt::format("{}: {}: {}; {}", path.string(), doing, std::strerror(error),
+                                 fix_for_errno(error, "check the disk")),
+          .is_transient = is_transient_errno(error)};
 }
 
 // Bypasses the page cache if the file system supports that. Otherwise it asks the cache to drop the file, which works
@@ -55,8 +58,8 @@ std::expected<std::size_t, StoreError> copy_file_past_cache(const fs::path& from
     if (written < 0 && errno != ENOSPC && errno != EDQUOT)
       return std::unexpected(failure(to, "cannot be written", errno));
     if (written != got) {
-      return std::unexpected(
-          StoreError{fmt::format("{}: no space for a sound copy of the store; free space on this disk", to.string())});
+      return std::unexpected(StoreError::transient(
+          fmt::format("{}: no space for a sound copy of the store; free space on this disk", to.string())));
     }
     done += static_cast<std::size_t>(got);
   }

@@ -1,7 +1,6 @@
 #include "store/lmdb/store_guard.hpp"
 
 #include <fcntl.h>
-#include <poll.h>
 #include <signal.h>
 #include <sys/file.h>
 #include <sys/mman.h>
@@ -17,6 +16,9 @@
 #include <cstring>
 
 #include "store/files/descriptor.hpp"
+#include "store/files/durable_file.hpp"
+#include "store/files/system_errors.hpp"
+#include "store/lmdb/lmdb_files.hpp"
 #include "store/lmdb/sparse_file.hpp"
 #include "store/repair.hpp"
 
@@ -24,8 +26,14 @@ namespace breakwater {
 
 namespace {
 
-constexpr int kPollMs = 50;
 constexpr std::uint8_t kVerdict = 1, kError = 2;
+
+StoreError failed_call(const std::filesystem::path& path, const char* doing) {
+  const int error = errno;
+  return {
+      .message = fmt::format("{}: cannot {}: {}; {}", path.string(), doing, std::strerror(error), fix_for_errno(error)),
+      .is_transient = is_transient_errno(error)};
+}
 
 // Maps a file, so that its bytes are read on demand.
 class Mapped {
@@ -50,31 +58,27 @@ class Mapped {
 
 using Check = std::expected<GuardVerdict, StoreError> (*)(const std::filesystem::path& directory);
 
-// The caller has the store's lock.
-std::expected<GuardVerdict, StoreError> check_locked(const std::filesystem::path& directory) {
-  const std::filesystem::path path = directory / "data.mdb";
+// Checks a file in a store's directory. The caller has the store's lock.
+std::expected<GuardVerdict, StoreError> check_locked(const std::filesystem::path& path) {
   GuardVerdict verdict;
   struct stat status{};
   const bool seen = ::stat(path.c_str(), &status) == 0;
   // A process that dies while creating its store leaves an empty file. LMDB treats that as a new store.
   if (seen ? status.st_size == 0 : errno == ENOENT) return verdict;
   verdict.exists = true;
-  const auto cannot = [&](const char* what) {
-    return std::unexpected(StoreError{fmt::format("{}: cannot {}: {}; check the disk and its permissions",
-                                                  path.string(), what, std::strerror(errno))});
-  };
+  const auto cannot = [&](const char* what) { return std::unexpected(failed_call(path, what)); };
   const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (file.get() < 0) return cannot("open");
   if (::fstat(file.get(), &status) != 0) return cannot("read");
   const Mapped bytes(file.get(), static_cast<std::size_t>(status.st_size));
   if (!bytes.good()) return cannot("read");
-  verdict.check = check_file(bytes.view(), last_good_transaction(directory));
+  verdict.check = check_file(bytes.view(), last_good_transaction(path.parent_path()));
   return verdict;
 }
 
 Bytes answer_of(const std::expected<GuardVerdict, StoreError>& result) {
   Writer out;
-  if (!result) return out.u8(kError).text(result.error().message).take();
+  if (!result) return out.u8(kError).u8(result.error().is_transient).text(result.error().message).take();
   out.u8(kVerdict).u8(result->exists);
   encode(out, result->check);
   return out.take();
@@ -84,8 +88,9 @@ std::optional<std::expected<GuardVerdict, StoreError>> read_answer(ByteView byte
   Reader in(bytes);
   const std::uint8_t kind = in.u8();
   if (kind == kError) {
+    const bool is_transient = in.u8() != 0;
     std::string message = in.text(bytes.size());
-    if (in.finished()) return std::unexpected(StoreError{std::move(message)});
+    if (in.finished()) return std::unexpected(StoreError{.message = std::move(message), .is_transient = is_transient});
     return std::nullopt;
   }
   GuardVerdict verdict;
@@ -97,11 +102,12 @@ std::optional<std::expected<GuardVerdict, StoreError>> read_answer(ByteView byte
 
 // Runs in the child. An exception must not unwind into the parent's code.
 [[noreturn]] void check_and_report(Check check, const std::filesystem::path& directory, int to, pid_t parent) noexcept {
-  ::prctl(PR_SET_NAME, kStoreCheckName);
+  ::prctl(PR_SET_NAME, "bw-store-check");
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (::getppid() != parent) ::_exit(1);
   // The inherited signal handlers are meant for the parent.
   for (const int fatal : {SIGBUS, SIGSEGV, SIGABRT, SIGFPE, SIGILL}) ::signal(fatal, SIG_DFL);
+  for (const int stop : {SIGTERM, SIGINT}) ::signal(stop, SIG_IGN);
   const rlimit no_core{0, 0};
   ::setrlimit(RLIMIT_CORE, &no_core);
   Bytes answer;
@@ -119,49 +125,37 @@ std::optional<std::expected<GuardVerdict, StoreError>> read_answer(ByteView byte
   ::_exit(0);
 }
 
-// Reads the child's output until the child exits. Returns false if the caller gave up.
-bool read_from_child(int from, const std::function<bool()>& give_up, Bytes& output) {
+// Reads the child's output until the child exits.
+Bytes read_from_child(int from) {
+  Bytes output;
   std::array<std::uint8_t, 4096> chunk;
   for (;;) {
-    pollfd item{from, POLLIN, 0};
-    if (::poll(&item, 1, kPollMs) > 0) {
-      const ssize_t n = ::read(from, chunk.data(), chunk.size());
-      if (n == 0 || (n < 0 && errno != EINTR)) return true;
-      if (n > 0) output.insert(output.end(), chunk.begin(), chunk.begin() + n);
-    }
-    if (give_up()) return false;
+    const ssize_t n = ::read(from, chunk.data(), chunk.size());
+    if (n == 0 || (n < 0 && errno != EINTR)) return output;
+    if (n > 0) output.insert(output.end(), chunk.begin(), chunk.begin() + n);
   }
 }
 
-std::expected<GuardVerdict, StoreError> run_in_child(Check check, const std::filesystem::path& directory,
-                                                     const std::function<bool()>& give_up) {
+std::expected<GuardVerdict, StoreError> run_in_child(Check check, const std::filesystem::path& directory) {
   const pid_t self = ::getpid();
   int ends[2];
-  if (::pipe2(ends, O_CLOEXEC) != 0) {
-    return std::unexpected(StoreError{"cannot make a pipe; raise this user's limit of open files (ulimit -n)"});
-  }
+  if (::pipe2(ends, O_CLOEXEC) != 0) return std::unexpected(failed_call(directory, "make a pipe for its check"));
   const Descriptor from(ends[0]);
   Descriptor to(ends[1]);
   const pid_t child = ::fork();
-  if (child < 0) {
-    return std::unexpected(StoreError{"cannot start another process; raise this user's process limit (ulimit -u)"});
-  }
+  if (child < 0) return std::unexpected(failed_call(directory, "start a process for its check"));
   if (child == 0) check_and_report(check, directory, to.get(), self);
   to.close();
-  Bytes output;
-  const bool has_finished = read_from_child(from.get(), give_up, output);
-  if (!has_finished) ::kill(child, SIGKILL);
+  const Bytes output = read_from_child(from.get());
   int ended = 0;
   while (::waitpid(child, &ended, 0) < 0 && errno == EINTR) {
   }
-  if (!has_finished)
-    return std::unexpected(StoreError{fmt::format("{}: the check of the store was called off", directory.string())});
   if (WIFEXITED(ended) && WEXITSTATUS(ended) == 0) {
     if (auto answer = read_answer(output)) return *answer;
   }
   if (WIFSIGNALED(ended) && WTERMSIG(ended) == SIGKILL) {  // which says nothing about the store
-    return std::unexpected(StoreError{
-        fmt::format("{}: the process that checked it was killed; free memory and try again", directory.string())});
+    return std::unexpected(StoreError::transient(
+        fmt::format("{}: the process that checked it was killed; free memory and try again", directory.string())));
   }
   GuardVerdict verdict;
   verdict.exists = true;
@@ -172,6 +166,7 @@ std::expected<GuardVerdict, StoreError> run_in_child(Check check, const std::fil
 
 // Tests only whether the store can be read. The caller finds any other problems.
 std::expected<GuardVerdict, StoreError> read_as_a_reader(const std::filesystem::path& directory) {
+  if (is_own_pid_taken(directory)) return run_in_child(read_as_a_reader, directory);
   if (const auto disk = LmdbDisk::open(directory, OpenMode::read_only)) {
     for (std::size_t t = 0; t < kTableCount; ++t) {
       static_cast<void>((*disk)->scan(static_cast<Table>(t), {}, [](ByteView, ByteView) { return true; }));
@@ -210,25 +205,21 @@ std::expected<std::string, StoreError> repair(Store& store, const FileCheck& che
 
 std::expected<GuardVerdict, StoreError> check_in_process(const std::filesystem::path& directory) {
   const Descriptor lock(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (lock.get() >= 0 && ::flock(lock.get(), LOCK_SH | LOCK_NB) != 0) {
-    return std::unexpected(
-        StoreError{fmt::format("{} is in use by another process; stop that replica first", directory.string())});
-  }
+  if (lock.is_open() && ::flock(lock.get(), LOCK_SH | LOCK_NB) != 0) return std::unexpected(store_in_use(directory));
   if (const auto error = sparse_file_error(directory / "data.mdb")) {
     GuardVerdict verdict{{}, true};
     verdict.check.fault = error->message;
     return verdict;
   }
-  return check_locked(directory);
+  return check_locked(directory / "data.mdb");
 }
 
-std::expected<GuardVerdict, StoreError> check_in_child(const std::filesystem::path& directory,
-                                                       const std::function<bool()>& give_up) {
-  return run_in_child(check_in_process, directory, give_up);
+std::expected<GuardVerdict, StoreError> check_in_child(const std::filesystem::path& directory) {
+  return run_in_child(check_in_process, directory);
 }
 
 std::expected<void, StoreError> try_reading(const std::filesystem::path& directory) {
-  const auto read = run_in_child(read_as_a_reader, directory, [] { return false; });
+  const auto read = run_in_child(read_as_a_reader, directory);
   if (!read) return std::unexpected(read.error());
   if (!read->check.fault) return {};
   return std::unexpected(
@@ -236,11 +227,10 @@ std::expected<void, StoreError> try_reading(const std::filesystem::path& directo
                              directory.string(), *read->check.fault)});
 }
 
-std::expected<CheckedDisk, StoreError> open_checked(const std::filesystem::path& directory, const std::string& advice,
-                                                    const std::function<bool()>& give_up) {
+std::expected<CheckedDisk, StoreError> open_checked(const std::filesystem::path& directory, const std::string& advice) {
   FileCheck found;
   auto disk = LmdbDisk::open(directory, OpenMode::read_write, {}, [&]() -> std::expected<void, StoreError> {
-    auto checked = run_in_child(check_locked, directory, give_up);
+    auto checked = run_in_child(check_locked, directory / "data.mdb");
     if (!checked) return std::unexpected(std::move(checked.error()));
     found = std::move(checked->check);
     if (found.fault) return std::unexpected(StoreError{damage_report(directory, found) + advice});
@@ -251,9 +241,8 @@ std::expected<CheckedDisk, StoreError> open_checked(const std::filesystem::path&
 }
 
 std::expected<TrustedStore, StoreError> open_trusted(const std::filesystem::path& directory,
-                                                     const StoreIdentity& identity,
-                                                     const std::function<bool()>& give_up) {
-  auto opened = open_checked(directory, kMayNotVote, give_up);
+                                                     const StoreIdentity& identity) {
+  auto opened = open_checked(directory, kMayNotVote);
   if (!opened) return std::unexpected(std::move(opened.error()));
   auto& [disk, found] = *opened;
   auto store = Store::open(*disk, identity);
@@ -269,6 +258,27 @@ std::expected<TrustedStore, StoreError> open_trusted(const std::filesystem::path
   if (!fixed) return std::unexpected(std::move(fixed.error()));
   trusted.fixed.push_back(std::move(*fixed));
   return trusted;
+}
+
+std::expected<Compacted, StoreError> compact_store(const std::filesystem::path& directory) {
+  const std::filesystem::path data = directory / "data.mdb", fresh = directory / "data.mdb.fresh";
+  const std::uint64_t before = std::filesystem::file_size(data);
+  const std::string advice = "; 'breakwater store check' lists the damage";
+  const auto opened = open_checked(directory, advice);  // it removes an unfinished copy, and holds the lock
+  if (!opened) return std::unexpected(opened.error());
+  if (!opened->check.sound()) return std::unexpected(StoreError{damage_report(directory, opened->check) + advice});
+  const auto replace = [&]() -> std::expected<Compacted, StoreError> {
+    if (auto copied = opened->disk->copy_compacted_to(fresh); !copied) return std::unexpected(copied.error());
+    const auto copy = run_in_child(check_locked, fresh);
+    if (!copy) return std::unexpected(copy.error());
+    if (!copy->check.sound() || copy->check.content.head != opened->check.content.head)
+      return std::unexpected(StoreError{fmt::format("{} differs from the store; check the disk", fresh.string())});
+    if (!rename_durably(fresh, data)) return std::unexpected(failed_call(data, "replace it"));
+    return Compacted{before, std::filesystem::file_size(data)};
+  };
+  const auto compacted = replace();
+  ::unlink(fresh.c_str());
+  return compacted;
 }
 
 }  // namespace breakwater

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <filesystem>
-#include <functional>
 #include <memory>
 
 #include "store/lmdb/lmdb_check.hpp"
@@ -11,9 +10,6 @@
 
 namespace breakwater {
 
-// The process name of the child that checks a store. The child has the replica's command line, but it is not a replica.
-inline constexpr const char* kStoreCheckName = "bw-store-check";
-
 struct GuardVerdict {
   FileCheck check;
   bool exists = false;  // the store's file exists
@@ -21,10 +17,9 @@ struct GuardVerdict {
 
 // Checks the store's file in `directory` (store/lmdb/lmdb_check.hpp) in a child process. A crash, even from an
 // unreadable sector, ends only the child and counts as damage. Refuses a store that a process has open, and locks
-// others out while it reads. Polls `give_up` and kills the child if it returns true. This process must have no LMDB
-// environment open, and only one thread, because the function forks.
-std::expected<GuardVerdict, StoreError> check_in_child(const std::filesystem::path& directory,
-                                                       const std::function<bool()>& give_up);
+// others out while it reads. The function forks, so this process must have no LMDB environment open, and no thread
+// but that of its log. The child ends with this process.
+std::expected<GuardVerdict, StoreError> check_in_child(const std::filesystem::path& directory);
 
 // Reads the whole store of a running replica in a child process, before the caller reads it. The replica checked the
 // file at its start, but the disk may have damaged it since. A crash of the child counts as damage.
@@ -39,8 +34,7 @@ struct CheckedDisk {
 };
 // Opens the file for writing, but only after a check like check_in_child(): the first write could erase the sign of a
 // lost transaction. The error for a damaged file ends with `advice`.
-std::expected<CheckedDisk, StoreError> open_checked(const std::filesystem::path& directory, const std::string& advice,
-                                                    const std::function<bool()>& give_up);
+std::expected<CheckedDisk, StoreError> open_checked(const std::filesystem::path& directory, const std::string& advice);
 
 // A store that its replica may start from. Do not copy it: `store` refers to `disk`.
 struct TrustedStore {
@@ -53,7 +47,13 @@ struct TrustedStore {
 // the file like check_in_child() and opens it as the store of `identity`. Last, it drops
 // damaged data that the replica need not remember (store/repair.hpp). Other damage is an error.
 std::expected<TrustedStore, StoreError> open_trusted(const std::filesystem::path& directory,
-                                                     const StoreIdentity& identity,
-                                                     const std::function<bool()>& give_up);
+                                                     const StoreIdentity& identity);
+
+struct Compacted {
+  std::uint64_t bytes_before, bytes_after;  // of the file
+};
+// Replaces the store's file by a copy without free pages. It checks the store before, and the copy before it takes the
+// store's place in one rename. So after a crash or an error, the store is whole. It needs space for the copy.
+std::expected<Compacted, StoreError> compact_store(const std::filesystem::path& directory);
 
 }  // namespace breakwater

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "app/admin/interrupts.hpp"
+#include "core/pull.hpp"
 #include "pbft/validation.hpp"
 #include "replica/audit/audited_group.hpp"
 #include "sdk/client/cluster_client.hpp"
@@ -20,7 +21,7 @@ CertificatesBySlot fetch_certificates(ClusterClient& client, const std::vector<R
   CertificatesBySlot certificates;
   std::map<ReplicaId, SequenceNumber> asked;
   const auto ask = [&](ReplicaId id, SequenceNumber from) {
-    client.transport().send(id, encode_chain_frame(CatchUpRequest{asked[id] = from, true}));
+    client.transport().send(id, encode_chain_frame(CatchUpRequest{asked[id] = from, kMaxWindowBytes}));
   };
   for (const ReplicaId id : replicas) ask(id, after);
   const auto deadline = ClientProxy::Clock::now() + timeout;
@@ -29,7 +30,8 @@ CertificatesBySlot fetch_certificates(ClusterClient& client, const std::vector<R
       if (!asked.contains(from) || !is_chain_frame(frame)) return;
       const auto body = decode_chain_frame(frame);
       const auto* const answer = body ? std::get_if<CatchUpResponse>(&*body) : nullptr;
-      if (answer == nullptr || !answer->slots) return;
+      if (answer == nullptr) return;
+      if (!answer->slots) return ask(from, asked[from]);  // beyond the quota of this tick
       SequenceNumber slot = asked.extract(from).mapped();
       for (const Bytes& record : *answer->slots) {
         slot = slot.next();

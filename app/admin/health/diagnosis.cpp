@@ -6,8 +6,10 @@
 
 #include "app/admin/health/disputes.hpp"
 #include "app/admin/process/hosts.hpp"
+#include "app/node/monitoring/health.hpp"
 #include "core/named_replicas.hpp"
 #include "core/plural.hpp"
+#include "store/files/system_errors.hpp"
 
 namespace breakwater {
 
@@ -40,6 +42,7 @@ class Diagnoser {
       else check_report(member, report->second);
       check_accusations(member);
     }
+    check_clocks();
     check_links();
     check_injected_faults(&StatusReport::slowed, "slow_link", "slows down, or loses messages on,");
     check_injected_faults(&StatusReport::cut_off, "link", "has cut");
@@ -144,8 +147,7 @@ class Diagnoser {
     const std::string fix = "copy cluster.toml from a replica's host to " + cluster_.dir.string();
     const bool has_open_ports =
         group_.reports.empty() && std::ranges::any_of(health_check_.listening, [&](ReplicaId id) {
-          const ReplicaProcess process = health_check_.processes.at(id);
-          return process == ReplicaProcess::elsewhere || process == ReplicaProcess::hidden;
+          return health_check_.processes.at(id) == ReplicaProcess::elsewhere;
         });
     if (health_check_.probe == ProbeResult::key_refused) {
       find("key", {}, "the group no longer takes the key of " + health_check_.client,
@@ -170,6 +172,9 @@ class Diagnoser {
     } else if (process == ReplicaProcess::suspended) {
       find("suspended", id, named(id) + " is suspended",
            fmt::format("kill -CONT $(cat {})", shell_word((cluster_.replica_dir(id) / "pid").string())));
+    } else if (health_check_.waits.contains(id)) {
+      find("host", id, fmt::format("{} waits for {}", named(id), health_check_.waits.at(id)),
+           "remove that cause; the replica then goes on by itself");
     } else if (process == ReplicaProcess::runs) {
       find("no_answer", id, named(id) + " runs, but does not answer", log_of(member));
     } else if (is_missed(id)) {
@@ -188,26 +193,32 @@ class Diagnoser {
                       waits = report.waiting_for.empty()
                                   ? ""
                                   : "; it says that it waits for " + quoted_claim(report.waiting_for);
-    if (report.role == "paused") {
+    if (report.role == ReplicaRole::paused && report.waiting_for.contains(fix_for_errno(EFBIG))) {
+      find("full_disk", id, fmt::format("the store of {} has reached the file size limit of its process", named(id)),
+           host + fix_for_errno(EFBIG));
+    } else if (has_host_problem(report)) {
+      find("host", id, named(id) + " cannot open all its connections" + waits, log_of(member));
+    } else if (report.role == ReplicaRole::paused) {
       find("full_disk", id, fmt::format("the disk of {} is full", named(id)),
            host + "free space; the replica then goes on by itself");
-    } else if (report.role == "quarantined" && is_forked_) {
+    } else if (report.role == ReplicaRole::quarantined && is_forked_) {
       find("not_voting", id, named(id) + " has stopped voting, because it saw that agreement is at risk",
            "keep its store: the audit needs it");
-    } else if (report.role == "quarantined") {
+    } else if (report.role == ReplicaRole::quarantined) {
       find("wrong_state", id, fmt::format("the state of {} is wrong{}", named(id), waits),
            "if that lasts, " + replacement_of(member));
     } else if (counter(report, "fetches_state") != 0) {
       find("fetches_state", id, fmt::format("{} fetches the others' state{}", named(id), waits),
            command_for(cluster_.dir, "status --wait"));
-    } else if (!votes(report) && report.role != "candidate") {  // an election is not a fault
-      find("not_voting", id, fmt::format("{} does not vote ({}){}", named(id), report.role, waits),
+    } else if (!votes(report) && report.role != ReplicaRole::candidate) {  // an election is not a fault
+      find("not_voting", id, fmt::format("{} does not vote ({}){}", named(id), name_of(report.role), waits),
            "if that lasts, " + log_of(member));
-    } else if (group_.behind(quorums_).contains(id)) {
-      find("behind", id, fmt::format("{} is far behind, at slot {}", named(id), report.executed.value),
-           command_for(cluster_.dir, "status --wait"));
+    } else if (group_.behind.contains(id)) {
+      find("behind", id, fmt::format("{} is seconds behind, at slot {}{}", named(id), report.executed.value, waits),
+           command_for(cluster_.dir, "status --wait") + "; if it does not catch up, " + log_of(member));
     }
-    if (const std::uint64_t ms = counter(report, "store_sync_lately_us") / 1000; ms >= kSlowSyncMs) {
+    if (const std::uint64_t ms = counter(report, "store_sync_lately_us") / 1000;
+        ms >= kSlowSyncMs || counter(report, "slow_disk") != 0) {
       find("slow_disk", id, fmt::format("the disk of {} needs {} ms for a write", named(id), ms),
            host + "see what else uses it (iostat -x 1), or move the replica");
     }
@@ -216,6 +227,27 @@ class Diagnoser {
       find("clock", id,
            fmt::format("the clock of {} is {} s {} the others'", named(id), std::abs(s), s > 0 ? "ahead of" : "behind"),
            host + "timedatectl set-ntp true");
+    }
+  }
+
+  // All clocks of the group may agree, and still be wrong.
+  void check_clocks() {
+    const std::uint64_t skew_ms = cluster_.config.protocol.max_clock_skew_ms;
+    std::vector<std::uint64_t> ahead_ms;
+    for (const auto& [id, report] : group_.reports) {
+      if (!group_.skewed_clocks.contains(id)) ahead_ms.push_back(counter(report, "agreed_time_ahead_ms"));
+    }
+    std::ranges::sort(ahead_ms, std::greater{});
+    if (ahead_ms.size() >= quorums_.weak && ahead_ms[quorums_.weak - 1] > skew_ms) {
+      find("clock", {},
+           fmt::format("agreed time is {} s ahead of the replicas' clocks, so holds and leases expire that much later",
+                       ahead_ms[quorums_.weak - 1] / 1000),
+           "on each host: timedatectl set-ntp true; agreed time never goes back, so it waits for the clocks");
+    }
+    const auto differs = [&](const auto& clock) { return std::cmp_greater(std::abs(clock.second.count()), skew_ms); };
+    if (std::ranges::count_if(group_.clocks_ahead, differs) >= quorums_.quorum) {
+      find("clock", {}, "the replicas' clocks differ from this machine's, so holds and deadlines end at the wrong time",
+           "here and on each host: timedatectl set-ntp true");
     }
   }
 
@@ -242,7 +274,8 @@ class Diagnoser {
   void check_links() {
     for (const auto& [id, report] : group_.reports) {
       const Member& member = cluster_.config.replicas.at(id);
-      if (has_other_rules(id) || report.role == "paused" || report.role == "learner") continue;  // found above
+      if (has_other_rules(id) || report.role == ReplicaRole::paused || report.role == ReplicaRole::learner)
+        continue;  // found above
       if (is_missed(id)) {
         const bool leads = report.role == cluster_.config.kind().leading_role;
         find("silent", id,
@@ -359,13 +392,17 @@ Diagnosis diagnose(const HealthCheck& health_check) { return Diagnoser(health_ch
 std::optional<std::string> problem_of(const StatusReport& report, const Diagnosis& diagnosis, const Quorums& quorums) {
   if (diagnosis.verdict == Diagnosis::Verdict::forked) return diagnosis.summary;
   if (const auto why = diagnosis.distrusted.find(report.replica); why != diagnosis.distrusted.end()) return why->second;
-  const std::string& role = report.role;
-  const bool follows = role == "follower" || role == "learner";
-  const bool has_active_role = follows || role == "primary" || role == "backup" || role == "leader";
+  const ReplicaRole role = report.role;
+  const bool follows = role == ReplicaRole::follower || role == ReplicaRole::learner;
+  const bool has_active_role =
+      follows || role == ReplicaRole::primary || role == ReplicaRole::backup || role == ReplicaRole::leader;
   const bool is_isolated = report.unheard.size() > quorums.n - quorums.quorum;
   const bool is_without_source = follows && !report.waiting_for.empty() && report.executed >= report.chosen;
-  if (has_active_role && !is_isolated && !is_without_source && counter(report, "fetches_state") == 0)
-    return std::nullopt;
+  if (has_active_role && !is_isolated && !is_without_source && counter(report, "fetches_state") == 0 &&
+      !has_host_problem(report)) {
+    const auto is_behind = [&](const Finding& f) { return f.cause == "behind" && f.replica == report.replica; };
+    return std::ranges::any_of(diagnosis.findings, is_behind) ? std::optional("it is seconds behind") : std::nullopt;
+  }
   return report.waiting_for.empty() ? "it takes no part in decisions" : "waits for " + report.waiting_for;
 }
 

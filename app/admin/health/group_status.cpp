@@ -4,13 +4,15 @@
 #include <netdb.h>
 #include <sys/socket.h>
 #include <unistd.h>
+#include <ranges>
 
 #include <algorithm>
 #include <memory>
 
 #include "app/admin/interrupts.hpp"
 #include "app/admin/process/hosts.hpp"
-#include "app/node/os/process_table.hpp"
+#include "app/admin/process/process.hpp"
+#include "app/node/os/replica_lock.hpp"
 #include "sdk/client/cluster_client.hpp"
 #include "sdk/config/key_files.hpp"
 
@@ -25,7 +27,9 @@ bool has_working_quorum(const Configuration& configuration, const GroupStatus& g
   for (const ReplicaId id : group.voting()) {
     const StatusReport& report = group.reports.at(id);
     if (report.role == kind.leading_role) leading[report.view].insert(id);
-    if (report.role == kind.leading_role || report.role == kind.following_role) working[report.view].insert(id);
+    // Under PBFT, reports from just before and just after a hand-over belong together.
+    const ViewNumber view = kind.needs_a_leader ? report.view : ViewNumber(0);
+    if (report.role == kind.leading_role || report.role == kind.following_role) working[view].insert(id);
   }
   return std::ranges::any_of(working, [&](const auto& view) {
     const auto& [number, ids] = view;
@@ -62,9 +66,10 @@ std::chrono::milliseconds now_ms() {
 }  // namespace
 
 bool votes(const StatusReport& report) {
-  constexpr std::string_view kWithoutVote[] = {"joining",   "silent",  "quarantined", "paused",
-                                               "candidate", "learner", "left"};
-  return std::ranges::find(kWithoutVote, report.role) == std::end(kWithoutVote);
+  constexpr ReplicaRole kWithoutVote[] = {ReplicaRole::silent,    ReplicaRole::quarantined, ReplicaRole::paused,
+                                          ReplicaRole::candidate, ReplicaRole::learner,     ReplicaRole::left};
+  return std::ranges::find(kWithoutVote, report.role) == std::end(kWithoutVote) &&
+         counter(report, "fetches_state") == 0;
 }
 
 std::string asking_client(const ClusterDir& cluster) {
@@ -76,6 +81,15 @@ std::string asking_client(const ClusterDir& cluster) {
 std::optional<std::string> log_reading_client(const ClusterDir& cluster) {
   const auto reader = local_client_name(cluster.dir, cluster.config.clients, ClientRole::reader);
   return reader ? reader : local_client_name(cluster.dir, cluster.config.clients, ClientRole::operator_role);
+}
+
+ViewChanges view_changes_of(const StatusReport& report) {
+  ViewChanges changes;
+  for (const auto& [name, count] : report.counters) {
+    if (name.starts_with("view_changes: "))
+      (name.ends_with(kPlannedHandOver) ? changes.planned : changes.unplanned) += count;
+  }
+  return changes;
 }
 
 std::uint64_t counter(const StatusReport& report, std::string_view name) {
@@ -103,10 +117,12 @@ bool is_listening(const Member& replica) {
 // We cannot tell whether a replica runs if it lives in another directory.
 ReplicaProcess process_of(const ClusterDir& cluster, const Member& replica) {
   if (!std::filesystem::exists(cluster.replica_dir(replica.id))) return ReplicaProcess::elsewhere;
-  const std::optional<pid_t> pid = running_replica(cluster.dir, replica.id.value);
-  if (pid) return is_suspended(*pid) ? ReplicaProcess::suspended : ReplicaProcess::runs;
+  if (is_running(cluster, replica.id)) {
+    const std::optional<pid_t> pid = lock_holder(cluster.replica_dir(replica.id));
+    return pid && is_suspended(*pid) ? ReplicaProcess::suspended : ReplicaProcess::runs;
+  }
   if (!is_known_to_be_local(replica.host)) return ReplicaProcess::elsewhere;
-  return is_listening(replica) ? ReplicaProcess::hidden : ReplicaProcess::gone;
+  return is_listening(replica) ? ReplicaProcess::elsewhere : ReplicaProcess::gone;
 }
 
 bool is_stopped(const ClusterDir& cluster) {
@@ -118,7 +134,7 @@ bool is_stopped(const ClusterDir& cluster) {
 void GroupStatus::add(StatusReport report) {
   if (const std::uint64_t clock = counter(report, "clock_ms"); clock != 0)
     clocks_ahead[report.replica] = std::chrono::milliseconds(clock) - now_ms();
-  for (std::string* text : {&report.role, &report.byzantine, &report.waiting_for, &report.version})
+  for (std::string* text : {&report.byzantine, &report.waiting_for, &report.version})
     *text = on_one_line(std::move(*text));
   if (report.open) report.open->phase = on_one_line(std::move(report.open->phase));
   for (auto& [name, value] : report.counters) name = on_one_line(std::move(name));
@@ -128,6 +144,7 @@ void GroupStatus::add(StatusReport report) {
 
 void GroupStatus::evaluate(const Configuration& configuration) {
   find_skewed_clocks(configuration.quorums(), std::chrono::milliseconds(configuration.protocol.max_clock_skew_ms));
+  find_behind(configuration.quorums());
   follows_any_clock = configuration.kind().needs_a_leader;
   if (configuration.kind().needs_a_leader) unheard = unheard_by_leader(configuration.kind(), *this);
   else find_disconnected(configuration.quorums());
@@ -187,7 +204,8 @@ std::set<ReplicaId> GroupStatus::voting() const {
   std::set<ReplicaId> ids;
   for (const auto& [id, report] : reports) {
     const bool refuses_time = skewed_clocks.contains(id) && !follows_any_clock;
-    if (votes(report) && !unheard.contains(id) && !not_receiving.contains(id) && !refuses_time) ids.insert(id);
+    if (votes(report) && !unheard.contains(id) && !not_receiving.contains(id) && !behind.contains(id) && !refuses_time)
+      ids.insert(id);
   }
   return ids;
 }
@@ -217,39 +235,31 @@ SequenceNumber GroupStatus::reached(const Quorums& quorums, SequenceNumber Statu
   return slots[quorums.weak - 1];
 }
 
-std::set<ReplicaId> GroupStatus::behind(const Quorums& quorums) const {
-  constexpr std::uint64_t kFarBehind = 1024;  // slots; a few seconds of work
-  const SequenceNumber furthest = reached(quorums, &StatusReport::executed);
-  std::set<ReplicaId> ids;
+void GroupStatus::find_behind(const Quorums& quorums) {
   for (const auto& [id, report] : reports) {
-    if (report.executed.plus(kFarBehind) < furthest) ids.insert(id);
+    const auto is_ahead = [&, &own = report](const StatusReport& other) {
+      return counter(other, "settled_slot") > own.executed.value;
+    };
+    if (is_ahead(report) || std::ranges::count_if(std::views::values(reports), is_ahead) >= quorums.weak)
+      behind.insert(id);
   }
-  return ids;
 }
 
 std::optional<std::uint32_t> GroupStatus::spare(const Quorums& quorums, const std::set<ReplicaId>& distrusted) const {
-  const std::set<ReplicaId> here = voting(), faulty = proven_faulty(quorums), lagging = behind(quorums);
+  const std::set<ReplicaId> here = voting(), faulty = proven_faulty(quorums);
   if (!quorum_healthy || here.size() < quorums.quorum) return std::nullopt;
   std::set<ReplicaId> sound = here;
   std::erase_if(sound, [&](ReplicaId id) {
-    return faulty.contains(id) || distrusted.contains(id) || lagging.contains(id) || skewed_clocks.contains(id);
+    return faulty.contains(id) || distrusted.contains(id) || skewed_clocks.contains(id);
   });
   const auto reliable = static_cast<std::uint32_t>(largest_connected_subset(sound, quorums).size());
   return reliable > quorums.quorum ? reliable - quorums.quorum : 0;
 }
 
-std::set<ReplicaId> GroupStatus::joined() const {
-  std::set<ReplicaId> ids;
-  for (const auto& [id, report] : reports) {
-    if (report.role != "joining") ids.insert(id);
-  }
-  return ids;
-}
-
 GroupStatus ask_group(const ClusterDir& cluster, std::chrono::milliseconds timeout, bool with_state_digest) {
   ClusterClient client(cluster, asking_client(cluster));
   // This connection asks for no replies: the client's other processes need the answers to their requests.
-  const Bytes question = encode_frame(StatusQuery{with_state_digest, true});
+  const Bytes question = encode_frame(StatusQuery{with_state_digest});
   GroupStatus group;
   for (const auto& [id, replica] : cluster.config.replicas) {
     client.transport().send(id, question);

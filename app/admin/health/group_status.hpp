@@ -12,13 +12,12 @@
 
 namespace breakwater {
 
-// The state of a replica's process, as seen from this machine. `hidden` means that the replica lives here and its port
-// is open, but its process is not visible.
-enum class ReplicaProcess { runs, suspended, hidden, gone, elsewhere };
+// The state of a replica's process, as seen from this machine. A replica is `elsewhere` if it does not run from this
+// cluster directory, but may run from another.
+enum class ReplicaProcess { runs, suspended, gone, elsewhere };
 ReplicaProcess process_of(const ClusterDir& cluster, const Member& replica);
 
-// Whether any process listens on the replica's client port. We may not be able to find that process: it may run in
-// another container, or have started before the cluster was moved.
+// Whether any process listens on the replica's client port.
 bool is_listening(const Member& replica);
 
 // True if every replica lives on this machine and none of them runs.
@@ -26,6 +25,11 @@ bool is_stopped(const ClusterDir& cluster);
 
 // Returns 0 if the report does not have this counter.
 std::uint64_t counter(const StatusReport& report, std::string_view name);
+// How often a replica has left a view or term since it started.
+struct ViewChanges {
+  std::uint64_t planned = 0, unplanned = 0;
+};
+ViewChanges view_changes_of(const StatusReport& report);
 
 // Whether the replica votes, according to its own report.
 bool votes(const StatusReport& report);
@@ -46,7 +50,7 @@ struct GroupStatus {
   std::optional<Chain> later;  // set if the group has moved on; all else is then about its latest configuration
   std::map<ReplicaId, StatusReport> reports;  // from the replicas that answered
   std::set<ReplicaId> late;                   // may be running, but did not answer in time
-  bool quorum_healthy = false;                // a quorum is up, in one view, neither changing it nor quarantined
+  bool quorum_healthy = false;                // a quorum is up, and neither replaces a failed leader nor is quarantined
   // `unheard`: replicas that answered and vote, but that more than f others, or Raft's leader, have not heard for some
   // seconds. `not_receiving`: replicas that report that they have not heard more than f of those. `disconnected_peers`:
   // pairs in which each replica reports that it does not hear the other. A liar cannot put a correct replica that hears
@@ -58,6 +62,8 @@ struct GroupStatus {
   std::map<ReplicaId, std::chrono::milliseconds> clocks_ahead;
   std::map<ReplicaId, std::chrono::milliseconds> skewed_clocks;  // how far ahead of most other clocks
   bool follows_any_clock = false;                                // a skewed replica votes, but does not lead
+  // They lack a slot that they or a weak quorum knew to be decided some seconds ago, so they cannot take the next one.
+  std::set<ReplicaId> behind;
   std::optional<ProvenConflict> conflict;
 
   // Takes a report that has just arrived, and makes its texts safe to print.
@@ -68,15 +74,15 @@ struct GroupStatus {
   // Fills `skewed_clocks` from `clocks_ahead`. Two clocks may differ by up to `max_skew`.
   void find_skewed_clocks(const Quorums& quorums, std::chrono::milliseconds max_skew);
 
+  void find_behind(const Quorums& quorums);
+
   // Fills `unheard`, `not_receiving` and `disconnected_peers`.
   void find_disconnected(const Quorums& quorums);
   // Returns the largest subset of `ids` in which all hear each other, or less than a quorum if no such quorum exists.
   std::set<ReplicaId> largest_connected_subset(const std::set<ReplicaId>& ids, const Quorums& quorums) const;
 
-  // Returns the replicas that answered and have finished asking whether the group has a history.
-  std::set<ReplicaId> joined() const;
   // Returns the replicas that answered and vote. This excludes those that are quarantined, silent, unheard,
-  // not receiving or out of disk space, and those with a skewed clock.
+  // not receiving, behind or out of disk space, and those with a skewed clock.
   std::set<ReplicaId> voting() const;
   // How many of the group do not vote.
   std::uint32_t absent(const Quorums& quorums) const { return quorums.n - static_cast<std::uint32_t>(voting().size()); }
@@ -86,10 +92,8 @@ struct GroupStatus {
   // Returns the highest slot that a weak quorum, and so at least one correct replica, has reached. Ignores `but`.
   SequenceNumber reached(const Quorums& quorums, SequenceNumber StatusReport::* by,
                          std::optional<ReplicaId> but = std::nullopt) const;
-  // Returns the replicas that are far behind a weak quorum. They vote, but the group would have to wait for them.
-  std::set<ReplicaId> behind(const Quorums& quorums) const;
-  // Returns how many more replicas may stop while the group still decides, without relying on liars, on `distrusted` or
-  // on replicas that are behind. Returns nothing if the group already cannot decide.
+  // Returns how many more replicas may stop while the group still decides, without relying on liars or on `distrusted`.
+  // Returns nothing if the group already cannot decide.
   std::optional<std::uint32_t> spare(const Quorums& quorums, const std::set<ReplicaId>& distrusted = {}) const;
 };
 
@@ -99,7 +103,7 @@ std::string asking_client(const ClusterDir& cluster);
 std::optional<std::string> log_reading_client(const ClusterDir& cluster);
 
 // Asks all replicas, and waits until all have answered or `timeout` has passed. Does not wait for a replica whose
-// process is known to be gone (local, no pid) or suspended.
+// process is known to be gone (local, no lock) or suspended.
 GroupStatus ask_group(const ClusterDir& cluster, std::chrono::milliseconds timeout, bool with_state_digest);
 
 // The same, and moves `cluster` to the group's latest configuration.

@@ -6,6 +6,7 @@
 #include "app/admin/health/conflict_search.hpp"
 #include "app/admin/interrupts.hpp"
 #include "app/admin/process/hosts.hpp"
+#include "app/admin/process/process.hpp"
 #include "breakwater/booking.hpp"
 #include "sdk/client/cluster_client.hpp"
 
@@ -54,6 +55,9 @@ HealthCheck HealthChecker::check(const ClusterDir& cluster, GroupStatus group, s
   for (const auto& [id, member] : cluster.config.replicas) {
     if (health_check.group.reports.contains(id)) continue;
     health_check.processes[id] = process_of(cluster, member);
+    if (health_check.processes[id] == ReplicaProcess::runs) {
+      if (const auto problem = host_problem_of(cluster, id)) health_check.waits[id] = *problem;
+    }
     if (is_known_to_be_local(member.host) && is_listening(member)) health_check.listening.insert(id);
   }
   return health_check;

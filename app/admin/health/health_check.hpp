@@ -24,6 +24,7 @@ struct HealthCheck {
   std::map<ReplicaId, ReplicaProcess> processes;  // of those that did not answer
   std::set<ReplicaId> listening;                  // those of them whose port is known to be open
   std::set<ReplicaId> laggards = {};              // more than a second after the probe, they still lacked its slot
+  std::map<ReplicaId, std::string> waits = {};    // what silent replicas of this machine wait for on their host
 };
 
 // Turns the replicas' reports into a check without a probe. If states differ, it also searches for proof of a fork. It

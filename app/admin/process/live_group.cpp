@@ -51,7 +51,7 @@ LiveGroup::LiveGroup(const ClusterDir& cluster, const std::map<ReplicaId, std::s
       throw ExperimentFailed(fmt::format("replica {} ended: {}", id.value, last_log_line(cluster_, id)));
     }
     const GroupStatus now = status();
-    return now.quorum_healthy && now.joined().size() == pids_.size();
+    return now.quorum_healthy && now.reports.size() == pids_.size();
   };
   wait_for(works, kStepTimeout, "a working group in " + cluster_.dir.string());
 }

@@ -13,7 +13,9 @@
 #include <cerrno>
 #include <fstream>
 
-#include "app/node/os/process_table.hpp"
+#include "app/node/monitoring/health.hpp"
+#include "app/node/os/replica_lock.hpp"
+#include "core/printable.hpp"
 
 namespace breakwater {
 
@@ -45,12 +47,21 @@ namespace {
   ::_exit(127);
 }
 
+// Returns the letter that proc(5) gives for its state, or 'X' if the process is gone.
+char state_of_process(pid_t pid) {
+  std::ifstream status(fmt::format("/proc/{}/status", pid));
+  for (std::string line; std::getline(status, line);) {
+    if (line.starts_with("State:\t")) return line[7];
+  }
+  return 'X';
+}
+
 // Waits for a process to exit. It need not be our child, nor be reaped. Returns false if it still runs.
 bool wait_for_end(pid_t pid, std::chrono::milliseconds timeout) {
   const int fd = static_cast<int>(::syscall(SYS_pidfd_open, pid, 0));
   if (fd < 0) {  // it is gone, or a sandbox forbids that call
     const auto deadline = std::chrono::steady_clock::now() + timeout;
-    while (!is_ending(pid)) {
+    while (!std::string_view("XZ").contains(state_of_process(pid))) {
       if (std::chrono::steady_clock::now() >= deadline) return false;
       ::poll(nullptr, 0, 10);
     }
@@ -63,6 +74,22 @@ bool wait_for_end(pid_t pid, std::chrono::milliseconds timeout) {
 }
 
 }  // namespace
+
+bool is_running(const ClusterDir& cluster, ReplicaId id) { return is_locked(cluster.replica_dir(id)); }
+
+// The pid file may be deleted, or its directory read-only.
+std::optional<pid_t> replica_pid(const ClusterDir& cluster, ReplicaId id) {
+  if (!is_running(cluster, id)) return std::nullopt;
+  const std::optional<pid_t> holder = lock_holder(cluster.replica_dir(id));
+  return holder ? holder : health_listener_pid(cluster.replica_dir(id));
+}
+
+bool is_suspended(pid_t pid) { return std::string_view("Tt").contains(state_of_process(pid)); }
+
+std::optional<std::string> host_problem_of(const ClusterDir& cluster, ReplicaId id) {
+  const std::optional<StatusReport> report = ask_health(cluster.replica_dir(id), std::chrono::milliseconds(300));
+  return report && has_host_problem(*report) ? std::optional(printable(report->waiting_for)) : std::nullopt;
+}
 
 pid_t spawn_program(std::vector<std::string> words, const std::filesystem::path& log, int input,
                     std::size_t max_files) {
@@ -85,7 +112,11 @@ pid_t spawn_replica(const ClusterDir& cluster, ReplicaId id, const std::string& 
   std::vector<std::string> words = {"replica", "--dir", cluster.dir.string(), "--id", std::to_string(id.value)};
   if (!byzantine.empty()) words.insert(words.end(), {"--byzantine", byzantine});
   std::filesystem::create_directories(cluster.replica_dir(id));
-  return spawn_program(std::move(words), cluster.replica_dir(id) / "log", -1, max_files);
+  const pid_t pid = spawn_program(std::move(words), cluster.replica_dir(id) / "log", -1, max_files);
+  for (int tries = 1000; tries > 0 && !is_running(cluster, id); --tries) {
+    if (wait_for_end(pid, std::chrono::milliseconds(5))) break;
+  }
+  return pid;
 }
 
 bool has_ended(pid_t pid) {

@@ -15,7 +15,17 @@ namespace breakwater {
 pid_t spawn_program(std::vector<std::string> words, const std::filesystem::path& log, int input = -1,
                     std::size_t max_files = 0);
 
-// Runs `replica --dir D --id N ...`, logging to replica-N/log. Throws UserError.
+// Whether a process holds the lock of that replica's directory, in whichever container, and however it was started.
+bool is_running(const ClusterDir& cluster, ReplicaId id);
+// Returns that process, if it can be signaled from here.
+std::optional<pid_t> replica_pid(const ClusterDir& cluster, ReplicaId id);
+// Whether a signal or a debugger has stopped the process.
+bool is_suspended(pid_t pid);
+// Returns what a replica of this machine says that it waits for, if that is a condition of its host.
+std::optional<std::string> host_problem_of(const ClusterDir& cluster, ReplicaId id);
+
+// Runs `replica --dir D --id N ...`, logging to replica-N/log. Returns when is_running() sees it, or it has ended.
+// Throws UserError.
 pid_t spawn_replica(const ClusterDir& cluster, ReplicaId id, const std::string& byzantine, std::size_t max_files = 0);
 
 // True when the process has ended (a child is reaped).

@@ -11,7 +11,6 @@
 #include "app/admin/interrupts.hpp"
 #include "app/admin/process/hosts.hpp"
 #include "app/admin/process/process.hpp"
-#include "app/node/os/process_table.hpp"
 #include "sdk/client/client_proxy.hpp"
 #include "sdk/config/key_files.hpp"
 
@@ -26,7 +25,7 @@ constexpr auto kRemainingReplicasTimeout =
 std::set<ReplicaId> stopped_leavers(const ClusterDir& cluster) {
   const Chain chain = cluster.config.chain();
   std::set<ReplicaId> ids;
-  if (chain.reconfigurations().empty() || chain.reconfigurations().back().is_restore) return ids;
+  if (chain.reconfigurations().empty()) return ids;
   for (const auto& [id, leaver] : chain.named(chain.reconfigurations().back().previous)->configuration.replicas) {
     const bool is_succeeded = std::ranges::any_of(cluster.config.replicas, [&](const auto& entry) {
       const Member& member = entry.second;
@@ -68,9 +67,7 @@ StartedReplicas::StartedReplicas(const ClusterDir& cluster, const std::set<Repli
   }
   std::set<ReplicaId> to_start;
   for (const ReplicaId id : local_) {
-    const ReplicaProcess process = process_of(cluster, cluster.config.replicas.at(id));
-    if (process == ReplicaProcess::hidden) hidden_ = id;
-    if (is_absent(process)) {
+    if (!is_running(cluster, id)) {
       to_start.insert(id);
     } else if (byzantine.contains(id)) {
       throw UserError(fmt::format("replica {} is running already; use 'breakwater fault set', or first run: {}",
@@ -91,13 +88,24 @@ StartedReplicas::StartedReplicas(const ClusterDir& cluster, const std::set<Repli
   }
 }
 
-void StartedReplicas::restart_exited() {
+void StartedReplicas::supervise_start(const GroupStatus& group) {
   std::erase_if(ran_, [&](ReplicaId id) {
-    if (!is_absent(process_of(cluster_, cluster_.config.replicas.at(id)))) return false;
+    if (is_running(cluster_, id)) return false;
     pids_[id] = spawn_replica(cluster_, id, "");
-    if (hidden_ == id) hidden_.reset();
     return true;
   });
+  for (const auto& [id, pid] : pids_) {
+    if (!group.reports.contains(id)) stop_if_waiting(id, pid);
+  }
+}
+
+void StartedReplicas::stop_if_waiting(ReplicaId id, pid_t pid) {
+  const std::optional<std::string> problem = host_problem_of(cluster_, id);
+  const auto now = std::chrono::steady_clock::now();
+  if (!problem || now - waits_since_.try_emplace(id, now).first->second < std::chrono::seconds(1)) return;
+  given_up_[id] = *problem;
+  failed_.insert(id);
+  stop_processes({pid}, std::chrono::seconds(10));
 }
 
 std::vector<ReplicaId> StartedReplicas::reap_exited() {
@@ -126,14 +134,17 @@ void StartedReplicas::stop() {
 void StartedReplicas::adopt_restarted() {
   for (const ReplicaId id : only_.empty() ? cluster_.data_dir_ids() : only_) {
     if (pids_.contains(id) || ran_.contains(id) || leavers_.contains(id)) continue;
-    const std::optional<pid_t> pid = running_replica(cluster_.dir, id.value);
+    const std::optional<pid_t> pid = replica_pid(cluster_, id);
     if (!pid) continue;
     pids_[id] = *pid;
     failed_.erase(id);
+    given_up_.erase(id);
   }
 }
 
 std::string StartedReplicas::describe_exit(ReplicaId id) const {
+  if (given_up_.contains(id))
+    return fmt::format("replica {} cannot start; it waited for {}", id.value, given_up_.at(id));
   const std::filesystem::path log = cluster_.replica_dir(id) / "log";
   std::string line = last_log_line(cluster_, id);
   if (::access(log.c_str(), W_OK) != 0) {
@@ -143,20 +154,9 @@ std::string StartedReplicas::describe_exit(ReplicaId id) const {
 }
 
 std::string StartedReplicas::advice() const {
-  if (hidden_) {
-    const Member& replica = cluster_.config.replicas.at(*hidden_);
-    return fmt::format(
-        "port {} of replica {} is taken by a process outside this cluster; stop that process, or change the ports in "
-        "cluster.toml",
-        replica.client_port, hidden_->value);
-  }
   if (pids_.empty() && local_.empty()) return "start the members on their hosts";
   const ReplicaId id = pids_.empty() ? *local_.begin() : pids_.begin()->first;
   return "see " + (cluster_.replica_dir(id) / "log").string();
-}
-
-bool StartedReplicas::is_absent(ReplicaProcess process) {
-  return process == ReplicaProcess::gone || process == ReplicaProcess::elsewhere;
 }
 
 std::set<ReplicaId> wait_for_remaining_replicas(const ClusterDir& cluster, StartedReplicas& started,
@@ -165,17 +165,15 @@ std::set<ReplicaId> wait_for_remaining_replicas(const ClusterDir& cluster, Start
   GroupStatus group;
   GroupPoller poller(cluster);
   while (ClientProxy::Clock::now() < deadline && !was_interrupted()) {
-    started.restart_exited();
-    for (const ReplicaId id : started.reap_exited()) exit_messages.push_back(started.describe_exit(id));
     group = poller.poll();
-    const std::set<ReplicaId> joined = group.joined();
+    started.supervise_start(group);
+    for (const ReplicaId id : started.reap_exited()) exit_messages.push_back(started.describe_exit(id));
     const bool all = std::ranges::all_of(cluster.config.replicas, [&](const auto& replica) {
-      return !started.runs(replica.first) || joined.contains(replica.first);
+      return !started.runs(replica.first) || group.reports.contains(replica.first);
     });
     if (all && group.quorum_healthy) return group.voting();
     std::this_thread::sleep_for(std::chrono::milliseconds(20));
   }
-  if (started.hidden() && !group.joined().contains(*started.hidden())) exit_messages.push_back(started.advice());
   return group.voting();
 }
 
@@ -185,13 +183,13 @@ bool wait_for_answers(const ClusterDir& cluster, StartedReplicas& started, std::
   const auto deadline = ClientProxy::Clock::now() + timeout;
   GroupPoller poller(cluster);
   while (ClientProxy::Clock::now() < deadline && !was_interrupted()) {
-    started.restart_exited();
+    const GroupStatus group = poller.poll();
+    started.supervise_start(group);
     for (const ReplicaId id : started.reap_exited()) exit_messages.push_back(started.describe_exit(id));
     if (exit_messages.size() > quorums.n - quorums.quorum) {
       started.stop();
       throw UserError(exit_messages[0]);
     }
-    const GroupStatus group = poller.poll();
     const auto is_settled = [&](ReplicaId id) { return group.reports.contains(id) || !started.runs(id); };
     if (started.only().empty() ? group.voting().size() >= quorums.quorum
                                : std::ranges::all_of(started.only(), is_settled))

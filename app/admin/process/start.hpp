@@ -14,8 +14,9 @@ class StartedReplicas {
   // `only` and `byzantine` name local members. Throws UserError when no replica lives on this machine.
   StartedReplicas(const ClusterDir& cluster, const std::set<ReplicaId>& only,
                   const std::map<ReplicaId, std::string>& byzantine);
-  // A replica that was already running may have been about to exit. Once it has exited, start it, but only once.
-  void restart_exited();
+  // Call it while the replicas start. One that was already running may have been about to exit, and is then started,
+  // but only once. One that keeps waiting for its host, as for a port, is stopped, because a person waits for it.
+  void supervise_start(const GroupStatus& group);
   // The replicas that ended since the last call.
   std::vector<ReplicaId> reap_exited();
   bool has_failure() const { return !failed_.empty(); }  // a child was killed or ended with an error, and is not back
@@ -26,20 +27,20 @@ class StartedReplicas {
   std::size_t count() const { return pids_.size() + leavers_.size(); }
   // What to do when the group does not come up.
   std::string advice() const;
-  std::optional<ReplicaId> hidden() const { return hidden_; }
   const std::set<ReplicaId>& only() const { return only_; }
   const std::set<ReplicaId>& found_running() const { return ran_; }
   // True if this command started the replica or found it running.
   bool runs(ReplicaId id) const { return pids_.contains(id) || ran_.contains(id); }
 
  private:
-  static bool is_absent(ReplicaProcess process);
+  void stop_if_waiting(ReplicaId id, pid_t pid);
 
   const ClusterDir& cluster_;
   std::set<ReplicaId> only_, local_, ran_, failed_;
   std::map<ReplicaId, pid_t> pids_;
   std::map<ReplicaId, pid_t> leavers_;  // they end by themselves, which is not a failure
-  std::optional<ReplicaId> hidden_;     // an unknown process listens on this replica's port
+  std::map<ReplicaId, std::chrono::steady_clock::time_point> waits_since_;
+  std::map<ReplicaId, std::string> given_up_;  // what each was waiting for
 };
 
 // Waits until each running replica takes part or has exited, and until there is a leader if the engine needs one. A

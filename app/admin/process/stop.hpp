@@ -12,8 +12,14 @@ namespace breakwater {
 struct StoppedReplicas {
   std::set<ReplicaId> stopped;
   std::size_t killed = 0;      // those among them that did not stop in time
-  std::set<ReplicaId> hidden;  // they still listen, but have no visible process
+  std::set<ReplicaId> hidden;  // they run, but cannot be signaled from here
 };
+
+// Stops one replica, if it runs. Throws UserError if it cannot.
+void stop_replica(const ClusterDir& cluster, ReplicaId id);
+
+// Returns one line on replicas that are `hidden`.
+std::string describe_hidden(const std::set<ReplicaId>& ids);
 
 // Stops the replicas in `only`, or else all. It kills a replica that has not stopped after `timeout` (default: 10 s).
 // Throws UserError if a `start` of this cluster still runs after `timeout` (default: 30 s).

@@ -4,10 +4,10 @@
 
 #include "app/admin/health/conflict_search.hpp"
 #include "app/admin/health/diagnosis.hpp"
+#include "app/admin/process/process.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/output.hpp"
 #include "app/node/monitoring/health.hpp"
-#include "app/node/os/process_table.hpp"
 #include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater::cli {
@@ -18,7 +18,7 @@ namespace {
 std::set<ReplicaId> replicas_here(const ClusterDir& cluster) {
   std::set<ReplicaId> ids = cluster.data_dir_ids();
   std::erase_if(ids, [&](ReplicaId id) {
-    return !running_replica(cluster.dir, id.value) &&
+    return !is_running(cluster, id) &&
            (cluster.config.member(id) == nullptr || !std::filesystem::exists(cluster.replica_dir(id)));
   });
   if (ids.empty())
@@ -48,10 +48,9 @@ int check_health(const GlobalOptions& options, std::optional<std::uint32_t> only
   const std::set<ReplicaId> ids = only ? std::set{ReplicaId(*only)} : replicas_here(cluster);
   GroupStatus group;
   for (const ReplicaId id : ids) {
-    const std::optional<pid_t> pid = running_replica(cluster.dir, id.value);
-    std::optional<StatusReport> report = pid ? ask_health(*pid, options.timeout_or(3)) : std::nullopt;
+    std::optional<StatusReport> report = ask_health(cluster.replica_dir(id), options.timeout_or(3));
     if (!report) {
-      if (pid) group.late.insert(id);
+      if (is_running(cluster, id)) group.late.insert(id);
       continue;
     }
     report->replica = id;
@@ -62,8 +61,10 @@ int check_health(const GlobalOptions& options, std::optional<std::uint32_t> only
   bool are_healthy = true;
   for (const ReplicaId id : ids) {
     bool is_healthy = false;
-    std::string line = group.late.contains(id) ? "its process runs, but does not answer: it is starting, or it hangs"
-                                               : "it does not run";
+    std::string line =
+        group.late.contains(id)
+            ? "its process runs, but does not answer: it is starting, hangs, or has another network namespace"
+            : "it does not run";
     if (const auto report = group.reports.find(id); report != group.reports.end()) {
       const std::optional<std::string> problem = problem_of(report->second, diagnosis, cluster.quorums());
       is_healthy = !problem;

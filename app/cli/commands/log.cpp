@@ -3,6 +3,7 @@
 #include <iostream>
 #include <memory>
 
+#include "app/admin/process/process.hpp"
 #include "app/admin/stores/isolated_read.hpp"
 #include "app/admin/stores/offline_store.hpp"
 #include "app/admin/stores/store_files.hpp"
@@ -10,7 +11,6 @@
 #include "app/cli/output/log_trace.hpp"
 #include "app/cli/output/output.hpp"
 #include "app/cli/output/request_name.hpp"
-#include "app/node/os/process_table.hpp"
 #include "replica/audit/history.hpp"
 #include "sdk/verify/proofs.hpp"
 #include "store/lmdb/store_guard.hpp"
@@ -151,7 +151,7 @@ int log(const GlobalOptions& options, const LogArguments& arguments) {
     throw UserError(fmt::format("--to {} is before --from {}", *arguments.to, arguments.from));
   }
   std::vector<std::string> problems;
-  if (running_replica(cluster.dir, id.value)) {
+  if (is_running(cluster, id)) {
     if (const auto read = try_reading(cluster.replica_dir(id) / "store"); !read) throw UserError(read.error().message);
   } else {
     const FileCheck check = check_offline(cluster, id);
@@ -228,7 +228,7 @@ void add_log_command(Subcommand app, const GlobalOptions& options) {
   command.add_option("--to", a->to, "the last slot to show");
   command.add_option("--trace", a->trace, "write the slots as events to this file, for 'gateway --play'");
   command.runs([&options, a] {
-    continue_in_child_process();
+    continue_in_child_process(options.cluster());
     return log(options, *a);
   });
 }

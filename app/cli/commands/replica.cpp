@@ -7,8 +7,9 @@
 #include "app/admin/stores/supported_lmdb.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/group_output.hpp"
-#include "app/node/os/process_table.hpp"
+#include "app/node/os/signals.hpp"
 #include "app/node/replica_process.hpp"
+#include "sdk/config/host_name.hpp"
 #include "sdk/config/key_files.hpp"
 
 namespace breakwater::cli {
@@ -18,6 +19,7 @@ namespace {
 struct ReplicaArguments {
   std::optional<std::uint32_t> id;
   std::string byzantine, as;
+  std::optional<std::string> listen;
   bool learn = false, controlled = false;
 };
 
@@ -49,7 +51,18 @@ SecretKeys reader_keys(const GlobalOptions& options, std::string name) {
   return keys;
 }
 
+std::string host_to_listen_on(const ReplicaArguments& a) {
+  const char* const variable = std::getenv("BREAKWATER_LISTEN");
+  std::string host = a.listen.value_or(variable == nullptr ? "" : variable);
+  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
+  if ((!a.listen && host.empty()) || host == "*" || is_host(host)) return host;
+  throw UserError(fmt::format("{} '{}': give an address or a name of this machine, without a port, or '*' for all",
+                              a.listen ? "--listen" : "BREAKWATER_LISTEN", host));
+}
+
 int run_one(const GlobalOptions& options, const ReplicaArguments& a) {
+  ignore_incidental_signals();
+  const ExitOnStopSignal until_it_runs;
   expect_supported_lmdb();
   if (!a.id && !a.learn) throw UserError("--id is required; it says which replica to run");
   if (!a.learn && !a.as.empty()) throw UserError("--as goes only with --learn");
@@ -58,6 +71,7 @@ int run_one(const GlobalOptions& options, const ReplicaArguments& a) {
                          options.program};
   if (!a.byzantine.empty()) replica.byzantine = a.byzantine;
   replica.is_controlled = a.controlled;
+  replica.listen = host_to_listen_on(a);
   replica.logs_json = options.json;
   if (a.learn) {
     const ClusterDir cluster = open_cluster(options.cluster());
@@ -65,6 +79,7 @@ int run_one(const GlobalOptions& options, const ReplicaArguments& a) {
     if (files.current() || (cluster.config.member(replica.id) != nullptr && files.spares().empty())) {
       throw UserError(fmt::format("--id {} belongs to a member; give the learner another id", replica.id.value));
     }
+    if (files.spares().empty() && a.listen) throw UserError("a learner opens no port; leave --listen out");
     if (files.spares().empty()) replica.reader = reader_keys(options, a.as);  // a newcomer learns under its own keys
     std::filesystem::create_directories(cluster.replica_dir(replica.id));
   }
@@ -80,6 +95,9 @@ void add_replica_command(Subcommand app, const GlobalOptions& options) {
       app.add_subcommand("replica", "run one replica in the foreground; it logs to stderr, with --json as JSON");
   const auto a = std::make_shared<ReplicaArguments>();
   command.add_option("--id", a->id, fmt::format("the replica's id (a learner's default: {})", kUnnamedLearner));
+  command.add_option("--listen", a->listen,
+                     "HOST: listen here, whatever address the others use; '*' for all interfaces (default: "
+                     "$BREAKWATER_LISTEN, or its address in cluster.toml)");
   command.add_flag("--learn", a->learn, "run as a learner: follow and verify the log, but do not vote");
   command.add_option("--as", a->as, "the reader whose key a learner uses (default: one whose key is here)");
   command.add_option("--byzantine", a->byzantine, "STRATEGY[:key=value,...]: make this replica lie");

@@ -141,11 +141,10 @@ int start(const GlobalOptions& options, const StartArguments& arguments) {
   print_started(options, cluster, started, voting);
   if (arguments.detach) return exit_messages.empty() ? kDone : kUserError;
   // If the reader of "ready" is gone, nobody else would stop the replicas.
-  for (std::uint64_t round = 0; !was_interrupted() && std::cout; ++round) {
+  while (!was_interrupted() && std::cout) {
     for (const ReplicaId id : started.reap_exited()) std::cerr << "breakwater: " << started.describe_exit(id) << "\n";
-    if (started.count() == 0) started.adopt_restarted();
+    started.adopt_restarted();
     if (started.count() == 0) return started.has_failure() ? kUserError : kDone;
-    if (round % 10 == 0) started.adopt_restarted();  // this reads all of /proc
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
   }
   started.adopt_restarted();

@@ -4,10 +4,10 @@
 #include <memory>
 
 #include "app/admin/process/hosts.hpp"
+#include "app/admin/process/process.hpp"
 #include "app/admin/process/stop.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/output.hpp"
-#include "app/node/os/process_table.hpp"
 #include "core/named_replicas.hpp"
 #include "core/plural.hpp"
 
@@ -20,7 +20,7 @@ ReplicaId stoppable_replica(const ClusterDir& cluster, ReplicaId id) {
   if (!cluster.data_dir_ids().contains(id))
     throw UserError(fmt::format("--id {}: this cluster has replicas {}", id.value, ids_of(cluster.config)));
   const Member* const member = cluster.config.member(id);
-  if (member != nullptr && !running_replica(cluster.dir, id.value) && !is_local(member->host))
+  if (member != nullptr && !is_running(cluster, id) && !is_local(member->host))
     throw UserError(fmt::format("--id {0}: replica {0} lives on {1}; stop it there", id.value, member->host));
   return id;
 }
@@ -31,10 +31,7 @@ int stop(const GlobalOptions& options, const std::vector<std::uint32_t>& ids) {
   for (const std::uint32_t id : ids) only.insert(stoppable_replica(cluster, ReplicaId(id)));
   const auto [stopped, killed, hidden] =
       stop_replicas(cluster, only, options.timeout_s ? std::optional(options.timeout_or(0)) : std::nullopt);
-  if (!hidden.empty()) {
-    std::cerr << "breakwater: something listens on the ports of " << named_replicas(hidden)
-              << ", but its process is not visible from here; stop it where it was started\n";
-  }
+  if (!hidden.empty()) std::cerr << "breakwater: " << describe_hidden(hidden) << "\n";
   const int exit_code = hidden.empty() ? kDone : kUserError;
   if (options.json) {
     print_json({{"stopped", stopped.size()}, {"killed", killed}});

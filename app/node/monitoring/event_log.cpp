@@ -8,20 +8,24 @@ namespace breakwater {
 
 void EventLog::observe(const EngineStatus& status, const ReplicaCounters& counters, Clock::time_point now) {
   if (last_ && (last_->view != status.view || last_->role != status.role)) {
-    const auto level = status.role == "quarantined" ? spdlog::level::err
-                       : status.role == "paused"    ? spdlog::level::warn
-                                                    : spdlog::level::info;
-    const std::string why = status.waiting_for.empty() ? "" : ", waiting for " + status.waiting_for;
-    log_event(log_, level, "view",
-              fmt::format("view {}: {} (was view {}: {}), executed {}{}", status.view.value, status.role,
-                          last_->view.value, last_->role, status.executed.value, why),
-              {{"view", status.view.value}, {"role", status.role}, {"executed", status.executed.value}});
+    const auto level = status.role == ReplicaRole::quarantined ? spdlog::level::err
+                       : status.role == ReplicaRole::paused    ? spdlog::level::warn
+                                                               : spdlog::level::info;
+    const bool is_planned = last_->view != status.view && status.view_change_reason == kPlannedHandOver;
+    const std::string why = is_planned                   ? ", after a planned hand-over"
+                            : status.waiting_for.empty() ? ""
+                                                         : ", waiting for " + status.waiting_for;
+    log_event(log_, level, is_planned ? "hand_over" : "view",
+              fmt::format("view {}: {} (was view {}: {}), executed {}{}", status.view.value, name_of(status.role),
+                          last_->view.value, name_of(last_->role), status.executed.value, why),
+              {{"view", status.view.value}, {"role", name_of(status.role)}, {"executed", status.executed.value}});
   }
   last_ = status;
   if (!next_summary_) next_summary_ = now + kSummaryInterval;
   if (now < *next_summary_) return;
   next_summary_ = now + kSummaryInterval;
   summarise(counters);
+  host_problem_.clear();
 }
 
 void EventLog::evidence(const EvidenceFound& found) {
@@ -43,6 +47,11 @@ void EventLog::observe_silence(const std::set<ReplicaId>& unheard) {
               {{"peer", id.value}});
   }
   unheard_ = unheard;
+}
+
+void EventLog::observe_host(const std::string& waiting_for) {
+  if (!waiting_for.empty() && std::exchange(host_problem_, waiting_for) != waiting_for)
+    log_event(log_, spdlog::level::warn, "host", "waiting for " + waiting_for, {});
 }
 
 void EventLog::executed(SequenceNumber slot, const std::vector<Application::Answer>& answers, const Clients& clients) {

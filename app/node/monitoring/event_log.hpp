@@ -24,6 +24,8 @@ class EventLog {
   void evidence(const EvidenceFound& found);
   // Takes the peers that have been silent for some seconds.
   void observe_silence(const std::set<ReplicaId>& unheard);
+  // Takes what the replica waits for on its host, or "".
+  void observe_host(const std::string& waiting_for);
   // Only at the level `debug`. A request is named by its client and its number, which are the same on all replicas.
   void executed(SequenceNumber slot, const std::vector<Application::Answer>& answers, const Clients& clients);
 
@@ -33,6 +35,7 @@ class EventLog {
   spdlog::logger& log_;
   std::optional<EngineStatus> last_;
   std::set<ReplicaId> unheard_;
+  std::string host_problem_;  // as logged since the last summary
   std::optional<Clock::time_point> next_summary_;
   decltype(ReplicaCounters::rejected) logged_{};
 };

@@ -1,9 +1,10 @@
 #include "app/node/monitoring/health.hpp"
 
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
-#include "app/node/os/unix_address.hpp"
 #include "core/named_replicas.hpp"
 
 namespace breakwater {
@@ -13,54 +14,83 @@ namespace {
 constexpr int kMaxPendingQueries = 32;
 constexpr std::size_t kMaxHealthBytes = 16 * 1024;
 
-UnixAddress health_address(pid_t pid) { return UnixAddress(fmt::format("@breakwater-health-{}", pid)); }
+struct stat status_of(const std::filesystem::path& path) {
+  struct stat found{};
+  ::stat(path.c_str(), &found);
+  return found;
+}
+
+// The name does not depend on the path by which a process reaches the directory.
+UnixAddress health_address(const std::filesystem::path& data_dir) {
+  const struct stat directory = status_of(data_dir);
+  return UnixAddress(fmt::format("@breakwater-health-{}-{}", directory.st_dev, directory.st_ino));
+}
+
+// Anybody can take an abstract name, so this checks who listens there.
+std::optional<ucred> connect_to_replica(const Descriptor& socket, const std::filesystem::path& data_dir) {
+  const UnixAddress address = health_address(data_dir);
+  ucred peer{};
+  socklen_t size = sizeof peer;
+  if (::connect(socket.get(), address.get(), address.size()) != 0 ||
+      ::getsockopt(socket.get(), SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0)
+    return std::nullopt;
+  for (const uid_t trusted :
+       {uid_t{0}, ::geteuid(), status_of(data_dir).st_uid, status_of(data_dir / "store").st_uid}) {
+    if (peer.uid == trusted) return peer;
+  }
+  return std::nullopt;
+}
 
 }  // namespace
 
 std::string describe_replica(const StatusReport& report) {
-  std::string line = fmt::format("{}, view {}, executed {}", report.role, report.view.value, report.executed.value);
+  std::string line =
+      fmt::format("{}, view {}, executed {}", name_of(report.role), report.view.value, report.executed.value);
   if (!report.unheard.empty()) line += "; hears nothing from " + named_replicas(report.unheard);
   return line;
 }
 
-HealthListener::HealthListener() : listener_(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)) {
-  const UnixAddress address = health_address(::getpid());
-  if (listener_ < 0 ||
-      (::bind(listener_, address.get(), address.size()) == 0 && ::listen(listener_, kMaxPendingQueries) == 0))
-    return;
-  ::close(listener_);
-  listener_ = -1;
+void note_host_problem(StatusReport& report, const std::string& cause) { report.waiting_for = "its host: " + cause; }
+
+bool has_host_problem(const StatusReport& report) { return report.waiting_for.starts_with("its host: "); }
+
+HealthListener::HealthListener(const std::filesystem::path& data_dir)
+    : address_(health_address(data_dir)),
+      listener_(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)) {
+  listen();
 }
 
-HealthListener::~HealthListener() {
-  if (is_open()) ::close(listener_);
+// A predecessor may have the name for a moment longer than the lock.
+void HealthListener::listen() {
+  is_listening_ = is_listening_ || (::bind(listener_.get(), address_.get(), address_.size()) == 0 &&
+                                    ::listen(listener_.get(), kMaxPendingQueries) == 0);
+  spare_.emplace(::fcntl(listener_.get(), F_DUPFD_CLOEXEC, 0));
 }
 
-void HealthListener::answer(const StatusReport& report) const {
-  for (int i = 0; is_open() && i < kMaxPendingQueries; ++i) {
-    const int asker = ::accept4(listener_, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
-    if (asker < 0) return;
+void HealthListener::answer(const StatusReport& report) {
+  spare_.reset();
+  for (int i = 0; i < kMaxPendingQueries; ++i) {
+    const Descriptor asker(::accept4(listener_.get(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));
+    if (!asker.is_open()) break;
     const Bytes packet = encode_frame(report);
-    ::send(asker, packet.data(), packet.size(), MSG_NOSIGNAL);
-    ::close(asker);
+    ::send(asker.get(), packet.data(), packet.size(), MSG_NOSIGNAL);
   }
+  listen();
 }
 
-// Anybody can take an abstract name, so it checks which process listens there.
-std::optional<StatusReport> ask_health(pid_t pid, std::chrono::milliseconds timeout) {
-  const int fd = ::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
-  if (fd < 0) return std::nullopt;
+std::optional<pid_t> health_listener_pid(const std::filesystem::path& data_dir) {
+  const Descriptor socket(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+  const std::optional<ucred> peer = connect_to_replica(socket, data_dir);
+  return peer && peer->pid > 0 ? std::optional(peer->pid) : std::nullopt;
+}
+
+std::optional<StatusReport> ask_health(const std::filesystem::path& data_dir, std::chrono::milliseconds timeout) {
+  const Descriptor socket(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0));
   const timeval socket_timeout{timeout.count() / 1000, timeout.count() % 1000 * 1000};
   for (const int option : {SO_SNDTIMEO, SO_RCVTIMEO})
-    ::setsockopt(fd, SOL_SOCKET, option, &socket_timeout, sizeof socket_timeout);
-  const UnixAddress address = health_address(pid);
-  ucred peer{};
-  socklen_t size = sizeof peer;
-  const bool is_it = ::connect(fd, address.get(), address.size()) == 0 &&
-                     ::getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0 && peer.pid == pid;
+    ::setsockopt(socket.get(), SOL_SOCKET, option, &socket_timeout, sizeof socket_timeout);
   Bytes packet(kMaxHealthBytes);
-  const ssize_t got = is_it ? ::recv(fd, packet.data(), packet.size(), 0) : 0;
-  ::close(fd);
+  const ssize_t got = connect_to_replica(socket, data_dir) ? ::recv(socket.get(), packet.data(), packet.size(), 0) : 0;
   if (got <= 0) return std::nullopt;
   packet.resize(static_cast<std::size_t>(got));
   const auto answer = decode_answer_frame(packet);

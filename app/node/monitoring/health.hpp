@@ -4,32 +4,43 @@
 #include <sys/types.h>
 
 #include <chrono>
+#include <filesystem>
 
+#include "app/node/os/unix_address.hpp"
 #include "net/codec/codec.hpp"
+#include "store/files/descriptor.hpp"
 
 namespace breakwater {
 
 // Describes the replica in one line. app/admin/health/diagnosis.hpp judges it.
 std::string describe_replica(const StatusReport& report);
 
+// Says in the report that the host keeps the replica from working. `cause` is one line with its fix.
+void note_host_problem(StatusReport& report, const std::string& cause);
+bool has_host_problem(const StatusReport& report);
+
 // Any user of the host may ask, so the report holds no events and no figures of the load. The event loop answers, so a
-// replica that hangs is silent. One thread; one for each process.
+// replica that hangs is silent. One thread. Only the holder of the directory's lock may have one.
 class HealthListener {
  public:
-  HealthListener();
-  ~HealthListener();
-  HealthListener(const HealthListener&) = delete;
-  HealthListener& operator=(const HealthListener&) = delete;
-
-  bool is_open() const { return listener_ >= 0; }
-  // Answers a few waiting connections. It never blocks, and reads nothing from them.
-  void answer(const StatusReport& report) const;
+  explicit HealthListener(const std::filesystem::path& data_dir);
+  // Answers a few waiting connections, even if the process has no free descriptor. It never blocks, and reads nothing.
+  void answer(const StatusReport& report);
 
  private:
-  int listener_;
+  void listen();
+
+  const UnixAddress address_;
+  const Descriptor listener_;
+  std::optional<Descriptor> spare_;
+  bool is_listening_ = false;
 };
 
-// Asks the replica that runs as that process. Returns nothing if it has not answered in time.
-std::optional<StatusReport> ask_health(pid_t pid, std::chrono::milliseconds timeout);
+// Asks the replica of that directory. Returns nothing if it has not answered in time, or is in another network
+// namespace.
+std::optional<StatusReport> ask_health(const std::filesystem::path& data_dir, std::chrono::milliseconds timeout);
+
+// Returns the process that would answer, if it is visible from here.
+std::optional<pid_t> health_listener_pid(const std::filesystem::path& data_dir);
 
 }  // namespace breakwater

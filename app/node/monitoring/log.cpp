@@ -1,12 +1,15 @@
 #include "app/node/monitoring/log.hpp"
 
 #include <spdlog/pattern_formatter.h>
-#include <spdlog/sinks/stdout_sinks.h>
+#include <spdlog/sinks/ostream_sink.h>
+#include <iostream>
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "app/node/monitoring/log_queue.hpp"
 #include "app/node/monitoring/systemd.hpp"
+#include "core/plural.hpp"
 #include "core/printable.hpp"
 #include "sdk/config/cluster_config.hpp"
 
@@ -73,10 +76,19 @@ class LineFormatter final : public spdlog::formatter {
 }  // namespace
 
 std::shared_ptr<spdlog::logger> make_log(ReplicaId self, const LogSettings& settings) {
-  auto log = std::make_shared<spdlog::logger>("replica", std::make_shared<spdlog::sinks::stderr_sink_mt>());
+  auto log = std::make_shared<spdlog::logger>("replica", std::make_shared<spdlog::sinks::ostream_sink_mt>(std::cerr));
   log->set_formatter(std::make_unique<LineFormatter>(self, settings.format == "json"));
   log->set_level(spdlog::level::from_str(settings.level));
   return log;
+}
+
+void queue_log(ReplicaId self, const LogSettings& settings) {
+  queue_stderr([self, is_json = settings.format == "json"](std::uint64_t dropped) {
+    const std::string message = fmt::format("dropped {} that the log could not take", plural(dropped, "line"));
+    spdlog::memory_buf_t line;
+    LineFormatter(self, is_json).format({"", spdlog::level::warn, message}, line);
+    return fmt::to_string(line);
+  });
 }
 
 void log_event(spdlog::logger& log, spdlog::level::level_enum level, std::string_view event, const std::string& message,

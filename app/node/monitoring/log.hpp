@@ -17,6 +17,9 @@ struct LogSettings;
 // Any thread may log. The caller owns it: there is no global logger, so that two replicas of one process never mix.
 std::shared_ptr<spdlog::logger> make_log(ReplicaId self, const LogSettings& settings);
 
+// Like queue_stderr() in app/node/monitoring/log_queue.hpp, with a notice in the format of that log.
+void queue_log(ReplicaId self, const LogSettings& settings);
+
 // Logs `message`, with fields for programs. Text lines leave the fields out, so the message must be complete.
 using LogField = std::pair<std::string_view, std::variant<std::uint64_t, std::string_view>>;
 void log_event(spdlog::logger& log, spdlog::level::level_enum level, std::string_view event, const std::string& message,

@@ -62,13 +62,15 @@ void Metrics::executed(SequenceNumber slot) {
 
 void Metrics::observe(const EngineStatus& status) {
   if (view_ && status.view > *view_)
-    ++view_changes_[status.view_change_reason.empty() ? "others left it" : status.view_change_reason];
+    ++view_changes_[status.view_change_reason.empty() ? "it missed the view change" : status.view_change_reason];
   view_ = status.view;
   // A replica that catches up has not seen the votes on those slots.
   if (!status.answers || status.silent || status.fetches_state) counted_ = due_ = status.chosen;
   const Clock::time_point now = clocks_.steady();
   if (now < next_count_) return;
   next_count_ = now + kVoteTimeout;
+  std::shift_left(chosen_lately_.begin(), chosen_lately_.end(), 1);
+  chosen_lately_.back() = status.chosen;
   for (auto& [id, peer] : peers_) peer.missed += due_.value - std::clamp(peer.voted, counted_, due_).value;
   counted_ = std::exchange(due_, std::max(due_, executed_));
 }
@@ -76,6 +78,7 @@ void Metrics::observe(const EngineStatus& status) {
 void Metrics::report(NamedCounts& out) const {
   commits_.report("commit", out);
   syncs_.report("store_sync", out);
+  out.emplace_back("slow_disk", disk_.is_slow());
   for (const auto& [id, peer] : peers_) out.emplace_back(fmt::format("missed_votes_of_{}", id.value), peer.missed);
   for (const auto& [cause, count] : view_changes_) out.emplace_back(fmt::format("view_changes: {}", cause), count);
 }

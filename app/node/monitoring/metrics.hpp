@@ -7,6 +7,7 @@
 
 #include "app/node/os/clocks.hpp"
 #include "core/engine.hpp"
+#include "core/slow_disk_detector.hpp"
 
 namespace breakwater {
 
@@ -47,9 +48,15 @@ class Metrics {
   // Takes any message that came over the channel of `from`.
   void note_vote(ReplicaId from, const Message& message);
   void executed(SequenceNumber slot);
-  void synced(std::chrono::nanoseconds duration) { syncs_.add(duration); }
+  void synced(std::chrono::nanoseconds duration) {
+    syncs_.add(duration);
+    disk_.synced(static_cast<std::uint64_t>(duration.count()) / 1000);
+  }
+  SlowDiskDetector& disk() { return disk_; }
   // Call it once a tick. Only a replica that answers clients hears the others' votes.
   void observe(const EngineStatus& status);
+  // A slot that was known to be decided some seconds ago. A replica that has not executed it is stuck, or far behind.
+  SequenceNumber settled() const { return chosen_lately_.front(); }
 
   void report(NamedCounts& out) const;
 
@@ -62,11 +69,13 @@ class Metrics {
 
   Clocks clocks_;
   Histogram commits_, syncs_;
+  SlowDiskDetector disk_;
   std::deque<std::pair<SequenceNumber, Clock::time_point>> proposals_;  // of slots that have not executed, in order
   std::map<ReplicaId, Peer> peers_;
   SequenceNumber executed_;
   SequenceNumber counted_, due_;  // the votes on the slots in (counted_, due_] are counted at next_count_
   Clock::time_point next_count_;
+  std::array<SequenceNumber, 4> chosen_lately_{};  // at each of the last counts, oldest first
   std::optional<ViewNumber> view_;
   std::map<std::string_view, std::uint64_t> view_changes_;  // by cause
 };

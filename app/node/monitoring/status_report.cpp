@@ -1,11 +1,15 @@
 #include "app/node/monitoring/status_report.hpp"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <unistd.h>
 
 #include <fstream>
 
+#include "app/node/monitoring/health.hpp"
+#include "app/node/monitoring/log_queue.hpp"
 #include "breakwater/version.hpp"
+#include "store/files/system_errors.hpp"
 
 namespace breakwater {
 
@@ -32,10 +36,8 @@ void add_transport(NamedCounts& out, const TransportCounters& c) {
   out.emplace_back("dropped_sends", c.dropped_sends);
   out.emplace_back("unread_sends", c.unread_sends);
   out.emplace_back("displaced_connections", c.displaced_connections);
-  out.emplace_back("slowed_clients", c.slowed_clients);
-  out.emplace_back("slowed_peers", c.slowed_peers);
-  out.emplace_back("early_guest_messages", c.early_guest_messages);
-  out.emplace_back("parts_under_other_rules", c.parts_under_other_rules);
+  out.emplace_back("early_anonymous_frames", c.early_anonymous_frames);
+  out.emplace_back("frames_under_other_rules", c.frames_under_other_rules);
 }
 
 void add_links(NamedCounts& out, const ReplicaTransport& transport) {
@@ -59,7 +61,7 @@ StatusReport make_brief_report(const ReportSources& sources, EngineStatus status
   report.replica = sources.self;
   report.engine = sources.host.latest().engine;
   report.configuration = sources.host.latest().number;
-  report.role = std::move(status.role);
+  report.role = status.role;
   report.view = status.view;
   report.chosen = status.chosen;
   report.executed = sources.replica.executed();
@@ -67,13 +69,17 @@ StatusReport make_brief_report(const ReportSources& sources, EngineStatus status
   report.suspects = {status.suspects.begin(), status.suspects.end()};
   report.waiting_for = std::move(status.waiting_for);
   report.counters.emplace_back("fetches_state", status.fetches_state);
+  report.counters.emplace_back("settled_slot", sources.metrics.settled().value);
+  if (!Descriptor(::fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0)).is_open() && errno == EMFILE)
+    note_host_problem(report, fmt::format("it can open no connection; {}", fix_for_errno(EMFILE)));
+  else if (const auto& error = sources.host.transport_error()) note_host_problem(report, error->message);
   return report;
 }
 
 StatusReport make_status_report(const ReportSources& sources, EngineStatus status, bool with_state_digest) {
   StatusReport report = make_brief_report(sources, std::move(status));
   report.version = version();
-  report.open = sources.replica.open_slot();
+  report.open = sources.replica.status(Detail::full).open_slot;
   if (with_state_digest) report.state_digest = sources.replica.state_digest();
   report.byzantine = sources.host.byzantine();
   const auto uptime = sources.clocks.steady() - sources.started;
@@ -86,6 +92,7 @@ StatusReport make_status_report(const ReportSources& sources, EngineStatus statu
   const auto clock = sources.clocks.wall().time_since_epoch();
   report.counters.emplace_back("clock_ms", std::chrono::duration_cast<std::chrono::milliseconds>(clock).count());
   report.counters.emplace_back("agreed_time_ahead_ms", sources.replica.time_ahead_us() / 1000);
+  report.counters.emplace_back("dropped_log_lines", dropped_log_lines());
   report.counters.emplace_back("signatures_made", signatures.made);
   report.counters.emplace_back("verifications_done", signatures.verified);
   add_transport(report.counters, sources.host.transport().counters());

@@ -3,6 +3,8 @@
 #include <arpa/inet.h>
 #include <unistd.h>
 
+#include "net/transport/tcp_connection.hpp"
+
 namespace breakwater {
 
 bool can_listen(const std::string& host, std::uint16_t port) {
@@ -23,12 +25,10 @@ bool can_listen(const std::string& host, std::uint16_t port) {
   return is_bound;
 }
 
+bool is_host_name(const std::string& host) { return whole_address_of(host).empty() && !host.starts_with('['); }
+
 bool may_overlap(const std::string& one, const std::string& other) {
-  const auto is_name = [](const std::string& host) {
-    in6_addr address{};
-    return ::inet_pton(AF_INET, host.c_str(), &address) != 1 && ::inet_pton(AF_INET6, host.c_str(), &address) != 1;
-  };
-  return one == other || is_name(one) || is_name(other);
+  return one == other || is_host_name(one) || is_host_name(other);
 }
 
 }  // namespace breakwater

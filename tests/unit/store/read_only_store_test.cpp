@@ -68,6 +68,22 @@ BOOST_AUTO_TEST_CASE(a_reader_of_a_replaced_file_costs_no_transaction) {
   }
 }
 
+BOOST_AUTO_TEST_CASE(no_commit_succeeds_in_a_file_that_a_restart_would_not_find) {
+  for (const std::string_view how : {"deleted", "renamed over", "overwritten"}) {
+    const testing::Scratch scratch;
+    const fs::path file = scratch.path() / "data.mdb", old = scratch.path() / "old";
+    const Record record{Table::meta, to_bytes("a"), to_bytes("1")};
+    const auto disk = LmdbDisk::open(scratch.path(), OpenMode::read_write).value();
+    fs::copy_file(file, old);
+    BOOST_REQUIRE(disk->commit({&record, 1}) && disk->check_in_place());
+    if (how == "deleted") fs::remove(file);
+    else if (how == "renamed over") fs::rename(old, file);
+    else fs::copy_file(old, file, fs::copy_options::overwrite_existing);
+    BOOST_TEST(!disk->check_in_place(), how);
+    BOOST_TEST(!disk->commit({&record, 1}), how);
+  }
+}
+
 BOOST_AUTO_TEST_CASE(a_store_does_not_choose_the_size_of_its_readers_map) {
   constexpr std::size_t kWritersMap = std::size_t{2} << 30;
   const testing::Scratch scratch;
@@ -136,7 +152,7 @@ BOOST_AUTO_TEST_CASE(a_file_of_holes_is_refused) {
   fs::resize_file(file, std::uintmax_t{4} << 30);
   BOOST_TEST(sparse_file_error(file).has_value());
   BOOST_TEST(!LmdbDisk::open(scratch.path(), OpenMode::read_only));
-  const auto checked = check_in_child(scratch.path(), [] { return false; });
+  const auto checked = check_in_child(scratch.path());
   BOOST_TEST((checked && checked->exists && checked->check.fault));
 }
 

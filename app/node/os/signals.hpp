@@ -1,0 +1,26 @@
+// How a process that runs for long treats signals. Each function sets the handling for the whole process.
+#pragma once
+
+#include <optional>
+
+namespace breakwater {
+
+class ReplicaLock;
+
+// Ignores the signals of terminals, log rotation and closed pipes: SIGHUP, SIGPIPE, SIGUSR1, SIGUSR2 and SIGTTOU.
+void ignore_incidental_signals();
+
+// While this object exists, SIGTERM and SIGINT end the process at once with exit code 0, and remove the pid file of
+// `lock`. That is as safe as a crash, and no slow step of a start can delay it. Afterwards, they are only noted.
+class ExitOnStopSignal {
+ public:
+  explicit ExitOnStopSignal(const ReplicaLock* lock = nullptr);
+  ~ExitOnStopSignal();
+  ExitOnStopSignal(const ExitOnStopSignal&) = delete;
+  ExitOnStopSignal& operator=(const ExitOnStopSignal&) = delete;
+};
+
+// Returns the stop signal that was noted, if any.
+std::optional<int> noted_stop_signal();
+
+}  // namespace breakwater

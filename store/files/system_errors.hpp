@@ -1,0 +1,30 @@
+// What an error of the operating system means for the person who reads it.
+#pragma once
+
+#include <cerrno>
+
+namespace breakwater {
+
+// Whether the cause of this errno may end while the process waits.
+inline bool is_transient_errno(int error) {
+  return error == ENOSPC || error == EDQUOT || error == EMFILE || error == ENFILE || error == ENOMEM ||
+         error == EAGAIN || error == EADDRINUSE || error == EADDRNOTAVAIL;
+}
+
+// Returns the fix for an errno, or `otherwise`. A limit of the process looks like a fault of the disk or the machine.
+inline const char* fix_for_errno(int error, const char* otherwise = "check the disk and its permissions") {
+  switch (error) {
+    case ENOSPC:
+    case EDQUOT: return "free space on this disk";
+    case EFBIG: return "raise the limit on the size of files (ulimit -f)";
+    case EMFILE: return "raise the limit on open files (ulimit -n)";
+    case ENFILE: return "raise this machine's limit on open files (fs.file-max)";
+    case ENOMEM: return "raise the limit on address space (ulimit -v), or free memory";
+    case EAGAIN: return "raise the limit on processes and threads (ulimit -u), or on address space (ulimit -v)";
+    case EACCES: return "run as the owner of the files";
+    case EROFS: return "mount this file system for writing";
+    default: return otherwise;
+  }
+}
+
+}  // namespace breakwater
