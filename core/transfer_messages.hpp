@@ -5,13 +5,13 @@
 
 #include "core/bytes.hpp"
 #include "core/engine.hpp"
+#include "core/pull.hpp"
 
 namespace breakwater {
 
-inline constexpr std::size_t kMaxStateWants = 256;           // in one request
-inline constexpr std::size_t kMaxStateLeaves = 4096;         // leaves asked for in one request
-inline constexpr std::size_t kStateChunkBytes = 256 * 1024;  // of one answer; one whole item always fits
-inline constexpr std::uint32_t kStateNodesPerWant = 64;      // a node is answered with the level six below it
+inline constexpr std::size_t kMaxStateWants = 1024;      // in one request
+inline constexpr std::size_t kMaxStateLeaves = 16384;    // leaves asked for in one request
+inline constexpr std::uint32_t kStateNodesPerWant = 64;  // a node is answered with the level six below it
 
 class TransferMessage : public Message {
  public:
@@ -43,12 +43,13 @@ class StateRequest final : public TransferMessage {
   };
   StateRequest(ReplicaId from, std::uint64_t request_id, SequenceNumber at, StatePart p, std::vector<Want> w)
       : TransferMessage(from, request_id, at), part(p), wants(std::move(w)) {}
-  std::string_view name() const override { return "state-request"; }
+  MessageKind kind() const override { return MessageKind::state_request; }
   StatePart part;
-  std::vector<Want> wants;
+  std::vector<Want> wants;  // none: it only asks whether the donor holds the checkpoint
+  std::uint32_t window = kMaxWindowBytes;
 };
 
-// As many of the requested parts as fit in one chunk, in the requested order. `held` is false if the sender does not
+// As many of the requested parts as fill the window, in the requested order. `held` is false if the sender does not
 // have that checkpoint (any more).
 class StateAnswer final : public TransferMessage {
  public:
@@ -65,7 +66,7 @@ class StateAnswer final : public TransferMessage {
   };
   StateAnswer(ReplicaId from, std::uint64_t request_id, SequenceNumber at, StatePart p, bool has)
       : TransferMessage(from, request_id, at), part(p), held(has) {}
-  std::string_view name() const override { return "state-answer"; }
+  MessageKind kind() const override { return MessageKind::state_answer; }
   StatePart part;
   bool held;
   std::vector<Given> given;

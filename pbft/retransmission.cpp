@@ -1,7 +1,7 @@
 // State-driven retransmission, because the transport may drop anything. Each replica reports what it has and lacks, and
-// any peer that holds a missing part sends it. A lagging replica catches up from the archive of decided slots.
+// each peer sends its own votes again. A report echoes the last status of that peer, so the peer can tell what is lost
+// from what is still under way. Large things come from one donor only (catch_up.cpp).
 #include <algorithm>
-#include <set>
 
 #include "core/mutant.hpp"
 #include "pbft/engine.hpp"
@@ -10,42 +10,60 @@
 namespace breakwater::pbft {
 
 namespace {
-std::size_t bytes_in(const BatchPtr& batch) { return batch == nullptr ? 0 : batch->encoded.size(); }
-constexpr std::size_t kSlotVotesBytes = 4 * 1024;  // the cost of sending a slot's votes, in batch bytes
-constexpr std::uint64_t kFetchAloneTicks = 1000;
+constexpr std::size_t kStatusCost = 8 * 1024, kVoteCost = 1024;  // of the processor, in bytes of a batch
+
+std::size_t cost_of_sending(const Message& m) {
+  const auto bytes_in = [](const BatchPtr& batch) { return batch == nullptr ? 0 : batch->encoded.size(); };
+  switch (m.kind()) {
+    case MessageKind::pre_prepare: return kVoteCost + bytes_in(static_cast<const PrePrepare&>(m).batch);
+    case MessageKind::batch_body: return kVoteCost + bytes_in(static_cast<const BatchBody&>(m).batch);
+    case MessageKind::view_change: return kVoteCost + static_cast<const ViewChange&>(m).encoded_body.size();
+    case MessageKind::new_view: return kVoteCost + static_cast<const NewView&>(m).encoded_body.size();
+    default: return kVoteCost;
+  }
+}
+
 bool resends_what_peers_lack() { return !mutant(Mutant::no_retransmission); }
 bool forwards_messages_of_others() { return !mutant(Mutant::words_kept); }
 
 }  // namespace
 
 bool PbftEngine::busy() const {
+  if (fetching_ && !detecting_rollback_) return false;  // no peer can help it with votes
   return detecting_rollback_ || view_changing_ || requests_.size() > 0 || delivered_ < highest_decided() ||
          next_sequence_ > delivered_.next() ||
          std::ranges::any_of(log_, [&](const auto& entry) { return entry.second.claimed && !entry.second.decided; });
 }
 
 void PbftEngine::tick_status() {
-  const Slot* const next = find_slot(delivered_.next());
-  if (next != nullptr && ticks_ == next->claimed_at + kProposalTicks && is_withheld(delivered_.next(), *next)) {
-    next_status_tick_ = ticks_;  // everything waits for this proposal
-  }
+  quota_.tick();
+  tick_catch_up();
   if (ticks_ >= next_status_tick_) {
     send_status(std::nullopt);
     next_status_tick_ = ticks_ + (busy() ? config_.status_interval_ticks : config_.idle_status_interval_ticks);
   } else if (busy()) {
     next_status_tick_ = std::min(next_status_tick_, ticks_ + config_.status_interval_ticks);
   }
+  for (const auto& [id, exchange] : exchanges_) {
+    if (exchange.is_status_due && ticks_ >= exchange.sent_at + config_.status_interval_ticks) send_status(id);
+  }
 }
 
-void PbftEngine::send_status(std::optional<ReplicaId> to) {
+// A status waits for the last transaction, so that it never overtakes a vote.
+void PbftEngine::send_status(std::optional<ReplicaId> to, bool asks_donor) {
   auto status = std::make_shared<Status>(config_.self);
   status->view = view_;
   status->view_changing = view_changing_;
   status->fetching = fetching_.has_value();
-  status->suspects_primary = !view_changing_ && monitor_.suspects_primary();
+  report_lead(*status);
   status->stable_checkpoint = stable_;
   status->decided = delivered_;
-  for (const auto& [n, slot] : log_) {
+  status->number = ++statuses_;
+  if (asks_donor) status->window = pull_.ask(*to, statuses_);
+  if (first_status_in_.first != view_) first_status_in_ = {view_, statuses_};
+  for (auto& [n, slot] : log_) {
+    if (slot.has_body()) slot.status_after_prepare = std::min(slot.status_after_prepare, statuses_);
+    if (slot.own_commit != nullptr) slot.status_after_commit = std::min(slot.status_after_commit, statuses_);
     if (n <= delivered_) continue;
     const auto has = static_cast<std::uint8_t>((slot.has_body() ? Status::kHasPrePrepare : 0) |
                                                (slot.prepared_in(view_) ? Status::kPrepared : 0) |
@@ -61,67 +79,60 @@ void PbftEngine::send_status(std::optional<ReplicaId> to) {
   for (const auto& [signer, view_change] : view_changes_) {
     if (view_change->view() == view_) status->view_changes.push_back(signer);
   }
-  send_now(std::move(status), to);
-}
-
-// Whether others vote on a proposal that has not arrived here. A lying primary may send a proposal to only some
-// backups. Then neither set of backups can decide anything alone, or be sure that the primary lies. So backups share
-// what they have.
-bool PbftEngine::is_withheld(SequenceNumber n, const Slot& slot) const {
-  return active() && !is_primary() && slot.claimed && !slot.pre_prepare && !slot.decided && n > delivered_ &&
-         n <= delivered_.plus(max_open()) && ticks_ - slot.claimed_at >= kProposalTicks &&
-         !mutant(Mutant::withheld_stays_so);
+  for (const ReplicaId id : config_.quorums.ids()) {
+    if (id == config_.self || to.value_or(id) != id) continue;
+    Exchange& exchange = exchanges_[id];
+    exchange.sent = statuses_;
+    exchange.sent_at = ticks_;
+    exchange.is_status_due = false;
+    status->echo = exchange.received;
+    outbox_.send_after_persist(std::make_shared<Status>(*status), id);
+  }
 }
 
 void PbftEngine::on_status(const Status& m) {
   Peer& peer = peers_[m.sender()];
   peer.heard = ticks_;
-  peer.suspected = m.suspects_primary ? std::optional(m.view) : std::nullopt;
+  note_lead(m);
   peer.entered = m.view_changing ? std::nullopt : std::optional(m.view);
   if (detecting_rollback_) rollback_check_peers_.insert(m.sender());
-  if (resends_what_peers_lack()) {
-    retransmit_view_state(m);
-    retransmit_checkpoints(m);
-    retransmit_slots(m);
-    retransmit_bodies(m);
-    return_peer_statements(m);
-  }
-
-  // Catch-up: serve the archived slots that the peer lacks. Slots in flight are left to normal voting, unless the peer
-  // made no progress since its last status.
-  const bool stuck = peer.decided == m.decided;
   peer.decided = m.decided;
-  // Slots would slow a fetch. But a liar can make a fetch last for hours, so after a while the peer gets both.
-  if (m.fetching && !peer.fetches_since) peer.fetches_since = ticks_;
-  if (m.decided >= stable_) peer.fetches_since.reset();
-  const bool is_left_to_fetch = m.fetching && peer.fetches_since && ticks_ - *peer.fetches_since < kFetchAloneTicks;
-  if (!is_left_to_fetch && m.decided >= config_.base && m.decided < executed_ &&
-      (stuck || executed_.value - m.decided.value > far_behind_slots())) {
-    const std::uint64_t last = std::min(executed_.value, m.decided.value + kMaxServedSlots);
-    outbox_.ready().serve.push_back({m.sender(), m.decided.next(), SequenceNumber(last)});
-  }
-  leave_if_others_suspect();
-}
+  Exchange& exchange = exchanges_[m.sender()];
+  exchange.received = m.number;
+  pull_.answered(m.sender(), m.echo);
+  // The peer's echo of the next status will tell what is lost.
+  const bool lags = m.decided < delivered_ || m.view < view_ || m.stable_checkpoint < stable_;
+  exchange.is_status_due |= m.echo == 0 || (lags && !m.fetching && m.echo >= exchange.sent);
 
-void PbftEngine::retransmit_bodies(const Status& m) {
-  std::set<Digest> wanted(m.wanted_batches.begin(), m.wanted_batches.end());
-  std::size_t bytes = 0;
-  for (auto entry = log_.begin(); entry != log_.end() && !wanted.empty(); ++entry) {
-    for (const BatchPtr& body : entry->second.all_bodies()) {
-      if (body == nullptr || wanted.erase(body->digest) == 0) continue;
-      send_now(std::make_shared<BatchBody>(config_.self, body), m.sender());
-      bytes += bytes_in(body);
-      if (bytes >= kMaxServedBytes) return;
+  const std::vector<Outbound>& sent = outbox_.ready().send;
+  const std::size_t before = sent.size();
+  if (quota_.allows(m.sender()) && resends_what_peers_lack()) {
+    retransmit_view_state(m);
+    if (m.echo > exchange.before_retransmission) {
+      retransmit_checkpoints(m);
+      retransmit_slots(m);
     }
+    if (sent.size() > before) {
+      exchange.before_retransmission = statuses_;
+      exchange.is_status_due |= !m.fetching;
+    }
+    return_peer_statements(m);
+    if (m.window > 0) donate(m);
+    quota_.charge(m.sender(), kStatusCost);
+    for (std::size_t i = before; i < sent.size(); ++i) quota_.charge(m.sender(), cost_of_sending(*sent[i].message));
   }
+  if (m.window > 0) send_status(m.sender());
+  leave_if_others_complain();
 }
 
 void PbftEngine::retransmit_view_state(const Status& m) {
-  const bool behind = m.view < view_ || (m.view == view_ && m.view_changing);
-  if (!view_changing_) {
-    if (behind && new_view_ != nullptr) send_now(new_view_, m.sender());
-    return;
-  }
+  if (!view_changing_) return;
+  // The new primary may have ignored a view-change that came before its own. It need not wait for an echo.
+  Exchange& exchange = exchanges_[m.sender()];
+  const bool is_urgent = m.view == view_ && m.sender() == config_.primary_of(view_) &&
+                         std::exchange(exchange.view_change_repeated, view_) < view_;
+  const std::uint64_t first_status = first_status_in_.first == view_ ? first_status_in_.second : UINT64_MAX;
+  if (!is_urgent && (m.echo < first_status || m.echo <= exchange.before_retransmission)) return;
   const auto lacks = [&](ReplicaId asker) {
     return m.view < view_ || (m.view == view_ && std::ranges::find(m.view_changes, asker) == m.view_changes.end());
   };
@@ -155,27 +166,24 @@ void PbftEngine::retransmit_checkpoints(const Status& m) {
   }
 }
 
-// Sends a peer in the same view the proposals, prepares and commits that it reports as missing. What left less than a
-// round trip ago was still on its way when the peer made its report.
+// Sends a peer in the same view the proposals, prepares and commits that it has lost.
 void PbftEngine::retransmit_slots(const Status& m) {
   if (m.view != view_ || m.view_changing || !active()) return;
-  const std::uint64_t horizon = m.stable_checkpoint.value + config_.log_window;
-  const auto is_overdue = [&](std::uint64_t sent) { return ticks_ - sent >= round_trip_ticks(); };
-  std::size_t bytes = 0;
-  for (const auto& [n, slot] : log_) {
-    if (n <= m.decided || n.value > horizon || !is_overdue(slot.accepted_at)) continue;
-    if (bytes >= kMaxServedBytes) return;  // lowest slots first: the peer is waiting for those
+  const SequenceNumber horizon = m.stable_checkpoint.plus(config_.log_window);
+  for (auto it = log_.upper_bound(m.decided); it != log_.end() && it->first <= horizon; ++it) {
+    const auto& [n, slot] = *it;
     const auto entry = std::ranges::lower_bound(m.slots, n, {}, &Status::Slot::sequence);
     const std::uint8_t has = entry != m.slots.end() && entry->sequence == n ? entry->has : std::uint8_t{0};
-    if (has & Status::kDecided) continue;
-    if (!(has & Status::kHasPrePrepare) && is_primary() && slot.pre_prepare && slot.batch != nullptr) {
-      send_proposal(std::make_shared<PrePrepare>(*slot.pre_prepare, slot.batch), m.sender());
-      bytes += bytes_in(slot.batch);
+    if ((has & Status::kDecided) || m.echo < slot.status_after_prepare) continue;
+    if (!(has & Status::kHasPrePrepare)) {
+      // The peer gets an executed slot from its donor. A later proposal may be there already, and wait for its turn.
+      if (n <= executed_ || n > m.decided.plus(max_open())) continue;
+      if (is_primary() && slot.pre_prepare && slot.batch != nullptr)
+        send_proposal(std::make_shared<PrePrepare>(*slot.pre_prepare, slot.batch), m.sender());
     }
-    const bool lacks_prepares = !(has & Status::kPrepared), is_commit_overdue = is_overdue(slot.committed_at);
-    if (lacks_prepares || is_commit_overdue) bytes += kSlotVotesBytes;
+    const bool lacks_prepares = !(has & Status::kPrepared);
     if (lacks_prepares && slot.own_prepare != nullptr) send_now(slot.own_prepare, m.sender());
-    if (!is_commit_overdue) continue;
+    if (m.echo < slot.status_after_commit) continue;
     if (lacks_prepares && slot.prepared_in(view_)) forward_prepares(*slot.prepared, m.sender());
     if (slot.own_commit != nullptr) send_now(slot.own_commit, m.sender());
   }
@@ -194,33 +202,6 @@ void PbftEngine::forward_prepares(const PreparedCertificate& prepared, ReplicaId
 void PbftEngine::pass_on(MessagePtr message, ReplicaId to) {
   const bool is_of_third = message->sender() != to && message->sender() != config_.self;
   if (is_of_third && forwards_messages_of_others()) send_now(std::move(message), to);
-}
-
-// A proposal that is known only from a vote gets its body when its turn has come. Otherwise two liars could use votes
-// to bypass the limit on the bytes of early proposals.
-bool PbftEngine::wants_body(SequenceNumber n, const Slot& slot, const Batch& batch) const {
-  const SignedStatement* const lacking = slot.without_body();
-  return lacking != nullptr && lacking->statement.digest == batch.digest && (slot.pre_prepare || may_vote_on(n));
-}
-
-void PbftEngine::on_batch_body(const BatchBody& m) {
-  for (auto& [n, slot] : log_) {
-    if (!slot.pre_prepare || !wants_body(n, slot, *m.batch)) continue;
-    const SignedStatement pre_prepare = *slot.pre_prepare;
-    // Accept the adopted proposal again, now with its body.
-    slot.pre_prepare.reset();
-    accept_pre_prepare(slot, pre_prepare, m.batch);
-    check_decided(slot);
-  }
-}
-
-// A commit certificate of any view decides its slot, even during a view change. A signed view-change stays as it is.
-void PbftEngine::on_decided_slot(const DecidedSlot& m) {
-  request_clock_.got_decided_slot();
-  const SequenceNumber before = delivered_;
-  decide(m.commits, m.batch);
-  // The sender may have more slots. Ask as soon as the last slot of its answer is delivered.
-  if (delivered_ > before && delivered_.value % kMaxServedSlots == 0) send_status(m.sender());
 }
 
 }  // namespace breakwater::pbft

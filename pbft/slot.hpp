@@ -17,13 +17,13 @@ namespace breakwater::pbft {
 struct Slot {
   using Votes = std::map<ReplicaId, SignedStatement>;
 
-  std::optional<SignedStatement> pre_prepare;       // accepted in the current view
-  std::optional<SignedStatement> claimed;           // first proposal seen signed by the current view's primary
-  std::uint64_t claimed_at = 0;                     // the tick, if `claimed` came with another backup's vote
-  std::uint64_t accepted_at = 0, committed_at = 0;  // the ticks at which this replica sent its votes
-  bool is_unchecked = false;                        // some of its client signatures may be deferred
-  bool is_untimely = false;                         // its time was refused here: this replica does not vote for it
-  BatchPtr batch;  // body of `pre_prepare`; null for a null request or while it is fetched
+  std::optional<SignedStatement> pre_prepare;  // accepted in the current view
+  std::optional<SignedStatement> claimed;      // first proposal seen signed by the current view's primary
+  // The number of the first status that followed this replica's proposal or prepare, and its commit.
+  std::uint64_t status_after_prepare = UINT64_MAX, status_after_commit = UINT64_MAX;
+  bool is_unchecked = false;  // some of its client signatures may be deferred
+  bool is_untimely = false;   // its time was refused here: this replica does not vote for it
+  BatchPtr batch;             // body of `pre_prepare`; null for a null request or while it is fetched
   Votes prepares;
   Votes commits;
   std::shared_ptr<const Prepare> own_prepare;   // sent in the current view
@@ -72,6 +72,7 @@ struct Slot {
     batch = nullptr;
     own_prepare = nullptr;
     own_commit = nullptr;
+    status_after_prepare = status_after_commit = UINT64_MAX;
   }
 };
 

@@ -10,16 +10,20 @@ namespace breakwater::pbft {
 namespace {
 constexpr std::uint64_t kRetryTicks = 20;  // after a fetch that found no donor
 constexpr std::uint64_t kStuckTicks = 500;
+// A fetch needs the digests of all leaves in each bucket that changed. So with a large state, slots are cheaper: up to
+// one for this many bytes of state.
+constexpr std::uint64_t kStateBytesPerSlot = 8192;
 }  // namespace
 
-// A replica that is less than a window behind waits for the slots. But its peers may have lost them, after a repair of
+// A replica that is not far behind waits for the slots. But its peers may have lost them, after a repair of
 // their archives for example. So it counts how long it waits in vain while it hears a peer that is ahead.
+// The time that an answer takes does not count, because the link may be thin.
 void PbftEngine::tick_transfer() {
   const auto is_ahead = [&](const auto& peer) {
     return peer.second.decided >= stable_ && ticks_ - peer.second.heard <= config_.idle_status_interval_ticks;
   };
   if (stable_ <= delivered_ || fetching_) stuck_ticks_ = 0;
-  else if (std::ranges::any_of(peers_, is_ahead)) ++stuck_ticks_;
+  else if (!pull_.is_waiting() && std::ranges::any_of(peers_, is_ahead)) ++stuck_ticks_;
   consider_fetch();
 }
 
@@ -27,7 +31,7 @@ void PbftEngine::tick_transfer() {
 // being fetched. If they drop it, the next fetch asks for the stable checkpoint.
 void PbftEngine::consider_fetch() {
   if (fetching_ || installing_ || !stable_certificate_ || ticks_ < next_fetch_tick_) return;
-  const bool is_behind = stable_.value >= delivered_.value + config_.log_window;
+  const bool is_behind = stable_ >= delivered_.plus(std::max(config_.log_window, state_bytes_ / kStateBytesPerSlot));
   const bool is_wrong = quarantined_ && wrong_at_ && stable_ >= *wrong_at_;
   const bool is_stuck = stable_ > delivered_ && stuck_ticks_ >= kStuckTicks;
   if (!is_behind && !is_wrong && !is_stuck) return;
@@ -90,11 +94,11 @@ void PbftEngine::installed(bool ok) {
   installing_.reset();
   BW_ASSERT(outbox_.ready().execute.empty());
   if (!ok) {
-    reject(RejectReason::bad_snapshot, "state", config_.self);
+    reject(RejectReason::bad_snapshot);
     return deliver();  // what was decided meanwhile
   }
   delivered_ = executed_ = may_end_ = n;
-  set_archive_start(n.next());
+  archived_from_ = std::max(archived_from_, n.next());
   oldest_archived_ = first_to_keep(n);
   // Later slots are executed again. They are also fetched again if only their outcome is left here.
   decided_.erase(decided_.begin(), decided_.upper_bound(n));
@@ -106,7 +110,6 @@ void PbftEngine::installed(bool ok) {
   archive_is_due_ = false;
   next_sequence_ = std::max(next_sequence_, n.next());
   requests_.clear();  // only the state knows which requests executed; clients will ask again
-  back_off_.queue_was_cleared(request_clock_.now());
   if (quarantined_) {
     quarantined_ = false;
     quarantine_reason_.clear();
@@ -114,7 +117,6 @@ void PbftEngine::installed(bool ok) {
   }
   if (own_vote) count_own_vote(own_checkpoints_[n] = *own_vote);
   sign_missing_checkpoints();
-  adopt_late_proposals();
   deliver();
   send_status(std::nullopt);
 }

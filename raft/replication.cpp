@@ -3,12 +3,16 @@
 
 #include "core/assert.hpp"
 #include "core/mutant.hpp"
+#include "core/pull.hpp"
 #include "core/retention.hpp"
 #include "raft/engine.hpp"
 
 namespace breakwater::raft {
 
 namespace {
+// Of entries for one follower: under way, and in one append. Short appends also serve as heartbeats on a thin link.
+constexpr std::size_t kAppendWindowBytes = 4 * kMaxWindowBytes, kUsualAppendBytes = 32 * 1024;
+
 Bytes archive_key(SequenceNumber n) { return Writer().ordered_u64(n.value).take(); }
 bool asks_before_offering_snapshot() { return !mutant(Mutant::raft_needless_snapshot); }
 std::size_t copies_needed(const Quorums& quorums) {
@@ -27,19 +31,29 @@ void RaftEngine::on_append_entries(const AppendEntries& m) {
   if (role_ == Role::leader) return reject(RejectReason::unexpected_message, m);
   follow(m.sender());
   note_clock(m.sender(), m.clock);
-  const std::optional<RejectReason> refusal = append_all(m);
-  if (refusal) {
+  // The acknowledged entries were durable before this message left, and only a leader of a later term could remove
+  // them. So no delay or repetition of messages explains their absence.
+  const bool differs = log_.term_at(m.previous_index).value_or(m.previous_term) != m.previous_term;
+  const bool has_lost = log_.last() < m.acknowledged || (differs && m.previous_index <= m.acknowledged);
+  if (has_lost && config_.detects_rollback) {
+    lost_entry_ = m.acknowledged;
+    return reject(RejectReason::quarantined, m);
+  }
+  if (const std::optional<RejectReason> refusal = append_all(m)) {
     reject(*refusal, m);
-    return outbox_.send_after_persist(
-        std::make_shared<AppendEntriesResult>(config_.self, term_, false, conflict_hint(m.previous_index), commit_,
-                                              m.previous_index, m.round, wall_clock_),
-        m.sender());
+    return send_append_result(m.sender(), false, conflict_hint(m.previous_index), m.previous_index, m.round);
   }
   const SequenceNumber matched = m.previous_index.plus(m.entries.size());
   commit_up_to(std::min(m.leader_commit, matched));
-  outbox_.send_after_persist(std::make_shared<AppendEntriesResult>(config_.self, term_, true, matched, commit_,
-                                                                   m.previous_index, m.round, wall_clock_),
-                             m.sender());
+  send_append_result(m.sender(), true, matched, m.previous_index, m.round);
+}
+
+void RaftEngine::send_append_result(ReplicaId to, bool success, SequenceNumber index, SequenceNumber previous,
+                                    std::uint64_t round) {
+  auto result =
+      std::make_shared<AppendEntriesResult>(config_.self, term_, success, index, commit_, previous, round, wall_clock_);
+  result->is_fetching = fetching_.has_value();
+  outbox_.send_after_persist(std::move(result), to);
 }
 
 std::optional<RejectReason> RaftEngine::append_all(const AppendEntries& m) {
@@ -85,7 +99,8 @@ SequenceNumber RaftEngine::conflict_hint(SequenceNumber previous) const {
 
 void RaftEngine::on_committed_slot(const CommittedSlot& m) {
   const auto& [sequence, entry] = m.archived;
-  if (role_ != Role::follower || leader_ != m.sender() || sequence != delivered_.next() || commit_ != delivered_) {
+  // On a thin link, one slot may take longer than the election timeout.
+  if (last_leader_ != std::pair(term_, m.sender()) || sequence != delivered_.next() || commit_ != delivered_) {
     return reject(RejectReason::unwanted_slot, m);
   }
   if (entry.term > term_ || entry.term < log_.term_at(delivered_).value_or(ViewNumber(0))) {
@@ -103,31 +118,22 @@ void RaftEngine::on_committed_slot(const CommittedSlot& m) {
 
 // --- the leader
 
-void RaftEngine::submit(Verified<RequestPtr> request, bool) {
+void RaftEngine::submit(Verified<RequestPtr> request, bool is_read) {
+  if (is_read && take_read(*request)) return;
   if (admit(**request)) return;  // the state may have changed since the first admit()
-  const ClientId client = (*request)->client;
-  const std::size_t displaced = requests_.add(*request).size();
-  batcher_.asked(requests_, client);
-  outbox_.ready().rejected.insert(outbox_.ready().rejected.end(), displaced, {RejectReason::overloaded, "request", {}});
+  const std::size_t displaced = requests_.add(*request);
+  outbox_.ready().rejected.insert(outbox_.ready().rejected.end(), displaced, {RejectReason::overloaded});
 }
 
 void RaftEngine::propose_batches() {
   if (wall_clock_.value == 0 || last_) return;  // no tick has supplied the time yet, or the configuration has ended
   for (;;) {
-    const SequenceNumber n = log_.last().next();
-    std::vector<RequestPtr> requests = batcher_.next_requests(n, requests_, batcher_input());
+    const std::uint64_t open = log_.last().value - commit_.value;
+    std::vector<RequestPtr> requests =
+        batcher_.next_requests(requests_, open, timing_.round_trip_ticks(config_.tick_us));
     if (requests.empty()) return;
-    const BatchPtr batch = make_batch(wall_clock_, std::move(requests));
-    cooldown_.proposed(n, ticks_, Cooldown::content_of(*batch, requests_));
-    append_own({term_, batch});
+    append_own({term_, make_batch(wall_clock_, std::move(requests))});
   }
-}
-
-Batcher::Observation RaftEngine::batcher_input() const {
-  return {.open = log_.last().value - commit_.value,
-          .is_behind = executed_ < delivered_,
-          .cooldown = cooldown_.lasts(ticks_),
-          .timing = timing_};
 }
 
 void RaftEngine::append_own(Entry entry) {
@@ -144,36 +150,46 @@ void RaftEngine::replicate() {
 // The leader sends entries before it has synced them itself. That is safe: they promise nothing, and its own log counts
 // only once it is durable (dissertation 10.2.1).
 void RaftEngine::send_entries(ReplicaId to, Progress& progress) {
-  using State = Progress::State;
-  if (progress.state == State::archive || progress.state == State::snapshot) return;
+  if (progress.state != Progress::State::replicate) {
+    if (ticks_ >= progress.next_probe_tick) send_probe(to, progress);
+    return;
+  }
   if (!log_.term_at(SequenceNumber(progress.next.value - 1))) return catch_up(to, progress);
-  while (progress.next <= log_.last() && progress.in_flight < kMaxAppendsInFlight) {
-    if (progress.state == State::probe && progress.probed) return;
+  if (progress.next > log_.last()) return;
+  std::size_t under_way = 0;
+  for (SequenceNumber n = std::max(progress.match, log_.base()).next(); n < progress.next; n = n.next())
+    under_way += Log::bytes_of(log_.at(n));
+  while (progress.next <= log_.last() && under_way < kAppendWindowBytes) {
     std::vector<Entry> entries;
-    std::size_t bytes = 0;
-    for (SequenceNumber n = progress.next; n <= log_.last() && entries.size() < kMaxEntriesPerAppend; n = n.next()) {
-      const Entry& entry = log_.at(n);
-      bytes += Log::bytes_of(entry);
-      if (bytes > kMaxAppendBytes && !entries.empty()) break;
-      entries.push_back(entry);
+    const std::size_t end = under_way + kUsualAppendBytes;
+    for (SequenceNumber n = progress.next; n <= log_.last() && entries.size() < kMaxEntriesPerAppend && under_way < end;
+         n = n.next()) {
+      under_way += Log::bytes_of(entries.emplace_back(log_.at(n)));
     }
     const std::size_t count = entries.size();
     send_append(to, progress, std::move(entries));
-    if (progress.state == State::probe) {
-      progress.probed = true;
-      return;
-    }
     progress.next = progress.next.plus(count);
-    ++progress.in_flight;
   }
 }
 
-// The caller guarantees that the term of next-1 is known.
+// An append to a follower that is far behind names index 0, where all logs are equal, so it is never refused. For any
+// other follower, the caller guarantees that the term of next-1 is known.
 void RaftEngine::send_append(ReplicaId to, const Progress& progress, std::vector<Entry> entries) {
-  const SequenceNumber previous(progress.next.value - 1);
-  outbox_.send_now(std::make_shared<AppendEntries>(config_.self, term_, previous, *log_.term_at(previous), commit_,
-                                                   round_, wall_clock_, std::move(entries)),
-                   to);
+  const bool is_bare = progress.is_far_behind();
+  const SequenceNumber previous(is_bare ? 0 : progress.next.value - 1);
+  auto append =
+      std::make_shared<AppendEntries>(config_.self, term_, previous, is_bare ? ViewNumber(0) : *log_.term_at(previous),
+                                      commit_, round_, wall_clock_, std::move(entries));
+  append->acknowledged = progress.match;
+  outbox_.send_now(std::move(append), to);
+}
+
+void RaftEngine::tick_replication() {
+  for (auto& [peer, progress] : progress_) {
+    if (progress.is_far_behind()) catch_up(peer, progress);
+  }
+  // If no append has announced the new commit index yet, announce it now.
+  if (ticks_ >= next_heartbeat_tick_ || sent_commit_ < commit_) send_heartbeats();
 }
 
 // Sends each follower a heartbeat. It shows that there is a leader, carries the commit index, and reveals lost appends.
@@ -183,24 +199,19 @@ void RaftEngine::send_heartbeats() {
   next_heartbeat_tick_ = ticks_ + config_.heartbeat_ticks;
   sent_commit_ = commit_;
   for (auto& [peer, progress] : progress_) {
-    progress.probed = false;
-    progress.in_flight = 0;
-    if (progress.state == Progress::State::archive || progress.state == Progress::State::snapshot) {
-      send_bare_heartbeat(peer);
-      catch_up(peer, progress);
-    } else if (progress.state == Progress::State::probe || !log_.term_at(SequenceNumber(progress.next.value - 1))) {
-      send_probe(peer, progress);
-    } else {
-      send_append(peer, progress, {});
-    }
+    const bool is_due = ticks_ + config_.heartbeat_ticks / 2 >= progress.next_probe_tick;
+    if (progress.state == Progress::State::replicate || is_due) send_probe(peer, progress);
   }
 }
 
-// For a follower that is far behind. The heartbeat names index 0, where all logs are equal, so it is never refused.
-void RaftEngine::send_bare_heartbeat(ReplicaId to) {
-  outbox_.send_now(std::make_shared<AppendEntries>(config_.self, term_, SequenceNumber(0), ViewNumber(0),
-                                                   SequenceNumber(0), round_, wall_clock_, std::vector<Entry>{}),
-                   to);
+// Sends an append without batches, because it is repeated until the follower answers. The answer shows whether the logs
+// match.
+void RaftEngine::send_probe(ReplicaId to, Progress& progress) {
+  progress.next_probe_tick = ticks_ + config_.heartbeat_ticks;
+  if (!progress.is_far_behind() && !log_.term_at(SequenceNumber(progress.next.value - 1)))
+    return catch_up(to, progress);
+  const bool begins_term = progress.state == Progress::State::probe && progress.next == term_start_index_;
+  send_append(to, progress, begins_term ? std::vector{log_.at(progress.next)} : std::vector<Entry>{});
 }
 
 void RaftEngine::on_append_entries_result(const AppendEntriesResult& m) {
@@ -215,52 +226,33 @@ void RaftEngine::on_append_entries_result(const AppendEntriesResult& m) {
     confirm_reads();
   }
   progress.committed = m.committed;  // a restart may have set it back
-  progress.match = std::max(progress.match, m.committed);
+  progress.is_fetching = m.is_fetching;
+  progress.match = std::max({progress.match, m.committed, m.success ? m.index : SequenceNumber(0)});
+  if (progress.is_far_behind() && (progress.round < progress.awaited_round || !log_.term_at(progress.match))) return;
   if (m.success) {
-    if (progress.in_flight > 0) --progress.in_flight;
-    // The answer to a bare heartbeat gives only the follower's commit index. That may be the only sign that the
-    // follower has caught up.
-    const bool has_caught_up = progress.match.value != 0 && log_.term_at(progress.match);
-    if (m.index.value == 0 && !has_caught_up) return;
-    progress.match = std::max(progress.match, m.index);
-    progress.next = std::max(progress.next, progress.match.next());
-    const bool far_behind = !log_.term_at(progress.match);
-    if (far_behind && progress.state == Progress::State::archive) {
-      // The follower may answer each slot separately. Send more only when all sent slots have arrived.
-      if (progress.match.next() == progress.next) catch_up(m.sender(), progress);
-      return;
-    }
-    if (!far_behind) become_replicating(progress);
+    const bool was_replicating =
+        std::exchange(progress.state, Progress::State::replicate) == Progress::State::replicate;
+    progress.next = std::max(was_replicating ? progress.next : SequenceNumber(0), progress.match.next());
     advance_commit();
     return send_entries(m.sender(), progress);
   }
-  if (progress.state == Progress::State::archive || progress.state == Progress::State::snapshot) return;
+  if (progress.is_far_behind()) return;
   // Ignore an outdated answer to an append that was sent before the follower's log was known.
   const bool probing = progress.state == Progress::State::probe;
   if (m.previous_index <= progress.match || (probing && m.previous_index.next() != progress.next)) {
     return reject(RejectReason::superseded, m);
   }
   progress.state = Progress::State::probe;
-  progress.probed = false;
-  progress.in_flight = 0;
   progress.next = std::max(progress.match.next(), std::min(m.index.next(), m.previous_index));
   send_probe(m.sender(), progress);
 }
 
-void RaftEngine::become_replicating(Progress& progress) {
-  if (progress.state == Progress::State::replicate) return;
-  progress.state = Progress::State::replicate;
-  progress.next = progress.match.next();
-  progress.in_flight = 0;
-  progress.probed = false;
-}
-
-// Sends an append with the available entries, possibly none. The answer shows whether the logs match.
-void RaftEngine::send_probe(ReplicaId to, Progress& progress) {
-  if (progress.next <= log_.last()) return send_entries(to, progress);
-  if (!log_.term_at(SequenceNumber(progress.next.value - 1))) return catch_up(to, progress);
-  progress.probed = true;
-  send_append(to, progress, {});
+// Sends a heartbeat behind all that is under way to a follower that is far behind. The follower gets more only when it
+// has answered this heartbeat or a later one. Its commit index then shows what it lacks.
+void RaftEngine::await_answer(ReplicaId to, Progress& progress) {
+  progress.awaited_round = ++round_;
+  note_round();
+  send_probe(to, progress);
 }
 
 // The follower needs entries that are no longer in memory. Sends committed slots from the archive, or offers a snapshot
@@ -268,24 +260,21 @@ void RaftEngine::send_probe(ReplicaId to, Progress& progress) {
 // offers one on a guess.
 void RaftEngine::catch_up(ReplicaId to, Progress& progress) {
   using State = Progress::State;
-  if (!progress.committed && asks_before_offering_snapshot()) {
-    if (!progress.probed) send_bare_heartbeat(to);  // the answer gives the follower's commit index
-    progress.probed = true;
-    return;
+  if (!progress.is_far_behind()) {
+    progress.state = State::archive;
+    if (progress.committed || asks_before_offering_snapshot()) return await_answer(to, progress);
   }
+  if (progress.round < progress.awaited_round) return;
   // The follower may hold later entries, but it cannot know that they are committed.
   const SequenceNumber from = progress.committed.value_or(SequenceNumber(0)).next();
   const bool is_archived = archived_from_.value != 0 && from >= archived_from_;
-  if (is_archived && log_.last().value - from.value < config_.snapshot_lag) {
+  if (is_archived && log_.last() < from.plus(config_.snapshot_lag)) {
     progress.state = State::archive;
-    if (from > archived_) return;
-    const SequenceNumber last = std::min(archived_, from.plus(kServedSlots - 1));
-    outbox_.ready().serve.push_back({to, from, last});
-    progress.next = last.next();
-    return;
+    outbox_.ready().serve.push_back({to, from, archived_, kMaxWindowBytes});
+    return await_answer(to, progress);
   }
   progress.state = State::snapshot;
-  outbox_.ready().load_snapshot = true;
+  outbox_.ready().load_snapshot |= !progress.is_fetching;
 }
 
 void RaftEngine::advance_commit() {
@@ -311,7 +300,6 @@ void RaftEngine::commit_up_to(SequenceNumber n) {
 void RaftEngine::deliver() {
   while (delivered_ < commit_ && executed_ >= may_end_ && !last_) {
     delivered_ = delivered_.next();
-    batcher_.decided(delivered_);
     BW_ASSERT(log_.holds(delivered_));
     const Entry& entry = log_.at(delivered_);
     if (may_end_configuration(entry.batch)) may_end_ = delivered_;

@@ -23,14 +23,16 @@ void RaftEngine::compact() {
 
 // --- the leader
 
-// Offers the last checkpoint with every heartbeat, until the follower has a checkpoint from which the log continues.
+// Offers the last checkpoint to each follower that needs one, unless it has an offer or one is under way.
 void RaftEngine::snapshot_loaded(SnapshotPtr snapshot) {
   if (role_ != Role::leader || snapshot == nullptr) return;
-  for (const auto& [peer, progress] : progress_) {
-    if (progress.state != Progress::State::snapshot) continue;
+  for (auto& [peer, progress] : progress_) {
+    const bool has_offer = progress.is_fetching || progress.round < progress.awaited_round;
+    if (progress.state != Progress::State::snapshot || has_offer) continue;
     outbox_.send_now(
         std::make_shared<InstallSnapshot>(config_.self, term_, snapshot->sequence, snapshot->slot, snapshot->root),
         peer);
+    await_answer(peer, progress);
   }
 }
 
@@ -45,7 +47,7 @@ void RaftEngine::on_install_snapshot_result(const InstallSnapshotResult& m) {
   progress.committed = std::max(progress.committed.value_or(m.sequence), m.sequence);
   progress.next = progress.match.next();
   progress.state = Progress::State::probe;
-  progress.probed = false;
+  progress.is_fetching = false;
   advance_commit();
   send_probe(m.sender(), progress);
 }
@@ -90,7 +92,7 @@ void RaftEngine::installed(bool ok) {
   const Installing done = *installing_;
   installing_.reset();
   if (!ok) {
-    outbox_.reject(RejectReason::bad_snapshot, "install-snapshot", config_.self);
+    outbox_.reject(RejectReason::bad_snapshot);
     return;
   }
   if (log_.term_at(done.sequence) == done.term) {

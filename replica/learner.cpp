@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <algorithm>
+#include <ranges>
 
 #include "core/mutant.hpp"
 #include "core/retention.hpp"
@@ -12,13 +13,8 @@ namespace breakwater {
 namespace {
 
 constexpr std::size_t kCheckpointsPerSource = 4;
-// A liar may be the only replica that has the old slots, and send one slot per second. So a replica that the group
-// waits for fetches a checkpoint unless it gets this many slots in kStuckTicks.
-constexpr std::uint64_t kMinSlots = 128;
-constexpr std::uint64_t kFetchPauseTicks = 20;  // after a fetch that found no donor
 // Each answer costs a member a turn, and the learner a synced write. So a reader of a busy group asks less often.
 constexpr std::size_t kBusyBytesPerTick = 2048;
-constexpr std::uint64_t kBusyTicks = 10;
 
 bool learner_checks_slots() { return !mutant(Mutant::learner_believes); }
 
@@ -44,16 +40,18 @@ Learner::Learner(Parts parts, const Recovered& recovered)
   else if (parts_.joins_latest) last_ = chain_entry_.base;
 }
 
-std::optional<RejectReason> Learner::admit(const Message& message) const {
-  if (chain_body<CatchUpResponse>(message) == nullptr) return RejectReason::unexpected_message;
-  if (!sources_.contains(message.sender())) return RejectReason::unknown_sender;
-  return std::nullopt;
+std::expected<MessagePtr, RejectReason> Learner::admit(MessagePtr message, std::optional<ReplicaId>) const {
+  if (message->kind() != MessageKind::catch_up_response) return std::unexpected(RejectReason::unexpected_message);
+  if (!sources_.contains(message->sender())) return std::unexpected(RejectReason::unknown_sender);
+  return message;
 }
 
-void Learner::step(Verified<MessagePtr> verified) {
+bool Learner::step(Verified<MessagePtr> verified) {
   const Message& message = **verified;
-  was_useful_ = false;
-  if (const auto reason = admit(message)) return outbox_.reject(*reason, message.name(), message.sender());
+  if (const auto admitted = admit(*verified, std::nullopt); !admitted) {
+    outbox_.reject(admitted.error());
+    return false;
+  }
   const CatchUpResponse& m = *chain_body<CatchUpResponse>(message);
   Source& source = sources_.at(message.sender());
   if (!source.has_left) source.executed = m.executed;
@@ -65,34 +63,33 @@ void Learner::step(Verified<MessagePtr> verified) {
     if (source.checkpoints.size() > kCheckpointsPerSource) source.checkpoints.pop_front();
   }
   const SequenceNumber before = taken();
-  if (m.slots) take_slots(message.sender(), m);
-  if (taken() > before) clear_missing_slot();
-  else if (m.slots && m.slots->empty() && m.after == before && m.executed > before) record_missing_slot(source);
-  const bool was_asked = m.slots && asked_ == message.sender();
-  if (was_asked) asked_.reset();
-  if (was_asked && parts_.wants_every_slot) throttle_if_busy();
-  was_useful_ = taken() > before || (m.slots && needs_witnesses());
-  if (was_asked && taken() > before && taken() < m.executed) ask_for_slots();  // otherwise at a later tick
+  std::size_t bytes = 0;
+  if (m.slots) {
+    for (const Bytes& record : *m.slots) bytes += record.size();
+    take_slots(message.sender(), m);
+    source.lacks_next_slot = m.slots->empty() && m.after == before && m.executed > before && !source.has_left;
+    const bool is_busy = bytes >= (1 + ticks_ - std::exchange(answered_at_, ticks_)) * kBusyBytesPerTick;
+    if (parts_.wants_every_slot && is_busy && taken() >= group_executed()) next_request_at_ = ticks_ + Pull::kPollTicks;
+  }
+  pull_.received(message.sender(), bytes);
+  const bool is_new = pull_.answered(message.sender(), m.number);
+  // A liar may be the only member with the old slots, and send them slowly. Only a reader has to put up with that.
+  if (taken() > before && (parts_.wants_every_slot || !are_slots_gone())) stuck_ticks_ = 0;
   consider_fetch();
+  return is_new;
 }
 
 // A reader that installs a checkpoint loses the slots before it for good. So it waits until n-f members lack the slots.
-void Learner::record_missing_slot(Source& source) {
-  source.lacks_next_slot = !source.has_left;
+bool Learner::are_slots_gone() const {
   const Quorums quorums = parts_.chain.latest().configuration.quorums();
   const auto lacking = std::ranges::count_if(sources_, [](const auto& other) { return other.second.lacks_next_slot; });
-  if (!slot_missing_since_ && lacking >= quorums.n - quorums.f) slot_missing_since_ = ticks_;
+  return lacking >= (parts_.max_lag == kNever ? quorums.n - quorums.f : quorums.f + 1);
 }
 
-void Learner::clear_missing_slot() {
-  slot_missing_since_.reset();
-  for (auto& [id, source] : sources_) source.lacks_next_slot = false;
-}
-
-void Learner::throttle_if_busy() {
-  const std::uint64_t ticks = std::max<std::uint64_t>(1, ticks_ - std::exchange(answered_at_, ticks_));
-  const bool is_busy = std::exchange(taken_bytes_, 0) >= ticks * kBusyBytesPerTick;
-  if (is_busy && taken() >= group_executed()) next_poll_at_ = ticks_ + kBusyTicks;  // a liar cannot claim that
+// Under Raft a checkpoint comes with its slot, which may be large. So the learner asks for one only shortly before use.
+bool Learner::needs_checkpoint() const {
+  const bool is_nearly_stuck = stuck_ticks_ + kStuckTicks / 2 >= stuck_limit();
+  return !fetching_ && (is_nearly_stuck || has_diverged() || group_executed() > taken().plus(parts_.max_lag));
 }
 
 void Learner::take_slots(ReplicaId from, const CatchUpResponse& m) {
@@ -105,14 +102,10 @@ void Learner::take_slots(ReplicaId from, const CatchUpResponse& m) {
     if (n != taken().next()) break;
     std::optional<Committed> slot = parts_.archive.read_archived(record);
     if (!slot || slot->sequence != n || (parts_.proves && learner_checks_slots() && !parts_.proves(record))) {
-      sources_.at(from).heard.reset();
-      outbox_.reject(RejectReason::bad_certificate, "followed", from);
+      outbox_.reject(RejectReason::bad_certificate);
       break;
     }
     waiting_.push_back({std::move(*slot), record});
-    taken_bytes_ += record.size();
-    progress_at_ = ticks_;
-    if (parts_.wants_every_slot || n.value % kMinSlots == 0) caught_up_at_ = ticks_;
   }
   witnesses_.erase(witnesses_.begin(), witnesses_.upper_bound(taken()));
   deliver();
@@ -124,9 +117,12 @@ bool Learner::is_witnessed(ReplicaId from, SequenceNumber n, ByteView record) {
   if (weak_ == 1) return true;
   if (n > taken().plus(kMaxSlotsPerAnswer)) return false;
   const Digest digest = hash("witnessed slot", record);
-  std::map<ReplicaId, Digest>& digests = witnesses_[n];
-  digests[from] = digest;
-  return std::ranges::count_if(digests, [&](const auto& witness) { return witness.second == digest; }) >= weak_;
+  witnesses_[n][from] = digest;
+  return witnesses_of(n, digest) >= weak_;
+}
+
+std::size_t Learner::witnesses_of(SequenceNumber n, const Digest& digest) const {
+  return std::ranges::count(witnesses_.at(n) | std::views::values, digest);
 }
 
 // A liar can show valid certificates for slots beyond the end of a configuration. So the learner waits as engines do.
@@ -150,49 +146,44 @@ void Learner::executed(const Committed& slot, const Execution&) {
 // --- asking
 
 void Learner::tick(AgreedTime) {
-  if (ticks_++ % kPollTicks == 0) {
-    for (const auto& [id, source] : sources_) ask(id, false, true);
+  ++ticks_;
+  pull_.tick();
+  const bool is_behind = taken() < group_executed();
+  const bool waits_in_vain = parts_.max_lag == kNever ? are_slots_gone() : !pull_.is_waiting();
+  stuck_ticks_ = is_behind ? stuck_ticks_ + (waits_in_vain ? 1 : 0) : 0;
+  if (wants_slots() && ticks_ >= next_request_at_) ask_for_slots();
+  // Polls take bandwidth from a learner that is catching up.
+  const std::uint64_t pause = is_behind && !needs_checkpoint() ? 3 * Pull::kPollTicks : Pull::kPollTicks;
+  for (const auto& [id, source] : sources_) {
+    if (pull_.poll(id, requests_ + 1, pause)) ask(id, 0);
   }
-  if (asked_ && ticks_ - asked_at_ >= kReplyTimeoutTicks) {
-    sources_.at(*asked_).heard.reset();
-    sources_.at(*asked_).skipped_until = ticks_ + kStuckTicks;
-    asked_.reset();
-  }
-  if (!asked_ && ticks_ >= next_poll_at_) ask_for_slots();
   consider_fetch();
 }
 
-void Learner::ask(ReplicaId source, bool with_slots, bool with_checkpoint) {
-  outbox_.send_now(std::make_shared<ChainMessage>(parts_.self, CatchUpRequest{taken(), with_slots, with_checkpoint}),
-                   source);
+void Learner::ask(ReplicaId source, std::uint32_t window) {
+  const CatchUpRequest request{taken(), window, window == 0 && needs_checkpoint(), ++requests_};
+  outbox_.send_now(std::make_shared<ChainMessage>(parts_.self, request), source);
 }
 
+// If one member is enough (Raft), the learner prefers the leader, because clients got their answers from it.
 void Learner::ask_for_slots() {
-  const std::optional<ReplicaId> source = wants_slots() ? next_source() : std::nullopt;
-  if (!source) return;
-  asked_ = last_asked_ = *source;
-  asked_at_ = ticks_;
-  for (const auto& [id, other] : sources_) {
-    if (id == *source || needs_witnesses()) ask(id, true, false);
+  std::vector<ReplicaId> all, leaders;
+  for (const auto& [id, source] : sources_) {
+    if (!source.heard || !is_worth_asking(id)) continue;
+    all.push_back(id);
+    if (weak_ == 1 && source.leads && !source.lacks_next_slot && source.executed >= group_executed())
+      leaders.push_back(id);
   }
+  std::optional<ReplicaId> source = pull_.choose(leaders);
+  if (!source) source = pull_.choose(all);
+  if (source) ask(*source, pull_.ask(*source, requests_ + 1));
 }
 
-// Members take turns, so that a liar cannot hold the learner back. If one member is enough (Raft), the learner prefers
-// the leader, because clients got their answers from it.
-std::optional<ReplicaId> Learner::next_source() const {
-  std::vector<ReplicaId> responsive;
-  for (const auto& [id, source] : sources_) {
-    if (!source.heard) continue;
-    if (weak_ == 1 && source.leads && ticks_ - progress_at_ < kReplyTimeoutTicks) return id;
-    responsive.push_back(id);
-  }
-  if (responsive.empty()) return std::nullopt;
-  // A liar may answer the polls but ignore requests for slots. It must not cause a timeout in every turn.
-  const auto was_silent = [&](ReplicaId id) { return sources_.at(id).skipped_until > ticks_; };
-  if (!std::ranges::all_of(responsive, was_silent) && ticks_ - progress_at_ < 2 * kReplyTimeoutTicks)
-    std::erase_if(responsive, was_silent);
-  const auto next = std::ranges::upper_bound(responsive, last_asked_);
-  return next == responsive.end() ? responsive.front() : *next;
+// False while the next slot needs other witnesses than this member.
+bool Learner::is_worth_asking(ReplicaId source) const {
+  const auto next = witnesses_.find(taken().next());
+  return next == witnesses_.end() || !next->second.contains(source) ||
+         witnesses_of(next->first, next->second.at(source)) >= weak_;
 }
 
 // --- checkpoints
@@ -209,6 +200,7 @@ SequenceNumber Learner::group_executed() const {
 std::optional<Snapshot> Learner::best_checkpoint() const {
   std::optional<Snapshot> best;
   const std::vector<Reconfiguration>& reconfigurations = parts_.chain.reconfigurations();
+  if (const auto& [slot, root] = parts_.chain.first_state(); slot.value > 0) best = Snapshot{slot, {}, root};
   if (!reconfigurations.empty()) best = Snapshot{reconfigurations.back().slot, {}, reconfigurations.back().root};
   for (const auto& [id, source] : sources_) {
     for (const Snapshot& named : source.checkpoints) {
@@ -224,6 +216,7 @@ std::optional<Snapshot> Learner::best_checkpoint() const {
 
 // The owner would have replaced this learner if its state were the one that the chain names.
 bool Learner::has_diverged() const {
+  if (executed_ < parts_.chain.first_state().slot) return true;  // no slots lead to the state of a restored group
   const Reconfiguration* const end = parts_.chain.end_of(chain_entry_);
   return has_run_ && end != nullptr && executed_ >= end->slot;
 }
@@ -232,15 +225,7 @@ void Learner::consider_fetch() {
   if (fetching_ || has_moved_ || sources_.empty() || ticks_ < next_fetch_at_ || executed_ < delivered_) return;
   const std::optional<Snapshot> best = best_checkpoint();
   if (!best) return;
-  if (parts_.max_lag == kNever && best->sequence <= taken()) clear_missing_slot();
-  if (parts_.max_lag == kNever && !has_diverged() && ticks_ < slot_missing_since_.value_or(ticks_) + 3 * kStuckTicks)
-    return;
-  if (best->sequence <= taken()) {
-    progress_at_ = std::max(progress_at_, ticks_ - std::min(ticks_, kReplyTimeoutTicks));
-    caught_up_at_ = std::max(caught_up_at_, progress_at_);
-  }
-  const bool is_stuck = best->sequence > taken() && ticks_ - caught_up_at_ >= kStuckTicks;
-  if (!has_diverged() && !is_stuck && best->sequence <= taken().plus(parts_.max_lag)) return;
+  if (!has_diverged() && best->sequence <= taken().plus(stuck_ticks_ >= stuck_limit() ? 0 : parts_.max_lag)) return;
   fetching_ = best;
   waiting_.clear();
   outbox_.ready().fetch = Fetch{best->sequence, best->root};
@@ -261,9 +246,9 @@ SequenceNumber Learner::first_kept_at(SequenceNumber last) const {
 void Learner::installed(bool ok) {
   const SequenceNumber n = fetching_->sequence;
   fetching_.reset();
-  clear_missing_slot();
-  next_fetch_at_ = ticks_ + kFetchPauseTicks;
-  progress_at_ = caught_up_at_ = ticks_;
+  for (auto& [id, source] : sources_) source.lacks_next_slot = false;
+  next_fetch_at_ = ticks_ + 2 * Pull::kPollTicks;
+  stuck_ticks_ = 0;
   if (!ok) return;
   delivered_ = executed_ = may_end_ = n;
   // A checkpoint of Raft brings its slot along, and that must expire like any other.
@@ -278,9 +263,13 @@ Ready Learner::finish_round() {
   return outbox_.take();
 }
 
-EngineStatus Learner::status() const {
+EngineStatus Learner::status(Detail detail) const {
   EngineStatus status;
-  status.role = sources_.empty() ? "left" : "learner";
+  if (detail == Detail::full) {
+    status.held = {{"slots that wait", waiting_.size(), kMaxSlotsPerAnswer},
+                   {"slots without enough witnesses", witnesses_.size(), kMaxSlotsPerAnswer}};
+  }
+  status.role = sources_.empty() ? ReplicaRole::left : ReplicaRole::learner;
   status.silent = true;
   status.answers = false;
   status.executed = executed_;
@@ -298,17 +287,12 @@ EngineStatus Learner::status() const {
 Learner::Sources Learner::sources() const {
   Sources count;
   for (const auto& [id, source] : sources_) {
-    if (!source.heard || source.has_left) continue;
+    if (!source.heard || source.has_left || (pull_.owes_answer(id) && ticks_ - *source.heard > kStuckTicks)) continue;
     ++count.heard;
-    if (ticks_ - *source.heard <= 5 * kPollTicks) ++count.recent;
+    if (ticks_ - *source.heard <= kStuckTicks) ++count.recent;
     if (source.executed <= executed_ && executed_ >= parts_.chain.latest().base) ++count.not_ahead;
   }
   return count;
-}
-
-std::vector<Held> Learner::held() const {
-  return {{"slots that wait", waiting_.size(), kMaxSlotsPerAnswer},
-          {"slots without enough witnesses", witnesses_.size(), kMaxSlotsPerAnswer}};
 }
 
 }  // namespace breakwater

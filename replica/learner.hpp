@@ -6,6 +6,7 @@
 #include <functional>
 
 #include "core/outbox.hpp"
+#include "core/pull.hpp"
 #include "replica/membership/membership_record.hpp"
 #include "replica/reconfig/messages.hpp"
 
@@ -16,9 +17,7 @@ namespace breakwater {
 // One thread.
 class Learner final : public Engine {
  public:
-  static constexpr std::uint64_t kPollTicks = 10;          // between two questions to all members
-  static constexpr std::uint64_t kReplyTimeoutTicks = 20;  // until another member is asked for slots
-  static constexpr std::uint64_t kStuckTicks = 100;        // without a slot, until it takes a checkpoint instead
+  static constexpr std::uint64_t kStuckTicks = 100;  // without a slot, until it takes a checkpoint instead
   // For Parts::max_lag: it takes a checkpoint only when members have answered without the slots that it needs.
   static constexpr std::uint64_t kNever = UINT64_MAX / 2;
 
@@ -41,31 +40,26 @@ class Learner final : public Engine {
   const MembershipRecord& membership() const { return parts_.membership; }
   struct Sources {
     std::size_t heard = 0, not_ahead = 0;  // those that answer, and those of them that claim no later slot
-    std::size_t recent = 0;                // those that have answered within the last five polls
+    std::size_t recent = 0;                // those that have answered lately
   };
   Sources sources() const;
 
-  std::optional<RejectReason> admit(const Message& message) const override;
+  std::expected<MessagePtr, RejectReason> admit(MessagePtr message, std::optional<ReplicaId> from) const override;
   std::optional<RejectReason> admit(const RequestHead&) const override { return RejectReason::not_leader; }
-  bool is_single_use(const Message&) const override { return was_useful_; }
-  void step(Verified<MessagePtr> message) override;
-  void convict(Verified<ProvableFault>) override {}
+  bool step(Verified<MessagePtr> message) override;
   void submit(Verified<RequestPtr>, bool) override {}
   void tick(AgreedTime wall_clock) override;
-  void persisted(PersistToken) override {}
   void executed(const Committed& slot, const Execution& execution) override;
   void end_at(SequenceNumber last) override { last_ = std::min(last_, last); }
   void fetched(SequenceNumber sequence, bool whole) override;
   void installed(bool ok) override;
   Ready finish_round() override;
-  EngineStatus status() const override;
-  std::vector<Held> held() const override;
+  EngineStatus status(Detail detail = Detail::brief) const override;
 
  private:
   struct Source {
     SequenceNumber executed;
-    std::optional<std::uint64_t> heard;  // the tick; absent if it left a question unanswered
-    std::uint64_t skipped_until = 0;     // after that, while the others give slots
+    std::optional<std::uint64_t> heard;  // the tick
     bool leads = false;
     bool lacks_next_slot = false;      // it is ahead, and has answered without the next slot
     bool has_left = false;             // it is outside the latest fault budget, so it is never part of a weak quorum
@@ -79,12 +73,13 @@ class Learner final : public Engine {
   SequenceNumber taken() const { return delivered_.plus(waiting_.size()); }
   bool wants_slots() const { return taken() < last_ && !fetching_ && !has_moved_; }
   bool needs_witnesses() const { return !parts_.proves && weak_ > 1; }
-  void ask(ReplicaId source, bool with_slots, bool with_checkpoint);
+  void ask(ReplicaId source, std::uint32_t window);
   void ask_for_slots();
-  std::optional<ReplicaId> next_source() const;
-  void throttle_if_busy();
-  void record_missing_slot(Source& source);
-  void clear_missing_slot();
+  bool is_worth_asking(ReplicaId source) const;
+  std::size_t witnesses_of(SequenceNumber n, const Digest& digest) const;
+  bool are_slots_gone() const;
+  std::uint64_t stuck_limit() const { return parts_.max_lag == kNever ? 3 * kStuckTicks : kStuckTicks; }
+  bool needs_checkpoint() const;
   void take_slots(ReplicaId from, const CatchUpResponse& m);
   bool is_witnessed(ReplicaId from, SequenceNumber n, ByteView record);
   void deliver();
@@ -104,14 +99,12 @@ class Learner final : public Engine {
   SequenceNumber may_end_;     // nothing more is delivered until this slot has executed
   std::deque<Taken> waiting_;  // the slots after delivered_
   std::map<SequenceNumber, std::map<ReplicaId, Digest>> witnesses_;
-  std::optional<ReplicaId> asked_;  // for slots; it has not answered yet
-  ReplicaId last_asked_;
-  std::uint64_t ticks_ = 0, asked_at_ = 0, progress_at_ = 0, caught_up_at_ = 0, next_fetch_at_ = 0;
-  std::uint64_t answered_at_ = 0, next_poll_at_ = 0;
-  std::size_t taken_bytes_ = 0;                      // since the last answer
-  std::optional<std::uint64_t> slot_missing_since_;  // since when enough members lack the next slot
+  Pull pull_;
+  std::uint64_t requests_ = 0;  // sent so far
+  std::uint64_t ticks_ = 0, answered_at_ = 0, next_request_at_ = 0, next_fetch_at_ = 0;
+  std::uint64_t stuck_ticks_ = 0;
   std::optional<Snapshot> fetching_;
-  bool has_moved_ = false, was_useful_ = false;
+  bool has_moved_ = false;
   bool has_run_ = false;  // its owner has had the chance to replace it
 };
 

@@ -27,17 +27,17 @@ std::expected<void, StoreError> Replica::enter(const ReplicaParts& parts) {
   parts_.emplace(parts);
   application_.enter(*parts.chain_entry);
   transfer_.change_donors(*parts.donors);
-  service_.emplace(parts.service_per_tick);
   archive_quota_.emplace(parts.store, parts.archive_bytes);
   return create_engine();
 }
 
-// Returns the cost, in bytes read and sent.
-std::size_t Replica::serve_learner(ReplicaId learner, const CatchUpRequest& question) {
+// Returns the bytes of data in the answer.
+std::size_t Replica::answer_learner(ReplicaId learner, const CatchUpRequest& question, bool with_data) {
   const EngineStatus status = engine_->status();
-  CatchUpResponse answer{executed_, status.role == "leader"};
+  CatchUpResponse answer{executed_, status.role == ReplicaRole::leader};
   std::size_t bytes = 0;
-  if (const SnapshotPtr last = question.with_checkpoint && !status.quarantined ? load_snapshot() : nullptr) {
+  if (const SnapshotPtr last =
+          with_data && question.with_checkpoint && !status.quarantined ? load_snapshot() : nullptr) {
     bytes += last->slot.size();
     answer.checkpoint = *last;
     if (parts_->chain_entry == nullptr || parts_->chain_entry->configuration.kind().signs ||
@@ -46,22 +46,16 @@ std::size_t Replica::serve_learner(ReplicaId learner, const CatchUpRequest& ques
     }
   }
   answer.after = question.after;
-  if (question.with_slots) answer.slots.emplace();
-  if (question.with_slots && question.after < executed_) {
-    std::vector<Bytes>& slots = *answer.slots;
-    const auto read =
-        parts_->store.scan(Table::archive, sequence_key(question.after.next()), [&](ByteView key, ByteView record) {
-          if (sequence_of_key(key) != question.after.plus(slots.size() + 1)) return false;
-          slots.emplace_back(record.begin(), record.end());
-          bytes += record.size();
-          return slots.size() < kMaxSlotsPerAnswer && bytes < kStateChunkBytes;
-        });
-    if (!read) failure_ = read.error();  // damaged data is never served; run() reports it
+  answer.number = question.number;
+  if (with_data && question.window > 0) {
+    const SequenceNumber last = std::min(executed_, question.after.plus(kMaxSlotsPerAnswer));
+    answer.slots = read_slots(question.after.next(), last, question.window);
+    for (const Bytes& record : *answer.slots) bytes += record.size();
   }
   if (failure_) return 0;
   ++counters_.messages_sent;
   parts_->message_sender.send(learner, std::make_shared<ChainMessage>(parts_->self, std::move(answer)));
-  return 2 * bytes;
+  return bytes;
 }
 
 }  // namespace breakwater

@@ -6,6 +6,7 @@ namespace breakwater {
 bool LinkFaults::DelayQueue::set(LinkFault next) {
   if (std::exchange(fault, next) == next) return false;
   for (Held& one : held) one.due = {};
+  free_at = {};
   return true;
 }
 
@@ -38,7 +39,10 @@ void LinkFaults::hold(DelayQueue& queue, const FromClient& client, ByteView fram
   if (!queue.held.empty() && queue.bytes + frame.size() > kMaxHeldBytes) return;
   const std::uint64_t us =
       1000 * std::uint64_t{queue.fault.delay_ms} + random_.below(1000 * std::uint64_t{queue.fault.jitter_ms} + 1);
-  queue.held.push_back({now + std::chrono::microseconds(us), client, Bytes(frame.begin(), frame.end())});
+  queue.free_at = std::max(queue.free_at, now);
+  if (queue.fault.kbit_per_s > 0)
+    queue.free_at += std::chrono::nanoseconds(8'000'000 * frame.size() / queue.fault.kbit_per_s);
+  queue.held.push_back({queue.free_at + std::chrono::microseconds(us), client, Bytes(frame.begin(), frame.end())});
   queue.bytes += frame.size();
 }
 

@@ -1,4 +1,4 @@
-// Fault injection: cuts a replica's links to its peers and clients, or makes them slow or lossy.
+// Fault injection: cuts a replica's links to its peers and clients, or makes them slow, thin or lossy.
 #pragma once
 
 #include <chrono>
@@ -68,6 +68,7 @@ class LinkFaults {
     LinkFault fault;
     std::deque<Held> held;
     std::size_t bytes = 0;
+    Clock::time_point free_at{};  // when a link with a bandwidth has sent all that it holds
 
     bool is_faulty() const { return fault != LinkFault{} || !held.empty(); }
     bool set(LinkFault next);

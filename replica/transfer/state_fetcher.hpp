@@ -1,5 +1,5 @@
-// Fetches the state of one checkpoint from several donors, any of which may lie. It walks down the Merkle tree, and
-// fetches only what differs from the local checkpoint. It checks each part against the root before using it.
+// Fetches the state of one checkpoint from donors, any of which may lie. It walks down the Merkle tree, and fetches
+// only what differs from the local checkpoint. It checks each part against the root before using it.
 #pragma once
 
 #include <map>
@@ -19,16 +19,12 @@ bool checks_whole_state();
 // One thread. Fetched data is kept in Table::staging, so it is not fetched again after a crash or a newer checkpoint.
 class StateFetcher {
  public:
-  static constexpr std::size_t kWindow = 2;            // requests in flight per donor
-  static constexpr std::uint64_t kTimeoutTicks = 100;  // for one answer; doubles with each missed answer
-  static constexpr std::uint32_t kMaxTimeouts = 3;     // after this many, other donors are preferred
-  static constexpr std::uint64_t kBanTicks = 6000;     // for a donor that lied
-  static constexpr std::uint64_t kNewerTicks = 1000;   // between requests for a newer checkpoint
+  // Between two polls of an idle donor. Also how long donors have to say that they hold the target.
+  static constexpr std::uint64_t kDonorPollTicks = 100;
 
   // `donors` may include `self`, which is never asked.
   StateFetcher(ReplicaId self, const std::vector<ReplicaId>& donors);
 
-  bool active() const { return target_.has_value(); }
   const std::optional<Fetch>& target() const { return target_; }
   void start(const Fetch& target);
   void stop();
@@ -65,26 +61,13 @@ class StateFetcher {
   std::uint64_t bytes() const { return bytes_; }
 
  private:
-  enum class LeafStatus : std::uint8_t { missing, asked, overdue, staged, local };
+  enum class LeafStatus : std::uint8_t { missing, staged, local };
   struct Bucket {
     std::vector<Digest> leaves;  // in key order
     std::vector<LeafStatus> places;
     std::size_t missing = 0;  // places that are neither staged nor local
   };
-  struct Donor {
-    std::size_t in_flight = 0;
-    std::uint32_t timeouts = 0;
-    std::uint64_t quiet_since = 0;  // its last request or answer
-    bool lacks_target = false;
-    std::uint64_t banned_until = 0;
-  };
-  struct SentRequest {
-    ReplicaId donor;
-    StatePart part;
-    std::vector<StateRequest::Want> wants;
-    std::uint64_t deadline;
-    bool is_overdue = false;  // others may be asked for the same parts; the first true answer counts
-  };
+  enum class Donor : std::uint8_t { unknown, holds, lacks, lied };  // since the last start()
   using LocalCheckpoint = const FrozenCheckpoint*;
 
   bool differs(LocalCheckpoint local, std::uint32_t node) const {
@@ -93,45 +76,37 @@ class StateFetcher {
   void list_wanted_buckets(LocalCheckpoint local);
   std::expected<void, StoreError> find_locally(std::uint32_t index, Bucket& bucket, LocalCheckpoint local,
                                                const Store& store);
-  std::optional<std::pair<StatePart, std::vector<StateRequest::Want>>> next_wants(LocalCheckpoint local);
-  std::optional<ReplicaId> choose_donor();
-  bool is_usable(const Donor& donor) const;
-  bool has_capacity(ReplicaId id) const;
-  std::vector<StateRequest::Want> want_leaves(LeafStatus which);
-  bool has_donor();
+  void send_requests(LocalCheckpoint local);
+  void fill(StateRequest& request, LocalCheckpoint local);
+  std::vector<ReplicaId> donors_that(Donor answer) const;
+  bool should_give_up();
   bool is_complete(LocalCheckpoint local) const;
-  void release(const SentRequest& asked);
-  bool take_nodes(const StateAnswer::Given& given, const SentRequest& asked);
-  bool take_bucket(const StateAnswer::Given& given, const SentRequest& asked);
+  bool take_nodes(const StateAnswer::Given& given);
+  bool take_bucket(const StateAnswer::Given& given);
   void open_bucket(std::uint32_t index, std::vector<Digest> leaves);
   void reopen_bucket(std::uint32_t index, Bucket earlier);
-  bool take_leaves(const StateAnswer::Given& given, const SentRequest& asked);
+  bool take_leaves(const StateAnswer::Given& given);
 
   const ReplicaId self_;
   std::map<ReplicaId, Donor> donors_;
-  std::uint64_t ticks_ = 0;
-  std::uint64_t next_id_ = 1;
-  std::uint32_t next_donor_ = 0;
+  Pull pull_;
+  std::uint64_t next_id_ = 1, first_id_ = 1;  // of requests; the first for this target
+  std::uint64_t ticks_ = 0;                   // since the last start()
+  std::uint64_t disputed_targets_ = 0;        // given up although a donor held them
 
   std::optional<Fetch> target_;
-  std::optional<std::uint64_t> asked_for_newer_;  // when we last reported "no donor" for this target
-  std::vector<Digest> nodes_;                     // the target's nodes, as far as known
-  std::vector<bool> known_;                       // per requested inner node: whether the level below is known
+  std::vector<Digest> nodes_;  // the target's nodes, as far as known
+  std::vector<bool> known_;    // per requested inner node: whether the level below is known
   // In index order: the target's buckets that have leaves, and are known to differ from the local ones.
   std::optional<std::vector<std::uint32_t>> wanted_buckets_;
-  std::set<std::uint32_t> nodes_asked_, buckets_asked_;
+  std::uint32_t last_asked_ = 0;             // the bucket with which the last request ended
   std::map<std::uint32_t, Bucket> buckets_;  // those that differ, once their leaves' digests are known
   std::set<std::uint32_t> to_search_;        // buckets whose leaves we must still look for locally
   // The buckets of earlier targets, by their digests. Their places are empty if we had not looked for their leaves yet.
   std::map<Digest, Bucket> earlier_buckets_;
   // The latest version of each bucket. Only its places are still right: it may have overwritten others in staging.
   std::map<std::uint32_t, Digest> last_opened_;
-  SequenceNumber highest_tried_;
-  std::uint64_t ticks_per_target_ = kNewerTicks;
-  std::uint64_t last_part_at_ = 0;
-  bool time_ran_out_ = false;
   SequenceNumber local_sequence_;
-  std::map<std::uint64_t, SentRequest> asked_;
   std::vector<Outgoing> requests_;
   std::vector<Record> staged_;
   std::uint64_t bytes_ = 0;

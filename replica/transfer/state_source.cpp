@@ -54,7 +54,7 @@ std::optional<RejectReason> StateSource::admit(const StateRequest& request) {
     places += want.places.size();
     if (!is_sound(request.part, want)) return RejectReason::bad_structure;
   }
-  const bool fits = !request.wants.empty() && request.wants.size() <= kMaxStateWants && places <= kMaxStateLeaves;
+  const bool fits = request.wants.size() <= kMaxStateWants && places <= kMaxStateLeaves;
   return fits ? std::nullopt : std::optional(RejectReason::bad_structure);
 }
 
@@ -63,13 +63,14 @@ void StateSource::tick() {
   prune();
 }
 
-std::expected<StateSource::Answer, StoreError> StateSource::answer(const StateRequest& request) {
+std::expected<StateSource::Answer, StoreError> StateSource::answer(const StateRequest& request, bool with_parts) {
   Held* held = find(request.checkpoint);
   auto answer = std::make_shared<StateAnswer>(self_, request.id, request.checkpoint, request.part, held != nullptr);
   if (held == nullptr) return Answer{answer, 0};
   asked_[request.sender()] = {request.checkpoint, ticks_};
-  Spent spent;
+  Spent spent{with_parts ? std::min(request.window, kMaxWindowBytes) : 0};
   for (const StateRequest::Want& want : request.wants) {
+    if (spent.given >= spent.window || spent.read >= kMaxWindowBytes) break;  // a part that does not exist is searched
     StateAnswer::Given given{want.index, {}, {}};
     const auto shown = give(held->checkpoint, request.part, want, given, spent);
     if (!shown) return std::unexpected(shown.error());
@@ -79,7 +80,6 @@ std::expected<StateSource::Answer, StoreError> StateSource::answer(const StateRe
       break;
     }
     answer->given.push_back(std::move(given));
-    if (spent.given >= kStateChunkBytes || spent.read >= kMaxBytesRead) break;
   }
   return Answer{answer, spent.given + spent.read};
 }
@@ -113,7 +113,7 @@ std::expected<bool, StoreError> StateSource::give(const FrozenCheckpoint& from, 
       ++next;
     }
     ++place;
-    return spent.given < kStateChunkBytes && next != want.places.end();
+    return spent.given < spent.window && next != want.places.end();
   });
 }
 

@@ -27,10 +27,8 @@ class StateSource {
   static constexpr std::size_t kRecent = 3;  // kept whether anybody asks or not
   // An older checkpoint stays while a peer fetches it. Each peer pins the one that it last asked for, and other peers
   // cannot evict it.
-  static constexpr std::uint64_t kPinTicks = 200;      // since the peer last asked
+  static constexpr std::uint64_t kPinTicks = 500;      // since the peer last asked
   static constexpr std::uint64_t kMaxPinTicks = 6000;  // in total, because a frozen disk grows
-  // The read limit for one answer; the first part is exempt. A part that does not exist still costs a search.
-  static constexpr std::size_t kMaxBytesRead = kStateChunkBytes;
 
   explicit StateSource(ReplicaId self) : self_(self) {}
 
@@ -48,7 +46,8 @@ class StateSource {
     std::size_t cost;  // bytes read and given
   };
   // The caller guarantees that admit() accepted the request. An error means a damaged value, which is never served.
-  std::expected<Answer, StoreError> answer(const StateRequest& request);
+  // Without `with_parts`, the answer says only whether the checkpoint is held.
+  std::expected<Answer, StoreError> answer(const StateRequest& request, bool with_parts = true);
 
  private:
   struct Held {
@@ -63,7 +62,7 @@ class StateSource {
   void prune();
   Held* find(SequenceNumber sequence);
   struct Spent {
-    std::size_t given = 0, read = 0;  // bytes
+    std::size_t window, given = 0, read = 0;  // bytes
   };
   static std::expected<bool, StoreError> give(const FrozenCheckpoint& from, StatePart part,
                                               const StateRequest::Want& want, StateAnswer::Given& given, Spent& spent);

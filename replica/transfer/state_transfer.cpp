@@ -15,8 +15,8 @@ std::optional<RejectReason> StateTransfer::step(const TransferMessage& message) 
   return fetcher_.take(static_cast<const StateAnswer&>(message));
 }
 
-std::expected<std::size_t, StoreError> StateTransfer::answer(const StateRequest& request) {
-  const auto answer = source_.answer(request);
+std::expected<std::size_t, StoreError> StateTransfer::answer(const StateRequest& request, bool with_parts) {
+  const auto answer = source_.answer(request, with_parts);
   if (!answer) return std::unexpected(answer.error());
   sender_.send(request.sender(), answer->message);
   return answer->cost;

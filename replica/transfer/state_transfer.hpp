@@ -19,8 +19,8 @@ class StateTransfer {
   std::optional<RejectReason> admit(const TransferMessage& message) const;
   // Returns the reason if the message was useless, otherwise nothing. The caller guarantees that it is not a request.
   std::optional<RejectReason> step(const TransferMessage& message);
-  // Answers a peer's request. Returns the cost in bytes read and sent. An error means a damaged value.
-  std::expected<std::size_t, StoreError> answer(const StateRequest& request);
+  // See StateSource::answer. Returns the cost in bytes read and sent. An error means a damaged value.
+  std::expected<std::size_t, StoreError> answer(const StateRequest& request, bool with_parts);
   void tick();
 
   // Holds the checkpoint that the last commit saved. `nodes` are the nodes of its tree.

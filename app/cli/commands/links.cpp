@@ -1,4 +1,4 @@
-// links: makes the links between running replicas slow, lossy or cut, and heals them.
+// links: makes the links between running replicas slow, thin, lossy or cut, and heals them.
 #include <fmt/format.h>
 #include <charconv>
 #include <cmath>
@@ -19,6 +19,7 @@ namespace {
 struct LinksArguments {
   std::optional<std::uint32_t> delay_ms;
   std::uint32_t jitter_ms = 0;
+  std::optional<std::uint32_t> kbit_per_s;
   std::string loss = "0", between;
   RegionOptions regions;
 };
@@ -53,12 +54,16 @@ std::string side_in_words(std::set<ReplicaId> side) {
   return side.empty() ? "clients" : listed(side) + ", clients";
 }
 
+std::string bandwidth_in_words(const LinkFault& fault) {
+  return fault.kbit_per_s == 0 ? "" : fmt::format(", at {} kbit/s", fault.kbit_per_s);
+}
+
 std::string link_in_words(const LinkFault& fault) {
   if (fault == LinkFault{}) return "normal";
   if (fault.is_cut()) return "cut";
   const std::string up_to = fault.jitter_ms > 0 ? fmt::format(" to {}", fault.delay_ms + fault.jitter_ms) : "";
-  return fmt::format("faulty: in each direction, {}{} ms of delay and {:g} % loss", fault.delay_ms, up_to,
-                     100.0 * fault.loss_ppm / LinkFault::kAllLost);
+  return fmt::format("faulty: in each direction, {}{} ms of delay and {:g} % loss{}", fault.delay_ms, up_to,
+                     100.0 * fault.loss_ppm / LinkFault::kAllLost, bandwidth_in_words(fault));
 }
 
 // What the command did, for people and for scripts.
@@ -104,14 +109,14 @@ LinksChange set_region_links(const ClusterDir& cluster, const RegionOptions& reg
                                        {"client_delay_ms", own.clients->delay_ms}});
   }
   if (common != LinkFault{}) {
-    change.text += fmt::format("each link also has up to {} ms of jitter and {:g} % loss\n", common.jitter_ms,
-                               100.0 * common.loss_ppm / LinkFault::kAllLost);
+    change.text += fmt::format("each link also has up to {} ms of jitter and {:g} % loss{}\n", common.jitter_ms,
+                               100.0 * common.loss_ppm / LinkFault::kAllLost, bandwidth_in_words(common));
   }
   return change;
 }
 
 int links(const GlobalOptions& options, const LinksArguments& a) {
-  const LinkFault fault{a.delay_ms.value_or(0), a.jitter_ms, parse_loss(a.loss)};
+  const LinkFault fault{a.delay_ms.value_or(0), a.jitter_ms, parse_loss(a.loss), a.kbit_per_s.value_or(0)};
   const bool has_regions = a.regions.are_given();
   if (has_regions && (a.delay_ms || !a.between.empty())) {
     throw UserError(fmt::format("--regions sets the delay of every link; leave out {}, or give it in a second command",
@@ -125,6 +130,7 @@ int links(const GlobalOptions& options, const LinksArguments& a) {
                  {"delay_ms", fault.delay_ms},
                  {"jitter_ms", fault.jitter_ms},
                  {"loss", static_cast<double>(fault.loss_ppm) / LinkFault::kAllLost},
+                 {"bandwidth_kbit", a.kbit_per_s ? Json(*a.kbit_per_s) : Json(nullptr)},
                  {"not_told", Json::array()}};
     for (const ReplicaId id : change.unconfirmed) json["not_told"].push_back(id.value);
     json.update(change.json);
@@ -157,6 +163,8 @@ void add_links_command(Subcommand app, const GlobalOptions& options) {
   command.add_option("--delay-ms", a->delay_ms, "the delay in each direction").range(0, LinkFault::kMaxDelayMs);
   command.add_option("--jitter-ms", a->jitter_ms, "add a random delay of up to this much")
       .range(0, LinkFault::kMaxDelayMs);
+  command.add_option("--bandwidth-kbit", a->kbit_per_s, "kilobits per second on each link, in each direction")
+      .range(1, 100'000'000);
   command.add_option("--loss", a->loss, "the share of messages that is lost, such as 0.01 or 1%; 1 cuts the links");
   command
       .add_option("--between", a->between,

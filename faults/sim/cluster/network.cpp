@@ -11,7 +11,7 @@ std::uint64_t Network::delay() {
   return usual + random_.below(options_.tail_ms + 1);
 }
 
-std::vector<std::uint64_t> Network::arrivals(Link link, std::uint64_t now_ms) {
+std::vector<std::uint64_t> Network::arrivals(Link link, std::uint64_t now_ms, std::size_t bytes) {
   if (is_cut(link)) {
     ++counts_["message-cut"];
     return {};
@@ -19,6 +19,11 @@ std::vector<std::uint64_t> Network::arrivals(Link link, std::uint64_t now_ms) {
   if (random_.percent(options_.drop_percent)) {
     ++counts_["message-lost"];
     return {};
+  }
+  if (bytes > 0 && is_thin(link.second)) {
+    Bottleneck& queue = thin_.at(link.second);
+    queue.free_at_us = std::max(queue.free_at_us, 1000 * now_ms) + 8000 * bytes / queue.kbit_per_s;
+    return {queue.free_at_us / 1000 + options_.max_delay_ms};
   }
   const bool repeated = random_.percent(options_.duplicate_percent);
   if (repeated) ++counts_["message-repeated"];

@@ -1,4 +1,4 @@
-// A network that loses, delays, repeats, reorders, cuts and clogs.
+// A network that loses, delays, repeats, reorders, cuts, clogs and throttles.
 #pragma once
 
 #include <cstdint>
@@ -30,7 +30,7 @@ class Network {
 
   // Returns the arrival time of each copy of a message that is sent now. The list is empty if the message is lost. A
   // cut link loses the message; a clogged link delays it.
-  std::vector<std::uint64_t> arrivals(Link link, std::uint64_t now_ms);
+  std::vector<std::uint64_t> arrivals(Link link, std::uint64_t now_ms, std::size_t bytes = 0);
 
   bool is_cut(Link link) const {
     return cut_.contains(link) || (!sides_.empty() && sides_[link.first] != sides_[link.second]);
@@ -43,7 +43,11 @@ class Network {
     if (!sides_.empty()) sides_.push_back(sides_[like]);
   }
   void clog(Link link, std::uint64_t until_ms) { clogged_[link] = until_ms; }
+  // The links to this place share one queue, and keep the order of messages. 0 removes the limit.
+  void throttle(std::uint32_t to, std::uint64_t kbit_per_s) { thin_[to].kbit_per_s = kbit_per_s; }
+  bool is_thin(std::uint32_t to) const { return thin_.contains(to) && thin_.at(to).kbit_per_s > 0; }
   void heal() {
+    thin_.clear();
     cut_.clear();
     sides_.clear();
     clogged_.clear();
@@ -59,6 +63,10 @@ class Network {
   std::set<Link> cut_;
   std::vector<std::uint32_t> sides_;  // by place; empty without a partition
   std::map<Link, std::uint64_t> clogged_;
+  struct Bottleneck {
+    std::uint64_t kbit_per_s = 0, free_at_us = 0;
+  };
+  std::map<std::uint32_t, Bottleneck> thin_;  // by receiver
 };
 
 }  // namespace breakwater::sim

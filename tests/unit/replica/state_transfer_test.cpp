@@ -81,7 +81,7 @@ struct Group {
     for (const auto& outgoing : fetcher.take_requests()) {
       const auto request = std::dynamic_pointer_cast<const StateRequest>(outgoing.request);
       BOOST_REQUIRE(!StateSource::admit(*request));
-      ++asked[outgoing.to];
+      asked[outgoing.to] += request->wants.empty() ? 0 : 1;
       const auto given = peers[outgoing.to.value].source.answer(*request);
       BOOST_REQUIRE(given.has_value());
       auto answer = std::make_shared<StateAnswer>(dynamic_cast<const StateAnswer&>(*given->message));
@@ -181,8 +181,9 @@ BOOST_AUTO_TEST_CASE(a_liar_is_found_out_and_set_aside) {
         if (!a.given[0].leaves.empty()) a.given[0].leaves[0].place ^= 1;
       },
       [](StateAnswer& a) {
-        if (!a.given[0].leaves.empty()) a.given[0].leaves.push_back(a.given[0].leaves[0]);
+        if (!a.given[0].leaves.empty()) a.given[0].leaves[0].place = UINT32_MAX;
       },
+      [](StateAnswer& a) { a.given[0].index = UINT32_MAX; },
       [](StateAnswer& a) {
         if (a.part == StatePart::leaves) a.given[0].index ^= 1;
       },
@@ -192,7 +193,6 @@ BOOST_AUTO_TEST_CASE(a_liar_is_found_out_and_set_aside) {
       [](StateAnswer& a) {
         if (a.part == StatePart::bucket) a.given[0].digests.pop_back();
       },
-      [](StateAnswer& a) { a.given.clear(); },
   };
   const State state = some_state(20'000);
   for (const auto& forgery : forgeries) {
@@ -200,13 +200,12 @@ BOOST_AUTO_TEST_CASE(a_liar_is_found_out_and_set_aside) {
     group.donors_hold(128, state);
     group.fetcher.start(group.peers[1].checkpoint());
     group.fetch([&](ReplicaId from, std::shared_ptr<StateAnswer> answer) {
-      if (from == ReplicaId(2)) forgery(*answer);
+      if (from == ReplicaId(2) && !answer->given.empty()) forgery(*answer);
       return answer;
     });
     group.install();
     BOOST_TEST((group.peers[0].stored() == state));
-    BOOST_TEST(group.rejected[RejectReason::bad_chunk] >= 1);
-    BOOST_TEST(group.rejected[RejectReason::bad_chunk] <= static_cast<int>(StateFetcher::kWindow));
+    BOOST_TEST(group.rejected[RejectReason::bad_chunk] == 1);
   }
 }
 
@@ -220,19 +219,17 @@ BOOST_AUTO_TEST_CASE(silent_and_stale_donors_are_rotated_out) {
       [&](ReplicaId from, std::shared_ptr<StateAnswer> answer) { return from == ReplicaId(2) ? nullptr : answer; });
   group.install();
   BOOST_TEST((group.peers[0].stored() == state));
-  BOOST_TEST(group.asked[ReplicaId(1)] <= 2);
-  BOOST_TEST(group.asked[ReplicaId(2)] <= 2 * static_cast<int>(StateFetcher::kMaxTimeouts) + 2);
+  BOOST_TEST(group.asked[ReplicaId(1)] + group.asked[ReplicaId(2)] == 0);
 }
 
-// In a small state, every level waits for a single part. A dead donor must not be asked for every second part.
-BOOST_AUTO_TEST_CASE(a_dead_donor_holds_a_small_state_up_once) {
+BOOST_AUTO_TEST_CASE(dead_donors_cause_no_timeout) {
   Group group;
   group.donors_hold(128, some_state(40));
   group.fetcher.start(group.peers[1].checkpoint());
   std::uint64_t rounds = 0;
   while (group.round([](ReplicaId from, auto answer) { return from == ReplicaId(3) ? answer : nullptr; })) ++rounds;
   BOOST_TEST((group.last == StateFetcher::State::complete));
-  BOOST_TEST(rounds <= 2 * StateFetcher::kTimeoutTicks + 20);  // once for each of the two
+  BOOST_TEST(rounds < Pull::kMinTimeoutTicks);
 }
 
 // Two donors moved on to the next checkpoint, and the third is silent. The fetcher must not keep waiting for the third.
@@ -249,11 +246,11 @@ BOOST_AUTO_TEST_CASE(a_newer_checkpoint_comes_before_a_silent_donor) {
   std::uint64_t rounds = 0;
   while (group.round(third_is_silent)) ++rounds;
   BOOST_TEST((group.last == StateFetcher::State::no_donor));
-  BOOST_TEST(rounds <= StateFetcher::kTimeoutTicks + 5);
+  BOOST_TEST(rounds <= StateFetcher::kDonorPollTicks + 5);
   group.fetcher.start(old);  // no newer checkpoint is known, so the fetcher waits for the third
   for (rounds = 0; group.round(third_is_silent);) ++rounds;
   BOOST_TEST((group.last == StateFetcher::State::no_donor));
-  BOOST_TEST(rounds > StateFetcher::kTimeoutTicks);
+  BOOST_TEST(rounds >= StateFetcher::kDonorPollTicks);
   group.fetcher.start(group.peers[1].checkpoint());
   for (rounds = 0; group.round(third_is_silent);) ++rounds;
   BOOST_TEST((group.last == StateFetcher::State::complete));
@@ -325,9 +322,10 @@ BOOST_AUTO_TEST_CASE(late_answers_count) {
   group.donors_hold(128, state);
   group.fetcher.start(group.peers[1].checkpoint());
   std::multimap<int, std::shared_ptr<StateAnswer>> on_their_way;
-  for (int now = 0; now < 10'000 && group.last != StateFetcher::State::complete; ++now) {
+  for (int now = 0; now < 20'000 && group.last != StateFetcher::State::complete; ++now) {
     while (const auto arrived = on_their_way.extract(now)) BOOST_TEST(!group.fetcher.take(*arrived.mapped()));
-    BOOST_TEST_REQUIRE(on_their_way.size() <= 3 * (StateFetcher::kWindow + 2));  // they must not pile up
+    const auto has_parts = [](const auto& answer) { return !answer.second->given.empty(); };
+    BOOST_TEST_REQUIRE(std::ranges::count_if(on_their_way, has_parts) <= 3);  // one from each donor
     group.round([&](ReplicaId, const auto& answer) {
       on_their_way.emplace(now + 700, answer);
       return nullptr;
@@ -346,8 +344,10 @@ BOOST_AUTO_TEST_CASE(a_newer_checkpoint_comes_before_a_lone_slow_donor) {
   const Fetch old = group.peers[1].checkpoint();
   for (const std::size_t id : {1u, 2u}) group.peers[id].source.clear();
   group.fetcher.start(old);
-  for (int i = 0; i < 10 && group.round(); ++i) {
-  }
+  group.fetch([](ReplicaId, auto answer) {
+    answer->given.resize(std::min<std::size_t>(answer->given.size(), 1));
+    return answer;
+  });
   BOOST_TEST((group.last == StateFetcher::State::no_donor));
   group.fetcher.start(old);  // nothing newer is known
   group.fetch();
@@ -414,10 +414,10 @@ BOOST_AUTO_TEST_CASE(local_leaves_may_vanish_during_a_fetch) {
   BOOST_TEST((group.peers[0].stored() == state));
 }
 
-BOOST_AUTO_TEST_CASE(a_state_with_leaves_larger_than_a_chunk) {
+BOOST_AUTO_TEST_CASE(a_state_with_leaves_larger_than_a_window) {
   Group group;
   State state = some_state(100);
-  for (const char* key : {"large-1", "large-2"}) state[key] = std::string(3 * kStateChunkBytes, 'x');
+  for (const char* key : {"large-1", "large-2"}) state[key] = std::string(kMaxWindowBytes + 1, 'x');
   group.donors_hold(128, state);
   group.fetcher.start(group.peers[1].checkpoint());
   group.fetch();
@@ -435,11 +435,10 @@ BOOST_AUTO_TEST_CASE(an_answer_that_nobody_asked_for_changes_nothing) {
   const auto requests = group.fetcher.take_requests();
   BOOST_REQUIRE(!requests.empty());
   const auto request = std::dynamic_pointer_cast<const StateRequest>(requests[0].request);
-  const ReplicaId other(requests[0].to == ReplicaId(1) ? 2 : 1);
-  const StateAnswer by_another(other, request->id, SequenceNumber(128), StatePart::nodes, true);
-  const StateAnswer of_another_part(requests[0].to, request->id, SequenceNumber(128), StatePart::leaves, true);
+  const StateAnswer by_a_stranger(ReplicaId(7), request->id, SequenceNumber(128), StatePart::nodes, true);
+  const StateAnswer too_early(requests[0].to, request->id + 100, SequenceNumber(128), StatePart::nodes, true);
   const StateAnswer of_another_checkpoint(requests[0].to, request->id, SequenceNumber(256), StatePart::nodes, true);
-  for (const StateAnswer& answer : {by_another, of_another_part, of_another_checkpoint}) {
+  for (const StateAnswer& answer : {by_a_stranger, too_early, of_another_checkpoint}) {
     BOOST_TEST((group.fetcher.take(answer) == RejectReason::unwanted_chunk));
   }
 }
@@ -459,8 +458,7 @@ BOOST_AUTO_TEST_CASE(hostile_requests_are_refused) {
        {request(1, 128, StatePart::nodes, {2, {}}), request(1, 128, StatePart::nodes, {128, {}}),
         request(1, 128, StatePart::nodes, {1, {0}}), request(1, 128, StatePart::bucket, {4096, {}}),
         request(1, 128, StatePart::leaves, {4096, {0}}), request(1, 128, StatePart::leaves, {0, {}}),
-        request(1, 128, StatePart::leaves, {0, {1, 0}}),
-        StateRequest(ReplicaId(1), 1, SequenceNumber(128), StatePart::bucket, {})}) {
+        request(1, 128, StatePart::leaves, {0, {1, 0}})}) {
     BOOST_TEST((StateSource::admit(bad) == RejectReason::bad_structure));
   }
   BOOST_TEST(!StateSource::admit(request(1, 128, StatePart::bucket, {0, {}})));
@@ -490,7 +488,7 @@ BOOST_AUTO_TEST_CASE(what_is_fetched_stays_for_a_while_and_no_longer) {
   BOOST_TEST(kept > StateSource::kPinTicks);
 }
 
-// A request names up to 256 buckets, and leaves that may not exist. The search still reads each bucket.
+// A request names many buckets, and leaves that may not exist. The search still reads each bucket.
 BOOST_AUTO_TEST_CASE(parts_that_do_not_exist_cost_what_was_read_for_them) {
   Peer donor(ReplicaId(0));
   donor.save(128, some_state(20'000, std::string(2'000, 'v')));  // buckets of about 10 KB
@@ -499,8 +497,8 @@ BOOST_AUTO_TEST_CASE(parts_that_do_not_exist_cost_what_was_read_for_them) {
   BOOST_REQUIRE(!StateSource::admit(nothing));
   const auto answer = donor.source.answer(nothing);
   BOOST_REQUIRE(answer.has_value());
-  BOOST_TEST(answer->cost > StateSource::kMaxBytesRead);          // the last bucket is read to its end, and paid for
-  BOOST_TEST(answer->cost < StateSource::kMaxBytesRead * 5 / 4);  // only the last bucket may exceed the limit
+  BOOST_TEST(answer->cost > kMaxWindowBytes);          // the last bucket is read to its end, and paid for
+  BOOST_TEST(answer->cost < kMaxWindowBytes * 5 / 4);  // only the last bucket may exceed the limit
   BOOST_TEST(dynamic_cast<const StateAnswer&>(*answer->message).given.size() < kMaxStateWants / 2);
 }
 
@@ -511,7 +509,7 @@ BOOST_AUTO_TEST_CASE(donors_that_were_silent_are_asked_again_beside_a_slow_one) 
   int round = 0;
   const auto tamper = [&](ReplicaId from, std::shared_ptr<StateAnswer> answer) {
     if (from != ReplicaId(3)) return round < 900 ? nullptr : answer;
-    answer->given.resize(1);
+    answer->given.resize(std::min<std::size_t>(answer->given.size(), 1));
     return answer;
   };
   while (round < 1500 && group.round(tamper)) ++round;

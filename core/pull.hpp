@@ -1,0 +1,78 @@
+// How a replica that is behind gets what it lacks: decided slots, batches or a checkpoint's state (docs/protocol.md,
+// "Catching up"). Pull is the receiver's side, and ServiceQuota is the donor's.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "core/ids.hpp"
+
+namespace breakwater {
+
+// A request names a window. The donor stops adding items to its answer when they have reached that many bytes.
+inline constexpr std::uint32_t kMaxWindowBytes = 1024 * 1024;
+
+// Chooses the donor and the window of each request. The caller makes the messages, and numbers them in increasing
+// order. An answer repeats that number. Connections keep the order of messages, so the answer to a later message shows
+// that an earlier answer was lost. No I/O; one thread.
+class Pull {
+ public:
+  static constexpr std::uint32_t kMinWindowBytes = 4096;
+  static constexpr std::uint64_t kMinTimeoutTicks = 50;
+  static constexpr std::uint64_t kPollTicks = 10;
+
+  void tick() { ++ticks_; }
+  // Whether the last request is unanswered and its timeout has not passed.
+  bool is_waiting() const;
+  bool owes_answer(ReplicaId donor) const { return donors_.contains(donor) && donors_.at(donor).owed; }
+  std::uint64_t timeout_ticks() const;
+
+  // Returns the candidate to ask now. Returns nothing while it waits, if it has asked in this tick, or if all
+  // candidates owe an answer.
+  std::optional<ReplicaId> choose(const std::vector<ReplicaId>& candidates) const;
+  // Records a request, and returns its window in bytes.
+  std::uint32_t ask(ReplicaId donor, std::uint64_t number);
+  // Returns true if the caller must now send a poll with this number: a request for no data. An answered donor gets one
+  // every `idle_ticks`.
+  bool poll(ReplicaId donor, std::uint64_t number, std::uint64_t idle_ticks);
+
+  // Records data of an answer. Call it before answered().
+  void received(ReplicaId donor, std::size_t bytes) { donors_[donor].bytes += bytes; }
+  // Records that the donor has answered all messages up to this number. Returns false if that was known.
+  bool answered(ReplicaId donor, std::uint64_t number);
+
+ private:
+  struct Donor {
+    std::optional<std::uint64_t> owed;  // the number of its unanswered request
+    std::uint64_t asked_at = 0;         // ticks
+    std::size_t bytes = 0;              // received since then
+    std::uint64_t last_sent = 0, last_answered = 0, sent_at = 0, poll_pause = kPollTicks;
+    std::uint64_t used_ticks = 0;
+    // Ticks that an answer with data took: the least ever, and a maximum that fades.
+    std::optional<std::uint64_t> fastest, slowest;
+  };
+
+  std::map<ReplicaId, Donor> donors_;
+  std::optional<ReplicaId> current_;
+  std::uint64_t ticks_ = 0;
+  std::uint64_t least_used_ = 0;  // a donor saves up no time while it is not a candidate
+  std::uint32_t window_ = kMinWindowBytes;
+};
+
+// A short request can have a long answer, and a liar can ask for ever. So each peer gets kBytesPerTick on average.
+class ServiceQuota {
+ public:
+  static constexpr std::size_t kBytesPerTick = 256 * 1024;
+
+  void tick();
+  bool allows(ReplicaId peer) const { return !debts_.contains(peer) || debts_.at(peer) < kBytesPerTick; }
+  void charge(ReplicaId peer, std::size_t bytes);
+
+ private:
+  std::map<ReplicaId, std::size_t> debts_;
+};
+
+}  // namespace breakwater
