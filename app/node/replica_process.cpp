@@ -182,7 +182,9 @@ RunResult run_on_disk(const Inputs& in, const HostParts& parts) {
   if (!options.reader && opened->store.was_empty() && !opened->store.was_blank()) return lost_store(in);
   for (const std::string& line : opened->fixed) log.warn("{}", line);
   opened->disk->on_commit = [&](std::chrono::nanoseconds time) { metrics.synced(time); };
-  return run_with_store(in, parts, opened->store, metrics);
+  RunResult code = run_with_store(in, parts, opened->store, metrics);
+  const bool may_refill = options.reader && !noted_stop_signal() && std::filesystem::exists(in.data_dir);
+  return may_refill && !opened->disk->check_in_place() ? Node::kOpenStoreAgain : code;
 }
 
 // Runs with the same store code in memory. Every record is sealed and kept, but nothing is written or synced.
@@ -222,7 +224,7 @@ std::expected<int, ConfigError> run_locked(const Inputs& in, spdlog::logger& log
     if (code && *code != Node::kOpenStoreAgain) return *code;
     if (!code && !code.error().is_transient) return std::unexpected(ConfigError{code.error().message});
     starting.emplace(&lock);
-    waiter.pause(code ? "a write to its store has failed" : code.error().message, health);
+    waiter.pause(code ? "its store has failed" : code.error().message, health);
   }
 }
 

@@ -367,7 +367,7 @@ std::expected<void, StoreError> LmdbDisk::Environment::open_files(bool writes) {
   }
   // Even a reader must write LMDB's lock file. If it cannot, as in a read-only copy, a lock on the directory keeps
   // writers out instead.
-  if ((status == EACCES || status == ENOSPC || status == EROFS) && !writes && lock_directory(reader_lock_fd, LOCK_SH)) {
+  if ((status == EACCES || status == ENOSPC) && !writes && lock_directory(reader_lock_fd, LOCK_SH)) {
     status = open_environment(writes, flags | MDB_NOLOCK);
   }
   if (status != 0) return std::unexpected(error("cannot open", status));
@@ -474,15 +474,24 @@ std::expected<void, StoreError> LmdbDisk::scan(Table table, ByteView from,
   if (environment_->lock_fd >= 0) return scan_at_once(table, from, visit);
   std::vector<std::pair<Bytes, Bytes>> piece;
   std::optional<Bytes> last;  // the last key of the previous piece
-  do {
+  struct statvfs mount{};
+  const bool pins_no_pages = ::statvfs(where().c_str(), &mount) == 0 && (mount.f_flag & ST_RDONLY) != 0;
+  for (std::size_t max_bytes = kPieceBytes;;) {
+    const std::uint64_t transaction = last_transaction(environment_->env);
     bool goes_on = !last;
     std::size_t bytes = 0;
     piece.clear();
     auto read = scan_at_once(table, last ? ByteView(*last) : from, [&](ByteView key, ByteView value) {
       if (!goes_on) return goes_on = std::ranges::equal(key, *last);
       piece.emplace_back(Bytes(key.begin(), key.end()), Bytes(value.begin(), value.end()));
-      return (bytes += key.size() + value.size()) < kPieceBytes;
+      return (bytes += key.size() + value.size()) < max_bytes;
     });
+    // On a read-only mount, LMDB cannot tell the writer about this reader. Two commits later, its pages may be reused.
+    if (pins_no_pages && last_transaction(environment_->env) > transaction + 1) {
+      max_bytes /= 2;
+      continue;
+    }
+    max_bytes = std::min(2 * max_bytes + 1, kPieceBytes);
     if (!read) return read;
     if (!goes_on) {
       return std::unexpected(StoreError::not_of_the_store(
@@ -492,9 +501,9 @@ std::expected<void, StoreError> LmdbDisk::scan(Table table, ByteView from,
     for (const auto& [key, value] : piece) {
       if (!visit(key, value)) return {};
     }
-    if (!piece.empty()) last = std::move(piece.back().first);
-  } while (!piece.empty());
-  return {};
+    if (piece.empty()) return {};
+    last = std::move(piece.back().first);
+  }
 }
 
 std::expected<void, StoreError> LmdbDisk::scan_at_once(

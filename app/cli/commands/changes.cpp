@@ -234,7 +234,15 @@ void add_changes_command(Subcommand app, const GlobalOptions& options) {
     if (!position)
       throw UserError(fmt::format("--after {}: give a slot such as 12, or an event's id such as 12/0", a->after));
     if (a->checkpoint && a->after != "0") throw UserError("give --after or --checkpoint, but not both");
-    const auto read = [&] { return ChangeReader(options, open_cluster(options.cluster()), *a, *position).run(); };
+    const auto read = [&] {
+      ChangeReader reader(options, open_cluster(options.cluster()), *a, *position);
+      try {
+        return reader.run();
+      } catch (UserError& error) {
+        if (a->to.empty()) error.is_transient = false;  // another attempt would print the same events again
+        throw;
+      }
+    };
     return a->follow ? run_as_daemon(read) : read();
   });
 }

@@ -44,6 +44,7 @@ std::optional<ucred> connect_to_replica(const Descriptor& socket, const std::fil
 }  // namespace
 
 std::string describe_replica(const StatusReport& report) {
+  if (report.engine.empty()) return "not started";
   std::string line =
       fmt::format("{}, view {}, executed {}", name_of(report.role), report.view.value, report.executed.value);
   if (!report.unheard.empty()) line += "; hears nothing from " + named_replicas(report.unheard);
