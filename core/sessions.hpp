@@ -21,7 +21,7 @@ namespace breakwater {
 // which of its requests may still run.
 inline constexpr std::uint64_t kSessionWindow = 256;
 // The sessions kept for one client, besides the shared one. A new session evicts the least recently used. A client has
-// at most this many connections to a replica (core/admission/shares.hpp), so its running processes all fit.
+// at most this many connections to a replica (net/transport/limits.hpp), so its running processes all fit.
 inline constexpr std::size_t kMaxSessions = 64;
 // Encoded bytes of results kept for one session. Above this limit, the results of the oldest numbers are dropped, and a
 // repetition of those requests is answered as expired. The results of the newest number stay.

@@ -21,6 +21,10 @@
   /* deferred verification */                                                           \
   X(notice_of_any_body, "an authenticator vouches for any request with its number")     \
   X(notice_of_any_key, "an authenticator vouches for the client's other keys")          \
+  X(any_named_key, "a request executes under a key that is not its client's")           \
+  X(operator_deferred, "the signature of an operator's request is checked late")        \
+  X(check_predictable, "a primary can foresee which signature is checked late")         \
+  X(fresh_in_new_view, "a primary may propose afresh in a slot of its new-view")        \
   X(never_checked_later, "a deferred signature is never checked")                       \
   X(repeated_body_judged, "the body of a repeated proposal needs good signatures")      \
   /* view change */                                                                     \
@@ -36,7 +40,6 @@
   X(no_back_off, "the view-change timeout never grows")                                 \
   X(bodies_unasked, "the certificates in every view-change are checked")                \
   X(timer_reset_by_any, "any execution resets every request's timer")                   \
-  X(given_up_is_timed, "a timer runs for what its client has given up")                 \
   /* log */                                                                             \
   X(no_high_watermark, "proposals and votes of any sequence number are kept")           \
   X(stable_at_f_plus_1, "f+1 checkpoints make one stable")                              \
@@ -53,7 +56,6 @@
   X(failed_write_condemns, "one failed write of a meta page condemns the store")        \
   X(dead_readers_stay, "the space that a dead reader held is never used again")         \
   /* beginning */                                                                       \
-  X(begins_among_strangers, "a replica begins among others that have not joined")       \
   /* transfer */                                                                        \
   X(one_donor_trusted, "fetched state is not checked against the certified root")       \
   X(installs_unverified, "a fetched state is committed before its root is checked")     \
@@ -61,7 +63,7 @@
   X(askers_not_charged, "what a peer asks for costs it nothing")                        \
   X(unread_not_counted, "answers wait for a client however much it leaves unread")      \
   X(connections_unbounded, "a key may have any number of connections")                  \
-  X(pace_not_kept, "clients are read as fast as they send")                             \
+  X(key_change_unchecked, "a connection goes on under a key that was not proved")       \
   /* configurations */                                                                  \
   X(void_slot_delivered, "slots after the last one of a configuration execute")         \
   X(begins_uncertified, "one end vote begins the next configuration")                   \
@@ -99,15 +101,14 @@
   /* shares */                                                                          \
   X(work_is_free, "nobody is charged for the work that it causes")                      \
   X(latecomer_refused, "the latest client is refused, not the greediest")               \
-  X(faults_forgiven, "bad signatures are not held against their channel")               \
-  X(turns_forgotten, "a request is late though its client had its turns")               \
-  X(any_turn_excuses, "a client that is served may have one request left out")          \
-  X(others_first, "a primary may serve whom it likes")                                  \
+  X(faults_forgiven, "useless input takes no tokens from its sender")                   \
   X(withheld_stays_so, "backups do not pass on a proposal that some of them lack")      \
   X(words_kept, "nobody passes on what a liar hid from the primary")                    \
   X(votes_far_ahead, "backups vote on a whole window behind a gap")                     \
   X(blames_from_memory, "a backup that is far behind blames the primary")               \
-  X(slow_ways_unseen, "a primary may be slow in ways that no rule names")               \
+  X(turns_forgotten, "a request is late though its client had its turns")               \
+  X(term_unenforced, "backups let a primary lead beyond its term")                      \
+  X(nobody_skipped, "dead and convicted replicas get their turns to lead")              \
   X(leaves_alone, "one backup leaves a view by itself")                                 \
   /* booking */                                                                         \
   X(fence_unchecked, "a client that lost the lease may still write")                    \
@@ -128,5 +129,4 @@
   X(raft_vote_cleared, "a candidate that steps down within its term votes again")       \
   X(raft_vote_not_persisted, "a restart loses the vote")                                \
   X(raft_any_clock_leads, "a leader's clock need not agree with those of others")       \
-  X(raft_begins_early, "a majority begins a new group without the others")              \
   X(raft_needless_snapshot, "a follower that has not answered yet counts as empty")

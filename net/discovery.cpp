@@ -6,7 +6,7 @@
 namespace breakwater {
 
 TransportKeyPair anonymous_keys(const Digest& group) {
-  const TransportSecretKey secret{hash("guest", group.view()).bytes};  // this label is part of the wire protocol
+  const TransportSecretKey secret{hash("anonymous", group.view()).bytes};  // this label is part of the wire protocol
   return {transport_public_key(secret), secret};
 }
 
@@ -22,11 +22,10 @@ Discovery::Discovery(const Chain& chain, Asks whom, const TransportLimits& limit
     : question_(encode_chain_frame(ChainRequest{chain.latest().name})) {
   constexpr int kQuestionsQueued = 16;
   const Configuration& latest = chain.latest().configuration;
-  ClientTransportConfig config{std::move(io), anonymous_keys(chain.group()), servers_of(latest), limits,
-                               latest.quorums().weak - 1};
+  ClientTransportConfig config{std::move(io), anonymous_keys(chain.group()), servers_of(latest), limits};
   config.limits.high_water_mark = kQuestionsQueued;
   for (auto& [id, server] : config.servers) {
-    if (whom == Asks::anybody) server.key = config.keys.public_key;
+    server.accepts_any_key = whom == Asks::anybody;
     asked_.push_back(id);
   }
   transport_ = ClientTransport::open(std::move(config)).value_or(nullptr);

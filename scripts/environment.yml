@@ -26,6 +26,7 @@ dependencies:
   - libsqlite==3.54.1
   - lmdb==0.9.35  # 1.0 has another file format, which Breakwater cannot read
   - nlohmann_json==3.12.0
+  - openssl==3.6.5
   - spdlog==1.17.0
   - tomlplusplus==3.3.0
   - zeromq==4.3.5

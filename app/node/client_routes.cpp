@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "core/admission/shares.hpp"
 #include "core/sessions.hpp"
+#include "net/transport/limits.hpp"
 
 namespace breakwater {
 

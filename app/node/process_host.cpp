@@ -4,7 +4,6 @@
 
 #include "app/node/engines/engine_config.hpp"
 #include "app/node/os/ports.hpp"
-#include "app/node/startup/former_stores.hpp"
 #include "net/codec/codec.hpp"
 #include "net/discovery.hpp"
 
@@ -54,9 +53,6 @@ std::expected<EngineParts, std::string> ProcessHost::make_parts(const Assignment
     };
   }
 
-  const bool begins_restored = before == MemberRole::learns && assignment.member_role == MemberRole::votes &&
-                               assignment.chain.reconfigurations().back().is_restore;
-  if (begins_restored) give_up_former_stores(options_.data_dir, latest.base);
   announce(assignment, before, has_reconfigured);
   if (after_reconfigure) after_reconfigure();
   return engine_parts;
@@ -77,28 +73,34 @@ void ProcessHost::announce(const Assignment& assignment, std::optional<MemberRol
 
 std::expected<void, std::string> ProcessHost::connect(ByteView final_frame) {
   if (transport_ != nullptr) {
-    if (const auto error = transport_->renew(transport_config(), final_frame)) return std::unexpected(error->message);
+    transport_error_ = transport_->renew(transport_config(), final_frame);
+    if (transport_error_ && !transport_error_->is_transient) return std::unexpected(transport_error_->message);
     return {};
   }
   auto transport = ReplicaTransport::prepare(transport_config());
+  if (!transport && transport.error().is_transient) transport_error_ = transport.error();
   if (!transport) return std::unexpected(transport.error().message);
   transport_ = std::move(*transport);
   return {};
+}
+
+// A machine often resolves its own name to a loopback address, which the others cannot reach.
+std::string ProcessHost::listen_host(const std::string& host) const {
+  if (!options_.listen.empty()) return options_.listen;
+  return host != "localhost" && is_host_name(host) ? "*" : host;
 }
 
 ReplicaTransportConfig ProcessHost::transport_config() const {
   ReplicaTransportConfig config;
   config.self = options_.self;
   config.keys = keys_;
-  config.anonymous = anonymous_keys(cluster_.cluster);
+  config.anonymous = anonymous_keys(cluster_.cluster).public_key;
   if (address_) {
-    config.bind_replicas = tcp_endpoint(address_->host, address_->replica_port);
-    config.bind_clients = tcp_endpoint(address_->host, address_->client_port);
+    config.bind_replicas = tcp_endpoint(listen_host(address_->host), address_->replica_port);
+    config.bind_clients = tcp_endpoint(listen_host(address_->host), address_->client_port);
   }
   const bool learns = member_role_ == MemberRole::learns;
   for (const auto& [id, peer] : latest_.configuration.replicas) {
-    if (member_role_ == MemberRole::leaves)
-      config.expected.insert(tcp_endpoint(peer.host, peer.replica_port));  // they fetch from it
     if (member_role_ == MemberRole::leaves || peer.is_vacant() || peer.transport_key == keys_.public_key) continue;
     config.peers[id] = {tcp_endpoint(peer.host, learns ? peer.client_port : peer.replica_port), peer.transport_key,
                         learns};
@@ -154,13 +156,14 @@ std::string ProcessHost::refusal_to_host(const Member& self, const Configuration
   if (std::string why = message_size_error(next, cluster_.limits); !why.empty()) return why;
   if (!cluster_.bench.warning().empty() || cluster_.bench.signed_requests)
     return "this cluster was made for a measurement";
-  const bool stays_on_host = address_ && address_->host == self.host;
+  const std::string host = listen_host(self.host);
+  const bool stays_on_host = address_ && listen_host(address_->host) == host;
   for (const bool of_clients : {false, true}) {
     const std::uint16_t port = of_clients ? self.client_port : self.replica_port;
     const bool is_own_port = address_ && port == (of_clients ? address_->client_port : address_->replica_port);
     if (is_own_port && stays_on_host) continue;
-    if (!can_listen(self.host, is_own_port && may_overlap(address_->host, self.host) ? 0 : port)) {
-      return fmt::format("it cannot listen on {}, port {}", self.host, port);
+    if (!can_listen(host, is_own_port && may_overlap(listen_host(address_->host), host) ? 0 : port)) {
+      return fmt::format("it cannot listen on {}, port {}", host, port);
     }
   }
   return "";

@@ -5,15 +5,13 @@
 
 #include "app/node/client_routes.hpp"
 #include "app/node/net_sender.hpp"
-#include "net/transport/connection_table.hpp"
 #include "replica/membership/reconfigurator.hpp"
 
 namespace breakwater {
 
 // The transport knows learners that are not clients by these ids, plus the id of their replica.
-inline constexpr ClientId kFirstLateMember{ConnectionTable::kFirstLearner},
-    kFirstNewcomer{ConnectionTable::kFirstLearner + 256};
-inline bool is_learner_only(ClientId id) { return ConnectionTable::is_learner(id.value); }
+inline constexpr ClientId kFirstLateMember{0xFFFF'0000}, kFirstNewcomer{kFirstLateMember.value + 256};
+inline bool is_learner_only(ClientId id) { return id >= kFirstLateMember && id != kAnonymousClient; }
 
 // One thread. `cluster` and `log` must outlive it.
 class ProcessHost final : public ReplicaHost {
@@ -25,6 +23,7 @@ class ProcessHost final : public ReplicaHost {
     std::filesystem::path data_dir;
     Clocks clocks;
     bool is_controlled = false;  // see ReplicaOptions
+    std::string listen = {};     // likewise
   };
   ProcessHost(const ClusterConfig& cluster, Options options, spdlog::logger& log);
 
@@ -35,6 +34,12 @@ class ProcessHost final : public ReplicaHost {
   // Admits the clients and newcomers that the state names. A newcomer learns its own address here. Cheap if nothing
   // has changed. The error is one line.
   std::expected<void, std::string> admit(const GroupState& group);
+  // Set if the connections could not be made, for a cause that may pass. A running replica goes on meanwhile, and
+  // calls retry_connecting() now and then.
+  const std::optional<TransportError>& transport_error() const { return transport_error_; }
+  void retry_connecting() {
+    if (transport_error_) static_cast<void>(connect({}));
+  }
   // As the state and cluster.toml know them together.
   const Clients& clients() const { return clients_; }
   bool has_role(ClientId id, ClientRole role) const;
@@ -47,6 +52,8 @@ class ProcessHost final : public ReplicaHost {
   ClientRoutes& routes() { return routes_; }
   LinkFaults& links() { return links_; }
   const std::optional<Member>& address() const { return address_; }
+  // Where this process listens if the others reach it at `host`; `*` for every interface.
+  std::string listen_host(const std::string& host) const;
 
   // The sender for the replica. Only with fault injection is it a wrapper around message_sender().
   MessageSender& replica_sender() { return byzantine_sender_ ? *byzantine_sender_ : sender_; }
@@ -82,7 +89,7 @@ class ProcessHost final : public ReplicaHost {
   std::vector<Member> leavers_;
   std::optional<MemberRole> member_role_;
   TransportKeyPair keys_;
-  std::optional<Member> address_;  // where it listens
+  std::optional<Member> address_;  // where the others reach it
   std::optional<Roster> roster_;
   std::unique_ptr<EngineAdapter> adapter_;
 
@@ -91,6 +98,7 @@ class ProcessHost final : public ReplicaHost {
   bool may_have_lied_ = false;
 
   std::unique_ptr<ReplicaTransport> transport_;
+  std::optional<TransportError> transport_error_;
   ClientRoutes routes_;
   LinkFaults links_{random_u64()};
   NetSender sender_{routes_, links_, faults_.get(), options_.clocks};

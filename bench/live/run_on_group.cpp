@@ -71,7 +71,7 @@ bench::Result measure_running_group(ClusterDir cluster, const std::vector<std::u
   if (load) result.left_behind = load->clean_up(timing.timeout);
   for (bench::Measurement& measured : cases) {
     if (measured.windows.empty()) continue;
-    if (!timing.open_loop_per_s) result.transport.push_back(curve_point_of(measured));
+    if (!timing.open_loop_per_s) result.curve.push_back(curve_point_of(measured));
     result.cases.push_back(summarize(std::move(measured), result.calibration));
   }
   return result;

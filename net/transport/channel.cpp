@@ -1,208 +1,287 @@
-// The greeting and the frames of ZMTP, and the messages of CURVE inside them.
 #include "net/transport/channel.hpp"
 
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+
 #include <algorithm>
+#include <stdexcept>
 
 #include "core/assert.hpp"
+#include "core/mutant.hpp"
+#include "crypto/digest.hpp"
+#include "net/transport/limits.hpp"
 
 namespace breakwater {
 
 namespace {
 
-using namespace std::string_view_literals;
+constexpr std::string_view kWelcome = "welcome\n";
+constexpr std::size_t kFrameHeaderBytes = 8;  // also the alignment
 
-// 0xff | 8 bytes of no meaning | 0x7f | version u8 u8 | mechanism, 20 bytes | 32 zero bytes
-constexpr std::size_t kGreetingBytes = 64;
-constexpr std::string_view kGreeting = "\xff\0\0\0\0\0\0\0\0\x7f\x03\0CURVE\0"sv;
-constexpr std::size_t kMaxHandshakeBytes = 1024;  // buffered at one time; an honest peer needs less than 600
-
-// A frame: flags u8 | size u8, or u64 big-endian | body
-constexpr std::uint8_t kLong = 2, kCommand = 4;
-constexpr std::size_t kMaxHeaderBytes = 9;
-// The body of a message: name | nonce u64 big-endian | box of: flags u8 (zero here), the message
-constexpr std::string_view kMessage = "\x07MESSAGE";
-constexpr std::size_t kMessageOverhead = kMessage.size() + 8 + BoxKey::kTagBytes + 1;
-constexpr std::size_t kUsualBufferBytes = std::size_t{16} << 10;  // two reads of ZeroMQ
-
-void write_header(std::uint8_t flags, std::size_t size, Writer& out) {
-  if (size <= UINT8_MAX) out.u8(flags).u8(static_cast<std::uint8_t>(size));
-  else out.u8(flags | kLong).ordered_u64(size);
+constexpr std::size_t aligned_size(std::size_t size) {
+  return (size + kFrameHeaderBytes - 1) / kFrameHeaderBytes * kFrameHeaderBytes;
 }
 
-void write_command(ByteView command, Writer& out) {
-  write_header(kCommand, command.size(), out);
-  out.raw(command);
+void expect_of_openssl(bool has_worked) {
+  if (has_worked) return;
+  const char* const reason = ERR_reason_error_string(ERR_get_error());
+  throw std::runtime_error(std::string("OpenSSL offers no TLS 1.3 with Ed25519, X25519 and ChaCha20 (") +
+                           (reason == nullptr ? "no reason given" : reason) +
+                           "); enable its default provider in openssl.cnf");
 }
-
-std::string_view message_prefix(bool of_server) { return of_server ? "CurveZMQMESSAGES" : "CurveZMQMESSAGEC"; }
 
 }  // namespace
 
-Channel Channel::of_client(const TransportKeyPair& own, const TransportPublicKey& server, std::size_t max_bytes,
-                           bool sends_token) {
-  Channel channel(own, false, max_bytes);
-  channel.sends_token_ = sends_token;
-  channel.peer_ = server;
-  return channel;
-}
-
-Channel Channel::of_server(const TransportKeyPair& own, std::size_t max_bytes, const TransportKeyPair* anonymous) {
-  Channel channel(own, true, max_bytes);
-  channel.anonymous_ = anonymous;
-  return channel;
-}
-
-Bytes Channel::opening() {
-  Bytes greeting(kGreetingBytes);
-  std::ranges::copy(as_bytes(kGreeting), greeting.begin());
-  if (is_server_) return greeting;
-  Writer out;
-  out.raw(greeting);
-  if (const std::optional<Bytes> command = hello()) write_command(*command, out);
-  else fail();
-  return out.take();
-}
-
-void Channel::arrived(ByteView bytes) {
-  // A server's final frame may arrive in the same read as its READY.
-  const std::size_t limit = state_ == State::ready ? kUsualBufferBytes : kMaxHandshakeBytes;
-  if (!is_open() && !waits_for_renewal() && input_.size() - consumed_ + bytes.size() > limit) fail();
-  if (is_broken()) return;
-  input_.insert(input_.end(), bytes.begin(), bytes.end());
-  if (state_ == State::greeting && !input_.empty()) read_greeting();
-}
-
-void Channel::read_greeting() {
-  if (input_[0] == 0xff && input_.size() < kGreetingBytes) return;
-  const bool fits = input_[0] == 0xff && input_[9] == 0x7f && input_[10] >= 3 &&
-                    as_text(input_).substr(12).starts_with(kGreeting.substr(12));
-  if (!fits) {
-    fail();
-    return;
+// OpenSSL reads straight from the bytes that arrive, and writes straight to the output.
+struct ChannelCallbacks {
+  static int read(BIO* bio, char* to, std::size_t size, std::size_t* done) {
+    Channel& channel = *static_cast<Channel*>(BIO_get_data(bio));
+    BIO_clear_retry_flags(bio);
+    if (channel.arriving_.empty() || channel.is_broken()) {
+      BIO_set_retry_read(bio);
+      return 0;
+    }
+    *done = std::min(size, channel.arriving_.size());
+    std::memcpy(to, channel.arriving_.data(), *done);
+    channel.arriving_ = channel.arriving_.subspan(*done);
+    ++channel.reads_;
+    return 1;
   }
-  consumed_ = kGreetingBytes;
-  state_ = is_server_ ? State::hello : State::welcome;
+
+  static int write(BIO* bio, const char* from, std::size_t size, std::size_t* done) {
+    Bytes& output = static_cast<Channel*>(BIO_get_data(bio))->output_;
+    const ByteView bytes = as_bytes({from, size});
+    output.insert(output.end(), bytes.begin(), bytes.end());
+    *done = size;
+    return 1;
+  }
+
+  // Replaces the check of the certificate chain. OpenSSL still checks that the peer has the certificate's key.
+  static int check_key(X509_STORE_CTX* store, void*) {
+    const auto* ssl = static_cast<SSL*>(X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx()));
+    Channel& channel = *static_cast<Channel*>(SSL_get_app_data(ssl));
+    const EVP_PKEY* const key = X509_get0_pubkey(X509_STORE_CTX_get0_cert(store));
+    std::size_t size = TransportPublicKey::kSize;
+    const bool is_accepted = key != nullptr && EVP_PKEY_get_id(key) == EVP_PKEY_ED25519 &&
+                             EVP_PKEY_get_raw_public_key(key, channel.claimed_.bytes.data(), &size) == 1 &&
+                             channel.accepts_(channel.claimed_);
+    if (!is_accepted) X509_STORE_CTX_set_error(store, X509_V_ERR_CERT_REJECTED);
+    return is_accepted ? 1 : 0;
+  }
+
+  // Tickets and key updates cost far more than their bytes. We send none, and take a few.
+  static void count_message(int is_written, int, int type, const void*, std::size_t, SSL* ssl, void*) {
+    constexpr int kMaxHandshakeMessages = 16;
+    if (is_written != 0 || type != SSL3_RT_HANDSHAKE) return;
+    Channel& channel = *static_cast<Channel*>(SSL_get_app_data(ssl));
+    if (++channel.handshake_messages_ > kMaxHandshakeMessages) channel.fail();
+  }
+
+  static const BIO_METHOD* bio_method() {
+    static const BIO_METHOD* const method = [] {
+      BIO_METHOD* const made = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "breakwater channel");
+      BW_ASSERT(made != nullptr);
+      BIO_meth_set_read_ex(made, read);
+      BIO_meth_set_write_ex(made, write);
+      BIO_meth_set_ctrl(made, [](BIO*, int command, long, void*) { return command == BIO_CTRL_FLUSH ? 1L : 0L; });
+      return made;
+    }();
+    return method;
+  }
+
+  // One for the whole process, because making it takes milliseconds. It holds no key.
+  static SSL_CTX* context() {
+    static SSL_CTX* const shared = [] {
+      constexpr long kMaxCertificateBytes = 1024;         // parsing a long chain would be slow
+      OPENSSL_init_ssl(OPENSSL_INIT_NO_ATEXIT, nullptr);  // a client may live until the process ends
+      SSL_CTX* const made = SSL_CTX_new(TLS_method());
+      expect_of_openssl(made != nullptr && SSL_CTX_set_min_proto_version(made, TLS1_3_VERSION) == 1 &&
+                        SSL_CTX_set_max_proto_version(made, TLS1_3_VERSION) == 1 &&
+                        SSL_CTX_set_ciphersuites(made, "TLS_CHACHA20_POLY1305_SHA256") == 1 &&
+                        SSL_CTX_set1_groups_list(made, "X25519") == 1 &&
+                        SSL_CTX_set1_sigalgs_list(made, "ed25519") == 1);
+      SSL_CTX_set_security_level(made, 2);  // a host's policy of a higher level would forbid these algorithms
+      SSL_CTX_set_verify(made, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
+      SSL_CTX_set_cert_verify_callback(made, check_key, nullptr);
+      SSL_CTX_set_max_cert_list(made, kMaxCertificateBytes);
+      SSL_CTX_set_msg_callback(made, count_message);
+      SSL_CTX_set_num_tickets(made, 0);
+      SSL_CTX_set_session_cache_mode(made, SSL_SESS_CACHE_OFF);
+      SSL_CTX_set_options(made, SSL_OP_NO_TICKET);
+#ifdef SSL_OP_NO_RX_CERTIFICATE_COMPRESSION
+      SSL_CTX_set_options(made, SSL_OP_NO_RX_CERTIFICATE_COMPRESSION);
+#endif
+      SSL_CTX_set_mode(made, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
+      return made;
+    }();
+    return shared;
+  }
+};
+
+void OpenSslDeleter::operator()(SSL* ssl) const { SSL_free(ssl); }
+void OpenSslDeleter::operator()(X509* certificate) const { X509_free(certificate); }
+void OpenSslDeleter::operator()(EVP_PKEY* key) const { EVP_PKEY_free(key); }
+
+// The dates say "always" (RFC 5280, §4.1.2.5). Only other tools read them.
+TlsIdentity::TlsIdentity(const TransportSecretKey& secret) : signer_(SigningKey::from_transport_key(secret)) {
+  ChannelCallbacks::context();
+  key_.reset(EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, nullptr, secret.bytes.data(), secret.bytes.size()));
+  certificate_.reset(X509_new());
+  X509* const made = certificate_.get();
+  expect_of_openssl(key_ != nullptr && made != nullptr &&
+                    X509_NAME_add_entry_by_txt(X509_get_subject_name(made), "CN", MBSTRING_ASC,
+                                               as_bytes("breakwater").data(), -1, -1, 0) == 1 &&
+                    X509_set_issuer_name(made, X509_get_subject_name(made)) == 1 &&
+                    ASN1_INTEGER_set(X509_get_serialNumber(made), 1) == 1 &&
+                    ASN1_TIME_set_string(X509_getm_notBefore(made), "700101000000Z") == 1 &&
+                    ASN1_TIME_set_string(X509_getm_notAfter(made), "99991231235959Z") == 1 &&
+                    X509_set_pubkey(made, key_.get()) == 1 && X509_sign(made, key_.get(), nullptr) > 0);
+}
+
+void append_frame(Bytes& frames, ByteView frame, std::uint32_t rules) {
+  BW_ASSERT(!frame.empty() && frame.size() <= UINT32_MAX);
+  const auto header = std::bit_cast<std::array<std::uint8_t, kFrameHeaderBytes>>(
+      swapped_on_big_endian(std::uint64_t{rules} << 32 | frame.size()));
+  const std::size_t end = frames.size() + header.size() + aligned_size(frame.size());
+  if (end > frames.capacity()) frames.reserve(std::max(end, 2 * frames.size()));
+  frames.insert(frames.end(), header.begin(), header.end());
+  frames.insert(frames.end(), frame.begin(), frame.end());
+  frames.resize(end);
+}
+
+Channel::Channel(Role role, const TlsIdentity& own, Accepts accepts, std::size_t max_frame_bytes)
+    : role_(role),
+      accepts_(std::move(accepts)),
+      max_frame_bytes_(max_frame_bytes),
+      ssl_(SSL_new(ChannelCallbacks::context())) {
+  BIO* const bio = BIO_new(ChannelCallbacks::bio_method());
+  BW_ASSERT(ssl_ != nullptr && bio != nullptr);
+  BIO_set_data(bio, this);
+  BIO_set_init(bio, 1);
+  SSL_set_bio(ssl_.get(), bio, bio);
+  SSL_set_app_data(ssl_.get(), this);
+  BW_ASSERT(SSL_use_cert_and_key(ssl_.get(), own.certificate_.get(), own.key_.get(), nullptr, 1) == 1);
+  if (role == Role::server) {
+    SSL_set_accept_state(ssl_.get());
+  } else {
+    SSL_set_connect_state(ssl_.get());
+    shake_hands();
+  }
 }
 
 std::nullopt_t Channel::fail() {
   state_ = State::broken;
-  wipe(transient_.secret_key);
   return std::nullopt;
 }
 
-// Returns the body of the next frame, once all of it has arrived.
-std::optional<ByteView> Channel::peek_frame() {
-  Reader in(ByteView(input_).subspan(consumed_));
-  const std::uint8_t flags = in.u8();
-  const std::uint64_t size = (flags & kLong) != 0 ? in.ordered_u64() : in.u8();
+std::size_t Channel::arrived(ByteView bytes) {
+  constexpr std::size_t kHandshakeMessageCost = 32 * kReadCost;
+  const int messages = handshake_messages_;
+  arriving_ = bytes;
+  if (state_ == State::handshake) shake_hands();
+  if (state_ == State::awaits_welcome || is_open()) decrypt();
+  if (state_ == State::awaits_welcome && unread().size() >= kWelcome.size()) {
+    state_ = as_text(unread()).starts_with(kWelcome) ? State::open : State::broken;
+    begin_ += kWelcome.size();
+  }
+  arriving_ = {};
+  if (is_broken()) ERR_clear_error();  // other users of OpenSSL on this thread must not find our errors
+  return bytes.size() + std::exchange(reads_, 0) * kReadCost +
+         static_cast<std::size_t>(handshake_messages_ - messages) * kHandshakeMessageCost;
+}
+
+// SSL_want_read() is used because SSL_get_error() would also see errors that others left on this thread.
+void Channel::shake_hands() {
+  if (SSL_do_handshake(ssl_.get()) != 1 || is_broken()) {
+    if (!SSL_want_read(ssl_.get())) fail();
+    return;
+  }
+  SSL_certs_clear(ssl_.get());  // the connection may outlive our key, which must then be wiped
+  proven_ = claimed_;
+  state_ = role_ == Role::server ? State::open : State::awaits_welcome;
+  if (is_open()) write(as_bytes(kWelcome));
+}
+
+// Makes space for that many bytes from the start of the unread ones. A large buffer goes when its frame has been read.
+void Channel::reserve_input(std::size_t bytes) {
+  const ByteView kept = unread();
+  if (bytes > capacity_ || capacity_ > bytes + 2 * std::size_t{SSL3_RT_MAX_PLAIN_LENGTH}) {
+    capacity_ = bytes + SSL3_RT_MAX_PLAIN_LENGTH;
+    auto next = std::make_unique_for_overwrite<std::uint8_t[]>(capacity_);
+    std::ranges::copy(kept, next.get());
+    input_ = std::move(next);
+  } else if (begin_ != 0) {
+    std::memmove(input_.get(), kept.data(), kept.size());
+  }
+  begin_ = 0;
+  end_ = kept.size();
+}
+
+void Channel::decrypt() {
+  while (!is_broken() && (!arriving_.empty() || SSL_pending(ssl_.get()) > 0)) {
+    reserve_input(std::max(awaited_, unread().size() + 1));
+    std::size_t size = 0;
+    if (SSL_read_ex(ssl_.get(), input_.get() + end_, capacity_ - end_, &size) == 1) end_ += size;
+    else if (SSL_get_shutdown(ssl_.get()) != 0 && SSL_is_init_finished(ssl_.get()) == 1)
+      return;  // a goodbye, not an alert
+    else if (!SSL_want_read(ssl_.get())) fail();
+  }
+}
+
+std::optional<Channel::Frame> Channel::next_frame() {
+  if (!is_open()) return std::nullopt;
+  Reader in(unread());
+  const std::size_t size = in.u32();
+  const std::uint32_t rules = in.u32();
   if (in.failed()) {
-    reserve_input(0);
+    if (input_ != nullptr) reserve_input(kFrameHeaderBytes);
     return std::nullopt;
   }
-  // The command flag is optional during the handshake. On an open channel, only a server may send a command.
-  const int allowed = is_open() && is_server_ ? kLong : kLong | kCommand;
-  const bool is_message = (is_open() || waits_for_renewal()) && (flags & kCommand) == 0;
-  if ((flags & ~allowed) != 0 || size > (is_message ? max_bytes_ + kMessageOverhead : kMaxHandshakeBytes))
-    return fail();
-  if (size <= in.remaining()) return in.raw(size);
-  reserve_input(size);
-  return std::nullopt;
+  if (size > max_frame_bytes_) return fail();
+  awaited_ = kFrameHeaderBytes + (size == 0 ? TransportPublicKey::kSize + Signature::kSize : aligned_size(size));
+  if (unread().size() < awaited_) {
+    reserve_input(awaited_);
+    return std::nullopt;
+  }
+  begin_ += std::exchange(awaited_, 0);
+  if (size != 0) return Frame{in.raw(size), rules};
+  claimed_ = in.fixed<TransportPublicKey>();
+  proof_ = in.fixed<Signature>();
+  if (claimed_ == proven_) return fail();
+  return Frame{};
 }
 
-// About the frame that peek_frame() has just returned.
-bool Channel::is_at_command() const { return (input_[consumed_] & kCommand) != 0; }
-
-void Channel::consume(ByteView frame) {
-  consumed_ = static_cast<std::size_t>(frame.data() - input_.data()) + frame.size();
+bool Channel::is_from(const TransportPublicKey& key) {
+  if (!is_open() || key != claimed_) return false;
+  if (claimed_ == proven_) return true;
+  const Digest digest = key_change_digest(role_ == Role::client ? Role::server : Role::client, key);
+  if (verify_ed25519(PublicKey{key.bytes}, digest.view(), proof_) || mutant(Mutant::key_change_unchecked))
+    proven_ = key;
+  else fail();
+  return is_open();
 }
 
-// Drops the consumed bytes. The buffer then fits the current frame, however large the previous frame was.
-void Channel::reserve_input(std::size_t frame_bytes) {
-  input_.erase(input_.begin(), input_.begin() + static_cast<std::ptrdiff_t>(consumed_));
-  consumed_ = 0;
-  if (input_.capacity() > frame_bytes + kUsualBufferBytes) input_.shrink_to_fit();
-  if (frame_bytes > kMaxHandshakeBytes) input_.reserve(frame_bytes + kUsualBufferBytes);
+Digest Channel::key_change_digest(Role signer, const TransportPublicKey& key) const {
+  constexpr std::string_view kLabel = "EXPORTER-breakwater-key-change";
+  Digest exporter;
+  BW_ASSERT(SSL_export_keying_material(ssl_.get(), exporter.bytes.data(), exporter.bytes.size(), kLabel.data(),
+                                       kLabel.size(), nullptr, 0, 0) == 1);
+  return hash("key change", Writer().u8(static_cast<std::uint8_t>(signer)).fixed(key).fixed(exporter).bytes());
 }
 
-bool Channel::has_step() {
-  if (state_ == State::greeting || is_open() || is_broken()) return false;
-  std::optional<ByteView> frame = peek_frame();
-  for (; frame && waits_for_renewal() && !is_at_command(); frame = peek_frame()) consume(*frame);
-  return frame.has_value();
+void Channel::change_key(const TlsIdentity& next) {
+  const TransportPublicKey key = next.public_key();
+  write(Writer().u64(0).fixed(key).fixed(next.signer_.sign(key_change_digest(role_, key).view())).bytes());
 }
 
-Bytes Channel::offer_renewal() {
-  BW_ASSERT(is_server_ && is_open() && !uses_anonymous_key());
-  state_ = State::renew;
-  Writer out;
-  write_command(as_bytes(kOffer), out);
-  return out.take();
-}
-
-void Channel::expect_renewal(const TransportPublicKey& server) {
-  BW_ASSERT(!is_server_ && is_open());
-  state_ = State::offer;
-  peer_ = server;
-}
-
-Bytes Channel::step() {
-  BW_ASSERT(has_step());
-  const ByteView command = *peek_frame();
-  consume(command);
-  const std::optional<Bytes> own = answer(command);
-  Writer out;
-  if (!own) fail();
-  else if (!own->empty()) write_command(*own, out);
-  return out.take();
-}
-
-BoxKey::Nonce Channel::nonce_of(std::string_view prefix, ByteView rest) {
-  BW_ASSERT(prefix.size() + rest.size() == BoxKey::Nonce::kSize);
-  BoxKey::Nonce nonce;
-  std::ranges::copy(rest, std::ranges::copy(as_bytes(prefix), nonce.bytes.begin()).out);
-  return nonce;
-}
-
-BoxKey::Nonce Channel::write_nonce(std::string_view prefix, Writer& out) {
-  return nonce_of(prefix, ByteView(out.ordered_u64(++sent_nonce_).bytes()).last(8));
-}
-
-// The peer's nonces must increase, so that nobody can replay or reorder its messages.
-std::optional<BoxKey::Nonce> Channel::read_nonce(std::string_view prefix, Reader& in) {
-  const ByteView bytes = in.raw(8);
-  const std::uint64_t number = Reader(bytes).ordered_u64();
-  if (in.failed() || number <= received_nonce_) return std::nullopt;
-  received_nonce_ = number;
-  return nonce_of(prefix, bytes);
-}
-
-std::optional<ByteView> Channel::next_message(Bytes& buffer) {
-  const std::optional<ByteView> frame = is_open() ? peek_frame() : std::nullopt;
-  if (!frame) return std::nullopt;
-  // An offer stays in the buffer until the client knows the new key. Nothing may follow it.
-  if (is_at_command())
-    return as_text(*frame) == kOffer && frame->end() == ByteView(input_).end() ? std::nullopt : fail();
-  consume(*frame);
-  Reader in(*frame);
-  if (frame->size() < kMessageOverhead || as_text(in.raw(kMessage.size())) != kMessage) return fail();
-  const std::optional<BoxKey::Nonce> nonce = read_nonce(message_prefix(!is_server_), in);
-  const std::size_t size = frame->size() - kMessageOverhead;
-  if (buffer.size() < 8 + size) buffer.resize(8 + size);
-  const std::span<std::uint8_t> text = std::span(buffer).subspan(7, 1 + size);
-  if (!nonce || !key_->open_into(*nonce, in.raw(in.remaining()), text) || text[0] != 0) return fail();
-  return text.subspan(1);
-}
-
-Bytes Channel::seal(ByteView message) {
+void Channel::write(ByteView frames) {
   BW_ASSERT(is_open());
-  constexpr std::array<std::uint8_t, BoxKey::kTagBytes + 1> kTagAndFlags{};
-  Writer out;
-  out.reserve(kMaxHeaderBytes + kMessageOverhead + message.size());
-  write_header(0, kMessageOverhead + message.size(), out);
-  const BoxKey::Nonce nonce = write_nonce(message_prefix(is_server_), out.raw(as_bytes(kMessage)));
-  Bytes frame = out.raw(kTagAndFlags).raw(message).take();
-  key_->seal_in_place(nonce, std::span(frame).last(kTagAndFlags.size() + message.size()));
-  return frame;
+  const std::size_t records = 1 + frames.size() / SSL3_RT_MAX_PLAIN_LENGTH;
+  output_.reserve(output_.size() + frames.size() + records * (SSL3_RT_HEADER_LENGTH + 1 + EVP_CHACHAPOLY_TLS_TAG_LEN));
+  std::size_t size = 0;
+  if (SSL_write_ex(ssl_.get(), frames.data(), frames.size(), &size) == 1 && size == frames.size()) return;
+  fail();
+  ERR_clear_error();
 }
 
 }  // namespace breakwater

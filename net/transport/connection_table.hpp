@@ -1,61 +1,63 @@
-// Which connections a port keeps when it is over its capacity.
+// Which connections a port keeps when it is full, and whose handshake runs next. No sockets and no clock. One thread.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
 #include <string>
-#include <variant>
-
-#include "core/admission/shares.hpp"
 
 namespace breakwater {
 
-// The newest connection stays, and the owner with the most connections loses its oldest. So a client or replica that
-// returns after a crash always gets in, even while its old connections look alive. An owner that keeps opening
-// connections cuts off only itself. Until its handshake is done, a connection is unauthenticated and counts against
-// its source address. Half of the capacity for those is kept for familiar addresses, so that a flood from elsewhere
-// cannot end a member's handshake. A full port first closes most unauthenticated connections, then anonymous ones, and
-// then retired ones. Uses no sockets and no clock. One thread.
+// Places that holders share; a holder is a key or an address. The newest connection stays, and the holder with the most
+// loses its oldest. So a peer that returns after a crash always gets in, and one that keeps opening connections cuts
+// off only itself.
 class ConnectionTable {
  public:
-  using Id = std::uint64_t;                                      // rises with each connection
-  static constexpr std::uint32_t kAnonymousOwner = 0xFFFF'FFFF;  // the owner of all anonymous connections
-  static constexpr std::uint32_t kFirstLearner =
-      0xFFFF'0000;  // the owners up to kAnonymousOwner are members or newcomers
-  static bool is_learner(std::uint32_t owner) { return owner >= kFirstLearner && owner != kAnonymousOwner; }
-  explicit ConnectionTable(ConnectionLimits capacity) : capacity_(capacity) {}
+  using Id = std::uint64_t;  // rises with each connection
+  explicit ConnectionTable(std::size_t places, std::size_t per_holder = SIZE_MAX)
+      : places_(places), per_holder_(per_holder) {}
 
-  // Each returns the connection that the caller must close, if any. This class forgets that connection.
-  std::optional<Id> on_accepted(Id id, const std::string& address, bool is_from_familiar = false);
-  std::optional<Id> set_owner(Id id, std::uint32_t owner);
-  // The connection is about to be closed. It still uses capacity, but no longer counts against its owner.
-  void retire(Id id);
-  void left(Id id);
-  // The unauthenticated connections from this address no longer count as familiar.
-  void no_longer_familiar(const std::string& address);
-
-  std::size_t size() const { return holders_.size(); }
-  std::size_t unauthenticated() const { return unauthenticated_; }
+  // Returns the connection that the caller must close, if any. The table has forgotten that one.
+  std::optional<Id> add(Id id, const std::string& holder);
+  void remove(Id id);
+  bool empty() const { return holders_.empty(); }
+  // Removes the newest connection of the holder that has waited longest. The table must not be empty.
+  Id take_turn();
 
  private:
-  using Retired = std::monostate;
-  using Address = std::pair<std::string, bool>;  // of unauthenticated peers, and whether it is familiar
-  using Holder = std::variant<Address, std::uint32_t, Retired>;
-  using Held = std::map<Holder, std::set<Id>>;
-  static bool is_unauthenticated(const Holder& holder) { return holder.index() == 0; }
-  static bool is_familiar(const Holder& holder) {
-    return is_unauthenticated(holder) && std::get<Address>(holder).second;
-  }
-  void add(Id id, const Holder& holder);
-  Id drop_oldest_of(Held::const_iterator holder);
-  Held::const_iterator largest_holder(bool (*is_among)(const Holder&)) const;
+  struct Held {
+    std::set<Id> ids;
+    std::uint64_t turn;
+  };
+  const std::size_t places_, per_holder_;
+  std::map<std::string, Held> held_;
+  std::map<Id, std::string> holders_;
+  std::uint64_t turns_ = 0;
+};
 
-  const ConnectionLimits capacity_;
-  Held held_;
-  std::map<Id, Holder> holders_;
-  std::size_t unauthenticated_ = 0, familiar_ = 0;  // the first count includes the second
+// The connections whose handshake has not begun. Their addresses share the places, and take turns at a limited rate.
+class HandshakeQuota {
+ public:
+  using Clock = std::chrono::steady_clock;
+  using Id = ConnectionTable::Id;
+  HandshakeQuota(std::size_t places, std::size_t per_s)
+      : waiting_(places), interval_(Clock::duration(std::chrono::seconds(1)) / static_cast<Clock::rep>(per_s)) {}
+
+  // As ConnectionTable::add(), but the caller must also remove() the connection that it closes.
+  std::optional<Id> add(Id id, const std::string& address) { return waiting_.add(id, address); }
+  // The connection has sent its first bytes.
+  void set_ready(Id id, const std::string& address) { ready_.add(id, address); }
+  void remove(Id id);
+  // Removes the connection whose handshake may begin now, if any.
+  std::optional<Id> take(Clock::time_point now);
+  Clock::time_point due() const { return ready_.empty() ? Clock::time_point::max() : due_; }
+
+ private:
+  ConnectionTable waiting_, ready_{SIZE_MAX};
+  const Clock::duration interval_;
+  Clock::time_point due_ = Clock::time_point::min();
 };
 
 }  // namespace breakwater

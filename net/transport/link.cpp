@@ -1,173 +1,198 @@
 #include "net/transport/link.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+
+#include "net/transport/limits.hpp"
 
 namespace breakwater {
 
-namespace {
-using std::chrono::milliseconds;
-constexpr int kMaxBackoffMs = 1000;
-constexpr int kConnectTimeoutMs = 3000;
-constexpr milliseconds kHandshakePollInterval{20};  // while it connects
-constexpr milliseconds kFastRetryPeriod{2000}, kFastRetryPause{10};
-// For each step of a renewal, beside the round trip. It is short, because a new connection is always possible.
-constexpr milliseconds kRenewalTimeout{200};
-constexpr int kPiecesPerPass = 64;
-}  // namespace
-
-Link::Link(zmq::context_t& context, Resolver& resolver, const TransportKeyPair& keys, Peer peer,
-           const TransportLimits& limits, StreamSocket::Options options)
-    : resolver_(resolver), keys_(keys), peer_(std::move(peer)), limits_(limits), socket_(context, limits, options) {
-  zmq::socket_t& socket = socket_.handle();
-  // Each connection gets its own route and queues, so that no bytes leak into the next connection.
-  socket.set(zmq::sockopt::immediate, true);
-  // Only the link itself decides when to connect again.
-  socket.set(zmq::sockopt::reconnect_ivl, -1);
-  socket_.watch(ZMQ_EVENT_CLOSED | ZMQ_EVENT_DISCONNECTED);
+Link::Link(const Shared& shared, Endpoint endpoint, Peer peer)
+    : shared_(shared),
+      endpoint_(std::move(endpoint)),
+      peer_(std::move(peer)),
+      socket_(shared.context, shared.limits, shared.socket),
+      buffer_(shared.counters) {
+  buffer_.unread = peer_.unread;
+  socket_.prepare_to_connect(shared.context);
 }
 
-std::expected<std::unique_ptr<Link>, TransportError> Link::open(zmq::context_t& context, Resolver& resolver,
-                                                                const TransportKeyPair& keys, Peer peer,
-                                                                const TransportLimits& limits,
-                                                                StreamSocket::Options options,
-                                                                std::optional<Clock::time_point> start_at) {
+std::expected<std::unique_ptr<Link>, TransportError> Link::open(const Shared& shared, Peer peer) {
+  const std::optional<Endpoint> endpoint = parse_endpoint(peer.endpoint);
+  if (!endpoint) {
+    return std::unexpected(TransportError{fmt::format(
+        "cannot connect to {}; give it as tcp://host:port, with the host and port of cluster.toml", peer.endpoint)});
+  }
   try {
-    std::unique_ptr<Link> link(new Link(context, resolver, keys, std::move(peer), limits, options));
-    link->connect_at_ = start_at;
-    if (auto error = start_at ? std::nullopt : link->start()) return std::unexpected(std::move(*error));
+    std::unique_ptr<Link> link(new Link(shared, *endpoint, std::move(peer)));
+    link->connect(Clock::now());
     return link;
   } catch (const zmq::error_t& error) {
     return std::unexpected(setup_error(error));
   }
 }
 
-std::optional<TransportError> Link::start() {
-  const Clock::time_point now = Clock::now();
-  started_ = now;
-  handshake_until_ = now + milliseconds(kConnectTimeoutMs);
-  next_poll_ = now + kHandshakePollInterval;
-  address_ = resolver_.resolve(peer_.endpoint, now).value_or("");
-  if (!address_.empty()) return socket_.connect(address_);
-  connect_at_ = next_poll_;
-  return std::nullopt;
+// --- connecting
+
+// An address that swallows packets must not hide the next one for long, so the first rounds are short (as in RFC 8305).
+void Link::connect(Clock::time_point now) {
+  using std::chrono::milliseconds;
+  constexpr milliseconds kLookupInterval{10}, kFirstConnectTimeout{250}, kConnectTimeout{3000};
+  addresses_ = shared_.resolver.resolve(endpoint_.host, now);
+  until_ = std::max(now + kLookupInterval, suspended_until_);
+  if (addresses_.empty() || now < suspended_until_) return;
+  is_waiting_ = false;
+  until_ = now + std::min(kConnectTimeout,
+                          addresses_.size() == 1 ? kConnectTimeout : kFirstConnectTimeout * (1 << failures_));
+  if (!socket_.connect(tcp_endpoint(addresses_[attempt_ % addresses_.size()], endpoint_.port))) give_up();
 }
 
-void Link::start_fast_retry() { fast_retry_until_ = Clock::now() + kFastRetryPeriod; }
-
-void Link::follow(const TransportPublicKey& key) {
-  const Clock::time_point now = Clock::now();
-  peer_.key = key;
-  handshake_reads_ = 0;
-  wait_for_renewal();
-  next_poll_ = now + kHandshakePollInterval;
-  channel_->expect_renewal(key);
-  advance_handshake();
-  if (channel_->is_broken()) disconnect();
+// An address that worked is tried first again. A peer that hangs up after each handshake gets growing pauses too.
+void Link::disconnect(Clock::time_point now) {
+  constexpr int kMaxPauseMs = 1000, kMaxDoublings = 8;
+  socket_.disconnect();
+  channel_.reset();
+  is_waiting_ = true;
+  is_open_ = is_paused_ = has_unread_ = has_ended_ = false;
+  until_ = now;
+  const std::optional<Clock::time_point> opened = std::exchange(opened_, std::nullopt);
+  if (!opened && ++attempt_ % addresses_.size() != 0) return;
+  if (opened && now - *opened >= std::chrono::milliseconds(kMaxPauseMs)) failures_ = 0;
+  const int first_ms = shared_.limits.reconnect_ms;
+  until_ += std::chrono::milliseconds(std::max(first_ms, std::min(first_ms << failures_, kMaxPauseMs)));
+  failures_ = std::min(failures_ + 1, kMaxDoublings);
 }
 
-void Link::wait_for_renewal() {
-  const std::chrono::microseconds round_trip = tcp_.round_trip().value_or(milliseconds(0));
-  handshake_until_ = Clock::now() + kRenewalTimeout + std::min<Clock::duration>(2 * round_trip, kDrainTime);
+void Link::give_up() {
+  is_open_ = false;
+  is_paused_ = true;
+  until_ = {};
 }
 
-void Link::advance_handshake() {
-  while (channel_->has_step()) {
-    if (channel_->waits_for_renewal()) wait_for_renewal();
-    if (Bytes answer = channel_->step(); !answer.empty()) socket_.send(route_, std::move(answer));
-  }
+void Link::suspend(Clock::time_point time) {
+  suspended_until_ = time;
+  if (!is_waiting_) give_up();
 }
 
 void Link::maintain(Clock::time_point now) {
+  std::size_t cost = 0;
   const bool is_poll_due = now >= next_poll_;
   if (is_poll_due) {
-    next_poll_ = now + (is_open() || connect_at_ ? kPollInterval : kHandshakePollInterval);
-    if (has_ended_ || has_unexpected_input()) disconnect();
-  }
-  if ((is_poll_due || socket_.may_have_ended()) && socket_.has_ended()) {
-    has_ended_ = is_open() && peer_.max_bytes != 0;
+    next_poll_ = now + kPollInterval;
     socket_.wake();
-    if (!has_ended_) disconnect();
+    if (has_ended_) give_up();
+    if (peer_.max_frame_bytes == 0) receive(cost);  // a key change; a frame would break the channel
   }
-  for (int i = 0; i < kPiecesPerPass && !is_open() && read_piece() > 0; ++i) {
+  if ((is_poll_due || socket_.may_have_ended()) && socket_.has_ended() && !is_waiting_) {
+    has_ended_ = true;
+    socket_.wake();
+    if (!is_open_ || !is_read()) give_up();
   }
-  if (is_poll_due && !is_open() && now >= handshake_until_) disconnect();
-  if (!connect_at_ || now < *connect_at_) return;
-  socket_.has_ended();  // discard the events of the previous connection
-  connect_at_.reset();
-  if (start()) disconnect();
+  std::optional<ByteView> unwanted;
+  while (!is_open_ && !is_paused_ && cost < kBytesPerPoll && read(unwanted, cost)) {
+  }
+  if (now >= until_ && !is_waiting_) disconnect(now);
+  if (now >= until_) connect(now);
+  if (!is_connected() && now >= frames_wait_until_) buffer_.drop();
 }
 
-// Every link is read, and no other code reads a send-only one.
-bool Link::has_unexpected_input() {
-  if (peer_.max_bytes != 0 || !is_open()) return false;
+// --- keys
+
+void Link::check_peer() {
+  const bool was_open = is_open_;
+  is_open_ = peer_.accepts_any_key ? channel_->is_open() : channel_->is_from(peer_.key);
+  if (channel_->is_broken()) return give_up();
+  if (is_open_) {
+    until_ = Clock::time_point::max();
+    if (!opened_) opened_ = Clock::now();
+  } else if (was_open) {
+    until_ = Clock::now() + kDrainTime;
+  }
+}
+
+void Link::renew(const TransportPublicKey& key, bool has_new_identity) {
+  buffer_.drop();
+  if (key == peer_.key && !has_new_identity) return;
+  peer_.key = key;
+  if (until_ == Clock::time_point()) return;  // it has given up
+  if (has_new_identity) channel_->change_key(shared_.identity);
+  if (!send_output(*channel_, socket_, route_)) return give_up();
+  is_paused_ = false;
   socket_.wake();
+  check_peer();
+}
+
+// --- receiving
+
+// Takes one frame from the channel, or else one piece from the socket. Returns false if there was neither.
+bool Link::read(std::optional<ByteView>& frame, std::size_t& cost) {
+  if (const std::optional<Channel::Frame> next = has_unread_ ? channel_->next_frame() : std::nullopt) {
+    if (!next->is_key_change()) {
+      frame = next->bytes;
+      return true;
+    }
+    const bool was_open = is_open_;
+    check_peer();
+    is_paused_ |= was_open && !is_open_;  // what follows stays unread until renew() names that key
+    return true;
+  }
+  if (std::exchange(has_unread_, false) && channel_->is_broken()) {
+    ++shared_.counters.malformed_frames;
+    give_up();
+    return false;
+  }
   const std::optional<StreamSocket::Piece> piece = socket_.receive();
-  return piece && piece->route == route_;
+  if (piece) on_piece(*piece, cost);
+  else if (has_ended_) give_up();
+  return piece.has_value();
 }
 
-void Link::disconnect() {
-  if (connect_at_) return;
-  sends_token_ = !has_opened_ && !sends_token_;  // by turns, because each of the two queues may be the full one
-  has_opened_ = false;
-  channel_.reset();
-  has_ended_ = false;
-  while (zmq_disconnect(socket_.handle().handle(), address_.c_str()) != 0 && zmq_errno() == EINTR) {
+void Link::on_piece(const StreamSocket::Piece& piece, std::size_t& cost) {
+  cost += kReadCost;
+  if (!is_waiting_ && !channel_ && piece.bytes.empty() && piece.route != route_) {
+    route_ = piece.route;
+    tcp_ = socket_.connection_of_last_piece();
+    if (peer_.max_frame_bytes == 0) tcp_.discard_at_close();
+    until_ = Clock::now() + std::chrono::milliseconds(shared_.limits.handshake_ms);
+    const auto accepts = [this](const TransportPublicKey& key) { return peer_.accepts_any_key || key == peer_.key; };
+    channel_.emplace(Channel::Role::client, shared_.identity, accepts, peer_.max_frame_bytes);
+  } else if (!channel_ || piece.route != route_) {
+    return;  // the rest of an earlier connection
+  } else if (piece.bytes.empty()) {
+    return give_up();
+  } else {
+    const bool was_open = channel_->is_open();
+    cost += channel_->arrived(piece.bytes);
+    has_unread_ = true;
+    if (channel_->is_broken()) ++(was_open ? shared_.counters.malformed_frames : shared_.counters.refused_handshakes);
+    if (!was_open || channel_->is_broken()) check_peer();
   }
-  socket_.wake();
-  if (is_in_fast_retry(Clock::now())) {
-    const milliseconds between_attempts(links_to_peer_ * 1000 / kFastReconnectsPerS);
-    connect_at_ = std::max(Clock::now() + kFastRetryPause, started_ + between_attempts);
+  if (!send_output(*channel_, socket_, route_)) give_up();
+}
+
+std::optional<ByteView> Link::receive(std::size_t& cost) {
+  std::optional<ByteView> frame;
+  while (is_open_ && !frame && cost < kBytesPerPoll && read(frame, cost)) {
+  }
+  return frame;
+}
+
+// --- sending
+
+void Link::send(ByteView frame, std::uint32_t rules) {
+  constexpr std::size_t kMaxWaitingBytes = std::size_t{4} << 20;  // a pipeline of usual slots
+  if (!is_connected() && (Clock::now() >= frames_wait_until_ || buffer_.bytes() >= kMaxWaitingBytes ||
+                          std::cmp_greater_equal(buffer_.frames(), shared_.limits.high_water_mark))) {
+    ++shared_.counters.dropped_sends;
     return;
   }
-  // A peer that hangs up after each handshake gets long pauses too.
-  if (Clock::now() - started_ >= milliseconds(kMaxBackoffMs)) failures_ = 0;
-  const int pause_ms = std::max(limits_.reconnect_ms, std::min(limits_.reconnect_ms << failures_, kMaxBackoffMs));
-  failures_ = std::min(failures_ + 1, 8);
-  const milliseconds between_attempts(links_to_peer_ * 1000 / kReconnectsPerS);
-  connect_at_ = std::max(Clock::now() + milliseconds(pause_ms), started_ + between_attempts);
+  buffer_.add(frame, rules);
+  if (buffer_.is_full()) flush();
 }
 
-// Returns the cost of the read in bytes, or 0 if there is no piece to read.
-std::size_t Link::read_piece() {
-  const std::optional<StreamSocket::Piece> piece = socket_.receive();
-  if (!piece) return 0;
-  const std::size_t cost = std::max(piece->bytes.size(), kMinReadBytes);
-  if (connect_at_) return cost;
-  if (!channel_ && piece->bytes.empty() && piece->route != route_) {
-    route_ = piece->route;
-    handshake_reads_ = 0;
-    tcp_ = TcpConnection(socket_.descriptor_of_last_piece());
-    if (peer_.max_bytes == 0) discard_at_close(socket_.descriptor_of_last_piece());
-    handshake_until_ = Clock::now() + milliseconds(limits_.handshake_ms);
-    channel_ = Channel::of_client(keys_, peer_.key, peer_.max_bytes, sends_token_);
-    if (!socket_.send(route_, channel_->opening())) disconnect();
-    return cost;
-  }
-  if (!channel_ || piece->route != route_) return cost;  // the rest of an earlier connection
-  channel_->arrived(piece->bytes);
-  has_unread_ = true;
-  advance_handshake();
-  has_opened_ |= is_open();
-  const bool has_too_many_reads = !is_open() && ++handshake_reads_ > kMaxReadsOfHandshake;
-  if (piece->bytes.empty() || channel_->is_broken() || has_too_many_reads) disconnect();
-  return cost;
-}
-
-bool Link::send(ByteView message, std::shared_ptr<Receiver> receiver) {
-  return is_connected() && socket_.send(route_, channel_->seal(message), std::move(receiver));
-}
-
-std::optional<ByteView> Link::receive(Bytes& buffer, std::uint64_t& cost, std::uint64_t limit) {
-  while (is_open()) {
-    if (const std::optional<ByteView> message = channel_->next_message(buffer)) return message;
-    has_unread_ = false;
-    if (channel_->is_broken()) disconnect();
-    const std::size_t read = cost < limit ? read_piece() : 0;
-    if (has_ended_ && !socket_.may_have_input()) disconnect();
-    if (read == 0) break;
-    cost += read;
-  }
-  return std::nullopt;
+void Link::flush() {
+  if (is_connected() && channel_->is_open()) buffer_.flush(*channel_, socket_, route_);
 }
 
 }  // namespace breakwater

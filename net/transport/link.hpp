@@ -1,84 +1,94 @@
 // A connection that this side opens, and opens again whenever it ends or its peer breaks a rule. Internal to net/.
 #pragma once
 
-#include "net/transport/channel.hpp"
 #include "net/transport/resolver.hpp"
-#include "net/transport/stream_socket.hpp"
-#include "net/transport/tcp_connection.hpp"
+#include "net/transport/send_buffer.hpp"
 
 namespace breakwater {
 
-// One thread. `context`, `resolver` and `keys` must outlive it.
+// Only maintain() ends a connection, so a frame from receive() stays valid across all other calls. One thread.
 class Link {
  public:
   using Clock = std::chrono::steady_clock;
+  // What the links of one transport share. All of it must outlive them.
+  struct Shared {
+    zmq::context_t& context;
+    Resolver& resolver;
+    const TlsIdentity& identity;
+    const TransportLimits& limits;
+    TransportCounters& counters;
+    StreamSocket::Options socket;
+  };
   struct Peer {
     std::string endpoint;
     TransportPublicKey key;
-    std::size_t max_bytes;  // per message from the peer; 0 if it must send nothing after the handshake
+    std::size_t max_frame_bytes;  // from the peer; 0 if it must send no frames
+    bool accepts_any_key = false;
+    std::shared_ptr<UnreadBytes> unread = nullptr;
   };
-  // Makes a link and starts its first connection, at once or at `start_at`.
-  static std::expected<std::unique_ptr<Link>, TransportError> open(zmq::context_t& context, Resolver& resolver,
-                                                                   const TransportKeyPair& keys, Peer peer,
-                                                                   const TransportLimits& limits,
-                                                                   StreamSocket::Options options,
-                                                                   std::optional<Clock::time_point> start_at = {});
+  // Makes a link and starts its first connection. Fails for a malformed endpoint, or a lack of descriptors.
+  static std::expected<std::unique_ptr<Link>, TransportError> open(const Shared& shared, Peer peer);
 
-  // For the next two seconds the link retries quickly, because its peer is about to get the same configuration.
-  void start_fast_retry();
-  bool is_in_fast_retry(Clock::time_point now) const { return now < fast_retry_until_; }
-  // The peer has a new key. The link must be connected. It is not open until the peer has proved that key, on this
-  // connection or on a new one.
-  void follow(const TransportPublicKey& key);
   // Advances the handshake, and reconnects. Call it when has_work(), at due(), and at least every kPollInterval.
   void maintain(Clock::time_point now);
-  bool has_work() const { return socket_.may_have_ended() || (!is_open() && socket_.may_have_input()); }
-  Clock::time_point due() const { return connect_at_.value_or(Clock::time_point::max()); }
-  // Makes the pauses between connections longer if many links of this process lead to the same peer.
-  void set_links_to_peer(std::size_t links) { links_to_peer_ = static_cast<int>(links); }
-  bool is_open() const { return channel_ && channel_->is_open(); }
-  // An open link whose connection has ended may still have messages to receive.
-  bool is_connected() const { return is_open() && !has_ended_; }
+  Clock::time_point due() const { return until_; }
+  // True if input matters now. An open link that only sends is read at intervals, which saves system calls.
+  bool is_read() const { return !is_paused_ && (!is_open_ || peer_.max_frame_bytes != 0); }
+  // True if maintain() or receive() may have something to do.
+  bool has_work() const { return socket_.may_have_ended() || (is_read() && (has_unread_ || socket_.may_have_input())); }
+  // True while the peer has proved the expected key, and the connection has not ended.
+  bool is_connected() const { return is_open_ && !has_ended_; }
 
-  // Returns false if the link is not open or is at its high-water mark.
-  bool send(ByteView message, std::shared_ptr<Receiver> receiver = nullptr);
-  // Returns the next message, in `buffer`. Adds the cost of each read to `cost`, in bytes, and stops at `limit`.
-  std::optional<ByteView> receive(Bytes& buffer, std::uint64_t& cost, std::uint64_t limit);
-  bool may_have_messages() const { return is_open() && (has_unread_ || socket_.may_have_input()); }
+  // Queues a frame, or drops and counts it. Until `time`, frames also wait for a link that is not connected.
+  void send(ByteView frame, std::uint32_t rules = 0);
+  void let_frames_wait_until(Clock::time_point time) { frames_wait_until_ = time; }
+  void flush();
+  // Returns the next frame. Adds the work to `cost`, in bytes, and stops at kBytesPerPoll.
+  std::optional<ByteView> receive(std::size_t& cost);
+
+  // True if the handshake is over, so that the connection can go on under other keys.
+  bool can_change_keys() const { return channel_ && channel_->is_open() && !has_ended_; }
+  // Drops the queued frames, and from now on expects this key of the peer. If `has_new_identity`, it proves that to
+  // the peer. The caller guarantees can_change_keys(), unless both keys stay.
+  void renew(const TransportPublicKey& key, bool has_new_identity);
+  // Ends the connection, and makes no other before `time`.
+  void suspend(Clock::time_point time);
+
   std::optional<std::chrono::microseconds> round_trip() const {
     return is_connected() ? tcp_.round_trip() : std::nullopt;
   }
-  const std::string& endpoint() const { return address_; }  // with an address; empty until one is known
+  const std::vector<std::string>& addresses() const { return addresses_; }  // of the peer, as last resolved
   StreamSocket& socket() { return socket_; }
 
  private:
-  Link(zmq::context_t& context, Resolver& resolver, const TransportKeyPair& keys, Peer peer,
-       const TransportLimits& limits, StreamSocket::Options options);
-  std::optional<TransportError> start();
-  std::size_t read_piece();
-  void wait_for_renewal();
-  void advance_handshake();
-  bool has_unexpected_input();
-  void disconnect();
+  Link(const Shared& shared, Endpoint endpoint, Peer peer);
+  void connect(Clock::time_point now);
+  void disconnect(Clock::time_point now);
+  bool read(std::optional<ByteView>& frame, std::size_t& cost);
+  void on_piece(const StreamSocket::Piece& piece, std::size_t& cost);
+  void check_peer();
+  void give_up();
 
-  Resolver& resolver_;
-  const TransportKeyPair& keys_;
+  const Shared shared_;
+  const Endpoint endpoint_;
   Peer peer_;
-  std::string address_;  // the endpoint that ZeroMQ was given
-  const TransportLimits limits_;
   StreamSocket socket_;
+  SendBuffer buffer_;
+  std::vector<std::string> addresses_;
+  std::size_t attempt_ = 0;  // selects the address
+  int failures_ = 0;         // rounds over all addresses in a row
+
   std::optional<Channel> channel_;  // while there is a connection
   StreamSocket::Route route_ = 0;
   TcpConnection tcp_;
-  bool has_opened_ = false;   // this attempt has finished its handshake
-  bool sends_token_ = false;  // set for every second attempt after a failed handshake
-  bool has_unread_ = false;   // the channel may hold unread messages
-  bool has_ended_ = false;    // it disconnects once they are read, or at the next poll
-  Clock::time_point started_, handshake_until_, next_poll_, fast_retry_until_;
-  std::optional<Clock::time_point> connect_at_;  // set after a disconnect, and while no address is known
-  int failures_ = 0;                             // short attempts in a row
-  int handshake_reads_ = 0;
-  int links_to_peer_ = 1;
+  bool is_waiting_ = true;   // for the next attempt
+  bool is_open_ = false;     // the peer has proved the expected key
+  bool is_paused_ = false;   // nothing is read: the peer's key is ahead of ours, or the connection is about to end
+  bool has_unread_ = false;  // the channel may hold frames
+  bool has_ended_ = false;   // it disconnects once those are read, or at the next interval
+  std::optional<Clock::time_point> opened_;
+  Clock::time_point until_;  // the end of the wait, or of a connection that is not open
+  Clock::time_point next_poll_, suspended_until_, frames_wait_until_;
 };
 
 }  // namespace breakwater

@@ -1,390 +1,50 @@
 #include "net/transport/listener.hpp"
 
-#include <ctime>
-#include <thread>
+#include <algorithm>
 #include <utility>
 
 namespace breakwater {
 
-namespace {
-constexpr std::size_t kMaxSpared = 32;                         // addresses; the kernel limits the size of a filter
-constexpr int kStepsAtOnce = 16;                               // handshake steps; they delay votes
-constexpr int kFailedStepCostFactor = 4;                       // honest peers seldom fail
-constexpr auto kWriteTimeout = std::chrono::milliseconds(50);  // of queued answers, before the listener moves
-constexpr auto kShutdownTimeout = std::chrono::seconds(10);    // ZeroMQ reports a close within this time, or never
-// A connection is closed once this many newer ones have been accepted.
-constexpr Listener::Id kMaxNewerConnections = Listener::Id{1} << 31;
-
-std::chrono::nanoseconds processor_time() {  // of this thread
-  timespec time{};
-  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
-  return std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
-}
-}  // namespace
-
-Listener::Listener(zmq::context_t& context, const TransportKeyPair& keys, const TransportLimits& limits, Rules rules,
-                   TransportCounters& counters)
-    : keys_(keys),
+Listener::Listener(zmq::context_t& context, const TlsIdentity& identity, const TransportLimits& limits,
+                   const Options& options, TransportCounters& counters)
+    : identity_(identity),
       handshake_time_(limits.handshake_ms),
-      rules_(std::move(rules)),
+      max_frame_bytes_(options.max_frame_bytes),
       counters_(counters),
-      socket_(context, limits, rules_.socket),
-      backlog_(rules_.capacity.unauthenticated / 2),
-      connections_(rules_.capacity) {}
+      socket_(context, limits, options.socket),
+      of_members_(options.connections.handshakes, options.connections.handshakes_per_s),
+      of_others_(options.connections.handshakes, options.connections.handshakes_per_s),
+      unauthenticated_(options.connections.handshakes),
+      authenticated_(options.connections.admitted, options.connections.per_key) {}
 
-// --- renewal
+// --- ending connections
 
-void Listener::admit(Admitted admitted, bool has_new_keys) {
-  rules_.admitted = std::move(admitted);
-  token_checker_ = {};
-  std::vector<Id> unfinished;
-  for (auto& [id, connection] : by_id_) {
-    Channel& channel = connection.channel;
-    const bool has_old_key = has_new_keys && !channel.uses_anonymous_key();
-    if (has_old_key && channel.has_answered_hello()) unfinished.push_back(id);
-    if (!connection.is_in_use()) continue;
-    const auto entry = rules_.admitted.find(channel.peer());
-    const bool keeps_right = entry != rules_.admitted.end() && entry->second == connection.owner;
-    if (has_old_key || !keeps_right) retire(id, connection);
-    if (has_old_key && keeps_right && rules_.renews && !connection.is_anonymous() && channel.is_open()) {
-      connection.bytes_since_offer = 0;
-      socket_.send(connection.route, channel.offer_renewal());
-    }
-  }
-  counters_.refused_handshakes += unfinished.size();
-  for (const Id id : unfinished) end(id);
-}
-
-void Listener::expect_from(std::multiset<std::string> addresses) {
-  expected_ = std::move(addresses);
-  const std::multiset<std::string> before = std::exchange(familiar_, expected_);
-  std::set<std::uint32_t> owners;
-  for (const auto& [key, owner] : rules_.admitted) owners.insert(owner);
-  std::erase_if(came_from_, [&](const auto& entry) { return !owners.contains(entry.first); });
-  for (const auto& [owner, address] : came_from_) familiar_.insert(address);
-  familiar_.erase("");
-  for (const std::string& address : before) {
-    if (!familiar_.contains(address)) no_longer_familiar(address);
-  }
-}
-
-// Each owner makes one address familiar at a time, so a liar cannot do that for a whole flood.
-void Listener::remember_address(std::uint32_t owner, const std::string& address) {
-  if (address.empty()) return;
-  familiar_.insert(address);
-  const std::string before = std::exchange(came_from_[owner], address);
-  if (before.empty()) return;
-  familiar_.erase(familiar_.find(before));
-  if (!familiar_.contains(before)) no_longer_familiar(before);
-}
-
-void Listener::no_longer_familiar(const std::string& address) {
-  for (const std::string& source : {address, token_source_of(address)}) connections_.no_longer_familiar(source);
-}
-
-void Listener::retire(Id id, Connection& connection) {
-  connection.is_retired = true;
-  connection.until = Clock::now() + kDrainTime;
-  if (std::exchange(connection.waits, false)) connection.tcp.set_paused(false);
+void Listener::end(Id id) {
+  Connections::node_type node = by_id_.extract(id);
+  if (!node) return;
+  Connection& connection = node.mapped();
+  connection.buffer.drop();
+  connection.quota->remove(id);
+  unauthenticated_.remove(id);
+  authenticated_.remove(id);
   if (reading_ == id) reading_.reset();
-  connections_.retire(id);
+  ids_.erase(connection.route);
+  ended_.emplace(StreamSocket::Route{connection.route}, std::move(node));
 }
 
-// ZeroMQ drops what it has not written yet. The kernel delivers the rest, as long as we hold the sockets open.
-void Listener::stop_listening() {
-  const Clock::time_point now = Clock::now();
-  while (unread_->bytes > 0 && Clock::now() < now + kWriteTimeout) {
-    std::this_thread::sleep_for(std::chrono::microseconds(200));
-  }
-  while (!by_id_.empty()) {
-    auto& [id, connection] = *by_id_.begin();
-    const StreamSocket::Route route = connection.route;
-    if (connection.is_in_use()) retire(id, connection);
-    if (connection.is_retired) held_.emplace(connection.until, connection.tcp.hold());
-    end(Id{id});
-    to_shut_down_.erase(route);
-    shut_down_.emplace(route, now);
-  }
-  blocked_.clear();
-  socket_.stop_listening();
-}
-
-// --- receiving
-
-std::optional<Listener::Arrival> Listener::receive(std::size_t& pieces) {
-  for (;;) {
-    if (reading_) {
-      Connection& connection = by_id_.at(*reading_);
-      if (const auto message = connection.channel.next_message(buffer_)) {
-        connection.short_reads = 0;
-        if (!connection.is_anonymous() || !is_early(connection)) return {{*reading_, *connection.owner, *message}};
-        if (connection.early_messages > kMaxEarlyAnonymousMessages) displace(reading_);
-        continue;
-      }
-      if (connection.channel.is_broken()) {
-        ++counters_.malformed_frames;
-        end(*reading_);
-      }
-      reading_.reset();
+// The predicate may end connections itself. Returns how many it chose.
+template <class Predicate>
+std::size_t Listener::end_if(const Predicate& predicate) {
+  std::size_t count = 0;
+  for (auto entry = by_id_.begin(); entry != by_id_.end();) {
+    const Id id = entry->first;
+    if (predicate(id, entry->second)) {
+      end(id);
+      ++count;
     }
-    if (pieces == 0) return std::nullopt;
-    const std::optional<StreamSocket::Piece> piece = socket_.receive();
-    if (!piece) {
-      backlog_.socket_was_empty();
-      return std::nullopt;
-    }
-    on_piece(*piece);
-    if (reading_ || ++other_pieces_ % kOtherPiecesForOne == 0) --pieces;
+    entry = by_id_.upper_bound(id);
   }
-}
-
-bool Listener::is_early(Connection& anonymous) {
-  const Clock::time_point now = Clock::now();
-  if (now < anonymous.next_message) {
-    ++anonymous.early_messages;
-    ++counters_.early_guest_messages;
-    return true;
-  }
-  anonymous.next_message = now + std::chrono::milliseconds(kAnonymousMessageIntervalMs);
-  anonymous.early_messages = 0;
-  return false;
-}
-
-// Unauthenticated peers of one network count as one, but a familiar address counts by itself.
-std::string Listener::source_of_last_piece() {
-  const std::string_view host = socket_.host_of_last_piece();
-  std::string whole = whole_address_of(host);
-  if (whole.size() <= 4 || familiar_.contains(whole)) return whole;
-  return address_of(host);
-}
-
-void Listener::on_piece(const StreamSocket::Piece& piece) {
-  const auto known = ids_.find(piece.route);
-  if (piece.bytes.empty()) {
-    if (known != ids_.end()) end(known->second);
-    if (to_shut_down_.erase(piece.route) + shut_down_.erase(piece.route) == 0) accept(piece.route);
-    return;
-  }
-  if (known == ids_.end()) return backlog_.piece_of_new_or_ended(source_of_last_piece());
-  const Id id = known->second;
-  Connection& connection = by_id_.at(id);
-  if (connection.is_retired) return read_renewal(id, connection, piece.bytes);
-  // The wait does not stop what is buffered already, and one client may have many connections full of junk.
-  if (rules_.is_rate_limited && connection.waits && rate_limiter_.has_max_penalty(*connection.owner))
-    return displace(id);
-  connection.channel.arrived(piece.bytes);
-  if (connection.owner) {
-    arrived_[*connection.owner] += std::max(piece.bytes.size(), kMinReadBytes);
-    if (piece.bytes.size() < kShortReadBytes && ++connection.short_reads > kShortReadsPerMessage) {
-      if (connection.is_anonymous()) return displace(id);
-      penalize(*connection.owner);
-    }
-    backlog_.piece_of_owner();
-    reading_ = id;
-  } else if (++connection.handshake_reads <= kMaxReadsOfHandshake && connection.channel.has_step()) {
-    const bool has_token = takes_admission_token(id, connection);
-    queue_step(id, connection);
-    const std::optional<Id> evicted =
-        has_token ? connections_.on_accepted(id, connection.source(), familiar_.contains(connection.address))
-                  : std::nullopt;
-    displace(evicted ? evicted
-                     : queue_of(connection)
-                           .eviction_candidate(connection.lane(), Clock::now(), rules_.capacity.unauthenticated));
-  } else if (connection.handshake_reads > kMaxReadsOfHandshake || connection.channel.is_broken()) {
-    ++counters_.refused_handshakes;
-    end(id);
-  }
-}
-
-// Everybody has the anonymous key, so its tokens do not count.
-bool Listener::takes_admission_token(Id id, Connection& connection) {
-  const std::optional<AdmissionToken> admission_token =
-      connection.token_owner ? std::nullopt : connection.channel.admission_token();
-  const auto admitted = admission_token ? rules_.admitted.find(admission_token->client) : rules_.admitted.end();
-  if (admitted == rules_.admitted.end() || admitted->second == ConnectionTable::kAnonymousOwner) return false;
-  if (!token_checker_.takes(*admission_token, keys_.secret_key, Clock::now())) return false;
-  handshakes_.remove(connection.lane(), id);
-  connection.token_owner = admitted->second;
-  return true;
-}
-
-// When hundreds of tokens arrive at once, the handshakes that have begun must be able to finish.
-void Listener::queue_step(Id id, Connection& connection) {
-  if (connection.token_owner) token_handshakes_.add(connection.lane(), id, connection.channel.has_answered_hello());
-  else handshakes_.add(connection.lane(), id, familiar_.contains(connection.address));
-}
-
-// A connection that breaks a rule here just stays retired, so that its peer can still read the final frame.
-void Listener::read_renewal(Id id, Connection& connection, ByteView bytes) {
-  connection.bytes_since_offer += std::max(bytes.size(), kMinReadBytes);
-  if (!connection.channel.waits_for_renewal() || connection.bytes_since_offer > 2 * rules_.max_bytes) return;
-  connection.channel.arrived(bytes);
-  if (connection.channel.has_step()) queue_step(id, connection);
-}
-
-// --- admitting connections
-
-void Listener::accept(StreamSocket::Route route) {
-  const Id id = ++last_id_;
-  const TcpConnection tcp = socket_.connection_of_last_piece();
-  const std::string address = source_of_last_piece(), whole_address = whole_address_of(socket_.host_of_last_piece());
-  backlog_.piece_of_new_or_ended(address);
-  Channel channel = Channel::of_server(keys_, rules_.max_bytes, rules_.anonymous);
-  if (!socket_.send(route, channel.opening())) return;  // it has ended already
-  by_id_.emplace(id,
-                 Connection{route, tcp, address, whole_address, std::move(channel), Clock::now() + handshake_time_});
-  ids_.emplace(route, id);
-  displace(connections_.on_accepted(id, address, familiar_.contains(address)));
-  if (buffers_grow() && by_id_.contains(id)) limit_unauthenticated(id, tcp);
-}
-
-// The connection is older than this call, so the peer may have filled its buffer already.
-void Listener::limit_unauthenticated(Id id, const TcpConnection& tcp) {
-  if (std::cmp_less_equal(tcp.limit_buffer(kKernelBufferUnauthenticated), 2 * kKernelBufferUnauthenticated)) return;
-  ++counters_.refused_handshakes;
-  end(id);
-}
-
-void Listener::advance_handshake(Id id) {
-  Connection& connection = by_id_.at(id);
-  Channel& channel = connection.channel;
-  Bytes answer = channel.step();
-  const auto admitted = rules_.admitted.find(channel.peer());
-  if (channel.is_broken() || (channel.is_open() && admitted == rules_.admitted.end())) {
-    ++counters_.refused_handshakes;
-    return end(id);
-  }
-  // Bytes that came with the handshake would bypass the wait. The owner connects again later.
-  if (channel.is_open() && rate_limiter_.is_throttled(admitted->second)) return displace(id);
-  if (!socket_.send(connection.route, std::move(answer))) return end(id);
-  if (channel.is_open()) admit_connection(id, connection, admitted->second);
-}
-
-void Listener::admit_connection(Id id, Connection& connection, std::uint32_t owner) {
-  connection.owner = owner;
-  connection.is_retired = false;
-  if (connection.token_owner == owner) token_checker_.on_connected(connection.channel.peer());
-  if (buffers_grow()) connection.tcp.let_buffer_grow();
-  apply_rate_limit(connection);
-  if (connection.is_anonymous()) {
-    admit_anonymous(connection);
-  } else {
-    remember_address(owner, connection.whole_address);
-    std::shared_ptr<Receiver>& receiver = receivers_[owner];
-    if (receiver == nullptr)
-      receiver =
-          std::make_shared<Receiver>(unread_, ConnectionTable::is_learner(owner) ? kMaxUnreadByLearner : SIZE_MAX);
-    connection.receiver = receiver;
-  }
-  displace(connections_.set_owner(id, owner));
-}
-
-void Listener::admit_anonymous(Connection& connection) {
-  connection.receiver = std::make_shared<Receiver>(std::make_shared<SendBudget>(SIZE_MAX, kMaxUnreadByAnonymous));
-  connection.channel.limit_messages(kMaxAnonymousMessageBytes);
-  std::vector<Id> of_address;
-  for (const auto& [id, other] : by_id_) {
-    if (other.is_anonymous() && other.address == connection.address && &other != &connection) of_address.push_back(id);
-  }
-  if (of_address.size() >= kMaxAnonymousPerAddress) displace(of_address.front());
-}
-
-// --- slowing and closing connections
-
-Listener::Clock::time_point Listener::due() const {
-  return reading_ || socket_.may_have_input() ? Clock::time_point()
-                                              : std::min({next_poll_, handshakes_.due(), token_handshakes_.due()});
-}
-
-void Listener::take_steps(HandshakeQueue& queue, Clock::time_point now) {
-  for (int i = 0; i < kStepsAtOnce; ++i) {
-    const std::optional<Id> id = queue.take(now);
-    if (!id) break;
-    const Clock::duration used = processor_time();
-    advance_handshake(*id);
-    const auto left = by_id_.find(*id);
-    if (left != by_id_.end() && left->second.is_in_use() && !left->second.is_anonymous()) {
-      queue.refund(std::exchange(left->second.handshake_delay, {}));
-      continue;
-    }
-    if (left == by_id_.end()) queue.took(kFailedStepCostFactor * (processor_time() - used));
-    else left->second.handshake_delay += queue.took(processor_time() - used);
-  }
-}
-
-void Listener::maintain(Clock::time_point now) {
-  take_steps(token_handshakes_, now);
-  take_steps(handshakes_, now);
-  shut_down_ended(now);
-  throttle_new_connections();
-  if (now < next_poll_) return;
-  next_poll_ = now + kPollInterval;
-  if (rules_.is_rate_limited) counters_.slowed_clients += rate_limiter_.arrived(arrived_, now);
-  else counters_.slowed_peers += rate_limiter_.arrived({}, now);
-  arrived_.clear();
-  std::vector<Id> too_old;
-  for (auto& [id, connection] : by_id_) {
-    if (connection.is_in_use()) apply_rate_limit(connection);
-    if (connection.is_in_use() ? last_id_ - id > kMaxNewerConnections : now >= connection.until) too_old.push_back(id);
-  }
-  for (const Id id : too_old) end(id);
-  held_.erase(held_.begin(), held_.upper_bound(now));
-  bound_memory();
-  shut_down_ended(now);
-  std::erase_if(shut_down_, [&](const auto& entry) { return now - entry.second > kShutdownTimeout; });
-}
-
-void Listener::throttle_new_connections() {
-  std::set<std::string> flood_sources = backlog_.flood_sources(), spared;
-  const auto spare_some = [&](const std::multiset<std::string>& addresses) {
-    auto address = addresses.begin();
-    for (std::size_t i = 0; i < kMaxSpared && address != addresses.end();
-         ++i, address = addresses.upper_bound(*address)) {
-      if (!address->empty() && backlog_.spares(*address)) spared.insert(*address);
-    }
-  };
-  if (!flood_sources.empty()) {
-    spare_some(expected_);
-    spare_some(familiar_);
-  }
-  if (flood_sources != blocked_ || spared != spared_) block_new_connections(socket_.listener(), flood_sources, spared);
-  blocked_ = std::move(flood_sources);
-  spared_ = std::move(spared);
-}
-
-void Listener::apply_rate_limit(Connection& connection) {
-  const bool waits = rate_limiter_.is_throttled(*connection.owner);
-  if (std::exchange(connection.waits, waits) != waits) connection.tcp.set_paused(waits);
-}
-
-// Closes a large connection of the owner that uses the most memory, and repeats until the rest fits. It takes the
-// oldest, which may be left from a crash. If the total is too large, anonymous peers go first.
-void Listener::bound_memory() {
-  std::size_t all = 0;
-  for (const auto& [id, connection] : by_id_) all += connection.channel.held_bytes();
-  if (all <= kMaxPartialMessageBytesPerKey) return;
-  struct Holding {
-    std::size_t bytes = 0;
-    std::set<std::pair<std::size_t, Id>> connections;
-  };
-  std::map<std::optional<std::uint32_t>, Holding> held;
-  for (const auto& [id, connection] : by_id_) {
-    held[connection.owner].bytes += connection.channel.held_bytes();
-    held[connection.owner].connections.emplace(connection.channel.held_bytes(), id);
-  }
-  for (;;) {
-    Holding& heaviest = std::ranges::max_element(held, {}, [](const auto& h) { return h.second.bytes; })->second;
-    if (all <= kMaxPartialMessageBytes && heaviest.bytes <= kMaxPartialMessageBytesPerKey) return;
-    Holding& anonymous = held[ConnectionTable::kAnonymousOwner];
-    Holding& largest = all > kMaxPartialMessageBytes && anonymous.bytes > 0 ? anonymous : heaviest;
-    const auto large = largest.connections.lower_bound({largest.connections.rbegin()->first / 2, Id()});
-    const auto [bytes, id] =
-        *std::ranges::min_element(large, largest.connections.end(), {}, [](const auto& c) { return c.second; });
-    largest.connections.erase({bytes, id});
-    largest.bytes -= bytes;
-    all -= bytes;
-    displace(id);
-  }
+  return count;
 }
 
 void Listener::displace(std::optional<Id> id) {
@@ -393,47 +53,251 @@ void Listener::displace(std::optional<Id> id) {
   end(*id);
 }
 
-void Listener::end(Id id) {
-  const Connection& connection = by_id_.at(id);
-  // The bytes of an unfinished or forged message reach no caller. The clients' listener has counted them already.
-  if (connection.is_in_use() && !rules_.is_rate_limited) penalize(*connection.owner, connection.channel.held_bytes());
-  to_shut_down_.emplace(connection.route, connection.tcp);
-  for (const bool has_answered_hello : {false, true}) {
-    queue_of(connection).remove({connection.source(), has_answered_hello}, id);
-  }
-  if (reading_ == id) reading_.reset();
-  connections_.left(id);
-  ids_.erase(connection.route);
-  by_id_.erase(id);
+void Listener::stop_listening() {
+  end_if([](Id, const Connection&) { return true; });
+  socket_.stop_listening();
 }
 
-void Listener::shut_down_ended(Clock::time_point now) {
-  for (const auto& [route, tcp] : std::exchange(to_shut_down_, {})) {
-    tcp.shut_down();
+void Listener::refuse(std::uint32_t owner, Clock::time_point time) {
+  refused_until_[owner] = time;
+  counters_.displaced_connections += end_if([&](Id, const Connection& c) { return c.owner == owner; });
+}
+
+// The owner that holds the most loses a connection, until the rest fits.
+void Listener::bound_partial_frames() {
+  std::map<std::uint32_t, std::size_t> held;
+  std::size_t all = 0;
+  for (const auto& [id, connection] : by_id_) {
+    if (!connection.owner || connection.is_anonymous() || connection.channel->partial_bytes() == 0) continue;
+    held[*connection.owner] += connection.channel->partial_bytes();
+    all += connection.channel->partial_bytes();
+  }
+  while (all > kMaxPartialBytes) {
+    const auto heaviest = std::ranges::max_element(held, {}, [](const auto& entry) { return entry.second; });
+    const auto oldest = std::ranges::find_if(by_id_, [&](const auto& entry) {
+      return entry.second.owner == heaviest->first && entry.second.channel->partial_bytes() > 0;
+    });
+    heaviest->second -= oldest->second.channel->partial_bytes();
+    all -= oldest->second.channel->partial_bytes();
+    displace(oldest->first);
+  }
+}
+
+Listener::Clock::time_point Listener::due() const {
+  if (reading_ || socket_.may_have_input()) return {};
+  return std::max(std::min({next_poll_, of_members_.due(), of_others_.due()}), Clock::time_point());
+}
+
+void Listener::maintain(Clock::time_point now) {
+  constexpr int kHandshakesAtOnce = 8;                  // they delay votes
+  constexpr std::chrono::seconds kShutdownTimeout{10};  // ZeroMQ reports a close within this time, or never
+  constexpr Id kMaxNewerConnections = Id{1} << 31;      // ZeroMQ's routes have 32 bits, and must stay unique
+  for (HandshakeQuota* quota : {&of_members_, &of_others_}) {
+    for (int i = 0; i < kHandshakesAtOnce; ++i) {
+      if (const std::optional<Id> id = quota->take(now)) begin_handshake(*id);
+    }
+  }
+  if (now >= next_poll_) {
+    next_poll_ = now + kPollInterval;
+    end_if([&](Id id, const Connection& c) { return now >= c.until || last_id_ - id > kMaxNewerConnections; });
+    bound_partial_frames();
+    std::erase_if(shut_down_, [&](const auto& entry) { return now - entry.second > kShutdownTimeout; });
+  }
+  for (const auto& [route, node] : std::exchange(ended_, {})) {
+    node.mapped().tcp.shut_down();
     shut_down_.emplace(route, now);
+  }
+}
+
+// --- admitting connections
+
+// Unknown peers of one IPv6 network count as one.
+std::string Listener::holder_of(const Connection& connection) const {
+  return connection.quota == &of_members_ ? connection.address : connection.address.substr(0, 8);
+}
+
+void Listener::accept(StreamSocket::Route route) {
+  const Id id = ++last_id_;
+  const std::string address = whole_address_of(socket_.host_of_last_piece());
+  HandshakeQuota& quota = reserved_for_.contains(address) ? of_members_ : of_others_;
+  const auto added = by_id_.emplace(id, Connection{route, socket_.connection_of_last_piece(), address, &quota,
+                                                   Clock::now() + handshake_time_, SendBuffer(counters_)});
+  ids_.emplace(route, id);
+  displace(quota.add(id, holder_of(added.first->second)));
+}
+
+void Listener::begin_handshake(Id id) {
+  Connection& connection = by_id_.at(id);
+  const auto accepts = [this](const TransportPublicKey& key) { return owner_of(key).has_value(); };
+  connection.tcp.discard_at_close();
+  connection.channel = std::make_unique<Channel>(Channel::Role::server, identity_, accepts, max_frame_bytes_);
+  feed(id, connection, std::exchange(connection.hello, {}));
+  if (by_id_.contains(id)) displace(unauthenticated_.add(id, holder_of(connection)));
+}
+
+// Returns the work, in bytes.
+std::size_t Listener::feed(Id id, Connection& connection, ByteView bytes) {
+  Channel& channel = *connection.channel;
+  if (channel.is_broken()) return 0;
+  const std::size_t cost = channel.arrived(bytes);
+  if (!send_output(channel, socket_, connection.route)) {
+    end(id);
+  } else if (connection.owner) {
+    reading_ = id;
+  } else if (channel.is_broken()) {
+    ++counters_.refused_handshakes;
+    connection.until = Clock::now() + kPollInterval;  // the alert must leave first
+  } else if (channel.is_open()) {
+    reading_ = id;
+    authorize(id, connection, true);
+    if (!connection.owner) end(id);
+  }
+  return cost;
+}
+
+std::optional<std::uint32_t> Listener::owner_of(const TransportPublicKey& key) const {
+  const auto entry = admitted_.find(key);
+  if (entry == admitted_.end()) return std::nullopt;
+  const auto refused = refused_until_.find(entry->second);
+  if (refused != refused_until_.end() && Clock::now() < refused->second) return std::nullopt;
+  return entry->second;
+}
+
+// A connection is in use while its peer has proved an admitted key. A key change never changes the owner. Otherwise a
+// peer with two keys could make us check any number of proofs.
+void Listener::authorize(Id id, Connection& connection, bool may_change_owner) {
+  const TransportPublicKey& key = connection.channel->claimed_key();
+  const std::optional<std::uint32_t> owner = owner_of(key);
+  const bool may_change = may_change_owner && (!connection.owner || owner != kAnonymousClient.value);
+  if (owner && (may_change || owner == connection.owner) && connection.channel->is_from(key)) {
+    connection.until = Clock::time_point::max();
+    if (owner != connection.owner) set_owner(id, connection, *owner);
+  } else if (connection.is_in_use()) {
+    connection.until = Clock::now() + kDrainTime;
+  }
+}
+
+// Everybody has the anonymous key. If its holders shared a limit, one of them could use that up for all.
+void Listener::set_owner(Id id, Connection& connection, std::uint32_t owner) {
+  connection.owner = owner;
+  if (connection.is_anonymous()) {
+    connection.buffer.unread = std::make_shared<UnreadBytes>(UnreadBytes::budget(SIZE_MAX, kMaxUnreadByAnonymous));
+    return;
+  }
+  std::shared_ptr<UnreadBytes>& unread = unread_[owner];
+  if (unread == nullptr) unread = std::make_shared<UnreadBytes>(budget_);
+  connection.buffer.unread = unread;
+  came_from_[owner] = connection.address;
+  unauthenticated_.remove(id);
+  displace(authenticated_.add(id, std::to_string(owner)));
+}
+
+// A handshake that began with the old identity must not finish.
+void Listener::admit(Admitted admitted, bool has_new_identity) {
+  admitted_ = std::move(admitted);
+  end_if([&](Id id, Connection& connection) {
+    if (connection.channel == nullptr) return false;
+    if (!connection.channel->is_open()) return has_new_identity;
+    if (has_new_identity) connection.channel->change_key(identity_);
+    if (!send_output(*connection.channel, socket_, connection.route)) return true;
+    authorize(id, connection, true);
+    return false;
+  });
+}
+
+// --- receiving
+
+void Listener::on_piece(const StreamSocket::Piece& piece, std::size_t& cost) {
+  cost += kReadCost;
+  const auto known = ids_.find(piece.route);
+  if (piece.bytes.empty()) {
+    if (known != ids_.end()) end(known->second);
+    if (ended_.erase(piece.route) + shut_down_.erase(piece.route) == 0) accept(piece.route);
+    return;
+  }
+  if (known == ids_.end()) return;
+  const Id id = known->second;
+  Connection& connection = by_id_.at(id);
+  if (!connection.owner || connection.is_anonymous()) connection.unauthenticated_bytes += piece.bytes.size();
+  if (connection.unauthenticated_bytes > kMaxUnauthenticatedBytes) {
+    ++(connection.owner ? counters_.displaced_connections : counters_.refused_handshakes);
+    end(id);
+  } else if (connection.channel != nullptr) {
+    cost += feed(id, connection, piece.bytes);
+  } else {
+    if (connection.hello.empty()) connection.quota->set_ready(id, holder_of(connection));
+    connection.hello.insert(connection.hello.end(), piece.bytes.begin(), piece.bytes.end());
+  }
+}
+
+// An anonymous peer asks four times a second.
+bool Listener::is_early(Connection& connection) {
+  if (!connection.is_anonymous()) return false;
+  const Clock::time_point now = Clock::now();
+  const bool is_too_soon = now < connection.next_frame;
+  if (is_too_soon) ++counters_.early_anonymous_frames;
+  else connection.next_frame = now + kPollInterval;
+  return is_too_soon;
+}
+
+std::optional<Listener::Arrival> Listener::receive(std::size_t& cost) {
+  for (;;) {
+    if (reading_) {
+      const Id id = *reading_;
+      Connection& connection = by_id_.at(id);
+      if (const std::optional<Channel::Frame> frame = connection.channel->next_frame()) {
+        if (frame->is_key_change()) authorize(id, connection, false);
+        else if (connection.is_in_use() && !is_early(connection)) return {{id, *connection.owner, *frame}};
+        continue;
+      }
+      reading_.reset();
+      if (connection.channel->is_broken()) {
+        ++counters_.malformed_frames;
+        end(id);
+      }
+    }
+    const std::optional<StreamSocket::Piece> piece = cost < kBytesPerPoll ? socket_.receive() : std::nullopt;
+    if (!piece) return std::nullopt;
+    on_piece(*piece, cost);
   }
 }
 
 // --- sending
 
-std::vector<Listener::Id> Listener::open_connections() const {
-  std::vector<Id> ids;
+Listener::Connection* Listener::find_in_use(Id id) {
+  const auto found = by_id_.find(id);
+  if (found != by_id_.end() && found->second.is_in_use() && found->second.channel->is_open()) return &found->second;
+  ++counters_.dropped_sends;
+  return nullptr;
+}
+
+bool Listener::takes(Id id, std::size_t bytes) {
+  Connection* const connection = find_in_use(id);
+  return connection != nullptr && connection->buffer.takes(bytes);
+}
+
+void Listener::send(Id id, ByteView frame) {
+  Connection* const connection = find_in_use(id);
+  if (connection == nullptr) return;
+  if (connection->buffer.frames() == 0) unflushed_.push_back(id);
+  connection->buffer.add(frame, 0);
+  if (connection->buffer.is_full()) connection->buffer.flush(*connection->channel, socket_, connection->route);
+}
+
+void Listener::send_to_all(ByteView frame) {
   for (const auto& [id, connection] : by_id_) {
-    if (connection.is_in_use()) ids.push_back(id);
+    if (connection.is_in_use()) send(id, frame);
   }
-  return ids;
 }
 
-const Receiver* Listener::receiver_at(Id id) const {
-  const auto found = by_id_.find(id);
-  return found == by_id_.end() || !found->second.is_in_use() ? nullptr : found->second.receiver.get();
-}
-
-bool Listener::send(Id id, ByteView message) {
-  const auto found = by_id_.find(id);
-  if (found == by_id_.end() || !found->second.is_in_use() || !found->second.channel.is_open()) return false;
-  Connection& connection = found->second;
-  return socket_.send(connection.route, connection.channel.seal(message), connection.receiver);
+void Listener::flush() {
+  for (const Id id : unflushed_) {
+    const auto found = by_id_.find(id);
+    if (found == by_id_.end()) continue;
+    Connection& connection = found->second;
+    if (connection.channel->is_open()) connection.buffer.flush(*connection.channel, socket_, connection.route);
+  }
+  unflushed_.clear();
 }
 
 }  // namespace breakwater

@@ -1,48 +1,71 @@
 #include "net/transport/resolver.hpp"
 
-#include <arpa/inet.h>
 #include <fmt/format.h>
 #include <netdb.h>
 
+#include <algorithm>
+#include <charconv>
+
 #include "net/transport/detached_call.hpp"
+#include "net/transport/tcp_connection.hpp"
+#include "net/transport/transport.hpp"
 
 namespace breakwater {
 
-std::optional<std::string> host_name_in(const std::string& endpoint) {
+namespace {
+
+// For an address, and for `localhost` (RFC 6761, §6.3).
+std::vector<std::string> addresses_without_lookup(const std::string& host) {
+  if (host == "localhost") return {"127.0.0.1", "::1"};
+  if (whole_address_of(host).empty()) return {};
+  return {host};
+}
+
+}  // namespace
+
+std::string tcp_endpoint(const std::string& host, std::uint16_t port) {
+  const bool is_bare_v6 = host.contains(':') && !host.starts_with('[');
+  return is_bare_v6 ? fmt::format("tcp://[{}]:{}", host, port) : fmt::format("tcp://{}:{}", host, port);
+}
+
+std::optional<Endpoint> parse_endpoint(const std::string& text) {
   constexpr std::string_view kScheme = "tcp://";
-  const std::size_t colon = endpoint.rfind(':');
-  if (!endpoint.starts_with(kScheme) || colon < kScheme.size()) return std::nullopt;  // ZeroMQ reports the error
-  std::string host = endpoint.substr(kScheme.size(), colon - kScheme.size());
-  in_addr address{};
-  if (host == "*" || host.starts_with('[') || ::inet_pton(AF_INET, host.c_str(), &address) == 1) return std::nullopt;
-  return host;
+  const std::size_t colon = text.rfind(':');
+  if (!text.starts_with(kScheme) || colon <= kScheme.size()) return std::nullopt;
+  Endpoint endpoint{text.substr(kScheme.size(), colon - kScheme.size()), 0};
+  std::erase_if(endpoint.host, [](char c) { return c == '[' || c == ']'; });
+  const char* const end = text.data() + text.size();
+  if (std::from_chars(text.data() + colon + 1, end, endpoint.port).ptr != end || endpoint.port == 0)
+    return std::nullopt;
+  return endpoint;
 }
 
-std::optional<std::string> look_up_host(const std::string& name) {
-  addrinfo wanted{};
-  wanted.ai_family = AF_INET;
+std::vector<std::string> look_up_host(const std::string& host) {
+  std::vector<std::string> addresses = addresses_without_lookup(host);
+  addrinfo wanted{}, *found = nullptr;
   wanted.ai_socktype = SOCK_STREAM;
-  addrinfo* found = nullptr;
-  if (::getaddrinfo(name.c_str(), nullptr, &wanted, &found) != 0) return std::nullopt;
-  char text[INET_ADDRSTRLEN] = {};
-  ::inet_ntop(AF_INET, &reinterpret_cast<const sockaddr_in*>(found->ai_addr)->sin_addr, text, sizeof text);
+  if (!addresses.empty() || ::getaddrinfo(host.c_str(), nullptr, &wanted, &found) != 0) return addresses;
+  for (const addrinfo* i = found; i != nullptr; i = i->ai_next) {
+    char text[NI_MAXHOST] = {};
+    if (::getnameinfo(i->ai_addr, i->ai_addrlen, text, sizeof text, nullptr, 0, NI_NUMERICHOST) != 0) continue;
+    if (std::ranges::find(addresses, std::string_view(text)) == addresses.end()) addresses.emplace_back(text);
+  }
   ::freeaddrinfo(found);
-  return text;
+  return addresses;
 }
 
-std::optional<std::string> Resolver::resolve(const std::string& endpoint, Clock::time_point now) {
-  const std::optional<std::string> name = host_name_in(endpoint);
-  if (!name) return endpoint;
-  Host& host = hosts_[*name];
-  if (host.lookup.valid() && host.lookup.wait_for(Clock::duration::zero()) == std::future_status::ready) {
-    if (auto address = host.lookup.get()) host.address = std::move(address);
+std::vector<std::string> Resolver::resolve(const std::string& host, Clock::time_point now) {
+  if (std::vector<std::string> addresses = addresses_without_lookup(host); !addresses.empty()) return addresses;
+  Host& known = hosts_[host];
+  if (known.lookup.valid() && known.lookup.wait_for(Clock::duration::zero()) == std::future_status::ready) {
+    // While the name server is down, the last answer stays.
+    if (std::vector<std::string> addresses = known.lookup.get(); !addresses.empty()) known.addresses = addresses;
   }
-  if (!host.lookup.valid() && now >= host.next_lookup) {
-    host.next_lookup = now + std::chrono::seconds(1);
-    host.lookup = call_detached([look_up = look_up_, name] { return look_up(*name); });
+  if (!known.lookup.valid() && now >= known.next_lookup) {
+    known.next_lookup = now + std::chrono::seconds(1);
+    known.lookup = call_detached([look_up = look_up_, host] { return look_up(host); });
   }
-  if (!host.address) return std::nullopt;
-  return fmt::format("tcp://{}{}", *host.address, endpoint.substr(endpoint.rfind(':')));
+  return known.addresses;
 }
 
 }  // namespace breakwater

@@ -1,36 +1,43 @@
-// Turns host names into addresses without ever waiting. Internal to net/.
+// Turns host names into addresses. Internal to net/.
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <functional>
 #include <future>
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace breakwater {
 
-// The host of "tcp://host:port", unless that is an address.
-std::optional<std::string> host_name_in(const std::string& endpoint);
-// Asks the system for an IPv4 address. This may block for a long time.
-std::optional<std::string> look_up_host(const std::string& name);
+struct Endpoint {
+  std::string host;  // without brackets
+  std::uint16_t port;
+};
+// The reverse of tcp_endpoint(). Returns nothing for other text.
+std::optional<Endpoint> parse_endpoint(const std::string& text);
+
+// Returns the addresses of a host in both families, in the order that the system prefers; none if it is unknown. For a
+// name other than `localhost`, this may block for a long time. Any thread.
+std::vector<std::string> look_up_host(const std::string& host);
 
 // We give ZeroMQ only addresses, because a lookup must never delay a connection to another host. Each name has one
 // lookup at a time, on a thread that nobody waits for. One calling thread.
 class Resolver {
  public:
   using Clock = std::chrono::steady_clock;
-  using LookupFunction = std::function<std::optional<std::string>(const std::string& name)>;
+  using LookupFunction = std::function<std::vector<std::string>(const std::string& name)>;
   explicit Resolver(LookupFunction look_up = look_up_host) : look_up_(std::move(look_up)) {}
 
-  // Returns `endpoint` with the latest known address of its host, or nothing if no address is known yet. It starts a
-  // new lookup at most once a second.
-  std::optional<std::string> resolve(const std::string& endpoint, Clock::time_point now);
+  // Returns the latest known addresses of `host`, and never waits. It starts a new lookup at most once a second.
+  std::vector<std::string> resolve(const std::string& host, Clock::time_point now);
 
  private:
   struct Host {
-    std::optional<std::string> address;
-    std::future<std::optional<std::string>> lookup;  // in progress
+    std::vector<std::string> addresses;
+    std::future<std::vector<std::string>> lookup;  // in progress
     Clock::time_point next_lookup;
   };
   const LookupFunction look_up_;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <system_error>
 #include <thread>
 
 #include "core/assert.hpp"
@@ -37,31 +38,22 @@ bool receive_part(zmq::socket_t& socket, zmq::message_t& part) {
   return uninterrupted([&] { return zmq_msg_recv(part.handle(), socket.handle(), ZMQ_DONTWAIT); }) >= 0;
 }
 
-struct OutgoingBuffer {
-  Bytes bytes;
-  std::shared_ptr<Receiver> receiver;
-  std::size_t cost() const { return bytes.size() + 256; }  // includes the overhead of ZeroMQ and the allocator
-};
-
-// Runs on the I/O thread when ZeroMQ has written the bytes, or on any thread when ZeroMQ discards them.
-void free_buffer(void*, void* hint) {
-  const std::unique_ptr<OutgoingBuffer> outgoing(static_cast<OutgoingBuffer*>(hint));
-  if (outgoing->receiver != nullptr) outgoing->receiver->remove(outgoing->cost());
+TransportError listen_error(const std::string& endpoint, const std::string& cause, const char* fix, bool is_transient) {
+  return {fmt::format("cannot listen on {}: {}; {}", endpoint, cause, fix), is_transient};
 }
 
-std::string fix_of(int error) {
-  switch (error) {
-    case EADDRINUSE: return "choose another --base-port or stop the program that holds it";
-    case EACCES: return "choose a port of 1024 or above";
-    default: return "give this replica a host and port of this machine in cluster.toml";
+bool is_missing_address(int error) { return error == EADDRNOTAVAIL || error == ENODEV || error == EAFNOSUPPORT; }
+
+TransportError listen_error(const std::string& endpoint, int error) {
+  if (is_missing_address(error)) {
+    return listen_error(endpoint, "this machine does not have that address",
+                        "if the address is forwarded to it, name one of its own with: replica --listen HOST", true);
   }
-}
-
-// ZeroMQ binds to addresses, not names. If the host is a name, bind to every IPv4 interface.
-std::string bind_address(const std::string& endpoint) {
-  const std::optional<std::string> name = host_name_in(endpoint);
-  if (!name) return endpoint;
-  return (*name == "localhost" ? "tcp://127.0.0.1" : "tcp://0.0.0.0") + endpoint.substr(endpoint.rfind(':'));
+  const char* const fix = error == EADDRINUSE ? "choose another --base-port or stop the program that holds it"
+                          : error == EACCES   ? "choose a port of 1024 or above"
+                          : error == EINVAL   ? "give this replica a host and port of this machine"
+                                              : "check the open-file limit (ulimit -n)";
+  return listen_error(endpoint, zmq_strerror(error), fix, error != EACCES && error != EINVAL);
 }
 
 }  // namespace
@@ -78,21 +70,14 @@ std::optional<TransportError> limits_error(const TransportLimits& limits) {
   return std::nullopt;
 }
 
-TransportError setup_error(const zmq::error_t& error) {
-  return {fmt::format("cannot set up ZeroMQ: {}; check the limits in cluster.toml and the open-file limit (ulimit -n)",
-                      error.what())};
-}
-
-std::string tcp_endpoint(const std::string& host, std::uint16_t port) {
-  const bool is_bare_v6 = host.contains(':') && !host.starts_with('[');
-  return is_bare_v6 ? fmt::format("tcp://[{}]:{}", host, port) : fmt::format("tcp://{}:{}", host, port);
+TransportError setup_error(const std::exception& error) {
+  if (dynamic_cast<const zmq::error_t*>(&error) == nullptr && dynamic_cast<const std::system_error*>(&error) == nullptr)
+    return {error.what()};
+  return {fmt::format("cannot set up ZeroMQ: {}; check the open-file limit (ulimit -n)", error.what()), true};
 }
 
 StreamSocket::StreamSocket(zmq::context_t& context, const TransportLimits& limits, Options options)
-    : socket_(context, zmq::socket_type::stream),
-      events_(context, zmq::socket_type::pair),
-      input_{socket_.get(zmq::sockopt::fd)},
-      end_{events_.get(zmq::sockopt::fd)} {
+    : socket_(context, zmq::socket_type::stream), input_{socket_.get(zmq::sockopt::fd)} {
   socket_.set(zmq::sockopt::affinity, options.io_thread);
   socket_.set(zmq::sockopt::linger, limits.linger_ms);
   socket_.set(zmq::sockopt::sndhwm, std::max(limits.high_water_mark, kMinHighWaterMark));
@@ -109,13 +94,18 @@ StreamSocket::StreamSocket(zmq::context_t& context, const TransportLimits& limit
 
 StreamSocket::~StreamSocket() { zmq_socket_monitor(socket_.handle(), nullptr, 0); }
 
-void StreamSocket::watch(int events) {
+void StreamSocket::prepare_to_connect(zmq::context_t& context) {
+  // Each connection gets its own route and queues, so that no bytes leak into the next connection.
+  socket_.set(zmq::sockopt::immediate, true);
+  socket_.set(zmq::sockopt::reconnect_ivl, -1);
   const std::string endpoint = "inproc://events-" + to_hex(random_bytes(16));
+  events_ = zmq::socket_t(context, zmq::socket_type::pair);
   events_.set(zmq::sockopt::linger, 0);
   events_.set(zmq::sockopt::rcvhwm, 0);  // with a limit, the I/O thread would wait for this thread
-  if (zmq_socket_monitor(socket_.handle(), endpoint.c_str(), events) != 0) throw zmq::error_t();
+  if (zmq_socket_monitor(socket_.handle(), endpoint.c_str(), ZMQ_EVENT_CLOSED | ZMQ_EVENT_DISCONNECTED) != 0)
+    throw zmq::error_t();
   events_.connect(endpoint);
-  is_watched_ = true;
+  end_.descriptor = events_.get(zmq::sockopt::fd);
 }
 
 bool StreamSocket::has_ended() {
@@ -125,53 +115,56 @@ bool StreamSocket::has_ended() {
   return is_reported;
 }
 
-std::optional<TransportError> StreamSocket::listen(const std::string& endpoint, std::chrono::milliseconds timeout) {
-  if (endpoint.empty() || listener_ >= 0) return std::nullopt;
-  wake();
+// Returns 0, or the number of the error.
+int StreamSocket::bind(const std::string& endpoint, std::chrono::milliseconds timeout) {
+  if (bound_.contains(endpoint)) return 0;
   const auto deadline = std::chrono::steady_clock::now() + timeout;
-  const std::string address = bind_address(endpoint);
-  try {
-    socket_.set(zmq::sockopt::ipv6, endpoint.contains('['));
-    if (!is_watched_) watch(ZMQ_EVENT_LISTENING);
-    while (uninterrupted([&] { return zmq_bind(socket_.handle(), address.c_str()); }) != 0) {
-      if (zmq_errno() != EADDRINUSE || std::chrono::steady_clock::now() >= deadline) throw zmq::error_t();
-      std::this_thread::sleep_for(std::chrono::milliseconds(1));
-    }
-    zmq::message_t event;  // its kind u16, then the descriptor; bind() has sent it
-    BW_ASSERT(receive_part(events_, event) && event.size() == 2 + sizeof listener_);
-    std::memcpy(&listener_, event.data<std::uint8_t>() + 2, sizeof listener_);
-    has_ended();  // discard the rest of the event
-    discard_at_close(listener_);
-    asked_ = address;
-    bound_ = socket_.get(zmq::sockopt::last_endpoint);
-    port_ = bound_.substr(bound_.rfind(':') + 1);
-  } catch (const zmq::error_t& error) {
-    return TransportError{fmt::format("cannot listen on {}: {}; {}", endpoint, error.what(), fix_of(error.num()))};
+  socket_.set(zmq::sockopt::ipv6, endpoint.contains('[') || endpoint.contains('*'));
+  while (uninterrupted([&] { return zmq_bind(socket_.handle(), endpoint.c_str()); }) != 0) {
+    const int error = zmq_errno();
+    if (error != EADDRINUSE || std::chrono::steady_clock::now() >= deadline) return error;
+    std::this_thread::sleep_for(std::chrono::milliseconds(1));
   }
-  return std::nullopt;
+  bound_[endpoint] = socket_.get(zmq::sockopt::last_endpoint);
+  return 0;
 }
 
-bool StreamSocket::listens_elsewhere(const std::string& endpoint) const {
-  return listener_ >= 0 && bind_address(endpoint) != asked_;
+std::optional<TransportError> StreamSocket::listen(const std::string& endpoint, std::chrono::milliseconds timeout) {
+  if (endpoint.empty() || listens_) return std::nullopt;
+  wake();
+  const std::optional<Endpoint> place = parse_endpoint(endpoint);
+  if (!place) return listen_error(endpoint, EINVAL);
+  asked_ = endpoint;
+  port_ = std::to_string(place->port);
+  const std::vector<std::string> addresses = place->host == "*" ? std::vector{place->host} : look_up_host(place->host);
+  if (addresses.empty())
+    return listen_error(endpoint, "the name has no address", "check its spelling, and the name server", true);
+  for (const std::string& address : addresses) {
+    const int error = bind(tcp_endpoint(address, place->port), timeout);
+    if (error != 0 && !is_missing_address(error)) return listen_error(endpoint, error);
+  }
+  listens_ = !bound_.empty();
+  return listens_ ? std::nullopt : std::optional(listen_error(endpoint, EADDRNOTAVAIL));
 }
 
 void StreamSocket::stop_listening() {
-  uninterrupted([&] { return zmq_unbind(socket_.handle(), bound_.c_str()); });
-  listener_ = -1;
+  for (const auto& entry : std::exchange(bound_, {}))
+    uninterrupted([&] { return zmq_unbind(socket_.handle(), entry.second.c_str()); });
+  listens_ = false;
   wake();
 }
 
-std::optional<TransportError> StreamSocket::connect(const std::string& endpoint) {
+bool StreamSocket::connect(const std::string& endpoint) {
+  has_ended();  // discard the events of the previous connection
   wake();
-  try {
-    socket_.set(zmq::sockopt::ipv6, endpoint.contains('['));
-    socket_.connect(endpoint);
-  } catch (const zmq::error_t& error) {
-    return TransportError{
-        fmt::format("cannot connect to {}: {}; give it as tcp://host:port, with the host and port of cluster.toml",
-                    endpoint, error.what())};
-  }
-  return std::nullopt;
+  asked_ = endpoint;
+  socket_.set(zmq::sockopt::ipv6, endpoint.contains('['));
+  return uninterrupted([&] { return zmq_connect(socket_.handle(), endpoint.c_str()); }) == 0;
+}
+
+void StreamSocket::disconnect() {
+  uninterrupted([&] { return zmq_disconnect(socket_.handle(), asked_.c_str()); });
+  wake();
 }
 
 std::optional<StreamSocket::Piece> StreamSocket::receive() {
@@ -190,23 +183,17 @@ std::string_view StreamSocket::host_of_last_piece() {
 }
 
 TcpConnection StreamSocket::connection_of_last_piece() {
-  return {descriptor_of_last_piece(), host_of_last_piece(), port_};
+  return {zmq_msg_get(piece_.handle(), ZMQ_SRCFD), host_of_last_piece(), port_};
 }
 
 // If ZeroMQ accepts the route, it also accepts the next part, because it checks its capacity first.
-bool StreamSocket::address_to(Route route) {
+bool StreamSocket::begin_send(Route route) {
   wake();
   std::array<std::uint8_t, kRouteBytes> bytes{};
   std::memcpy(&bytes[1], &route, sizeof route);
   return send_part(socket_, zmq::message_t(bytes.data(), bytes.size()), ZMQ_SNDMORE);
 }
 
-bool StreamSocket::send(Route route, Bytes bytes, std::shared_ptr<Receiver> receiver) {
-  BW_ASSERT(!bytes.empty());
-  if (!address_to(route)) return false;
-  auto* const outgoing = new OutgoingBuffer{std::move(bytes), std::move(receiver)};  // the message owns it
-  if (outgoing->receiver != nullptr) outgoing->receiver->add(outgoing->cost());
-  return send_part(socket_, zmq::message_t(outgoing->bytes.data(), outgoing->bytes.size(), free_buffer, outgoing), 0);
-}
+void StreamSocket::finish_send(zmq::message_t bytes) { send_part(socket_, std::move(bytes), 0); }
 
 }  // namespace breakwater

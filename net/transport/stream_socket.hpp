@@ -3,44 +3,50 @@
 
 #include <zmq.hpp>
 
-#include "net/transport/send_budget.hpp"
 #include "net/transport/tcp_connection.hpp"
 #include "net/transport/transport.hpp"
 
 namespace breakwater {
 
-// How often timeouts and rate limits are checked.
+// How often deadlines are checked.
 inline constexpr std::chrono::milliseconds kPollInterval{100};
-// How long a retired connection stays open, so that its peer can read what was sent. Closing it would discard that.
+// How long a connection stays open after one of its keys has stopped counting. Meanwhile the peer can read what was
+// sent, or prove its next key.
 inline constexpr std::chrono::seconds kDrainTime{1};
 
 // Returns an error if `limits` is invalid. Call it before you create a socket with these limits.
 std::optional<TransportError> limits_error(const TransportLimits& limits);
-// Explains an exception from the constructor of a socket or a context.
-TransportError setup_error(const zmq::error_t& error);
+// Explains an exception from the constructor of a socket, a context or a TlsIdentity.
+TransportError setup_error(const std::exception& error);
 
 // Only listen() may block. One thread. The constructor throws zmq::error_t; `context` must outlive it.
 class StreamSocket {
  public:
   using Route = std::uint32_t;  // ZeroMQ's number of a connection
   struct Options {
-    int pieces_ahead;         // per connection; beyond this ZeroMQ stops reading, and nothing is lost
-    std::uint64_t io_thread;  // as a mask; 0: any
-    int kernel_buffer = -1;   // per connection and direction; -1: it grows as needed
+    int pieces_ahead;         // of 8 KiB, per connection; beyond this ZeroMQ stops reading, and nothing is lost
+    int kernel_buffer;        // per connection and direction; Linux doubles it; -1: it grows as distance requires
+    std::uint64_t io_thread;  // as a mask
   };
+  // Between replicas, ZeroMQ reads a whole batch ahead. A process may have thousands of client connections, so those
+  // get less.
+  static constexpr Options kForReplicas{128, -1, 1}, kForClients{8, 256 * 1024, 2};
   StreamSocket(zmq::context_t& context, const TransportLimits& limits, Options options);
   ~StreamSocket();
 
-  // Does nothing if `endpoint` is empty or the socket listens already. Tries for `timeout` while the port is in use.
+  // See ReplicaTransportConfig::bind_replicas. Does nothing if the socket listens already. Tries for `timeout` while
+  // the port is in use.
   std::optional<TransportError> listen(const std::string& endpoint, std::chrono::milliseconds timeout = {});
-  // True if the socket listens, and `endpoint` means another address or none.
-  bool listens_elsewhere(const std::string& endpoint) const;
+  // True if the socket listens, and not at `endpoint`.
+  bool listens_elsewhere(const std::string& endpoint) const { return !bound_.empty() && endpoint != asked_; }
   // ZeroMQ also closes the listener's connections, and does not report their end.
   void stop_listening();
-  std::optional<TransportError> connect(const std::string& endpoint);
 
-  // Selects the ZeroMQ events that has_ended() reports. Call it once, before connect().
-  void watch(int events);
+  // Prepares the socket for one outgoing connection at a time. Call it once. Throws zmq::error_t.
+  void prepare_to_connect(zmq::context_t& context);
+  // `endpoint` must have an address as its host. The attempt is not repeated.
+  bool connect(const std::string& endpoint);
+  void disconnect();
   // True if the connection from connect() has ended or failed since the last call.
   bool has_ended();
 
@@ -51,14 +57,13 @@ class StreamSocket {
     ByteView bytes;
   };
   std::optional<Piece> receive();
-  int descriptor_of_last_piece() { return zmq_msg_get(piece_.handle(), ZMQ_SRCFD); }
-  // Only for a listening socket.
   std::string_view host_of_last_piece();  // empty when the peer was gone at once
   TcpConnection connection_of_last_piece();
-  int listener() const { return listener_; }
-  // Returns false if the connection is gone or at its high-water mark. `receiver`, if given, is charged until the bytes
-  // are written.
-  bool send(Route route, Bytes bytes, std::shared_ptr<Receiver> receiver = nullptr);
+
+  // Returns false if the connection is gone or at its high-water mark. After true, finish_send() must follow.
+  bool begin_send(Route route);
+  // Empty `bytes` close the connection.
+  void finish_send(zmq::message_t bytes);
 
   // The descriptor signals new events only once, and a send may consume the signal. So the caller calls wake() when it
   // is readable, and waits on it only when there can be no input. Polling an empty socket would cost two system calls.
@@ -72,18 +77,16 @@ class StreamSocket {
   // The same for has_ended().
   Signal& end_signal() { return end_; }
   bool may_have_ended() const { return end_.is_set; }
-  zmq::socket_t& handle() { return socket_; }
 
  private:
-  bool address_to(Route route);
+  int bind(const std::string& endpoint, std::chrono::milliseconds timeout);
 
   zmq::socket_t socket_;
   zmq::socket_t events_;
-  Signal input_, end_;
-  bool is_watched_ = false;
-  int listener_ = -1;
-  std::string asked_, bound_;  // where it listens, as given to ZeroMQ and as ZeroMQ names it
-  std::string port_;
+  Signal input_, end_{-1};
+  std::string asked_, port_;                  // of listen() or connect(); only a listener has a port
+  std::map<std::string, std::string> bound_;  // as given to ZeroMQ, and as ZeroMQ names it
+  bool listens_ = false;                      // at all its addresses
   zmq::message_t piece_;
 };
 

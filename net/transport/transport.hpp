@@ -4,9 +4,9 @@
 // arrives whole and unchanged, or not at all. The frames of one connection keep their order. Any frame may be lost, so
 // the protocols resend. Queues and frame sizes are bounded. Remote input never throws or asserts.
 //
-// Source: the authenticated point-to-point channels of PBFT (OSDI '99, §2), over TCP with ZMTP 3.0 and CURVE (ZeroMQ's
-// RFCs 23 and 26). The deviations are in docs/adr/0010-curve-outside-libzmq.md and
-// docs/adr/0012-connections-outlive-a-reconfiguration.md. Call crypto_init() before you open a transport.
+// Source: the authenticated point-to-point channels of PBFT (OSDI '99, §2), over TCP and TLS 1.3 (RFC 8446) with pinned
+// keys. See docs/adr/0010-tls-outside-libzmq.md and docs/adr/0012-connections-outlive-a-reconfiguration.md. Call
+// crypto_init() before you open a transport.
 #pragma once
 
 #include <chrono>
@@ -29,12 +29,13 @@ namespace breakwater {
 // An error of the environment (a port in use, a bad address), in one line that names the problem and the fix.
 struct TransportError {
   std::string message;
+  bool is_transient = false;  // it may pass: a missing address, a port in use, an unknown name, no free descriptor
 };
 
 // The table [limits] of cluster.toml. Opening a transport fails if linger_ms is below 0, or one of the four values
 // before it is below 1. All processes of a cluster should use the same sizes.
 struct TransportLimits {
-  int high_water_mark = 4096;                     // packs queued for sending, per connection; more are dropped
+  int high_water_mark = 4096;                     // writes queued for sending, per connection; more are dropped
   std::int64_t replica_message_bytes = 16 << 20;  // the largest frame from a replica, to a peer or a client
   std::int64_t client_message_bytes = 512 << 10;  // the largest frame from a client or a learner
   int handshake_ms = 5000;                        // a connection is closed if its handshake takes longer
@@ -59,19 +60,17 @@ struct FromClient {
 };
 
 // A replica's traffic, and what its transport dropped before decoding. Each count starts at 0 and only grows. The sizes
-// are those of packs (net/codec/frame_pack.hpp), without the overhead of encryption.
+// leave out the overhead of TLS.
 struct TransportCounters {
   std::uint64_t frames_in = 0, frames_out = 0, bytes_in = 0, bytes_out = 0;
-  std::uint64_t parts_in = 0, parts_out = 0;  // the packs that carried those frames
-  std::uint64_t refused_handshakes = 0;       // not CURVE, or a key that is not in the roster
-  std::uint64_t malformed_frames = 0;         // too large, in several parts, not authentic, or not a pack
-  std::uint64_t dropped_sends = 0;            // frames: too large, no connection, or at the high-water mark
-  std::uint64_t unread_sends = 0;             // frames dropped because the receiver reads too slowly
-  std::uint64_t displaced_connections = 0;    // closed to stay within a limit on connections or memory
-  std::uint64_t slowed_clients = 0;           // how often a client sent too fast and had to wait
-  std::uint64_t slowed_peers = 0;             // how often a peer sent too many useless bytes and had to wait
-  std::uint64_t early_guest_messages = 0;     // dropped because an anonymous peer asked too often
-  std::uint64_t parts_under_other_rules = 0;  // see under_other_rules()
+  std::uint64_t writes = 0;                    // that carried the frames out
+  std::uint64_t refused_handshakes = 0;        // not TLS 1.3, no certificate, or a key that is not admitted
+  std::uint64_t malformed_frames = 0;          // too large, or not authentic; each ended its connection
+  std::uint64_t dropped_sends = 0;             // frames: too large, no connection, or at the high-water mark
+  std::uint64_t unread_sends = 0;              // frames dropped because the receiver reads too slowly
+  std::uint64_t displaced_connections = 0;     // closed by disconnect(), or to stay within a limit
+  std::uint64_t early_anonymous_frames = 0;    // dropped because an anonymous peer asked too often
+  std::uint64_t frames_under_other_rules = 0;  // see under_other_rules()
 };
 
 // Returns "tcp://host:port", with an IPv6 address in brackets. It does not check `host`. Any thread.
@@ -83,15 +82,15 @@ inline constexpr ClientId kAnonymousClient{0xFFFF'FFFF};
 // Whom a replica connects to and admits, in one configuration. The transport keeps its own copy.
 struct ReplicaTransportConfig {
   ReplicaId self;
-  TransportKeyPair keys;  // this replica's X25519 keys, for both listeners and all links
-  // Endpoints from tcp_endpoint(). If the host is a name, the replica listens on every IPv4 interface (for `localhost`,
-  // only on 127.0.0.1). If an endpoint is empty, that listener does not listen.
+  TransportKeyPair keys;  // for both listeners and all links
+  // Endpoints from tcp_endpoint(). The host `*` means every interface, in both families. A name means those of its
+  // addresses that this machine has. If an endpoint is empty, that listener does not listen.
   std::string bind_replicas;
   std::string bind_clients;
 
   // Another replica. We send to it over a link that we open, and it sends to us over a link that it opens.
   struct Peer {
-    std::string endpoint;    // from tcp_endpoint(); a host name is resolved in the background, to IPv4
+    std::string endpoint;    // from tcp_endpoint(); every address of a name is tried in turn
     TransportPublicKey key;  // the peer must prove this key
     // If true, this process is a learner, and the endpoint is the peer's client port. Frames for the peer have a
     // client's size limit, and poll() gives its answers to the ReplicaHandler. Our replica port does not admit its key.
@@ -101,21 +100,17 @@ struct ReplicaTransportConfig {
   };
   std::map<ReplicaId, Peer> peers;                 // every replica except `self`
   std::map<ClientId, TransportPublicKey> clients;  // who may connect to the client port
-  // The endpoints of members that are not peers. The listeners reserve capacity for their hosts too.
-  std::set<std::string> expected;
   TransportLimits limits;
   std::uint32_t rules = 0;  // a fingerprint of the rules that the whole group must share
-  // A key pair that everybody knows. The client listener admits it as client kAnonymousClient. An anonymous peer that
-  // knows no current key of this replica may also use it as the server's key; such a connection proves nothing about
-  // either side. Each anonymous peer has small limits of its own (core/admission/shares.hpp), and on a full port it
-  // loses its connection before any client does.
-  std::optional<TransportKeyPair> anonymous;
+  // A key that everybody has. The client listener admits it as client kAnonymousClient. Each anonymous peer has small
+  // limits of its own, and never displaces a client's connection.
+  std::optional<TransportPublicKey> anonymous;
 };
 
 // A replica's connections: a listener for replicas, a listener for clients, and a link to each peer.
 //
 // One thread at a time calls it, and handlers run on that thread. It owns two I/O threads. Sends never block, and copy
-// the frame. Frames for one receiver are packed together, and leave when the pack is full, or at the next flush() or
+// the frame. Frames for one receiver are written together: when enough have gathered, or at the next flush() or
 // poll(). Handshakes and reconnects advance only inside poll(), so call it well within `handshake_ms`.
 class ReplicaTransport {
  public:
@@ -128,7 +123,7 @@ class ReplicaTransport {
   static std::expected<std::unique_ptr<ReplicaTransport>, TransportError> prepare(ReplicaTransportConfig config);
 
   // Binds both listeners. Fails if a port is in use or forbidden, or an address is not of this host. A second call
-  // binds what is still unbound.
+  // binds what is still unbound. It blocks while it looks up a name.
   virtual std::optional<TransportError> listen() = 0;
 
   // Closes all connections, and may block for `linger_ms`. It does not flush.
@@ -146,12 +141,10 @@ class ReplicaTransport {
   // not build that reply.
   virtual bool takes(const ClientRoute& route, std::size_t bytes) = 0;
 
-  // Reports one useless frame from a client: one that was refused as soon as it was read, or only asks for the status.
-  // After many of them, the transport pauses reading from that client. It does nothing for kAnonymousClient.
-  virtual void penalize(ClientId client) = 0;
-
-  // The same for `bytes` of useless input from a peer. A large input counts as several frames.
-  virtual void penalize(ReplicaId peer, std::size_t bytes) = 0;
+  // Closes the connections on which this key sends to us, and refuses the key for `duration`. Nothing more is delivered
+  // from them. It does nothing for kAnonymousClient, because all anonymous peers share that key.
+  virtual void disconnect(ClientId client, std::chrono::milliseconds duration) = 0;
+  virtual void disconnect(ReplicaId peer, std::chrono::milliseconds duration) = 0;
 
   // Hands all queued frames to the I/O threads, without waiting. Call it before you block anywhere but in poll().
   virtual void flush() = 0;
@@ -161,8 +154,8 @@ class ReplicaTransport {
   using ReplicaHandler = std::function<void(FromReplica, ByteView frame)>;
   using ClientHandler = std::function<void(const FromClient&, ByteView frame)>;
   // Flushes, and waits until input arrives, the descriptor of watch() is readable, a signal comes or `timeout` passes.
-  // A `timeout` of zero never waits. Then it delivers up to `max_frames` from each socket (replicas first), plus the
-  // rest of the last pack. Returns the number of frames delivered, plus one for each pack that it refused.
+  // A `timeout` of zero never waits. Then it reads up to `max_frames` from each socket, replicas first. Returns the
+  // number of frames that it read.
   virtual std::size_t poll(std::chrono::microseconds timeout, std::size_t max_frames, const ReplicaHandler& on_replica,
                            const ClientHandler& on_client) = 0;
   // Sets a descriptor that also wakes poll(), or -1 for none. The caller owns it, reads it, and keeps it open.
@@ -171,11 +164,11 @@ class ReplicaTransport {
   virtual const TransportCounters& counters() const = 0;
   // Moves to the next configuration; `limits`, `rules` and `anonymous` stay as they are. It flushes, and then sends
   // `final_frame` (unless empty) on every open connection of the client port and every open link without `answers`.
-  // - A connection stays if the keys of both ends, its owner and its address stay. Any other delivers nothing more and
-  //   takes no more frames. It is closed a second later, so that the peer can read what was sent.
-  //   Within that second, a client that follows to our new key gets its connection back.
-  // - For two seconds, a new link retries quickly and queues its frames, because its peer may switch a moment later.
-  // - The old secret key is wiped. A listener whose address changes may block briefly, until the address is free.
+  // - With new keys, it proves them on every open connection. A connection carries frames only while its peer has
+  //   proved the key that `config` names. Otherwise it is closed a second later, so that the peer can read what was
+  //   sent, or catch up.
+  // - For two seconds, frames wait for a link that is not open, because its peer may switch a moment later.
+  // - The old secret key is wiped. A listener whose address changes loses its connections, and may block briefly.
   // The errors are those of prepare() and listen(). After an error, the rest of `config` is in effect.
   virtual std::optional<TransportError> renew(ReplicaTransportConfig config, ByteView final_frame) = 0;
   // Flushes, and replaces the list of clients. A connection whose key is no longer admitted for its client ends as in
@@ -185,7 +178,7 @@ class ReplicaTransport {
   virtual std::size_t open_links() const = 0;
   // Returns the smoothed TCP round trip of each open link, as the kernel measures it. It includes no queue of ours.
   virtual std::map<ReplicaId, std::chrono::microseconds> round_trips() const = 0;
-  // The peers whose latest pack had another fingerprint than `rules`. Such packs are not delivered. The reference is
+  // The peers whose latest frame had another fingerprint than `rules`. Such frames are not delivered. The reference is
   // valid as long as the transport; poll() and renew() change the set.
   virtual const std::set<ReplicaId>& under_other_rules() const = 0;
 };
@@ -200,29 +193,29 @@ std::shared_ptr<ClientIo> make_client_io();
 // Whom a client connects to. The transport keeps its own copy.
 struct ClientTransportConfig {
   std::shared_ptr<ClientIo> io;  // if null, the transport makes its own
-  TransportKeyPair keys;         // the client's X25519 keys
+  TransportKeyPair keys;
 
   // One replica's client port.
   struct Server {
-    std::string endpoint;    // from tcp_endpoint(); a host name is resolved in the background, to IPv4
-    TransportPublicKey key;  // the replica must prove this key
+    std::string endpoint;          // from tcp_endpoint(); every address of a name is tried in turn
+    TransportPublicKey key;        // the replica must prove this key
+    bool accepts_any_key = false;  // if true, anybody may answer, so believe only what proves itself
 
     bool operator==(const Server&) const = default;
   };
   std::map<ReplicaId, Server> servers;
-  TransportLimits limits;      // a client uses no linger time, and a high-water mark of at most 512
-  std::size_t max_faulty = 0;  // how many servers may lie; below the number of servers, and 0 for Raft
+  TransportLimits limits;  // a client uses no linger time, and a high-water mark of at most 1,024
 };
 
 // A client's connections to every replica's client port. A lost connection is opened again.
 //
 // One thread at a time calls it (see ClientIo), and the handler runs on that thread. Sends never block, and copy the
-// frame. Frames for one replica are packed together, and leave when the pack is full, or at the next wait_any() or
+// frame. Frames for one replica are written together: when enough have gathered, or at the next wait_any() or
 // poll(). Handshakes and reconnects advance only in those two calls.
 class ClientTransport {
  public:
   // Starts connecting, and returns at once. Fails for invalid limits, a malformed endpoint, or a lack of descriptors. A
-  // server that is down or refuses our key is not an error. Without `config.io`, it may throw std::system_error.
+  // server that is down or refuses our key is not an error.
   static std::expected<std::unique_ptr<ClientTransport>, TransportError> open(ClientTransportConfig config);
 
   // Closes all connections. Unsent frames are lost.
@@ -243,10 +236,9 @@ class ClientTransport {
   virtual std::size_t poll(std::chrono::milliseconds timeout,
                            const std::function<void(ReplicaId, ByteView frame)>& on_frame) = 0;
   // Replaces the servers. Drops all unsent frames, and the links whose endpoint changes. A server with a new key is not
-  // heard until it has proved that key. For two seconds, a new link retries quickly. The errors are those of open();
-  // after one, the other servers are in effect. Never call it from the handler of poll().
-  virtual std::optional<TransportError> renew(std::map<ReplicaId, ClientTransportConfig::Server> servers,
-                                              std::size_t max_faulty) = 0;
+  // heard until it has proved that key. The errors are those of open(); after one, the other servers are in effect.
+  // Never call it from the handler of poll().
+  virtual std::optional<TransportError> renew(std::map<ReplicaId, ClientTransportConfig::Server> servers) = 0;
   // The number of servers whose link has finished its handshake and has not ended, as of the last poll() or wait_any().
   virtual std::size_t open_links() const = 0;
 };

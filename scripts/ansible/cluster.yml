@@ -144,6 +144,16 @@
             group: breakwater
             mode: "0640"
 
+        # A running replica takes a changed setting at its next start.
+        - name: Say where each replica listens
+          ansible.builtin.lineinfile:
+            path: /etc/default/breakwater-replica
+            regexp: ^BREAKWATER_LISTEN=
+            line: BREAKWATER_LISTEN={{ breakwater_listen | default('') }}
+            state: "{{ 'present' if breakwater_listen is defined else 'absent' }}"
+            create: true
+            mode: "0644"
+
         - name: Start each replica, now and at boot
           ansible.builtin.systemd:
             name: breakwater-replica@{{ id }}

@@ -3,6 +3,7 @@ replicas:
   # The order gives the ids 0, 1, 2, 3. A host may also set:
   #   breakwater_id        its id
   #   breakwater_address   where the others reach it, if that is not where Ansible does
+  #   breakwater_listen    where it listens, if it does not have that address itself, as behind NAT
   hosts:
     10.0.0.11:
     10.0.0.12:

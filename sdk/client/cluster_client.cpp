@@ -1,5 +1,6 @@
 #include "sdk/client/cluster_client.hpp"
 
+#include <unistd.h>
 #include <algorithm>
 #include <tuple>
 
@@ -27,18 +28,19 @@ ClusterClient::ClusterClient(const ClusterDir& cluster, const std::string& name,
   const auto& [id, entry] = *cluster.config.client_named(name);
   signer_ = std::make_unique<Ed25519Signer>(SigningKey::from_seed(keys.seed),
                                             Signatory{SignerRole::client, id.value, entry.version});
-  auto transport =
-      ClientTransport::open({io, keys.channel(), servers_of(cluster.config), limits_, cluster.quorums().weak - 1});
-  if (!transport) throw UserError(transport.error().message);
+  auto transport = ClientTransport::open({io, keys.channel(), servers_of(cluster.config), limits_});
+  if (!transport) throw UserError(transport.error().message).passing_if(transport.error().is_transient);
   transport_ = std::move(*transport);
-  const ClientIdentity identity{id, cluster.config.cluster, secure_random(), entry.version};
+  const ClientIdentity identity{id, cluster.config.cluster, secure_random(), {entry.version, entry.key}};
   client_ = std::make_unique<ClientProxy>(identity, routing_policy_of(cluster.config, bench_), *transport_, *signer_);
   client_->send_hints();
   client_->on_reconfigurations = [this](const ChainResponse& answer) {
     std::ignore = chain_.follow(answer.reconfigurations);  // a false reconfiguration changes nothing
     must_save_chain_ |= chain_.latest().configuration.number != followed_;
   };
-  if (numbers == kPrivate) numbers_ = std::make_unique<PrivateNumbers>(secure_random);
+  // A directory that is mounted as a secret cannot hold a counter.
+  const bool is_read_only = ::access(cluster.client_dir(name).c_str(), W_OK) != 0;
+  if (numbers == kPrivate || is_read_only) numbers_ = std::make_unique<PrivateNumbers>(secure_random);
   else numbers_ = std::make_unique<RequestNumbers>(cluster.client_dir(name), numbers);
   session_ = std::make_unique<ClientSession>(*client_, *numbers_);
 }
@@ -81,8 +83,7 @@ void ClusterClient::learn(const Chain& checked) {
 
 void ClusterClient::follow(ClientProxy::Clock::time_point now) {
   const Configuration& latest = chain_.latest().configuration;
-  if (const auto error = transport_->renew(servers_of(latest), latest.quorums().weak - 1))
-    throw UserError(error->message);
+  if (const auto error = transport_->renew(servers_of(latest))) throw UserError(error->message);
   followed_ = latest.number;
   discovery_.reset();
   next_discovery_ = now + Discovery::kAfter;

@@ -80,9 +80,9 @@ class Libraries(ApiTest):
             return [name for name in libraries if re.search(name, link_line)] + [name for name in symbols if name in table]
 
         self.assertEqual(found(self.client / "reserve", SERVER_LIBRARIES, SERVER_SYMBOLS), [])
-        self.assertEqual(found(self.client / "verify", [*SERVER_LIBRARIES, "libzmq|-lzmq"], [*SERVER_SYMBOLS, " zmq_"]), [])
+        self.assertEqual(found(self.client / "verify", [*SERVER_LIBRARIES, "libzmq|-lzmq", "libssl|-lssl"], [*SERVER_SYMBOLS, " zmq_", " SSL_"]), [])
         # The same search finds them all in a server. libpq is optional.
-        libraries, symbols = [*SERVER_LIBRARIES[:-1], "libzmq|-lzmq"], [*SERVER_SYMBOLS[:-1], " zmq_"]
+        libraries, symbols = [*SERVER_LIBRARIES[:-1], "libzmq|-lzmq", "libssl|-lssl"], [*SERVER_SYMBOLS[:-1], " zmq_", " SSL_"]
         self.assertEqual(found(self.server / "counter", libraries, symbols), libraries + symbols)
 
     def test_the_verify_example_accepts_real_proofs_and_refuses_altered_ones(self):

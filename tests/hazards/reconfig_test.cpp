@@ -42,7 +42,7 @@ BOOST_AUTO_TEST_CASE(a_genuine_certificate_fits_no_other_successor) {
   forged[0].next.first = ReplicaId(3);
   forged[1].slot = genuine.slot.next();
   forged[2].root = hash("another state", {});
-  forged[3].is_restore = true;
+  forged[3].votes.clear();
   const auto believes = [&](const Reconfiguration& reconfiguration) {
     world.inject(ReplicaId(3), ReplicaId(2),
                  std::make_shared<ChainMessage>(ReplicaId(3), ChainResponse{{reconfiguration}}));
@@ -173,7 +173,7 @@ BOOST_AUTO_TEST_CASE(a_key_that_has_signed_readiness_outlives_its_plan) {
   for (int round = 0; round < 2; ++round) {
     world.run_for(31'000);
     for (int i = 0; i < 20; ++i)
-      world.ask(0, 1, {.with_next_keys = true, .challenge = new_transport_key_pair().public_key});
+      world.ask(0, 1, {.with_next_keys = true, .challenge = Digest{SigningKey::random_seed().bytes}});
   }
   const std::vector<SecretKeys> spares = world.key_ring(1).spares();
   BOOST_TEST(spares.size() == 9u);

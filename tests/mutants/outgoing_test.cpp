@@ -3,12 +3,13 @@
 
 #include "core/transfer_messages.hpp"
 #include "net/transport/connection_table.hpp"
-#include "net/transport/read_rate_limiter.hpp"
-#include "net/transport/send_budget.hpp"
+#include "net/transport/limits.hpp"
+#include "net/transport/send_buffer.hpp"
 #include "replica/archive_quota.hpp"
 #include "store/layout.hpp"
 #include "store/memory_disk.hpp"
 #include "tests/mutants/fixture.hpp"
+#include "tests/support/channel_pair.hpp"
 
 namespace breakwater::testing::outgoing_test {
 
@@ -32,73 +33,66 @@ BOOST_AUTO_TEST_CASE(archive_unbounded) {
     BOOST_ERROR("violated: bounded disk: the archive outgrows its quota");
 }
 
-// Replica 1 stops voting and asks the two others, all the time, for parts of the state that do not exist. The group
-// needs replica 3, which missed a log window and has to catch up.
+// Replica 1 asks another one for the whole state, fifty times in each tick.
 BOOST_AUTO_TEST_CASE(askers_not_charged) {
   ClusterOptions options;
   options.byzantine[1] = "bad-transfer";
   Fixture fixture(options);
   fixture.open_voyage();
-  fixture.settles();
-  fixture.cluster.crash(3);
-  for (std::uint64_t i = 0; i < 60; ++i) {
-    fixture.reserve(1 + i % 16, 100 + i);
+  for (std::uint32_t i = 0; i < 16; ++i) {
+    fixture.reserve(1 + i, 100 + i);
     fixture.settles();
   }
-  fixture.cluster.crash(1);
-  fixture.cluster.restart(3);
-  fixture.reserve(1, 999);
-  std::vector<StateRequest::Want> nothing;
-  for (std::uint32_t bucket = 0; bucket < kMaxStateWants; ++bucket) nothing.push_back({bucket, {4'000'000'000}});
-  for (int tick = 0; tick < 2000 && !fixture.cluster.all_answered(); ++tick) {
-    for (int i = 0; i < 5; ++i) {
-      fixture.send_as(1, {0, 2},
-                      std::make_shared<StateRequest>(ReplicaId(1), 1, fixture.cluster.status(0).stable_checkpoint,
-                                                     StatePart::leaves, nothing));
-    }
+  std::vector<StateRequest::Want> nodes;
+  for (std::uint32_t node = 0; node < kStateNodesPerWant; ++node) nodes.push_back({kStateNodesPerWant + node, {}});
+  const auto request = std::make_shared<StateRequest>(ReplicaId(1), 1, fixture.cluster.status(0).stable_checkpoint,
+                                                      StatePart::nodes, nodes);
+  std::size_t served = 0;
+  fixture.set_filter([&](ReplicaId, ReplicaId, const Message& m) {
+    if (m.kind() == MessageKind::state_answer)
+      served += static_cast<const StateAnswer&>(m).given.size() * kStateNodesPerWant * Digest::kSize;
+    return true;
+  });
+  constexpr std::size_t kTicks = 10;
+  for (std::size_t tick = 0; tick < kTicks; ++tick) {
+    for (int i = 0; i < 50; ++i) fixture.send_as(1, {0}, request);
     fixture.cluster.run_for(Cluster::kTickMs);
   }
-  if (!fixture.cluster.all_answered()) BOOST_ERROR("violated: liveness while one replica asks without end");
-  fixture.cluster.restart(1);
+  fixture.clear_filter();
+  BOOST_TEST(served > 0u);
+  if (served > 2 * kTicks * ServiceQuota::kBytesPerTick) BOOST_ERROR("violated: bounded work for one who asks");
   fixture.check_safe_and_live();
 }
 
 // Ten clients that never read, each over as many connections as it may have; the eleventh reads.
 BOOST_AUTO_TEST_CASE(unread_not_counted) {
   constexpr std::size_t kAnswer = 1 << 20;
-  const auto all = std::make_shared<SendBudget>(kMaxUnreadByClients);
-  std::vector<std::shared_ptr<Receiver>> greedy;
-  for (int i = 0; i < 10; ++i) greedy.push_back(std::make_shared<Receiver>(all));
+  const auto all = UnreadBytes::budget(kMaxUnreadByClients);
+  std::vector<std::shared_ptr<UnreadBytes>> greedy;
+  for (int i = 0; i < 10; ++i) greedy.push_back(std::make_shared<UnreadBytes>(all));
   for (int i = 0; i < 1000; ++i) {
     for (const auto& receiver : greedy) {
       if (receiver->has_capacity(kAnswer)) receiver->add(kAnswer);
     }
   }
-  if (all->bytes > kMaxUnreadByClients) BOOST_ERROR("violated: bounded memory for what is not read");
-  if (!Receiver(all).has_capacity(kAnswer)) BOOST_ERROR("violated: a client that reads gets its answer");
+  if (all->used > kMaxUnreadByClients) BOOST_ERROR("violated: bounded memory for what is not read");
+  if (!UnreadBytes(all).has_capacity(kAnswer)) BOOST_ERROR("violated: a client that reads gets its answer");
 }
 
 BOOST_AUTO_TEST_CASE(connections_unbounded) {
-  ConnectionTable connections(kClientConnectionLimits);
+  ConnectionTable connections(kClientConnectionLimits.admitted, kClientConnectionLimits.per_key);
   std::size_t held = 0;
-  for (ConnectionTable::Id id = 1; id <= 1000; ++id) {
-    held += !connections.on_accepted(id, "here");
-    held -= connections.set_owner(id, 7).has_value();
-  }
+  for (ConnectionTable::Id id = 1; id <= 1000; ++id) held += !connections.add(id, "key");
   if (held > kClientConnectionLimits.per_key) BOOST_ERROR("violated: a key has no more connections than its share");
 }
 
-BOOST_AUTO_TEST_CASE(pace_not_kept) {
-  ReadRateLimiter limiter;
-  ReadRateLimiter::Clock::time_point now{std::chrono::hours(1)};
-  std::uint64_t read = 0;
-  for (int i = 0; i < 1000; ++i) {
-    const std::uint64_t sent = limiter.is_throttled(7) ? 0 : kReadOfClientPerS;
-    read += sent;
-    limiter.arrived({{7, sent}}, now += std::chrono::milliseconds(100));
-  }
-  if (read > 100 * kReadOfClientPerS + kReadBurstBytes)
-    BOOST_ERROR("violated: a client is read no faster than its share");
+// A thief has the member's old key. He names the new one, which everybody knows.
+BOOST_AUTO_TEST_CASE(key_change_unchecked) {
+  ChannelPair stolen;
+  const TransportPublicKey next = new_transport_key_pair().public_key;
+  stolen.server.write(Writer().u64(0).fixed(next).fixed(Signature{}).bytes());
+  deliver(stolen.client, stolen.server.take_output());
+  if (stolen.client.is_from(next)) BOOST_ERROR("violated: only the holder of a key speaks under it");
 }
 
 BOOST_AUTO_TEST_SUITE_END()

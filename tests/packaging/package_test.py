@@ -83,6 +83,7 @@ class Package(unittest.TestCase):
         depends = {entry.split()[0] for entry in self.field("Depends").split(",")}
         for needed in ("libc6", "libstdc++6", "libsodium23", "libzmq5", "liblmdb0", "systemd"):
             self.assertIn(needed, depends)
+        self.assertTrue(depends & {"libssl3", "libssl3t64"}, depends)
 
     def test_what_is_in_it(self):
         listed = [line.split(None, 5) for line in run("dpkg-deb", "-c", self.file).splitlines()]

@@ -23,7 +23,7 @@ ALLOWED = {
     "replica": BASE | REPLICA,
     "replica/audit": BASE | REPLICA | ENGINES | {"booking", "sdk/verify"},
     "net/codec": BASE | ENGINES | {"replica/reconfig", "net/transport"},
-    "net/transport": BASE | {"core/admission", "net/codec"},
+    "net/transport": BASE,
     "net": BASE | NET | {"replica/reconfig"},
     "sdk/config": BASE | {"booking", "pbft", "replica/reconfig", "net/transport", "store/files"},
     "sdk/verify": BASE | {"booking", "pbft", "replica/reconfig", "sdk/config"},
@@ -50,6 +50,7 @@ ONLY_HEADERS = {("net/codec", "pbft"): {"pbft/messages.hpp", "pbft/limits.hpp"},
                 ("sdk/config", "net/transport"): {"net/transport/transport.hpp"}}
 # Third-party headers, by how their names begin, and the only places that may include them.
 ONLY_USERS = {"sodium": ("crypto/",), "lmdb.h": ("store/lmdb/",), "zmq.h": ("net/transport/",),
+              "openssl/": ("net/transport/", "app/gateway/http/"),
               "boost/": ("app/gateway/http/",), "sqlite3.h": ("app/feed/",), "libpq-fe.h": ("app/feed/",),
               "nlohmann/": ("app/", "bench/report/"), "spdlog/": ("app/",), "CLI/": ("app/cli/parser/command_line.cpp",),
               "toml++/": ("sdk/config/", "faults/scenario/")}

@@ -25,7 +25,7 @@ class FakeTransport final : public ClientTransport {
     for (const auto& [from, frame] : arrived) on_frame(ReplicaId(from), frame);
     return arrived.size();
   }
-  std::optional<TransportError> renew(std::map<ReplicaId, ClientTransportConfig::Server> next, std::size_t) override {
+  std::optional<TransportError> renew(std::map<ReplicaId, ClientTransportConfig::Server> next) override {
     servers = std::move(next);
     return std::nullopt;
   }

@@ -4,13 +4,12 @@
 #include <arpa/inet.h>
 #include <sys/socket.h>
 #include <unistd.h>
-#include <zmq.h>
 
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
 
-#include "net/codec/frame_pack.hpp"
 #include "net/transport/transport.hpp"
+#include "tests/support/channel_pair.hpp"
 
 namespace breakwater::testing {
 
@@ -19,10 +18,10 @@ using Clock = std::chrono::steady_clock;
 
 inline constexpr auto kTimeout = 60s;  // limit for a condition to come true; a correct transport never reaches it
 
-inline sockaddr_in loopback(int port) {
+inline sockaddr_in loopback(int port, const char* host = "127.0.0.1") {
   sockaddr_in address{};
   address.sin_family = AF_INET;
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  ::inet_pton(AF_INET, host, &address.sin_addr);
   address.sin_port = htons(static_cast<std::uint16_t>(port));
   return address;
 }
@@ -36,9 +35,8 @@ class TcpSocket {
   TcpSocket& operator=(const TcpSocket&) = delete;
 
   int descriptor() const { return fd_; }
-  int bind_free_port(const char* host = "127.0.0.1") {
-    sockaddr_in address = loopback(0);
-    BOOST_REQUIRE(::inet_pton(AF_INET, host, &address.sin_addr) == 1);
+  int bind_free_port(const char* host = "127.0.0.1", int port = 0) {
+    sockaddr_in address = loopback(port, host);
     socklen_t size = sizeof(address);
     BOOST_REQUIRE(::bind(fd_, reinterpret_cast<sockaddr*>(&address), size) == 0);
     BOOST_REQUIRE(::getsockname(fd_, reinterpret_cast<sockaddr*>(&address), &size) == 0);
@@ -50,10 +48,10 @@ class TcpSocket {
     BOOST_REQUIRE(::connect(fd_, reinterpret_cast<const sockaddr*>(&address), sizeof(address)) == 0);
   }
   // False if the other side does not accept the connection at once.
-  bool try_to_connect(int port) {
+  bool try_to_connect(int port, const char* host = "127.0.0.1") {
     const timeval timeout{0, 200'000};
     ::setsockopt(fd_, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
-    const sockaddr_in address = loopback(port);
+    const sockaddr_in address = loopback(port, host);
     return ::connect(fd_, reinterpret_cast<const sockaddr*>(&address), sizeof(address)) == 0;
   }
   void send(ByteView bytes) { static_cast<void>(::send(fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL)); }
@@ -221,63 +219,34 @@ inline void let_go(ClientTransport& client) {
   client.poll(0ms, [](ReplicaId, ByteView) {});
 }
 
-// A raw DEALER socket, for behavior that our own transport cannot produce.
-class RawDealer {
- public:
-  RawDealer() : context_(zmq_ctx_new()), socket_(zmq_socket(context_, ZMQ_DEALER)) {
-    const int linger = 0;
-    zmq_setsockopt(socket_, ZMQ_LINGER, &linger, sizeof(linger));
+// A client of replica 0 that reads only when it is told to, and may send any bytes inside TLS.
+struct RawClient {
+  RawClient(Group& group, const TransportKeyPair& keys)
+      : identity(keys.secret_key), channel(Channel::Role::client, identity, [](const auto&) { return true; }, 1 << 20) {
+    socket.connect(group.nodes[0].client_port);
+    socket.send(channel.take_output());
   }
-  ~RawDealer() {
-    zmq_close(socket_);
-    zmq_ctx_term(context_);
+  // Takes what has arrived, and does not answer it yet.
+  void receive() {
+    std::uint8_t bytes[4096];
+    const ssize_t size = ::recv(socket.descriptor(), bytes, sizeof bytes, MSG_DONTWAIT);
+    if (size > 0) channel.arrived({bytes, static_cast<std::size_t>(size)});
   }
-  RawDealer(const RawDealer&) = delete;
-  RawDealer& operator=(const RawDealer&) = delete;
-
-  void use_curve(const TransportKeyPair& keys, const TransportPublicKey& server) {
-    set(ZMQ_CURVE_PUBLICKEY, keys.public_key.view());
-    set(ZMQ_CURVE_SECRETKEY, keys.secret_key.view());
-    set(ZMQ_CURVE_SERVERKEY, server.view());
+  void shake_hands(Group& group) {
+    const auto advance = [&] {
+      receive();
+      socket.send(channel.take_output());
+    };
+    BOOST_REQUIRE(group.until([&] { return channel.is_open(); }, advance));
   }
-  void claim_routing_id(std::string_view id) { set(ZMQ_ROUTING_ID, as_bytes(id)); }
-  // Connects to replica 0 as its first client, and then takes in only one message. Returns the route for answers.
-  ClientRoute ask_and_never_read(Group& group) {
-    Node& zero = group.nodes[0];
-    const int mark = 1;
-    BOOST_REQUIRE(zmq_setsockopt(socket_, ZMQ_RCVHWM, &mark, sizeof(mark)) == 0);
-    use_curve(group.client_keys[0], zero.config.keys.public_key);
-    connect(zero.client_port);
-    BOOST_REQUIRE(group.until([&] { return zero.heard_client("all"); }, [&] { send_frame("all"); }));
-    return zero.from_clients.front().route;
-  }
-  void connect(int port) { BOOST_REQUIRE(zmq_connect(socket_, endpoint(port).c_str()) == 0); }
-  // Sends one message with these parts.
-  void send(std::initializer_list<std::string_view> parts) {
-    for (const std::string_view& part : parts) {
-      const int more = &part + 1 == parts.end() ? 0 : ZMQ_SNDMORE;
-      if (zmq_send(socket_, part.data(), part.size(), ZMQ_DONTWAIT | more) < 0) return;
-    }
-  }
-  void send_frame(std::string_view frame) {
-    FramePack pack(1 << 20);
-    pack.add(as_bytes(frame));
-    send({as_text(pack.bytes())});
-  }
-  std::string receive() {
-    alignas(8) std::uint8_t bytes[128];
-    const int size = zmq_recv(socket_, bytes, sizeof(bytes), ZMQ_DONTWAIT);
-    if (size < 0) return {};
-    const auto frames = unpack_frames({bytes, std::min(sizeof bytes, static_cast<std::size_t>(size))});
-    return frames ? std::string(as_text(frames->front())) : std::string();
+  void send(ByteView plain) {
+    channel.write(plain);
+    socket.send(channel.take_output());
   }
 
- private:
-  void set(int option, ByteView value) {
-    BOOST_REQUIRE(zmq_setsockopt(socket_, option, value.data(), value.size()) == 0);
-  }
-  void* context_;
-  void* socket_;
+  const TlsIdentity identity;
+  Channel channel;
+  TcpSocket socket;
 };
 
 }  // namespace breakwater::testing

@@ -18,6 +18,7 @@
 #include "app/gateway/dashboard/status_poller.hpp"
 #include "app/gateway/monitoring.hpp"
 #include "app/gateway/routes.hpp"
+#include "app/node/monitoring/log_queue.hpp"
 #include "app/node/monitoring/systemd.hpp"
 
 namespace breakwater::cli {
@@ -46,6 +47,7 @@ void reload(gateway::TlsCertificate& certificate) {
 int serve_site(const GlobalOptions& options, GatewayArguments& a, gateway::HttpServer& server,
                const gateway::RouteContext& site, gateway::BookingApi* booking_api = nullptr,
                const std::string& token_file = "") {
+  catch_interrupts();
   if (a.certificate) server.use_tls(*a.certificate);
   const std::string url = (a.certificate ? "https://" : "http://") + server.address();
   const std::string dashboard = url + (site.fault_injector != nullptr ? "/#token=" + site.fault_token : "/");
@@ -64,7 +66,7 @@ int serve_site(const GlobalOptions& options, GatewayArguments& a, gateway::HttpS
       std::cout << "to write, send 'Authorization: Bearer TOKEN' with the token in " << token_file << "\n";
   }
   std::cout.flush();
-  notify_systemd("READY=1");
+  notify_systemd("READY=1\nSTATUS=serving");
   const auto should_stop = [&] {
     if (booking_api != nullptr) booking_api->tick();
     if (a.certificate) reload(*a.certificate);
@@ -185,9 +187,12 @@ int export_page(const GlobalOptions& options, const GatewayArguments& a, const g
 int run_gateway(const GlobalOptions& options, GatewayArguments& a) {
   if (a.play.empty() && !a.page.empty())
     throw UserError("--export needs --play FILE; for a group that runs, give the directory of one of its replicas");
-  catch_interrupts();
   if (!a.tls_cert.empty()) a.certificate.emplace(a.tls_cert, a.tls_key);
-  if (a.play.empty()) return serve_group(options, a);
+  if (a.play.empty()) {
+    queue_stdout();
+    return run_as_daemon([&] { return serve_group(options, a); });
+  }
+  catch_interrupts();
   if (!a.page.empty()) options.limit_duration();
   const std::unique_ptr<gateway::EventBuffer> event_buffer = read_recording(a.play);
   options.note_unused_dir("--play names the recording");
@@ -203,7 +208,7 @@ void add_gateway_command(Subcommand app, const GlobalOptions& options) {
       app.add_subcommand("gateway", "serve bookings, the change feed, the dashboard and metrics over HTTP");
   const auto a = std::make_shared<GatewayArguments>();
   const Option listen =
-      command.add_option("--listen", a->listen, "ADDRESS:PORT; port 0 chooses a free port").show_default();
+      command.add_option("--listen", a->listen, "HOST:PORT; port 0 chooses a free port").show_default();
   const Option name =
       command.add_option("--name", a->names, "a host name under which callers may reach it").one_value_each_time();
   const Option no_auth =

@@ -113,13 +113,11 @@ class PollLoop {
 
   std::set<ReplicaId> ask() {
     // This drops the questions that still wait for a replica that is down.
-    if (const auto error = client_->transport().renew(servers_of(cluster_.config), cluster_.quorums().weak - 1))
-      throw UserError(error->message);
+    if (const auto error = client_->transport().renew(servers_of(cluster_.config))) throw UserError(error->message);
     std::set<ReplicaId> asked;
     const std::optional<ReplicaId> for_suites = most_trusted();
     for (const auto& [id, polled] : replicas_) {
-      client_->transport().send(id,
-                                encode_frame(StatusQuery{true, true, polled.report_reader.question(id == for_suites)}));
+      client_->transport().send(id, encode_frame(StatusQuery{true, polled.report_reader.question(id == for_suites)}));
       asked.insert(id);
     }
     return asked;

@@ -19,7 +19,10 @@
 // clang-format on
 
 #include "app/gateway/http/wire.hpp"
+#include "net/transport/resolver.hpp"
+#include "sdk/config/host_name.hpp"
 #include "sdk/config/user_error.hpp"
+#include "store/files/system_errors.hpp"
 
 namespace breakwater::gateway {
 
@@ -97,10 +100,9 @@ struct HttpServer::Inner {
   Handler handler;
   Observer observer;
   asio::io_context io{1};
-  Tcp::acceptor acceptor{io};
-  asio::steady_timer pause{io};
+  std::list<Tcp::acceptor> acceptors;  // one for each address of the host
 
-  void accept();
+  void accept(Tcp::acceptor& acceptor);
   void admit(Tcp::socket socket);
   void evict();
   void poll_streams();
@@ -361,14 +363,14 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
   bool is_draining_ = false;  // it has sent its last response, and drops all input
 };
 
-void HttpServer::Inner::accept() {
+void HttpServer::Inner::accept(Tcp::acceptor& acceptor) {
   if (!acceptor.is_open()) return;
-  acceptor.async_accept([this](const Failure& failure, Tcp::socket socket) {
+  acceptor.async_accept([this, &acceptor](const Failure& failure, Tcp::socket socket) {
     if (!failure) admit(std::move(socket));
-    if (!failure || !acceptor.is_open()) return accept();
+    if (!failure || !acceptor.is_open()) return accept(acceptor);
     evict();  // no descriptor is free
-    pause.expires_after(std::chrono::milliseconds(10));
-    pause.async_wait([this](const Failure&) { accept(); });
+    const auto pause = std::make_shared<asio::steady_timer>(io, std::chrono::milliseconds(10));
+    pause->async_wait([this, &acceptor, pause](const Failure&) { accept(acceptor); });
   });
 }
 
@@ -384,13 +386,15 @@ void HttpServer::Inner::evict() {
 // The kernel has already accepted the connections in the backlog, and their callers may have sent requests.
 void HttpServer::Inner::stop_accepting() {
   stopping_since = SteadyClock::now();
-  Failure failure;
-  static_cast<void>(acceptor.non_blocking(true, failure));
-  for (int i = 0; i <= kBacklog && !failure && open.size() < max_connections; ++i) {
-    Tcp::socket socket = acceptor.accept(failure);
-    if (!failure) admit(std::move(socket));
+  for (Tcp::acceptor& acceptor : acceptors) {
+    Failure failure;
+    static_cast<void>(acceptor.non_blocking(true, failure));
+    for (int i = 0; i <= kBacklog && !failure && open.size() < max_connections; ++i) {
+      Tcp::socket socket = acceptor.accept(failure);
+      if (!failure) admit(std::move(socket));
+    }
+    static_cast<void>(acceptor.close(failure));
   }
-  static_cast<void>(acceptor.close(failure));
 }
 
 void HttpServer::Inner::close_overdue() {
@@ -440,39 +444,59 @@ HttpServer::HttpServer(const std::string& listen, std::size_t own_files)
   const std::string digits = listen.substr(std::min(colon + 1, listen.size()));
   std::uint16_t port = 0;
   const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), port);
-  Failure failure;
-  const asio::ip::address address = asio::ip::make_address(host == "localhost" ? "127.0.0.1" : host, failure);
-  if (failure || error != std::errc() || end != digits.data() + digits.size())
+  if (!is_host(host) || error != std::errc() || end != digits.data() + digits.size())
     throw UserError(fmt::format("--listen {}: give an address and a port, such as 127.0.0.1:8080", listen));
-  const Tcp::endpoint endpoint(address, port);
+  const std::vector<std::string> addresses = look_up_host(host);
+  if (addresses.empty()) {
+    throw UserError(
+        fmt::format("--listen {}: the name has no address; check its spelling, and the name server", listen))
+        .passing_if(true);
+  }
   try {
-    inner_->acceptor = Tcp::acceptor(inner_->io, endpoint);  // it may reuse the address
-    // Connections inherit these.
-    inner_->acceptor.set_option(Tcp::socket::send_buffer_size(kKernelBufferBytes));
-    inner_->acceptor.set_option(Tcp::socket::receive_buffer_size(kKernelBufferBytes));
-    inner_->acceptor.listen(kBacklog);  // those that wait here have such buffers too
+    for (const std::string& address : addresses) {
+      try {
+        inner_->acceptors.emplace_back(inner_->io, Tcp::endpoint(asio::ip::make_address(address), port));
+      } catch (const boost::system::system_error& refusal) {  // this machine may lack some addresses of a name
+        const bool is_missing = refusal.code().value() == EADDRNOTAVAIL || refusal.code().value() == EAFNOSUPPORT;
+        if (!is_missing || (address == addresses.back() && inner_->acceptors.empty())) throw;
+        continue;
+      }
+      Tcp::acceptor& acceptor = inner_->acceptors.back();
+      port = acceptor.local_endpoint().port();
+      // Connections inherit these.
+      acceptor.set_option(Tcp::socket::send_buffer_size(kKernelBufferBytes));
+      acceptor.set_option(Tcp::socket::receive_buffer_size(kKernelBufferBytes));
+      acceptor.listen(kBacklog);  // those that wait here have such buffers too
+    }
   } catch (const boost::system::system_error& refusal) {
-    throw UserError(fmt::format("--listen {}: {}; choose another address or port", listen, refusal.code().message()));
+    const int cause = refusal.code().value();
+    const char* const fix = "choose another address or port";
+    throw UserError(fmt::format("--listen {}: {}; {}", listen, refusal.code().message(),
+                                cause == EACCES ? fix : fix_for_errno(cause, fix)))
+        .passing_if(is_transient_errno(cause));
   }
 }
 
 HttpServer::~HttpServer() = default;
 
 std::string HttpServer::address() const {
-  const Tcp::endpoint endpoint = inner_->acceptor.local_endpoint();
+  const Tcp::endpoint endpoint = inner_->acceptors.front().local_endpoint();
   const std::string host = endpoint.address().to_string();
   return endpoint.address().is_v6() ? fmt::format("[{}]:{}", host, endpoint.port())
                                     : fmt::format("{}:{}", host, endpoint.port());
 }
 
-bool HttpServer::is_on_loopback() const { return inner_->acceptor.local_endpoint().address().is_loopback(); }
+bool HttpServer::is_on_loopback() const {
+  return std::ranges::all_of(inner_->acceptors,
+                             [](const auto& one) { return one.local_endpoint().address().is_loopback(); });
+}
 
 void HttpServer::run(Handler handler, const std::function<bool()>& should_stop,
                      std::chrono::milliseconds handler_timeout) {
   Inner& inner = *inner_;
   const auto work = asio::make_work_guard(inner.io);  // all that is left may be a response from another thread
   inner.handler = std::move(handler);
-  inner.accept();
+  for (Tcp::acceptor& acceptor : inner.acceptors) inner.accept(acceptor);
   const auto has_stopped = [&, limit = kTimeout + handler_timeout + std::chrono::seconds(2)] {
     return is_stopping() &&
            ((inner.open.empty() && inner.streams.empty()) || *inner.stopping_since + limit < SteadyClock::now());

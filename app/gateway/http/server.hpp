@@ -74,7 +74,7 @@ class HttpServer {
   // request that it cannot parse, the method and the path may be empty. HEAD appears as GET.
   using Observer = std::function<void(const HttpRequest&, const HttpResponse&, std::chrono::microseconds)>;
 
-  // `listen` is ADDRESS:PORT; port 0 takes a free one. The callers leave `own_files` to the rest of the process,
+  // `listen` is HOST:PORT; port 0 takes a free one. The callers leave `own_files` to the rest of the process,
   // and at least a quarter of all. Throws UserError.
   explicit HttpServer(const std::string& listen, std::size_t own_files = 0);
   ~HttpServer();

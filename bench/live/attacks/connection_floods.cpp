@@ -7,6 +7,7 @@
 #include <deque>
 
 #include "bench/live/attacks/attacks.hpp"
+#include "net/transport/channel.hpp"
 
 namespace breakwater {
 
@@ -54,8 +55,8 @@ class ConnectionFlood final : public LiveAttack {
   FixedRate rate_{kPerS};
 };
 
-// Connects to both ports of every replica. Each connection starts like a client's, and then sends noise as its key
-// exchange. The replica needs a decryption to detect that. The latest connections stay open and silent.
+// Connects to both ports of every replica. Each connection sends a valid ClientHello and nothing more, which
+// costs the replica a key exchange and a signature. The latest connections stay open and silent.
 class Handshakes final : public LiveAttack {
  public:
   explicit Handshakes(const ClusterDir& cluster) : LiveAttack(cluster) {
@@ -82,21 +83,9 @@ class Handshakes final : public LiveAttack {
   static constexpr double kPerS = 4000;
   static constexpr std::size_t kMaxOpen = 10000;
 
-  // ZMTP 3.1: a greeting of 64 bytes, then the command HELLO of CURVE with 200 bytes (RFC 26).
-  static Bytes opening() {
-    Bytes bytes(64, 0);
-    bytes[0] = 0xff;
-    bytes[9] = 0x7f;
-    bytes[10] = 3;
-    const std::string_view mechanism = "CURVE";
-    std::ranges::copy(mechanism, bytes.begin() + 12);
-    const std::string_view hello = "\x05HELLO\x01";
-    bytes.push_back(0x04);  // a short command
-    bytes.push_back(200);
-    bytes.insert(bytes.end(), hello.begin(), hello.end());
-    bytes.resize(64 + 2 + 200, 0x5a);
-    bytes[64 + 2 + 7] = 0;  // the minor version
-    return bytes;
+  static Bytes client_hello() {
+    const TlsIdentity identity(new_transport_secret_key());
+    return Channel(Channel::Role::client, identity, nullptr, 0).take_output();
   }
 
   void begin_handshake(const sockaddr_in& place) {
@@ -108,7 +97,7 @@ class Handshakes final : public LiveAttack {
     if (::send(fd, opening_.data(), opening_.size(), MSG_NOSIGNAL) > 0) count_request(opening_.size());
   }
 
-  const Bytes opening_ = opening();
+  const Bytes opening_ = client_hello();
   std::vector<sockaddr_in> places_;
   std::size_t next_ = 0;
   std::deque<int> open_;

@@ -1,6 +1,4 @@
 // Attackers that take a replica's place and use its keys.
-#include <fmt/format.h>
-
 #include <set>
 
 #include "app/node/engines/engine_config.hpp"
@@ -21,11 +19,11 @@ class Impersonator : public LiveAttack {
     ReplicaTransportConfig config;
     config.self = self_.id;
     config.keys = {self_.transport_key, keys_.transport};
-    config.bind_replicas = endpoint(self_.host, self_.replica_port);
-    config.bind_clients = endpoint(self_.host, self_.client_port);
+    config.bind_replicas = tcp_endpoint(self_.host, self_.replica_port);
+    config.bind_clients = tcp_endpoint(self_.host, self_.client_port);
     for (const auto& [id, peer] : cluster.config.replicas) {
       if (id == self_.id) continue;
-      config.peers[id] = {endpoint(peer.host, peer.replica_port), peer.transport_key};
+      config.peers[id] = {tcp_endpoint(peer.host, peer.replica_port), peer.transport_key};
       peers_.push_back(id);
     }
     config.limits = with_tiny_buffers(cluster).config.limits;
@@ -52,9 +50,6 @@ class Impersonator : public LiveAttack {
   const SecretKeys& keys() const { return keys_; }
 
  private:
-  static std::string endpoint(const std::string& host, std::uint16_t port) {
-    return fmt::format("tcp://{}:{}", host, port);
-  }
   static SecretKeys keys_of(const ClusterDir& cluster) {
     const auto keys = load_secret_keys(cluster.replica_dir(cluster.config.replicas.rbegin()->first) / "key");
     if (!keys) throw UserError(keys.error().message);

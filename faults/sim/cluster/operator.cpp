@@ -87,7 +87,7 @@ GroupQuery Operator::question_for_keys(const ChainEntry& chain_entry, ReplicaId 
       world_.key_ring(id.value).current()->public_keys() == chain_entry.configuration.member(id)->keys();
   if (!is_member) return {.with_next_keys = true};
   const Digest attempt = hash("simulated challenge", Writer().u32(change_.by).u64(since_ms_).bytes());
-  return {.with_next_keys = true, .challenge = TransportPublicKey{attempt.bytes}};
+  return {.with_next_keys = true, .challenge = attempt};
 }
 
 void Operator::collect_keys() {

@@ -3,7 +3,6 @@
 
 #include "core/assert.hpp"
 #include "net/codec/codec.hpp"
-#include "net/codec/frame_pack.hpp"
 #include "tests/codec/fuzz/targets.hpp"
 #include "tests/support/chain_samples.hpp"
 
@@ -77,19 +76,6 @@ bool answer_frame(ByteView bytes) {
   const Bytes written = write(*answer);
   const auto again = decode_answer_frame(written);
   BW_ASSERT(again.has_value() && write(*again) == written);
-  return true;
-}
-
-// A pack that unpacks must pack again to the same bytes, unless its frames need several packs.
-bool frame_pack(ByteView bytes) {
-  const auto frames = unpack_frames(bytes);
-  if (!frames) return false;
-  FramePack pack(static_cast<std::int64_t>(kMaxPackedBytes));
-  for (const ByteView frame : *frames) {
-    if (!pack.has_capacity(frame)) return true;
-    pack.add(frame);
-  }
-  BW_ASSERT(std::ranges::equal(pack.bytes(), bytes));
   return true;
 }
 

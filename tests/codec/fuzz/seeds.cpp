@@ -6,7 +6,7 @@
 #include "crypto/batch.hpp"
 #include "crypto/receipt.hpp"
 #include "net/codec/codec.hpp"
-#include "net/codec/frame_pack.hpp"
+#include "net/transport/channel.hpp"
 #include "pbft/evidence/evidence.hpp"
 #include "replica/audit/checkpoint_file.hpp"
 #include "replica/call_table.hpp"
@@ -82,9 +82,9 @@ void add_messages(std::vector<Seed>& out) {
   for (const auto& sample : samples::client_samples()) {
     out.push_back({sample.to_replica ? "client_frame" : "answer_frame", sample.name, sample.frame});
   }
-  FramePack pack(static_cast<std::int64_t>(kMaxPackedBytes));
-  for (const auto& sample : samples::client_samples()) pack.add(sample.frame);
-  out.push_back({"frame_pack", "client_samples", {pack.bytes().begin(), pack.bytes().end()}});
+  Bytes frames;
+  for (const char* frame : {"one", "a longer frame"}) append_frame(frames, as_bytes(frame));
+  out.push_back({"channel", "inside_tls", Writer().u8(6).u8(7).raw(frames).take()});
   for (std::uint8_t steps = 0; steps < 6; ++steps) {
     Bytes genuine{steps, 7};
     genuine.resize(32);

@@ -17,7 +17,7 @@ bool command(ByteView bytes) {
   if (commands) {
     std::vector<Bytes> copies;
     for (const ByteView one : *commands) copies.emplace_back(one.begin(), one.end());
-    BW_ASSERT(std::ranges::equal(encode_commands(copies, nonce_of(bytes)), bytes));
+    BW_ASSERT(std::ranges::equal(encode_commands(copies, nonce_of(bytes), client_key_of(bytes)), bytes));
   }
   const auto result = booking::decode_result(bytes);
   if (result) BW_ASSERT(std::ranges::equal(booking::encode(*result), bytes));

@@ -14,7 +14,6 @@ constexpr Target kTargets[] = {
     {"hint_frame", hint_frame},
     {"client_frame", client_frame},
     {"answer_frame", answer_frame},
-    {"frame_pack", frame_pack},
     {"channel", channel},
     {"batch", batch},
     {"view_change_body", view_change_body},

@@ -37,7 +37,6 @@ bool chain_frame(ByteView bytes);
 bool hint_frame(ByteView bytes);
 bool client_frame(ByteView bytes);
 bool answer_frame(ByteView bytes);
-bool frame_pack(ByteView bytes);
 bool channel(ByteView bytes);
 bool batch(ByteView bytes);
 bool view_change_body(ByteView bytes);

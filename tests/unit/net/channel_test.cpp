@@ -1,302 +1,188 @@
-// The encrypted channel against a hostile peer. transport_test.cpp and link_test.cpp check that libzmq understands it.
+// TLS in memory: who gets in, what frames may look like, and what a key change proves.
 #include "net/transport/channel.hpp"
 
-#include <boost/test/unit_test.hpp>
-#include <functional>
+#include <openssl/ssl.h>
 
-#include "net/transport/handshake_queue.hpp"
+#include <boost/test/unit_test.hpp>
+
+#include "tests/support/channel_pair.hpp"
 
 namespace breakwater::channel_test {
+
+using namespace testing;
+using Frames = std::vector<std::string>;
+
 namespace {
 
-constexpr std::size_t kLimit = 100'000, kGreetingBytes = 64;
-
-Bytes answer_of(Channel& channel, ByteView bytes) {
-  for (const std::uint8_t& byte : bytes) channel.arrived({&byte, 1});
-  return channel.has_step() ? channel.step() : Bytes();
+Frames pass(Channel& from, Channel& to, ByteView plain, std::size_t piece = 8192) {
+  from.write(plain);
+  return deliver(to, from.take_output(), piece);
 }
 
-Bytes command(const Writer& body) { return Writer().u8(6).ordered_u64(body.size()).raw(body.bytes()).take(); }
-
-BoxKey::Nonce nonce(std::string_view prefix, ByteView rest) {
-  return BoxKey::Nonce::from(Writer().raw(as_bytes(prefix)).raw(rest).bytes()).value();
-}
-
-struct Pair {
-  Pair() { client.arrived(server.opening()); }
-  // `change` gets each of the four commands on its way.
-  bool shake_hands(const std::function<void(int, Bytes&)>& change = [](int, Bytes&) {}) {
-    Bytes bytes = hello;
-    for (int step = 0; step < 4; ++step) {
-      change(step, bytes);
-      bytes = answer_of(step % 2 == 0 ? server : client, bytes);
-    }
-    return client.is_open() && server.is_open();
+// A client of OpenSSL's own, for what a Channel never does. It shows the certificate of `shown`, and signs with `held`.
+struct ForeignClient {
+  ForeignClient(const TransportPublicKey& shown, const TransportSecretKey& held) {
+    EVP_PKEY* const key = EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, nullptr, held.bytes.data(), 32);
+    EVP_PKEY* const public_key = EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, nullptr, shown.bytes.data(), 32);
+    X509* const certificate = X509_new();
+    X509_gmtime_adj(X509_getm_notBefore(certificate), -2);
+    X509_gmtime_adj(X509_getm_notAfter(certificate), -1);  // expired, which must not matter
+    X509_set_pubkey(certificate, key);
+    X509_sign(certificate, key, nullptr);
+    BOOST_REQUIRE(SSL_use_cert_and_key(ssl, certificate, key, nullptr, 1) == 1);
+    X509_set_pubkey(certificate, public_key);  // after OpenSSL has compared the two
+    X509_sign(certificate, key, nullptr);
+    X509_free(certificate);
+    EVP_PKEY_free(key);
+    EVP_PKEY_free(public_key);
+    SSL_set_bio(ssl, BIO_new(BIO_s_mem()), BIO_new(BIO_s_mem()));
+    SSL_set_connect_state(ssl);
   }
-  // A WELCOME with any content, as the owner of the server's key can make it.
-  Bytes welcome(ByteView text) const {
-    const auto transient = TransportPublicKey::from(ByteView(hello).subspan(kGreetingBytes + 2 + 80, 32)).value();
-    const Bytes rest(16, 1);
-    const Bytes box = BoxKey::between(transient, server_keys.secret_key)->seal(nonce("WELCOME-", rest), text);
-    return command(Writer().raw(as_bytes("\x07WELCOME")).raw(rest).raw(box));
+  ~ForeignClient() {
+    SSL_free(ssl);
+    SSL_CTX_free(context);
+  }
+  void exchange(Channel& server) const {
+    SSL_do_handshake(ssl);
+    Bytes bytes(BIO_ctrl_pending(SSL_get_wbio(ssl)));
+    BIO_read(SSL_get_wbio(ssl), bytes.data(), static_cast<int>(bytes.size()));
+    server.arrived(bytes);
+    bytes = server.take_output();
+    BIO_write(SSL_get_rbio(ssl), bytes.data(), static_cast<int>(bytes.size()));
   }
 
-  TransportKeyPair client_keys = new_transport_key_pair(), server_keys = new_transport_key_pair();
-  Channel client = Channel::of_client(client_keys, server_keys.public_key, kLimit);
-  Channel server = Channel::of_server(server_keys, kLimit);
-  Bytes hello = client.opening();
-  Bytes buffer;
+  SSL_CTX* context = SSL_CTX_new(TLS_client_method());
+  SSL* ssl = SSL_new(context);
 };
+
+}  // namespace
 
 BOOST_AUTO_TEST_SUITE(channel)
 
-BOOST_FIXTURE_TEST_CASE(a_renewal_changes_the_key_in_both_directions, Pair) {
-  BOOST_REQUIRE(shake_hands());
-  Channel stolen_server = server, stolen_client = client;  // a thief has read the key of the connection
-  const Bytes late_answer = server.seal(Bytes(5000));
-  server_keys = new_transport_key_pair();
-  const Bytes offer = server.offer_renewal();
-  BOOST_TEST(answer_of(server, client.seal(Bytes(5000))).empty());
-  client.expect_renewal(server_keys.public_key);
-  BOOST_TEST(answer_of(client, late_answer).empty());
-  answer_of(client, answer_of(server, answer_of(client, offer)));
-  BOOST_REQUIRE((client.is_open() && server.is_open()));
-  for (auto [receiver, sender, thief] :
-       {std::tuple(&client, &server, &stolen_server), {&server, &client, &stolen_client}}) {
-    receiver->arrived(sender->seal(as_bytes("new")));
-    BOOST_TEST(receiver->next_message(buffer).has_value());
-    for (int i = 0; i < 10; ++i) thief->seal({});  // so that its nonce is high enough
-    receiver->arrived(thief->seal(as_bytes("old")));
-    Channel copy_of_receiver = *receiver;
-    BOOST_TEST((!copy_of_receiver.next_message(buffer) && copy_of_receiver.is_broken()));
+BOOST_AUTO_TEST_CASE(frames_of_any_size_arrive_whole_in_order_and_aligned) {
+  ChannelPair pair;
+  BOOST_TEST(pair.client.is_from(ChannelPair::identity(true).public_key()));
+  BOOST_TEST(pair.server.is_from(ChannelPair::identity(false).public_key()));
+  Frames frames;
+  Bytes plain;
+  for (const std::size_t size : {1u, 7u, 8u, 9u, 16'376u, 16'384u, 3u, 1u << 20, 5u, 70'000u}) {
+    append_frame(plain, as_bytes(frames.emplace_back(size, static_cast<char>(size % 251))));
+  }
+  for (const std::size_t piece : {13u, 8192u, 1u << 22}) {
+    BOOST_TEST((pass(pair.client, pair.server, plain, piece) == frames));
+    BOOST_TEST((pass(pair.server, pair.client, plain, piece) == frames));
+    BOOST_TEST(pair.server.partial_bytes() == 0u);
+  }
+  plain = framed("odd");
+  append_frame(plain, as_bytes("second"), 7);
+  pair.client.write(plain);
+  pair.server.arrived(pair.client.take_output());
+  pair.server.next_frame();
+  const Channel::Frame second = pair.server.next_frame().value();
+  BOOST_TEST((second.rules == 7 && reinterpret_cast<std::uintptr_t>(second.bytes.data()) % 8 == 0));
+}
+
+BOOST_AUTO_TEST_CASE(a_frame_that_is_too_large_is_refused_by_its_header) {
+  ChannelPair pair(ChannelPair::kFlights, 100);
+  BOOST_TEST(pass(pair.client, pair.server, framed(std::string(100, 'x'))).size() == 1u);
+  pass(pair.client, pair.server, Writer().u32(101).u32(0).bytes());
+  BOOST_TEST(pair.server.is_broken());
+}
+
+BOOST_AUTO_TEST_CASE(no_frame_is_changed_repeated_or_sent_back) {
+  for (const std::string_view attack : {"change", "repeat", "send back"}) {
+    ChannelPair pair;
+    pair.client.write(framed("vote"));
+    Bytes bytes = pair.client.take_output();
+    if (attack == "change") bytes[10] ^= 1;
+    if (attack == "repeat") BOOST_TEST(deliver(pair.server, bytes).size() == 1u);
+    Channel& victim = attack == "send back" ? pair.client : pair.server;
+    BOOST_TEST((deliver(victim, bytes).empty() && victim.is_broken()), attack);
   }
 }
 
-BOOST_FIXTURE_TEST_CASE(a_server_without_the_new_key_cannot_renew, Pair) {
-  BOOST_REQUIRE(shake_hands());
-  client.expect_renewal(new_transport_key_pair().public_key);
-  const Bytes offer = server.offer_renewal();
-  BOOST_TEST(answer_of(server, answer_of(client, offer)).empty());
-  BOOST_TEST((server.is_broken() && !client.is_open()));
-}
-
-BOOST_FIXTURE_TEST_CASE(an_offer_waits_for_the_client_and_nothing_may_follow_it, Pair) {
-  BOOST_REQUIRE(shake_hands());
-  client.arrived(server.offer_renewal());
-  BOOST_TEST((!client.next_message(buffer) && client.is_open()));
-  Channel patient = client;
-  patient.expect_renewal(server_keys.public_key);
-  BOOST_TEST(patient.has_step());
-  client.arrived(Bytes(1));
-  BOOST_TEST((!client.next_message(buffer) && client.is_broken()));
-}
-
-BOOST_FIXTURE_TEST_CASE(messages_of_any_size_arrive_and_leave_no_memory_behind, Pair) {
-  BOOST_REQUIRE(shake_hands());
-  BOOST_TEST((server.peer() == client_keys.public_key));
-  for (const std::size_t size : {0UL, 1UL, 222UL, 223UL, kLimit}) {
-    const Bytes message(size, 7), sealed = client.seal(message);
-    for (const std::uint8_t& byte : sealed) {
-      if (server.next_message(buffer)) BOOST_FAIL("a message before its end");
-      server.arrived({&byte, 1});
+BOOST_AUTO_TEST_CASE(both_sides_refuse_another_key) {
+  const TlsIdentity stranger(new_transport_secret_key());
+  const TlsIdentity &of_client = ChannelPair::identity(false), &of_server = ChannelPair::identity(true);
+  for (const bool is_server_false : {false, true}) {
+    Channel client(Channel::Role::client, is_server_false ? of_client : stranger, ChannelPair::only(of_server), 100);
+    Channel server(Channel::Role::server, is_server_false ? stranger : of_server, ChannelPair::only(of_client), 100);
+    for (int round = 0; round < 2; ++round) {
+      deliver(server, client.take_output());
+      deliver(client, server.take_output());
     }
-    BOOST_TEST(std::ranges::equal(server.next_message(buffer).value(), message));
+    BOOST_TEST((client.is_broken() && server.is_broken()));
   }
-  BOOST_TEST(!server.next_message(buffer));
-  BOOST_TEST(server.held_bytes() < kLimit / 4);
 }
 
-BOOST_FIXTURE_TEST_CASE(a_message_that_is_too_large_is_refused_by_its_header, Pair) {
-  BOOST_REQUIRE(shake_hands());
-  server.arrived(ByteView(client.seal(Bytes(kLimit + 1))).first(9));
-  BOOST_TEST(!server.next_message(buffer));
-  BOOST_TEST(server.is_broken());
-}
-
-BOOST_FIXTURE_TEST_CASE(no_message_is_changed_repeated_or_sent_back, Pair) {
-  BOOST_REQUIRE(shake_hands());
-  const Bytes sealed = client.seal(as_bytes("vote"));
-  const auto is_taken = [&](Channel& channel, ByteView bytes) {
-    channel.arrived(bytes);
-    return channel.next_message(buffer).has_value();
-  };
-  for (std::size_t bit = 0; bit < 8 * sealed.size(); ++bit) {
-    Bytes changed = sealed;
-    changed[bit / 8] ^= static_cast<std::uint8_t>(1 << bit % 8);
-    Channel copy = server;
-    BOOST_TEST(!is_taken(copy, changed), "bit " << bit);
-  }
-  BOOST_TEST(!is_taken(client, sealed));
-  BOOST_TEST(is_taken(server, sealed));
-  BOOST_TEST(!is_taken(server, sealed));
-}
-
-BOOST_AUTO_TEST_CASE(no_handshake_survives_a_changed_byte_or_a_short_command) {
-  for (int step = 0; step < 4; ++step) {
-    const std::size_t first = step == 0 ? kGreetingBytes + 2 + 80 : 0;  // after the padding of HELLO
-    for (std::size_t at = first, size = at + 1; at < size; ++at) {
-      BOOST_TEST(!Pair().shake_hands([&](int now, Bytes& bytes) {
-        if (now != step) return;
-        size = bytes.size();
-        bytes[at] ^= 1;
-      }));
-      if (step == 0 || at < 9) continue;
-      BOOST_TEST(!Pair().shake_hands([&](int now, Bytes& bytes) {
-        if (now == step) bytes = command(Writer().raw(ByteView(bytes).first(at).subspan(step == 2 ? 9 : 2)));
-      }));
+BOOST_AUTO_TEST_CASE(a_certificate_counts_only_with_its_secret_key) {
+  const TransportKeyPair admitted = new_transport_key_pair();
+  for (const bool has_secret : {true, false}) {
+    const ForeignClient client(admitted.public_key, has_secret ? admitted.secret_key : new_transport_secret_key());
+    bool was_shown = false;
+    const auto accepts = [&](const TransportPublicKey& key) { return was_shown = key == admitted.public_key; };
+    Channel server(Channel::Role::server, ChannelPair::identity(true), accepts, 100);
+    client.exchange(server);
+    client.exchange(server);
+    BOOST_TEST(was_shown);
+    BOOST_TEST(server.is_from(admitted.public_key) == has_secret);
+    for (int i = 0; i < 16 && has_secret; ++i) {  // a key update costs far more than its bytes
+      SSL_key_update(client.ssl, SSL_KEY_UPDATE_NOT_REQUESTED);
+      client.exchange(server);
     }
+    BOOST_TEST(server.is_broken());
   }
 }
 
-BOOST_FIXTURE_TEST_CASE(a_renewal_command_out_of_turn_breaks_the_channel, Pair) {
-  struct State {
-    const char* name;
-    Channel channel;
-    std::string_view accepts = "";
-  };
-  std::vector<State> states{{"a new client", client}, {"a new server", server}};
-  states.back().channel.arrived(ByteView(hello).first(kGreetingBytes));
-  BOOST_REQUIRE(shake_hands([&](int step, Bytes&) {
-    if (step == 2) states.push_back({"a server in its handshake", server});
-    if (step == 3) states.push_back({"a client in its handshake", client});
-  }));
-  states.push_back({"an open server", server});
-  states.push_back({"an open client", client, "OFFER"});
-  const Bytes offer = server.offer_renewal();
-  states.push_back({"a server that has offered", server, "RENEW"});
-  client.expect_renewal(server_keys.public_key);
-  states.push_back({"a client that expects an offer", client, "OFFER"});
-  const Bytes renew = answer_of(client, offer);
-  states.push_back({"a client that has answered the offer", client});
+BOOST_AUTO_TEST_CASE(a_recorded_handshake_opens_nothing) {
+  ChannelPair pair(0), other(0);
+  for (int round = 0; round < 2; ++round) {
+    const Bytes flight = pair.client.take_output();
+    for (Channel* server : {&pair.server, &other.server}) deliver(*server, flight);
+    deliver(pair.client, pair.server.take_output());
+  }
+  BOOST_TEST((pair.server.is_open() && other.server.is_broken()));
+}
 
-  const std::pair<std::string_view, Bytes> commands[] = {{"OFFER", offer}, {"RENEW", renew}};
-  for (const State& state : states) {
-    for (const auto& [name, bytes] : commands) {
-      Channel copy = state.channel;
-      answer_of(copy, bytes);
-      copy.next_message(buffer);
-      BOOST_TEST(copy.is_broken() == (name != state.accepts), name << " to " << state.name);
-    }
+BOOST_AUTO_TEST_CASE(after_a_key_change_frames_belong_to_the_new_key_alone) {
+  ChannelPair pair;
+  for (int flight = 0; flight < 4; ++flight) {
+    Channel &sender = pair.sender(flight), &receiver = pair.sender(flight + 1);
+    const TransportPublicKey before = receiver.claimed_key();
+    const TlsIdentity next(new_transport_secret_key());
+    sender.write(framed("old"));
+    sender.change_key(next);
+    BOOST_TEST(!receiver.is_from(next.public_key()));
+    BOOST_TEST((pass(sender, receiver, framed("new")) == Frames{"old", "", "new"}));
+    BOOST_TEST((!receiver.is_from(before) && receiver.is_from(next.public_key())));
   }
 }
 
-BOOST_AUTO_TEST_CASE(a_channel_opens_only_with_a_key_that_the_server_has) {
-  const TransportKeyPair own = new_transport_key_pair(), server = new_transport_key_pair(),
-                         other = new_transport_key_pair(), anonymous = new_transport_key_pair();
-  struct Case {
-    const char* name;
-    const TransportKeyPair &client, &expected_server;
-    bool admits_anonymous, opens;
-  };
-  const Case cases[] = {
-      {"the server's key", own, server, true, true},
-      {"another server's key", own, other, true, false},
-      {"an anonymous client that knows the server's key", anonymous, server, true, true},
-      {"the anonymous key on both sides", anonymous, anonymous, true, true},
-      {"the anonymous key at a server without it", anonymous, anonymous, false, false},
-      {"the anonymous server key with a client's own key", own, anonymous, true, false},
-  };
-  for (const Case& c : cases) {
-    Pair pair;
-    pair.client = Channel::of_client(c.client, c.expected_server.public_key, kLimit);
-    pair.server = Channel::of_server(server, kLimit, c.admits_anonymous ? &anonymous : nullptr);
-    pair.hello = pair.client.opening();
-    pair.client.arrived(pair.server.opening());
-    BOOST_TEST(pair.shake_hands() == c.opens, c.name);
-    BOOST_TEST(pair.server.is_broken() == !c.opens, c.name);
+// The thief has the server's old key, and a connection of his own to the server.
+BOOST_AUTO_TEST_CASE(a_key_change_holds_only_on_its_connection_and_in_its_direction) {
+  const TlsIdentity next(new_transport_secret_key());
+  for (const bool is_sent_back : {false, true}) {
+    ChannelPair genuine, stolen;
+    genuine.server.write(framed("x"));
+    genuine.server.change_key(next);
+    genuine.client.arrived(genuine.server.take_output());
+    const ByteView first = genuine.client.next_frame().value().bytes;
+    const Bytes key_change(first.data() + 8, first.data() + 8 + 8 + 32 + 64);  // it follows in the same buffer
+    Channel& victim = is_sent_back ? genuine.server : stolen.client;
+    BOOST_TEST((pass(is_sent_back ? genuine.client : stolen.server, victim, key_change) == Frames{""}));
+    BOOST_TEST((victim.claimed_key() == next.public_key()));
+    BOOST_TEST((!victim.is_from(next.public_key()) && victim.is_broken()));
   }
 }
 
-BOOST_FIXTURE_TEST_CASE(a_welcome_has_one_size, Pair) {
-  Channel other = client;
-  BOOST_TEST(!answer_of(other, welcome(Bytes(128, 9))).empty());
-  answer_of(client, welcome(Bytes(129, 9)));
-  BOOST_TEST(client.is_broken());
-}
-
-BOOST_FIXTURE_TEST_CASE(a_box_needs_a_valid_key, Pair) {
-  BOOST_TEST(BoxKey::between(server_keys.public_key, client_keys.secret_key).has_value());
-  BOOST_TEST(!BoxKey::between(TransportPublicKey{}, client_keys.secret_key).has_value());
-}
-
-BOOST_FIXTURE_TEST_CASE(a_command_that_is_too_large_is_refused_by_its_header, Pair) {
-  server.arrived(ByteView(hello).first(kGreetingBytes));
-  for (const std::size_t size : {1024UL, 1025UL}) {
-    Channel copy = server;
-    answer_of(copy, ByteView(command(Writer().raw(Bytes(size)))).first(9));
-    BOOST_TEST(copy.is_broken() == (size > 1024));
-  }
-}
-
-BOOST_FIXTURE_TEST_CASE(nobody_gets_in_under_the_key_of_another, Pair) {
-  client_keys.public_key = new_transport_key_pair().public_key;
-  shake_hands();
-  BOOST_TEST(server.is_broken());
-}
-
-BOOST_FIXTURE_TEST_CASE(a_vouch_for_another_server_is_refused, Pair) {
-  server_keys.public_key = new_transport_key_pair().public_key;
-  shake_hands();
-  BOOST_TEST(server.is_broken());
-}
-
-BOOST_FIXTURE_TEST_CASE(a_recorded_handshake_opens_nothing, Pair) {
-  Channel second = server;
-  BOOST_REQUIRE(shake_hands([&](int step, Bytes& bytes) {
-    if (step % 2 == 0) answer_of(second, bytes);
-  }));
-  BOOST_TEST(second.is_broken());
-}
-
-BOOST_FIXTURE_TEST_CASE(only_the_owner_of_a_key_can_make_a_token_and_gets_one_turn, Pair) {
-  server.arrived(hello);
-  BOOST_REQUIRE(server.has_step());
-  BOOST_TEST((server.admission_token().value().client == TransportPublicKey{}));  // a first attempt names nobody
-
-  client = Channel::of_client(client_keys, server_keys.public_key, kLimit, true);
-  server = Channel::of_server(server_keys, kLimit);
-  server.arrived(client.opening());
-  BOOST_REQUIRE(server.has_step());
-  const AdmissionToken admission_token = server.admission_token().value();
-  const TransportKeyPair other = new_transport_key_pair();
-  AdmissionTokenChecker checker;
-  const AdmissionTokenChecker::Clock::time_point now{std::chrono::hours(1)};
-  BOOST_TEST(
-      !checker.takes({other.public_key, admission_token.transient, admission_token.box}, server_keys.secret_key, now));
-  BOOST_TEST(
-      !checker.takes({admission_token.client, other.public_key, admission_token.box}, server_keys.secret_key, now));
-  BOOST_TEST(!AdmissionTokenChecker().takes(admission_token, other.secret_key, now));
-  BOOST_TEST(checker.takes(admission_token, server_keys.secret_key, now));  // the forged ones have not used up its turn
-
-  BOOST_TEST(!checker.takes(admission_token, server_keys.secret_key, now + std::chrono::milliseconds(999)));
-  BOOST_TEST(checker.takes(admission_token, server_keys.secret_key, now + std::chrono::seconds(1)));
-  checker.on_connected(admission_token.client);
-  BOOST_TEST(checker.takes(admission_token, server_keys.secret_key, now + std::chrono::seconds(1)));
-  BOOST_TEST(!server.step().empty());
-}
-
-BOOST_AUTO_TEST_CASE(handshakes_are_rate_limited_and_addresses_take_turns) {
-  HandshakeQueue queue;
-  const HandshakeQueue::Clock::time_point now{std::chrono::hours(1)};
-  queue.add({"modest", false}, 0);
-  for (ConnectionTable::Id id = 1; id <= 10'000; ++id) queue.add({"flood", false}, id);
-  BOOST_TEST(queue.take(now).value() == 0u);
-  BOOST_TEST(queue.take(now).value() == 10'000u);
-  int steps = 2;
-  while (queue.take(now)) ++steps;
-  BOOST_TEST(steps == kHandshakeStepsPerS + 1);
-}
-
-BOOST_AUTO_TEST_CASE(slow_handshakes_get_no_more_time_than_quick_ones) {
-  HandshakeQueue queue;
-  const HandshakeQueue::Clock::time_point now{std::chrono::hours(1)};
-  for (ConnectionTable::Id id = 1; id <= 10'000; ++id) queue.add({"flood", false}, id);
-  int milliseconds = 0;
-  for (; queue.take(now); ++milliseconds) queue.took(std::chrono::milliseconds(1));
-  BOOST_TEST(milliseconds == 1000 / kHandshakeShare + 1);
+BOOST_AUTO_TEST_CASE(a_key_is_not_proved_twice) {
+  ChannelPair pair;
+  pair.client.change_key(TlsIdentity(new_transport_secret_key()));
+  pair.client.change_key(ChannelPair::identity(false));
+  deliver(pair.server, pair.client.take_output());
+  BOOST_TEST(pair.server.is_broken());
 }
 
 BOOST_AUTO_TEST_SUITE_END()
 
-}  // namespace
 }  // namespace breakwater::channel_test

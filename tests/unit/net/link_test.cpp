@@ -1,17 +1,13 @@
-// How connections begin and end, whatever their other end does.
-#include <linux/filter.h>
+// How connections begin and end, whatever their other end does; names and addresses.
+#include "net/transport/link.hpp"
 
 #include <boost/test/unit_test.hpp>
 #include <deque>
 #include <filesystem>
 #include <utility>
-#include <zmq.hpp>
 
 #include "app/node/os/scheduling.hpp"
-#include "net/transport/listener.hpp"
-#include "net/transport/listener_backlog.hpp"
-#include "net/transport/resolver.hpp"
-#include "net/transport/tcp_connection.hpp"
+#include "net/transport/limits.hpp"
 #include "tests/support/transport_rig.hpp"
 
 namespace breakwater::link_test {
@@ -20,101 +16,95 @@ using namespace testing;
 
 namespace {
 
-// A libzmq socket that replaces replica 1 on its replica port.
-struct FakePeer : Group {
-  explicit FakePeer(zmq::socket_type type) : socket(context, type) {
-    nodes[1].transport.reset();
-    socket.set(zmq::sockopt::linger, 0);
-    if (type == zmq::socket_type::router) {
-      socket.set(zmq::sockopt::curve_server, true);
-      socket.set(zmq::sockopt::curve_secretkey, zmq::buffer(std::as_const(nodes[1].config.keys.secret_key.bytes)));
-    }
-    socket.bind(endpoint(nodes[1].replica_port));
+// A link to replica 0's client port, under a name whose addresses the test chooses.
+struct NamedLink : Group {
+  bool connects() {
+    return until([&] { return link->is_connected(); }, [&] { maintain(); });
   }
-  void vote() { nodes[0].transport->send(ReplicaId(1), as_bytes("vote")); }
-  // Answers whatever comes, until replica 0 has connected that many times.
-  bool is_called_again_after(std::string_view answer, std::size_t times = 3) {
-    std::set<std::string> routes;
-    const auto serve = [&] {
-      vote();
-      for (zmq::message_t route, body; socket.recv(route, zmq::recv_flags::dontwait) && socket.recv(body);) {
-        if (body.empty()) continue;
-        heard = body.to_string();
-        routes.insert(route.to_string());
-        if (zmq_send(socket.handle(), route.data(), route.size(), ZMQ_SNDMORE | ZMQ_DONTWAIT) < 0) continue;
-        zmq_send(socket.handle(), answer.data(), answer.size(), ZMQ_DONTWAIT);
-      }
-    };
-    return until([&] { return routes.size() >= times; }, serve);
+  void maintain() {
+    link->socket().wake();
+    link->socket().end_signal().is_set = true;
+    link->maintain(Clock::now());
+  }
+  void open_link(Resolver::LookupFunction look_up) {
+    resolver.emplace(std::move(look_up));
+    const Link::Peer peer{tcp_endpoint("replica.test", static_cast<std::uint16_t>(nodes[0].client_port)),
+                          nodes[0].config.keys.public_key, 100};
+    link = Link::open({context, *resolver, identity, limits, counters, {8, -1, 0}}, peer).value();
   }
 
   zmq::context_t context;
-  zmq::socket_t socket;
-  std::string heard;
+  const TlsIdentity identity{client_keys[0].secret_key};
+  const TransportLimits limits{.linger_ms = 0};
+  TransportCounters counters;
+  std::optional<Resolver> resolver;
+  std::unique_ptr<Link> link;
 };
 
 }  // namespace
 
 BOOST_AUTO_TEST_SUITE(links)
 
-BOOST_AUTO_TEST_CASE(libzmq_understands_a_link_and_must_not_talk_back) {
-  FakePeer group(zmq::socket_type::router);
-  BOOST_TEST(group.is_called_again_after("back talk"));
-  BOOST_TEST(group.heard.contains("vote"));
-}
-
-// Each handshake succeeds. A slow machine only adds to the time.
-BOOST_AUTO_TEST_CASE(a_peer_that_hangs_up_is_called_less_and_less_often) {
-  FakePeer group(zmq::socket_type::router);
-  const Clock::time_point begun = Clock::now();
-  BOOST_TEST(group.is_called_again_after("back talk", 10));
-  BOOST_TEST((Clock::now() - begun >= 3s));
-}
-
-BOOST_AUTO_TEST_CASE(a_link_comes_back_after_any_answer) {
-  for (const std::string_view answer : {"HTTP/1.1 400 Bad Request\r\n\r\n", ""}) {  // the empty one closes
-    FakePeer group(zmq::socket_type::stream);
-    BOOST_TEST(group.is_called_again_after(answer));
-    group.socket.close();
-    BOOST_REQUIRE(group.until([&] { return group.start(1); }));
-    BOOST_TEST(group.until([&] { return group.nodes[1].heard_replica("vote"); }, [&] { group.vote(); }));
-  }
-}
-
-// Each byte is valid so far, and the time for a handshake is long.
-BOOST_AUTO_TEST_CASE(a_handshake_that_drips_is_ended) {
-  Group group(600'000);
-  const Bytes opening = Channel::of_client(group.client_keys[0], group.nodes[0].config.keys.public_key, 0).opening();
-  TcpSocket unauthenticated_peer;
-  unauthenticated_peer.connect(group.nodes[0].client_port);
-  std::size_t sent = 0;
-  const auto drip = [&] {
-    if (sent + 1 < opening.size()) unauthenticated_peer.send({&opening[sent++], 1});
-    for (const auto until = Clock::now() + 20ms; Clock::now() < until;) group.nodes[0].poll(5ms);
+// A slow machine only adds to the time.
+BOOST_AUTO_TEST_CASE(a_link_comes_back_after_any_answer_but_less_and_less_often) {
+  Group group;
+  group.nodes[1].transport.reset();
+  zmq::context_t context;
+  zmq::socket_t other(context, zmq::socket_type::stream);
+  other.set(zmq::sockopt::linger, 0);
+  other.bind(endpoint(group.nodes[1].replica_port));
+  std::size_t calls = 0;
+  const auto serve = [&] {
+    for (zmq::message_t route, body; other.recv(route, zmq::recv_flags::dontwait) && other.recv(body);) {
+      if (body.empty() || *body.data<char>() != 0x16) continue;                                    // not a ClientHello
+      const std::string_view answer = ++calls % 2 == 0 ? "HTTP/1.1 400 Bad Request\r\n\r\n" : "";  // empty: it closes
+      if (zmq_send(other.handle(), route.data(), route.size(), ZMQ_SNDMORE | ZMQ_DONTWAIT) < 0) continue;
+      zmq_send(other.handle(), answer.data(), answer.size(), ZMQ_DONTWAIT);
+    }
   };
-  BOOST_TEST(group.until([&] { return unauthenticated_peer.has_ended(); }, drip));
+  const Clock::time_point begun = Clock::now();
+  BOOST_TEST(group.until([&] { return calls >= 5; }, serve));
+  BOOST_TEST((Clock::now() - begun >= 750ms));
+  other.close();
+  BOOST_REQUIRE(group.until([&] { return group.start(1); }));
+  BOOST_TEST(group.until([&] { return group.nodes[0].transport->open_links() == 1; }));
 }
 
-// Before each turn of the replica, more unauthenticated peers arrive than it has steps for. The newest go first.
-BOOST_AUTO_TEST_CASE(a_client_gets_in_while_its_own_address_floods_the_port) {
+BOOST_AUTO_TEST_CASE(a_handshake_has_a_deadline) {
+  Group group(200);
+  TcpSocket silent, stalled;
+  for (TcpSocket* socket : {&silent, &stalled}) socket->connect(group.nodes[0].client_port);
+  stalled.send(ChannelPair(0).client.take_output());
+  BOOST_TEST(group.until([&] { return silent.has_ended() && stalled.has_ended(); }));
+}
+
+// The flood has used up the quota of other addresses, and holds all its places. Replica 1 restarts meanwhile.
+BOOST_AUTO_TEST_CASE(a_member_gets_in_while_other_addresses_flood_the_port) {
+  Group group(600'000);
+  Node& zero = group.nodes[0];
+  const Bytes hello = ChannelPair(0).client.take_output();
+  std::deque<TcpSocket> strangers;
+  int next = 0;
+  const auto flood = [&] {
+    for (std::size_t i = 0; i < kReplicaConnectionLimits.handshakes + 8; ++i, ++next) {
+      strangers.emplace_back().bind_free_port(("127.0.1." + std::to_string(1 + next % 250)).c_str());
+      if (strangers.back().try_to_connect(zero.replica_port)) strangers.back().flood(hello);
+    }
+    while (strangers.size() > 300) strangers.pop_front();
+  };
+  BOOST_REQUIRE(group.until([&] { return zero.transport->counters().displaced_connections > 1000; }, flood));
+  group.nodes[1].transport.reset();
+  BOOST_REQUIRE(group.until([&] { return group.start(1); }));
+  BOOST_TEST(group.until([&] { return group.nodes[1].transport->open_links() == 1; }, flood));
+}
+
+BOOST_AUTO_TEST_CASE(a_member_gets_in_from_another_address_than_its_own) {
   Group group;
   Node& zero = group.nodes[0];
-  const Bytes noise = Channel::of_client(new_transport_key_pair(), new_transport_key_pair().public_key, 0).opening();
-  std::deque<TcpSocket> unauthenticated;
-  const auto flood = [&] {
-    for (int i = 0; i < 40; ++i) {
-      if (unauthenticated.emplace_back().try_to_connect(zero.client_port)) unauthenticated.back().flood(noise);
-    }
-    while (unauthenticated.size() > 400) unauthenticated.pop_front();
-  };
-  BOOST_REQUIRE(group.until([&] { return zero.transport->counters().displaced_connections > 0; }, flood));
-  const auto honest = group.client(group.client_keys[0], zero.client_port);
-  const auto call = [&] {
-    honest->send(ReplicaId(0), as_bytes("let me in"));
-    let_go(*honest);
-    flood();
-  };
-  BOOST_TEST(group.until([&] { return zero.heard_client("let me in"); }, call));
+  zero.transport.reset();
+  zero.config.peers.at(ReplicaId(1)).endpoint = "tcp://127.0.0.77:1";
+  BOOST_REQUIRE(group.until([&] { return group.start(0); }));
+  group.check_still_works();
 }
 
 BOOST_AUTO_TEST_CASE(a_name_that_gets_no_answer_holds_up_no_other) {
@@ -122,22 +112,54 @@ BOOST_AUTO_TEST_CASE(a_name_that_gets_no_answer_holds_up_no_other) {
   const auto lookups = std::make_shared<std::atomic<int>>(0);
   Resolver resolver([lookups, ended = end.get_future().share()](const std::string& name) {
     if (name == "dead" && ++*lookups > 0) ended.wait();
-    return "10.0.0.7";
+    return std::vector<std::string>{"10.0.0.7"};
   });
   Clock::time_point now = Clock::now();
-  BOOST_TEST(
-      Group().until([&] { return resolver.resolve("tcp://alive:80", now) == "tcp://10.0.0.7:80" && *lookups > 0; },
-                    [&] { BOOST_TEST(!resolver.resolve("tcp://dead:80", now += 1h)); }));
+  BOOST_TEST(Group().until([&] { return !resolver.resolve("alive", now).empty() && *lookups > 0; },
+                           [&] { BOOST_TEST(resolver.resolve("dead", now += 1h).empty()); }));
   BOOST_TEST(*lookups == 1);
 }
 
-BOOST_AUTO_TEST_CASE(a_peer_is_found_by_its_name) {
+// The first address refuses, and the second swallows packets, because its listener's queue is full.
+BOOST_FIXTURE_TEST_CASE(every_address_of_a_name_is_tried, NamedLink) {
+  const int port = nodes[0].client_port;
+  TcpSocket full;
+  full.bind_free_port("127.0.0.3", port);
+  full.listen();
+  std::deque<TcpSocket> queued;
+  while (queued.emplace_back().try_to_connect(port, "127.0.0.3")) {
+  }
+  open_link([](const std::string&) { return std::vector<std::string>{"::1", "127.0.0.3", "127.0.0.1"}; });
+  BOOST_TEST(connects());
+}
+
+BOOST_FIXTURE_TEST_CASE(a_name_is_resolved_again_when_connections_fail, NamedLink) {
+  open_link([lookups = std::make_shared<std::atomic<int>>(0)](const std::string&) {
+    return std::vector<std::string>{++*lookups == 1 ? "127.0.0.2" : "127.0.0.1"};
+  });
+  BOOST_TEST(connects());
+}
+
+BOOST_AUTO_TEST_CASE(a_name_and_every_interface_are_listened_on_in_both_families) {
   Group group;
-  Node& one = group.nodes[1];
-  one.transport.reset();
-  one.config.peers.at(ReplicaId(0)).endpoint = "tcp://localhost:" + std::to_string(group.nodes[0].replica_port);
-  BOOST_REQUIRE(group.until([&] { return group.start(1); }));
-  group.check_still_works();
+  Node& zero = group.nodes[0];
+  const auto port = static_cast<std::uint16_t>(zero.client_port);
+  std::vector<std::string> hosts = {"localhost", "127.0.0.1"};
+  ReplicaTransportConfig probe = group.nodes[1].config;
+  probe.bind_replicas = "";
+  probe.bind_clients = tcp_endpoint("::1", static_cast<std::uint16_t>(free_ports(1).front()));
+  if (ReplicaTransport::open(probe)) hosts.emplace_back("::1");
+  else std::puts("skipped: listening on IPv6, because this machine has no ::1");
+  for (const char* listens : {"localhost", "*"}) {
+    zero.transport.reset();
+    zero.config.bind_clients = tcp_endpoint(listens, port);
+    BOOST_REQUIRE(group.until([&] { return group.start(0); }));
+    for (const std::string& host : hosts) {
+      const auto client = group.client(group.client_keys[0], port);
+      BOOST_REQUIRE(!client->renew({{ReplicaId(0), {tcp_endpoint(host, port), zero.config.keys.public_key}}}));
+      BOOST_TEST(group.until([&] { return client->open_links() == 1; }), listens << " from " << host);
+    }
+  }
 }
 
 BOOST_AUTO_TEST_CASE(a_refused_connection_leaves_no_descriptor) {
@@ -145,39 +167,16 @@ BOOST_AUTO_TEST_CASE(a_refused_connection_leaves_no_descriptor) {
   group.check_still_works();
   const auto descriptors = [] { return std::distance(std::filesystem::directory_iterator("/proc/self/fd"), {}); };
   const auto before = descriptors();
-  for (int i = 0; i < 10; ++i) {
-    TcpSocket unauthenticated_peer;
-    unauthenticated_peer.connect(group.nodes[0].client_port);
-    unauthenticated_peer.send(Bytes(64));  // as long as a greeting
-    BOOST_REQUIRE(group.until([&] { return unauthenticated_peer.has_ended(); }));
+  {
+    std::vector<TcpSocket> strangers(10);
+    for (TcpSocket& stranger : strangers) {
+      stranger.connect(group.nodes[0].client_port);
+      stranger.send(as_bytes("GET / HTTP/1.1\r\n\r\n"));
+    }
+    BOOST_REQUIRE(group.until([&] { return std::ranges::all_of(strangers, &TcpSocket::has_ended); }));
   }
-  group.check_still_works();
+  BOOST_TEST(group.nodes[0].transport->counters().refused_handshakes == 10u);
   BOOST_TEST(group.until([&] { return descriptors() <= before + 2; }));  // the second link may have come later
-}
-
-BOOST_AUTO_TEST_CASE(a_listener_that_falls_behind_takes_no_connections_until_it_has_caught_up) {
-  zmq::context_t context;
-  const TransportKeyPair keys = new_transport_key_pair();
-  TransportCounters counters;
-  Listener listener(context, keys, {}, {{}, kReplicaConnectionLimits, 1000, false, {kReadAheadChunksPerClient, 0}},
-                    counters);
-  const int port = free_ports(1).front();
-  BOOST_REQUIRE(!listener.socket().listen(endpoint(port)));
-  const Clock::time_point now = Clock::now();
-  const auto serve = [&](std::size_t pieces) {
-    listener.socket().wake();
-    listener.receive(pieces);
-    listener.maintain(now);
-  };
-  int taken = 0;
-  for (; taken < 2000; ++taken) {
-    TcpSocket unauthenticated_peer;
-    if (!unauthenticated_peer.try_to_connect(port)) break;
-    unauthenticated_peer.send(Bytes(50'000));
-    if (taken % 16 == 0) serve(1);
-  }
-  BOOST_TEST(taken < 2000);
-  BOOST_TEST(Group().until([&] { return TcpSocket().try_to_connect(port); }, [&] { serve(10'000); }));
 }
 
 // Each client is watched by its own socket, and ZeroMQ allows about a thousand sockets by default.
@@ -189,29 +188,6 @@ BOOST_AUTO_TEST_CASE(a_process_may_have_hundreds_of_clients) {
   for (int i = 0; i < 400; ++i) {
     clients.push_back(group.client(group.client_keys[0], group.nodes[0].client_port, {}, io));
   }
-}
-
-bool may_filter_packets() {
-  const TcpSocket probe;
-  sock_filter pass = BPF_STMT(BPF_RET | BPF_K, UINT32_MAX);
-  const sock_fprog filter{1, &pass};
-  return ::setsockopt(probe.descriptor(), SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof filter) == 0 || errno != EPERM;
-}
-
-BOOST_AUTO_TEST_CASE(only_the_addresses_that_caused_a_backlog_wait) {
-  ListenerBacklog backlog(32);
-  for (int i = 0; i < 1000; ++i) backlog.piece_of_new_or_ended(address_of("127.0.0.9"));
-  TcpSocket server_socket, culprit, other;
-  const int port = server_socket.bind_free_port();
-  server_socket.listen();
-  block_new_connections(server_socket.descriptor(), backlog.flood_sources());
-  culprit.bind_free_port("127.0.0.9");
-  if (may_filter_packets()) BOOST_TEST(!culprit.try_to_connect(port));
-  else
-    std::puts("skipped: the filter against connection floods, because this kernel allows it only with CAP_NET_ADMIN");
-  BOOST_TEST(other.try_to_connect(port));
-  for (int i = 0; i < 2; ++i) backlog.piece_of_owner();  // the socket is never empty, but the backlog is gone
-  BOOST_TEST(backlog.flood_sources().empty());
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -3,8 +3,7 @@
 #include <deque>
 #include <thread>
 
-#include "net/transport/channel.hpp"
-#include "net/transport/connection_table.hpp"
+#include "net/transport/limits.hpp"
 #include "tests/support/transport_rig.hpp"
 
 namespace breakwater::renewal_test {
@@ -14,6 +13,7 @@ using namespace testing;
 namespace {
 
 constexpr ReplicaId kZero{0}, kOne{1};
+constexpr TransportPublicKey kAnyKey{};
 
 // A client of replica 0 that keeps what it hears.
 struct TestClient {
@@ -29,7 +29,7 @@ struct Reconfiguration : Group {
   Reconfiguration() {
     for (std::size_t id = 0; id < 2; ++id) {
       nodes[id].transport.reset();
-      nodes[id].config.anonymous = anonymous;
+      nodes[id].config.anonymous = anonymous.public_key;
       nodes[id].config.rules = 7;
       BOOST_REQUIRE(until([&] { return start(id); }));
     }
@@ -40,7 +40,7 @@ struct Reconfiguration : Group {
     ClientTransportConfig config;
     config.io = io;
     config.keys = keys;
-    config.servers = {{kZero, {zero.config.bind_clients, server}}};
+    config.servers = {{kZero, {zero.config.bind_clients, server, server == kAnyKey}}};
     return callers.emplace_back(ClientTransport::open(config).value());
   }
   TestClient& connected(const TransportKeyPair& keys, const TransportPublicKey& server) {
@@ -80,7 +80,7 @@ struct Reconfiguration : Group {
     BOOST_REQUIRE_MESSAGE(!error, error.value_or(TransportError{}).message);
   }
   void follow(TestClient& caller, const std::string& address) {
-    BOOST_REQUIRE(!caller.transport->renew({{kZero, {address, key_of(zero)}}}, 0));
+    BOOST_REQUIRE(!caller.transport->renew({{kZero, {address, key_of(zero)}}}));
   }
 
   Node &zero = nodes[0], &one = nodes[1];
@@ -99,12 +99,11 @@ BOOST_FIXTURE_TEST_CASE(old_keys_are_refused_in_both_directions, Reconfiguration
   renew(zero);
   zero.transport->send(kOne, as_bytes("new"));
   one.transport->send(kZero, as_bytes("old"));
-  late.say("old");
   BOOST_TEST(refuses_more(one));
   BOOST_TEST(soon([&] { return one.transport->open_links() == 0 && late.transport->open_links() == 0; }));
   BOOST_TEST(refuses_more(zero));
   BOOST_TEST(zero.transport->open_links() == 0u);
-  BOOST_TEST((zero.from_replicas.empty() && zero.from_clients.empty() && one.from_replicas.empty()));
+  BOOST_TEST((zero.from_replicas.empty() && one.from_replicas.empty()));
 }
 
 BOOST_FIXTURE_TEST_CASE(a_peers_old_key_is_refused_while_our_own_stays, Reconfiguration) {
@@ -116,21 +115,15 @@ BOOST_FIXTURE_TEST_CASE(a_peers_old_key_is_refused_while_our_own_stays, Reconfig
 }
 
 BOOST_FIXTURE_TEST_CASE(a_handshake_with_the_old_key_cannot_complete, Reconfiguration) {
-  Channel channel = Channel::of_client(client_keys[0], key_of(zero), 100);
-  TcpSocket socket;
-  socket.connect(zero.client_port);
-  socket.send(channel.opening());
+  RawClient slow(*this, client_keys[0]);
   BOOST_REQUIRE(soon([&] {
-    std::uint8_t bytes[512];
-    const ssize_t size = ::recv(socket.descriptor(), bytes, sizeof bytes, MSG_DONTWAIT);
-    if (size > 0) channel.arrived({bytes, static_cast<std::size_t>(size)});
-    return channel.has_step();
+    slow.receive();
+    return slow.channel.has_output();
   }));
   plan_new_keys();
   renew(zero);
-  BOOST_TEST(zero.transport->counters().refused_handshakes == 1u);
-  socket.send(channel.step());
-  BOOST_TEST(soon([&] { return socket.has_ended(); }));
+  slow.socket.send(slow.channel.take_output());
+  BOOST_TEST(soon([&] { return slow.socket.has_ended(); }));
 }
 
 BOOST_FIXTURE_TEST_CASE(queued_frames_and_the_final_frame_arrive, Reconfiguration) {
@@ -166,36 +159,37 @@ BOOST_FIXTURE_TEST_CASE(frames_wait_for_a_peer_that_renews_later, Reconfiguratio
   BOOST_TEST(!zero.heard_client("stale"));
 }
 
-// On a busy machine, the client may time out and reconnect. So it gets many reconfigurations for two successes.
-BOOST_FIXTURE_TEST_CASE(a_client_keeps_its_connection_when_the_replica_takes_new_keys, Reconfiguration) {
+// The route names one connection. The client learns each new key only after the replica has sent more.
+BOOST_FIXTURE_TEST_CASE(connections_go_on_under_new_keys, Reconfiguration) {
   TestClient& caller = connect_client(0);
-  int kept = 0;
-  for (int reconfiguration = 0; reconfiguration < 20 && kept < 2; ++reconfiguration) {
-    const std::string round = "reconfiguration " + std::to_string(reconfiguration);
-    caller.say("before the " + round);
-    BOOST_REQUIRE(soon([&] { return zero.heard_client("before the " + round); }));
-    const ClientRoute route = zero.from_clients.back().route;
-    zero.transport->reply(route, as_bytes("old answer"));
+  caller.say("before");
+  BOOST_REQUIRE(soon([&] { return zero.heard_client("before"); }));
+  const ClientRoute route = zero.from_clients.back().route;
+  for (const std::string round : {"first", "second"}) {
     plan_new_keys();
-    renew(zero, "final");
-    caller.say(std::string(20'000, 'x'));
-    for (int i = 0; i < 40; ++i) {
-      caller.say("old question");
-      let_go(*caller.transport);
-    }
+    renew(zero, "end " + round);
+    renew(one);
+    zero.transport->reply(route, as_bytes(round));
+    zero.transport->send(kOne, as_bytes(round));
+    one.transport->send(kZero, as_bytes(round));
+    BOOST_REQUIRE(soon([&] { return caller.transport->open_links() == 0; }));
+    BOOST_TEST(caller.heard.back() == "end " + round);
     follow(caller, zero.config.bind_clients);
-    caller.say("after the " + round);
-    BOOST_REQUIRE(soon([&] { return zero.heard_client("after the " + round); }));
-    kept += zero.from_clients.back().route.routing_id == route.routing_id;
-    zero.transport->reply(zero.from_clients.back().route, as_bytes(round));
-    BOOST_TEST(soon([&] { return caller.has_heard(round); }));
+    BOOST_TEST(soon([&] { return caller.has_heard(round) && zero.heard_replica(round) && one.heard_replica(round); }));
   }
-  BOOST_TEST(kept == 2);
-  BOOST_TEST(!zero.heard_client("old question"));
-  BOOST_TEST(!caller.has_heard("old answer"));
+  for (const Node& node : nodes) BOOST_TEST(node.transport->counters().refused_handshakes == 0u);
 }
 
-BOOST_FIXTURE_TEST_CASE(a_client_that_is_revoked_after_the_offer_does_not_come_back, Reconfiguration) {
+BOOST_FIXTURE_TEST_CASE(a_key_change_gives_a_connection_to_no_other_client, Reconfiguration) {
+  RawClient both(*this, client_keys[0]);
+  both.shake_hands(*this);
+  both.channel.change_key(TlsIdentity(client_keys[1].secret_key));
+  both.send(framed("as the other"));
+  BOOST_TEST(soon([&] { return both.socket.has_ended(); }));
+  BOOST_TEST(zero.from_clients.empty());
+}
+
+BOOST_FIXTURE_TEST_CASE(a_client_that_is_revoked_after_the_key_change_does_not_come_back, Reconfiguration) {
   TestClient& caller = connect_client(0);
   plan_new_keys();
   renew(zero);
@@ -221,9 +215,8 @@ BOOST_FIXTURE_TEST_CASE(frames_for_a_peer_that_never_renews_are_bounded_and_drop
   plan_new_keys();
   renew(zero);
   for (int i = 0; i < 10; ++i) zero.transport->send(kOne, Bytes(1'000'000, 1));
-  BOOST_TEST(zero.transport->counters().dropped_sends == 6u);
+  BOOST_TEST(zero.transport->counters().dropped_sends == 5u);
   BOOST_TEST(soon([&] { return zero.transport->counters().dropped_sends == 10; }));
-  BOOST_TEST(one.transport->counters().refused_handshakes > 20u);  // with back-off it would be 7
 }
 
 BOOST_FIXTURE_TEST_CASE(what_is_unchanged_stays_connected, Reconfiguration) {
@@ -238,11 +231,11 @@ BOOST_FIXTURE_TEST_CASE(what_is_unchanged_stays_connected, Reconfiguration) {
   BOOST_TEST(soon([&] { return zero.heard_replica("vote") && caller.has_heard("after"); }));
 }
 
-// The handler revokes the client in the middle of a pack.
+// The handler revokes the client between two frames of one write.
 BOOST_FIXTURE_TEST_CASE(a_revoked_client_gets_its_answer_and_is_heard_no_more, Reconfiguration) {
   TestClient &revoked = connect_client(0), &other = connect_client(1);
   revoked.say("revoke me");
-  revoked.say("in the same pack");
+  revoked.say("in the same write");
   let_go(*revoked.transport);
   const auto revoke = [&](const FromClient& from, ByteView) {
     zero.transport->reply(from.route, as_bytes("done"));
@@ -260,7 +253,7 @@ BOOST_FIXTURE_TEST_CASE(a_revoked_client_gets_its_answer_and_is_heard_no_more, R
 }
 
 BOOST_FIXTURE_TEST_CASE(an_anonymous_peer_needs_no_key_of_the_replica, Reconfiguration) {
-  TestClient &informed = connected(anonymous, key_of(zero)), &lost = connected(anonymous, anonymous.public_key);
+  TestClient &informed = connected(anonymous, key_of(zero)), &lost = connected(anonymous, kAnyKey);
   informed.say("informed");
   lost.say("lost");
   BOOST_REQUIRE(soon([&] { return zero.from_clients.size() == 2; }));
@@ -281,7 +274,7 @@ BOOST_FIXTURE_TEST_CASE(an_anonymous_peer_needs_no_key_of_the_replica, Reconfigu
 }
 
 BOOST_FIXTURE_TEST_CASE(an_anonymous_peer_that_reads_nothing_blocks_no_other, Reconfiguration) {
-  TestClient deaf = std::move(connected(anonymous, anonymous.public_key));
+  TestClient deaf = std::move(connected(anonymous, kAnyKey));
   callers.clear();  // so it is never polled again
   deaf.say("deaf");
   let_go(*deaf.transport);
@@ -295,66 +288,30 @@ BOOST_FIXTURE_TEST_CASE(an_anonymous_peer_that_reads_nothing_blocks_no_other, Re
     sent += answer.size();
   }
   BOOST_TEST(sent < std::size_t{32} << 20);  // what the kernel and the peer's own ZeroMQ hold
-  TestClient& late = connected(anonymous, anonymous.public_key);
+  TestClient& late = connected(anonymous, kAnyKey);
   late.say("chain?");
   BOOST_REQUIRE(soon([&] { return zero.heard_client("chain?"); }));
   BOOST_TEST(zero.transport->takes(zero.from_clients.back().route, kMaxUnreadByAnonymous - 1024));
 }
 
 BOOST_FIXTURE_TEST_CASE(an_anonymous_peer_that_floods_loses_only_its_own_connection, Reconfiguration) {
-  TestClient &flooder = connected(anonymous, anonymous.public_key), &quiet = connected(anonymous, anonymous.public_key);
+  TestClient &flooder = connected(anonymous, kAnyKey), &quiet = connected(anonymous, kAnyKey);
   BOOST_TEST(soon([&] {
-    for (int i = 0; i < 2 * kMaxEarlyAnonymousMessages; ++i) {
-      flooder.say("again");
-      let_go(*flooder.transport);
-    }
-    zero.transport->penalize(kAnonymousClient);
+    for (int i = 0; i < 100; ++i) flooder.say("again");
+    zero.transport->disconnect(kAnonymousClient, 1h);
     return zero.transport->counters().displaced_connections > 0;
   }));
-  BOOST_TEST(zero.transport->counters().early_guest_messages > 0u);
-  connected(anonymous, anonymous.public_key).say(std::string(kMaxAnonymousMessageBytes + 1, 'x'));
-  BOOST_TEST(soon([&] { return zero.transport->counters().malformed_frames > 0; }));
+  BOOST_TEST(zero.transport->counters().early_anonymous_frames > 500u);
   quiet.say("chain?");
   BOOST_TEST(soon([&] { return zero.heard_client("chain?"); }));
-  BOOST_TEST(zero.transport->counters().slowed_clients == 0u);
 }
 
-BOOST_AUTO_TEST_CASE(a_members_key_holds_few_connections_at_the_clients_listener) {
-  ConnectionTable connections(kClientConnectionLimits);
-  ConnectionTable::Id id = 0;
-  while (!connections.set_owner(++id, ConnectionTable::kFirstLearner + 3)) {
-  }
-  BOOST_TEST(id == kClientConnectionLimits.per_learner + 1);
-}
-
-BOOST_FIXTURE_TEST_CASE(the_anonymous_key_opens_nothing_else, Reconfiguration) {
-  const auto is_refused = [&](const TransportKeyPair& keys, const TransportPublicKey& server,
-                              const std::string& address) {
-    callers.clear();
-    pass(50ms);
-    TestClient& caller = call(keys, server);
-    BOOST_REQUIRE(!caller.transport->renew({{kZero, {address, server}}}, 0));
-    caller.say("let me in");
-    return refuses_more(zero) && caller.transport->open_links() == 0;
-  };
-  BOOST_TEST(is_refused(client_keys[0], anonymous.public_key, zero.config.bind_clients));
-  BOOST_TEST(is_refused(anonymous, anonymous.public_key, zero.config.bind_replicas));
-  BOOST_TEST(is_refused(anonymous, key_of(zero), zero.config.bind_replicas));
-  BOOST_TEST(is_refused(one.config.keys, anonymous.public_key, zero.config.bind_replicas));
-  BOOST_TEST((zero.from_clients.empty() && zero.from_replicas.empty()));
-}
-
-BOOST_AUTO_TEST_CASE(anonymous_peers_lose_their_connections_before_any_client) {
-  ConnectionTable connections({.all = 6, .unauthenticated = 3, .per_key = 4, .anonymous_total = 2});
-  for (ConnectionTable::Id id = 1; id <= 6; ++id) {
-    BOOST_TEST(!connections.on_accepted(id, "here"));
-    BOOST_TEST(!connections.set_owner(id, id <= 4 ? 10 : kAnonymousClient.value));
-  }
-  BOOST_TEST((connections.on_accepted(7, "here") == 5u));
-  BOOST_TEST(!connections.set_owner(7, kAnonymousClient.value));
-  connections.left(1);
-  BOOST_TEST(!connections.on_accepted(8, "here"));
-  BOOST_TEST((connections.set_owner(8, kAnonymousClient.value) == 6u));
+BOOST_FIXTURE_TEST_CASE(the_anonymous_key_does_not_open_the_replica_port, Reconfiguration) {
+  TestClient& caller = call(anonymous, kAnyKey);
+  follow(caller, zero.config.bind_replicas);
+  caller.say("let me in");
+  BOOST_TEST(refuses_more(zero));
+  BOOST_TEST((caller.transport->open_links() == 0 && zero.from_replicas.empty()));
 }
 
 // Replica 1 becomes a learner that listens nowhere, and then a member again.
@@ -412,7 +369,7 @@ BOOST_FIXTURE_TEST_CASE(listeners_move, Reconfiguration) {
   pass(50ms);
   renew(zero, "final");
   zero.poll(100ms);
-  BOOST_TEST(soon([&] { return caller.has_heard("final") && zero.heard_replica("vote"); }));
+  BOOST_TEST(soon([&] { return zero.heard_replica("vote") && one.heard_replica("final"); }));
   BOOST_TEST(!TcpSocket().try_to_connect(zero.replica_port));
   BOOST_TEST(soon([&] { return caller.transport->open_links() == 0; }));
   follow(caller, "tcp://127.0.0.2:" + std::to_string(zero.client_port));
@@ -438,7 +395,7 @@ BOOST_FIXTURE_TEST_CASE(many_clients_and_anonymous_peers_follow_at_once, Reconfi
   for (TestClient& caller : callers) follow(caller, zero.config.bind_clients);
   pass(50ms);
   renew(zero);
-  for (int i = 0; i < 64; ++i) call(anonymous, anonymous.public_key);
+  for (int i = 0; i < 64; ++i) call(anonymous, kAnyKey);
   for (TestClient& caller : callers) caller.say("here");
   BOOST_TEST(soon([&] { return zero.from_clients.size() == callers.size(); }));
   BOOST_TEST(zero.transport->counters().displaced_connections == 0u);

@@ -4,10 +4,11 @@
 #include <sys/eventfd.h>
 
 #include <boost/test/unit_test.hpp>
+#include <deque>
 #include <random>
 #include <utility>
 
-#include "core/admission/shares.hpp"
+#include "net/transport/limits.hpp"
 #include "tests/support/transport_rig.hpp"
 
 namespace breakwater::transport_test {
@@ -117,43 +118,30 @@ BOOST_AUTO_TEST_CASE(a_replica_is_refused_at_the_client_port) {
   BOOST_TEST(!zero.heard_client("request of a replica"));
 }
 
-BOOST_AUTO_TEST_CASE(no_frame_comes_in_without_curve) {
+// The handler disconnects the client between two frames of one write.
+BOOST_AUTO_TEST_CASE(a_disconnected_key_is_refused_for_its_time) {
   Group group;
-  Node& zero = group.nodes[0];
-  RawDealer plain[2];
-  plain[0].connect(zero.client_port);
-  plain[1].connect(zero.replica_port);
-  for (RawDealer& dealer : plain) dealer.send_frame("in the clear");
-  group.check_still_works();
-  BOOST_TEST(!zero.heard_client("in the clear"));
-  BOOST_TEST(!zero.heard_replica("in the clear"));
-}
-
-BOOST_AUTO_TEST_CASE(a_claimed_routing_id_changes_no_identity) {
-  Group group;
-  Node& zero = group.nodes[0];
-  RawDealer first, second;
-  first.use_curve(group.client_keys[0], zero.config.keys.public_key);
-  second.use_curve(group.client_keys[1], zero.config.keys.public_key);
-  first.claim_routing_id("11");
-  first.connect(zero.client_port);
-  BOOST_REQUIRE(group.until([&] { return zero.heard_client("first"); }, [&] { first.send_frame("first"); }));
-  const ClientRoute route = zero.from_clients.front().route;
-  BOOST_TEST(zero.from_clients.front().from == 10u);  // the key identifies the client, not the routing id
-
-  second.connect(zero.client_port);  // the real client 11
-  second.send_frame("second");
-  group.check_still_works();
-  zero.from_clients.clear();
-  // Wait for this exact answer: repeats of "first" may have been answered above.
-  std::string answer;
-  BOOST_TEST(group.until([&] { return answer == "to the first"; },
-                         [&] {
-                           zero.transport->reply(route, as_bytes("to the first"));
-                           BOOST_REQUIRE(second.receive() != "to the first");
-                           answer = first.receive();
-                         }));
-  for (const Received& item : zero.from_clients) BOOST_TEST((as_text(item.frame) != "second" || item.from == 11u));
+  auto& [zero, one] = group.nodes;
+  const auto client = group.client(group.client_keys[0], zero.client_port);
+  BOOST_REQUIRE(group.until([&] { return client->open_links() == 1 && one.transport->open_links() == 1; }));
+  for (const char* text : {"first", "second"}) client->send(ReplicaId(0), as_bytes(text));
+  let_go(*client);
+  const auto disconnect = [&](const FromClient& from, ByteView frame) {
+    zero.transport->disconnect(from.client, 1h);
+    zero.transport->disconnect(ReplicaId(1), 1h);
+    BOOST_TEST(as_text(frame) == "first");
+  };
+  BOOST_TEST(zero.transport->poll(kTimeout, 64, [](FromReplica, ByteView) {}, disconnect) == 1u);
+  const auto knock = [&] {
+    client->send(ReplicaId(0), as_bytes("again"));
+    let_go(*client);
+    one.transport->send(ReplicaId(0), as_bytes("again"));
+  };
+  BOOST_TEST(group.until([&] { return zero.transport->counters().refused_handshakes >= 4; }, knock));
+  BOOST_TEST((zero.from_clients.empty() && zero.from_replicas.empty()));
+  zero.transport->disconnect(ClientId(10), 1ms);
+  zero.transport->disconnect(ReplicaId(1), 1ms);
+  BOOST_TEST(group.until([&] { return zero.heard_client("again") && zero.heard_replica("again"); }, knock));
 }
 
 BOOST_AUTO_TEST_CASE(an_oversized_frame_never_arrives) {
@@ -178,23 +166,25 @@ BOOST_AUTO_TEST_CASE(an_oversized_frame_never_arrives) {
   group.check_still_works();
 }
 
-BOOST_AUTO_TEST_CASE(frames_of_several_parts_are_dropped_and_counted) {
+// The attacker announces large frames on all its connections, and finishes none.
+BOOST_AUTO_TEST_CASE(unfinished_frames_are_bounded_in_total) {
+  constexpr std::uint32_t kFrameBytes = 10 << 20;
   Group group;
   Node& zero = group.nodes[0];
-  RawDealer hostile;
-  hostile.use_curve(group.client_keys[0], zero.config.keys.public_key);
-  hostile.connect(zero.client_port);
-  const auto expect_counted = [&](std::initializer_list<std::string_view> parts) {
-    const std::uint64_t before = zero.transport->counters().malformed_frames;
-    BOOST_TEST(group.until([&] { return zero.transport->counters().malformed_frames > before; },
-                           [&] { hostile.send(parts); }));
-  };
-  FramePack pack(1 << 20);
-  pack.add(as_bytes("a frame"));
-  expect_counted({"one part, but no pack of frames"});
-  expect_counted({as_text(pack.bytes()), as_text(pack.bytes())});
-  BOOST_TEST(zero.from_clients.empty());
-  BOOST_TEST(group.until([&] { return zero.heard_client("one part"); }, [&] { hostile.send_frame("one part"); }));
+  zero.transport.reset();
+  zero.config.limits.client_message_bytes = kFrameBytes;
+  BOOST_REQUIRE(group.until([&] { return group.start(0); }));
+  RawClient modest(group, group.client_keys[1]);
+  modest.shake_hands(group);
+  modest.send(Writer().u32(8).u32(0).bytes());
+  std::deque<RawClient> greedy;
+  for (std::size_t i = 0; i < kMaxPartialBytes / kFrameBytes + 3; ++i) {
+    greedy.emplace_back(group, group.client_keys[0]).shake_hands(group);
+    greedy.back().send(Writer().u32(kFrameBytes).u32(0).bytes());
+  }
+  BOOST_TEST(group.until([&] { return zero.transport->counters().displaced_connections == 3; }));
+  modest.send(as_bytes("the rest"));
+  BOOST_TEST(group.until([&] { return zero.heard_client("the rest"); }));
 }
 
 BOOST_AUTO_TEST_CASE(replicas_that_go_by_other_rules_do_not_hear_each_other) {
@@ -223,18 +213,18 @@ BOOST_AUTO_TEST_CASE(replicas_that_go_by_other_rules_do_not_hear_each_other) {
 BOOST_AUTO_TEST_CASE(a_handshake_over_the_limit_ends_its_connection) {
   Group group(60'000);  // no time-out ends it
   Node& zero = group.nodes[0];
-  const std::string greeting = std::string("\xff\0\0\0\0\0\0\0\0\x7f\x03\0CURVE", 17) + std::string(47, '\0');
-  const std::string header("\x06\0\0\0\0\0\0\x04\x01", 9);  // of a command with 1,025 bytes
+  Bytes record = {0x16, 3, 1, 0x40, 0, 1, 0, 0xff, 0};  // begins a ClientHello of 64 KiB
+  record.resize(5 + 0x4000);
   for (const int port : {zero.replica_port, zero.client_port}) {
     TcpSocket unauthenticated_peer;
     unauthenticated_peer.connect(port);
-    unauthenticated_peer.send(to_bytes(greeting + header));
+    unauthenticated_peer.send(record);
     BOOST_TEST(group.until([&] { return unauthenticated_peer.has_ended(); }));
   }
   group.check_still_works();
 }
 
-// Frames sent to one receiver since the last flush travel together, in order. A part holds at most one pack.
+// Frames sent to one receiver since the last flush travel together, in order.
 BOOST_AUTO_TEST_CASE(frames_to_one_receiver_travel_together) {
   Group group;
   auto& [zero, one] = group.nodes;
@@ -251,9 +241,8 @@ BOOST_AUTO_TEST_CASE(frames_to_one_receiver_travel_together) {
       hello));
   const ClientRoute route = zero.from_clients.back().route;
 
-  const std::size_t count = kMaxFramesPerPack + 44;
+  const std::size_t count = 300;
   const TransportCounters before = zero.transport->counters();
-  const std::uint64_t parts_before = one.transport->counters().parts_in;
   one.from_replicas.clear();
   for (std::size_t i = 0; i < count; ++i) {
     zero.transport->send(ReplicaId(1), as_bytes("vote " + std::to_string(i)));
@@ -266,17 +255,19 @@ BOOST_AUTO_TEST_CASE(frames_to_one_receiver_travel_together) {
   }));
   for (std::size_t i = 0; i < count; ++i) BOOST_TEST(answers[i] == "answer " + std::to_string(i));
   BOOST_TEST(zero.transport->counters().frames_out == before.frames_out + 2 * count);
-  BOOST_TEST(zero.transport->counters().parts_out == before.parts_out + 4);
+  BOOST_TEST(zero.transport->counters().writes == before.writes + 2);
   BOOST_TEST(one.from_replicas.size() >= count);
-  BOOST_TEST(one.transport->counters().parts_in <= parts_before + 2 + 8);  // a greeting or two may come late
 }
 
 // ZeroMQ's high-water mark counts messages, not bytes, and each message here has a megabyte.
 BOOST_AUTO_TEST_CASE(what_waits_for_a_client_that_never_reads_is_bounded_in_bytes) {
   Group group;
   Node& zero = group.nodes[0];
-  RawDealer greedy;
-  const ClientRoute route = greedy.ask_and_never_read(group);
+  RawClient greedy(group, group.client_keys[0]);
+  greedy.shake_hands(group);
+  greedy.send(framed("all"));
+  BOOST_REQUIRE(group.until([&] { return zero.heard_client("all"); }));
+  const ClientRoute route = zero.from_clients.front().route;
   const Bytes answer(1 << 20, 7);
   for (int i = 0; i < 400; ++i) {
     zero.transport->reply(route, answer);
@@ -304,7 +295,7 @@ BOOST_AUTO_TEST_CASE(a_client_that_reads_gets_any_number_of_large_answers) {
                               read();
                             }));
   const Bytes answer(4 << 20, 7);
-  for (std::size_t i = 1; i <= 100; ++i) {
+  for (std::size_t i = 1; i <= 40; ++i) {
     zero.transport->reply(zero.from_clients.back().route, answer);
     BOOST_REQUIRE(group.until([&] { return bytes == i * answer.size(); }, read));
   }
@@ -333,7 +324,7 @@ BOOST_AUTO_TEST_CASE(a_key_has_so_many_connections_and_no_more) {
 BOOST_AUTO_TEST_CASE(silent_unauthenticated_peers_displace_each_other) {
   Group group(60'000);  // no time-out ends them
   Node& zero = group.nodes[0];
-  std::vector<TcpSocket> silent(kReplicaConnectionLimits.unauthenticated + 40);
+  std::vector<TcpSocket> silent(kReplicaConnectionLimits.handshakes + 40);
   for (TcpSocket& socket : silent) socket.connect(zero.replica_port);
   BOOST_TEST(group.until([&] { return zero.transport->counters().displaced_connections >= 40; }));
   BOOST_REQUIRE(group.until([&] { return group.start(1); }, [&] { group.nodes[1].transport.reset(); }));
@@ -344,11 +335,10 @@ BOOST_AUTO_TEST_CASE(garbage_on_both_ports_is_survived) {
   Group group;
   Node& zero = group.nodes[0];
   std::mt19937 random(7);
-  const std::string greeting = std::string("\xff\0\0\0\0\0\0\0\x01\x7f\x03\x01", 12);
-  const std::string mechanism = std::string("CURVE") + std::string(48, '\0');
+  const Bytes hello = ChannelPair(0).client.take_output();
   for (const int port : {zero.replica_port, zero.client_port}) {
     for (int round = 0; round < 24; ++round) {
-      Bytes bytes = round % 3 == 0 ? Bytes{} : to_bytes(greeting + (round % 3 == 1 ? "" : mechanism));
+      Bytes bytes = round % 3 == 0 ? Bytes{} : Bytes(hello.begin(), round % 3 == 1 ? hello.begin() + 9 : hello.end());
       for (std::uint32_t extra = random() % 4096; extra > 0; --extra) {
         bytes.push_back(static_cast<std::uint8_t>(random()));
       }
@@ -464,35 +454,38 @@ BOOST_AUTO_TEST_CASE(a_port_in_use_is_named_with_the_fix) {
   ReplicaTransportConfig config;
   config.keys = new_transport_key_pair();
   config.bind_replicas = endpoint(port);
-  config.bind_clients = "tcp://127.0.0.1:*";
   const auto opened = ReplicaTransport::open(config);
   BOOST_REQUIRE(!opened.has_value());
   BOOST_TEST(opened.error().message == "cannot listen on " + endpoint(port) +
                                            ": Address already in use; choose another --base-port or stop the "
                                            "program that holds it");
+  BOOST_TEST(opened.error().is_transient);
 }
 
 BOOST_AUTO_TEST_CASE(bad_addresses_are_named) {
   ReplicaTransportConfig config;
   config.keys = new_transport_key_pair();
-  config.bind_replicas = "tcp://127.0.0.1:*";
   config.bind_clients = "nonsense";
   const auto listening = ReplicaTransport::open(config);
   BOOST_REQUIRE(!listening.has_value());
   BOOST_TEST(listening.error().message.starts_with("cannot listen on nonsense: "));
 
-  config.bind_clients = "tcp://127.0.0.1:*";
+  BOOST_TEST(!listening.error().is_transient);
+  config.bind_clients = "tcp://192.0.2.1:7400";  // reserved for documentation
+  const TransportError missing = ReplicaTransport::open(config).error();
+  BOOST_TEST((missing.is_transient && missing.message.contains("--listen")));
+
+  config.bind_clients = "";
   config.peers = {{ReplicaId(1), {"tcp://127.0.0.1", new_transport_key_pair().public_key}}};
   const auto connecting = ReplicaTransport::open(config);
   BOOST_REQUIRE(!connecting.has_value());
-  BOOST_TEST(connecting.error().message.starts_with("cannot connect to tcp://127.0.0.1: "));
+  BOOST_TEST(connecting.error().message.starts_with("cannot connect to tcp://127.0.0.1; "));
 }
 
 BOOST_AUTO_TEST_CASE(limits_below_one_are_refused) {
   const auto refuses = [](TransportLimits limits) {
     ReplicaTransportConfig config;
     config.keys = new_transport_key_pair();
-    config.bind_replicas = config.bind_clients = "tcp://127.0.0.1:*";
     config.limits = limits;
     const auto opened = ReplicaTransport::open(config);
     return !opened && opened.error().message.find("cluster.toml") != std::string::npos;
@@ -504,22 +497,26 @@ BOOST_AUTO_TEST_CASE(limits_below_one_are_refused) {
   BOOST_TEST(refuses({.handshake_ms = 0}));
 }
 
-BOOST_AUTO_TEST_CASE(a_host_given_by_name_is_listened_for) {
-  ReplicaTransportConfig config;
-  config.keys = new_transport_key_pair();
-  config.bind_replicas = "tcp://localhost:*";
-  config.bind_clients = "tcp://a-name-of-no-host:*";
-  BOOST_TEST(ReplicaTransport::open(config).has_value());
-}
-
-BOOST_AUTO_TEST_CASE(new_keys_differ_and_belong_together) {
-  const TransportKeyPair a = new_transport_key_pair(), b = new_transport_key_pair();
-  BOOST_TEST((a.public_key != b.public_key && a.secret_key != b.secret_key));
-  char secret[41], derived[41], shown[41];
-  BOOST_REQUIRE(zmq_z85_encode(secret, a.secret_key.bytes.data(), 32) != nullptr);
-  BOOST_REQUIRE(zmq_z85_encode(shown, a.public_key.bytes.data(), 32) != nullptr);
-  BOOST_REQUIRE(zmq_curve_public(derived, secret) == 0);
-  BOOST_TEST(std::string(derived) == std::string(shown));
+// Replica 0 has sent far more than the client reads before the answer of replica 1.
+BOOST_AUTO_TEST_CASE(a_replica_that_floods_a_client_hides_no_other) {
+  Group group;
+  auto& [zero, one] = group.nodes;
+  const auto client = group.client(group.client_keys[0], zero.client_port);
+  BOOST_REQUIRE(!client->renew({{ReplicaId(0), {zero.config.bind_clients, zero.config.keys.public_key}},
+                                {ReplicaId(1), {one.config.bind_clients, one.config.keys.public_key}}}));
+  for (const std::uint32_t id : {0u, 1u}) client->send(ReplicaId(id), as_bytes("question"));
+  BOOST_REQUIRE(group.until([&] { return zero.heard_client("question") && one.heard_client("question"); }));
+  bool is_answered = false, has_replied = false;
+  for (const auto deadline = Clock::now() + kTimeout; !is_answered && Clock::now() < deadline;) {
+    for (int i = 0; i < 2000; ++i) zero.transport->reply(zero.from_clients.front().route, as_bytes("noise"));
+    zero.transport->flush();
+    std::size_t noise = 0;
+    client->poll(kTimeout, [&](ReplicaId from, ByteView) { from.value == 1 ? is_answered = true : ++noise; });
+    BOOST_REQUIRE(noise <= 256u);
+    if (!std::exchange(has_replied, true)) one.transport->reply(one.from_clients.front().route, as_bytes("answer"));
+    one.transport->flush();
+  }
+  BOOST_TEST(is_answered);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -43,6 +43,7 @@ ClusterConfig sample(std::uint32_t replicas = 4) {
                      .max_clock_skew_ms = 700,
                      .view_change_timeout_ms = 1000,
                      .view_change_timeout_cap_ms = 9000,
+                     .primary_term_ms = 7000,
                      .verify_threads = 3,
                      .election_timeout_ms = 450,
                      .heartbeat_ms = 30,
@@ -120,6 +121,7 @@ BOOST_AUTO_TEST_CASE(what_is_written_is_read_back) {
   BOOST_TEST(p.tick_ms == 20u);
   BOOST_TEST(p.view_change_timeout_ms == 1000u);
   BOOST_TEST(p.view_change_timeout_cap_ms == 9000u);
+  BOOST_TEST(p.primary_term_ms == 7000u);
   BOOST_TEST(p.max_clock_skew_ms == 700u);
   BOOST_TEST(p.archive_retention == 200000u);
   BOOST_TEST(p.verify_threads == 3u);
@@ -279,8 +281,8 @@ const Fault kFaults[] = {
     {"role = \"desk\"", "role = \"admin\"", "client[1].role must be"},
     {"name = \"desk-1\"", "name = \"operator\"", "client[1].name is given twice"},
     {"service = \"booking\"", "service = \"Two words\"", "cluster.service must have"},
-    {"rules = 4", "rules = 3", "has rules 3, and this program runs only rules 4 and later"},
-    {"rules = 4\n", "", "cluster.rules is missing"},
+    {"rules = 5", "rules = 4", "has rules 4, and this program runs only rules 5 and later"},
+    {"rules = 5\n", "", "cluster.rules is missing"},
     {"id = 1\nname", "id = 0\nname", "client[1].id is given twice"},
     {"replicas = 4", "replicas = 7", "lists 4 of the group's 7 replicas; take the group's whole cluster.toml"},
 };
@@ -390,6 +392,18 @@ BOOST_AUTO_TEST_CASE(two_replicas_are_no_raft_group) {
   BOOST_TEST(fault_of(to_toml(raft_sample(4))) == "accepted");
 }
 
+BOOST_AUTO_TEST_CASE(every_size_has_a_log_window_that_fits) {
+  for (std::uint32_t replicas = 4; replicas <= kMaxReplicas; ++replicas) {
+    ClusterConfig config = sample(replicas);
+    config.protocol = {};
+    config.limits = {};
+    fit_log_window(config, config.limits);
+    BOOST_TEST(message_size_error(config, config.limits) == "");
+    BOOST_TEST(!validation_error(config.protocol, "pbft").has_value());
+    BOOST_TEST((config.protocol.log_window == ProtocolSettings{}.log_window) == (replicas <= 30), replicas);
+  }
+}
+
 // Otherwise a large group would run well until its first view change, and then never again.
 BOOST_AUTO_TEST_CASE(the_largest_new_view_must_fit_a_message) {
   ClusterConfig config = sample(13);
@@ -457,19 +471,19 @@ BOOST_DATA_TEST_CASE(a_key_open_to_others_is_refused, boost::unit_test::data::ma
   BOOST_TEST(load_secret_keys(file).has_value());
 }
 
-const std::string kKeyLine = "ed25519 " + hex_of(1) + "\n", kCurveLine = "curve " + hex_of(2) + "\n";
+const std::string kKeyLine = "ed25519 " + hex_of(1) + "\n", kTransportLine = "transport " + hex_of(2) + "\n";
 const std::string kKeyFiles[] = {
     "",
     kKeyLine,
-    kCurveLine,
-    kCurveLine + kKeyLine,
+    kTransportLine,
+    kTransportLine + kKeyLine,
     kKeyLine + kKeyLine,
-    kKeyLine + kCurveLine + "more\n",
-    kKeyLine + "curve " + hex_of(2).substr(2) + "\n",
-    kKeyLine + "curve " + hex_of(2) + "00\n",
-    "ed25519 " + hex_of(1).substr(1) + "g\n" + kCurveLine,
-    "ed25519\n" + kCurveLine,
-    "Ed25519 " + hex_of(1) + "\n" + kCurveLine,
+    kKeyLine + kTransportLine + "more\n",
+    kKeyLine + "transport " + hex_of(2).substr(2) + "\n",
+    kKeyLine + "transport " + hex_of(2) + "00\n",
+    "ed25519 " + hex_of(1).substr(1) + "g\n" + kTransportLine,
+    "ed25519\n" + kTransportLine,
+    "Ed25519 " + hex_of(1) + "\n" + kTransportLine,
     std::string(5000, '\0'),
 };
 

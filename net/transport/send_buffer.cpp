@@ -1,0 +1,75 @@
+#include "net/transport/send_buffer.hpp"
+
+#include "core/mutant.hpp"
+#include "net/transport/limits.hpp"
+
+namespace breakwater {
+
+namespace {
+
+// ZeroMQ destroys it on the I/O thread when it has written the bytes, or on any thread when it discards them.
+struct OutgoingBytes {
+  Bytes bytes;
+  std::shared_ptr<UnreadBytes> unread;
+  std::size_t cost() const { return bytes.size() + kReadCost; }  // with the overhead of ZeroMQ and the allocator
+};
+
+zmq::message_t outgoing_message(Bytes bytes, std::shared_ptr<UnreadBytes> unread) {
+  auto* const outgoing = new OutgoingBytes{std::move(bytes), std::move(unread)};
+  if (outgoing->unread != nullptr) outgoing->unread->add(outgoing->cost());
+  const auto release = [](void*, void* hint) {
+    const std::unique_ptr<OutgoingBytes> written(static_cast<OutgoingBytes*>(hint));
+    if (written->unread != nullptr) written->unread->remove(written->cost());
+  };
+  return {outgoing->bytes.data(), outgoing->bytes.size(), release, outgoing};
+}
+
+}  // namespace
+
+bool UnreadBytes::has_capacity(std::size_t bytes) const {
+  const std::size_t own = own_ + bytes, used = budget_->used + bytes;
+  return (own <= budget_->per_receiver && own + used <= budget_->total) || mutant(Mutant::unread_not_counted);
+}
+
+bool SendBuffer::takes(std::size_t bytes) {
+  const bool has_capacity = unread == nullptr || unread->has_capacity(bytes_.size() + bytes);
+  if (!has_capacity) ++counters_.unread_sends;
+  return has_capacity;
+}
+
+void SendBuffer::add(ByteView frame, std::uint32_t rules) {
+  if (!takes(frame.size())) return;
+  append_frame(bytes_, frame, rules);
+  ++frames_;
+}
+
+// It encrypts only after the socket has promised to take the bytes.
+void SendBuffer::flush(Channel& channel, StreamSocket& socket, StreamSocket::Route route) {
+  if (frames_ == 0 || !socket.begin_send(route)) return drop();
+  channel.write(bytes_);
+  socket.finish_send(outgoing_message(channel.take_output(), unread));
+  ++counters_.writes;
+  counters_.frames_out += frames_;
+  counters_.bytes_out += bytes_.size();
+  clear();
+}
+
+void SendBuffer::drop() {
+  counters_.dropped_sends += frames_;
+  clear();
+}
+
+void SendBuffer::clear() {
+  if (is_full()) bytes_ = Bytes();  // a small buffer keeps its memory
+  bytes_.clear();
+  frames_ = 0;
+}
+
+bool send_output(Channel& channel, StreamSocket& socket, StreamSocket::Route route) {
+  if (!channel.has_output()) return true;
+  if (!socket.begin_send(route)) return false;
+  socket.finish_send(outgoing_message(channel.take_output(), nullptr));
+  return true;
+}
+
+}  // namespace breakwater

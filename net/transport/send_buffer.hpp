@@ -1,0 +1,73 @@
+// The frames that wait to be written to one connection, and the bound on those that its peer has not read. Internal to
+// net/.
+#pragma once
+
+#include <atomic>
+
+#include "net/transport/channel.hpp"
+#include "net/transport/stream_socket.hpp"
+
+namespace breakwater {
+
+// Counts the bytes that one receiver has not read, over all its connections. ZeroMQ limits only the number of writes,
+// and one may have 16 MiB. One thread sends, and the I/O thread calls remove().
+class UnreadBytes {
+ public:
+  // What receivers of one kind share.
+  struct Budget {
+    std::size_t total, per_receiver;
+    std::atomic<std::size_t> used = 0;
+  };
+  static std::shared_ptr<Budget> budget(std::size_t total, std::size_t per_receiver = SIZE_MAX) {
+    return std::shared_ptr<Budget>(new Budget{total, per_receiver});
+  }
+  explicit UnreadBytes(std::shared_ptr<Budget> budget) : budget_(std::move(budget)) {}
+
+  // A receiver never holds more than remains free for the others (Choudhury & Hahne, "Dynamic queue length thresholds
+  // for shared-memory packet switches", 1998). One that never reads gets half of the total, and two get a third each.
+  bool has_capacity(std::size_t bytes) const;
+  void add(std::size_t bytes) {
+    own_ += bytes;
+    budget_->used += bytes;
+  }
+  void remove(std::size_t bytes) {
+    own_ -= bytes;
+    budget_->used -= bytes;
+  }
+
+ private:
+  const std::shared_ptr<Budget> budget_;
+  std::atomic<std::size_t> own_ = 0;
+};
+
+// Even a small write costs a hand-over to the I/O thread, an encryption and a system call, so frames leave together.
+// One thread. `counters` must outlive it.
+class SendBuffer {
+ public:
+  explicit SendBuffer(TransportCounters& counters) : counters_(counters) {}
+  std::shared_ptr<UnreadBytes> unread;  // if null, only the high-water mark applies
+
+  // False, and counted, if the receiver has too much unread for that many bytes more.
+  bool takes(std::size_t bytes);
+  void add(ByteView frame, std::uint32_t rules);
+  std::size_t frames() const { return frames_; }
+  std::size_t bytes() const { return bytes_.size(); }
+  bool is_full() const { return bytes() >= kWriteBytes; }
+  // Encrypts and sends the frames, or drops them if the connection is gone or at its high-water mark. The caller
+  // guarantees that the channel is open.
+  void flush(Channel& channel, StreamSocket& socket, StreamSocket::Route route);
+  void drop();
+
+ private:
+  static constexpr std::size_t kWriteBytes = std::size_t{64} << 10;
+  void clear();
+
+  TransportCounters& counters_;
+  Bytes bytes_;
+  std::size_t frames_ = 0;
+};
+
+// Sends what the channel has to say by itself. After false the connection must end, because TLS cannot skip bytes.
+bool send_output(Channel& channel, StreamSocket& socket, StreamSocket::Route route);
+
+}  // namespace breakwater

@@ -1,0 +1,136 @@
+"""A replica's ports against the openssl program, and a replica that listens elsewhere than it is reached."""
+import os
+import pathlib
+import re
+import select
+import shutil
+import socket
+import struct
+import subprocess
+import threading
+import time
+import tomllib
+from unittest import mock
+
+from rig import ClusterTest, wait_until
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+SHOW_KEY, CONVERT_KEY = re.findall(r"```sh\n(.*?)```", (ROOT / "docs/operations/network.md").read_text(), re.S)
+
+
+def read_until(child, is_enough):
+    output, deadline = b"", time.monotonic() + 120
+    while not is_enough(output):
+        assert select.select([child.stdout], [], [], max(0, deadline - time.monotonic()))[0], output
+        more = os.read(child.stdout.fileno(), 65536)
+        assert more, output
+        output += more
+    return output
+
+
+def has_frame(output):
+    return len(output) >= 8 and 0 < struct.unpack_from("<I", output)[0] <= len(output) - 8
+
+
+class Network(ClusterTest):
+    def members(self):
+        return tomllib.loads((self.dir / "cluster.toml").read_text())["replica"]
+
+    def shell(self, script, **variables):
+        return subprocess.run(["sh", "-ec", script], cwd=self.tmp, env={**os.environ, **variables}, check=True,
+                              capture_output=True, text=True).stdout
+
+    def pem_of(self, owner):
+        self.shell(CONVERT_KEY, KEY=str(self.dir / owner / "key"))
+        return (self.tmp / "probe.pem").rename(self.tmp / f"{pathlib.Path(owner).name}.pem")
+
+    def openssl(self, *words, stderr=subprocess.STDOUT):
+        child = subprocess.Popen(["openssl", *map(str, words), "-quiet"], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                                 stderr=stderr, bufsize=0)
+        self.children.append(child)
+        return child
+
+    def refused(self):
+        return self.replicas()[0]["counters"]["refused_handshakes"]
+
+    def test_openssl_as_client_and_as_server(self):
+        if not shutil.which("openssl"):
+            return print("skipped: the tests against openssl, because it is not installed")
+        self.start("--engine", "raft", "--replicas", 3)
+        zero, _, two = self.members()
+        for_clients, for_replicas = (f"127.0.0.1:{zero[port]}" for port in ("client_port", "replica_port"))
+        desk, member = self.pem_of("clients/desk-1"), self.pem_of("replica-2")
+
+        client = self.openssl("s_client", "-connect", for_clients, "-cert", desk, stderr=subprocess.DEVNULL)
+        self.assertEqual(read_until(client, lambda output: len(output) >= 8), b"welcome\n")
+        query = (ROOT / "tests/codec/corpus/client_frame/status_query").read_bytes()
+        client.stdin.write(struct.pack("<II", len(query), 0) + query + bytes(-len(query) % 8))
+        self.assertIn(b"refused_handshakes", read_until(client, has_frame))
+
+        for alert, words in ((b"bad certificate", (for_replicas, "-cert", desk)),
+                             (b"certificate required", (for_clients,)),
+                             (b"protocol version", (for_clients, "-cert", desk, "-tls1_2")),
+                             (b"handshake failure", (for_clients, "-cert", desk, "-groups", "P-256"))):
+            with self.subTest(alert):
+                before = self.refused()
+                output = read_until(self.openssl("s_client", "-connect", *words), lambda output: b"alert " + alert in output)
+                self.assertNotIn(b"welcome", output)
+                wait_until(lambda: self.refused() > before, "the refusal is counted")
+        self.assertEqual(self.shell(SHOW_KEY, ADDRESS=for_clients).strip(), zero["transport_key"])
+
+        # openssl takes the place of replica 2. The other two call it.
+        self.kill(2)
+        serve = ("s_server", "-accept", f"127.0.0.1:{two['replica_port']}", "-Verify", 1, "-cert")
+        for alert, words in ((b"alert bad certificate", (desk,)), (b"unsupported protocol", (member, "-tls1_2"))):
+            with self.subTest(alert):
+                before = self.refused()
+                server = self.openssl(*serve, *words)
+                read_until(server, lambda output: alert in output)
+                wait_until(lambda: self.refused() > before, "the refusal is counted")
+                server.kill()
+                server.wait()
+        server = self.openssl(*serve, member, stderr=subprocess.DEVNULL)
+        server.stdin.write(b"welcome\n")
+        read_until(server, has_frame)
+
+    def forward(self, port):
+        """Forwards a port of 127.0.0.5 to 127.0.0.6."""
+        listener = socket.create_server(("127.0.0.5", port))
+        self.addCleanup(listener.close)
+        self.addCleanup(listener.shutdown, socket.SHUT_RDWR)
+
+        def relay(outer):
+            try:
+                with outer, socket.create_connection(("127.0.0.6", port)) as inner:
+                    while True:
+                        for source in select.select([outer, inner], [], [])[0]:
+                            if not (data := source.recv(65536)):
+                                return
+                            (inner if source is outer else outer).sendall(data)
+            except OSError:
+                pass  # the replica is down
+
+        def accept():
+            try:
+                while True:
+                    threading.Thread(target=relay, args=(listener.accept()[0],), daemon=True).start()
+            except OSError:
+                pass  # the test is over
+
+        threading.Thread(target=accept, daemon=True).start()
+
+    def test_a_replica_listens_where_its_host_says_also_after_a_change(self):
+        self.run_words("init", "--desks", 1, "--hosts", "127.0.0.1,localhost,127.0.0.5,127.0.0.1")
+        self.assertIn("without a port", self.run_words("replica", "--id", 2, "--listen", "127.0.0.6:7400", expect=2)[1])
+        for port in ("replica_port", "client_port"):
+            self.forward(self.members()[2][port])
+        self.begin_replica("--id", 2, "--listen", "127.0.0.6")
+        for number in (0, 1, 3):
+            self.begin_replica("--id", number)
+        self.run_words("status", "--wait", "--timeout", 120)
+        self.change("--rotate", 0, "--timeout", 120)
+        self.run_words("status", "--wait", "--timeout", 120)
+        self.kill(2)
+        with mock.patch.dict(os.environ, BREAKWATER_LISTEN="127.0.0.6"):
+            self.begin_replica("--id", 2)
+        self.run_words("status", "--wait", "--timeout", 120)
