@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/admission/shares.hpp"
 #include "core/assert.hpp"
 #include "core/mutant.hpp"
 #include "replica/leaf_keys.hpp"
@@ -46,11 +45,13 @@ std::vector<Application::Answer> Application::apply(const Committed& slot) {
     if (const std::optional<std::size_t> bytes = cached_result_bytes(*request)) {
       // A lying primary may repeat old requests in every slot. Long results are only for a client that asks again.
       const Answer without_results{request, SessionVerdict::duplicate, SequenceNumber(0), {}};
-      const bool is_long = *bytes > 0 && reply_cost(*request, *bytes) > kShortAnswerBytes;
+      constexpr std::size_t kShortAnswerBytes = 4096, kBytesPerResult = 64;  // however short the result is
+      const bool is_long =
+          *bytes > 0 && *bytes + kBytesPerResult * decode_commands(request->body).value().size() > kShortAnswerBytes;
       answers.push_back(is_long ? without_results : *cached_answer(request));
       continue;
     }
-    if (!group_.accepts(request->client, key_version_of(request->body))) {
+    if (!group_.accepts(request->client, client_key_of(request->body))) {
       answers.push_back({request, SessionVerdict::key_refused, SequenceNumber(0), {}});
       continue;
     }
@@ -201,11 +202,6 @@ std::optional<std::size_t> Application::cached_result_bytes(const Request& reque
   const SessionVerdict verdict = sessions_.classify(request.client, request.number, request.digest);
   if (verdict == SessionVerdict::fresh) return std::nullopt;
   return verdict == SessionVerdict::duplicate ? sessions_.result_bytes(request.client, request.number) : 0;
-}
-
-std::size_t Application::reply_cost(const Request& request, std::size_t result_bytes) {
-  constexpr std::size_t kCostOfResult = 64;  // in bytes, however short it is
-  return result_bytes + kCostOfResult * decode_commands(request.body).value().size();
 }
 
 std::optional<Bytes> Application::leaf(ByteView key) const {

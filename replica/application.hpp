@@ -47,7 +47,6 @@ class Application {
   std::optional<Answer> cached_answer(const RequestPtr& request) const;
   // Like cached_answer(), but returns only the size of the results in bytes, because the answer may be long.
   std::optional<std::size_t> cached_result_bytes(const Request& request) const;
-  static std::size_t reply_cost(const Request& request, std::size_t result_bytes);
 
   // See SessionTable.
   SpentNumbers spent(ClientId client) const { return sessions_.spent(client); }

@@ -55,14 +55,19 @@ void NetSender::release(LinkFaults::Clock::time_point until) {
                  [this](const FromClient& client, ByteView frame) { transport_->reply(client.route, frame); });
 }
 
+void NetSender::send_past_faults(const ClientRoute& route, ByteView frame) {
+  answer_bytes_ += frame.size();
+  transport_->reply(route, frame);
+}
+
 void NetSender::send_frame(const ClientRoute& route, ByteView frame) {
+  answer_bytes_ += frame.size();
   if (!links_.is_faulty(LinkFaults::Direction::to_clients)) return transport_->reply(route, frame);
   links_.hold(LinkFaults::Direction::to_clients, {{}, route}, frame, clocks_.steady());
 }
 
 void NetSender::send_frame(ReplicaId to, ByteView frame) {
   if (links_.twins.contains(to)) send_frame(kFirstTwin.plus(to.value), frame);
-  bytes_sent_ += frame.size();
   if (links_.is_faulty(to)) return links_.hold(to, frame, clocks_.steady());
   if (to < kFirstLearner) return transport_->send(to, frame);
   transport_->reply(learner_routes_.at(to.value - kFirstLearner.value), frame);
@@ -71,16 +76,14 @@ void NetSender::send_frame(ReplicaId to, ByteView frame) {
 // A large reply takes milliseconds to build, so skip it for a client that does not read its replies.
 bool NetSender::reaches(ClientId client, RequestNumber number, std::size_t bytes) const {
   if (bytes < kLargeReply) return routes_.has_route(client, number);
-  return std::ranges::any_of(routes_.routes_of(client, number, bytes),
+  return std::ranges::any_of(routes_.routes_of(client, number),
                              [&](const ClientRoute& route) { return transport_->takes(route, bytes); });
 }
 
 void NetSender::reply(const Reply& reply) {
   if (!routes_.has_route(reply.client, reply.number)) return;
   const Bytes frame = encode_frame(reply);
-  for (const ClientRoute& route : routes_.routes_of(reply.client, reply.number, frame.size())) {
-    send_frame(route, frame);
-  }
+  for (const ClientRoute& route : routes_.routes_of(reply.client, reply.number)) send_frame(route, frame);
 }
 
 }  // namespace breakwater

@@ -31,11 +31,14 @@ class NetSender final : public MessageSender {
   // A reply to a client that this replica never heard is dropped: the client asks again.
   void reply(const Reply& reply) override;
   bool reaches(ClientId client, RequestNumber number, std::size_t bytes) const override;
-  std::uint64_t bytes_sent() const override { return bytes_sent_; }
   void flush() override { transport_->flush(); }
   // These two send a frame over a link that may be faulty.
   void send_frame(ReplicaId to, ByteView frame);
   void send_frame(const ClientRoute& route, ByteView frame);
+  // For answers to queries, which an operator needs to heal a faulty link.
+  void send_past_faults(const ClientRoute& route, ByteView frame);
+  // The total size of the frames for clients so far.
+  std::uint64_t answer_bytes() const { return answer_bytes_; }
   // Sends the frames that slow links have held back until then.
   void release(LinkFaults::Clock::time_point until);
 
@@ -49,9 +52,9 @@ class NetSender final : public MessageSender {
   adversary::ReplicaFaults* faults_;
   Clocks clocks_;
   std::vector<ReplicaId> peers_;
+  std::uint64_t answer_bytes_ = 0;
   std::map<ClientId, std::vector<ReplicaId>> learners_;  // by key; the most recently heard comes last
   std::vector<ClientRoute> learner_routes_;              // by id, from kFirstLearner on
-  std::uint64_t bytes_sent_ = 0;
 };
 
 }  // namespace breakwater

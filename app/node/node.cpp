@@ -6,7 +6,7 @@
 
 #include "app/node/engines/engine_config.hpp"
 #include "app/node/monitoring/systemd.hpp"
-#include "app/node/startup/first_start.hpp"
+#include "app/node/old_copy.hpp"
 #include "core/printable.hpp"
 #include "sdk/config/suggested_commands.hpp"
 
@@ -19,22 +19,24 @@ namespace {
 constexpr int kPauseTicks = 20;
 constexpr std::uint32_t kMaxDrainRounds = 64;
 
-bool is_proposer(const EngineStatus& status) { return status.role == "primary" || status.role == "leader"; }
+bool is_proposer(const EngineStatus& status) { return is_leading(status.role); }
 
-// The time for one unit of execution work (breakwater/state_machine.hpp). Each replica charges a client for executing
-// its requests, whichever replica they were sent to.
-constexpr std::uint64_t kNanosecondsPerWork = 500;
-constexpr std::uint64_t kNanosecondsPerReceivedByte = 3;
+constexpr std::size_t kMaxFramesAtOnce = 128;  // read from each socket before any is served
+// A round ends with a synced transaction, so a busy replica needs long rounds. But a flood must not make every vote
+// wait that long.
+constexpr auto kMaxRoundTime = std::chrono::milliseconds(20), kMaxWastedTime = std::chrono::milliseconds(1);
 
 // Replicas of a PBFT group say something every second.
 constexpr auto kSilenceTimeout = std::chrono::seconds(3);
 
 constexpr auto kHealthCheckInterval = std::chrono::milliseconds(100);
-constexpr std::uint64_t kWaitingReportMs = 10'000;  // between log lines while the replica waits to begin
+
+std::filesystem::path data_dir_of(const NodeParts& parts) {
+  return parts.cluster_file.parent_path() / fmt::format("replica-{}", parts.self.value);
+}
 
 std::filesystem::path trace_file_of(const NodeParts& parts) {
-  if (!parts.cluster.fault_injection) return {};
-  return parts.cluster_file.parent_path() / fmt::format("replica-{}", parts.self.value) / TraceBuffer::kFileName;
+  return parts.cluster.fault_injection ? data_dir_of(parts) / TraceBuffer::kFileName : "";
 }
 
 std::string lost_store_advice(const NodeParts& parts) {
@@ -58,6 +60,8 @@ Node::Node(NodeParts parts)
     for (ReplicaId id; id.value < kMaxReplicas; id = id.next()) admission_queue_.forget(Principal::of(id));
   };
   parts_.host.after_reconfigure = [this] { enter_configuration(); };
+  admission_queue_.on_drop = [this](RejectReason reason) { replica_.count_rejected(reason); };
+  admission_queue_.on_flood = [this](const Principal& principal, auto time) { on_flood(principal, time); };
   parts_.host.message_sender().on_send = [this](const Message& message) {
     parts_.metrics.note_proposal(message);
     trace_buffer_.tracer().sent(message);
@@ -67,8 +71,6 @@ Node::Node(NodeParts parts)
     tracer.sent(to, message, delivery);
     if (delivery.copies > 0 && parts_.host.links().is_cut(to)) tracer.lost(to, message, "the link is cut");
   };
-  if (!health_listener_.is_open())
-    parts_.log.warn("another process has this one's health socket; 'breakwater health' gets no answer");
   enter_configuration();
   watch_replica();
   load_evidence();
@@ -86,7 +88,7 @@ void Node::enter_configuration() {
   const ProtocolSettings& protocol = parts_.host.latest().protocol;
   quorums_ = parts_.host.latest().quorums();
   tick_length_ = std::chrono::milliseconds(protocol.tick_ms);
-  pool_.emplace(parts_.host.adapter().authenticator(), protocol.verify_threads, parts_.clocks);
+  pool_.emplace(parts_.host.adapter().authenticator(), protocol.verify_threads);
   transport().watch(pool_->wake_fd());
   configuration_since_ = parts_.clocks.steady();
   last_heard_.clear();
@@ -95,6 +97,7 @@ void Node::enter_configuration() {
   std::vector<ReplicaId> peers;
   std::ranges::remove_copy(quorums_.ids(), std::back_inserter(peers), parts_.self);
   timing_estimator_ = TimingEstimator(quorums_, peers);
+  parts_.metrics.disk() = SlowDiskDetector(quorums_.quorum);
   parts_.metrics.begin_configuration(std::move(peers), replica_.executed());
   trace_buffer_.tracer().begin_configuration(replica_.executed());
   states_.begin_configuration(parts_.reconfigurator.chain().latest(), parts_.store);
@@ -103,24 +106,17 @@ void Node::enter_configuration() {
 void Node::watch_replica() {
   trace_buffer_.tracer().watch(replica_);
   replica_.on_execute = [this](const Committed& slot, const std::vector<Application::Answer>& answers) {
+    admission_queue_.executed(slot.batch, quorums_);
     for (const Application::Answer& a : answers) {
-      admission_queue_.charge(Principal::of(a.request->client), a.work * kNanosecondsPerWork);
-      if (a.verdict == SessionVerdict::fresh)
-        admission_queue_.refund_penalty(Principal::of(a.request->client), kPenaltyRefundPerRequest);
+      if (a.verdict == SessionVerdict::fresh) admission_queue_.executed(*a.request, a.work);
     }
     parts_.metrics.executed(slot.sequence);
     if (votes()) states_.executed(slot);
-    timing_estimator_.slot_cost().slot_executed();
     trace_buffer_.tracer().executed(slot, answers);
     events_.executed(slot.sequence, answers, parts_.host.clients());
-    const std::uint64_t of_peers =
-        (slot.checkpoint_due ? kPenaltyRefundPerCheckpoint : 0) +
-        (slot.batch != nullptr ? slot.batch->encoded.size() * kPenaltyRefundPerBatchByte : 0);
-    for (const ReplicaId id : quorums_.ids()) admission_queue_.refund_penalty(Principal::of(id), of_peers);
-    if (parts_.host.adapter().reply_signer() != nullptr) serving_time_.slot_executed(answers.size());
   };
   replica_.on_read = [this](const Request& read, const Application::Done& done) {
-    admission_queue_.charge(Principal::of(read.client), done.work * kNanosecondsPerWork);
+    admission_queue_.executed(read, done.work);
   };
   replica_.on_deferred_verification_failed = [this](const Message& proposal) {
     parts_.log.warn("replica {} proposed a request with a bad signature in slot {}, and its client vouched for it",
@@ -133,25 +129,13 @@ void Node::watch_replica() {
 }
 
 std::expected<int, ConfigError> Node::run() {
-  const auto start = start_phase_of(parts_.store);
-  if (!start) return stop_after(start.error());
   if (parts_.host.is_controlled()) {
-    // The scenario knows why a store is empty: the group is new, or a Byzantine replica has amnesia.
-    if (*start != StartPhase::begun) {
-      if (auto joined = mark_joined(parts_.store); !joined) return stop_after(joined.error());
-      if (auto begun = mark_begun(parts_.store); !begun) return stop_after(begun.error());
-    }
     for (; awaits_faults_; take_input()) {
       if (parts_.stop_signal()) return 0;
       next_tick_ = parts_.clocks.steady() + tick_length_;
       report_.reset();
     }
-    if (*start != StartPhase::begun) campaign_if_first();
-  } else if (*start != StartPhase::begun && votes() && parts_.host.latest().number == 1) {
-    bootstrap_.emplace(Bootstrap::Parts{parts_.self, quorums_, parts_.cluster.protocol, parts_.store,
-                                        parts_.host.adapter(), parts_.host.message_sender(), lost_store_advice(parts_)},
-                       *start == StartPhase::joined);
-    parts_.log.info("the store is new: asking the other replicas whether the group has a history");
+    if (parts_.store.was_empty()) campaign_if_first();
   }
   report_to_systemd("READY=1");  // not only when the group works: its hosts start one after the other
   const auto code = run_until_stopped();
@@ -193,7 +177,6 @@ std::expected<int, ConfigError> Node::run_until_stopped() {
     }
     if (!tick_is_due(drained || ticks_first)) continue;
     if (auto done = tick(); !done) return stop_after(done.error());
-    if (std::optional<ConfigError> refusal = check_bootstrap()) return std::unexpected(std::move(*refusal));
     if (std::optional<ConfigError> refusal = check_rollback()) return std::unexpected(std::move(*refusal));
     if (std::optional<ConfigError> refusal = check_peer_rules()) return std::unexpected(std::move(*refusal));
   }
@@ -204,14 +187,13 @@ std::expected<int, ConfigError> Node::run_until_stopped() {
 // Returns true if no input is left for another round.
 bool Node::take_input() {
   peer_was_heard_ = false;
-  serving_time_.begin_round(std::exchange(effects_time_, {}));
+  wasted_ = {};
   std::size_t taken = read_sockets(true);
   const Clock::time_point end = parts_.clocks.steady() + kMaxRoundTime;
   for (;;) {
     charged_to_ = parts_.clocks.steady();
     for (VerificationPool::Done& done : pool_->collect()) on_checked(std::move(done));
-    serve();
-    if (peer_was_heard_ || parts_.clocks.steady() >= end) break;
+    if (!serve(end) || peer_was_heard_) break;
     taken = read_sockets(false);  // requests that arrived meanwhile join the same batch
     if (admission_queue_.empty()) break;
   }
@@ -226,30 +208,24 @@ std::size_t Node::read_sockets(bool may_wait) {
   links.release(LinkFaults::Direction::from_clients, now, [this](const FromClient& from, ByteView frame) {
     on_arrival(Principal::of(from.client), frame, from.route);
   });
-  const auto left = std::chrono::ceil<std::chrono::microseconds>(std::min({next_tick_, links.due(), wake_at_}) - now);
+  const auto left = std::chrono::ceil<std::chrono::microseconds>(std::min(next_tick_, links.due()) - now);
   const std::chrono::microseconds none(0);
   const bool waits = may_wait && admission_queue_.empty();
   const std::size_t frames = transport().poll(
       waits ? std::max(left, none) : none, kMaxFramesAtOnce,
       [this](FromReplica from, ByteView frame) { on_arrival(Principal::of(from.replica), frame, {}); },
       [this](const FromClient& from, ByteView frame) { on_client_link(from, frame); });
-  if (waits) timing_estimator_.slot_cost().waited(parts_.clocks.steady() - now);
   return frames;
 }
 
-void Node::serve() {
-  const Clock::time_point begun = charged_to_, end = begun + serving_time_.allowed();
-  while (charged_to_ < end) {
-    const auto input = admission_queue_.take();
-    if (!input) break;
-    const Principal& principal = input->key;
-    was_submitted_ = false;
-    if (principal.is_replica) on_replica_frame(ReplicaId(principal.id), input->item.frame);
-    else on_client_frame({ClientId(principal.id), input->item.route}, input->item.frame);
-    const Clock::duration cost = charge(principal);
-    if (!was_submitted_) penalize(principal, cost, input->bytes);
-  }
-  serving_time_.served_for(charged_to_ - begun);
+// Returns true if the round may go on.
+bool Node::serve(Clock::time_point end) {
+  do {
+    const auto input = admission_queue_.take(charged_to_.time_since_epoch());
+    if (!input) return charged_to_ < end;
+    on_frame(input->key, input->item.item);
+  } while (charged_to_ < end && wasted_ < kMaxWastedTime);
+  return false;
 }
 
 // Charges the sender for the time that its input takes: first to receive it, and later to handle it once it is checked.
@@ -257,33 +233,25 @@ void Node::serve() {
 // would take longer than receiving a vote.
 Node::Clock::duration Node::charge(const Principal& principal) {
   const Clock::time_point now = parts_.clocks.steady();
-  admission_queue_.charge(principal, nanoseconds(now - charged_to_));
+  admission_queue_.charge(principal, now - charged_to_);
   return now - std::exchange(charged_to_, now);
 }
 
-void Node::penalize(const Principal& principal, Clock::duration cost, std::size_t bytes) {
-  const std::uint64_t now = nanoseconds(charged_to_.time_since_epoch());
-  // Also charge the time to receive and decrypt the bytes. For clients, the listener limits that cost.
-  const std::uint64_t per_byte = principal.is_replica ? kNanosecondsPerReceivedByte : 0;
-  const std::size_t waiting = admission_queue_.bytes_of(principal);
-  const std::size_t dropped = admission_queue_.penalize(principal, nanoseconds(cost) + bytes * per_byte, bytes, now);
-  if (dropped > 0)
-    admission_queue_.penalize(principal, waiting * per_byte, waiting, now);  // these were received in vain too
-  count_throttled(dropped);
-  if (admission_queue_.refusal(principal, 0, now) == RejectReason::throttled) count_throttled(pool_->drop(principal));
+// A client gets its tokens back when its request executes.
+void Node::account(const Principal& principal, const InputWork& work, bool was_useful) {
+  const Clock::duration took = charge(principal);
+  if (!was_useful) wasted_ += took;
+  if (!was_useful || !principal.is_replica) admission_queue_.drain(principal, work, charged_to_.time_since_epoch());
 }
 
 std::expected<void, StoreError> Node::perform() {
-  if (bootstrap_) return {};  // the engine got no input, and must send nothing
   const Clock::time_point begun = parts_.clocks.steady();
-  if (begun >= wake_at_) wake_at_ = Clock::time_point::max();
-  replica_.set_timing(timing_estimator_.timing(begun));
+  Timing timing = timing_estimator_.timing(begun);
+  timing.is_slow = parts_.metrics.disk().is_slow();
+  replica_.set_timing(timing);
   auto done = parts_.reconfigurator.run();
   const auto admitted = done ? parts_.host.admit(replica_.group()) : std::expected<void, std::string>();
   if (!admitted) return std::unexpected(StoreError::not_of_the_store(admitted.error()));
-  const Clock::duration took = parts_.clocks.steady() - begun;
-  effects_time_ += took;
-  timing_estimator_.slot_cost().worked_on_slots(took);
   return done;
 }
 
@@ -302,22 +270,13 @@ bool Node::tick_is_due(bool drained) {
 }
 
 std::expected<void, StoreError> Node::tick() {
+  if (auto in_place = parts_.store.check_in_place(); !in_place) return in_place;
   report_.reset();
   report_health();
-  if (chain_service_.tick() && bootstrap_) {  // the first configuration has ended without this replica
-    if (auto claimed = mark_joined(parts_.store); !claimed) return claimed;
-    bootstrap_.reset();
-    return perform();
-  }
-  if (bootstrap_) {
-    const auto may_work = bootstrap_->tick();
-    if (!may_work) return std::unexpected(may_work.error());
-    if (!*may_work) return {};
-    parts_.log.info("the group is new: taking part");
-    bootstrap_.reset();
-  }
+  chain_service_.tick();
   if (auto kept = keep_rules(); !kept) return kept;
   if (auto echo = timing_estimator_.tick(parts_.clocks.steady()); echo && votes()) {
+    echo->second.sync_us = parts_.metrics.disk().last_sync();
     echo->second.state = states_.next_root(replica_.executed());
     parts_.host.message_sender().send_frame(echo->first, encode_frame(echo->second));
   }
@@ -326,6 +285,7 @@ std::expected<void, StoreError> Node::tick() {
   auto done = perform();
   if (!done) return done;
   const EngineStatus status = replica_.status();
+  admission_queue_.is_behind = status.fetches_state || replica_.is_paused();
   events_.observe(status, replica_.counters(), parts_.clocks.steady());
   parts_.metrics.observe(status);
   trace_buffer_.tracer().observe(status);
@@ -345,28 +305,24 @@ std::set<ReplicaId> Node::unheard() const {
 }
 
 void Node::report_to_systemd(const std::string& text) const {
-  if (parts_.is_the_service) notify_systemd(text);
-}
-
-EngineStatus Node::engine_status() const {
-  EngineStatus status = replica_.status();
-  if (bootstrap_) {
-    status.role = "joining";
-    status.waiting_for = bootstrap_->waiting_for();
-  }
-  return status;
+  if (parts_.health != nullptr) notify_systemd(text);
 }
 
 void Node::report_health() {
   const Clock::time_point now = parts_.clocks.steady();
   if (now < next_health_) return;
   next_health_ = now + kHealthCheckInterval;
-  StatusReport report = make_brief_report(sources_, engine_status());
+  StatusReport report = make_brief_report(sources_, replica_.status());
   // Under Raft, only a leader hears everybody. A new one has not heard the others for a long time.
   if (!parts_.host.latest().kind().needs_a_leader) report.unheard = unheard();
   states_.report(report);
   events_.observe_silence(report.unheard);
-  health_listener_.answer(report);
+  events_.observe_host(has_host_problem(report) ? report.waiting_for : "");
+  if (parts_.health != nullptr) parts_.health->answer(report);
+  if (now >= next_connect_) {
+    next_connect_ = now + std::chrono::seconds(1);
+    parts_.host.retry_connecting();
+  }
   std::string line = describe_replica(report);
   if (!report.waiting_for.empty()) line += "; waits for " + printable(report.waiting_for);
   if (now < next_systemd_status_ || line == last_systemd_status_) return;
@@ -376,6 +332,10 @@ void Node::report_health() {
 }
 
 int Node::stop_after(const StoreError& failure) {
+  if (failure.is_transient) {
+    parts_.log.error("{}", failure.message);
+    return kOpenStoreAgain;
+  }
   if (failure.store_is_sound) {
     parts_.log.critical("{}", failure.message);
     return 2;
@@ -387,19 +347,10 @@ int Node::stop_after(const StoreError& failure) {
 
 // --- who may vote
 
-std::optional<ConfigError> Node::check_bootstrap() {
-  if (!bootstrap_) return std::nullopt;
-  if (auto refused = bootstrap_->why_refused()) return ConfigError{std::move(*refused)};
-  if (++ticks_waited_ % parts_.host.latest().protocol.ticks(kWaitingReportMs) == 0) {
-    parts_.log.info("still waiting for {}", bootstrap_->waiting_for());
-  }
-  return std::nullopt;
-}
-
 std::optional<ConfigError> Node::check_rollback() const {
   const EngineStatus status = replica_.status();
   if (!status.old_copy) return std::nullopt;
-  mark_old_copy(parts_.store.where());
+  mark_old_copy(data_dir_of(parts_) / "store");
   return ConfigError{
       fmt::format("{} is an old copy (it needs {}): a replica that forgot what it promised must not vote again; {}",
                   parts_.store.where(), status.waiting_for, lost_store_advice(parts_))};

@@ -14,8 +14,6 @@
 #include "app/node/monitoring/state_comparison.hpp"
 #include "app/node/monitoring/status_report.hpp"
 #include "app/node/monitoring/trace_buffer.hpp"
-#include "app/node/serving_time.hpp"
-#include "app/node/startup/bootstrap.hpp"
 #include "app/node/timing_estimator.hpp"
 #include "app/node/verification_pool.hpp"
 #include "core/admission/admission_queue.hpp"
@@ -35,18 +33,17 @@ struct NodeParts {
   spdlog::logger& log;
   Metrics& metrics;
   const StateMachine& machine;
-  bool is_the_service = true;  // false if the process has other work; systemd then hears nothing from this node
+  HealthListener* health = nullptr;  // null if the process has other work; systemd then hears nothing from this node
 };
 
 // Each round reads a bounded amount from the sockets into the admission queue. It takes inputs from there, starting
 // with the sender that was served least. It checks each input cheaply, authenticates it and passes it to the replica.
 // Then it performs all effects of the round at once, so that a burst of requests forms one batch and one transaction.
-// Last, it ticks if a tick is due. A round ends soon after a peer's message, because others wait for this replica's
-// response. A round with only client input runs longer. One thread, apart from the verification pool's threads.
+// Last, it ticks if a tick is due. A round stops reading after a peer's message, because others wait for this replica's
+// response. It also ends once it has wasted some time on useless input. One thread, apart from the verification pool.
 class Node {
  public:
-  static constexpr std::size_t kMaxFramesAtOnce = 128;           // read from each socket before any is served
-  static constexpr std::chrono::milliseconds kMaxRoundTime{10};  // after this time, a round stops reading the sockets
+  static constexpr int kOpenStoreAgain = 75;  // as EX_TEMPFAIL in sysexits(3)
 
   explicit Node(NodeParts parts);
   ~Node() {
@@ -59,12 +56,11 @@ class Node {
   // and returns 2; nothing that depended on the failed write was sent. Claims an empty store once the group turns out
   // to be fresh. In a group with history, an empty store is an error and stays empty. A store that turns out to be an
   // old copy is also an error.
+  // It returns kOpenStoreAgain if a write failed for a cause that may pass.
   std::expected<int, ConfigError> run();
 
  private:
   using Clock = std::chrono::steady_clock;
-
-  static std::uint64_t nanoseconds(std::chrono::nanoseconds time) { return static_cast<std::uint64_t>(time.count()); }
 
   // A raw input that waits for its turn.
   struct Input {
@@ -76,6 +72,8 @@ class Node {
   void on_client_link(const FromClient& from, ByteView frame);
   void on_hint(const Principal& principal, const Hint& hint, const ClientRoute& route);
   void on_arrival(const Principal& principal, ByteView frame, ClientRoute route);
+  void on_flood(const Principal& principal, std::chrono::nanoseconds time);
+  void on_frame(const Principal& principal, const Input& input);
   void on_replica_frame(ReplicaId from, ByteView frame);
   bool handle_chain_frame(ReplicaId from, const Message& message);
   void on_client_frame(const FromClient& from, ByteView frame);
@@ -87,13 +85,10 @@ class Node {
   StatusReport& report_of_this_tick(bool with_state_digest);
   StatusReport& recent_report_with_digest();
   void on_checked(VerificationPool::Done done);
-  bool step(const Principal& principal, VerificationPool::Result result);
-  void count_throttled(std::size_t dropped);
-  void on_fault(const Principal& principal);
-  void submit(const Principal& principal, VerificationPool::Input input, std::size_t bytes);
+  bool step(VerificationPool::Result result);
+  void submit(VerificationPool::Job job);
 
   std::set<ReplicaId> unheard() const;
-  EngineStatus engine_status() const;  // with the role "joining" while the replica may not vote yet
   void report_health();
   void report_to_systemd(const std::string& text) const;
 
@@ -107,13 +102,12 @@ class Node {
 
   bool take_input();
   std::size_t read_sockets(bool may_wait);
-  void serve();
+  bool serve(Clock::time_point end);
   Clock::duration charge(const Principal& principal);
-  void penalize(const Principal& principal, Clock::duration cost, std::size_t bytes);
+  void account(const Principal& principal, const InputWork& work, bool was_useful);
   bool tick_is_due(bool drained);
   std::expected<void, StoreError> tick();
   std::expected<void, StoreError> perform();
-  std::optional<ConfigError> check_bootstrap();
   std::optional<ConfigError> check_rollback() const;
   std::optional<ConfigError> check_peer_rules();
   std::expected<void, StoreError> keep_rules();
@@ -128,14 +122,11 @@ class Node {
   Clock::duration tick_length_;
   Clock::time_point next_tick_;
   std::uint32_t drain_rounds_ = 0;
-  std::optional<Bootstrap> bootstrap_;                // while the replica may not vote yet
-  std::uint64_t ticks_waited_ = 0;                    // spent waiting to begin
   bool awaits_faults_ = parts_.host.is_controlled();  // until then, it hears only an operator
   EventLog events_;
   TraceBuffer trace_buffer_;
   StateComparison states_{[this] { return replica_.state_digest(); }};
-  HealthListener health_listener_;
-  Clock::time_point next_health_, next_systemd_status_;
+  Clock::time_point next_health_, next_connect_, next_systemd_status_;
   std::string last_systemd_status_;
   std::optional<StatusReport> report_;  // cached for this tick: building it costs more than sending it
   StatusReport digest_report_;          // for clients other than operators
@@ -144,14 +135,12 @@ class Node {
   std::map<ReplicaId, Clock::time_point> last_heard_;  // only peers that were heard at least once
   std::set<ReplicaId> under_other_rules_;              // peers already reported in the log
   bool are_rules_kept_ = false;
-  Clock::time_point charged_to_;    // the time before this is already charged, or is free
-  Clock::duration effects_time_{};  // time spent on effects since inputs were last served
-  ServingTime serving_time_;
+  Clock::time_point charged_to_;  // the time before this is already charged, or is free
+  Clock::duration wasted_{};      // on useless input in this round
   TimingEstimator timing_estimator_;
-  Clock::time_point wake_at_ = Clock::time_point::max();  // when the next slot may be due
-  bool peer_was_heard_ = false;                           // in this round, a peer sent something that may have effects
-  bool was_submitted_ = false;                            // the input that is being served passed the cheap checks
-  std::optional<VerificationPool> pool_;                  // empty only while the member's role changes
+  bool peer_was_heard_ = false;           // in this round, a peer sent something that may have effects
+  bool was_submitted_ = false;            // the input that is being served passed the cheap checks
+  std::optional<VerificationPool> pool_;  // empty only while the member's role changes
 };
 
 }  // namespace breakwater

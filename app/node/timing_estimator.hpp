@@ -20,8 +20,8 @@ class TimingEstimator {
 
   // Call it at each tick. Returns the echo to send now, if any. The peers take turns.
   std::optional<std::pair<ReplicaId, Echo>> tick(Clock::time_point now);
-  // Takes an echo from a peer. Returns false if the peer has sent too many in this tick.
-  bool take(ReplicaId from, const Echo& echo, Clock::time_point now);
+  // Takes an echo from a peer.
+  void take(ReplicaId from, const Echo& echo, Clock::time_point now);
   Timing timing(Clock::time_point now);
 
  private:
@@ -29,7 +29,6 @@ class TimingEstimator {
   std::vector<ReplicaId> peers_;
   std::size_t turn_ = 0;
   Clock::time_point next_echo_;
-  std::map<ReplicaId, std::size_t> taken_;  // in this tick
   RoundTripEstimator round_trips_;
   std::uint64_t round_trip_ = 0;
 };

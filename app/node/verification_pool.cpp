@@ -3,14 +3,14 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#include <chrono>
+#include <utility>
 
 #include "core/assert.hpp"
 
 namespace breakwater {
 
-VerificationPool::VerificationPool(const GateAuthenticator& authenticator, std::uint32_t threads, Clocks clocks)
-    : authenticator_(authenticator), clocks_(clocks) {
+VerificationPool::VerificationPool(const GateAuthenticator& authenticator, std::uint32_t threads)
+    : authenticator_(authenticator) {
   if (threads == 0) return;
   wake_fd_ = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
   BW_ASSERT(wake_fd_ >= 0);
@@ -27,46 +27,30 @@ VerificationPool::~VerificationPool() {
   if (wake_fd_ >= 0) close(wake_fd_);
 }
 
-std::optional<RejectReason> VerificationPool::submit(const Principal& principal, Input input, std::size_t bytes) {
-  BW_ASSERT(has_threads());
-  bool is_full = false;
-  {
-    const std::lock_guard lock(mutex_);
-    is_full = waiting_.push(principal, std::move(input), bytes).has_value();
-  }
-  has_input_.notify_one();
-  return is_full ? std::optional(RejectReason::overloaded) : std::nullopt;
+VerificationPool::Done VerificationPool::check(Job job) const {
+  if (auto* message = std::get_if<MessagePtr>(&job.input))
+    return {job.principal, authenticator_.authenticate(std::move(*message), ReplicaId(job.principal.id)), job.bytes};
+  return {job.principal, authenticator_.authenticate(std::move(std::get<RequestPtr>(job.input))), job.bytes};
 }
 
-std::size_t VerificationPool::drop(const Principal& principal) {
-  const std::lock_guard lock(mutex_);
-  return waiting_.drop(principal);
+void VerificationPool::submit(Job job) {
+  BW_ASSERT(!threads_.empty());
+  ++pending_;
+  {
+    const std::lock_guard lock(mutex_);
+    waiting_.push_back(std::move(job));
+  }
+  has_input_.notify_one();
 }
 
 std::vector<VerificationPool::Done> VerificationPool::collect() {
   if (threads_.empty()) return {};
   // Clear the wake-up before taking the results, so that a result that arrives in between sets it again.
-  std::uint64_t ignored = 0;
-  [[maybe_unused]] const ssize_t got = read(wake_fd_, &ignored, sizeof ignored);
-  std::vector<Done> done;
-  {
-    const std::lock_guard lock(mutex_);
-    done.swap(done_);
-  }
-  return done;
-}
-
-std::size_t VerificationPool::pending() const {
-  if (threads_.empty()) return 0;
+  eventfd_t ignored = 0;
+  eventfd_read(wake_fd_, &ignored);
   const std::lock_guard lock(mutex_);
-  return waiting_.size() + under_way_ + done_.size();
-}
-
-VerificationPool::Result VerificationPool::check(const Principal& principal, Input input) const {
-  if (auto* message = std::get_if<MessagePtr>(&input)) {
-    return authenticator_.authenticate(std::move(*message), ReplicaId(principal.id));
-  }
-  return authenticator_.authenticate(std::move(std::get<RequestPtr>(input)));
+  pending_ -= done_.size();
+  return std::exchange(done_, {});
 }
 
 void VerificationPool::work() {
@@ -74,23 +58,14 @@ void VerificationPool::work() {
   for (;;) {
     has_input_.wait(lock, [&] { return stopping_ || !waiting_.empty(); });
     if (stopping_) return;
-    auto next = waiting_.take();
-    ++under_way_;
+    Job job = std::move(waiting_.front());
+    waiting_.pop_front();
     lock.unlock();
-    const auto started = clocks_.steady();
-    Result result = check(next->key, std::move(next->item));
-    const std::chrono::nanoseconds cost = clocks_.steady() - started;
+    Done done = check(std::move(job));
     lock.lock();
-    --under_way_;
-    waiting_.charge(next->key, static_cast<std::uint64_t>(cost.count()));
-    if (done_.empty()) wake();
-    done_.push_back({next->key, std::move(result), next->bytes, cost});
+    if (done_.empty()) eventfd_write(wake_fd_, 1);
+    done_.push_back(std::move(done));
   }
-}
-
-void VerificationPool::wake() {
-  const std::uint64_t one = 1;
-  [[maybe_unused]] const ssize_t put = write(wake_fd_, &one, sizeof one);
 }
 
 }  // namespace breakwater

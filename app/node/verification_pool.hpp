@@ -2,22 +2,19 @@
 #pragma once
 
 #include <condition_variable>
+#include <deque>
 #include <mutex>
-#include <optional>
 #include <thread>
 #include <variant>
 #include <vector>
 
-#include "app/node/os/clocks.hpp"
-#include "core/admission/fair_queue.hpp"
-#include "core/admission/shares.hpp"
+#include "core/admission/principal.hpp"
 #include "crypto/authenticator.hpp"
 
 namespace breakwater {
 
-// Authenticates inputs that passed the cheap checks. With threads, inputs wait in a separate queue, because the
-// threads' time is a separate resource. Senders share it as they share the event loop's time, and are charged for their
-// checks. collect() returns the results in any order. Without threads, the owner calls check().
+// Authenticates inputs that passed the cheap checks. They come in the fair order of the admission queue, and the owner
+// keeps their number small: it calls check() itself when the threads have enough to do.
 //
 // One owner thread calls every function. The workers touch only the queue and the authenticator. The authenticator must
 // outlive the pool, and its checker must be thread-safe.
@@ -26,47 +23,45 @@ class VerificationPool {
   using Input = std::variant<MessagePtr, RequestPtr>;
   using RequestResult = std::expected<Verified<RequestPtr>, RejectReason>;
   using Result = std::variant<Authenticated, RequestResult>;
-  struct Done {
+  struct Job {
     Principal principal;  // whose channel the input came over
+    Input input;
+    std::size_t bytes;  // of its frame
+  };
+  struct Done {
+    Principal principal;
     Result result;
     std::size_t bytes;
-    std::chrono::nanoseconds cost;  // on a thread of the pool
   };
 
-  VerificationPool(const GateAuthenticator& authenticator, std::uint32_t threads, Clocks clocks);
+  VerificationPool(const GateAuthenticator& authenticator, std::uint32_t threads);
   // Waits for the running checks. Uncollected results are lost.
   ~VerificationPool();
   VerificationPool(const VerificationPool&) = delete;
   VerificationPool& operator=(const VerificationPool&) = delete;
 
-  bool has_threads() const { return !threads_.empty(); }
+  std::size_t threads() const { return threads_.size(); }
   // Checks at once, on the calling thread.
-  Result check(const Principal& principal, Input input) const;
-  // Needs threads. `bytes` is the frame's size. Returns `overloaded` if FairQueue dropped an input because of this one,
-  // otherwise nothing.
-  std::optional<RejectReason> submit(const Principal& principal, Input input, std::size_t bytes);
-  // Drops the waiting inputs of `principal` and returns their number.
-  std::size_t drop(const Principal& principal);
-
-  // Takes the finished results.
+  Done check(Job job) const;
+  // Needs threads.
+  void submit(Job job);
+  // Takes the finished results, in any order.
   std::vector<Done> collect();
   // Inputs that wait, are being checked or are not collected yet.
-  std::size_t pending() const;
+  std::size_t pending() const { return pending_; }
   // Readable while results wait to be collected; -1 without threads.
   int wake_fd() const { return wake_fd_; }
 
  private:
   void work();
-  void wake();
 
   const GateAuthenticator& authenticator_;
-  Clocks clocks_;
   int wake_fd_ = -1;
+  std::size_t pending_ = 0;
 
-  mutable std::mutex mutex_;
+  std::mutex mutex_;  // guards the next four
   std::condition_variable has_input_;
-  FairQueue<Principal, Input> waiting_{{kMaxWaitingInputs, kMaxWaitingInputBytes}};
-  std::size_t under_way_ = 0;
+  std::deque<Job> waiting_;
   std::vector<Done> done_;
   bool stopping_ = false;
   std::vector<std::jthread> threads_;  // last: they use everything above

@@ -1,76 +1,106 @@
-// Inputs that have arrived at a replica and wait for its processor.
+// Inputs that have arrived at a replica and wait for its processor (docs/protocol.md, "Overload").
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <utility>
 
-#include "core/admission/ban_list.hpp"
 #include "core/admission/fair_queue.hpp"
-#include "core/admission/penalty_meter.hpp"
+#include "core/admission/token_buckets.hpp"
+#include "core/quorum.hpp"
 #include "core/reject_reason.hpp"
+#include "core/request.hpp"
 
 namespace breakwater {
 
-// All input from peers and clients enters here. Each sender pays for the work that it causes, and no sender gets more
-// than its share while others wait (core/admission/shares.hpp). A process and the simulator both use it like this:
+// The memory cap for all waiting input. It holds the largest messages of several peers.
+inline constexpr std::size_t kMaxWaitingInputBytes = std::size_t{64} << 20;
+// A short input counts as this many bytes. That covers its bookkeeping, and keeps a backlog from growing stale.
+inline constexpr std::size_t kMinInputBytes = 8192;
+
+// All input from peers and clients enters here. A process and the simulator both use it like this:
 //
-//   push()    each input as it arrives, undecoded, so that it costs nothing before its turn.
-//   take()    the next input, until a round's time is over. Decode it, admit it, authenticate it, step it.
-//   charge()  that cost to the sender, and later the cost of executing its request.
-//   fault()   when an invalid signature came over the principal's own channel.
+//   admits(), push()    each input as it arrives, undecoded, so that it costs little before its turn.
+//   take(), charge()    the next input in the fair order, and the time that it took to handle.
+//   drain()             the work for a peer's input that was useless, and for every input of a client.
+//   executed()          each slot and request. Only now is a request known to be useful, so its tokens come back.
 //
-// Costs and times are nanoseconds of the caller's clock, real or modelled. Inputs of one principal keep their order.
-// Deterministic. One thread. `Item` may be move-only.
+// Times are those of the caller's clock, real or modelled. Inputs of one principal keep their order. Deterministic. One
+// thread. `Item` may be move-only.
 template <class Item>
 class AdmissionQueue {
  public:
-  using Entry = typename FairQueue<Principal, Item>::Entry;
+  using Time = TokenBuckets::Time;
+  struct Input {
+    Item item;
+    std::size_t bytes;
+  };
+  using Entry = typename FairQueue<Principal, Input>::Entry;
 
-  AdmissionQueue() : AdmissionQueue({kMaxWaitingInputs, kMaxWaitingInputBytes}) {}
-  explicit AdmissionQueue(typename FairQueue<Principal, Item>::Capacity capacity) : waiting_(capacity) {}
+  // Called for each input that is dropped here.
+  std::function<void(RejectReason)> on_drop = [](RejectReason) {};
+  // Called when it costs too much even to drop a principal's input. Read nothing from it for the given time.
+  std::function<void(const Principal&, Time)> on_flood = [](const Principal&, Time) {};
+  // Set while this replica cannot follow the group. It then rejects what correct senders must send, so input drains a
+  // bucket only if it was checked or answered.
+  bool is_behind = false;
 
-  // Returns why any input of this size would be refused, or nothing. Call it before copying the input.
-  std::optional<RejectReason> refusal(const Principal& principal, std::size_t bytes, std::uint64_t now) const {
-    if (ban_list_.is_banned(principal, now) || penalty_meter_.is_banned(principal, now)) return RejectReason::throttled;
-    const std::size_t held = waiting_.bytes_of(principal);
-    const std::size_t limit = principal.is_replica ? kMaxWaitingBytesOfPeer : kMaxWaitingBytesOfClient;
-    if (held > 0 && held + bytes > limit) return RejectReason::overloaded;
-    return std::nullopt;
+  // Returns false, and drops the input, if the principal's bucket is empty. Call it before copying the input.
+  bool admits(const Principal& principal, std::size_t bytes, Time now) {
+    if (!buckets_.is_empty(principal, now)) return true;
+    dropped(principal, bytes, RejectReason::throttled, now);
+    return false;
   }
-  // Returns why an input was refused, or nothing. The refused input is either this one or the last input of the
-  // principal that holds most.
-  std::optional<RejectReason> push(const Principal& principal, Item item, std::size_t bytes, std::uint64_t now) {
-    if (const auto reason = refusal(principal, bytes, now)) return reason;
-    if (waiting_.push(principal, std::move(item), bytes)) return RejectReason::overloaded;
-    return std::nullopt;
+  // Above the memory cap, the principal that holds most loses its latest inputs.
+  void push(const Principal& principal, Item item, std::size_t bytes, Time now) {
+    waiting_.push(principal, {std::move(item), bytes}, std::max(bytes, kMinInputBytes));
+    while (const auto lost = waiting_.evict()) dropped(lost->key, lost->item.bytes, RejectReason::overloaded, now);
   }
-  std::optional<Entry> take() { return waiting_.take(); }
-  void charge(const Principal& principal, std::uint64_t cost) { waiting_.charge(principal, cost); }
-
-  // Returns how many of the principal's waiting inputs were dropped as `throttled` because of this fault.
-  std::size_t fault(const Principal& principal, std::uint64_t now) {
-    ban_list_.fault(principal, now);
-    return ban_list_.is_banned(principal, now) ? waiting_.drop(principal) : 0;
+  std::optional<Entry> take(Time now) {
+    std::optional<Entry> entry = waiting_.take();
+    while (entry && !admits(entry->key, entry->item.bytes, now)) entry = waiting_.take();
+    return entry;
+  }
+  void charge(const Principal& principal, Time time) {
+    waiting_.charge(principal, static_cast<std::uint64_t>(time.count()));
   }
 
-  // Drops the principal's waiting inputs.
-  void forget(const Principal& principal) { waiting_.drop(principal); }
-
-  // Reports an input that ordered nothing. Returns the same as fault(). Only a real process reports these.
-  std::size_t penalize(const Principal& principal, std::uint64_t cost, std::size_t bytes, std::uint64_t now) {
-    penalty_meter_.add(principal, cost, bytes, now);
-    return penalty_meter_.is_banned(principal, now) ? waiting_.drop(principal) : 0;
+  void drain(const Principal& principal, const InputWork& work, Time now) {
+    if (is_behind && work.signatures == 0 && work.answer_bytes == 0) return;
+    if (buckets_.drain(principal, work.price(), now)) on_flood(principal, TokenBuckets::kRefillTime);
   }
-  void refund_penalty(const Principal& principal, std::uint64_t cost) { penalty_meter_.forgive(principal, cost); }
+  // A request has executed for the first time, or was answered as a read. `work` is in the state machine's units. The
+  // client pays for the execution at every replica. It gets tokens for the request, and for a late copy and its answer.
+  void executed(const Request& request, std::uint64_t work) {
+    constexpr Time kTimePerWork{500};
+    const Time execution = kTimePerWork * static_cast<Time::rep>(work);
+    charge(Principal::of(request.client), execution);
+    buckets_.refill(Principal::of(request.client), 2 * InputWork{request.body.size(), 1}.price() + execution);
+  }
+  // A slot has executed. Each peer gets tokens for a checkpoint vote, late votes, and a late relay of each request.
+  void executed(const BatchPtr& batch, const Quorums& quorums) {
+    Time tokens = InputWork{.signatures = 1}.price();
+    if (batch != nullptr) {
+      for (const RequestPtr& request : batch->requests) tokens += 2 * InputWork{request->body.size()}.price();
+    }
+    for (const ReplicaId peer : quorums.ids()) buckets_.refill(Principal::of(peer), tokens);
+  }
 
+  // Call it when the principal's id may pass to another key.
+  void forget(const Principal& principal) {
+    waiting_.drop(principal);
+    buckets_.forget(principal);
+  }
   bool empty() const { return waiting_.empty(); }
-  std::size_t bytes_of(const Principal& principal) const { return waiting_.bytes_of(principal); }
-  std::size_t size() const { return waiting_.size(); }
 
  private:
-  FairQueue<Principal, Item> waiting_;
-  BanList ban_list_;
-  PenaltyMeter penalty_meter_;
+  void dropped(const Principal& principal, std::size_t bytes, RejectReason reason, Time now) {
+    on_drop(reason);
+    drain(principal, {bytes}, now);
+  }
+
+  FairQueue<Principal, Input> waiting_{kMaxWaitingInputBytes};
+  TokenBuckets buckets_;
 };
 
 }  // namespace breakwater

@@ -1,6 +1,7 @@
 // A bounded queue that serves the work of several senders fairly.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <map>
@@ -8,7 +9,6 @@
 #include <utility>
 
 #include "core/admission/fair_scheduler.hpp"
-#include "core/assert.hpp"
 
 namespace breakwater {
 
@@ -17,104 +17,69 @@ namespace breakwater {
 template <class Key, class Item>
 class FairQueue {
  public:
-  struct Capacity {
-    std::size_t items, bytes;  // in total
-  };
-  explicit FairQueue(Capacity capacity) : capacity_(capacity) {}
+  // `capacity` limits the sum of the items' sizes, which are in any one unit.
+  explicit FairQueue(std::size_t capacity) : capacity_(capacity) {}
 
   struct Entry {
     Key key;
     Item item;
-    std::size_t bytes;
   };
 
-  // Appends the item to the queue of `key`. Returns the item that was dropped to free capacity, if any. That is the
-  // last item of the key that holds most, and may be the new item. An empty queue accepts any item.
-  std::optional<Entry> push(const Key& key, Item item, std::size_t bytes) {
+  // Appends the item to the queue of `key`. Afterwards, call evict() until it returns nothing.
+  void push(const Key& key, Item item, std::size_t size) {
     SubQueue& queue = queues_[key];
-    queue.items.emplace_back(std::move(item), bytes);
-    queue.bytes += bytes;
+    queue.items.emplace_back(std::move(item), size);
+    queue.size += size;
+    size_ += size;
     ++items_;
-    bytes_ += bytes;
     order_.enter(key);
-    if (items_ == 1 || (items_ <= capacity_.items && bytes_ <= capacity_.bytes)) return std::nullopt;
-    return drop_last_of(largest_queue());
+  }
+
+  // Above the capacity, removes and returns the last item of the key that holds most. An only item always stays.
+  std::optional<Entry> evict() {
+    if (size_ <= capacity_ || items_ == 1) return std::nullopt;
+    auto& [key, queue] = *std::ranges::max_element(queues_, {}, [](const auto& other) { return other.second.size; });
+    return remove(key, queue, std::prev(queue.items.end()));
   }
 
   // Returns the next item to serve. Afterwards, charge its cost to its key.
   std::optional<Entry> take() {
     const std::optional<Key> key = order_.next();
     if (!key) return std::nullopt;
-    const auto queue = queues_.find(*key);
-    Entry entry{*key, std::move(queue->second.items.front().first), queue->second.items.front().second};
-    queue->second.items.pop_front();
-    removed(queue, 1, entry.bytes);
-    return entry;
-  }
-
-  // Drops all items of `key` and returns their number.
-  std::size_t drop(const Key& key) {
-    const auto queue = queues_.find(key);
-    if (queue == queues_.end() || queue->second.items.empty()) return 0;
-    const std::size_t items = queue->second.items.size();
-    queue->second.items.clear();
-    removed(queue, items, queue->second.bytes);
-    return items;
+    SubQueue& queue = queues_.at(*key);
+    return remove(*key, queue, queue.items.begin());
   }
 
   void charge(const Key& key, std::uint64_t cost) { order_.charge(key, cost); }
 
+  // Drops all items of `key`.
+  void drop(const Key& key) {
+    for (SubQueue& queue = queues_[key]; !queue.items.empty();) remove(key, queue, queue.items.begin());
+  }
+
   bool empty() const { return items_ == 0; }
-  std::size_t size() const { return items_; }
-  std::size_t bytes() const { return bytes_; }
-  std::size_t keys() const { return order_.waiting(); }  // only those with waiting items
-  std::size_t size_of(const Key& key) const {
-    const auto queue = queues_.find(key);
-    return queue == queues_.end() ? 0 : queue->second.items.size();
-  }
-  std::size_t bytes_of(const Key& key) const {
-    const auto queue = queues_.find(key);
-    return queue == queues_.end() ? 0 : queue->second.bytes;
-  }
 
  private:
+  using Items = std::deque<std::pair<Item, std::size_t>>;  // with their sizes
   struct SubQueue {
-    std::deque<std::pair<Item, std::size_t>> items;  // with their bytes
-    std::size_t bytes = 0;
+    Items items;
+    std::size_t size = 0;
   };
-  using SubQueues = std::map<Key, SubQueue>;
 
-  // Returns the queue that takes the largest share of the capacity, in bytes or in items.
-  typename SubQueues::iterator largest_queue() {
-    const auto share = [&](const SubQueue& queue) {
-      return std::max(queue.bytes * capacity_.items, queue.items.size() * capacity_.bytes);
-    };
-    auto largest = queues_.begin();
-    for (auto queue = queues_.begin(); queue != queues_.end(); ++queue) {
-      if (share(queue->second) > share(largest->second)) largest = queue;
-    }
-    return largest;
-  }
-
-  Entry drop_last_of(typename SubQueues::iterator queue) {
-    Entry entry{queue->first, std::move(queue->second.items.back().first), queue->second.items.back().second};
-    queue->second.items.pop_back();
-    removed(queue, 1, entry.bytes);
+  Entry remove(const Key& key, SubQueue& queue, const typename Items::iterator& item) {
+    Entry entry{key, std::move(item->first)};
+    queue.size -= item->second;
+    size_ -= item->second;
+    --items_;
+    queue.items.erase(item);
+    if (queue.items.empty()) order_.leave(key);
     return entry;
   }
 
-  void removed(typename SubQueues::iterator queue, std::size_t items, std::size_t bytes) {
-    BW_ASSERT(items_ >= items && queue->second.bytes >= bytes);
-    queue->second.bytes -= bytes;
-    items_ -= items;
-    bytes_ -= bytes;
-    if (queue->second.items.empty()) order_.leave(queue->first);
-  }
-
-  const Capacity capacity_;
-  SubQueues queues_;  // one for every key that ever waited, because most keys return
+  const std::size_t capacity_;
+  std::map<Key, SubQueue> queues_;  // one for every key that ever waited, because most keys return
   FairScheduler<Key> order_;
-  std::size_t items_ = 0, bytes_ = 0;
+  std::size_t items_ = 0, size_ = 0;
 };
 
 }  // namespace breakwater

@@ -15,23 +15,32 @@ class Processor {
   using Input = std::function<void()>;
   using Entry = AdmissionQueue<Input>::Entry;
 
-  // Returns the reason if an input was refused.
-  std::optional<RejectReason> accept(const Principal& principal, std::size_t bytes, Input input, std::uint64_t now_ns) {
-    return admission_queue_.push(principal, std::move(input), bytes, now_ns);
+  // A simulated flooder stays connected, which is the harder case.
+  AdmissionQueue<Input>& queue() { return admission_queue_; }
+  void accept(const Principal& principal, std::size_t bytes, Input input, std::uint64_t now_ns) {
+    const std::chrono::nanoseconds now(now_ns);
+    if (admission_queue_.admits(principal, bytes, now)) admission_queue_.push(principal, std::move(input), bytes, now);
   }
-  // Call this when an input from the principal's own channel proves that the principal is faulty.
-  void fault(const Principal& principal, std::uint64_t now_ns) { admission_queue_.fault(principal, now_ns); }
+  // The running input calls this if it has passed the cheap checks.
+  void checked(std::size_t signatures, bool was_useful) {
+    work_.signatures = signatures;
+    was_useful_ = was_useful;
+  }
 
   // Serves as many inputs as fit into the millisecond that begins at `now_ns`. The last input may finish later.
   // `measure(input)` runs the input and returns its cost.
   template <class Measure>
   void run(std::uint64_t now_ns, const Measure& measure) {
+    const std::chrono::nanoseconds now(now_ns);
     while (!is_busy(now_ns)) {
-      std::optional<Entry> entry = admission_queue_.take();
+      std::optional<Entry> entry = admission_queue_.take(now);
       if (!entry) return;
-      const std::uint64_t cost = measure(*entry);
+      work_ = {entry->item.bytes};
+      was_useful_ = false;
+      const std::uint64_t cost = measure(entry->item.item);
       spend(now_ns, cost);
-      admission_queue_.charge(entry->key, cost);
+      admission_queue_.charge(entry->key, std::chrono::nanoseconds(cost));
+      if (!was_useful_) admission_queue_.drain(entry->key, work_, now);
     }
   }
 
@@ -47,6 +56,8 @@ class Processor {
   static constexpr std::uint64_t kMillisecond = 1'000'000;
 
   AdmissionQueue<Input> admission_queue_;
+  InputWork work_;  // for the running input
+  bool was_useful_ = false;
   std::uint64_t busy_until_ns_ = 0;
 };
 

@@ -2,7 +2,6 @@
 #include <boost/test/unit_test.hpp>
 
 #include "app/node/client_routes.hpp"
-#include "core/admission/shares.hpp"
 #include "core/sessions.hpp"
 
 namespace breakwater::client_routes_test {
@@ -60,16 +59,6 @@ BOOST_AUTO_TEST_CASE(numbers_are_bounded_and_the_lowest_go_first) {
   routes.heard(kClient, route(30));
   BOOST_TEST(names(routes.routes_of(kClient, RequestNumber(1))) == "10 20 30 ");  // forgotten: all recent ones
   BOOST_TEST(names(routes.routes_of(kClient, RequestNumber(2))) == "20 ");
-}
-
-BOOST_AUTO_TEST_CASE(a_long_answer_is_sent_once) {
-  ClientRoutes routes;
-  for (std::uint8_t i = 1; i <= 3; ++i) routes.heard(kClient, route(i));
-  routes.asked(kClient, RequestNumber(2), route(3));
-  routes.heard(kClient, route(4));
-  BOOST_TEST(names(routes.routes_of(kClient, RequestNumber(1), kMaxCopiedBytes)) == "1 2 3 4 ");
-  BOOST_TEST(names(routes.routes_of(kClient, RequestNumber(1), kMaxCopiedBytes + 1)) == "4 ");
-  BOOST_TEST(names(routes.routes_of(kClient, RequestNumber(2), kMaxCopiedBytes + 1)) == "3 ");
 }
 
 BOOST_AUTO_TEST_CASE(each_session_gets_only_its_own_answers) {

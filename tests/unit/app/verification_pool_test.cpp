@@ -1,4 +1,4 @@
-// Signature checks beside the event loop: results, and who goes first.
+// Signature checks beside the event loop.
 #include <poll.h>
 
 #include <boost/test/data/test_case.hpp>
@@ -51,13 +51,14 @@ RequestPtr request_of(std::uint32_t client, const Signature& signature = kGood) 
 struct Rig {
   explicit Rig(std::uint32_t threads, bool closed = false) : authenticator(checker, kCluster) {
     if (closed) checker.close();
-    pool.emplace(authenticator, threads, kSystemClocks);
+    pool.emplace(authenticator, threads);
   }
   void note(const Principal& principal, const VerificationPool::Result& result) {
     from = principal;
     if (const auto* message = std::get_if<Authenticated>(&result)) {
       order += message->good ? 'M' : 'm';
       if (message->dropped) dropped = message->dropped;
+      signatures += message->signatures;
       return;
     }
     const auto& request = std::get<VerificationPool::RequestResult>(result);
@@ -65,18 +66,15 @@ struct Rig {
     if (!request) dropped = request.error();
   }
   // As the event loop does.
-  std::optional<RejectReason> hand_over(const Principal& principal, VerificationPool::Input input, std::size_t bytes) {
-    if (pool->has_threads()) return pool->submit(principal, std::move(input), bytes);
-    note(principal, pool->check(principal, std::move(input)));
-    return std::nullopt;
+  void hand_over(VerificationPool::Job job) {
+    if (pool->threads() > 0) return pool->submit(std::move(job));
+    const VerificationPool::Done done = pool->check(std::move(job));
+    note(done.principal, done.result);
   }
-  auto submit(MessagePtr message, std::uint32_t channel, std::size_t bytes = 100) {
-    return hand_over(Principal::of(ReplicaId(channel)), std::move(message), bytes);
+  void submit(MessagePtr message, std::uint32_t channel) {
+    hand_over({Principal::of(ReplicaId(channel)), std::move(message), 100});
   }
-  auto submit(RequestPtr request) {
-    const Principal principal = Principal::of(request->client);
-    return hand_over(principal, std::move(request), 100);
-  }
+  void submit(const RequestPtr& request) { hand_over({Principal::of(request->client), request, 100}); }
   // Waits on the descriptor, as the event loop does.
   void collect_all() {
     while (pool->pending() > 0) {
@@ -89,6 +87,7 @@ struct Rig {
   SignatureAuthenticator authenticator;
   std::string order;  // M, R: good message, request; m, r: refused
   std::optional<RejectReason> dropped;
+  std::size_t signatures = 0;     // checked in messages
   std::optional<Principal> from;  // whose input was checked last
   std::optional<VerificationPool> pool;
 };
@@ -100,14 +99,15 @@ BOOST_AUTO_TEST_SUITE(verification_pool)
 BOOST_DATA_TEST_CASE(every_input_comes_back_once, kThreads, threads) {
   Rig rig(threads);
   for (std::uint32_t i = 0; i < 50; ++i) {
-    BOOST_REQUIRE(!rig.submit(commit_of(1), 1));
-    BOOST_REQUIRE(!rig.submit(commit_of(2, kBad), 2));
-    BOOST_REQUIRE(!rig.submit(request_of(1)));
-    BOOST_REQUIRE(!rig.submit(request_of(2, kBad)));
+    rig.submit(commit_of(1), 1);
+    rig.submit(commit_of(2, kBad), 2);
+    rig.submit(request_of(1));
+    rig.submit(request_of(2, kBad));
   }
   rig.collect_all();
   for (const char kind : {'M', 'm', 'R', 'r'}) BOOST_TEST(std::ranges::count(rig.order, kind) == 50);
   BOOST_TEST((rig.dropped == RejectReason::bad_signature));
+  BOOST_TEST(rig.signatures == 100u);
   BOOST_TEST(rig.pool->collect().empty());
 }
 
@@ -127,34 +127,6 @@ BOOST_DATA_TEST_CASE(the_channel_names_the_sender, kThreads, threads) {
   BOOST_TEST(rig.order == "m");
   BOOST_TEST((rig.dropped == RejectReason::sender_mismatch));
   BOOST_TEST((rig.from == Principal::of(ReplicaId(1))));
-}
-
-BOOST_AUTO_TEST_CASE(a_vote_does_not_wait_for_a_flooding_client) {
-  Rig rig(1, true);
-  rig.submit(request_of(1));
-  rig.checker.wait_until_entered();  // the only thread is busy; the rest waits
-  for (int i = 0; i < 20; ++i) rig.submit(request_of(1, kBad));
-  rig.submit(commit_of(1), 1);
-  rig.submit(commit_of(2, kBad), 2);
-  rig.checker.open();
-  rig.collect_all();
-  BOOST_TEST(rig.order.find('M') <= 2u);
-  BOOST_TEST(rig.order.find('m') <= 3u);
-  BOOST_TEST(rig.order.size() == 23u);
-}
-
-BOOST_AUTO_TEST_CASE(a_sender_that_fills_the_queue_is_refused) {
-  Rig rig(1, true);
-  rig.submit(commit_of(1), 1);
-  rig.checker.wait_until_entered();
-  for (std::size_t i = 0; i < kMaxWaitingInputs; ++i) BOOST_REQUIRE(!rig.submit(commit_of(1), 1, 1));
-  BOOST_TEST((rig.submit(commit_of(1), 1, 1) == RejectReason::overloaded));
-  BOOST_TEST((rig.submit(request_of(1)) == RejectReason::overloaded));  // it evicted one of the commits
-  BOOST_TEST(rig.pool->pending() == 1 + kMaxWaitingInputs);
-  BOOST_TEST(rig.pool->drop(Principal::of(ReplicaId(1))) == kMaxWaitingInputs - 1);
-  rig.checker.open();
-  rig.collect_all();
-  BOOST_TEST(rig.order == "MR");
 }
 
 BOOST_AUTO_TEST_CASE(it_ends_with_inputs_that_wait) {

@@ -5,9 +5,13 @@
 #include <map>
 
 #include "core/sessions.hpp"
+#include "crypto/batch.hpp"
 
 namespace breakwater::admission_queue_test {
 namespace {
+
+using namespace std::chrono_literals;
+using Time = TokenBuckets::Time;
 
 const Principal kPeer = Principal::of(ReplicaId(1)), kOtherPeer = Principal::of(ReplicaId(2));
 Principal client(std::uint32_t id) { return Principal::of(ClientId(id)); }
@@ -16,16 +20,16 @@ Principal client(std::uint32_t id) { return Principal::of(ClientId(id)); }
 std::map<Principal, int> serve(AdmissionQueue<int>& admission_queue, int turns) {
   std::map<Principal, int> served;
   for (int i = 0; i < turns; ++i) {
-    const auto entry = admission_queue.take();
+    const auto entry = admission_queue.take(0s);
     BOOST_REQUIRE(entry.has_value());
     ++served[entry->key];
-    admission_queue.charge(entry->key, static_cast<std::uint64_t>(entry->item));
+    admission_queue.charge(entry->key, Time(entry->item.item));
   }
   return served;
 }
 
 void fill(AdmissionQueue<int>& admission_queue, const Principal& principal, int inputs, int cost) {
-  for (int i = 0; i < inputs; ++i) admission_queue.push(principal, cost, 1, 0);
+  for (int i = 0; i < inputs; ++i) admission_queue.push(principal, cost, 1, 0s);
 }
 
 BOOST_AUTO_TEST_SUITE(admission_queue)
@@ -62,101 +66,101 @@ BOOST_AUTO_TEST_CASE(time_is_shared_and_not_turns) {
   BOOST_TEST(served.at(client(1)) <= 6);
 }
 
-BOOST_AUTO_TEST_CASE(the_sender_that_fills_the_queue_is_refused) {
-  AdmissionQueue<int> admission_queue({100, 1000});
-  for (int i = 0; i < 100; ++i) BOOST_TEST(!admission_queue.push(client(1), 1, 1, 0));
-  BOOST_TEST((admission_queue.push(client(2), 1, 1, 0) == RejectReason::overloaded));
-  BOOST_TEST(serve(admission_queue, 2).contains(client(2)));
-}
-
-BOOST_AUTO_TEST_CASE(a_client_has_few_large_ones_waiting) {
-  AdmissionQueue<int> admission_queue;
-  constexpr std::size_t kLarge = 240 * 1024;
-  int taken = 0;
-  while (!admission_queue.push(client(1), 1, kLarge, 0)) ++taken;
-  BOOST_TEST(taken == 17);
-  BOOST_TEST((admission_queue.refusal(client(1), kLarge, 0) == RejectReason::overloaded));
-  BOOST_TEST(!admission_queue.refusal(client(2), kLarge, 0));
-  for (int i = 0; i < 100; ++i) BOOST_TEST(!admission_queue.push(kPeer, 1, kLarge, 0));
-  BOOST_TEST((admission_queue.refusal(kPeer, 16 << 20, 0) == RejectReason::overloaded));
-  BOOST_TEST(!admission_queue.refusal(kOtherPeer, 16 << 20, 0));
-}
-
-BOOST_AUTO_TEST_CASE(faults_silence_their_channel_and_drop_what_waits) {
-  AdmissionQueue<int> admission_queue;
-  fill(admission_queue, kPeer, 5, 1);
-  fill(admission_queue, kOtherPeer, 5, 1);
-  for (std::uint32_t i = 0; i < BanList::kToleratedFaults; ++i) BOOST_TEST(admission_queue.fault(kPeer, 0) == 0u);
-  BOOST_TEST(admission_queue.fault(kPeer, 0) == 5u);
-  BOOST_TEST((admission_queue.push(kPeer, 1, 1, 1) == RejectReason::throttled));
-  BOOST_TEST(admission_queue.size() == 5u);
-  BOOST_TEST(!admission_queue.push(kPeer, 1, 1, BanList::kFirst));
-}
-
-// Each flooder always has an input of 0.1 ms ready. Returns the share of 100 s that they get together.
-double share_of(AdmissionQueue<int>& admission_queue, const std::vector<Principal>& flooders) {
-  constexpr std::uint64_t kCost = 100'000, kSteps = 1'000'000;
-  double served = 0;
-  for (std::uint64_t step = 0; step < kSteps; ++step) {
-    const Principal& principal = flooders[step % flooders.size()];
-    if (admission_queue.refusal(principal, 100, step * kCost)) continue;
-    admission_queue.penalize(principal, kCost, 100, step * kCost);
-    ++served;
+BOOST_AUTO_TEST_CASE(memory_is_capped_at_the_cost_of_the_sender_that_holds_most) {
+  for (const std::size_t bytes : {std::size_t{1}, kMaxRequestBodyBytes}) {
+    AdmissionQueue<int> queue;
+    std::size_t dropped = 0;
+    queue.on_drop = [&](RejectReason reason) { dropped += reason == RejectReason::overloaded ? 1 : 0; };
+    const std::size_t fitting = kMaxWaitingInputBytes / std::max(bytes, kMinInputBytes);
+    for (std::size_t i = 0; i < fitting; ++i) queue.push(client(1), 1, bytes, 0s);
+    BOOST_TEST(dropped == 0u);
+    queue.push(kPeer, 1, kMaxWaitingInputBytes / 4, 0s);
+    BOOST_TEST(dropped == fitting / 4);
+    BOOST_TEST(serve(queue, 2).contains(kPeer));
   }
-  return served / kSteps;
 }
+
+// A sender whose inputs come at even intervals, and are all useless.
+struct Sender {
+  explicit Sender(Principal who) : principal(who) {
+    queue.on_drop = [this](RejectReason) { ++dropped; };
+    queue.on_flood = [this](const Principal&, Time time) { disconnections.push_back(time); };
+  }
+  void send(const InputWork& work, std::size_t inputs, Time duration) {
+    for (std::size_t i = 0; i < inputs; ++i, now += duration / inputs) {
+      if (!queue.admits(principal, work.bytes, now)) continue;
+      queue.drain(principal, work, now);
+      spent += work.price();
+    }
+  }
+  Principal principal;
+  AdmissionQueue<int> queue;
+  Time now{}, spent{};
+  std::size_t dropped = 0;
+  std::vector<Time> disconnections;
+};
 
 BOOST_AUTO_TEST_CASE(useless_input_gets_a_small_share_even_of_an_idle_processor) {
-  AdmissionQueue<int> admission_queue;
-  std::vector<Principal> clients;
-  for (std::uint32_t id = 1; id <= 40; ++id) clients.push_back(client(id));
-  for (const double share : {share_of(admission_queue, {kPeer}), share_of(admission_queue, clients)})
-    BOOST_TEST((share > 0.04 && share < 0.08), share);
-  BOOST_TEST(!admission_queue.refusal(kOtherPeer, 100, 0));
-  // Beside all those clients, another one may still repeat a window of requests.
-  constexpr std::uint64_t kAfterwards = 100'000'000'000;
-  for (int request = 0; request < 256; ++request) admission_queue.penalize(client(41), 50'000, 200, kAfterwards);
-  BOOST_TEST(!admission_queue.refusal(client(41), 100, kAfterwards));
-}
-
-BOOST_AUTO_TEST_CASE(a_pause_in_a_flood_earns_a_client_only_a_small_burst) {
-  constexpr std::uint64_t kCost = 100'000, kPause = 2'000'000'000;
-  AdmissionQueue<int> admission_queue;
-  const auto burst = [&](const Principal& principal, std::uint64_t now) {
-    std::uint64_t penalty = 0;
-    for (; !admission_queue.refusal(principal, 100, now); penalty += kCost)
-      admission_queue.penalize(principal, kCost, 100, now);
-    return penalty;
-  };
-  std::uint64_t now = 1;
-  for (const Principal& principal : {client(1), kPeer}) BOOST_TEST(burst(principal, now) == kPenaltyBurst + kCost);
-  for (int pause = 0; pause < 5; ++pause) {
-    now += kPause;
-    BOOST_TEST(burst(client(1), now) == kSmallPenaltyBurst + kCost);
-    BOOST_TEST(burst(kPeer, now) == kPenaltyBurst + kCost);  // a peer that catches up needs it
+  for (const InputWork work : {InputWork{200, 1}, InputWork{200, 0, 500'000}}) {
+    Sender sender(kPeer);
+    sender.send(work, 100'000, 20s);
+    BOOST_TEST((sender.spent > 1s && sender.spent < TokenBuckets::kCapacity + 1010ms));
+    BOOST_TEST(sender.disconnections.empty());
+    BOOST_TEST(sender.queue.admits(kOtherPeer, 200, sender.now));
   }
-  BOOST_TEST(burst(client(2), now) == kPenaltyBurst + kCost);
-  BOOST_TEST(burst(client(1), now + kPause + kSmallBurstDurationNs) == kPenaltyBurst + kCost);
 }
 
-BOOST_AUTO_TEST_CASE(a_client_that_is_one_window_ahead_does_not_renew_its_silence) {
-  AdmissionQueue<int> admission_queue;
-  std::uint64_t now = 1;
-  while (!admission_queue.refusal(client(1), 100, now)) admission_queue.penalize(client(1), kOverflowPenalty, 100, now);
-  now += 1'000'000'000;
-  for (std::size_t request = 0; request < kSessionWindow; ++request)
-    admission_queue.penalize(client(1), kOverflowPenalty, 100, now);
-  BOOST_TEST(!admission_queue.refusal(client(1), 100, now));
+BOOST_AUTO_TEST_CASE(an_empty_bucket_drops_what_waits_until_it_refills) {
+  Sender sender(client(1));
+  fill(sender.queue, client(1), 5, 1);
+  sender.queue.drain(client(1), {.signatures = 10'000}, 0s);
+  BOOST_TEST(!sender.queue.take(0s));
+  BOOST_TEST(sender.dropped == 5u);
+  BOOST_TEST(sender.queue.admits(client(1), 200, 10ms));
 }
 
-BOOST_AUTO_TEST_CASE(neither_a_suspended_process_nor_late_copies_silence_a_sender) {
-  AdmissionQueue<int> admission_queue;
-  admission_queue.penalize(kPeer, 60'000'000'000, 200, 1);
-  for (int request = 0; request < 10'000; ++request) {
-    admission_queue.penalize(client(1), kPenaltyRefundPerRequest, 200, 1);
-    admission_queue.refund_penalty(client(1), kPenaltyRefundPerRequest);
+BOOST_AUTO_TEST_CASE(a_flood_that_is_costly_to_drop_is_disconnected_once_until_its_debt_is_paid) {
+  Sender sender(client(1));
+  sender.send({1'000'000}, 2000, 2s);
+  BOOST_TEST((sender.disconnections == std::vector{TokenBuckets::kRefillTime}));
+  BOOST_TEST(sender.queue.admits(client(1), 200, sender.now + TokenBuckets::kRefillTime));
+}
+
+BOOST_AUTO_TEST_CASE(sixty_four_processes_repeat_full_windows_and_search_for_a_leader) {
+  Sender sender(client(1));
+  for (Time pause = 50ms; pause < 8s; pause *= 2) {
+    sender.send({200}, kMaxSessions * kSessionWindow, 0s);
+    sender.send({40, 0, 4000}, kMaxSessions * static_cast<std::size_t>(pause / 100ms), pause);
   }
-  BOOST_TEST((!admission_queue.refusal(kPeer, 100, 2) && !admission_queue.refusal(client(1), 100, 2)));
+  BOOST_TEST(sender.dropped == 0u);
+}
+
+// The clock stands still, as on an infinitely fast machine.
+BOOST_AUTO_TEST_CASE(what_executes_pays_for_its_late_copies) {
+  const Bytes body = encode_commands({Bytes(1000)});
+  const auto request = std::make_shared<const Request>(make_request(ClientId(1), RequestNumber(1), body, {}));
+  const BatchPtr batch = make_batch(AgreedTime(1), std::vector<RequestPtr>(64, request));
+  Sender desk(client(1)), peer(kPeer);
+  for (int slot = 0; slot < 20'000; ++slot) {
+    desk.send({body.size() + 100, 1}, 1, 0s);       // the request
+    desk.send({60}, 1, 0s);                         // its authenticator
+    desk.send({body.size() + 100, 1, 500}, 1, 0s);  // a late copy, which is answered
+    desk.queue.executed(*request, 1);
+    peer.send({200}, 2, 0s);                 // late votes
+    peer.send({200, 1}, 1, 0s);              // a checkpoint vote
+    peer.send({body.size() + 200}, 64, 0s);  // late relays
+    peer.queue.executed(batch, Quorums::byzantine(4));
+  }
+  BOOST_TEST(desk.dropped + peer.dropped == 0u);
+}
+
+BOOST_AUTO_TEST_CASE(a_replica_that_is_behind_charges_only_for_checks_and_answers) {
+  Sender sender(kPeer);
+  sender.queue.is_behind = true;
+  sender.send({kMaxBatchBytes}, 10'000, 1s);
+  BOOST_TEST(sender.dropped == 0u);
+  sender.send({200, 1}, 20'000, 1s);
+  BOOST_TEST(sender.dropped > 0u);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

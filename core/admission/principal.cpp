@@ -1,4 +1,4 @@
-#include "core/admission/shares.hpp"
+#include "core/admission/principal.hpp"
 
 #include "core/mutant.hpp"
 
@@ -28,10 +28,6 @@ void FairScheduler<Principal>::charge(const Principal& principal, std::uint64_t 
   if (!charges_for_work()) return;
   if (!principal.is_replica) clients_.charge(principal.id, cost);
   sides_.charge(side_of(principal), cost);
-}
-
-std::size_t FairScheduler<Principal>::waiting() const {
-  return clients_.waiting() == 0 ? sides_.waiting() : sides_.waiting() - 1 + clients_.waiting();
 }
 
 }  // namespace breakwater

@@ -1,0 +1,41 @@
+// Who makes a replica work, and how peers and clients share its processor.
+#pragma once
+
+#include <compare>
+#include <cstdint>
+
+#include "core/admission/fair_scheduler.hpp"
+#include "core/ids.hpp"
+
+namespace breakwater {
+
+// A peer or a client, as the key of its connections identifies it.
+struct Principal {
+  bool is_replica;
+  std::uint32_t id;
+
+  static Principal of(ReplicaId replica) { return {true, replica.value}; }
+  static Principal of(ClientId client) { return {false, client.value}; }
+  auto operator<=>(const Principal&) const = default;
+};
+
+// All clients together weigh as much as one peer. So however many clients flood, each peer's votes get as much of the
+// processor as all of them. A principal that needs less than its share leaves the rest to others.
+template <>
+class FairScheduler<Principal> {
+ public:
+  void enter(const Principal& principal);
+  void leave(const Principal& principal);
+  std::optional<Principal> next();
+  void charge(const Principal& principal, std::uint64_t cost);
+
+ private:
+  using Side = std::optional<std::uint32_t>;  // one peer, or all clients
+  static constexpr Side kClients = std::nullopt;
+  static Side side_of(const Principal& principal) { return principal.is_replica ? Side(principal.id) : kClients; }
+
+  FairScheduler<Side> sides_;
+  FairScheduler<std::uint32_t> clients_;
+};
+
+}  // namespace breakwater

@@ -1,0 +1,34 @@
+#include "core/admission/token_buckets.hpp"
+
+#include <algorithm>
+
+#include "core/mutant.hpp"
+
+namespace breakwater {
+
+std::chrono::nanoseconds InputWork::price() const {
+  constexpr std::size_t kPerInput = 2000, kPerSignature = 50'000, kPerAnswerByte = 8;  // a received byte costs 1
+  return std::chrono::nanoseconds(kPerInput + bytes + kPerSignature * signatures + kPerAnswerByte * answer_bytes);
+}
+
+bool TokenBuckets::is_empty(const Principal& principal, Time now) const {
+  const auto bucket = buckets_.find(principal);
+  return bucket != buckets_.end() && bucket->second.full_at - now >= kRefillTime;
+}
+
+bool TokenBuckets::drain(const Principal& principal, Time tokens, Time now) {
+  if (mutant(Mutant::faults_forgiven)) return false;
+  const Time limit = now + 2 * kRefillTime;
+  Bucket& bucket = buckets_[principal];
+  bucket.full_at = std::min(std::max(bucket.full_at, now) + kShare * tokens, limit);
+  if (bucket.full_at < limit || now < bucket.reported_until) return false;
+  bucket.reported_until = now + kRefillTime;
+  return true;
+}
+
+void TokenBuckets::refill(const Principal& principal, Time tokens) {
+  Time& full_at = buckets_[principal].full_at;
+  full_at = std::max(Time::zero(), full_at - kShare * tokens);
+}
+
+}  // namespace breakwater

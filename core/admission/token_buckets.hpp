@@ -1,0 +1,45 @@
+// Limits the work that each principal causes without result (docs/protocol.md, "Overload").
+#pragma once
+
+#include <chrono>
+#include <map>
+
+#include "core/admission/principal.hpp"
+
+namespace breakwater {
+
+// What a replica did for one input. These are counts and not times, so a busy or suspended host blames nobody.
+struct InputWork {
+  std::size_t bytes = 0;         // received
+  std::size_t signatures = 0;    // checked
+  std::size_t answer_bytes = 0;  // sent back at once
+
+  // The price in tokens: the time that this work takes on a usual processor.
+  std::chrono::nanoseconds price() const;
+};
+
+// One token bucket for each principal. A token is a nanosecond of work. A bucket starts full, and the clock refills it
+// at a fixed rate. It can go into debt by as much as it holds. Bounded by the number of principals. Deterministic:
+// `now` is the caller's clock, real or modelled, and never goes back. One thread.
+class TokenBuckets {
+ public:
+  using Time = std::chrono::nanoseconds;
+  static constexpr Time kCapacity = std::chrono::milliseconds(500);
+  static constexpr int kShare = 20;  // a bucket refills by one part in this many of the time that passes
+  static constexpr Time kRefillTime = kShare * kCapacity;
+
+  bool is_empty(const Principal& principal, Time now) const;
+  // Returns true if the debt has reached its limit. The clock needs kRefillTime to repay it. During that time, this
+  // does not return true again.
+  bool drain(const Principal& principal, Time tokens, Time now);
+  void refill(const Principal& principal, Time tokens);
+  void forget(const Principal& principal) { buckets_.erase(principal); }
+
+ private:
+  struct Bucket {
+    Time full_at{}, reported_until{};
+  };
+  std::map<Principal, Bucket> buckets_;
+};
+
+}  // namespace breakwater
