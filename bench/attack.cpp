@@ -24,13 +24,14 @@ const std::vector<Attack>& attacks() {
       {"view-flood", "the primary asks for ever higher views", primary, "view-flood"},
       {"flood-bad", "a desk sends requests with bad signatures", desks, "", "", 1},
       {"flood-good", "a desk sends well-signed requests", desks, "", "", 1},
+      {"flood-four", "four desks send well-signed requests", desks, "", "", 4},
       {"questions", "a desk asks for the status, 1.5 MB of questions a second", desks, "", "", 1},
       {"impatient", "ten desks with full windows ask again at once when a replica is overloaded", desks, "", "", 10, 0,
        16},
       {"heavy-requests", "a desk sends requests that each list a voyage 256 times", desks, "", "", 1},
       {"great-requests", "a desk fills its window with requests of 240 KB, and tells every replica", desks, "", "", 1},
-      {"unread-answers", "a desk repeats a request with an answer of 520 KB and reads none", desks, "", "", 1},
-      {"long-answers", "a desk repeats a request with an answer of 520 KB and reads all", desks, "", "", 1},
+      {"unread-answers", "a desk repeats a request with an answer of 260 KB and reads none", desks, "", "", 1},
+      {"long-answers", "a desk repeats a request with an answer of 260 KB and reads all", desks, "", "", 1},
       {"bad-votes", "a backup sends 4 MB of votes a second with invalid signatures", backup, "bad-votes",
        "kb_per_s=4000"},
       {"stuffed-view-changes", "a backup asks for ever higher views, with hundreds of old certificates", impersonator},
@@ -59,48 +60,46 @@ BenchCase group_under(const Attack& attack, BenchCase bench_case) {
   return bench_case;
 }
 
-std::optional<double> ratio_to(double throughput_per_s, const Impact& impact) {
-  if (!impact.settled_per_s || throughput_per_s <= 0) return std::nullopt;
-  return *impact.settled_per_s / throughput_per_s;
+// docs/protocol.md, "Why no client starves", for one liar or none. The client's own timeout and the rounds of the
+// correct primary get one timeout each.
+std::chrono::milliseconds answer_bound(const Attack& attack, const ProtocolSettings& settings, const BenchCase& group) {
+  const std::uint64_t timeout = std::max(settings.view_change_timeout_ms, 8 * group.round_trip_ms);
+  const std::uint64_t liars_turn = settings.primary_term_ms + 5 * timeout / 2 - settings.view_change_timeout_ms;
+  return std::chrono::milliseconds(2 * timeout + (attack.is_replica() ? liars_turn : 0));
 }
 
-namespace {
-
-std::string p99_ms(std::uint64_t us) { return figure(static_cast<double>(us) / 1000) + " ms"; }
-
-// A lying primary stops the group until it is replaced, so only the time after that counts. No other attacker may stop
-// the group at all.
-void check_service(const AttackResult& r, std::vector<std::string>& broken) {
-  const bool is_replaced = r.attack.attacker == Attacker::primary;
-  if (is_replaced && !r.impact.settled_per_s) {
-    broken.push_back("the group did not recover in time");
-    return;
-  }
-  const double throughput = is_replaced ? *r.impact.settled_per_s : r.impact.throughput_per_s;
-  const Histogram& latency_us = is_replaced ? *r.impact.settled_latency_us : r.impact.latency_us;
-  const FaultFree& f = r.fault_free;
-  if (throughput < kMinThroughputShare * f.throughput_per_s) {
-    broken.push_back(fmt::format("others keep {} of their throughput", percent(throughput / f.throughput_per_s)));
-  }
-  const std::uint64_t p99_us = latency_us.count() == 0 ? 0 : latency_us.percentile(0.99);
-  if (static_cast<double>(p99_us) > kMaxLatencyRatio * static_cast<double>(f.p99_us)) {
-    broken.push_back(fmt::format("others wait up to {} (p99) instead of {}", p99_ms(p99_us), p99_ms(f.p99_us)));
-  }
+double AttackResult::kept_share() const {
+  const double baseline = fault_free.window.throughput_per_s();
+  return baseline > 0 ? attacked.window.throughput_per_s() / baseline : 0;
 }
 
-}  // namespace
+// Every client has the same claim, hostile or not. A lying replica's accomplice gets no allowance.
+double AttackResult::required_share() const {
+  if (attack.floods_connections) return 0;
+  const std::uint32_t hostile_clients = attack.is_replica() ? 0 : attack.desks;
+  return 0.5 * honest_clients / (honest_clients + hostile_clients);
+}
 
 std::vector<std::string> violated_guarantees(const AttackResult& r) {
   std::vector<std::string> broken;
-  check_service(r, broken);
-  if (r.memory_growth_bytes > kMaxMemoryGrowth) {
-    broken.push_back(fmt::format("a replica grew by {} MiB", r.memory_growth_bytes >> 20));
+  const Window& seen = r.attacked.window;
+  if (r.states_differ) broken.emplace_back("the states of correct replicas differ");
+  if (seen.refused > 0) broken.push_back(plural(seen.refused, "honest command") + " got a wrong result");
+  if (r.stopped_replicas > 0) broken.push_back(plural(r.stopped_replicas, "correct replica") + " stopped answering");
+  if (r.attacked.memory_growth_bytes > kMaxMemoryGrowth)
+    broken.push_back(fmt::format("a replica grew by {} MiB", r.attacked.memory_growth_bytes >> 20));
+  if (seen.unanswered > 0) broken.push_back(plural(seen.unanswered, "honest command") + " got no answer");
+  if (const std::chrono::microseconds longest(seen.latency_us.max()); longest > r.bound) {
+    broken.push_back(
+        fmt::format("an honest command waited {} ms, and the bound is {} ms", longest.count() / 1000, r.bound.count()));
   }
-  if (!r.attack.is_replica() && r.last_view > 0) {
-    broken.push_back("a client made the group leave " + plural(r.last_view, "view"));
+  if (r.kept_share() < r.required_share()) {
+    broken.push_back(fmt::format("honest clients keep {} of their throughput, and need {}", percent(r.kept_share()),
+                                 percent(r.required_share())));
   }
-  if (r.client_got_in == false) broken.push_back("no new client gets in");
-  if (r.replica_got_in == false) broken.push_back("a restarted replica does not get in");
+  if (r.attack.is_replica() && !r.has_rotated) broken.emplace_back("the lead did not rotate through all replicas");
+  if (!r.attack.is_replica() && r.views > 0)
+    broken.push_back("a client made the group leave " + plural(r.views, "view"));
   return broken;
 }
 

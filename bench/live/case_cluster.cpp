@@ -12,14 +12,17 @@ ClusterDir make_bench_cluster(const bench::BenchCase& bench_case, const BenchClu
   init.engine = name_of(bench_case.kind.protocol);
   init.replicas = bench_case.kind.replicas;
   init.desks = needs.desks;
-  init.fault_injection = needs.fault_injection || bench_case.has_slow_links();
+  init.fault_injection = needs.fault_injection || bench_case.has_slow_links() || bench_case.slow_primary_ms > 0;
   ClusterDir cluster = make_cluster(dir, init);
   const bool is_pbft = bench_case.kind.protocol == bench::Protocol::pbft;
+  cluster.config.protocol.primary_term_ms = needs.primary_term_ms;
   BenchSettings& settings = cluster.config.bench;
   settings.insecure_unsigned_votes = is_pbft && !bench_case.kind.signed_votes;
   settings.insecure_unsigned_requests = is_pbft && !bench_case.kind.signed_requests;
   settings.signed_requests = !is_pbft && bench_case.kind.signed_requests;
   settings.in_memory = !bench_case.durable;
+  if (is_pbft && bench_case.term_ms)
+    cluster.config.protocol.primary_term_ms = *bench_case.term_ms == 0 ? 24 * 3600 * 1000 : *bench_case.term_ms;
   // Only an operator may send the large commands (bench/workload.hpp).
   const std::size_t others = cluster.config.clients.size() - needs.attackers;
   for (auto& [id, client] : cluster.config.clients) {

@@ -29,9 +29,7 @@ void measure_attacks(bench::Result& result, const BenchPlan& plan, const BenchTi
     const std::string unit = plan.attacks.size() == 1 ? "attack" : "attacks";
     progress(fmt::format("{}; {} ...",
                          progress_text(i, plan.attacks.size(), unit, std::chrono::steady_clock::now() - begun), name));
-    // Each attack gets its own baseline, because the speed of a shared machine changes within minutes.
-    const bench::FaultFree fault_free = measure_fault_free(group, timing.at(group), site.dir() / "no-fault");
-    result.attacks->results.push_back(measure_attack(attack, group, timing.at(group), fault_free, site.dir() / name));
+    result.attacks->results.push_back(measure_attack(attack, group, timing.at(group), site.dir() / name));
   }
 }
 

@@ -48,9 +48,7 @@ Svg curve_chart(const std::string& title, const std::string& x_axis, const std::
 struct TimelineChart {
   std::vector<double> values;
   double step_s = 1;
-  double level = 0;                      // a horizontal line
-  std::size_t attack_at = 0;             // a vertical line before this step
-  std::size_t dip_from = 0, dip_to = 0;  // the steps [from, to) have another colour
+  double level = 0;  // a horizontal line; bars below half of it have another colour
 };
 // The caller guarantees at least one value.
 Svg timeline_chart(const std::string& title, const TimelineChart& chart);

@@ -44,7 +44,7 @@ constexpr CsvColumn kRowColumns[] = {{"name", "name", "group"},
                                      {"p50_us", "latency_us/p50"},
                                      {"p95_us", "latency_us/p95"},
                                      {"p99_us", "latency_us/p99", "p99_us"},
-                                     {"max_us", "latency_us/max"},
+                                     {"max_us", "latency_us/max", "max_us"},
                                      {"lower_bound_us"},
                                      {"latency_floor_us"},
                                      {"cpu_us_per_command"},
@@ -53,7 +53,8 @@ constexpr CsvColumn kRowColumns[] = {{"name", "name", "group"},
                                      {"valid"},
                                      {"invalid_reason", "invalid_reason", "failure"},
                                      {"fault_free_per_s", "fault_free/throughput_per_s"},
-                                     {"recovery_ms"},
+                                     {"kept_share"},
+                                     {"required_share"},
                                      {"holds"}};
 
 std::string csv_cell(const Json& json, const CsvColumn& column, bool is_attack) {

@@ -106,11 +106,11 @@ class Results(ClusterTest):
                          {("1.2.3", "abc123", "2030-01-31T12:00:00Z", "lab", 'Chip "X", <fast>', "3.0")})
 
     def test_attacks_and_failures_are_shown(self):
-        silent = {"name": "silent", "throughput_per_s": 90, "p99_us": 7, "holds": False, "fell_below_half": True,
-                  "recovered": False, "timeline": {"commands": [9, 9, 0, 0], "attack_at": 2, "fell_at": 2, "back_at": None}}
+        silent = {"name": "silent", "throughput_per_s": 90, "p99_us": 7, "holds": False, "kept_share": 0.37,
+                  "timeline": {"commands": [9, 9, 0, 0]}}
         page = self.page_of({"cases": [{"name": "raft-3", "invalid_reason": "<no group>", "throughput_per_s": None}],
                              "attacks": [silent, {"name": "slow", "failure": "<no liar>"}]})
-        for part in ["not measured: &lt;no group&gt;", "not measured: &lt;no liar&gt;", "not recovered", "fails"]:
+        for part in ["not measured: &lt;no group&gt;", "not measured: &lt;no liar&gt;", "37", "fails"]:
             self.assertIn(part, page)
         self.assertEqual(page.count("<svg"), 1)
         self.assertEqual([(r["attack"], r["p99_us"], r["invalid_reason"]) for r in self.rows("a.csv")],

@@ -44,6 +44,8 @@ struct BenchArguments {
                                                          {"--payload", !choice.payloads.empty()},
                                                          {"--round-trip-ms", !choice.round_trips_ms.empty()},
                                                          {"--loss", !loss.empty()},
+                                                         {"--term-ms", !choice.terms_ms.empty()},
+                                                         {"--slow-primary-ms", choice.slow_primary_ms > 0},
                                                          {"--in-memory", choice.in_memory}};
     for (const auto& [name, is_given] : options) {
       if (is_given) return name;
@@ -62,6 +64,12 @@ void check(const bench::BenchCase& bench_case) {
   }
   if (bench_case.round_trip_ms % 2 != 0)
     throw UserError(fmt::format("--round-trip-ms {}: give an even number", bench_case.round_trip_ms));
+  if ((bench_case.term_ms || bench_case.slow_primary_ms > 0) && bench_case.kind.protocol != bench::Protocol::pbft)
+    throw UserError("--term-ms and --slow-primary-ms are for PBFT; give --engine pbft, or leave them out");
+  if (bench_case.term_ms > 0u && bench_case.term_ms < 500u)
+    throw UserError(fmt::format("--term-ms {}: give at least 500, or 0 for no rotation", *bench_case.term_ms));
+  if (bench_case.term_ms == 0u && bench_case.slow_primary_ms > 0)
+    throw UserError("--term-ms 0 would let the slow primary lead for ever; give a term");
   if (bench_case.loss_ppm == LinkFault::kAllLost)
     throw UserError("--loss: nothing would arrive; give a share such as 1%");
   if (std::size_t{bench_case.bundle} * bench_case.payload_bytes > kMaxRequestBodyBytes / 2) {  // see Client::send()
@@ -92,6 +100,8 @@ std::vector<bench::BenchCase> chosen_cases(const BenchArguments& a) {
 bench::BenchCase attacked_group(const BenchArguments& a) {
   const bench::Choice& choice = a.choice;
   if (a.engine == "raft") throw UserError("--attack needs a group that survives a liar; leave out --engine raft");
+  if (!choice.terms_ms.empty() || choice.slow_primary_ms > 0)
+    throw UserError("--attack has its own term and slow primary; leave out --term-ms and --slow-primary-ms");
   bench::BenchCase bench_case = bench::product();
   const auto take = [](const std::vector<std::uint32_t>& given, std::uint32_t& figure, const std::string& option) {
     if (given.size() > 1) throw UserError(fmt::format("--attack measures one group: give {} one value", option));
@@ -136,6 +146,9 @@ void show_progress(const std::string& text) {
 // Returns `timing`, changed by the options that the user gave.
 BenchTiming timing_of(const BenchArguments& a, BenchTiming timing = {}) {
   timing.windows = a.windows.value_or(timing.windows);
+  // The median of shorter windows would hide the hand-overs.
+  for (const std::uint32_t term_ms : a.choice.terms_ms)
+    timing.window = std::max<decltype(timing.window)>(timing.window, std::chrono::milliseconds(term_ms));
   if (a.window_ms) timing.window = std::chrono::milliseconds(*a.window_ms);
   if (a.warm_up_ms) timing.warm_up = std::chrono::milliseconds(*a.warm_up_ms);
   if (a.open_loop > 0) timing.open_loop_per_s = a.open_loop;
@@ -229,7 +242,8 @@ BenchRun chosen_run(const GlobalOptions& options, const BenchArguments& a) {
   if (!options.dir.empty()) return running_group_run(options, a);
   options.limit_duration();
   if (a.wants_headline()) return headline_run(a);
-  return [plan = planned(a), timing = timing_of(a)] { return measure_plan(plan, timing, show_progress); };
+  const BenchTiming timing = timing_of(a, a.attack ? BenchTiming{.windows = 4} : BenchTiming{});
+  return [plan = planned(a), timing] { return measure_plan(plan, timing, show_progress); };
 }
 
 int exit_code_of(const std::vector<bench::CaseResult>& cases, const std::optional<bench::AttackReport>& attacks) {
@@ -296,6 +310,16 @@ void add_bench_command(Subcommand app, const GlobalOptions& options) {
       .comma_separated()
       .range(0, 1000);
   command.add_option("--loss", a->loss, "custom cases: the share of messages that every link loses, such as 1%");
+  command
+      .add_option(
+          "--term-ms", choice.terms_ms,
+          "custom cases: the terms of a PBFT primary; 0 turns rotation off. A window lasts for the longest term")
+      .comma_separated()
+      .range(0, 600000);
+  command
+      .add_option("--slow-primary-ms", choice.slow_primary_ms,
+                  "custom cases: the first primary delays each proposal by this much; shows how long it leads")
+      .range(1, 10000);
   command.add_flag("--in-memory", choice.in_memory, "custom cases: keep stores in memory and sync nothing");
   command.add_option("--windows", a->windows, "how many windows to measure per case")
       .range(1, 1000)

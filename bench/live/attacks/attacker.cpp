@@ -93,7 +93,7 @@ std::unique_ptr<LiveAttack> make_attack(const ClusterDir& cluster, const bench::
   const std::size_t desks = cluster.config.clients.size() - 1;
   for (std::size_t i = desks - attack.desks + 1; i <= desks; ++i) names.push_back(fmt::format("desk-{}", i));
   if (attack.name == "flood-bad") return make_flood(cluster, names, false);
-  if (attack.name == "flood-good") return make_flood(cluster, names, true);
+  if (attack.name == "flood-good" || attack.name == "flood-four") return make_flood(cluster, names, true);
   if (attack.name == "questions") return make_status_flood(cluster, names);
   if (attack.name == "impatient") return make_full_windows(cluster, names, {.pause = std::chrono::milliseconds(0)});
   if (attack.name == "greedy-desks") return make_full_windows(cluster, names, {});

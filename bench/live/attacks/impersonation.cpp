@@ -4,6 +4,7 @@
 #include "app/node/engines/engine_config.hpp"
 #include "bench/live/attacks/attacks.hpp"
 #include "bench/workload.hpp"
+#include "core/pull.hpp"
 #include "crypto/randomized_signature.hpp"
 #include "net/codec/codec.hpp"
 
@@ -71,7 +72,7 @@ class Impersonator : public LiveAttack {
   std::unique_ptr<ReplicaTransport> transport_;
 };
 
-// Sends a status in each tick that makes every peer read and send dozens of archived slots. The slots are large,
+// Sends a status in each tick that makes every peer read and send a full window of archived slots. The slots are large,
 // because a desk filled them earlier. The attacker never reads them, so they stay in the peers' memory.
 class FarBehind final : public Impersonator {
  public:
@@ -79,6 +80,7 @@ class FarBehind final : public Impersonator {
       : Impersonator(cluster), rate_(1000.0 / cluster.config.protocol.tick_ms) {
     pbft::Status status(self().id);  // of view 0
     status.decided = SequenceNumber(fill_slots(cluster, desk).value - 1);
+    status.window = kMaxWindowBytes;
     status_ = encode_frame(status);
   }
 

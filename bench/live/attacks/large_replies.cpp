@@ -9,11 +9,11 @@ namespace {
 
 const std::string kListedVoyage = "Leviathan";
 
-// Opens a voyage with so many suites that its listing is slow and has 260 KB.
+// Opens a voyage whose suites have such long names that a page of its listing has 130 KB.
 void open_large_voyage(const ClusterDir& cluster) {
   ClusterClient client(cluster, "operator");
   client.client().announce();
-  const booking::Open open{kListedVoyage, "C", booking::kMaxSuitesPerClass, {}};
+  const booking::Open open{kListedVoyage, std::string(58, 'C'), booking::kSuitesPerPage, {}};
   bool is_open = false;
   client.submit({booking::encode(open)}, std::chrono::seconds(10),
                 [&](const Outcome& outcome) { is_open = outcome.status == ReplyStatus::executed; });
@@ -60,7 +60,7 @@ class HeavyRequests final : public LiveAttack {
   FixedRate rate_{kPerS};
 };
 
-// Repeats one request again and again. The request executes once, and its cached answer has 520 KB.
+// Repeats one request again and again. The request executes once, and its cached answer has 260 KB.
 class RepeatedRequest final : public LiveAttack {
  public:
   RepeatedRequest(const ClusterDir& cluster, const std::string& desk, bool reads)

@@ -6,17 +6,13 @@
 
 namespace breakwater {
 
-// Both functions create a new cluster directory in `dir`, and remove `dir` and its contents at the end. Both throw
+// Measures a fault-free group for the windows of `timing`, and then a fresh group with the same settings under the
+// attack. Against a lying replica, a primary's term lasts two windows, and the attack lasts one whole rotation. Any
+// other attack lasts the windows and a view-change timeout, within one term.
+//
+// Works in `dir`, and removes it at the end. If a group does not answer, the result has `failure` set. Throws
 // UserError, and ExperimentFailed when interrupted.
-
-// Measures the fault-free group for the windows of `timing`. Also throws ExperimentFailed if the group does not answer.
-bench::FaultFree measure_fault_free(const bench::BenchCase& bench_case, const BenchTiming& timing,
-                                    const std::filesystem::path& dir);
-
-// The attack begins under load, about two windows after the warm-up. It lasts to the end of the run: the windows of
-// `timing`, plus twice the primary's timeout. If the group does not answer, the result has `failure` set.
 bench::AttackResult measure_attack(const bench::Attack& attack, const bench::BenchCase& bench_case,
-                                   const BenchTiming& timing, const bench::FaultFree& fault_free,
-                                   const std::filesystem::path& dir);
+                                   const BenchTiming& timing, const std::filesystem::path& dir);
 
 }  // namespace breakwater

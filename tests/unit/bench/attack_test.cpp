@@ -4,6 +4,7 @@
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
+#include <functional>
 #include <ostream>
 
 namespace breakwater::bench::bench_attack_test {
@@ -11,65 +12,59 @@ namespace {
 
 constexpr std::uint64_t kMiB = 1 << 20;
 
-// The baseline without a fault is 1,000 commands a second, and 10 ms.
+// Four honest clients get 1,000 commands a second without a fault, and the bound is 5 s.
 struct Example {
-  const char* name;
-  Attacker attacker;
-  double throughput_per_s;  // under attack
-  std::uint64_t p99_us;     // under attack
-  std::optional<double> settled_per_s;
-  std::uint64_t memory_growth_bytes, last_view;
-  std::vector<const char*> broken;  // one word from each violated guarantee, in order
+  const char* attack;
+  std::uint64_t throughput_per_s;
+  std::vector<const char*> broken;  // some words from each violated guarantee, in order
+  std::function<void(AttackResult&)> change = [](AttackResult&) {};
 };
-std::ostream& operator<<(std::ostream& out, const Example& example) { return out << example.name; }
+std::ostream& operator<<(std::ostream& out, const Example& example) { return out << example.attack; }
 
-using enum Attacker;
 const Example kExamples[] = {
-    {"nothing happens", desks, 1000, 10'000, 1000, 0, 0, {}},
-    {"half is enough", desks, 500, 30'000, 500, 256 * kMiB, 0, {}},
-    {"less is not", desks, 499, 10'000, 499, 0, 0, {"throughput"}},
-    {"nor what comes after a fall", backup, 300, 10'000, 1000, 0, 0, {"throughput"}},
-    {"waiting too long", impersonator, 1000, 40'000, 1000, 0, 0, {"wait"}},
-    {"growing too much", unauthenticated, 1000, 10'000, 1000, 257 * kMiB, 0, {"grew by 257 MiB"}},
-    {"a client moves the group", desks, 1000, 10'000, 1000, 0, 2, {"views"}},
-    {"a liar may", backup, 1000, 10'000, 1000, 0, 2, {}},
-    {"a primary is replaced", primary, 300, 2'000'000, 1000, 0, 1, {}},
-    {"and the group must recover", primary, 300, 2'000'000, {}, 0, 1, {"recover"}},
-    {"to half at least", primary, 300, 2'000'000, 400, 0, 1, {"throughput"}},
-    {"all at once", desks, 0, 5'000'000, {}, 900 * kMiB, 1, {"throughput", "wait", "grew", "1 view"}},
+    {"slow", 500, {}},
+    {"slow", 499, {"throughput"}},
+    {"favour", 499, {"need 50"}},
+    {"flood-good", 400, {}},
+    {"flood-good", 399, {"need 40"}},
+    {"flood-four", 250, {}},
+    {"flood-four", 249, {"need 25"}},
+    {"connections", 1, {}},
+    {"handshakes", 1, {"got no answer"}, [](auto& r) { r.attacked.window.unanswered = 1; }},
+    {"silent", 1000, {}, [](auto& r) { r.attacked.window.latency_us.add(5'000'000); }},
+    {"silent", 1000, {"waited 5001 ms"}, [](auto& r) { r.attacked.window.latency_us.add(5'001'000); }},
+    {"silent", 1000, {"rotate"}, [](auto& r) { r.has_rotated = false; }},
+    {"equivocate", 1000, {"states"}, [](auto& r) { r.states_differ = true; }},
+    {"equivocate", 1000, {"wrong result"}, [](auto& r) { r.attacked.window.refused = 1; }},
+    {"corrupt", 1000, {"1 correct replica stopped"}, [](auto& r) { r.stopped_replicas = 1; }},
+    {"far-behind", 1000, {}, [](auto& r) { r.attacked.memory_growth_bytes = 256 * kMiB; }},
+    {"far-behind", 1000, {"grew by 257 MiB"}, [](auto& r) { r.attacked.memory_growth_bytes = 257 * kMiB; }},
+    {"view-flood", 1000, {}, [](auto& r) { r.views = 4; }},
+    {"questions", 0, {"throughput", "2 views"}, [](auto& r) { r.views = 2; }},
 };
-
-AttackResult result_of(const Example& example) {
-  AttackResult result;
-  result.attack.attacker = example.attacker;
-  result.fault_free.throughput_per_s = 1000;
-  result.fault_free.p99_us = 10'000;
-  result.impact.throughput_per_s = example.throughput_per_s;
-  result.impact.latency_us.add(example.p99_us, 100);
-  result.impact.settled_per_s = example.settled_per_s;
-  if (example.settled_per_s) {
-    result.impact.settled_latency_us.emplace();
-    result.impact.settled_latency_us->add(10'000, 100);
-  }
-  result.memory_growth_bytes = example.memory_growth_bytes;
-  result.last_view = example.last_view;
-  return result;
-}
 
 BOOST_AUTO_TEST_SUITE(promises_under_attack)
 
 BOOST_DATA_TEST_CASE(are_kept_or_named, boost::unit_test::data::make(kExamples), example) {
-  const std::vector<std::string> broken = violated_guarantees(result_of(example));
+  AttackResult result;
+  result.attack = *find_attack(example.attack);
+  result.honest_clients = 4;
+  result.bound = std::chrono::seconds(5);
+  result.has_rotated = true;
+  result.fault_free.window.seconds = result.attacked.window.seconds = 1;
+  result.fault_free.window.commands = 1000;
+  result.attacked.window.commands = example.throughput_per_s;
+  example.change(result);
+  const std::vector<std::string> broken = violated_guarantees(result);
   BOOST_TEST_REQUIRE(broken.size() == example.broken.size());
   for (std::size_t i = 0; i < broken.size(); ++i) BOOST_TEST(broken[i].contains(example.broken[i]), broken[i]);
 }
 
-BOOST_AUTO_TEST_CASE(newcomers_get_in_where_it_matters) {
-  AttackResult result = result_of(kExamples[0]);
-  result.client_got_in = result.replica_got_in = true;
-  BOOST_TEST(violated_guarantees(result).empty());
-  result.client_got_in = result.replica_got_in = false;
-  BOOST_TEST(violated_guarantees(result).size() == 2u);
+BOOST_AUTO_TEST_CASE(attacks_are_chosen_by_name) {
+  BOOST_TEST(choose_attacks("").size() == attacks().size());
+  BOOST_TEST(choose_attacks("flood").size() == 4u);
+  BOOST_TEST(choose_attacks("flood-*d").size() == 2u);
+  BOOST_TEST(choose_attacks("polite").empty());
 }
 
 BOOST_AUTO_TEST_CASE(the_honest_load_is_the_groups_unless_the_attack_has_its_own) {
