@@ -51,6 +51,7 @@ std::optional<std::vector<ByteView>> decode_commands(ByteView body);
 std::uint64_t nonce_of(ByteView body);  // `body` must be valid; returns 0 if it has no nonce
 ClientKey client_key_of(ByteView body);
 inline KeyVersion key_version_of(ByteView body) { return client_key_of(body).version; }
+std::size_t count_commands(ByteView body);
 
 // A request authenticator. With it, a client tells a backup that it has sent this request to the primary.
 // crypto/batch.hpp makes it.

@@ -6,10 +6,9 @@
 
 namespace breakwater {
 
-// All times are in microseconds. The default describes a network that takes no time.
+// The default describes a network that takes no time.
 struct Timing {
-  std::uint64_t now = 0;         // on a steady clock
-  std::uint64_t round_trip = 0;  // to a quorum; liars cannot choose it (core/round_trip_estimator.hpp)
+  std::uint64_t round_trip = 0;  // in microseconds, to a quorum; liars cannot choose it (core/round_trip_estimator.hpp)
   bool is_slow = false;          // this replica's syncs are far slower than those of a quorum, so it should not lead
 
   // Rounded down, so it is 0 on a local network.

@@ -210,8 +210,7 @@ StatusReport& Node::report_of_this_tick(bool with_state_digest) {
   report_->unheard = unheard();
   states_.report(*report_);
   report_->counters.emplace_back("first_event", trace_buffer_.first());
-  const Timing timing = timing_estimator_.timing(parts_.clocks.steady());
-  report_->counters.emplace_back("quorum_round_trip_us", timing.round_trip);
+  report_->counters.emplace_back("quorum_round_trip_us", timing_estimator_.round_trip_us());
   return *report_;
 }
 

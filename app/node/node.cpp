@@ -246,9 +246,7 @@ void Node::account(const Principal& principal, const InputWork& work, bool was_u
 
 std::expected<void, StoreError> Node::perform() {
   const Clock::time_point begun = parts_.clocks.steady();
-  Timing timing = timing_estimator_.timing(begun);
-  timing.is_slow = parts_.metrics.disk().is_slow();
-  replica_.set_timing(timing);
+  replica_.set_timing({timing_estimator_.round_trip_us(), parts_.metrics.disk().is_slow()});
   auto done = parts_.reconfigurator.run();
   const auto admitted = done ? parts_.host.admit(replica_.group()) : std::expected<void, std::string>();
   if (!admitted) return std::unexpected(StoreError::not_of_the_store(admitted.error()));

@@ -23,6 +23,4 @@ void TimingEstimator::take(ReplicaId from, const Echo& echo, Clock::time_point n
     round_trips_.returned(from, echo.sent, in_microseconds(now.time_since_epoch()));
 }
 
-Timing TimingEstimator::timing(Clock::time_point now) { return {in_microseconds(now.time_since_epoch()), round_trip_}; }
-
 }  // namespace breakwater

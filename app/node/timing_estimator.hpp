@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "core/round_trip_estimator.hpp"
-#include "core/timing.hpp"
 #include "net/codec/codec.hpp"
 
 namespace breakwater {
@@ -22,7 +21,7 @@ class TimingEstimator {
   std::optional<std::pair<ReplicaId, Echo>> tick(Clock::time_point now);
   // Takes an echo from a peer.
   void take(ReplicaId from, const Echo& echo, Clock::time_point now);
-  Timing timing(Clock::time_point now);
+  std::uint64_t round_trip_us() const { return round_trip_; }
 
  private:
   Quorums quorums_;

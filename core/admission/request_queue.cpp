@@ -74,13 +74,15 @@ void RequestQueue::set_stage(Waiting& entry, Stage stage) {
 
 std::vector<RequestPtr> RequestQueue::take_batch(std::size_t max_requests) {
   constexpr std::size_t kFraming = 4 + 8 + Signature::kSize + 4;  // of a request in a batch
+  constexpr std::size_t kBytesPerCommand = 64;  // otherwise ten thousand short commands would fit one slot
   std::vector<RequestPtr> batch;
   for (std::size_t bytes = 0; unproposed_ > 0 && batch.size() < max_requests && bytes < kMaxProposedBytes;) {
     const ClientId client = *order_.next();
     Waiting& entry = waiting_.at({client, backlogs_.at(client).by_arrival.begin()->second});
     set_stage(entry, Stage::proposed);
-    order_.charge(client, work_of(*entry.request));
-    bytes += kFraming + entry.request->body.size();
+    const std::size_t of_commands = kBytesPerCommand * count_commands(entry.request->body);
+    order_.charge(client, work_of(*entry.request) + of_commands);
+    bytes += kFraming + entry.request->body.size() + of_commands;
     batch.push_back(entry.request);
   }
   return batch;

@@ -33,7 +33,7 @@ BOOST_DATA_TEST_CASE(it_follows_a_link_within_three_seconds, boost::unit_test::d
   EchoingPeers peers;
   for (const std::uint64_t ms : {0u, far_ms, 0u, far_ms}) {
     peers.run_three_seconds(EchoingPeers::Ms(ms));
-    BOOST_TEST(peers.estimator.timing(peers.now).round_trip == ms * 1000);
+    BOOST_TEST(peers.estimator.round_trip_us() == ms * 1000);
   }
 }
 

@@ -67,6 +67,14 @@ BOOST_AUTO_TEST_CASE(a_batch_ends_with_the_request_that_reaches_the_limit_of_byt
   BOOST_TEST(order_of(queue.take_batch(64)) == "2/2 ");
 }
 
+BOOST_AUTO_TEST_CASE(short_commands_fill_a_batch_too) {
+  RequestQueue queue;
+  const Bytes body = encode_commands(std::vector<Bytes>(kMaxCommandsPerRequest, Bytes(1)));
+  for (std::uint64_t n = 1; n <= 64; ++n)
+    offer(queue, std::make_shared<const Request>(make_request(ClientId(1), RequestNumber(n), body, {})));
+  BOOST_TEST(queue.take_batch(64).size() == 8u);
+}
+
 BOOST_AUTO_TEST_CASE(a_proposal_returns_its_credit) {
   for (const auto& [bytes, fit] : {std::pair(std::size_t{0}, kWindow), std::pair(kLargest, std::uint64_t{7})}) {
     RequestQueue queue;
