@@ -7,6 +7,7 @@
 #include <numeric>
 
 #include "bench/report/figure.hpp"
+#include "bench/report/page.hpp"
 
 namespace breakwater::cli {
 
