@@ -63,7 +63,7 @@ std::string why_not_sent(const ClusterDir& cluster, const std::string& as, std::
   const Quorums quorums = cluster.quorums();
   const std::string status = command_for(cluster.dir, "status");
   if (is_stopped(cluster)) return "no replica runs; start them with: " + start_command(cluster);
-  if (answering == 0) return "no replica answered in time; see " + status;
+  if (answering == 0) return "no replica answered in time (after a restore, take the new cluster.toml); see " + status;
   if (answering < quorums.quorum) {
     return fmt::format("only {} of {} replicas answered in time, and a quorum needs {}; see {}", answering, quorums.n,
                        quorums.quorum, status);

@@ -69,7 +69,7 @@ class EmbeddedLearner::Inner {
 
   void start(std::function<void()> on_progress) {
     on_progress_ = std::move(on_progress);
-    if (options_.ends_holds)
+    if (options_.keeps_running)
       expiry_client_.emplace(ClientOptions{.dir = cluster_.dir,
                                            .client = options_.client,
                                            .timeout = std::chrono::seconds(2),
@@ -314,7 +314,11 @@ class EmbeddedLearner::Inner {
     if (heard > 0 && !next_.is_connected) connected_at_ = now;
     if (heard > 0) heard_at_ = now;
     next_.is_connected = heard > 0;
-    next_.is_isolated = now - heard_at_ > kIsolationTimeout;
+    const bool was_isolated = std::exchange(next_.is_isolated, now - heard_at_ > kIsolationTimeout);
+    if (next_.is_isolated && !was_isolated && options_.keeps_running) {
+      std::cerr << "breakwater: no replica answers, so this copy of the bookings may be old; after a restore, start "
+                   "again with the new cluster.toml\n";
+    }
     next_.hears_quorum = recent >= quorums.quorum;
     next_.is_stalled = !next_.hears_quorum && now - advanced_at_ > kIsolationTimeout;
     const bool trusts_few = heard > 0 && not_ahead == heard && now - connected_at_ > kAnswerTimeout &&

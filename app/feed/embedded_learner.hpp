@@ -16,9 +16,10 @@ namespace breakwater::feed {
 class EmbeddedLearner {
  public:
   struct Options {
-    std::string purpose;      // so that it finds its own history again, which the members may no longer have
-    std::string client;       // a reader or an operator; empty: one whose key is here
-    bool ends_holds = false;  // a hold ends only when a command comes, so it sends one when a hold's time is up
+    std::string purpose;  // so that it finds its own history again, which the members may no longer have
+    std::string client;   // a reader or an operator; empty: one whose key is here
+    // It then reports outages, and sends a command when a hold's time is up, because only a command ends a hold.
+    bool keeps_running = false;
   };
   // It forks once, so create it before any other thread. Throws UserError.
   EmbeddedLearner(ClusterDir cluster, Options options);

@@ -24,6 +24,7 @@ class Auditor {
     report_.uncertainties = unread;
     if (group.chain() != nullptr) report_.chain = *group.chain();
     const FirstState first = report_.chain ? report_.chain->first_state() : FirstState{};
+    report_.slots = first.slot.value;
     report_.from = first.slot.next();
     if (first.slot.value > 0) states_.note(first.slot, first.root, "cluster.toml", false);
     for (const auto& [id, audited] : stores) {

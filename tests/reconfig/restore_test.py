@@ -47,6 +47,8 @@ class RestoreTest(ClusterTest):
         self.run_words("start", "--detach")
         first = self.ask("group", "show")["configurations"][0]["from"]
         self.expect_safe_from(first)
+        self.assertIn(f"safe: slots from {first} on (none yet)" if engine == "pbft" else "safe", self.run_words("audit")[0])
+        self.assertRegex(self.run_words("status")[0], rf" {first - 1}  [0-9a-f]{{8}} ")
 
         self.run_words("book", "confirm", "--booking", 2)
         self.assertEqual(self.ask("book", "show", "--booking", 3, expect=1)["reason"], "unknown_booking")
@@ -145,14 +147,14 @@ class LongRestore(RestoreTest):
     def test_a_learner_goes_on_from_a_snapshot_and_exports_none(self):
         self.start(settings=OFTEN)
         self.start_load()
-        imported = self.ask("store", "import", "--replica", 100, self.export())
-        self.assertEqual(self.ask("store", "check", "--replica", 100)["contents"]["root"], imported["root"])
-        self.begin_replica("--learn")
+        imported = self.ask("store", "import", "--replica", 60, self.export())
+        self.assertEqual(self.ask("store", "check", "--replica", 60)["contents"]["root"], imported["root"])
+        self.begin_replica("--learn", "--id", 60)
 
         def has_followed():
-            return any(slot["sequence"] > imported["sequence"] + 8 for slot in self.ask("log", "--replica", 100)["slots"])
+            return any(slot["sequence"] > imported["sequence"] + 8 for slot in self.ask("log", "--replica", 60)["slots"])
 
         wait_until(has_followed, "the learner has later slots")
-        words = ("store", "export", "--replica", 100, "--timeout", 1)
+        words = ("store", "export", "--replica", 60, "--timeout", 1)
         attempts = (self.run_words(*words, self.tmp / str(n), expect=None)[1] for n in itertools.count())
         wait_until(lambda: "export the store of a member" in next(attempts), "the learner says where to get a snapshot")

@@ -73,7 +73,9 @@ class ChangeReader {
     learner_.start([] {});
     const std::jthread guard(end_soon_after_interrupt, a_.follow ? kDone : kUnknown);
     if (!catch_up() && !was_interrupted())
-      return fail(kUnknown, "too few replicas answer, or those that do lack the next slot; see 'breakwater status'");
+      return fail(kUnknown,
+                  "too few replicas answer, or those that do lack the next slot (after a restore, take the new "
+                  "cluster.toml); see 'breakwater status'");
     if (was_interrupted()) return a_.follow ? kDone : kUnknown;
     const std::uint64_t end = learner_.progress().span.last;
     if (a_.checkpoint && !model_) take_checkpoint();

@@ -4,8 +4,8 @@
 #include <algorithm>
 
 #include "app/admin/process/hosts.hpp"
+#include "app/admin/process/process.hpp"
 #include "app/events/event.hpp"
-#include "app/node/os/process_table.hpp"
 #include "core/named_replicas.hpp"
 
 namespace breakwater::cli {
@@ -17,7 +17,6 @@ std::string_view name_of(ReplicaProcess process) {
     case ReplicaProcess::runs: return "runs";
     case ReplicaProcess::suspended: return "suspended";
     case ReplicaProcess::gone: return "gone";
-    case ReplicaProcess::hidden:
     case ReplicaProcess::elsewhere: return "elsewhere";
   }
   return "";
@@ -43,10 +42,12 @@ Json replica_json(const ClusterDir& cluster, const Member& replica, const GroupS
   return {{"id", id.value},
           {"up", true},
           {"votes", group.voting().contains(id)},
-          {"role", r.role},
+          {"role", name_of(r.role)},
           {"version", r.version.empty() ? Json(nullptr) : Json(r.version)},
           {"configuration", std::max(r.configuration, 1u)},
           {"view", r.view.value},
+          {"hand_overs", view_changes_of(r).planned},
+          {"unplanned_view_changes", view_changes_of(r).unplanned},
           {"chosen", r.chosen.value},
           {"executed", r.executed.value},
           {"stable_checkpoint", r.stable_checkpoint.value},
@@ -70,24 +71,32 @@ std::string silent_replica_text(const ClusterDir& cluster, const Member& replica
            rejoin_command(cluster.replica_dir(replica.id) / "store", replica.id);
   switch (process_of(cluster, replica)) {
     case ReplicaProcess::runs:
+      if (const auto problem = host_problem_of(cluster, replica.id)) return "waits for " + *problem;
       return "no answer, though its process runs: see " + (cluster.replica_dir(replica.id) / "log").string();
     case ReplicaProcess::suspended: {
-      const auto pid = running_replica(cluster.dir, replica.id.value);
+      const auto pid = replica_pid(cluster, replica.id);
       return fmt::format("suspended{}", pid ? fmt::format(": 'kill -CONT {}' resumes it", *pid) : std::string());
     }
     case ReplicaProcess::gone: return "down";
-    case ReplicaProcess::hidden:
     case ReplicaProcess::elsewhere: break;
   }
   return "no answer from " + replica.host;
 }
 
+std::size_t slot_column_width(const GroupStatus& group) {
+  std::size_t width = 10;
+  for (const auto& [id, report] : group.reports)
+    width = std::max(width, std::to_string(report.chosen.value).size() + 2);
+  return width;
+}
+
 void print_replica(std::ostream& out, const ClusterDir& cluster, const StatusReport& r, const GroupStatus& group) {
-  out << fmt::format("{:<13}{:>6}{:>10}{:>10}{:>10}  {}  {}\n", r.role, r.view.value, r.chosen.value, r.executed.value,
-                     r.stable_checkpoint.value, to_hex(r.state_digest.view()).substr(0, 8),
-                     r.version.empty() ? "older" : r.version);
+  out << fmt::format("{0:<13}{1:>6}{2:>{7}}{3:>{7}}{4:>{7}}  {5}  {6}\n", name_of(r.role), r.view.value, r.chosen.value,
+                     r.executed.value, r.stable_checkpoint.value, to_hex(r.state_digest.view()).substr(0, 8),
+                     r.version.empty() ? "older" : r.version, slot_column_width(group));
   const auto note = [&](const std::string& text) { out << "      " << text << "\n"; };
-  if (!group.voting().contains(r.replica)) note("does not vote");
+  if (!group.voting().contains(r.replica))
+    note(group.behind.contains(r.replica) ? "does not vote: it is seconds behind" : "does not vote");
   if (const auto skew = group.skewed_clocks.find(r.replica); skew != group.skewed_clocks.end()) {
     const auto s = std::chrono::duration_cast<std::chrono::seconds>(skew->second).count();
     note(fmt::format("its clock is {} s {} most others', so it cannot lead: let NTP set it", std::abs(s),
@@ -138,7 +147,8 @@ void print_status(std::ostream& out, const HealthCheck& health_check, const Diag
   if (const std::string warning = cluster.config.bench.warning(); !warning.empty()) {
     out << "*** " << warning << " ***\n";
   }
-  out << "  id  role           view    chosen  executed    stable  state     version\n";
+  out << fmt::format("  id  role           view{0:>{3}}{1:>{3}}{2:>{3}}  state     version\n", "chosen", "executed",
+                     "stable", slot_column_width(group));
   for (const auto& [id, replica] : cluster.config.replicas) {
     out << fmt::format("{:>4}  ", id.value);
     const auto it = group.reports.find(id);
