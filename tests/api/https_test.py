@@ -24,7 +24,7 @@ class Https(SharedCluster):
     def prepare(self):
         chain, key = make_certificate(self, "served")
         self.start()
-        self.open("V", "C", 5000)
+        self.open("L", "C", 5000)
         self.start_gateway("--tls-cert", chain, "--tls-key", key)
 
     @property
@@ -48,10 +48,10 @@ class Https(SharedCluster):
     def test_bookings_long_answers_and_streams_pass(self):
         self.assertTrue(self.url.startswith("https://"))
         self.put(201, "a")
-        self.assertEqual(len(self.read(200, "/v1/voyages/V")["suites"]), 5000)
+        self.assertEqual(len(self.read(200, "/v1/voyages/L")["suites"]), 5000)
         self.assertIn("a", [event.get("booking") for event in self.events()])
         with mock.patch.dict(os.environ, SSL_CERT_FILE=str(self.tmp / "served.crt")):
-            self.assertEqual(self.site().reserve("b", "V", suite="C-77")["suite"], "C-77")
+            self.assertEqual(self.site().reserve("b", "V", suite="C-77").suite, "C-77")
 
     def test_both_versions_keep_a_connection_alive_and_end_it_with_close_notify(self):
         for version in ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3:
