@@ -30,7 +30,7 @@ class TransferMessage : public Message {
 // Which level of the tree a request is about.
 enum class StatePart : std::uint8_t {
   nodes = 1,   // of a node (heap index): the digests of the level six below it
-  bucket = 2,  // of a bucket: the digests of its leaves, in key order
+  bucket = 2,  // of a bucket: the digests of its leaves, in key order; or all leaves, if the asker has none
   leaves = 3,  // of a bucket: the leaves at some places of that order
 };
 
@@ -38,7 +38,7 @@ class StateRequest final : public TransferMessage {
  public:
   struct Want {
     std::uint32_t index;                // of the node or bucket
-    std::vector<std::uint32_t> places;  // of leaves: ascending
+    std::vector<std::uint32_t> places;  // of leaves: ascending. {0} for a bucket: the asker has none of its leaves
     auto operator<=>(const Want&) const = default;
   };
   StateRequest(ReplicaId from, std::uint64_t request_id, SequenceNumber at, StatePart p, std::vector<Want> w)

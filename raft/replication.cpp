@@ -33,7 +33,8 @@ void RaftEngine::on_append_entries(const AppendEntries& m) {
   note_clock(m.sender(), m.clock);
   // The acknowledged entries were durable before this message left, and only a leader of a later term could remove
   // them. So no delay or repetition of messages explains their absence.
-  const bool differs = log_.term_at(m.previous_index).value_or(m.previous_term) != m.previous_term;
+  const bool differs =
+      m.previous_index > commit_ && log_.term_at(m.previous_index).value_or(m.previous_term) != m.previous_term;
   const bool has_lost = log_.last() < m.acknowledged || (differs && m.previous_index <= m.acknowledged);
   if (has_lost && config_.detects_rollback) {
     lost_entry_ = m.acknowledged;
@@ -129,6 +130,7 @@ void RaftEngine::propose_batches() {
   if (wall_clock_.value == 0 || last_) return;  // no tick has supplied the time yet, or the configuration has ended
   for (;;) {
     const std::uint64_t open = log_.last().value - commit_.value;
+    if (open >= max_uncommitted_entries(ViewNumber(0)) / 2) return;  // whatever the settings and the distance
     std::vector<RequestPtr> requests =
         batcher_.next_requests(requests_, open, timing_.round_trip_ticks(config_.tick_us));
     if (requests.empty()) return;

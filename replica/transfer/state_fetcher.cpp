@@ -21,6 +21,17 @@ bool checks_each_part() { return !mutant(Mutant::one_donor_trusted); }
 
 constexpr std::uint32_t node_of_bucket(std::uint32_t bucket) { return StateTree::kBuckets + bucket; }
 
+// Digests serve only to skip leaves that are here. The search for leaves reports a damaged store.
+bool has_no_leaf_of(std::uint32_t bucket, const FrozenCheckpoint* local, const Store& store) {
+  if (local != nullptr && local->nodes[node_of_bucket(bucket)] != Digest{}) return false;
+  bool is_staged = false;
+  const auto searched = store.scan(Table::staging, bucket_prefix(bucket), [&](ByteView stored, ByteView) {
+    is_staged = is_in_bucket(stored, bucket);
+    return false;
+  });
+  return searched && !is_staged;
+}
+
 std::size_t data_bytes(const StateAnswer& answer) {
   std::size_t bytes = 0;
   for (const StateAnswer::Given& given : answer.given) {
@@ -118,10 +129,11 @@ bool StateFetcher::take_nodes(const StateAnswer::Given& given) {
 
 bool StateFetcher::take_bucket(const StateAnswer::Given& given) {
   if (given.index >= StateTree::kBuckets || !known_[node_of_bucket(given.index) / kStateNodesPerWant]) return false;
-  const bool is_proved = state_bucket_digest(given.digests) == nodes_[node_of_bucket(given.index)];
-  if (!is_proved && checks_each_part()) return false;
-  open_bucket(given.index, given.digests);
-  return true;
+  std::vector<Digest> digests = given.digests;
+  for (const StateAnswer::Leaf& leaf : given.leaves) digests.push_back(state_leaf(leaf.key, leaf.value));
+  if (state_bucket_digest(digests) != nodes_[node_of_bucket(given.index)] && checks_each_part()) return false;
+  open_bucket(given.index, std::move(digests));
+  return take_leaves(given);
 }
 
 void StateFetcher::open_bucket(std::uint32_t index, std::vector<Digest> leaves) {
@@ -229,12 +241,12 @@ std::expected<StateFetcher::State, StoreError> StateFetcher::advance(LocalCheckp
   if (!wanted_buckets_) list_wanted_buckets(local);
   if (is_complete(local) && staged_.empty()) return State::complete;
   if (should_give_up()) return State::no_donor;
-  send_requests(local);
+  send_requests(local, store);
   return State::working;
 }
 
 // Polls tell who holds the target, and make donors keep it.
-void StateFetcher::send_requests(LocalCheckpoint local) {
+void StateFetcher::send_requests(LocalCheckpoint local, const Store& store) {
   const auto empty_request = [&] {
     return std::make_shared<StateRequest>(self_, next_id_++, target_->sequence, StatePart::nodes,
                                           std::vector<StateRequest::Want>{});
@@ -242,7 +254,7 @@ void StateFetcher::send_requests(LocalCheckpoint local) {
   if (const auto donor = to_search_.empty() ? pull_.choose(donors_that(Donor::holds)) : std::nullopt) {
     const std::shared_ptr<StateRequest> request = empty_request();
     request->window = pull_.ask(*donor, request->id);
-    fill(*request, local);
+    fill(*request, local, store);
     requests_.push_back({*donor, request});
   }
   for (const auto& [id, donor] : donors_) {
@@ -284,7 +296,7 @@ bool StateFetcher::is_complete(LocalCheckpoint local) const {
 
 // Asks for the highest level of the tree that has gaps, and for about as many parts as the window holds. It begins
 // after the last request, because the answer to that may still be under way.
-void StateFetcher::fill(StateRequest& request, LocalCheckpoint local) {
+void StateFetcher::fill(StateRequest& request, LocalCheckpoint local, const Store& store) {
   std::vector<StateRequest::Want>& wants = request.wants;
   const auto want_node = [&](std::uint32_t node) {
     if (differs(local, node) && !known_[node]) wants.push_back({node, {}});
@@ -304,10 +316,11 @@ void StateFetcher::fill(StateRequest& request, LocalCheckpoint local) {
     if (has_digests ? bucket->second.missing == 0 : bucket != buckets_.end()) continue;
     std::vector<std::uint32_t>& places = wants.emplace_back(StateRequest::Want{index, {}}).places;
     last_asked_ = index;
+    if (!has_digests && has_no_leaf_of(index, local, store)) places.push_back(0);
     for (std::uint32_t place = 0; has_digests && place < bucket->second.places.size(); ++place) {
       if (bucket->second.places[place] == LeafStatus::missing && places.size() < room) places.push_back(place);
     }
-    room -= std::max<std::size_t>(1, places.size());
+    room -= has_digests ? places.size() : std::min<std::size_t>(room, 4);
   }
 }
 

@@ -76,8 +76,8 @@ class StateFetcher {
   void list_wanted_buckets(LocalCheckpoint local);
   std::expected<void, StoreError> find_locally(std::uint32_t index, Bucket& bucket, LocalCheckpoint local,
                                                const Store& store);
-  void send_requests(LocalCheckpoint local);
-  void fill(StateRequest& request, LocalCheckpoint local);
+  void send_requests(LocalCheckpoint local, const Store& store);
+  void fill(StateRequest& request, LocalCheckpoint local, const Store& store);
   std::vector<ReplicaId> donors_that(Donor answer) const;
   bool should_give_up();
   bool is_complete(LocalCheckpoint local) const;

@@ -10,13 +10,15 @@ namespace breakwater {
 namespace {
 
 constexpr std::size_t kSearchBytes = 1024;  // searching a bucket costs as much as reading this many bytes
+// A whole bucket cannot be split, so a larger one is answered with digests.
+constexpr std::size_t kMaxWholeBucketBytes = 64 * 1024;
 
 bool is_sound(StatePart part, const StateRequest::Want& want) {
   switch (part) {
     case StatePart::nodes:
       return want.places.empty() &&
              (want.index == 1 || (want.index >= kStateNodesPerWant && want.index < 2 * kStateNodesPerWant));
-    case StatePart::bucket: return want.places.empty() && want.index < StateTree::kBuckets;
+    case StatePart::bucket: return want.places.size() <= 1 && want.index < StateTree::kBuckets;
     case StatePart::leaves:
       return want.index < StateTree::kBuckets && !want.places.empty() && std::ranges::is_sorted(want.places);
   }
@@ -69,7 +71,9 @@ std::expected<StateSource::Answer, StoreError> StateSource::answer(const StateRe
   if (held == nullptr) return Answer{answer, 0};
   asked_[request.sender()] = {request.checkpoint, ticks_};
   Spent spent{with_parts ? std::min(request.window, kMaxWindowBytes) : 0};
+  std::size_t leaves = 0;
   for (const StateRequest::Want& want : request.wants) {
+    if (leaves >= kMaxStateLeaves / 2 && request.part == StatePart::bucket) break;
     if (spent.given >= spent.window || spent.read >= kMaxWindowBytes) break;  // a part that does not exist is searched
     StateAnswer::Given given{want.index, {}, {}};
     const auto shown = give(held->checkpoint, request.part, want, given, spent);
@@ -79,6 +83,7 @@ std::expected<StateSource::Answer, StoreError> StateSource::answer(const StateRe
       answer->given.clear();
       break;
     }
+    leaves += given.leaves.size();
     answer->given.push_back(std::move(given));
   }
   return Answer{answer, spent.given + spent.read};
@@ -97,16 +102,29 @@ std::expected<bool, StoreError> StateSource::give(const FrozenCheckpoint& from, 
   }
   spent.read += kSearchBytes;
   std::uint32_t place = 0;
+  if (part == StatePart::bucket) {
+    std::size_t bytes = 0;
+    const auto is_whole = [&] { return !want.places.empty() && bytes + place * Digest::kSize <= kMaxWholeBucketBytes; };
+    const auto shown = from.leaves.scan(bucket_prefix(want.index), [&](ByteView stored, ByteView value) {
+      if (!is_in_bucket(stored, want.index)) return false;
+      const ByteView key = leaf_key(stored);
+      bytes += key.size() + value.size();
+      given.digests.push_back(state_leaf(key, value));
+      if (is_whole()) given.leaves.push_back({place, Bytes(key.begin(), key.end()), Bytes(value.begin(), value.end())});
+      ++place;
+      return true;
+    });
+    if (is_whole()) given.digests.clear();
+    else given.leaves.clear();
+    spent.read += bytes;
+    spent.given += is_whole() ? bytes : place * Digest::kSize;
+    return shown;
+  }
   auto next = want.places.begin();
   return from.leaves.scan(bucket_prefix(want.index), [&](ByteView stored, ByteView value) {
     if (!is_in_bucket(stored, want.index)) return false;
     const ByteView key = leaf_key(stored);
     spent.read += key.size() + value.size();
-    if (part == StatePart::bucket) {
-      given.digests.push_back(state_leaf(key, value));
-      spent.given += Digest::kSize;
-      return true;
-    }
     if (next != want.places.end() && *next == place) {
       given.leaves.push_back({place, Bytes(key.begin(), key.end()), Bytes(value.begin(), value.end())});
       spent.given += key.size() + value.size();

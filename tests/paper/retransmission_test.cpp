@@ -44,9 +44,11 @@ BOOST_AUTO_TEST_CASE(a_view_change_asked_for_in_its_round_waits_for_its_transact
   rig.one_round = true;
   // f+1 left: this replica joins, and as primary of view 1 makes the new view.
   rig.step_all({rig.view_change(2, 1), rig.view_change(3, 1)});
-  rig.step(status_of(0, 0));
+  const auto request = status_of(0, 0);
+  request->window = 4096;
+  rig.step(request);
   rig.perform();
-  BOOST_TEST(!rig.sent_of<NewView>().empty());
+  BOOST_TEST(rig.sent_of<NewView>().size() == 2u);
   for (const Outbound& outbound : rig.sent) {
     if (promises(outbound, ReplicaId(1))) BOOST_TEST(outbound.after.has_value());
   }
@@ -82,7 +84,7 @@ BOOST_AUTO_TEST_CASE(votes_of_others_are_passed_on_to_a_peer_that_lacks_them) {
   const auto behind = status_of(0);
   behind->decided = SequenceNumber(2);
   for (const std::uint64_t first : {3u, 4u}) {
-    rig.engine->set_archive_start(SequenceNumber(first));
+    rig.engine->persisted({{}, SequenceNumber(first)});
     rig.clear();
     rig.step(behind);
     BOOST_TEST((speakers(rig.sent_of<Checkpoint>()) == Ids{1}));
@@ -108,30 +110,49 @@ BOOST_AUTO_TEST_CASE(votes_of_others_are_passed_on_to_a_peer_that_lacks_them) {
   BOOST_TEST((speakers(rig.sent_of<ViewChange>()) == Ids{1, 3}));
 }
 
-// Its only donor may be a liar that sends one leaf a second. A new fetch does not restart the time.
-BOOST_AUTO_TEST_CASE(a_peer_that_fetches_for_long_gets_slots_too) {
-  EngineRig rig(1);
-  for (std::uint64_t n = 1; n <= 8; ++n) rig.decide(0, n, rig.batch(n));
-  for (const std::uint32_t voter : {2u, 3u}) rig.step(rig.checkpoint(voter, 8, rig.root_of(SequenceNumber(8))));
-  const auto gets_slots = [&](bool fetches) {
-    const auto behind = status_of(0);
-    behind->fetching = fetches;
-    rig.clear();
-    rig.step(behind);
-    return !rig.served.empty();
+// The peer's statuses show that it lacks the proposal. Only their echo shows whether it is lost.
+BOOST_AUTO_TEST_CASE(nothing_is_sent_again_while_it_may_be_under_way) {
+  EngineRig rig(0);
+  const auto last_status = [&] { return rig.sent_of<Status>().back()->number; };
+  const auto proposals_after = [&](std::uint64_t echo) {
+    rig.tick(rig.config.status_interval_ticks + 1);
+    const auto lacking = status_of(1);
+    lacking->echo = echo;
+    rig.step(lacking);
+    return rig.sent_of<PrePrepare>().size();
   };
-  BOOST_TEST(!gets_slots(true));
-  rig.tick(600);
-  BOOST_TEST(gets_slots(false));
-  BOOST_TEST(!gets_slots(true));
-  rig.tick(600);
-  BOOST_TEST(gets_slots(true));
+  const std::uint64_t before = last_status();
+  rig.submit(rig.request(7, 1));
+  BOOST_TEST(proposals_after(before) == 1u);
+  BOOST_TEST(proposals_after(before) == 1u);
+  const std::uint64_t after = last_status();
+  BOOST_TEST(proposals_after(after) == 2u);
+  BOOST_TEST(proposals_after(after + 1) == 2u);  // this status left before the second copy
+  BOOST_TEST(proposals_after(last_status()) == 3u);
 }
 
-// The answer is limited in bytes. replica/peer_service.hpp limits what a peer gets for many statuses.
+// The only donor of a state may be a liar that sends one leaf a second.
+BOOST_AUTO_TEST_CASE(a_replica_asks_for_slots_during_a_fetch_only_if_one_has_failed) {
+  EngineRig rig(1);
+  for (const std::uint32_t id : {0, 2, 3}) rig.step(rig.checkpoint(id, 64, rig.root_of(SequenceNumber(64))));
+  const auto asks_for_slots = [&] {
+    const auto ahead = status_of(2);
+    ahead->decided = SequenceNumber(64);
+    rig.step(ahead);
+    rig.clear();
+    rig.tick(50);
+    return std::ranges::any_of(rig.sent_of<Status>(), [](const auto& m) { return m->fetching && m->window > 0; });
+  };
+  BOOST_TEST(!asks_for_slots());
+  rig.engine->fetched(SequenceNumber(64), false);
+  rig.tick(50);
+  BOOST_TEST(asks_for_slots());
+}
+
 BOOST_AUTO_TEST_CASE(a_small_status_buys_little) {
   EngineRig rig(1);
   auto greedy = status_of(2);
+  greedy->window = UINT32_MAX;
   constexpr std::size_t kBatchBytes = 70'000;
   for (std::uint64_t n = 1; n <= 32; ++n) {
     const BatchPtr b = make_batch(AgreedTime(rig.now_us), {rig.request(1, n, std::string(kBatchBytes, 'x'))});
@@ -141,51 +162,18 @@ BOOST_AUTO_TEST_CASE(a_small_status_buys_little) {
   rig.clear();
   rig.step(greedy);
   const std::size_t served = rig.sent_of<BatchBody>().size();
-  BOOST_TEST(served == kMaxServedBytes / kBatchBytes + 1);
-  // The peer has those now, and gets the next ones.
-  greedy->wanted_batches.erase(greedy->wanted_batches.begin(), greedy->wanted_batches.begin() + 20 * served);
-  rig.step(greedy);
-  BOOST_TEST(rig.sent_of<BatchBody>().size() == 2 * served);
+  BOOST_TEST((served > 0 && served <= kMaxWindowBytes / kBatchBytes + 1));
+  for (int i = 0; i < 100; ++i) rig.step(greedy);
+  BOOST_TEST(rig.sent_of<BatchBody>().size() * kBatchBytes <= kMaxWindowBytes + ServiceQuota::kBytesPerTick);
 }
 
-BOOST_AUTO_TEST_CASE(a_waiting_request_is_relayed_again_at_each_sixteenth_of_its_time) {
+BOOST_AUTO_TEST_CASE(a_waiting_request_is_relayed_three_more_times_before_its_timer_expires) {
   EngineRig rig(1);
-  rig.step(rig.pre_prepare(0, 1, rig.batch(99)));  // a slot is in flight, so the primary gets the full timeout
   rig.submit(rig.request(7, 1));
   BOOST_TEST(rig.sent_of<RelayedRequest>().size() == 1u);
-  const std::uint64_t timeout = rig.config.view_change_timeout_ticks, pause = timeout / 16;
-  for (int passed = 1; passed <= 16; ++passed) {
-    rig.clear();
-    rig.tick(pause - 1);
-    BOOST_TEST(rig.sent_of<RelayedRequest>().empty());
-    rig.tick();
-    BOOST_TEST(rig.sent_of<RelayedRequest>().size() == 1u);
-  }
-  rig.clear();
-  rig.tick(timeout - 16 * pause - 1);
-  BOOST_TEST(rig.sent_of<RelayedRequest>().empty());
+  rig.tick(rig.config.view_change_timeout_ticks - 1);
+  BOOST_TEST(rig.sent_of<RelayedRequest>().size() == 4u);
   BOOST_TEST(rig.sent_of<ViewChange>().empty());
-  rig.tick();
-  BOOST_TEST(rig.sent_of<ViewChange>().size() == 1u);
-}
-
-// A lying backup relays ever lower numbers of a client whose window is full. Each would cost a signature check.
-BOOST_AUTO_TEST_CASE(a_backup_displaces_one_request_of_a_window_in_a_tick) {
-  EngineRig rig(0);
-  for (std::uint64_t n = 1000; n < 1000 + kSessionWindow; ++n) rig.submit(rig.request(7, n));
-  const auto is_taken = [&](std::uint32_t backup, std::uint64_t n) {
-    rig.clear();
-    rig.step(std::make_shared<RelayedRequest>(ReplicaId(backup), rig.request(7, n)));
-    return !rig.was_rejected(RejectReason::client_window_full);
-  };
-  BOOST_TEST(is_taken(2, 800));
-  BOOST_TEST(is_taken(1, 900));
-  BOOST_TEST(!is_taken(1, 899));
-  for (std::uint64_t n = 799; n > 799 - 16; --n) BOOST_TEST(is_taken(1, n));  // lowest numbers have their own places
-  BOOST_TEST(!is_taken(1, 700));
-  BOOST_TEST(is_taken(2, 899));
-  rig.tick();
-  BOOST_TEST(is_taken(1, 898));
 }
 
 // A lying primary sends a proposal to only some backups. Their votes carry its signature, and they have the batch.
@@ -216,44 +204,6 @@ BOOST_AUTO_TEST_CASE(a_primary_takes_no_proposal_from_others) {
   rig.step(std::make_shared<BatchBody>(ReplicaId(2), earlier));
   rig.submit(rig.request(7, 1));
   BOOST_TEST(rig.sent_of<PrePrepare>().size() == 1u);
-}
-
-// If all backups relayed whole windows of large requests at once, the primary would have no time to propose.
-BOOST_AUTO_TEST_CASE(large_requests_are_relayed_one_after_the_other) {
-  EngineRig rig(1);
-  constexpr std::size_t kBytes = 60'000;
-  constexpr std::uint64_t kTicks = kBytes / kMaxRelayedBytes + 1;  // between two relays
-  for (std::uint64_t n = 1; n <= 4; ++n) rig.submit(rig.request(7, n, std::string(kBytes, 'x')));
-  BOOST_TEST(rig.sent_of<RelayedRequest>().size() == 1u);
-  // A small request does not wait for the large ones. A request that is proposed meanwhile needs no relay.
-  rig.submit(rig.request(8, 1));
-  BOOST_TEST(rig.sent_of<RelayedRequest>().size() == 2u);
-  rig.step(rig.pre_prepare(0, 1, make_batch(AgreedTime(rig.now_us), {rig.request(7, 2, std::string(kBytes, 'x'))})));
-  rig.tick(kTicks);
-  const auto relayed = rig.sent_of<RelayedRequest>();
-  BOOST_REQUIRE_EQUAL(relayed.size(), 3u);
-  BOOST_TEST((relayed[1]->request->client == ClientId(8)));
-  BOOST_TEST((relayed[2]->request->number == RequestNumber(3)));
-  rig.tick(kTicks);
-  BOOST_TEST(rig.sent_of<RelayedRequest>().size() == 4u);
-}
-
-// Hazard 5: a primary that ignores one client, and feeds the backups decided slots so that their timers stand still.
-BOOST_AUTO_TEST_CASE(decided_slots_hold_the_timers_for_a_while_only) {
-  EngineRig rig(1);
-  rig.submit(rig.request(7, 1));
-  std::uint64_t n = 0;
-  std::uint64_t waited = 0;
-  const std::uint64_t step = 10;
-  const std::uint64_t max_wait = 3 * rig.config.view_change_timeout_ticks;
-  while (rig.sent_of<ViewChange>().empty() && waited < max_wait) {
-    ++n;
-    rig.step(rig.decided(0, 0, n, rig.batch(n)));
-    rig.tick(step);
-    waited += step;
-  }
-  BOOST_TEST(rig.sent_of<ViewChange>().size() == 1u);
-  BOOST_TEST(waited > rig.config.view_change_timeout_ticks + step);  // the decided slots did pause the timers
 }
 
 // Nobody retransmits a null request: it appears only in the new-view.

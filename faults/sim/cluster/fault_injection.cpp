@@ -79,6 +79,11 @@ void Cluster::apply(const FaultEvent& fault) {
     case FaultKind::freeze_clock: node.frozen_at_us = wall_clock_us(node); return took_effect(fault.kind);
     case FaultKind::byzantine_client: return act_as_byzantine_client(fault.value);
     case FaultKind::impersonate: return impersonate(fault.value);
+    case FaultKind::slow_disk: node.sync_ms = fault.value; return;  // counted at each sync
+    case FaultKind::thin_link: network_.throttle(fault.place, fault.value); return took_effect(fault.kind);
+    case FaultKind::roll_back:
+      return at(now_ms_ + fault.value,
+                [this, &node, old = std::make_shared<MemoryDisk>(*node.disk)] { roll_back(node, *old); });
     case FaultKind::change_group:
       change(draw_change(*this, operator_of(fault), fault.value));
       return took_effect(fault.kind);
@@ -95,6 +100,7 @@ void Cluster::restart_with_amnesia(std::uint32_t replica) {
   BW_ASSERT(node.replica == nullptr);
   node.disk->wipe();
   node.lost = false;
+  node.was_rolled_back = true;
   revive(node);
 }
 
@@ -171,6 +177,7 @@ void Cluster::end_faults() {
     node.sends_left.reset();
     node.commits_left.reset();
     node.disk->set_full(false);
+    node.sync_ms = 0;
     node.clock_skew_us = 0;
     node.frozen_at_us.reset();
     if (node.paused_until_ms > now_ms_) resume(node);
@@ -214,6 +221,29 @@ void Cluster::flip_bit(Node& node, std::uint64_t which) {
   const auto check = check_content(*node.disk);
   if (!node.lost && (!check || !check->sound()))
     recorded_violation_ = fmt::format("replica {} runs on a damaged store", node.place);
+}
+
+// Raft is not safe if a replica forgets a promise unnoticed. So this happens only if it has not voted since, and all
+// others have executed every entry that it holds. Whether the leader notices is left to chance.
+void Cluster::roll_back(Node& node, const MemoryDisk& old) {
+  if (options_.engine != Engines::raft || options_.may_change || !options_.byzantine.empty()) return;
+  const auto vote_in = [](const Disk& disk) { return disk.get(Table::journal, as_bytes("v")).value_or(std::nullopt); };
+  if (node.replica == nullptr || node.replica->status().role != ReplicaRole::follower) return;
+  SequenceNumber last = node.replica->executed();
+  (void)node.disk->scan(Table::journal, as_bytes("e"), [&](ByteView key, ByteView) {
+    if (key[0] == 'e') last = std::max(last, SequenceNumber(Reader(key.subspan(1)).ordered_u64()));
+    return true;
+  });
+  const auto has_all = [&](const Node& other) {
+    return &other == &node || (other.replica != nullptr && other.replica->executed() >= last);
+  };
+  if (vote_in(old) != vote_in(*node.disk) || !std::ranges::all_of(nodes_, has_all)) return;
+  crash(node.place);
+  *node.disk = old;
+  node.disk->set_full(false);
+  node.was_rolled_back = true;
+  took_effect(FaultKind::roll_back);
+  revive(node);
 }
 
 void Cluster::split(std::uint64_t sides) {

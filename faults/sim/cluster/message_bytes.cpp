@@ -4,12 +4,14 @@
 #include "crypto/batch.hpp"
 #include "pbft/messages.hpp"
 #include "raft/messages.hpp"
+#include "replica/reconfig/messages.hpp"
 
 namespace breakwater::sim {
 
 namespace {
 
-constexpr std::size_t kFixedBytes = 250;  // frame, statement, signature
+constexpr std::size_t kFixedBytes = 250;   // frame, statement, signature
+constexpr std::size_t kElementBytes = 28;  // of a table in a list
 
 std::size_t bytes_of(const BatchPtr& batch) { return batch == nullptr ? 0 : batch->encoded.size(); }
 
@@ -36,6 +38,7 @@ std::size_t variable_bytes(const pbft::PbftMessage& message) {
     case MessageKind::commit:
     case MessageKind::checkpoint:
     case MessageKind::view_change_header: break;
+    default: break;
   }
   return 0;
 }
@@ -43,8 +46,8 @@ std::size_t variable_bytes(const pbft::PbftMessage& message) {
 std::size_t variable_bytes(const StateAnswer& answer) {
   std::size_t bytes = 0;
   for (const StateAnswer::Given& given : answer.given) {
-    bytes += given.digests.size() * 32;
-    for (const StateAnswer::Leaf& leaf : given.leaves) bytes += leaf.key.size() + leaf.value.size();
+    bytes += kElementBytes + given.digests.size() * 32;
+    for (const StateAnswer::Leaf& leaf : given.leaves) bytes += kElementBytes + leaf.key.size() + leaf.value.size();
   }
   return bytes;
 }
@@ -61,6 +64,10 @@ std::size_t message_bytes(const Message& message) {
   if (const auto* m = dynamic_cast<const pbft::PbftMessage*>(&message)) return kFixedBytes + variable_bytes(*m);
   if (const auto* m = dynamic_cast<const StateAnswer*>(&message)) return kFixedBytes + variable_bytes(*m);
   if (const auto* m = dynamic_cast<const raft::AppendEntries*>(&message)) return kFixedBytes + variable_bytes(*m);
+  if (const auto* m = dynamic_cast<const raft::CommittedSlot*>(&message))
+    return kFixedBytes + bytes_of(m->archived.entry.batch);
+  if (const auto* m = dynamic_cast<const raft::InstallSnapshot*>(&message)) return kFixedBytes + m->slot.size();
+  if (const auto* m = dynamic_cast<const ChainMessage*>(&message)) return kFixedBytes + encode(m->body).size();
   return kFixedBytes;
 }
 

@@ -50,13 +50,14 @@ void Cluster::tick(Node& node) {
   if (node.processor) node.processor->spend(now_ns(), cost);
   if (node.processor && node.replica != nullptr)
     node.processor->queue().is_behind = node.replica->status().fetches_state || node.replica->is_paused();
+  if (node.replica != nullptr && !node.protocol->signs_replies() && node.replica->status().old_copy) {
+    ++counts_["old-copy-refused"];
+    node.lost = node.was_rolled_back;  // otherwise stopping is a violation
+    stop(node, "it takes its store for an old copy");
+  }
   if (observer_ != nullptr && node.replica != nullptr && !is_byzantine(node.id.value)) {
     observer_->ticked(node.id, *node.replica);
   }
-  if (node.replica == nullptr || node.protocol->signs_replies() || !node.replica->status().old_copy) return;
-  ++counts_["old-copy-refused"];
-  node.lost = node.was_rolled_back;  // otherwise stopping is a violation
-  stop(node, "it takes its store for an old copy");
 }
 
 }  // namespace breakwater::sim

@@ -130,6 +130,7 @@ BOOST_AUTO_TEST_CASE(an_empty_replica_gets_everything_from_all_donors) {
   BOOST_TEST(group.peers[0].rows(Table::staging) == 0u);
   for (std::uint32_t id = 1; id < 4; ++id) BOOST_TEST(group.asked[ReplicaId(id)] > 5);
   BOOST_TEST(group.rejected.empty());
+  BOOST_TEST(group.fetcher.bytes() < state.size() * Digest::kSize);  // it needs no digests of leaves
 }
 
 BOOST_AUTO_TEST_CASE(only_what_differs_is_fetched) {
@@ -191,16 +192,23 @@ BOOST_AUTO_TEST_CASE(a_liar_is_found_out_and_set_aside) {
         if (a.part == StatePart::leaves) a.given[0].index = 5000;
       },
       [](StateAnswer& a) {
-        if (a.part == StatePart::bucket) a.given[0].digests.pop_back();
+        if (a.part == StatePart::bucket && !a.given[0].digests.empty()) a.given[0].digests.pop_back();
+      },
+      [](StateAnswer& a) {
+        if (a.part == StatePart::bucket && !a.given[0].leaves.empty()) a.given[0].leaves.pop_back();
       },
   };
   const State state = some_state(20'000);
   for (const auto& forgery : forgeries) {
     Group group;
+    group.peers[0].save(64, some_state(3000, "old"));  // half of the buckets come whole, and half with digests first
     group.donors_hold(128, state);
     group.fetcher.start(group.peers[1].checkpoint());
     group.fetch([&](ReplicaId from, std::shared_ptr<StateAnswer> answer) {
-      if (from == ReplicaId(2) && !answer->given.empty()) forgery(*answer);
+      for (std::size_t i = 0; from == ReplicaId(2) && i < std::min<std::size_t>(answer->given.size(), 9); ++i) {
+        forgery(*answer);
+        std::ranges::rotate(answer->given, answer->given.begin() + 1);
+      }
       return answer;
     });
     group.install();
