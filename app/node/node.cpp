@@ -245,7 +245,6 @@ void Node::account(const Principal& principal, const InputWork& work, bool was_u
 }
 
 std::expected<void, StoreError> Node::perform() {
-  const Clock::time_point begun = parts_.clocks.steady();
   replica_.set_timing({timing_estimator_.round_trip_us(), parts_.metrics.disk().is_slow()});
   auto done = parts_.reconfigurator.run();
   const auto admitted = done ? parts_.host.admit(replica_.group()) : std::expected<void, std::string>();
@@ -374,9 +373,11 @@ std::optional<ConfigError> Node::check_peer_rules() {
   return std::nullopt;
 }
 
-// Saves the rules in the store once a quorum with the same rules has been heard.
+// Saves the rules in the store once a quorum with the same rules has been heard, or has decided a slot: a Raft
+// follower hears only its leader.
 std::expected<void, StoreError> Node::keep_rules() {
-  if (are_rules_kept_ || !votes() || last_heard_.size() + 1 < quorums_.quorum) return {};
+  if (are_rules_kept_ || !votes()) return {};
+  if (last_heard_.size() + 1 < quorums_.quorum && replica_.executed() == parts_.cluster.first_state.slot) return {};
   auto kept = parts_.store.keep_rules(store_identity(parts_.cluster, parts_.self).rules);
   if (!kept && !kept.error().no_space) return kept;
   are_rules_kept_ = kept.has_value();

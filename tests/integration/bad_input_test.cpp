@@ -294,7 +294,7 @@ BOOST_AUTO_TEST_CASE(a_replica_that_lost_its_store_stays_out) {
   BOOST_TEST(refused.out.empty(), refused);
   // Its log goes to stderr too; the reason comes last.
   const std::size_t last_line = refused.err.rfind('\n', refused.err.size() - 2) + 1;
-  BOOST_TEST(refused.err.substr(last_line).contains("replica-3/store is empty"), refused);
+  BOOST_TEST(refused.err.substr(last_line).contains("replica-3/store is missing or empty"), refused);
 
   expect_all_answered(rig.run({"replay", rig.trace(9, 60).string(), "--desks", "4", "--json"}), 60);
   BOOST_TEST(replicas_up(rig.status()) == 3u);
