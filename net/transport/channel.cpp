@@ -22,6 +22,15 @@ constexpr std::size_t aligned_size(std::size_t size) {
   return (size + kFrameHeaderBytes - 1) / kFrameHeaderBytes * kFrameHeaderBytes;
 }
 
+// True if the call that has just failed only lacks bytes. SSL_get_error() would also see errors that others left on
+// this thread, and SSL_want_read() stays true after some failures.
+bool has_starved(SSL* ssl) {
+  BIO* const bio = SSL_get_rbio(ssl);
+  const bool has_asked = BIO_should_retry(bio) != 0;
+  BIO_clear_retry_flags(bio);
+  return has_asked;
+}
+
 void expect_of_openssl(bool has_worked) {
   if (has_worked) return;
   const char* const reason = ERR_reason_error_string(ERR_get_error());
@@ -36,7 +45,6 @@ void expect_of_openssl(bool has_worked) {
 struct ChannelCallbacks {
   static int read(BIO* bio, char* to, std::size_t size, std::size_t* done) {
     Channel& channel = *static_cast<Channel*>(BIO_get_data(bio));
-    BIO_clear_retry_flags(bio);
     if (channel.arriving_.empty() || channel.is_broken()) {
       BIO_set_retry_read(bio);
       return 0;
@@ -190,10 +198,9 @@ std::size_t Channel::arrived(ByteView bytes) {
          static_cast<std::size_t>(handshake_messages_ - messages) * kHandshakeMessageCost;
 }
 
-// SSL_want_read() is used because SSL_get_error() would also see errors that others left on this thread.
 void Channel::shake_hands() {
   if (SSL_do_handshake(ssl_.get()) != 1 || is_broken()) {
-    if (!SSL_want_read(ssl_.get())) fail();
+    if (!has_starved(ssl_.get())) fail();
     return;
   }
   SSL_certs_clear(ssl_.get());  // the connection may outlive our key, which must then be wiped
@@ -224,7 +231,7 @@ void Channel::decrypt() {
     if (SSL_read_ex(ssl_.get(), input_.get() + end_, capacity_ - end_, &size) == 1) end_ += size;
     else if (SSL_get_shutdown(ssl_.get()) != 0 && SSL_is_init_finished(ssl_.get()) == 1)
       return;  // a goodbye, not an alert
-    else if (!SSL_want_read(ssl_.get())) fail();
+    else if (!has_starved(ssl_.get())) fail();
   }
 }
 

@@ -87,7 +87,7 @@ void Link::maintain(Clock::time_point now) {
   if ((is_poll_due || socket_.may_have_ended()) && socket_.has_ended() && !is_waiting_) {
     has_ended_ = true;
     socket_.wake();
-    if (!is_open_ || !is_read()) give_up();
+    if (!is_read()) give_up();
   }
   std::optional<ByteView> unwanted;
   while (!is_open_ && !is_paused_ && cost < kBytesPerPoll && read(unwanted, cost)) {

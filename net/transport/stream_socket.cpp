@@ -111,7 +111,9 @@ void StreamSocket::prepare_to_connect(zmq::context_t& context) {
 bool StreamSocket::has_ended() {
   end_.is_set = false;
   bool is_reported = false;
-  for (zmq::message_t event; receive_part(events_, event);) is_reported = true;
+  // ZeroMQ may report the end of an attempt that we gave up after the next has begun.
+  for (zmq::message_t event, endpoint; receive_part(events_, event) && receive_part(events_, endpoint);)
+    is_reported |= endpoint.to_string_view() != abandoned_;
   return is_reported;
 }
 
@@ -157,6 +159,7 @@ void StreamSocket::stop_listening() {
 bool StreamSocket::connect(const std::string& endpoint) {
   has_ended();  // discard the events of the previous connection
   wake();
+  abandoned_ = endpoint == asked_ ? "" : asked_;
   asked_ = endpoint;
   socket_.set(zmq::sockopt::ipv6, endpoint.contains('['));
   return uninterrupted([&] { return zmq_connect(socket_.handle(), endpoint.c_str()); }) == 0;

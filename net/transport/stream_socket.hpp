@@ -86,6 +86,7 @@ class StreamSocket {
   Signal input_, end_{-1};
   std::string asked_, port_;                  // of listen() or connect(); only a listener has a port
   std::map<std::string, std::string> bound_;  // as given to ZeroMQ, and as ZeroMQ names it
+  std::string abandoned_;                     // the endpoint of the previous connect(), if that was another
   bool listens_ = false;                      // at all its addresses
   zmq::message_t piece_;
 };

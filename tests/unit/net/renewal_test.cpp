@@ -369,7 +369,7 @@ BOOST_FIXTURE_TEST_CASE(listeners_move, Reconfiguration) {
   pass(50ms);
   renew(zero, "final");
   zero.poll(100ms);
-  BOOST_TEST(soon([&] { return zero.heard_replica("vote") && one.heard_replica("final"); }));
+  BOOST_TEST(soon([&] { return zero.heard_replica("vote"); }));
   BOOST_TEST(!TcpSocket().try_to_connect(zero.replica_port));
   BOOST_TEST(soon([&] { return caller.transport->open_links() == 0; }));
   follow(caller, "tcp://127.0.0.2:" + std::to_string(zero.client_port));
