@@ -38,6 +38,12 @@ void catch_interrupts() {
   for (const int number : {SIGPIPE, SIGUSR1, SIGUSR2}) std::signal(number, SIG_IGN);
 }
 
+bool may_pass(const std::exception& error) {
+  if (const auto* const own = dynamic_cast<const UserError*>(&error)) return own->is_transient;
+  const auto* const of_system = dynamic_cast<const std::system_error*>(&error);
+  return of_system != nullptr && is_transient_errno(of_system->code().value());
+}
+
 int run_as_daemon(const std::function<int()>& work) {
   ignore_incidental_signals();
   const ExitOnStopSignal until_they_are_caught;
@@ -47,10 +53,10 @@ int run_as_daemon(const std::function<int()>& work) {
     try {
       return work();
     } catch (const UserError& error) {
-      if (!error.is_transient) throw;
+      if (!may_pass(error)) throw;
       cause = error.what();
     } catch (const std::system_error& error) {
-      if (!is_transient_errno(error.code().value())) throw;
+      if (!may_pass(error)) throw;
       cause = fmt::format("{}; {}", error.what(), fix_for_errno(error.code().value()));
     }
     if (std::exchange(announced, cause) == cause) continue;

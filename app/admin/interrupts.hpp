@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <exception>
 #include <functional>
 #include <string>
 
@@ -11,6 +12,8 @@ namespace breakwater {
 // does not end the process; run() reports it through the exit code.
 void catch_interrupts();
 bool was_interrupted();
+// Whether the cause of this error may end while the process waits.
+bool may_pass(const std::exception& error);
 // Runs a command that serves until it is stopped, and returns its exit code. Incidental signals are ignored, and
 // std::cerr never blocks. If `work` throws an error that may pass, it is reported, and `work` begins again. Until
 // `work` calls catch_interrupts(), a stop signal ends the process at once, with exit code 0.

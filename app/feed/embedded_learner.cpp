@@ -14,6 +14,7 @@
 #include "breakwater/client.hpp"
 #include "core/printable.hpp"
 #include "sdk/config/key_files.hpp"
+#include "store/files/system_errors.hpp"
 #include "store/lmdb/store_guard.hpp"
 
 namespace breakwater::feed {
@@ -118,8 +119,9 @@ class EmbeddedLearner::Inner {
   void lock_data_dir() {
     for (std::uint32_t number = 1; !lock_ || !lock_->take(); ++number) {
       data_dir_ = cluster_.dir / "followers" / fmt::format("{}-{}", options_.purpose, number);
-      std::error_code refused;  // taking the lock reports the error
+      std::error_code refused;  // taking the lock reports any other error
       std::filesystem::create_directories(data_dir_, refused);
+      if (is_transient_errno(refused.value())) throw std::system_error(refused, data_dir_.string());
       lock_.emplace(data_dir_ / "lock");
     }
   }

@@ -1,5 +1,6 @@
 #include "app/node/host_waiter.hpp"
 
+#include <fcntl.h>
 #include <future>
 #include <thread>
 
@@ -38,11 +39,16 @@ void HostWaiter::announce(const std::string& cause) {
   notify_systemd("READY=1\nSTATUS=waiting: " + cause);
 }
 
-void expect_threads(std::size_t count) {
-  std::vector<std::jthread> threads;
+void expect_resources(std::size_t threads) {
+  std::vector<Descriptor> files;
+  while (files.size() < 32) {
+    if (!files.emplace_back(::fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0)).is_open())
+      throw std::system_error(errno, std::generic_category());
+  }
+  std::vector<std::jthread> started;
   std::promise<void> end;  // its destruction ends the threads
   const std::shared_future<void> ended = end.get_future();
-  while (threads.size() < count) threads.emplace_back([ended] { ended.wait(); });
+  while (started.size() < threads) started.emplace_back([ended] { ended.wait(); });
 }
 
 }  // namespace breakwater

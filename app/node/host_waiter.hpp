@@ -28,7 +28,8 @@ class HostWaiter {
   std::string announced_;
 };
 
-// Throws std::system_error unless this process can start so many more threads. ZeroMQ would abort instead.
-void expect_threads(std::size_t count);
+// Throws std::system_error unless this process can start so many more threads, and open a few files. Without them,
+// ZeroMQ would abort, and a key would seem to be missing.
+void expect_resources(std::size_t threads);
 
 }  // namespace breakwater

@@ -121,7 +121,6 @@ RunResult run_with_store(const Inputs& in, const HostParts& parts, Store& store,
   const ReplicaOptions& options = in.options;
   if (const auto fresh = refuse_old_copy(in.data_dir / "store", store); !fresh) return fault(fresh.error());
   const std::unique_ptr<StateMachine> machine = options.program.make_service(random_u64());
-  expect_threads(4 + in.cluster.protocol.verify_threads);  // ZeroMQ has three, and one looks up names
   KeyFiles keys(in.lasting_data_dir());
   ProcessHost host(in.cluster,
                    {options.id, options.byzantine, options.program.latest_rules, in.data_dir, options.clocks,
@@ -198,6 +197,7 @@ RunResult run_in_memory(const Inputs& in, const HostParts& parts) {
 }
 
 RunResult attempt(const Inputs& in, const HostParts& parts) try {
+  expect_resources(4 + in.cluster.protocol.verify_threads);  // ZeroMQ has three, and one looks up names
   if (const auto lack = check_keys(in.options, in.cluster, in.data_dir)) return fault(lack->message);
   return in.cluster.bench.in_memory ? run_in_memory(in, parts) : run_on_disk(in, parts);
 } catch (const std::system_error& error) {

@@ -10,6 +10,7 @@
 
 #include "sdk/config/cluster_config.hpp"
 #include "store/files/durable_file.hpp"
+#include "store/files/system_errors.hpp"
 
 namespace breakwater {
 
@@ -45,6 +46,10 @@ std::filesystem::path KeyFiles::file_of_spare(const SecretKeys& keys) const {
 }
 
 KeyRing::Changed KeyFiles::can_change() const {
+  if (::access(directory_.c_str(), W_OK) != 0 && errno != ENOENT) {
+    return std::unexpected(
+        fmt::format("{} must take new keys, but cannot be written; {}", directory_.string(), fix_for_errno(errno)));
+  }
   struct statx key{};
   if (::statx(AT_FDCWD, where().c_str(), AT_SYMLINK_NOFOLLOW, 0, &key) != 0 ||
       (key.stx_attributes & STATX_ATTR_MOUNT_ROOT) == 0)

@@ -3,6 +3,7 @@
 The tests of a class share one group, and each leaves it whole. Where it may, the suite runs in namespaces of its own.
 """
 import contextlib
+import http.client
 import itertools
 import json
 import os
@@ -17,7 +18,6 @@ import subprocess
 import sys
 import tempfile
 import unittest
-import urllib.error
 import urllib.request
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "reconfig"))
@@ -161,12 +161,15 @@ class Raft(BothEngines, Group):
         self.expect_to_work()
 
     def test_limits_of_the_process_are_named_and_waited_for(self):
-        replica = self.run_by_hand(prefix=("prlimit", "--nofile=12:4096", "--as=600000000:unlimited"))
+        replica = self.run_by_hand(prefix=("prlimit", "--nofile=16"))
+        self.expect_log("ulimit -n")
+        self.stop(replica)
+        self.log.write_text("")
+        replica = self.run_by_hand(prefix=("prlimit", "--as=600000000:unlimited"))
         self.expect_log("ulimit -v")
         resource.prlimit(replica.pid, resource.RLIMIT_AS, (resource.RLIM_INFINITY, resource.RLIM_INFINITY))
         self.expect_to_work()
-        lowest_free = next(n for n in itertools.count() if not os.path.lexists(f"/proc/{replica.pid}/fd/{n}"))
-        resource.prlimit(replica.pid, resource.RLIMIT_NOFILE, (min(lowest_free, 16), 4096))
+        resource.prlimit(replica.pid, resource.RLIMIT_NOFILE, (16, 16))
         wait_until(lambda: "ulimit -n" in self.cli("health", "--id", 2, expect=None), "health names the limit")
         self.expect_log("ulimit -n")
 
@@ -206,7 +209,7 @@ class Raft(BothEngines, Group):
         holder.close()
 
         def shows(booking):
-            with contextlib.suppress(OSError), NO_PROXY.open(f"http://{address}/v1/changes?after=0", timeout=120) as answer:
+            with contextlib.suppress(OSError, http.client.HTTPException), NO_PROXY.open(f"http://{address}/v1/changes?follow=false", timeout=120) as answer:
                 return f'"booking":"{booking}"' in answer.read().decode()
 
         first = self.book()
@@ -236,10 +239,13 @@ class Raft(BothEngines, Group):
 
 
 class Pbft(BothEngines, Group):
+    def try_to_erase(self, **how):
+        return self.cli("group", "request", self.tmp / "request", "--id", 2, "--lost", expect=2, **how)
+
     @unittest.skipUnless(shutil.which("mdb_copy"), "skipped: mdb_copy is not installed (Debian: lmdb-utils)")
     def test_the_tools_of_lmdb_give_stores_that_still_show_a_lost_transaction(self):
         copy, data = self.tmp / "copy", self.store / "data.mdb"
-        for command in ("mdb_copy {} {}", "mdb_copy -c {} {}", "mdb_dump -a {} | mdb_load {}"):
+        for command in ("mdb_copy {} {}", "mdb_copy -c {} {}", "mdb_dump -a {} | mdb_load {} 2>/dev/null"):
             self.cli("stop", "--id", 2)
             copy.mkdir(exist_ok=True)
             shell(command.format(self.store, copy))
@@ -265,7 +271,7 @@ class Pbft(BothEngines, Group):
             for words in (("log", "--replica", 2), ("audit",), ("health", "--id", 2)):
                 self.cli(*words, prefix=CONTAINER)
             self.assertIn("replica 2 cannot be signaled from here", self.cli("stop", "--id", 2, prefix=CONTAINER, expect=2))
-            self.assertIn("cannot be signaled", self.cli("rejoin", "--id", 2, prefix=CONTAINER, expect=2))
+            self.assertIn("cannot be signaled", self.try_to_erase(prefix=CONTAINER))
             self.assertIn("stopped replica 2", self.cli("stop", "--id", 2))
             self.assertEqual(container.wait(120), 0)
 
@@ -279,7 +285,7 @@ class Pbft(BothEngines, Group):
         self.mount(f"--bind {secret}", self.home / "key")
         self.cli("start", "--detach")
         self.book("--as", "desk-2")
-        self.assertIn("is a mount point", self.cli("rejoin", "--id", 2, expect=2))
+        self.assertIn("is a mount point", self.try_to_erase())
         self.assertEqual((self.status()["up"], list(self.home.glob("store.former*"))), (True, []))
 
     @needs_namespaces

@@ -33,12 +33,6 @@ KeyFiles keys_to_change(const ClusterDir& cluster, const std::filesystem::path& 
   return KeyFiles(directory);
 }
 
-void expect_writable(const std::filesystem::path& directory) {
-  if (::access(directory.c_str(), W_OK) == 0 || errno == ENOENT) return;
-  throw UserError(
-      fmt::format("{} cannot be changed, so nothing was erased; {}", directory.string(), fix_for_errno(errno)));
-}
-
 // Gives the store's file a second, synced name in `place`. The store's directory may be a volume or a link to one, so
 // it stays.
 void keep_store_in(const std::filesystem::path& place, const std::filesystem::path& data) {
@@ -109,7 +103,9 @@ std::optional<std::filesystem::path> clear_data_dir(const ClusterDir& cluster, R
   KeyFiles keys = keys_to_change(cluster, data_dir);
   const std::filesystem::path store = data_dir / "store";
   if (!std::filesystem::exists(data_dir)) return std::nullopt;
-  for (const std::filesystem::path& directory : {data_dir, store}) expect_writable(directory);
+  if (::access(store.c_str(), W_OK) != 0 && errno != ENOENT)
+    throw UserError(
+        fmt::format("{} cannot be changed, so nothing was erased; {}", store.string(), fix_for_errno(errno)));
   if (const auto changeable = keys.can_change(); !changeable) throw UserError(changeable.error());
   if (std::filesystem::is_symlink(store) && !std::filesystem::exists(store))
     throw UserError(store.string() +

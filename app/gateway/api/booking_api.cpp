@@ -8,6 +8,7 @@
 #include <thread>
 
 #include "app/admin/health/health_check.hpp"
+#include "app/admin/interrupts.hpp"
 #include "app/admin/stores/proof_file.hpp"
 #include "app/gateway/api/reads.hpp"
 #include "app/gateway/dashboard/page.hpp"
@@ -53,7 +54,7 @@ BookingApi::BookingApi(HttpServer& server, const Options& options)
     routes_ = read_routes(*read_replica_);
     std::ranges::move(feed_routes(*read_replica_), std::back_inserter(routes_));
   } catch (const std::runtime_error& error) {  // UserError, or a file
-    if (!options.reader.empty()) throw;
+    if (!options.reader.empty() || may_pass(error)) throw;
     read_replica_.reset();
     routes_.clear();
     close_routes({"GET", "PUT", "POST", "DELETE"}, std::string("/v1 is closed: ") + error.what());
@@ -61,7 +62,7 @@ BookingApi::BookingApi(HttpServer& server, const Options& options)
   try {
     if (read_replica_) open_clients(server, options);
   } catch (const UserError& error) {
-    if (!options.writer.empty() || !options.operator_client.empty()) throw;
+    if (!options.writer.empty() || !options.operator_client.empty() || may_pass(error)) throw;
     close_routes({"PUT", "POST", "DELETE"}, std::string("/v1 takes no bookings: ") + error.what());
   }
   routes_.push_back({"GET", "/openapi.json", [](const RouteCall& call) {
