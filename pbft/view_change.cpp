@@ -118,7 +118,8 @@ void PbftEngine::join_if_weak_quorum_left() {
   if (!are_enough_to_join(asked.size(), config_)) return;
   std::ranges::sort(asked, std::greater{});
   const ViewNumber supported = asked[config_.quorums.weak - 1];
-  if (supported > view_) leave_view_unless_silent("others left it", supported);
+  if (supported > view_)
+    leave_view_unless_silent(is_resignation_planned() ? kPlannedHandOver : "others left it", supported);
 }
 
 // Returns the view-change with which the primary of `view` has left that view, or null.
@@ -236,7 +237,10 @@ void PbftEngine::enter_view(std::shared_ptr<const NewView> m) {
   if (quarantined_) return;
   for (auto& [n, slot] : log_) slot.leave_view();
   const bool is_unasked = m->view() > view_;
-  if (is_unasked) close_view();
+  if (is_unasked) {
+    view_change_reason_ = is_resignation_planned() ? kPlannedHandOver : "";
+    close_view();
+  }
   view_ = m->view();
   view_changing_ = false;
   new_view_ = m;

@@ -55,7 +55,7 @@ std::uint64_t PbftEngine::term_ticks() const {
 // The best moment is when a checkpoint has just become stable: the next view then repeats only the slots in flight.
 void PbftEngine::resign_if_due() {
   if (!active() || !is_primary() || must_resign_ || overstays_) return;
-  const std::uint64_t term = declines_lead() ? std::min(term_ticks(), timeout_ticks() / 2) : term_ticks();
+  const std::uint64_t term = is_unfit_to_lead() ? std::min(term_ticks(), timeout_ticks() / 2) : term_ticks();
   if (term_.ticks >= (term_.stable_at == ticks_ ? term - term / 8 : term)) leave_view_unless_silent(kPlannedHandOver);
 }
 
@@ -85,29 +85,53 @@ void PbftEngine::leave_if_others_complain() {
 }
 
 // A primary also leaves its view when it has restarted, and when f+1 backups have left. Both show in earlier statuses.
+// The messages of others may overtake a resignation. Then only the time tells.
 bool PbftEngine::is_resignation_planned() const {
+  if (view_changing_ || term_.saw_lie || timers_.has_expired()) return false;
   const auto complains = [&](const auto& peer) { return peer.second.suspected == view_; };
+  const auto complaints = std::ranges::count_if(peers_, complains);
+  if (resignation_from(view_) == nullptr)
+    return complaints == 0 && complaint().empty() && term_.ticks >= term_ticks() * 3 / 4;
   const auto primary = peers_.find(config_.primary_of(view_));
-  return !view_changing_ && !term_.saw_lie && !timers_.has_expired() &&
-         (primary == peers_.end() || !complains(*primary)) &&
-         std::ranges::count_if(peers_, complains) < config_.quorums.weak;
+  return complaints < config_.quorums.weak && (primary == peers_.end() || !complains(*primary));
 }
 
-bool PbftEngine::declines_lead() const {
-  return timing_.is_slow || quarantined_ || fetching_ || is_behind_by(config_.log_window);
+// A replica that has never been heard counts as heard when this one started.
+bool PbftEngine::is_heard(ReplicaId id) const {
+  const auto peer = peers_.find(id);
+  const std::uint64_t heard = peer == peers_.end() ? 0 : peer->second.heard;
+  return id == config_.self || ticks_ - heard < 2 * config_.idle_status_interval_ticks;
+}
+
+// If f+1 others have another time, too few backups would accept this replica's proposals.
+bool PbftEngine::is_unfit_to_lead() const {
+  const auto has_other_clock = [](const auto& peer) { return peer.second.has_other_clock; };
+  return timing_.is_slow || quarantined_ || fetching_ || is_behind_by(config_.log_window) ||
+         std::ranges::count_if(peers_, has_other_clock) >= config_.quorums.weak;
+}
+
+// The others cannot tell by themselves that their messages do not arrive here.
+void PbftEngine::report_lead(Status& status) const {
+  const auto heard = std::ranges::count_if(config_.quorums.ids(), [&](ReplicaId id) { return is_heard(id); });
+  status.suspects_primary = must_resign_ || !complaint().empty();
+  status.declines_lead = is_unfit_to_lead() || heard < config_.quorums.quorum;
+  status.clock = wall_clock_;
+}
+
+void PbftEngine::note_lead(const Status& m) {
+  Peer& peer = peers_[m.sender()];
+  peer.suspected = m.suspects_primary ? std::optional(m.view) : std::nullopt;
+  peer.declines_lead = m.declines_lead;
+  peer.has_other_clock = m.clock != AgreedTime(0) && ticks_ > 0 && !is_within_skew(m.clock);
 }
 
 // Returns the next view whose primary can lead, as far as this replica knows. A replica that hears fewer than f backups
 // may be the one that was cut off, so it skips nobody. If replicas disagree, the lower view times out or succeeds, and
 // the others wait in theirs. Neither does harm.
 ViewNumber PbftEngine::next_led_view() const {
-  const auto is_heard = [&](ReplicaId id) {
-    const auto peer = peers_.find(id);
-    return ticks_ - (peer == peers_.end() ? 0 : peer->second.heard) < 2 * config_.idle_status_interval_ticks;
-  };
   const auto can_lead = [&](ViewNumber view) {
     const ReplicaId id = config_.primary_of(view);
-    if (id == config_.self) return !declines_lead();
+    if (id == config_.self) return !is_unfit_to_lead();
     const auto peer = peers_.find(id);
     return is_heard(id) && (peer == peers_.end() || !peer->second.declines_lead) &&
            !evidence_.convicts(config_.signatory(id)) && resignation_from(view) == nullptr;

@@ -53,7 +53,7 @@ History make_history() {
     };
   });
   BOOST_REQUIRE(!outcome.violation);
-  BOOST_REQUIRE(outcome.highest_view > 0);
+  BOOST_REQUIRE(outcome.other_view_changes > 0);
   const auto installs = [](const std::vector<Record>& records) {
     return std::ranges::find(records, Table::staging, &Record::table) != records.end();
   };
@@ -76,7 +76,7 @@ const History& history() {
 
 std::expected<std::unique_ptr<LmdbDisk>, std::string> start_on(const std::filesystem::path& store) {
   sim::Cluster world(script().options);
-  auto trusted = open_trusted(store, world.store(0).identity(), [] { return false; });
+  auto trusted = open_trusted(store, world.store(0).identity());
   if (!trusted) return std::unexpected(trusted.error().message);
   world.crash(0);
   world.disk(0).wipe();

@@ -67,7 +67,7 @@ BOOST_AUTO_TEST_CASE(hazard_08_backdated_time) {
 }
 
 BOOST_AUTO_TEST_CASE(hazard_08_bites_when_no_prepare_is_needed) {
-  Fixture fixture(group_of(4, {{0, kScriptedAfterOpening}}, 1));
+  Fixture fixture(group_of(4, {{0, kScripted}}, 1));
   backdate(fixture);
   BOOST_TEST(fixture.time_running_back().find("from the past") != std::string::npos);
 }

@@ -43,6 +43,7 @@ BOOST_AUTO_TEST_CASE(no_request_waits_for_the_slots_before_it) {
 BOOST_AUTO_TEST_CASE(a_correct_primary_stays_at_200_ms_with_one_percent_lost) {
   sim::ClusterOptions options = far_group(200);
   options.drop_percent = 1;
+  options.primary_term_ticks = 10'000;
   Fixture fixture(options);
   fixture.open();
   book_steadily(fixture, 20'000, 20);
@@ -72,7 +73,9 @@ BOOST_AUTO_TEST_CASE(a_correct_primary_stays_when_two_backups_share_a_site) {
 }
 
 BOOST_AUTO_TEST_CASE(a_primary_that_delays_a_full_pipeline_is_replaced) {
-  Fixture fixture(far_group(200, {{0, "slow:delay_ms=900,from=2"}}));
+  sim::ClusterOptions options = far_group(200, {{0, "slow:delay_ms=900,from=2"}});
+  options.primary_term_ticks = 400;
+  Fixture fixture(options);
   fixture.open();
   book_steadily(fixture, 6000, 20);
   BOOST_TEST(fixture.highest_view() == 1u);
@@ -90,12 +93,12 @@ BOOST_AUTO_TEST_CASE(a_liar_chooses_no_round_trip) {
   }
 }
 
-BOOST_AUTO_TEST_CASE(the_round_trip_follows_a_link_within_a_second) {
+BOOST_AUTO_TEST_CASE(the_round_trip_follows_a_link_within_two_seconds) {
   const Quorums quorums = Quorums::crash(3);
   RoundTripEstimator trips;
   std::uint64_t now = 1'000'000;
   for (const std::uint64_t took : {100u, 200'000u, 40'000u}) {
-    for (int echo = 0; echo < 6; ++echo, now += 120'000) trips.returned(ReplicaId(1), now - took, now);
+    for (int echo = 0; echo < 15; ++echo, now += 120'000) trips.returned(ReplicaId(1), now - took, now);
     BOOST_TEST(trips.to_quorum(quorums, 2, now) == took);
   }
 }

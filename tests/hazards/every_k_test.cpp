@@ -119,7 +119,7 @@ Calls calls_of(const Victim& victim) {
     };
   });
   BOOST_REQUIRE_MESSAGE(!outcome.violation, outcome.violation->property << ": " << outcome.violation->detail);
-  BOOST_TEST(outcome.highest_view > (victim.engine == Engines::pbft ? 0u : 1u));  // a view change happened
+  BOOST_TEST(outcome.other_view_changes > (victim.engine == Engines::pbft ? 0u : 3u));  // beyond the first election
   BOOST_REQUIRE(calls.checkpoints.size() >= (victim.engine == Engines::pbft ? 3u : 1u));
   BOOST_REQUIRE(calls.commits > 100u);
   if (victim.id == absences(victim.engine).back().id) BOOST_REQUIRE(calls.transfer.size() >= 2u);

@@ -45,7 +45,9 @@ static bool serves_with_one_way_links(Fixture& fixture, const Ids& unreachable) 
 }
 
 BOOST_AUTO_TEST_CASE(hazard_29_one_way_link) {
-  Fixture fixture(group_of(4));
+  sim::ClusterOptions options = group_of(4);
+  options.primary_term_ticks = 10'000;
+  Fixture fixture(options);
   BOOST_TEST(serves_with_one_way_links(fixture, {3}));
   for (const std::uint32_t id : {0u, 1u, 2u, 3u}) BOOST_TEST(fixture.status(id).view.value == 0u);
   BOOST_TEST(fixture.heals_and_converges());
@@ -53,7 +55,7 @@ BOOST_AUTO_TEST_CASE(hazard_29_one_way_link) {
   fixture.crash(0);
   fixture.reserve(9, 900);
   BOOST_TEST(fixture.answered());
-  BOOST_TEST(fixture.status(3).role != "view-changing");
+  BOOST_TEST(fixture.status(3).role != ReplicaRole::view_changing);
   BOOST_TEST(fixture.heals_and_converges());
   BOOST_TEST(fixture.accused().empty());
 }
@@ -122,7 +124,7 @@ static void lead_while_partitioned(Fixture& fixture) {
 BOOST_AUTO_TEST_CASE(hazard_39_stale_leader_returns) {
   Fixture fixture(group_of(4));
   lead_while_partitioned(fixture);
-  BOOST_TEST(fixture.status(0).role == "primary");
+  BOOST_TEST(fixture.status(0).role == ReplicaRole::primary);
   BOOST_TEST(fixture.status(0).executed.value == 1u);
   BOOST_TEST(fixture.status(1).view.value == 1u);
   BOOST_TEST(fixture.has_executed(1, ClientId(2), 1));

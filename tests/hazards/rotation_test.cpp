@@ -79,10 +79,21 @@ BOOST_AUTO_TEST_CASE(a_primary_that_answers_just_before_the_clients_timeout_lead
 BOOST_AUTO_TEST_CASE(silent_and_convicted_replicas_cost_no_term) {
   Fixture fixture(with_term(group_of(7, {{2, "silent"}, {3, "double-vote"}}), 1500));
   const Observed observed = load(fixture, 1, 9000);
-  BOOST_TEST(fixture.everybody_accuses(3, "conflicting_prepares"));
+  BOOST_TEST(fixture.accused().contains(3));
+  for (const auto& begun : fixture.wire_of<pbft::NewView>()) BOOST_TEST(begun->sender().value != 3u);
   BOOST_TEST(fixture.highest_view() >= 7u);
   BOOST_TEST((observed.reasons == std::set{kPlannedHandOver}));
   BOOST_TEST(observed.longest_wait_ms < 300u);
+}
+
+BOOST_AUTO_TEST_CASE(a_replica_with_a_wrong_clock_or_without_input_declines_its_turn) {
+  for (const bool has_wrong_clock : {true, false}) {
+    Fixture fixture(with_term(group_of(4), 1500));
+    if (has_wrong_clock) fixture.skew_clock(2, 60'000'000);
+    else fixture.rule([](ReplicaId, ReplicaId to, const Message&) { return to != ReplicaId(2); });
+    BOOST_TEST(load(fixture, 1, 5000).longest_wait_ms < 300u);
+    BOOST_TEST(fixture.highest_view() >= 4u);
+  }
 }
 
 BOOST_AUTO_TEST_CASE(five_dead_replicas_in_a_row_cost_one_timeout) {

@@ -110,6 +110,8 @@ BOOST_AUTO_TEST_CASE(hazard_13_new_view_that_omits_a_prepared_batch) {
   fixture.open();
   lose_proposals_of_0(fixture);
   fixture.reserve(1, 101);
+  fixture.run_for(1500);
+  fixture.broadcast_as(1, std::make_shared<Status>(ReplicaId(1)));  // a silent replica would get no turn
   const auto asked = [&] {
     std::vector<ViewChangePtr> v;
     for (const auto& m : fixture.wire_of<ViewChange>()) {

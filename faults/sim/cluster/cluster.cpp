@@ -200,7 +200,6 @@ bool Cluster::start(Node& node) {
     note("  " + store.error().message);
     return false;
   }
-  if (store->was_empty() && node.keys->current()) BW_ASSERT(store->claim());
   node.store = std::make_unique<Store>(*store);
   node.roster = roster_of(options_, cluster_id_);
   if (is_byzantine(node.id.value)) node.adversary_sender = node.faults->decorate(*node.message_sender);
@@ -258,9 +257,10 @@ void Cluster::observe(Observer& observer) {
 }
 
 void Cluster::start_observing(Node& node) {
-  if (observer_ == nullptr || node.replica == nullptr) return;
-  attach_observer(node);
-  if (on_start) on_start(node.place, *node.replica);
+  if (node.replica == nullptr) return;
+  if (observer_ != nullptr) attach_observer(node);
+  if (node.processor) attach_processor(node);
+  if (observer_ != nullptr && on_start) on_start(node.place, *node.replica);
 }
 
 void Cluster::attach_observer(Node& node) {
@@ -284,15 +284,17 @@ void Cluster::attach_observer(Node& node) {
 void Cluster::run_effects(Node& node) {
   node.has_input = false;
   if (node.replica == nullptr) return;
+  Timing timing{.is_slow = node.disk_detector && node.disk_detector->is_slow()};
   if (options_.measures_distance) {
-    constexpr std::uint64_t kSlotGapUs = 4000;
-    const std::uint64_t round_trip = 1000 * (options_.min_delay_ms + options_.max_delay_ms);
-    node.replica->set_timing({1000 * now_ms_, std::min(round_trip, RoundTripEstimator::kLongest), kSlotGapUs});
+    timing.round_trip = std::min(1000 * (options_.min_delay_ms + options_.max_delay_ms), RoundTripEstimator::kLongest);
   }
+  node.replica->set_timing(timing);
+  const std::uint64_t commits = node.commits;
   const auto done = node.reconfigurator->run();
   if (node.dying) crash(node.place);
   else if (!done) stop(node, done.error().message);
   else if (node.reconfigurator->is_released()) stop(node, "it is released");
+  else wait_for_syncs(node, node.commits - commits);
 }
 
 void Cluster::transmit(std::uint32_t from, std::uint32_t to, const MessagePtr& message) {
@@ -309,7 +311,8 @@ void Cluster::transmit(std::uint32_t from, std::uint32_t to, const MessagePtr& m
   const adversary::Delivery delivery = nodes_[from].faults->delivery(nodes_[to].id, *message);
   if (on_transmit) on_transmit(from, to, *message, delivery);
   for (std::uint32_t copy = 0; copy < delivery.copies; ++copy) {
-    const std::vector<std::uint64_t> arrivals = network_.arrivals({from, to}, now_ms_);
+    const std::size_t bytes = network_.is_thin(to) ? message_bytes(*message) : 0;
+    const std::vector<std::uint64_t> arrivals = network_.arrivals({from, to}, now_ms_, bytes);
     if (arrivals.empty()) report_loss(sent, network_.is_cut({from, to}) ? "the link is cut" : "the link is lossy");
     for (std::uint64_t when : arrivals) {
       if (options_.quorum_delay_ms > 0 && completes_quorum(to, *message)) {
@@ -333,7 +336,7 @@ void Cluster::report_loss(const Sent& sent, const char* why) {
 void Cluster::add_to_hash(const Message& message, std::uint32_t from, std::uint32_t to) {
   const auto add = [this](std::uint64_t part) { trace_hash_ = (trace_hash_ ^ part) * 0x100000001b3ull; };
   for (const std::uint64_t part : {now_ms_, std::uint64_t{from}, std::uint64_t{to}}) add(part);
-  for (const char c : message.name()) add(static_cast<std::uint8_t>(c));
+  add(static_cast<std::uint8_t>(message.kind()));
   nodes_[from].protocol->add_to_hash(message, add);
 }
 
@@ -384,13 +387,10 @@ void Cluster::deliver(const Sent& sent) {
   const std::expected<MessagePtr, RejectReason> admitted = node.replica->admit(message, from);
   if (!admitted) return node.replica->count_rejected(admitted.error());
   Authenticated result = node.authenticator->authenticate(*admitted, from);
-  if (result.dropped) note_fault(node, Principal::of(from), *result.dropped);
-  node.replica->step(std::move(result));
+  const std::size_t signatures = result.signatures;
+  const bool was_useful = node.replica->step(std::move(result));
+  if (node.processor) node.processor->checked(signatures, was_useful);
   took_input(node);
-}
-
-void Cluster::note_fault(Node& node, const Principal& principal, RejectReason reason) {
-  if (node.processor && proves_fault(reason)) node.processor->fault(principal, now_ns());
 }
 
 void Cluster::took_input(Node& node) {
@@ -475,6 +475,7 @@ void Cluster::crash(std::uint32_t id) {
   node.store = nullptr;
   node.machine = nullptr;
   node.held.clear();
+  node.disk_detector.reset();
   if (node.processor) node.processor = std::make_unique<Processor>();
   node.paused_until_ms = 0;
 }
