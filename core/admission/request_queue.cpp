@@ -75,9 +75,15 @@ void RequestQueue::set_stage(Waiting& entry, Stage stage) {
 std::vector<RequestPtr> RequestQueue::take_batch(std::size_t max_requests) {
   constexpr std::size_t kFraming = 4 + 8 + Signature::kSize + 4;  // of a request in a batch
   constexpr std::size_t kBytesPerCommand = 64;  // otherwise ten thousand short commands would fit one slot
+  // Clients that wait for an open slot will be back for the next one. If a flood could take their part of this batch,
+  // each of their requests would wait for several long slots. One client is not counted, so that a small client alone
+  // shortens no batch.
+  const std::size_t clients = std::max<std::size_t>(2, waiting_clients().size()) - 1;
+  std::map<ClientId, std::size_t> taken;
   std::vector<RequestPtr> batch;
   for (std::size_t bytes = 0; unproposed_ > 0 && batch.size() < max_requests && bytes < kMaxProposedBytes;) {
     const ClientId client = *order_.next();
+    if (taken[client]++ * clients >= max_requests) break;
     Waiting& entry = waiting_.at({client, backlogs_.at(client).by_arrival.begin()->second});
     set_stage(entry, Stage::proposed);
     const std::size_t of_commands = kBytesPerCommand * count_commands(entry.request->body);

@@ -24,8 +24,8 @@ struct InputWork {
 class TokenBuckets {
  public:
   using Time = std::chrono::nanoseconds;
-  static constexpr Time kCapacity = std::chrono::milliseconds(500);
-  static constexpr int kShare = 20;  // a bucket refills by one part in this many of the time that passes
+  static constexpr Time kCapacity = std::chrono::milliseconds(200);
+  static constexpr int kShare = 50;  // a bucket refills by one part in this many of the time that passes
   static constexpr Time kRefillTime = kShare * kCapacity;
 
   bool is_empty(const Principal& principal, Time now) const;

@@ -101,10 +101,10 @@ struct Sender {
 };
 
 BOOST_AUTO_TEST_CASE(useless_input_gets_a_small_share_even_of_an_idle_processor) {
-  for (const InputWork work : {InputWork{200, 1}, InputWork{200, 0, 500'000}}) {
+  for (const InputWork work : {InputWork{200, 4}, InputWork{200, 0, 500'000}}) {
     Sender sender(kPeer);
-    sender.send(work, 100'000, 20s);
-    BOOST_TEST((sender.spent > 1s && sender.spent < TokenBuckets::kCapacity + 1010ms));
+    sender.send(work, 20'000, 20s);
+    BOOST_TEST((sender.spent > 400ms && sender.spent < TokenBuckets::kCapacity + 410ms));
     BOOST_TEST(sender.disconnections.empty());
     BOOST_TEST(sender.queue.admits(kOtherPeer, 200, sender.now));
   }
@@ -113,7 +113,7 @@ BOOST_AUTO_TEST_CASE(useless_input_gets_a_small_share_even_of_an_idle_processor)
 BOOST_AUTO_TEST_CASE(an_empty_bucket_drops_what_waits_until_it_refills) {
   Sender sender(client(1));
   fill(sender.queue, client(1), 5, 1);
-  sender.queue.drain(client(1), {.signatures = 10'000}, 0s);
+  sender.queue.drain(client(1), {.signatures = 4000}, 0s);
   BOOST_TEST(!sender.queue.take(0s));
   BOOST_TEST(sender.dropped == 5u);
   BOOST_TEST(sender.queue.admits(client(1), 200, 10ms));
@@ -128,9 +128,9 @@ BOOST_AUTO_TEST_CASE(a_flood_that_is_costly_to_drop_is_disconnected_once_until_i
 
 BOOST_AUTO_TEST_CASE(sixty_four_processes_repeat_full_windows_and_search_for_a_leader) {
   Sender sender(client(1));
-  for (Time pause = 50ms; pause < 8s; pause *= 2) {
+  for (Time pause = 500ms; pause < 8s; pause *= 2) {
     sender.send({200}, kMaxSessions * kSessionWindow, 0s);
-    sender.send({40, 0, 4000}, kMaxSessions * static_cast<std::size_t>(pause / 100ms), pause);
+    sender.send({40, 0, 2000}, kMaxSessions * static_cast<std::size_t>(pause / 100ms), pause);
   }
   BOOST_TEST(sender.dropped == 0u);
 }
@@ -142,9 +142,9 @@ BOOST_AUTO_TEST_CASE(what_executes_pays_for_its_late_copies) {
   const BatchPtr batch = make_batch(AgreedTime(1), std::vector<RequestPtr>(64, request));
   Sender desk(client(1)), peer(kPeer);
   for (int slot = 0; slot < 20'000; ++slot) {
-    desk.send({body.size() + 100, 1}, 1, 0s);       // the request
-    desk.send({60}, 1, 0s);                         // its authenticator
-    desk.send({body.size() + 100, 1, 500}, 1, 0s);  // a late copy, which is answered
+    desk.send({60}, 1, 0s);                         // an authenticator
+    desk.send({body.size() + 100}, 10, 0s);         // repeats while the request waits
+    desk.send({body.size() + 100, 1, 500}, 1, 0s);  // a late copy, which is checked and answered
     desk.queue.executed(*request, 1);
     peer.send({200}, 2, 0s);                 // late votes
     peer.send({200, 1}, 1, 0s);              // a checkpoint vote

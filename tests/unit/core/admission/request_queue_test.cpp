@@ -56,7 +56,19 @@ BOOST_AUTO_TEST_CASE(work_is_shared_and_not_requests) {
   RequestQueue queue;
   flood(queue, 1, kMinRequestWork);
   flood(queue, 2);
-  BOOST_TEST(std::ranges::count(queue.take_batch(48), ClientId(1), [](const auto& r) { return r->client; }) == 16);
+  int of_first = 0;
+  for (int turn = 0; turn < 48; ++turn) of_first += queue.take_batch(1).at(0)->client == ClientId(1) ? 1 : 0;
+  BOOST_TEST(of_first == 16);
+}
+
+BOOST_AUTO_TEST_CASE(a_flood_gets_only_its_part_of_a_batch_while_others_wait_for_their_slot) {
+  RequestQueue queue;
+  for (const std::uint32_t client : {1u, 2u, 3u}) offer(queue, request(client, 1));
+  BOOST_TEST(queue.take_batch(64).size() == 3u);
+  flood(queue, 4);
+  BOOST_TEST(queue.take_batch(64).size() == 16u);
+  for (const std::uint32_t client : {1u, 2u, 3u}) queue.decided({ClientId(client), RequestNumber(1)});
+  BOOST_TEST(queue.take_batch(64).size() == 64u);
 }
 
 BOOST_AUTO_TEST_CASE(a_batch_ends_with_the_request_that_reaches_the_limit_of_bytes) {
@@ -65,6 +77,14 @@ BOOST_AUTO_TEST_CASE(a_batch_ends_with_the_request_that_reaches_the_limit_of_byt
   flood(queue, 2, kLargest);
   BOOST_TEST(order_of(queue.take_batch(64)) == "1/1 2/1 ");
   BOOST_TEST(order_of(queue.take_batch(64)) == "2/2 ");
+}
+
+BOOST_AUTO_TEST_CASE(a_flood_does_not_take_the_places_of_clients_that_wait_for_an_open_slot) {
+  RequestQueue queue;
+  for (std::uint32_t client = 1; client <= 4; ++client) offer(queue, request(client, 1));
+  queue.take_batch(64);
+  flood(queue, 5);
+  BOOST_TEST(queue.take_batch(64).size() == 16u);
 }
 
 BOOST_AUTO_TEST_CASE(short_commands_fill_a_batch_too) {
