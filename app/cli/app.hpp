@@ -18,7 +18,7 @@ namespace breakwater::cli {
 enum ExitCode : int { kDone = 0, kRefused = 1, kUserError = 2, kUnknown = 3 };
 
 struct GlobalOptions {
-  std::string dir;  // as given; empty: see app/node/default_dir.hpp
+  std::string dir;  // as given; if it is empty, cluster() uses the default
   bool json = false;
   std::optional<double> timeout_s;
   Program program = this_program();

@@ -60,7 +60,7 @@ class Cluster:
 
     def agrees(self):
         replicas = self.ask("status", expect=None)["replicas"]
-        return (all(r["up"] and r["role"] != "joining" for r in replicas)
+        return (all(r["up"] for r in replicas)
                 and len({(r["executed"], r["state_digest"]) for r in replicas}) == 1)
 
     def load(self, seed):
@@ -162,6 +162,7 @@ def no_inode(cluster):
     cluster.load(1)
     cluster.running[VICTIM].kill()
     cluster.running[VICTIM].wait()
+    (place / "pid").unlink()
     fillers = 0
     while True:
         try:

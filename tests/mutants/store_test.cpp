@@ -14,8 +14,6 @@ namespace {
 
 const StoreIdentity kOurs{Digest{{1}}, ReplicaId(2)};
 
-bool never() { return false; }
-
 // Overwrites 100 KB many times, and returns the file's length.
 std::uintmax_t size_after_work(TrustedStore& trusted) {
   for (int round = 0; round < 400; ++round) {
@@ -29,7 +27,7 @@ std::uintmax_t size_after_work(TrustedStore& trusted) {
 }
 
 TrustedStore opened(const std::filesystem::path& directory) {
-  auto trusted = open_trusted(directory, kOurs, never);
+  auto trusted = open_trusted(directory, kOurs);
   BOOST_REQUIRE_MESSAGE(trusted.has_value(), (trusted ? "" : trusted.error().message));
   if (trusted->store.was_empty()) BOOST_REQUIRE(trusted->store.claim().has_value());
   return std::move(*trusted);
@@ -115,15 +113,15 @@ BOOST_AUTO_TEST_CASE(failed_write_condemns) {
   std::ranges::copy(old, bytes.begin() + static_cast<std::ptrdiff_t>(newest * kPage + kNumber));
   write_to_file(file, bytes);
   // The cause could also be a flipped bit, and the transaction could hold a promise.
-  BOOST_TEST(!open_trusted(store, kOurs, never).has_value());
+  BOOST_TEST(!open_trusted(store, kOurs).has_value());
   // The same holds if an unknown write has failed, or a later one.
   for (const std::optional<std::uint64_t> last_good : {std::optional<std::uint64_t>(), std::optional(last)}) {
     BOOST_REQUIRE(mark_write_failure(store, last_good));
-    BOOST_TEST(!open_trusted(store, kOurs, never).has_value());
+    BOOST_TEST(!open_trusted(store, kOurs).has_value());
   }
   BOOST_REQUIRE(mark_write_failure(store, last - 1));
   for (int starts = 0; starts < 2; ++starts) {
-    const auto trusted = open_trusted(store, kOurs, never);
+    const auto trusted = open_trusted(store, kOurs);
     if (!trusted) BOOST_ERROR("violated: recovery: " << trusted.error().message);
     if (!trusted) return;
     BOOST_TEST(!std::filesystem::exists(write_failure_marker(store)));

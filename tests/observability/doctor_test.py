@@ -130,7 +130,7 @@ class Doctor(GatewayTest):
         (self.dir / "replica-1/log").symlink_to(self.dir / "clients/operator/key")
         self.run_words("doctor", "--report", self.tmp / "report", expect=None)
         text = (self.tmp / "report").read_text()
-        self.assertIn("taking part", "".join(json.loads(text)["replicas_here"]["0"]["log"]))
+        self.assertIn("replica 0, pbft", "".join(json.loads(text)["replicas_here"]["0"]["log"]))
         secrets = [word for key in self.dir.glob("**/key") for word in re.findall(r"[0-9a-f]{64}", key.read_text())]
         self.assertEqual((len(secrets), [secret for secret in secrets if secret in text]), (18, []))
         self.run_words("doctor", "--report", self.tmp / "report", expect=2)

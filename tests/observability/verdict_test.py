@@ -129,7 +129,8 @@ class Verdicts(GatewayTest):
         wait_until(lambda: self.ask("replay", self.write_trace(5000), *fill) and self.replicas()[3]["role"] == "paused", "the disk is full")
         self.expect("a full disk")
         self.expect_alert("DiskFull", replica=3)
-        self.assertIn("disk space", self.ask("health", "--id", 3, expect=1)["replicas"][0]["says"])
+        self.assertIn("ulimit -f", self.ask("health", "--id", 3, expect=1)["replicas"][0]["says"])
+        self.assertIn("ulimit -f", str(self.said["findings"]))
         self.stop_gateway()
         self.expect_alert("GatewayDown")
 

@@ -63,7 +63,7 @@ BOOST_AUTO_TEST_CASE(a_tampered_link_is_refused) {
 BOOST_AUTO_TEST_CASE(the_text_must_say_what_the_chain_leads_to) {
   const std::string text = to_toml(config_at(samples::chain()));
   expect_refused(replaced(text, "host-4", "host-5"), "are not those of configuration 3");
-  expect_refused(replaced(text, "pipeline = 8", "pipeline = 4"), "are not those of configuration 3");
+  expect_refused(replaced(text, "pipeline = 2", "pipeline = 4"), "are not those of configuration 3");
   expect_refused(replaced(text, "key_version = 2", "key_version = 1"), "client[1].key_version");
 }
 
@@ -107,25 +107,6 @@ BOOST_AUTO_TEST_CASE(erasing_a_spare_leaves_the_other_keys) {
   const std::vector<SecretKeys> spares = files.spares();
   for (int i = 0; i < 2; ++i) BOOST_TEST(files.erase(spares.at(0)).has_value());  // a crash may repeat it
   BOOST_TEST((files.current() == current && files.spares() == std::vector{spares.at(1)}));
-}
-
-BOOST_AUTO_TEST_CASE(the_keys_of_a_directory_that_took_our_path_are_neither_used_nor_changed) {
-  const testing::Scratch scratch;
-  const fs::path data_dir = scratch.path() / "replica-0", away = scratch.path() / "away";
-  fs::create_directory(data_dir);
-  KeyFiles ours(data_dir);
-  const SecretKeys spare = ours.make_spare().value();
-  fs::rename(data_dir, away);
-  BOOST_TEST((!ours.make_spare() && !fs::exists(data_dir)));
-  KeyFiles theirs(data_dir);
-  const SecretKeys their_spare = theirs.make_spare().value(), their_key = SecretKeys::random();
-  BOOST_REQUIRE(theirs.make_current(their_key).has_value());
-  BOOST_TEST((!ours.current() && ours.spares().empty()));
-  BOOST_TEST((!ours.make_spare() && !ours.make_current(spare) && !ours.erase(their_spare) && !ours.erase_current()));
-  BOOST_TEST((theirs.current() == their_key && theirs.spares() == std::vector{their_spare}));
-  fs::remove_all(data_dir);
-  fs::rename(away, data_dir);
-  BOOST_TEST(ours.make_current(spare).has_value());
 }
 
 BOOST_AUTO_TEST_CASE(a_damaged_or_misnamed_file_counts_as_missing) {

@@ -22,7 +22,7 @@ constexpr Clocks kManualClocks{[] { return steady_now; }, nullptr};
 
 struct StepMessage final : Message {
   StepMessage(Step::Kind kind, std::uint64_t slot) : step_{kind, SequenceNumber(slot)} {}
-  std::string_view name() const override { return "stepping"; }
+  MessageKind kind() const override { return MessageKind::commit; }
   ReplicaId sender() const override { return {}; }
   std::optional<Step> step() const override { return step_; }
   Step step_;
@@ -76,7 +76,7 @@ struct HealthCheckFixture {
       member.host = "192.0.2.1";
       member.key.bytes[0] = member.transport_key.bytes[0] = 1;
       report(id.value).replica = id;
-      report(id.value).role = id.value == 0 ? "primary" : "backup";
+      report(id.value).role = id.value == 0 ? ReplicaRole::primary : ReplicaRole::backup;
     }
     health_check.group.quorum_healthy = true;
   }
@@ -99,6 +99,30 @@ BOOST_FIXTURE_TEST_CASE(one_byzantine_replica_gets_nobody_blamed, HealthCheckFix
   BOOST_TEST((diagnosis.verdict == Verdict::degraded));
   for (const Finding& finding : diagnosis.findings)
     BOOST_TEST(finding.replica.value_or(ReplicaId(3)).value == 3u, finding.what);
+}
+
+BOOST_FIXTURE_TEST_CASE(a_replica_that_stays_one_slot_behind_is_no_spare, HealthCheckFixture) {
+  for (std::uint32_t id = 0; id < 3; ++id) report(id).executed = SequenceNumber(1);
+  const auto faults_left_after = [&](std::uint32_t settled_at) {
+    report(settled_at).counters = {{"settled_slot", 1}};
+    health_check.group.evaluate(health_check.cluster.config);
+    return diagnose(health_check).faults_left.value();
+  };
+  BOOST_TEST(faults_left_after(0) == 1u);  // one replica may lie
+  BOOST_TEST(faults_left_after(1) == 0u);
+  BOOST_TEST(!health_check.group.voting().contains(ReplicaId(3)));
+  BOOST_TEST(diagnose(health_check).findings.at(0).cause == "behind");
+  BOOST_TEST(problem_of(report(3), diagnose(health_check), Quorums::byzantine(4)).has_value());
+}
+
+BOOST_FIXTURE_TEST_CASE(clocks_that_agree_may_still_keep_holds_from_expiring, HealthCheckFixture) {
+  report(0).counters = {{"agreed_time_ahead_ms", 3'600'000}};
+  BOOST_TEST(diagnose(health_check).findings.empty());  // one replica may lie
+  report(1).counters = report(0).counters;
+  BOOST_TEST(diagnose(health_check).findings.at(0).what.starts_with("agreed time is 3600 s ahead"));
+  report(1).counters.clear();
+  for (std::uint32_t id = 0; id < 3; ++id) health_check.group.clocks_ahead[ReplicaId(id)] = -std::chrono::hours(1);
+  BOOST_TEST(diagnose(health_check).findings.at(0).cause == "clock");
 }
 
 BOOST_FIXTURE_TEST_CASE(one_replica_with_a_wrong_digest_is_no_fork_but_two_are, HealthCheckFixture) {
@@ -182,7 +206,7 @@ BOOST_FIXTURE_TEST_CASE(silence_means_stuck_only_if_a_weak_quorum_confirms_it, H
 BOOST_FIXTURE_TEST_CASE(a_replica_that_is_only_out_of_reach_may_keep_the_group_working, HealthCheckFixture) {
   health_check.probe = ProbeResult::not_sent;
   silence(2);
-  report(3).role = "paused";  // a lie
+  report(3).role = ReplicaRole::paused;  // a lie
   health_check.group.quorum_healthy = false;
   BOOST_TEST((diagnose(health_check).verdict == Verdict::cannot_tell));
 }
@@ -200,13 +224,13 @@ BOOST_FIXTURE_TEST_CASE(a_byzantine_replica_chooses_neither_the_open_slot_nor_wh
 BOOST_FIXTURE_TEST_CASE(a_byzantine_replica_can_neither_break_the_metrics_nor_add_many_series, HealthCheckFixture) {
   const auto lines = [&] { return std::ranges::count(gateway::metrics_text(health_check), '\n'); };
   const auto honest = lines();
-  report(3).role = R"(x"} 1 \)";
+  report(3).version = R"(x"} 1 \)";
   for (int i = 0; i < 500; ++i) {
     for (const char* prefix : {"view_changes: ", "rejected_"})
       report(3).counters.emplace_back(prefix + std::to_string(i), 1);
   }
   BOOST_TEST(lines() < honest + 16);
-  BOOST_TEST(gateway::metrics_text(health_check).contains(R"(role="x\"} 1 \\")"));
+  BOOST_TEST(gateway::metrics_text(health_check).contains(R"(version="x\"} 1 \\")"));
 }
 
 BOOST_FIXTURE_TEST_CASE(a_time_limit_must_fit_the_disks_that_a_quorum_needs, HealthCheckFixture) {
