@@ -11,7 +11,6 @@
 namespace breakwater {
 
 enum class ReplicaRole : std::uint8_t {
-  joining,  // it may not vote yet
   primary,
   backup,
   view_changing,
@@ -24,9 +23,9 @@ enum class ReplicaRole : std::uint8_t {
   left,    // it is no member any more
   paused,  // its disk is full
 };
-inline constexpr std::array<std::string_view, 12> kReplicaRoleNames = {
-    "joining", "primary",  "backup",    "view-changing", "quarantined", "silent",
-    "leader",  "follower", "candidate", "learner",       "left",        "paused"};
+inline constexpr std::array<std::string_view, 11> kReplicaRoleNames = {
+    "primary",  "backup",    "view-changing", "quarantined", "silent", "leader",
+    "follower", "candidate", "learner",       "left",        "paused"};
 
 constexpr std::string_view name_of(ReplicaRole role) { return kReplicaRoleNames[static_cast<std::size_t>(role)]; }
 // Returns nothing for a name that no role has.

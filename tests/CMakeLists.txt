@@ -30,14 +30,13 @@ target_sources(test_unit PRIVATE ${unit_tests})
 breakwater_suite(paper)
 breakwater_suite(sim OPTIMIZED)
 target_link_libraries(test_sim PRIVATE ${allocator})  # it measures what the program's own code costs
-breakwater_suite(hazards ARGUMENTS --run_test=!primary/hazard_04_slow*)
-add_test(NAME hazards_long COMMAND test_hazards --color_output=no --run_test=primary/hazard_04_slow*)
+breakwater_suite(hazards)
 breakwater_suite(disk)
 breakwater_suite(codec)
 # It runs in parts, so that it does not outlast all other suites.
 set(liars liar raft_liars/a* raft_liars/one_suite* contrast_of_fault_models)
 set(faults rejoin raft crash state_transfer)
-set(long restores cost_suite/an_attack* strategies/*_of_* raft_liars/one_liar_of_three)
+set(long cost_suite/an_attack* strategies/*_of_* raft_liars/one_liar_of_three)
 foreach(part liars faults long)
   list(TRANSFORM ${part} PREPEND --run_test= OUTPUT_VARIABLE only)
   add_test(NAME integration_${part} COMMAND test_integration --color_output=no ${only})
@@ -51,7 +50,7 @@ add_dependencies(test_damage breakwater)
 breakwater_suite(mutants TEST mutants_clean)  # without a mutant, each directed scenario passes
 add_dependencies(test_integration breakwater)
 set_tests_properties(integration integration_liars integration_faults integration_long PROPERTIES TIMEOUT 1200)
-set_tests_properties(hazards_long integration_long PROPERTIES LABELS long)  # only scripts/test --full runs this label
+set_tests_properties(integration_long PROPERTIES LABELS long)  # only scripts/test --full runs this label
 
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME structure COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/structure/structure_test.py)
@@ -75,15 +74,17 @@ add_executable(next_program reconfig/next_program.cpp)
 target_link_libraries(next_program PRIVATE bw_internal breakwater::server)
 file(GLOB reconfig_tests CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/reconfig reconfig/*_test.py)
 list(REMOVE_ITEM reconfig_tests restore_test.py)
-add_test(NAME reconfig COMMAND Python3::Interpreter -B -m unittest -v ${reconfig_tests}
+add_test(NAME reconfig COMMAND Python3::Interpreter -B -m unittest -v ${reconfig_tests} restore_test.Restore
          WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/reconfig)
-add_test(NAME reconfig_long COMMAND Python3::Interpreter -B -m unittest -v restore_test.py
+add_test(NAME reconfig_long COMMAND Python3::Interpreter -B -m unittest -v restore_test.LongRestore
          WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/reconfig)
 set_tests_properties(reconfig_long PROPERTIES LABELS long)
 set_tests_properties(reconfig reconfig_long PROPERTIES TIMEOUT 900 ENVIRONMENT
   "BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater>;BREAKWATER_NEXT_PROGRAM=$<TARGET_FILE:next_program>")
 
 add_test(NAME cli COMMAND Python3::Interpreter -B -m unittest -v cli_test WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/cli)
+add_test(NAME process COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/cli/process_test.py -v)
+set_tests_properties(process PROPERTIES TIMEOUT 600 ENVIRONMENT "BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater>")
 add_test(NAME results COMMAND Python3::Interpreter -B -m unittest -v results_test WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/cli)
 set_tests_properties(cli results PROPERTIES TIMEOUT 600 ENVIRONMENT "BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater>")
 
@@ -156,7 +157,7 @@ if(CMAKE_BINARY_DIR STREQUAL "${CMAKE_SOURCE_DIR}/build/release")
     set_tests_properties(observability_${part} PROPERTIES TIMEOUT 900 ENVIRONMENT
       "BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater>;BREAKWATER_BAD_HOST=$<TARGET_FILE:bw_bad_host>")
   endforeach()
-  foreach(part api calls feed sql readiness hosts http proxy libraries python)
+  foreach(part api calls feed sql readiness hosts http https proxy libraries python)
     add_test(NAME api_${part} COMMAND Python3::Interpreter -B -m unittest -v ${part}_test
              WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/api)
     set_tests_properties(api_${part} PROPERTIES TIMEOUT 900 ENVIRONMENT

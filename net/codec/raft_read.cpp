@@ -21,7 +21,8 @@ Decoded refused(RejectReason reason) { return std::unexpected(reason); }
 
 Decoded read(const wire::raft::RequestVote& in) {
   return std::make_shared<raft::RequestVote>(ReplicaId(in.from()), ViewNumber(in.term()), in.pre_vote(),
-                                             SequenceNumber(in.last_index()), ViewNumber(in.last_term()));
+                                             SequenceNumber(in.last_index()), ViewNumber(in.last_term()),
+                                             in.is_transfer());
 }
 
 Decoded read(const wire::raft::RequestVoteResult& in) {
@@ -43,15 +44,19 @@ Decoded read(const wire::raft::AppendEntries& in) {
     if (!entry) return refused(RejectReason::malformed);
     entries.push_back(std::move(*entry));
   }
-  return std::make_shared<raft::AppendEntries>(
+  auto append = std::make_shared<raft::AppendEntries>(
       ReplicaId(in.from()), ViewNumber(in.term()), SequenceNumber(in.previous_index()), ViewNumber(in.previous_term()),
       SequenceNumber(in.leader_commit()), in.round(), AgreedTime(in.clock()), std::move(entries));
+  append->acknowledged = SequenceNumber(in.acknowledged());
+  return append;
 }
 
 Decoded read(const wire::raft::AppendEntriesResult& in) {
-  return std::make_shared<raft::AppendEntriesResult>(
+  auto result = std::make_shared<raft::AppendEntriesResult>(
       ReplicaId(in.from()), ViewNumber(in.term()), in.success(), SequenceNumber(in.index()),
       SequenceNumber(in.committed()), SequenceNumber(in.previous_index()), in.round(), AgreedTime(in.clock()));
+  result->is_fetching = in.is_fetching();
+  return result;
 }
 
 Decoded read(const wire::raft::InstallSnapshot& in) {
@@ -67,17 +72,16 @@ Decoded read(const wire::raft::InstallSnapshotResult& in) {
                                                        SequenceNumber(in.sequence()));
 }
 
+Decoded read(const wire::raft::TimeoutNow& in) {
+  return std::make_shared<raft::TimeoutNow>(ReplicaId(in.from()), ViewNumber(in.term()));
+}
+
 Decoded read(const wire::raft::CommittedSlot& in) {
   const ByteView bytes = wire::view_of(in.archived());
   if (bytes.size() > kMaxArchivedBytes) return refused(RejectReason::oversized);
   std::optional<raft::ArchivedEntry> slot = raft::decode_archived(bytes);
   if (!slot) return refused(RejectReason::malformed);
   return std::make_shared<raft::CommittedSlot>(ReplicaId(in.from()), std::move(*slot));
-}
-
-Decoded read(const wire::raft::Status& in) {
-  return std::make_shared<raft::Status>(ReplicaId(in.from()), ViewNumber(in.term()), SequenceNumber(in.last_index()),
-                                        SequenceNumber(in.committed()), in.asks(), in.has_begun());
 }
 
 }  // namespace
@@ -97,7 +101,7 @@ Decoded decode_raft_frame(ByteView frame) {
     case Kind::InstallSnapshot: return read(*in.message_as_InstallSnapshot());
     case Kind::InstallSnapshotResult: return read(*in.message_as_InstallSnapshotResult());
     case Kind::CommittedSlot: return read(*in.message_as_CommittedSlot());
-    case Kind::Status: return read(*in.message_as_Status());
+    case Kind::TimeoutNow: return read(*in.message_as_TimeoutNow());
     case Kind::NONE: break;
   }
   return refused(RejectReason::unexpected_message);

@@ -27,7 +27,7 @@ Bytes write(const raft::RequestVote& m) {
   FlatBufferBuilder builder(kTableOverheadBytes);
   return seal(builder, Kind::RequestVote,
               wire::raft::CreateRequestVote(builder, m.sender().value, m.term.value, m.pre_vote, m.last_index.value,
-                                            m.last_term.value));
+                                            m.last_term.value, m.is_transfer));
 }
 
 Bytes write(const raft::RequestVoteResult& m) {
@@ -52,14 +52,15 @@ Bytes write(const raft::AppendEntries& m) {
   return seal(builder, Kind::AppendEntries,
               wire::raft::CreateAppendEntries(builder, m.sender().value, m.term.value, m.previous_index.value,
                                               m.previous_term.value, m.leader_commit.value, m.round, entries_at,
-                                              m.clock.value));
+                                              m.clock.value, m.acknowledged.value));
 }
 
 Bytes write(const raft::AppendEntriesResult& m) {
   FlatBufferBuilder builder(kTableOverheadBytes);
   return seal(builder, Kind::AppendEntriesResult,
               wire::raft::CreateAppendEntriesResult(builder, m.sender().value, m.term.value, m.success, m.index.value,
-                                                    m.committed.value, m.previous_index.value, m.round, m.clock.value));
+                                                    m.committed.value, m.previous_index.value, m.round, m.clock.value,
+                                                    m.is_fetching));
 }
 
 Bytes write(const raft::InstallSnapshot& m) {
@@ -77,6 +78,11 @@ Bytes write(const raft::InstallSnapshotResult& m) {
               wire::raft::CreateInstallSnapshotResult(builder, m.sender().value, m.term.value, m.sequence.value));
 }
 
+Bytes write(const raft::TimeoutNow& m) {
+  FlatBufferBuilder builder(kTableOverheadBytes);
+  return seal(builder, Kind::TimeoutNow, wire::raft::CreateTimeoutNow(builder, m.sender().value, m.term.value));
+}
+
 Bytes write(const raft::CommittedSlot& m) {
   const Bytes archived = raft::encode_archived(m.archived);
   FlatBufferBuilder builder(kTableOverheadBytes + archived.size());
@@ -84,18 +90,12 @@ Bytes write(const raft::CommittedSlot& m) {
   return seal(builder, Kind::CommittedSlot, wire::raft::CreateCommittedSlot(builder, m.sender().value, bytes));
 }
 
-Bytes write(const raft::Status& m) {
-  FlatBufferBuilder builder(kTableOverheadBytes);
-  return seal(builder, Kind::Status,
-              wire::raft::CreateStatus(builder, m.sender().value, m.term.value, m.last_index.value, m.committed.value,
-                                       m.asks, m.has_begun));
-}
-
 }  // namespace
 
 Bytes encode_frame(const raft::RaftMessage& message) {
   using raft::MessageKind;
   switch (message.kind()) {
+    case MessageKind::pre_vote:
     case MessageKind::request_vote: return write(static_cast<const raft::RequestVote&>(message));
     case MessageKind::request_vote_result: return write(static_cast<const raft::RequestVoteResult&>(message));
     case MessageKind::append_entries: return write(static_cast<const raft::AppendEntries&>(message));
@@ -103,7 +103,8 @@ Bytes encode_frame(const raft::RaftMessage& message) {
     case MessageKind::install_snapshot: return write(static_cast<const raft::InstallSnapshot&>(message));
     case MessageKind::install_snapshot_result: return write(static_cast<const raft::InstallSnapshotResult&>(message));
     case MessageKind::committed_slot: return write(static_cast<const raft::CommittedSlot&>(message));
-    case MessageKind::status: return write(static_cast<const raft::Status&>(message));
+    case MessageKind::timeout_now: return write(static_cast<const raft::TimeoutNow&>(message));
+    default: break;
   }
   BW_ASSERT(false);
   return {};

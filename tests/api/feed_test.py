@@ -69,10 +69,10 @@ class Feed(ApiTest):
         self.open("V", "C", 200)
         for number in range(1, 121):
             self.reserve(number)
-            if number == 100:
-                self.run_words("start", "--detach")
-        self.run_words("status", "--wait")
-        self.change("--rotate", 1)
+        self.run_words("store", "export", "--replica", 0, self.tmp / "snapshot")
+        self.run_words("group", "request", self.tmp / "request", "--id", 3, "--lost")
+        self.run_words("store", "import", "--replica", 3, self.tmp / "snapshot")
+        self.change("--request", self.tmp / "request")
         self.wait_for_votes(0, 1, 2, 3)
         self.reserve(121)
         self.run_words("status", "--wait")

@@ -70,8 +70,8 @@ void check_same_content(const pbft::NewView& a, const pbft::NewView& b) {
   }
 }
 void check_same_content(const pbft::Status& a, const pbft::Status& b) {
-  BOOST_TEST((a.view == b.view && a.view_changing == b.view_changing && a.joining == b.joining &&
-              a.suspects_primary == b.suspects_primary));
+  BOOST_TEST((a.view == b.view && a.view_changing == b.view_changing && a.suspects_primary == b.suspects_primary &&
+              a.declines_lead == b.declines_lead && a.clock == b.clock));
   BOOST_TEST((a.stable_checkpoint == b.stable_checkpoint && a.decided == b.decided));
   BOOST_TEST((a.slots == b.slots && a.view_changes == b.view_changes && a.wanted_batches == b.wanted_batches));
 }
@@ -176,13 +176,13 @@ BOOST_AUTO_TEST_CASE(requests_and_queries_round_trip) {
   const auto decoded = decode_client_frame(encode_frame(*request));
   BOOST_REQUIRE(decoded.has_value());
   BOOST_TEST((*std::get<RequestPtr>(*decoded) == *request));
-  for (const StatusQuery& asked : {StatusQuery{true, false}, StatusQuery{false, true}}) {
+  for (const StatusQuery& asked : {StatusQuery{true}, StatusQuery{false, {}, kSharedSession}}) {
     const auto query = decode_client_frame(encode_frame(asked));
     BOOST_REQUIRE(query.has_value());
     BOOST_TEST(std::get<StatusQuery>(*query).with_state_digest == asked.with_state_digest);
-    BOOST_TEST(std::get<StatusQuery>(*query).silence == asked.silence);
+    BOOST_TEST((std::get<StatusQuery>(*query).session == asked.session));
   }
-  const auto for_events = decode_client_frame(encode_frame(StatusQuery{false, true, EventQuery{0, true}}));
+  const auto for_events = decode_client_frame(encode_frame(StatusQuery{false, EventQuery{0, true}}));
   BOOST_TEST(std::get<StatusQuery>(for_events.value()).events.value().with_suites);
   BOOST_TEST(!decode_client_frame(encode_frame(SetLinkFaults{{{ReplicaId(0), {.delay_ms = 60'001}}}})));
   for (const SetLinkFaults& sent :

@@ -11,7 +11,7 @@ import time
 TIMEOUT_S = 120
 # Short windows make replicas fall behind a checkpoint. Rounds leave their long holds behind.
 SETTINGS = {"checkpoint_interval": 16, "log_window": 64, "view_change_timeout_ms": 1000, "max_clock_skew_ms": 5000,
-            "max_holds_per_client": 1_000_000}
+            "primary_term_ms": 3000, "max_holds_per_client": 1_000_000}
 # For each client, the options of its gateways.
 GATEWAYS = {"desk-1": [["--as", "desk-1", "--reader", "reader"]] * 2,
             "desk-2": [["--as", "desk-2", "--reader", "reader"]] * 2,
@@ -146,7 +146,7 @@ class Cluster:
         self.expect_alive()
         correct = [one for one in self.ask("status").get("replicas", []) if one["id"] != self.liar]
         return (len(correct) == len(self.replicas) - (self.liar is not None)
-                and all(one["up"] and one["role"] != "joining" for one in correct)
+                and all(one["up"] for one in correct)
                 and len({(one.get("executed"), one.get("state_digest")) for one in correct}) == 1)
 
     def kill(self):

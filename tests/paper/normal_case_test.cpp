@@ -205,21 +205,6 @@ BOOST_AUTO_TEST_CASE(empty_and_repetitive_batches_are_refused) {
   BOOST_TEST(rig.sent_of<Prepare>().empty());
 }
 
-BOOST_AUTO_TEST_CASE(a_restored_group_orders_no_request_from_before) {
-  EngineRig rig(1);
-  rig.config.lowest_request = RequestNumber(1000);
-  rig.restart();
-  BOOST_TEST((rig.engine->admit(*rig.request(1, 999)) == RejectReason::already_executed));
-  const RequestPtr of_a_gateway = rig.request(1, number_in(SessionId(7), 999).value);
-  BOOST_TEST((rig.engine->admit(*of_a_gateway) == RejectReason::already_executed));
-  const AgreedTime now(EngineRig::kNowUs);
-  rig.step(rig.pre_prepare(0, 3, make_batch(now, {of_a_gateway})));
-  rig.step(rig.pre_prepare(0, 1, make_batch(now, {rig.request(1, 1000), rig.request(2, 999)})));
-  BOOST_TEST(rig.sent_of<Prepare>().empty());
-  rig.step(rig.pre_prepare(0, 2, make_batch(now, {rig.request(1, 1000)})));
-  BOOST_TEST(rig.sent_of<Prepare>().size() == 1u);
-}
-
 // Found by the simulator: a clock that was ahead once spoiled every later proposal of its replica.
 BOOST_AUTO_TEST_CASE(a_primary_whose_clock_was_ahead_proposes_the_time_again_when_it_is_fixed) {
   EngineRig rig(0);
@@ -288,46 +273,18 @@ BOOST_AUTO_TEST_CASE(what_waits_while_a_slot_is_outstanding_goes_into_one_batch)
   BOOST_TEST(first.size() < 4u);  // not a slot per request
 }
 
-// Small clients wait for each answer before they ask again. A large client always has more requests.
-BOOST_AUTO_TEST_CASE(a_slot_waits_for_small_clients_and_reserves_places_for_them) {
+BOOST_AUTO_TEST_CASE(a_small_client_is_in_the_next_batch_which_stays_full) {
   EngineRig rig(0);
   rig.config.pipeline = 1;
   rig.restart();
-  std::uint64_t slot = 0;
-  // Decides the slot that is open; returns the sizes of those that were opened since.
-  const auto decide = [&] {
-    const BatchPtr open = rig.sent_of<PrePrepare>().back()->batch;
-    rig.clear();
-    rig.decide(0, ++slot, open);
-  };
-  const auto opened = [&] { return rig.sent_of<PrePrepare>().size(); };
-  const auto size = [&] { return rig.sent_of<PrePrepare>().back()->batch->requests.size(); };
-  const auto has_small = [&] {
-    return std::ranges::any_of(rig.sent_of<PrePrepare>().back()->batch->requests,
-                               [](const RequestPtr& r) { return r->client == ClientId(2); });
-  };
-
   for (std::uint64_t number = 1; number <= 250; ++number) rig.submit(rig.request(1, number));
-  rig.submit(rig.request(2, 1));
-  decide();
-  BOOST_TEST(size() == 32u);  // and not a full batch
-  BOOST_TEST(has_small());
-  decide();
-  BOOST_TEST(opened() == 0u);  // the small client is about to ask again
-  rig.submit(rig.request(2, 2));
-  BOOST_REQUIRE(opened() == 1u);
-  BOOST_TEST(has_small());
-  decide();
-  rig.tick();
-  BOOST_TEST(opened() == 0u);
-  rig.tick();
-  BOOST_TEST(opened() == 1u);  // the primary stops waiting for a client that does not return,
-  decide();
-  BOOST_TEST(opened() == 1u);  // for a while
-  // The more small clients there are, the larger the batch is.
-  for (std::uint32_t client = 3; client < 23; ++client) rig.submit(rig.request(client, 1));
-  decide();
-  BOOST_TEST(size() == 40u);
+  for (std::uint64_t slot = 1; slot <= 3; ++slot) {
+    rig.submit(rig.request(2, slot));
+    rig.decide(0, slot, rig.sent_of<PrePrepare>().back()->batch);
+    const BatchPtr next = rig.sent_of<PrePrepare>().back()->batch;
+    BOOST_TEST(next->requests.size() == rig.config.max_batch_requests);
+    BOOST_TEST(std::ranges::binary_search(next->keys, RequestKey(ClientId(2), RequestNumber(slot))));
+  }
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -1,7 +1,7 @@
 // Checks receipts and evidence offline, with the public keys in a cluster.toml. Link breakwater::verify.
 //
 // You must trust that cluster.toml. It may be older than the proof, because a proof carries the signed reconfigurations
-// that lead to its own configuration. After a restore, you need a cluster.toml that knows the restore.
+// that lead to its own configuration. A restored group is a new group, with its own cluster.toml.
 #pragma once
 
 #include <cstdint>
