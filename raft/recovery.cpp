@@ -23,7 +23,6 @@ Record RaftEngine::base_record(SequenceNumber base, ViewNumber term) {
 }
 
 void RaftEngine::journal_vote() {
-  has_been_in_a_term_ = true;
   const bool voted = voted_for_.has_value() && persists_vote();
   Writer out;
   out.u64(term_.value).u8(voted ? 1 : 0).u32(voted ? voted_for_->value : 0);
@@ -77,7 +76,6 @@ bool RaftEngine::recover_record(ByteView key, ByteView value) {
     const bool voted = in.u8() != 0;
     const ReplicaId for_whom(in.u32());
     if (voted) voted_for_ = for_whom;
-    has_been_in_a_term_ = true;
   } else if (kind == 'b') {
     const SequenceNumber base(in.u64());
     log_ = Log(base, ViewNumber(in.u64()));

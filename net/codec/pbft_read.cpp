@@ -92,10 +92,14 @@ Decoded read(const wire::pbft::Status& in) {
   status->view = ViewNumber(in.view());
   status->view_changing = in.view_changing();
   status->fetching = in.fetching();
-  status->joining = in.joining();
   status->suspects_primary = in.suspects_primary();
+  status->declines_lead = in.declines_lead();
+  status->clock = AgreedTime(in.clock());
   status->stable_checkpoint = SequenceNumber(in.stable_checkpoint());
   status->decided = SequenceNumber(in.decided());
+  status->number = in.number();
+  status->echo = in.echo();
+  status->window = in.window();
   for (std::size_t i = 0; i < slots; ++i) {
     const auto slot = wire::element(*in.slots(), i);
     if ((slot.has() & ~kKnownSlotBits) != 0) return refused(RejectReason::malformed);

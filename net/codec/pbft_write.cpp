@@ -86,8 +86,8 @@ Bytes write(const pbft::Status& m) {
   const auto wanted_at = builder.CreateVectorOfStructs(wanted);
   return seal(builder, Kind::Status,
               wire::pbft::CreateStatus(builder, m.from.value, m.view.value, m.view_changing, m.stable_checkpoint.value,
-                                       m.decided.value, slots_at, view_changes_at, wanted_at, m.fetching, m.joining,
-                                       m.suspects_primary));
+                                       m.decided.value, slots_at, view_changes_at, wanted_at, m.fetching,
+                                       m.suspects_primary, m.declines_lead, m.clock.value, m.number, m.echo, m.window));
 }
 
 Bytes write(const pbft::RelayedRequest& m) {
@@ -143,6 +143,7 @@ Bytes encode_frame(const pbft::PbftMessage& message) {
     case MessageKind::stable_checkpoint: return write(static_cast<const pbft::StableCheckpoint&>(message));
     case MessageKind::proof: return write(static_cast<const pbft::Proof&>(message));
     case MessageKind::view_change_header: return write(static_cast<const pbft::ViewChangeHeader&>(message));
+    default: break;
   }
   BW_ASSERT(false);
   return {};

@@ -36,7 +36,7 @@ raft::Config raft_config(const ChainEntry& chain_entry, ReplicaId self) {
   config.log_window = p.log_window;
   config.archive_retention = p.archive_retention;
   config.max_batch_requests = p.max_batch_requests;
-  config.pipeline = p.pipeline;
+  config.pipeline = 4 * p.pipeline;  // an entry takes about a quarter of the time of a PBFT slot
   config.tick_us = std::uint64_t{1000} * p.tick_ms;
   config.election_timeout_ticks = p.ticks(p.election_timeout_ms);
   config.heartbeat_ticks = p.ticks(p.heartbeat_ms);

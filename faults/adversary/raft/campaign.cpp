@@ -38,9 +38,7 @@ class Campaigner final : public RaftAdversary {
   }
 
  private:
-  // The campaigner waits one to two thirds of a timeout; a correct replica waits one to two timeouts. It must not be
-  // faster, or a replica that starts a little late finds that its new group already has a history
-  // (app/node/startup/history_probe.hpp).
+  // The campaigner waits one to two thirds of a timeout; a correct replica waits one to two timeouts.
   static constexpr int kTicksPerTick = 3;
 
   bool deposes_;

@@ -19,6 +19,7 @@ void RaftMutator::observe(const Message& message) {
 }
 
 MessagePtr RaftMutator::mutated_append(AppendEntries m, Scope scope) {
+  m.acknowledged = {};  // or a changed field would only make the follower stop
   switch (random_.below(7)) {
     case 0: move(m.term, scope); break;
     case 1: move(m.previous_index, scope); break;
@@ -81,15 +82,6 @@ MessagePtr RaftMutator::mutated_snapshot_result(InstallSnapshotResult m, Scope s
   return std::make_shared<InstallSnapshotResult>(m);
 }
 
-MessagePtr RaftMutator::mutated_status(Status m, Scope scope) {
-  switch (random_.below(3)) {
-    case 0: move(m.term, scope); break;
-    case 1: move(m.last_index, scope); break;
-    default: m.asks = !m.asks; break;
-  }
-  return std::make_shared<Status>(m);
-}
-
 MessagePtr RaftMutator::mutated(const MessagePtr& message, Scope scope) {
   const auto* m = dynamic_cast<const RaftMessage*>(message.get());
   if (m == nullptr) return message;
@@ -104,7 +96,6 @@ MessagePtr RaftMutator::mutated(const MessagePtr& message, Scope scope) {
     case MessageKind::install_snapshot_result:
       return mutated_snapshot_result(static_cast<const InstallSnapshotResult&>(*m), scope);
     case MessageKind::committed_slot: return mutated_slot(static_cast<const CommittedSlot&>(*m), random_);
-    case MessageKind::status: return mutated_status(static_cast<const Status&>(*m), scope);
     default: break;
   }
   return message;

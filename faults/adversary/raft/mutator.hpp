@@ -23,7 +23,6 @@ class RaftMutator final : public MessageMutator {
   MessagePtr mutated_vote(raft::RequestVoteResult m, Scope scope);
   MessagePtr mutated_snapshot(raft::InstallSnapshot m, Scope scope);
   MessagePtr mutated_snapshot_result(raft::InstallSnapshotResult m, Scope scope);
-  MessagePtr mutated_status(raft::Status m, Scope scope);
 
   Seen<std::uint64_t> terms_, indexes_;
 };

@@ -20,7 +20,7 @@ raft::Config make_raft_config(const ClusterOptions& options, const ChainEntry& c
   config.max_batch_requests = options.max_batch_requests;
   config.election_timeout_ticks = options.election_timeout_ticks;
   config.heartbeat_ticks = 5;
-  config.bootstrap_needs_all = false;
+  config.detects_rollback = options.byzantine.empty() && options.twins.empty() && !options.weakened_quorum;
   return config;
 }
 

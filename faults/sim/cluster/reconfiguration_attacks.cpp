@@ -84,7 +84,7 @@ ChainResponse Cluster::falsify(const Node& byzantine, ChainResponse answer) {
   const ChainEntry* const chain_entry = history_.named(reconfiguration.previous);
   switch (random_.below(4)) {
     case 0: ++reconfiguration.next.protocol.pipeline; break;  // under the genuine certificate
-    case 1: reconfiguration.is_restore = true; break;
+    case 1: reconfiguration.votes.clear(); break;
     case 2: answer.reconfigurations.clear(); break;
     default:
       if (chain_entry != nullptr)

@@ -16,7 +16,6 @@ Config config_of(std::uint32_t self, std::uint64_t window = 8) {
   config.self = ReplicaId(self);
   config.checkpoint_interval = 8;
   config.log_window = window;
-  config.bootstrap_needs_all = false;
   return config;
 }
 
@@ -43,7 +42,7 @@ struct Member {
   }
   void perform() {
     for (Ready ready = engine->finish_round(); !ready.empty(); ready = engine->finish_round()) {
-      if (!ready.persist.empty()) engine->persisted(ready.token);
+      if (!ready.persist.empty()) engine->persisted({ready.token});
       std::ranges::move(ready.send, std::back_inserter(sent));
       std::ranges::move(ready.serve, std::back_inserter(served));
       for (const Committed& slot : ready.execute) {
@@ -80,13 +79,13 @@ struct Member {
 // Replica 0, with the votes of replica 1.
 struct Leader : Member {
   explicit Leader(std::uint64_t window = 8) : Member(0, window) {
-    for (int ticks = 0; ticks < 1000 && engine->status().role != "leader"; ++ticks) {
+    for (int ticks = 0; ticks < 1000 && engine->status().role != ReplicaRole::leader; ++ticks) {
       tick();
       const ViewNumber term = engine->status().view;
       hear(std::make_shared<RequestVoteResult>(ReplicaId(1), term.next(), true, true, AgreedTime(kNow)));
       hear(std::make_shared<RequestVoteResult>(ReplicaId(1), engine->status().view, false, true, AgreedTime(kNow)));
     }
-    BOOST_TEST_REQUIRE(engine->status().role == "leader");
+    BOOST_TEST_REQUIRE(engine->status().role == ReplicaRole::leader);
   }
   // Follower `id` answers that it has everything that was sent to it.
   void let_answer(std::uint32_t id) {
@@ -138,11 +137,11 @@ BOOST_AUTO_TEST_CASE(a_late_answer_is_not_clock_skew) {
       leader.hear(waiting.front());
       waiting.pop_front();
     }
-    BOOST_REQUIRE(leader.engine->status().role == "leader");
+    BOOST_REQUIRE(leader.engine->status().role == ReplicaRole::leader);
   }
   leader.now_us += 2 * config_of(0).max_clock_skew_us;  // the leader's own clock jumps
   leader.tick();
-  BOOST_TEST(leader.engine->status().role != "leader");
+  BOOST_TEST(leader.engine->status().role != ReplicaRole::leader);
 }
 
 // Returns for how many ticks, at most `ticks`, a replica leads while each answer takes `delay` ticks. After the first
@@ -151,7 +150,7 @@ static std::uint64_t ticks_led(std::uint64_t ticks, std::uint64_t drifting, std:
   Leader leader;
   std::deque<std::pair<std::uint64_t, std::shared_ptr<const AppendEntriesResult>>> on_their_way;
   std::uint64_t tick = 0;
-  for (; tick < ticks && leader.engine->status().role == "leader"; ++tick) {
+  for (; tick < ticks && leader.engine->status().role == ReplicaRole::leader; ++tick) {
     leader.now_us += tick < drifting ? 20'000 : 10'000;
     leader.tick();
     for (const auto& append : leader.take_appends_to(1)) {
@@ -180,10 +179,15 @@ BOOST_AUTO_TEST_CASE(a_new_leader_reads_through_the_log) {
   Leader leader;
   const Request request = make_request(ClientId(1), RequestNumber(1), encode_commands({Bytes(1)}), {});
   const auto read = *kChannel.authenticate(std::make_shared<const Request>(request));
-  BOOST_TEST(!leader.engine->read(read));
+  const auto reads_after_submit = [&] {
+    leader.engine->submit(read, true);
+    const std::vector<Held> held = leader.engine->status(Detail::full).held;
+    return std::ranges::find(held, "reads", &Held::what)->count;
+  };
+  BOOST_TEST(reads_after_submit() == 0u);
   leader.tick();
   leader.let_answer(1);
-  BOOST_TEST(leader.engine->read(read));
+  BOOST_TEST(reads_after_submit() == 1u);
 }
 
 // Large entries would take hundreds of megabytes. A follower that was down gets them from the archive.
@@ -250,20 +254,6 @@ BOOST_AUTO_TEST_CASE(a_follower_names_why_it_refuses) {
               RejectReason::bad_snapshot));
   BOOST_TEST(refuses(std::make_shared<InstallSnapshotResult>(ReplicaId(1), ViewNumber(2), SequenceNumber(8)),
                      RejectReason::not_leader));
-}
-
-BOOST_AUTO_TEST_CASE(an_imported_member_has_not_begun_until_it_enters_a_term) {
-  Recovered imported;
-  imported.journal.emplace_back(to_bytes("b"), Writer().u64(0).u64(1).take());  // its log begins in term 1
-  Member member(2);
-  member.engine = RaftEngine::create(config_of(2), imported).value();
-  const auto has_begun = [&] {
-    member.hear(std::make_shared<Status>(ReplicaId(1), ViewNumber(1), SequenceNumber(0), SequenceNumber(0), true));
-    return dynamic_cast<const Status&>(*member.sent.back().message).has_begun;
-  };
-  BOOST_TEST(!has_begun());
-  member.hear(std::make_shared<RequestVote>(ReplicaId(0), ViewNumber(2), false, SequenceNumber(0), ViewNumber(1)));
-  BOOST_TEST(has_begun());
 }
 
 BOOST_AUTO_TEST_SUITE_END()
