@@ -64,6 +64,12 @@ std::size_t Measurement::valid_windows() const {
       std::ranges::count_if(windows, [](const CheckedWindow& w) { return !w.invalid.has_value(); }));
 }
 
+std::uint64_t Measurement::hand_overs() const {
+  std::uint64_t sum = 0;
+  for (const CheckedWindow& w : windows) sum += w.window.hand_overs;
+  return sum;
+}
+
 std::vector<const Window*> Measurement::counted_windows() const {
   const bool has_valid = valid_windows() > 0;
   std::vector<const Window*> counted;

@@ -14,9 +14,7 @@ std::optional<std::string> why_invalid(const Window& w, const ValidityLimits& li
   if (w.commands == 0) return "no command was answered";
   if (w.unanswered > 0) return plural(w.unanswered, "command was", "commands were") + " given up without an answer";
   if (w.silent_replicas > 0) return plural(w.silent_replicas, "replica") + " did not report";
-  if (w.first_view != w.last_view) {
-    return fmt::format("the view or term changed from {} to {}", w.first_view, w.last_view);
-  }
+  if (w.unplanned_view_changes > 0) return "the view or term changed, and that was not planned";
   if (w.lag_slots > limits.lag_slots) return fmt::format("a replica was {} slots behind", w.lag_slots);
   if (w.refused > 0) return plural(w.refused, "command was", "commands were") + " refused";
   if (limits.open_loop && static_cast<double>(w.commands) < (1 - limits.late_share) * w.intended_commands) {

@@ -17,10 +17,11 @@ struct Window {
   Histogram latency_us;          // from the caller's call to its answer; it counts once per command
 
   // From the replicas' reports at both ends.
-  std::uint64_t slots = 0, requests = 0;        // executed meanwhile, by the replica that executed most
-  std::uint64_t first_view = 0, last_view = 0;  // the highest view of any replica, at the start and at the end
-  std::uint64_t lag_slots = 0;                  // the largest lag of a replica at the end
-  std::uint32_t silent_replicas = 0;            // replicas that did not report
+  std::uint64_t slots = 0, requests = 0;                     // executed meanwhile, by the replica that executed most
+  std::uint64_t last_view = 0;                               // the highest view of any replica at the end
+  std::uint64_t hand_overs = 0, unplanned_view_changes = 0;  // at the replica that counted most
+  std::uint64_t lag_slots = 0;                               // the largest lag of a replica at the end
+  std::uint32_t silent_replicas = 0;                         // replicas that did not report
 
   double intended_commands = 0;  // open loop: the commands that were due in this window
 

@@ -25,18 +25,19 @@ std::expected<std::unique_ptr<PbftEngine>, std::string> PbftEngine::create(Confi
   return engine;
 }
 
-void PbftEngine::step(Verified<MessagePtr> message) {
+bool PbftEngine::step(Verified<MessagePtr> message) {
   outbox_.set_input(*message);
   dispatch(*message);
   outbox_.set_input(nullptr);
   if (config_.checks_all_invariants) check_invariants();
+  return is_single_use(**message);
 }
 
 void PbftEngine::dispatch(const MessagePtr& verified) {
   const Message& message = *verified;
   // The state may have changed since the gate admitted the message, so check again.
-  if (const std::optional<RejectReason> reason = admit(message)) {
-    return reject(*reason, message.name(), message.sender());
+  if (const std::optional<RejectReason> reason = refusal_of(message)) {
+    return reject(*reason, message);
   }
   const PbftMessagePtr m = std::dynamic_pointer_cast<const PbftMessage>(verified);
   BW_ASSERT(m != nullptr);  // admit() refuses other engines' messages
@@ -51,10 +52,11 @@ void PbftEngine::dispatch(const MessagePtr& verified) {
     case MessageKind::view_change_header: return on_view_change_header(static_cast<const ViewChangeHeader&>(*m));
     case MessageKind::new_view: return on_new_view(std::static_pointer_cast<const NewView>(m));
     case MessageKind::status: return on_status(static_cast<const Status&>(*m));
-    case MessageKind::relayed_request: return on_relayed_request(static_cast<const RelayedRequest&>(*m));
+    case MessageKind::relayed_request: return enqueue(static_cast<const RelayedRequest&>(*m).request);
     case MessageKind::batch_body: return on_batch_body(static_cast<const BatchBody&>(*m));
     case MessageKind::decided_slot: return on_decided_slot(static_cast<const DecidedSlot&>(*m));
     case MessageKind::proof: return on_proof(static_cast<const Proof&>(*m));
+    default: BW_ASSERT(false);
   }
 }
 
@@ -65,9 +67,9 @@ void PbftEngine::tick(AgreedTime wall_clock) {
   const std::uint64_t passed_us = wall_clock.value - std::min(wall_clock.value, last);
   wall_clock_ = wall_clock;
   tick_rollback_detection();
-  tick_requests();
-  tick_view(std::clamp<std::uint64_t>(passed_us / config_.tick_us, 1, 2 * config_.view_change_timeout_ticks));
+  tick_view(std::max<std::uint64_t>(1, passed_us / config_.tick_us));
   tick_transfer();
+  tick_deferred_verification();
   tick_status();
   // Decided slots go to the archive with the next transaction. If there was none since the last tick, they get their
   // own.
@@ -89,17 +91,20 @@ void PbftEngine::persist_deferred() {
 }
 
 // The loop holds back the effects that wait for a token. No input comes between a round's end and this call.
-void PbftEngine::persisted(PersistToken) {
+void PbftEngine::persisted(const Persisted& transaction) {
+  archived_from_ = std::max(archived_from_, transaction.archive_start);
   if (view_record_ == ViewRecord::unsaved) view_record_ = ViewRecord::saved;
 }
 
 void PbftEngine::set_timing(const Timing& timing) {
   timing_ = timing;
-  back_off_.follow(round_trip_ticks());
+  timers_.set_round_trip(round_trip_ticks());
 }
 
 Ready PbftEngine::finish_round() {
   process_early_proposals();
+  adopt_late_proposals();
+  resign_if_due();
   propose_batches();
   if (executed_ == last_) persist_deferred();
   if (outbox_.has_records()) {
@@ -120,19 +125,25 @@ void PbftEngine::check_invariants() {
   if (const char* broken = invariants_.check(config_, state, log_)) assertion_failed(broken, __FILE__, __LINE__);
 }
 
-EngineStatus PbftEngine::status() const {
+EngineStatus PbftEngine::status(Detail detail) const {
   EngineStatus status;
-  status.role = quarantined_     ? "quarantined"
-                : is_silent()    ? "silent"
-                : view_changing_ ? "view-changing"
-                : is_primary()   ? "primary"
-                                 : "backup";
+  if (detail == Detail::full) {
+    status.open_slot = open_slot();
+    status.held = held();
+  }
+  // A hand-over is normal operation, unless it takes long.
+  const bool is_handing_over = view_change_reason_ == kPlannedHandOver && ticks_ - left_at_ < timeout_ticks() / 2;
+  const bool is_interrupted = view_changing_ && !is_handing_over;
+  status.role = quarantined_     ? ReplicaRole::quarantined
+                : is_silent()    ? ReplicaRole::silent
+                : is_interrupted ? ReplicaRole::view_changing
+                : is_primary()   ? ReplicaRole::primary
+                                 : ReplicaRole::backup;
   status.silent = is_silent();
   status.old_copy = old_copy_;
   status.quarantined = quarantined_;
   status.view = view_;
-  if (const auto own = asked_.find(config_.self); own != asked_.end() && own->second.statement.view == view_)
-    status.view_change_reason = view_change_reason_;
+  if (view_ > ViewNumber(0)) status.view_change_reason = view_change_reason_;
   status.chosen = highest_decided();
   status.executed = executed_;
   status.stable_checkpoint = stable_;
@@ -189,16 +200,11 @@ std::vector<Held> PbftEngine::held() const {
       {"checkpoints voted on", checkpoint_votes_.size(), 2 * (config_.log_window / config_.checkpoint_interval + 1)},
       {"checkpoints far ahead", far_checkpoints_.size(), n},
       {"own checkpoints", own_checkpoints_.size(), config_.log_window / config_.checkpoint_interval + 1},
-      {"requests", requests_.size(), kMaxWaitingRequests},
-      {"work of requests", requests_.work(), kMaxWaitingWork + kMinRequestWork + kMaxRequestBodyBytes},
+      {"work of requests", requests_.work(), kMaxWaitingWork},
       {"bytes of unchecked proposals", deferred_verification_.bytes(), DeferredVerificationQueue::kMaxBytes},
       {"peers", peers_.size(), n},
       evidence_.held_count(),
       evidence_.max_bytes()};
-}
-
-void PbftEngine::reject(RejectReason reason, std::string_view message, std::optional<ReplicaId> sender) {
-  outbox_.reject(reason, message, sender);
 }
 
 void PbftEngine::send_after_persist(MessagePtr message, std::optional<ReplicaId> to) {

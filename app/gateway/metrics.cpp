@@ -97,7 +97,7 @@ class MetricsWriter : PrometheusWriter {
     of_members("clock_astray", "1 if the replica's clock is too far from the others'.", group_.skewed_clocks);
     begin("replica_info", "gauge", "The replica's role and its program's version.");
     for (const auto& [id, r] : group_.reports)
-      put(fmt::format("{},{},{}", of(id), label("role", r.role), label("version", r.version)), 1);
+      put(fmt::format("{},{},{}", of(id), label("role", name_of(r.role)), label("version", r.version)), 1);
     begin("clock_offset_seconds", "gauge", "How far the replica's clock is ahead of the gateway's.");
     for (const auto& [id, ahead] : group_.clocks_ahead) put(of(id), seconds(1e3 * static_cast<double>(ahead.count())));
     of_replicas("uptime_seconds", "gauge", "Seconds since the replica started.", &StatusReport::uptime_s);
@@ -113,11 +113,13 @@ class MetricsWriter : PrometheusWriter {
                 [](const StatusReport& r) { return r.stable_checkpoint.value; });
     of_replicas("view", "gauge", "The replica's view, or its term under Raft.",
                 [](const StatusReport& r) { return r.view.value; });
-    begin("view_changes_total", "counter", "How often the replica went on to a later view.");
+    begin("view_changes_total", "counter",
+          "How often the replica went on to a later view. The cause 'planned hand-over' is normal under load.");
     constexpr std::string_view kPrefix = "view_changes: ";
     for (const auto& [id, report] : group_.reports) {
       std::map<std::string, std::uint64_t> causes = {
           {configuration_.kind().needs_a_leader ? "an election" : "others left it", 0}};
+      if (!configuration_.kind().needs_a_leader) causes[std::string(kPlannedHandOver)] = 0;
       for (const auto& [name, count] : report.counters) {
         if (name.starts_with(kPrefix) && causes.size() < kMaxCauses) causes[name.substr(kPrefix.size())] = count;
       }

@@ -42,7 +42,10 @@ void add_reports(bench::Window& window, const StatusSampler::Reports& before, co
     const auto earlier = before.find(id);
     if (earlier == before.end()) continue;
     const StatusReport& then = earlier->second;
-    window.first_view = std::max(window.first_view, then.view.value);
+    const ViewChanges was = view_changes_of(then), is = view_changes_of(report);
+    window.hand_overs = std::max(window.hand_overs, is.planned - std::min(is.planned, was.planned));
+    window.unplanned_view_changes =
+        std::max(window.unplanned_view_changes, is.unplanned - std::min(is.unplanned, was.unplanned));
     window.slots = std::max(window.slots, counted(then, report, "slots"));
     window.requests = std::max(window.requests, counted(then, report, "requests"));
     window.signatures += counted(then, report, "signatures_made");

@@ -81,7 +81,9 @@ class RegionRun {
 void measure_fresh_group(RegionRun& run, const PlacedGroup& placed, const BenchTiming& timing,
                          const std::filesystem::path& dir) {
   const TemporaryDirectory temporary(dir);
-  const LiveGroup group(make_bench_cluster(placed.bench_case, {BenchLoad::kClients, true}, dir));
+  bench::BenchCase without_rotation = placed.bench_case;  // the leader must stay in its region
+  without_rotation.term_ms = 0;
+  const LiveGroup group(make_bench_cluster(without_rotation, {BenchLoad::kClients, true}, dir));
   BenchLoad load(group.cluster(), load_options(placed.bench_case, timing));
   GroupMeter meter(group.cluster(), load, group.processes());
   run.measure(placed, group.cluster(), meter);

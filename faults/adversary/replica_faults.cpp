@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "faults/adversary/rule_engine.hpp"
+#include "pbft/engine.hpp"
 
 namespace breakwater::adversary {
 
@@ -76,7 +77,6 @@ class ReplicaFaults::SwitchingSender final : public MessageSender {
   bool reaches(ClientId client, RequestNumber number, std::size_t bytes) const override {
     return honest_.reaches(client, number, bytes);
   }
-  std::uint64_t bytes_sent() const override { return honest_.bytes_sent(); }
   void flush() override { honest_.flush(); }
 
  private:
@@ -127,7 +127,9 @@ bool ReplicaFaults::must_lead() const {
 
 std::unique_ptr<Engine> ReplicaFaults::decorate(std::unique_ptr<Engine> correct, const pbft::Config& config,
                                                 Signer& signer) {
-  const auto wrap = [this, config, &signer](std::unique_ptr<Engine> engine, bool) {
+  auto* const inner = dynamic_cast<pbft::PbftEngine*>(correct.get());
+  const auto wrap = [this, config, &signer, inner](std::unique_ptr<Engine> engine, bool) {
+    if (inner != nullptr) inner->set_overstays(strategy_ && strategy_->name == "slow");
     if (strategy_) engine = adversary::decorate(std::move(engine), *strategy_, config, signer);
     if (!has_lies()) return engine;
     Lies lies{rules_, byzantine_, &fired_};

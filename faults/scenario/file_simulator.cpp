@@ -27,6 +27,7 @@ void for_each_option(auto& o, const auto& flag, const auto& number) {
   number("sessions", o.sessions, 1, 4);
   number("view_change_timeout_ticks", o.view_change_timeout_ticks, 5, kMaxTicks);
   number("view_change_timeout_cap_ticks", o.view_change_timeout_cap_ticks, 5, kMaxTicks);
+  number("primary_term_ticks", o.primary_term_ticks, 5, kMaxTicks);
   number("rollback_detection_ticks", o.rollback_detection_ticks, 0, kMaxTicks);
   number("election_timeout_ticks", o.election_timeout_ticks, 11, kMaxTicks);  // more than two heartbeats
   number("snapshot_lag", o.snapshot_lag, 1, kMaxSlots);
@@ -132,6 +133,9 @@ constexpr FaultForm kFaultForms[] = {
     {FaultKind::freeze_clock, "freeze-clock", "replica", "", ""},
     {FaultKind::byzantine_client, "lying-client", "", "", "seed"},
     {FaultKind::impersonate, "impersonate", "", "", "seed"},
+    {FaultKind::slow_disk, "slow-disk", "replica", "", "ms"},
+    {FaultKind::thin_link, "thin-link", "replica", "", "kbit"},
+    {FaultKind::roll_back, "roll-back", "replica", "", "ms"},
     {FaultKind::change_group, "change-group", "", "operator", "seed"},
     {FaultKind::change_client, "change-client", "", "operator", "seed"},
     {FaultKind::leak_keys, "leak-keys", "", "", ""},

@@ -161,6 +161,7 @@ class Shrinker {
     reset(&Options::snapshot_lag);
     reset(&Options::rollback_detection_ticks);
     reset(&Options::view_change_timeout_ticks, &Options::view_change_timeout_cap_ticks);
+    reset(&Options::primary_term_ticks);
     reset(&Options::any_first_leader);
     reset(&Options::byzantine);
     reset(&Options::may_change, &Options::spare_hosts, &Options::falsifies_chain, &Options::max_lag,

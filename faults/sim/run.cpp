@@ -42,7 +42,8 @@ Outcome Run::outcome() const {
   out.commands = world_.submissions();
   out.slots = oracles_->slots();
   out.simulated_ms = world_.now_ms();
-  out.highest_view = highest_view_;
+  out.hand_overs = oracles_->hand_overs();
+  out.other_view_changes = oracles_->other_view_changes();
   out.trace_hash = world_.trace_hash();
   return out;
 }
@@ -154,7 +155,6 @@ bool Run::converged() {
   for (const auto& [id, member] : world_.history().latest().configuration.replicas) {
     if (!world_.is_up(id.value) || world_.is_faulty(member)) continue;
     states.emplace(world_.replica(id.value).executed(), world_.replica(id.value).state_digest());
-    highest_view_ = std::max(highest_view_, world_.status(id.value).view.value);
   }
   return states.size() <= 1 && (!world_.options().may_change || is_change_over());
 }
@@ -185,8 +185,9 @@ std::string Run::describe_replicas() {
       out += fmt::format("in configuration {} of {} ({}, {} members), ", at.chain_entry().configuration.number,
                          latest.number, latest.engine, latest.replicas.size());
     }
-    out += fmt::format("{}, view {}, chosen {}, executed {}, stable {}{}{}\n", s.role, s.view.value, s.chosen.value,
-                       s.executed.value, s.stable_checkpoint.value, world_.is_byzantine(id) ? ", a liar" : "",
+    out += fmt::format("{}, view {}, chosen {}, executed {}, stable {}{}{}\n", name_of(s.role), s.view.value,
+                       s.chosen.value, s.executed.value, s.stable_checkpoint.value,
+                       world_.is_byzantine(id) ? ", a liar" : "",
                        s.waiting_for.empty() ? "" : "; waits for " + s.waiting_for);
   }
   return out;

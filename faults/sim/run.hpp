@@ -14,7 +14,7 @@ struct Outcome {
   std::uint64_t commands = 0;  // submitted
   std::uint64_t slots = 0;
   std::uint64_t simulated_ms = 0;
-  std::uint64_t highest_view = 0;
+  std::uint64_t hand_overs = 0, other_view_changes = 0;  // as in Oracles
   std::uint64_t trace_hash = 0;
 };
 
@@ -56,7 +56,6 @@ class Run {
   Cluster world_;
   std::unique_ptr<Oracles> oracles_;
   std::optional<Violation> found_;
-  std::uint64_t highest_view_ = 0;
 };
 
 Outcome run(const Plan& plan, const std::function<void(Cluster&)>& prepare = nullptr);

@@ -239,7 +239,7 @@ class Attacks(ApiTest):
                 others += 1
                 self.ask("book", "--as", "desk-2", "show", "--booking", 1)
         self.assertLess(self.counters()["requests"] - before["requests"] - others, flood.result() / 10)
-        self.assertEqual({replica["view"] for replica in self.replicas().values()}, {0})
+        self.assertEqual({replica["unplanned_view_changes"] for replica in self.replicas().values()}, {0})
 
     def test_another_desk_does_not_queue_behind_a_flood(self):
         """Time is counted in slots, because the flood also takes this machine's processors."""
@@ -258,7 +258,7 @@ class Attacks(ApiTest):
         waits = sorted(later - earlier for earlier, later in zip(served, served[1:]))
         self.assertGreater(sum(clients.count("desk-2") for clients in slots[served[0]:served[-1]]), 10 * len(served))
         self.assertLessEqual(waits[len(waits) // 2], 6)  # a few slots are open when its request arrives; no queue is before it
-        self.assertEqual({replica["view"] for replica in self.replicas().values()}, {0})
+        self.assertEqual({replica["unplanned_view_changes"] for replica in self.replicas().values()}, {0})
 
     def test_slow_callers_are_dropped_and_idle_ones_are_kept(self):
         self.start()

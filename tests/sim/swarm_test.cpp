@@ -34,7 +34,7 @@ struct Sums {
   std::uint64_t moved = 0, worlds = 0;
   void add(const Outcome& outcome) {
     for (const auto& [name, count] : outcome.faults) faults[name] += count;
-    moved += outcome.highest_view > 0;
+    moved += outcome.other_view_changes > 0;
     ++worlds;
   }
 };
@@ -60,7 +60,8 @@ BOOST_AUTO_TEST_CASE(every_seed_is_safe_and_then_live) {
   // The faults must have taken effect, or the swarm proves nothing.
   BOOST_TEST(sums.moved > 100u);
   for (const std::string_view name : kFaultNames) {
-    if (name == kFaultNames[static_cast<std::size_t>(FaultKind::isolate)]) continue;  // counted as a partition
+    if (name == kFaultNames[static_cast<std::size_t>(FaultKind::isolate)]) continue;    // counted as a partition
+    if (name == kFaultNames[static_cast<std::size_t>(FaultKind::roll_back)]) continue;  // only under Raft
     BOOST_TEST(sums.faults[std::string(name)] > 0u, name << " never took effect");
   }
   for (const char* name : {"message-lost", "message-repeated", "long-delay", "quorum-delayed", "message-clogged"}) {
@@ -95,11 +96,11 @@ BOOST_AUTO_TEST_CASE(brutal_worlds) {
   }
 }
 
-BOOST_AUTO_TEST_CASE(calm_worlds_have_no_view_change) {
+BOOST_AUTO_TEST_CASE(calm_worlds_change_their_view_only_as_planned) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     const Outcome outcome = run(make_plan(seed, mixed(Profile::calm)));
     BOOST_TEST(!outcome.violation.has_value());
-    BOOST_TEST(outcome.highest_view == 0u, "seed " << seed);
+    BOOST_TEST((outcome.hand_overs > 0u && outcome.other_view_changes == 0u), "seed " << seed);
     BOOST_TEST(outcome.faults.empty());
   }
 }

@@ -44,7 +44,10 @@ void StatusHistory::add(const ClusterDir& cluster, GroupStatus group, Clock::tim
       if (answered != answers) note(name + (answers ? " answers" : " stopped answering"));
       if (answers && is->second.role == cluster.config.kind().leading_role &&
           (!answered || was->second.role != is->second.role || was->second.view != is->second.view)) {
-        note(fmt::format("{} leads view {}", name, is->second.view.value));
+        const bool is_planned = answered &&
+                                view_changes_of(is->second).planned > view_changes_of(was->second).planned &&
+                                view_changes_of(is->second).unplanned == view_changes_of(was->second).unplanned;
+        note(fmt::format("{} leads view {}{}", name, is->second.view.value, is_planned ? ", as planned" : ""));
       }
       if (group.proven_faulty(quorums).contains(id) && !last_->proven_faulty(quorums).contains(id))
         note(name + " was proved to lie");

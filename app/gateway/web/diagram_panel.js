@@ -11,6 +11,7 @@ function interestOf(topic, facts, { log, group, isBroken }) {
   const isLieInView = ({ key, slot, view }) => slot === 0 && view <= facts.lastView && log.factsOf(key).hasLie && log.factsOf(key).begun >= facts.begun;
   if (facts.spansViews) return [[...log.topics.values()].some(isLieInView) ? 5 : 4, group.engine === "raft" ? "more than one term" : "more than one view"];
   if (facts.hasRule) return [3, "a rule fired"];
+  if (facts.isPlanned && facts.isComplete) return [-1, "a planned hand-over"];
   if (topic.slot === 0) return [facts.isComplete && (group.engine !== "raft" || topic.view > 1) ? 2 : -1, facts.isComplete ? "" : "not completed"];
   return facts.hasLoss ? [1, "lost messages"] : [facts.isComplete ? 0 : -1, ""];
 }

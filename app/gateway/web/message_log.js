@@ -64,6 +64,7 @@ export class MessageLog {
       hasLie: events.some((event) => event.lie || event.type === "convicted") ||
         count(proposals, (event) => `${event.view} ${event.digest}`) > count(proposals, (event) => event.view),
       hasRule: messages.some((event) => /\brule \d/.test(event.fault ?? event.why ?? "")),
+      isPlanned: events.some((event) => event.why === "planned hand-over"),
       hasLoss: messages.some((event) => event.type === "lost"),
       spansViews: count(proposals, (event) => event.digest) > 1 || proposals.some((event) => event.view < lastView),
       lastView,

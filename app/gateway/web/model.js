@@ -134,7 +134,8 @@ export class Model {
   on_decided(event, reporter) { this.slotRecord(event, reporter).isDecided = true; }
   on_executed(event, reporter) { this.slotRecord(event, reporter).executed = event; }
   on_view_left(event, reporter) {
-    if (!/^[a-z' ]{1,40}$/.test(event.why) || reporter.left >= event.t - 1000 || !this.group) return;
+    // A hand-over needs no explanation: the news says who leads now.
+    if (event.why === "planned hand-over" || !/^[a-z' -]{1,40}$/.test(event.why) || reporter.left >= event.t - 1000 || !this.group) return;
     reporter.left = event.t;
     this.addNews(event, `Replica ${reporter.id} leaves ${this.isSigned ? "view" : "term"} ${event.view}. Its reason: “${event.why}”.`);
   }

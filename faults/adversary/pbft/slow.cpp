@@ -1,4 +1,4 @@
-// A primary that delays its proposals, and then sends them in order (hazard 4).
+// A primary that delays its proposals, and then sends them in order (hazard 4). It never hands over by itself.
 #include <algorithm>
 #include <deque>
 

@@ -52,6 +52,7 @@ struct ClusterOptions {
   // The scheduler sees all votes, and adds this delay to each vote that would complete a quorum. 0: no delay.
   std::uint64_t quorum_delay_ms = 0;
   std::uint64_t view_change_timeout_ticks = 200, view_change_timeout_cap_ticks = 3000;
+  std::uint64_t primary_term_ticks = 2000;
   std::uint64_t rollback_detection_ticks = 0;                     // see pbft::Config
   std::uint64_t election_timeout_ticks = 50, snapshot_lag = 256;  // of Raft
   bool any_first_leader = false;          // if false, replica 0 is the first leader of a scenario's Raft group

@@ -17,6 +17,7 @@ pbft::Config make_config(const ClusterOptions& options, const Digest& group, con
     config.quorums.weak = std::min(config.quorums.weak, *options.weakened_quorum);
   }
   config.self = self;
+  config.secret = options.seed * Quorums::kIdLimit + self.value;
   config.checks_all_invariants = options.checks_all_invariants;
   config.cluster = chain_entry.name;
   if (chain_entry.name != group) config.group = group;
@@ -27,6 +28,7 @@ pbft::Config make_config(const ClusterOptions& options, const Digest& group, con
   config.max_batch_requests = options.max_batch_requests;
   config.view_change_timeout_ticks = options.view_change_timeout_ticks;
   config.view_change_timeout_cap_ticks = options.view_change_timeout_cap_ticks;
+  config.primary_term_ticks = options.primary_term_ticks;
   config.rollback_detection_ticks = options.rollback_detection_ticks;
   return config;
 }

@@ -121,7 +121,7 @@ void Oracles::note_first_execution(const Committed& slot, const std::vector<Appl
     });
   }
   for (const auto& [client, suites] : listed) {
-    if (suites <= booking::kMaxSuitesPerVoyage) continue;
+    if (suites <= 2 * booking::kSuitesPerPage) continue;
     violated("bounded-work", fmt::format("{} had {} suites listed in {}", adversary::name_of_client(client), suites,
                                          text_of(slot.sequence)));
   }
@@ -132,11 +132,12 @@ void Oracles::ticked(ReplicaId id, const Replica& replica) {
   if (!replica.is_paused()) {  // a paused replica has not yet stored or announced what it knows
     if (status.view < views_[id])
       violated("views-grow", fmt::format("{} went back to view {}", text_of(id), status.view.value));
+    if (status.view > views_[id]) ++(status.view_change_reason == kPlannedHandOver ? hand_overs_ : other_view_changes_);
     views_[id] = status.view;
   }
   if (status.quarantined)
     violated("checkpoint-digests", fmt::format("{} is quarantined: {}", text_of(id), status.waiting_for));
-  for (const Held& held : replica.held()) {
+  for (const Held& held : replica.status(Detail::full).held) {
     if (held.count <= held.bound) continue;
     violated("bounded-memory", fmt::format("{} holds {} {}", text_of(id), held.count, held.what));
   }

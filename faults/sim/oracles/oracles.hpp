@@ -54,6 +54,10 @@ class Oracles : public Observer {
   void answered(const Request& request, SequenceNumber sequence, const Results& results,
                 std::size_t asked_after) override;
 
+  // How often correct replicas have left a view or term, all together.
+  std::uint64_t hand_overs() const { return hand_overs_; }
+  std::uint64_t other_view_changes() const { return other_view_changes_; }
+
  protected:
   void violated(std::string property, std::string detail);
   void agree(ReplicaId id, SequenceNumber sequence, const Digest& digest);
@@ -95,6 +99,7 @@ class Oracles : public Observer {
   std::map<SequenceNumber, Digest> results_;  // the digest of each executed slot's outcomes
   std::map<ReplicaId, SequenceNumber> executed_;
   std::map<ReplicaId, ViewNumber> views_;
+  std::uint64_t hand_overs_ = 0, other_view_changes_ = 0;
   std::set<std::pair<ClientKey, Digest>> submitted_;
   std::map<ClientKey, Executed> once_;
   std::map<ClientKey, std::set<std::pair<SequenceNumber, std::vector<Bytes>>>> reads_;  // answered without a slot

@@ -49,6 +49,7 @@ class Planner {
     plan_.options.replicas = given_.replicas == 0 ? sizes[random_.below(4)] : given_.replicas;
     plan_.options.view_change_timeout_ticks = kTimeoutTicks;
     plan_.options.view_change_timeout_cap_ticks = kTimeoutCapTicks;
+    plan_.options.primary_term_ticks = kTimeoutTicks << random_.between(0, 4);
     plan_.options.whole_rounds = random_.percent(50);
     plan_.options.sessions = seed % 3 == 1 ? 4 : 1;
     plan_.options.real_crypto = seed % 16 == 3;
@@ -84,6 +85,7 @@ class Planner {
       network();
       faulty_replicas();
       add_faults();
+      if (chosen(15)) crash_in_a_row();
     }
     if (!given_.byzantine.empty()) plan_.options.byzantine = given_.byzantine;
     commands();
@@ -155,6 +157,14 @@ class Planner {
     for (std::uint64_t i = 0; i < count; ++i) add(kinds[random_.below(kinds.size())]);
   }
 
+  // A rack fails: replicas that would lead one after another go down together.
+  void crash_in_a_row() {
+    const std::uint64_t at_ms = random_.below(kFaultPhaseMs);
+    const std::uint32_t first = any();
+    for (std::uint32_t i = 0; i < budget_; ++i)
+      with({at_ms, FaultKind::crash, (first + i) % plan_.options.replicas, 0, 0}, FaultKind::restart, 4000, 12'000);
+  }
+
   void add(FaultKind kind) {
     FaultEvent fault{random_.below(kFaultPhaseMs), kind, any(), any(), 0};
     switch (kind) {
@@ -182,6 +192,17 @@ class Planner {
         return with(fault, FaultKind::heal, 300, 4000);
       case FaultKind::clog:
       case FaultKind::swizzle: fault.value = random_.between(100, 3000); break;
+      case FaultKind::slow_disk: fault.value = random_.between(30, 600); break;
+      case FaultKind::thin_link:
+        fault.value = std::uint64_t{32} << random_.below(6);
+        return with(fault, FaultKind::heal, 1000, 8000);
+      case FaultKind::roll_back:
+        // It may be refused, and then counts among the f.
+        if (plan_.options.engine != Engines::raft || budget_ == 0) return;
+        --budget_;
+        fault.value = random_.between(100, 3000);
+        plan_.faults_end_ms = std::max(plan_.faults_end_ms, fault.at_ms + fault.value);
+        break;
       case FaultKind::replay_old: fault.value = random_.between(10, 256); break;
       case FaultKind::skew_clock:
         fault.value = static_cast<std::uint64_t>(static_cast<std::int64_t>(random_.below(7200)) - 3600) * 1'000'000;

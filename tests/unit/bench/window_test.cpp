@@ -30,7 +30,7 @@ const Flaw kFlaws[] = {
     {"no command was answered", [](Window& w, ValidityLimits&) { w.commands = 0; }},
     {"given up", [](Window& w, ValidityLimits&) { w.unanswered = 1; }},
     {"did not report", [](Window& w, ValidityLimits&) { w.silent_replicas = 1; }},
-    {"changed from 0 to 1", [](Window& w, ValidityLimits&) { w.last_view = 1; }},
+    {"not planned", [](Window& w, ValidityLimits&) { w.unplanned_view_changes = 1; }},
     {"513 slots behind", [](Window& w, ValidityLimits&) { w.lag_slots = 513; }},
     {"refused", [](Window& w, ValidityLimits&) { w.refused = 3; }},
     {"did not keep up",
@@ -57,7 +57,7 @@ BOOST_DATA_TEST_CASE(a_flaw_is_named, boost::unit_test::data::make(kFlaws), flaw
 BOOST_AUTO_TEST_CASE(just_within_the_limits_is_enough) {
   Window w = sound();
   w.lag_slots = 512;
-  w.first_view = w.last_view = 4;
+  w.hand_overs = w.last_view = 4;
   BOOST_TEST(!why_invalid(w, {}).has_value());
   w.intended_commands = 1050;
   ValidityLimits open;
