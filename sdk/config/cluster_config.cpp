@@ -188,6 +188,15 @@ std::string message_size_error(const Configuration& configuration, const Transpo
          "replica_message_bytes; lower the first or raise the second";
 }
 
+void fit_log_window(Configuration& configuration, const TransportLimits& limits) {
+  ProtocolSettings& protocol = configuration.protocol;
+  while (configuration.engine == "pbft" && protocol.checkpoint_interval % 2 == 0 &&
+         !message_size_error(configuration, limits).empty()) {
+    protocol.checkpoint_interval /= 2;
+    protocol.log_window /= 2;
+  }
+}
+
 void ClusterConfig::move_to(const Chain& later) {
   if (later.reconfigurations().empty()) return;
   static_cast<Configuration&>(*this) = later.latest().configuration;
@@ -315,7 +324,7 @@ void write_protocol(std::string& out, const ProtocolSettings& p, const std::stri
       "checkpoint_interval = {}  # slots\n"
       "log_window = {}  # slots, a multiple of checkpoint_interval\n"
       "max_batch_requests = {}\n"
-      "pipeline = {}  # outstanding slots of the primary or leader\n"
+      "pipeline = {}  # open slots on a local network; Raft opens four times as many\n"
       "tick_ms = {}\n"
       "archive_retention = {}  # decided slots kept on disk\n"
       "archive_mib = {}  # size limit for those slots; the oldest are dropped first\n"

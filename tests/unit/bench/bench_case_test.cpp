@@ -49,7 +49,8 @@ BOOST_AUTO_TEST_CASE(names_are_unique) {
 // 8 kinds, durable or not, 2 payloads, and those 12 of the 15 (bundle, outstanding) pairs that allow a whole bundle.
 BOOST_AUTO_TEST_CASE(all_cases_cover_every_combination) {
   const std::vector<BenchCase> all = all_cases();
-  BOOST_TEST(all.size() == 8u * 2 * 2 * 12 + 4 + 2 * 5);  // and four unbundled, and two kinds at five loads over 40 ms
+  // And four unbundled, two with a small client, and two kinds at five loads over 40 ms.
+  BOOST_TEST(all.size() == 8u * 2 * 2 * 12 + 4 + 2 + 2 * 5);
   for (const BenchCase& bench_case : default_cases()) BOOST_TEST(contains(all, bench_case), bench_case.name());
   for (const BenchCase& bench_case : all) BOOST_TEST(bench_case.calls_in_flight() > 0u, bench_case.name());
 }

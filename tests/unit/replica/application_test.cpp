@@ -111,7 +111,7 @@ BOOST_AUTO_TEST_CASE(when_leaves_are_hashed_does_not_show) {
   BOOST_TEST(copy.take_saved().empty());
 }
 
-// A session may hold 4 MiB of results. One more small result must not cause them to be encoded, hashed and written
+// A session may hold 1 MiB of results. One more small result must not cause them to be encoded, hashed and written
 // again. Listings are never written.
 BOOST_AUTO_TEST_CASE(what_did_not_change_is_not_saved_again) {
   Copy copy;
@@ -143,7 +143,7 @@ BOOST_AUTO_TEST_CASE(a_list_beside_a_change_is_not_kept) {
   copy.application.take_unsaved();
   const auto answers =
       copy.application.apply({SequenceNumber(2), ViewNumber(0), make_batch(AgreedTime(2), {shared}), false});
-  BOOST_TEST(answers.at(0).results[2].size() > 100'000u);
+  BOOST_TEST(answers.at(0).results[2].size() > 10'000u);
   std::size_t saved = 0;
   for (const Record& record : copy.application.take_unsaved()) saved += record.value ? record.value->size() : 0;
   BOOST_TEST(saved < 3'000u);

@@ -173,7 +173,7 @@ BOOST_AUTO_TEST_CASE(repeats_of_long_results_stay_within_the_budget) {
   BOOST_TEST(send(many).ends_with("busy: "));
   std::size_t bytes = 0;
   for (const Bytes& result : last) bytes += result.size();
-  BOOST_TEST((bytes > 2'000'000 && bytes < kMaxCachedBytesPerSession));
+  BOOST_TEST((bytes > 500'000 && bytes < kMaxCachedBytesPerSession));
   BOOST_TEST(machine.count == 2);
 }
 

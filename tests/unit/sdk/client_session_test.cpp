@@ -71,11 +71,13 @@ BOOST_AUTO_TEST_SUITE(client_session)
 BOOST_AUTO_TEST_CASE(large_requests_wait_for_credit) {
   SessionRig rig;
   const std::vector<Bytes> commands(15, Bytes(kMaxCommandBytes));
-  for (int i = 0; i < 10; ++i) rig.session.submit(commands, rig.now, 30s, [](const Outcome&) {});
+  for (int i = 0; i < 10; ++i) rig.session.submit(commands, rig.now, i == 0 ? 1ms : 30s, [](const Outcome&) {});
   rig.drive();
   rig.report({0, 0, 0});
   BOOST_TEST(rig.sent() == (Numbers{1, 2, 3, 4, 5, 6, 7, 8}));
-  rig.answer(3, ReplyStatus::key_refused);
+  rig.now += 2ms;
+  rig.drive();  // the first request is given up
+  rig.drive();
   BOOST_TEST(rig.sent() == Numbers{9});
 }
 

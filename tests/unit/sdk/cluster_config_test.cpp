@@ -399,7 +399,7 @@ BOOST_AUTO_TEST_CASE(every_size_has_a_log_window_that_fits) {
     fit_log_window(config, config.limits);
     BOOST_TEST(message_size_error(config, config.limits) == "");
     BOOST_TEST(!validation_error(config.protocol, "pbft").has_value());
-    BOOST_TEST((config.protocol.log_window == ProtocolSettings{}.log_window) == (replicas <= 30), replicas);
+    BOOST_TEST((config.protocol.log_window == ProtocolSettings{}.log_window) == (replicas <= 28), replicas);
   }
 }
 
