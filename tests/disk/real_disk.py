@@ -115,10 +115,16 @@ def fill(directory):
                 size //= 2  # the last bytes too
 
 
+def move_to_small_disk(directory, limits):
+    aside = directory.rename(directory.with_name("aside"))
+    directory.mkdir()
+    subprocess.run(["mount", "-t", "tmpfs", "-o", limits + ",mode=0700", "none", directory], check=True)
+    shutil.copytree(aside, directory, dirs_exist_ok=True)
+
+
 def full_disk(cluster):
     store = cluster.dir / f"replica-{VICTIM}" / "store"
-    store.mkdir(mode=0o700)
-    subprocess.run(["mount", "-t", "tmpfs", "-o", "size=24m,mode=0700", "none", store], check=True)
+    move_to_small_disk(store, "size=24m")
     for number in range(4):
         cluster.start(number)
     wait_until(cluster.agrees, "the group starts")
@@ -150,12 +156,7 @@ def full_disk(cluster):
 
 def no_inode(cluster):
     place = cluster.dir / f"replica-{VICTIM}"
-    aside = cluster.dir / "aside"
-    place.rename(aside)
-    place.mkdir(mode=0o700)
-    subprocess.run(["mount", "-t", "tmpfs", "-o", "size=24m,nr_inodes=64,mode=0700", "none", place], check=True)
-    for file in aside.iterdir():
-        shutil.copy2(file, place)
+    move_to_small_disk(place, "size=24m,nr_inodes=64")
     for number in range(4):
         cluster.start(number)
     wait_until(cluster.agrees, "the group starts")
