@@ -44,7 +44,7 @@ void Node::on_hint(const Principal& principal, const Hint& hint, const ClientRou
 
 void Node::on_arrival(const Principal& principal, ByteView frame, ClientRoute route) {
   if (awaits_faults_ && principal.is_replica) return;
-  const auto now = parts_.clocks.steady().time_since_epoch();
+  const std::int64_t now = nanoseconds(parts_.clocks.steady().time_since_epoch());
   if (!admission_queue_.admits(principal, frame.size(), now)) return;
   if (const std::optional<Hint> hint = decode_hint_frame(frame)) {
     on_hint(principal, *hint, route);

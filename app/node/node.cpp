@@ -61,7 +61,9 @@ Node::Node(NodeParts parts)
   };
   parts_.host.after_reconfigure = [this] { enter_configuration(); };
   admission_queue_.on_drop = [this](RejectReason reason) { replica_.count_rejected(reason); };
-  admission_queue_.on_flood = [this](const Principal& principal, auto time) { on_flood(principal, time); };
+  admission_queue_.on_flood = [this](const Principal& principal, auto time) {
+    on_flood(principal, std::chrono::nanoseconds(time));
+  };
   parts_.host.message_sender().on_send = [this](const Message& message) {
     parts_.metrics.note_proposal(message);
     trace_buffer_.tracer().sent(message);
@@ -221,7 +223,7 @@ std::size_t Node::read_sockets(bool may_wait) {
 // Returns true if the round may go on.
 bool Node::serve(Clock::time_point end) {
   do {
-    const auto input = admission_queue_.take(charged_to_.time_since_epoch());
+    const auto input = admission_queue_.take(nanoseconds(charged_to_.time_since_epoch()));
     if (!input) return charged_to_ < end;
     on_frame(input->key, input->item.item);
   } while (charged_to_ < end && wasted_ < kMaxWastedTime);
@@ -233,7 +235,7 @@ bool Node::serve(Clock::time_point end) {
 // would take longer than receiving a vote.
 Node::Clock::duration Node::charge(const Principal& principal) {
   const Clock::time_point now = parts_.clocks.steady();
-  admission_queue_.charge(principal, now - charged_to_);
+  admission_queue_.charge(principal, nanoseconds(now - charged_to_));
   return now - std::exchange(charged_to_, now);
 }
 
@@ -241,7 +243,8 @@ Node::Clock::duration Node::charge(const Principal& principal) {
 void Node::account(const Principal& principal, const InputWork& work, bool was_useful) {
   const Clock::duration took = charge(principal);
   if (!was_useful) wasted_ += took;
-  if (!was_useful || !principal.is_replica) admission_queue_.drain(principal, work, charged_to_.time_since_epoch());
+  if (!was_useful || !principal.is_replica)
+    admission_queue_.drain(principal, work, nanoseconds(charged_to_.time_since_epoch()));
 }
 
 std::expected<void, StoreError> Node::perform() {

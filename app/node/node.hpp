@@ -62,6 +62,8 @@ class Node {
  private:
   using Clock = std::chrono::steady_clock;
 
+  static std::int64_t nanoseconds(std::chrono::nanoseconds time) { return time.count(); }
+
   // A raw input that waits for its turn.
   struct Input {
     Bytes frame;

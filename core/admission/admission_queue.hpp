@@ -25,8 +25,8 @@ inline constexpr std::size_t kMinInputBytes = 8192;
 //   drain()             the work for a peer's input that was useless, and for every input of a client.
 //   executed()          each slot and request. Only now is a request known to be useful, so its tokens come back.
 //
-// Times are those of the caller's clock, real or modelled. Inputs of one principal keep their order. Deterministic. One
-// thread. `Item` may be move-only.
+// Times are nanoseconds of the caller's clock, real or modelled. Inputs of one principal keep their order.
+// Deterministic. One thread. `Item` may be move-only.
 template <class Item>
 class AdmissionQueue {
  public:
@@ -61,9 +61,7 @@ class AdmissionQueue {
     while (entry && !admits(entry->key, entry->item.bytes, now)) entry = waiting_.take();
     return entry;
   }
-  void charge(const Principal& principal, Time time) {
-    waiting_.charge(principal, static_cast<std::uint64_t>(time.count()));
-  }
+  void charge(const Principal& principal, Time time) { waiting_.charge(principal, static_cast<std::uint64_t>(time)); }
 
   void drain(const Principal& principal, const InputWork& work, Time now) {
     if (is_behind && work.signatures == 0 && work.answer_bytes == 0) return;
@@ -73,7 +71,7 @@ class AdmissionQueue {
   // client pays for the execution at every replica. It gets tokens for the request, and for a late copy and its answer.
   void executed(const Request& request, std::uint64_t work) {
     constexpr Time kTimePerWork{500};
-    const Time execution = kTimePerWork * static_cast<Time::rep>(work);
+    const Time execution = kTimePerWork * static_cast<Time>(work);
     charge(Principal::of(request.client), execution);
     buckets_.refill(Principal::of(request.client), 2 * InputWork{request.body.size(), 1}.price() + execution);
   }

@@ -6,9 +6,9 @@
 
 namespace breakwater {
 
-std::chrono::nanoseconds InputWork::price() const {
+std::int64_t InputWork::price() const {
   constexpr std::size_t kPerInput = 2000, kPerSignature = 50'000, kPerAnswerByte = 8;  // a received byte costs 1
-  return std::chrono::nanoseconds(kPerInput + bytes + kPerSignature * signatures + kPerAnswerByte * answer_bytes);
+  return static_cast<std::int64_t>(kPerInput + bytes + kPerSignature * signatures + kPerAnswerByte * answer_bytes);
 }
 
 bool TokenBuckets::is_empty(const Principal& principal, Time now) const {
@@ -28,7 +28,7 @@ bool TokenBuckets::drain(const Principal& principal, Time tokens, Time now) {
 
 void TokenBuckets::refill(const Principal& principal, Time tokens) {
   Time& full_at = buckets_[principal].full_at;
-  full_at = std::max(Time::zero(), full_at - kShare * tokens);
+  full_at = std::max(Time{0}, full_at - kShare * tokens);
 }
 
 }  // namespace breakwater

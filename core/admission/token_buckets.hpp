@@ -1,7 +1,7 @@
 // Limits the work that each principal causes without result (docs/protocol.md, "Overload").
 #pragma once
 
-#include <chrono>
+#include <cstdint>
 #include <map>
 
 #include "core/admission/principal.hpp"
@@ -14,8 +14,8 @@ struct InputWork {
   std::size_t signatures = 0;    // checked
   std::size_t answer_bytes = 0;  // sent back at once
 
-  // The price in tokens: the time that this work takes on a usual processor.
-  std::chrono::nanoseconds price() const;
+  // The price in tokens: the nanoseconds that this work takes on a usual processor.
+  std::int64_t price() const;
 };
 
 // One token bucket for each principal. A token is a nanosecond of work. A bucket starts full, and the clock refills it
@@ -23,8 +23,8 @@ struct InputWork {
 // `now` is the caller's clock, real or modelled, and never goes back. One thread.
 class TokenBuckets {
  public:
-  using Time = std::chrono::nanoseconds;
-  static constexpr Time kCapacity = std::chrono::milliseconds(200);
+  using Time = std::int64_t;  // nanoseconds
+  static constexpr Time kCapacity = 200'000'000;
   static constexpr int kShare = 50;  // a bucket refills by one part in this many of the time that passes
   static constexpr Time kRefillTime = kShare * kCapacity;
 

@@ -18,7 +18,7 @@ class Processor {
   // A simulated flooder stays connected, which is the harder case.
   AdmissionQueue<Input>& queue() { return admission_queue_; }
   void accept(const Principal& principal, std::size_t bytes, Input input, std::uint64_t now_ns) {
-    const std::chrono::nanoseconds now(now_ns);
+    const auto now = static_cast<std::int64_t>(now_ns);
     if (admission_queue_.admits(principal, bytes, now)) admission_queue_.push(principal, std::move(input), bytes, now);
   }
   // The running input calls this if it has passed the cheap checks.
@@ -31,7 +31,7 @@ class Processor {
   // `measure(input)` runs the input and returns its cost.
   template <class Measure>
   void run(std::uint64_t now_ns, const Measure& measure) {
-    const std::chrono::nanoseconds now(now_ns);
+    const auto now = static_cast<std::int64_t>(now_ns);
     while (!is_busy(now_ns)) {
       std::optional<Entry> entry = admission_queue_.take(now);
       if (!entry) return;
@@ -39,7 +39,7 @@ class Processor {
       was_useful_ = false;
       const std::uint64_t cost = measure(entry->item.item);
       spend(now_ns, cost);
-      admission_queue_.charge(entry->key, std::chrono::nanoseconds(cost));
+      admission_queue_.charge(entry->key, static_cast<std::int64_t>(cost));
       if (!was_useful_) admission_queue_.drain(entry->key, work_, now);
     }
   }

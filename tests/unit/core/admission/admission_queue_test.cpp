@@ -10,8 +10,8 @@
 namespace breakwater::admission_queue_test {
 namespace {
 
-using namespace std::chrono_literals;
 using Time = TokenBuckets::Time;
+constexpr Time kMs = 1'000'000, kSecond = 1000 * kMs;
 
 const Principal kPeer = Principal::of(ReplicaId(1)), kOtherPeer = Principal::of(ReplicaId(2));
 Principal client(std::uint32_t id) { return Principal::of(ClientId(id)); }
@@ -20,16 +20,16 @@ Principal client(std::uint32_t id) { return Principal::of(ClientId(id)); }
 std::map<Principal, int> serve(AdmissionQueue<int>& admission_queue, int turns) {
   std::map<Principal, int> served;
   for (int i = 0; i < turns; ++i) {
-    const auto entry = admission_queue.take(0s);
+    const auto entry = admission_queue.take(0);
     BOOST_REQUIRE(entry.has_value());
     ++served[entry->key];
-    admission_queue.charge(entry->key, Time(entry->item.item));
+    admission_queue.charge(entry->key, entry->item.item);
   }
   return served;
 }
 
 void fill(AdmissionQueue<int>& admission_queue, const Principal& principal, int inputs, int cost) {
-  for (int i = 0; i < inputs; ++i) admission_queue.push(principal, cost, 1, 0s);
+  for (int i = 0; i < inputs; ++i) admission_queue.push(principal, cost, 1, 0);
 }
 
 BOOST_AUTO_TEST_SUITE(admission_queue)
@@ -72,9 +72,9 @@ BOOST_AUTO_TEST_CASE(memory_is_capped_at_the_cost_of_the_sender_that_holds_most)
     std::size_t dropped = 0;
     queue.on_drop = [&](RejectReason reason) { dropped += reason == RejectReason::overloaded ? 1 : 0; };
     const std::size_t fitting = kMaxWaitingInputBytes / std::max(bytes, kMinInputBytes);
-    for (std::size_t i = 0; i < fitting; ++i) queue.push(client(1), 1, bytes, 0s);
+    for (std::size_t i = 0; i < fitting; ++i) queue.push(client(1), 1, bytes, 0);
     BOOST_TEST(dropped == 0u);
-    queue.push(kPeer, 1, kMaxWaitingInputBytes / 4, 0s);
+    queue.push(kPeer, 1, kMaxWaitingInputBytes / 4, 0);
     BOOST_TEST(dropped == fitting / 4);
     BOOST_TEST(serve(queue, 2).contains(kPeer));
   }
@@ -87,7 +87,7 @@ struct Sender {
     queue.on_flood = [this](const Principal&, Time time) { disconnections.push_back(time); };
   }
   void send(const InputWork& work, std::size_t inputs, Time duration) {
-    for (std::size_t i = 0; i < inputs; ++i, now += duration / inputs) {
+    for (std::size_t i = 0; i < inputs; ++i, now += duration / static_cast<Time>(inputs)) {
       if (!queue.admits(principal, work.bytes, now)) continue;
       queue.drain(principal, work, now);
       spent += work.price();
@@ -103,8 +103,8 @@ struct Sender {
 BOOST_AUTO_TEST_CASE(useless_input_gets_a_small_share_even_of_an_idle_processor) {
   for (const InputWork work : {InputWork{200, 4}, InputWork{200, 0, 500'000}}) {
     Sender sender(kPeer);
-    sender.send(work, 20'000, 20s);
-    BOOST_TEST((sender.spent > 400ms && sender.spent < TokenBuckets::kCapacity + 410ms));
+    sender.send(work, 20'000, 20 * kSecond);
+    BOOST_TEST((sender.spent > 400 * kMs && sender.spent < TokenBuckets::kCapacity + 410 * kMs));
     BOOST_TEST(sender.disconnections.empty());
     BOOST_TEST(sender.queue.admits(kOtherPeer, 200, sender.now));
   }
@@ -113,24 +113,24 @@ BOOST_AUTO_TEST_CASE(useless_input_gets_a_small_share_even_of_an_idle_processor)
 BOOST_AUTO_TEST_CASE(an_empty_bucket_drops_what_waits_until_it_refills) {
   Sender sender(client(1));
   fill(sender.queue, client(1), 5, 1);
-  sender.queue.drain(client(1), {.signatures = 4000}, 0s);
-  BOOST_TEST(!sender.queue.take(0s));
+  sender.queue.drain(client(1), {.signatures = 4000}, 0);
+  BOOST_TEST(!sender.queue.take(0));
   BOOST_TEST(sender.dropped == 5u);
-  BOOST_TEST(sender.queue.admits(client(1), 200, 10ms));
+  BOOST_TEST(sender.queue.admits(client(1), 200, 10 * kMs));
 }
 
 BOOST_AUTO_TEST_CASE(a_flood_that_is_costly_to_drop_is_disconnected_once_until_its_debt_is_paid) {
   Sender sender(client(1));
-  sender.send({1'000'000}, 2000, 2s);
+  sender.send({1'000'000}, 2000, 2 * kSecond);
   BOOST_TEST((sender.disconnections == std::vector{TokenBuckets::kRefillTime}));
   BOOST_TEST(sender.queue.admits(client(1), 200, sender.now + TokenBuckets::kRefillTime));
 }
 
 BOOST_AUTO_TEST_CASE(sixty_four_processes_repeat_full_windows_and_search_for_a_leader) {
   Sender sender(client(1));
-  for (Time pause = 500ms; pause < 8s; pause *= 2) {
-    sender.send({200}, kMaxSessions * kSessionWindow, 0s);
-    sender.send({40, 0, 2000}, kMaxSessions * static_cast<std::size_t>(pause / 100ms), pause);
+  for (Time pause = 500 * kMs; pause < 8 * kSecond; pause *= 2) {
+    sender.send({200}, kMaxSessions * kSessionWindow, 0);
+    sender.send({40, 0, 2000}, kMaxSessions * static_cast<std::size_t>(pause / (100 * kMs)), pause);
   }
   BOOST_TEST(sender.dropped == 0u);
 }
@@ -142,13 +142,13 @@ BOOST_AUTO_TEST_CASE(what_executes_pays_for_its_late_copies) {
   const BatchPtr batch = make_batch(AgreedTime(1), std::vector<RequestPtr>(64, request));
   Sender desk(client(1)), peer(kPeer);
   for (int slot = 0; slot < 20'000; ++slot) {
-    desk.send({60}, 1, 0s);                         // an authenticator
-    desk.send({body.size() + 100}, 10, 0s);         // repeats while the request waits
-    desk.send({body.size() + 100, 1, 500}, 1, 0s);  // a late copy, which is checked and answered
+    desk.send({60}, 1, 0);                         // an authenticator
+    desk.send({body.size() + 100}, 10, 0);         // repeats while the request waits
+    desk.send({body.size() + 100, 1, 500}, 1, 0);  // a late copy, which is checked and answered
     desk.queue.executed(*request, 1);
-    peer.send({200}, 2, 0s);                 // late votes
-    peer.send({200, 1}, 1, 0s);              // a checkpoint vote
-    peer.send({body.size() + 200}, 64, 0s);  // late relays
+    peer.send({200}, 2, 0);                 // late votes
+    peer.send({200, 1}, 1, 0);              // a checkpoint vote
+    peer.send({body.size() + 200}, 64, 0);  // late relays
     peer.queue.executed(batch, Quorums::byzantine(4));
   }
   BOOST_TEST(desk.dropped + peer.dropped == 0u);
@@ -157,9 +157,9 @@ BOOST_AUTO_TEST_CASE(what_executes_pays_for_its_late_copies) {
 BOOST_AUTO_TEST_CASE(a_replica_that_is_behind_charges_only_for_checks_and_answers) {
   Sender sender(kPeer);
   sender.queue.is_behind = true;
-  sender.send({kMaxBatchBytes}, 10'000, 1s);
+  sender.send({kMaxBatchBytes}, 10'000, kSecond);
   BOOST_TEST(sender.dropped == 0u);
-  sender.send({200, 1}, 20'000, 1s);
+  sender.send({200, 1}, 20'000, kSecond);
   BOOST_TEST(sender.dropped > 0u);
 }
 

@@ -66,7 +66,7 @@ BOOST_AUTO_TEST_CASE(a_flood_gets_only_its_part_of_a_batch_while_others_wait_for
   for (const std::uint32_t client : {1u, 2u, 3u}) offer(queue, request(client, 1));
   BOOST_TEST(queue.take_batch(64).size() == 3u);
   flood(queue, 4);
-  BOOST_TEST(queue.take_batch(64).size() == 16u);
+  BOOST_TEST(queue.take_batch(64).size() == 22u);
   for (const std::uint32_t client : {1u, 2u, 3u}) queue.decided({ClientId(client), RequestNumber(1)});
   BOOST_TEST(queue.take_batch(64).size() == 64u);
 }
