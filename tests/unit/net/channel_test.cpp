@@ -36,6 +36,7 @@ struct ForeignClient {
     EVP_PKEY_free(key);
     EVP_PKEY_free(public_key);
     SSL_set_bio(ssl, BIO_new(BIO_s_mem()), BIO_new(BIO_s_mem()));
+    SSL_set1_groups_list(ssl, "X25519");  // the host's default may cost a third flight
     SSL_set_connect_state(ssl);
   }
   ~ForeignClient() {

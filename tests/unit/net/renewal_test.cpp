@@ -197,7 +197,8 @@ BOOST_FIXTURE_TEST_CASE(a_client_that_is_revoked_after_the_key_change_does_not_c
   follow(caller, zero.config.bind_clients);
   caller.say("request");
   BOOST_TEST(refuses_more(zero));
-  BOOST_TEST((zero.from_clients.empty() && caller.transport->open_links() == 0));
+  BOOST_TEST(soon([&] { return caller.transport->open_links() == 0; }));
+  BOOST_TEST(zero.from_clients.empty());
 }
 
 BOOST_FIXTURE_TEST_CASE(a_replica_that_keeps_its_old_key_is_heard_no_more, Reconfiguration) {
