@@ -1,6 +1,7 @@
 #include "core/pull.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/mutant.hpp"
 
@@ -69,9 +70,9 @@ bool Pull::answered(ReplicaId donor, std::uint64_t number) {
   it.owed.reset();
   if (it.bytes == 0) return true;
   const std::uint64_t took = ticks_ - it.asked_at;
-  it.fastest = std::min(took, it.fastest.value_or(took));
   it.slowest = std::max(took, it.slowest.value_or(0) * 7 / 8);
-  const bool is_quick = took <= 2 * std::min(*it.fastest, kMinTimeoutTicks) + kPollTicks;
+  if (!std::exchange(it.fastest, std::min(took, it.fastest.value_or(took)))) return true;  // nothing to compare with
+  const bool is_quick = took <= 2 * *it.fastest + kPollTicks;
   const std::size_t window = is_quick ? std::max<std::size_t>(window_, 2 * it.bytes) : window_ / 2;
   window_ = static_cast<std::uint32_t>(std::clamp<std::size_t>(window, kMinWindowBytes, kMaxWindowBytes));
   return true;

@@ -39,7 +39,7 @@ class FalseRequester final : public ByzantineEngine {
   }
 
  private:
-  static constexpr int kPerTick = 4;  // as many requests as a peer queues
+  static constexpr int kPerTick = 4;
   int due_ = 0;
   std::uint64_t asked_ = 0;
 };

@@ -116,7 +116,9 @@ std::expected<ReplicaAnswer, RejectReason> read(const wire::client::StatusReport
   StatusReport report;
   report.replica = ReplicaId(in.replica());
   report.engine = in.engine()->str();
-  report.role = in.role()->str();
+  const std::optional<ReplicaRole> role = replica_role_named(in.role()->string_view());
+  if (!role) return std::unexpected(RejectReason::malformed);
+  report.role = *role;
   report.view = ViewNumber(in.view());
   report.chosen = SequenceNumber(in.chosen());
   report.executed = SequenceNumber(in.executed());
@@ -150,7 +152,8 @@ std::expected<ReplicaAnswer, RejectReason> read(const wire::client::StatusReport
 }
 
 StatusQuery read(const wire::client::StatusQuery& in) {
-  StatusQuery query{in.with_state_digest(), in.silence(), {}, SessionId(in.session())};
+  StatusQuery query{in.with_state_digest()};
+  if (in.session().has_value()) query.session = SessionId(*in.session());
   if (in.events_after().has_value()) query.events = {*in.events_after(), in.with_suites()};
   return query;
 }
@@ -159,7 +162,7 @@ std::optional<LinkFault> read(const wire::client::Link& in) {
   if (std::max(in.delay_ms(), in.jitter_ms()) > LinkFault::kMaxDelayMs || in.loss_ppm() > LinkFault::kAllLost ||
       in.peer() >= Quorums::kIdLimit)
     return std::nullopt;
-  return LinkFault{in.delay_ms(), in.jitter_ms(), in.loss_ppm()};
+  return LinkFault{in.delay_ms(), in.jitter_ms(), in.loss_ppm(), in.kbit_per_s()};
 }
 
 std::expected<ClientFrame, RejectReason> read(const wire::client::SetLinkFaults& in) {
@@ -206,18 +209,21 @@ Bytes encode_frame(const StatusQuery& query) {
   FlatBufferBuilder builder(kTableOverheadBytes);
   flatbuffers::Optional<std::uint64_t> after;
   if (query.events) after = query.events->after;
+  flatbuffers::Optional<std::uint16_t> session;
+  if (query.session) session = query.session->value;
   return seal(builder, Kind::StatusQuery,
-              wire::client::CreateStatusQuery(builder, query.with_state_digest, query.silence, after,
-                                              query.events && query.events->with_suites, query.session.value));
+              wire::client::CreateStatusQuery(builder, query.with_state_digest, after,
+                                              query.events && query.events->with_suites, session));
 }
 
 Bytes encode_frame(const SetLinkFaults& faults) {
   FlatBufferBuilder builder(kTableOverheadBytes);
   std::vector<wire::client::Link> links;
   links.reserve(faults.links.size());
-  for (const auto& [peer, f] : faults.links) links.emplace_back(peer.value, f.delay_ms, f.jitter_ms, f.loss_ppm);
+  for (const auto& [peer, f] : faults.links)
+    links.emplace_back(peer.value, f.delay_ms, f.jitter_ms, f.loss_ppm, f.kbit_per_s);
   const LinkFault fault = faults.clients.value_or(LinkFault{});
-  const wire::client::Link clients(0, fault.delay_ms, fault.jitter_ms, fault.loss_ppm);
+  const wire::client::Link clients(0, fault.delay_ms, fault.jitter_ms, fault.loss_ppm, fault.kbit_per_s);
   const auto links_at = builder.CreateVectorOfStructs(links);
   return seal(builder, Kind::SetLinkFaults,
               wire::client::CreateSetLinkFaults(builder, links_at, faults.clients ? &clients : nullptr));
@@ -260,7 +266,7 @@ Bytes encode_frame(const Reply& reply) {
 Bytes encode_frame(const StatusReport& report) {
   FlatBufferBuilder builder(4096);
   const auto engine = put_text(builder, report.engine, kMaxShortTextBytes);
-  const auto role = put_text(builder, report.role, kMaxShortTextBytes);
+  const auto role = put_text(builder, std::string(name_of(report.role)), kMaxShortTextBytes);
   const auto byzantine = put_text(builder, report.byzantine, kMaxLongTextBytes);
   const auto waiting_for = put_text(builder, report.waiting_for, kMaxLongTextBytes);
   const auto suspects_at = put_replicas(builder, report.suspects);

@@ -53,6 +53,7 @@ struct Echo {
   std::uint64_t sent = 0;  // microseconds on the steady clock of the side that asks
   bool is_answer = false;
   std::optional<StateRoot> state = {};  // a recent state of the replica that sends it; only monitoring uses it
+  std::uint64_t sync_us = 0;            // how long the last sync of that replica took; 0 if there was none
 };
 using Hint = std::variant<Echo, RequestAuth>;
 Bytes encode_frame(const Echo& echo);
@@ -68,13 +69,14 @@ struct EventQuery {
 inline constexpr std::size_t kMaxEventsInReport = 512, kMaxEventBytes = 256 * 1024;
 struct StatusQuery {
   bool with_state_digest = true;
-  bool silence = false;  // from now on, answer only the requests that arrive on this connection
   std::optional<EventQuery> events = {};
-  SessionId session = kSharedSession;  // of the asker; `silence` and the report's `last_request` apply to it
+  // Set if the asker sends requests. It then gets that session's replies, and its highest number in the report.
+  std::optional<SessionId> session = {};
 };
 struct LinkFault {
   static constexpr std::uint32_t kAllLost = 1'000'000, kMaxDelayMs = 60'000;
   std::uint32_t delay_ms = 0, jitter_ms = 0, loss_ppm = 0;
+  std::uint32_t kbit_per_s = 0;  // the bandwidth; 0: no limit
 
   bool is_cut() const { return loss_ppm == kAllLost; }
   bool operator==(const LinkFault&) const = default;
@@ -99,7 +101,7 @@ inline constexpr ReplicaId kFirstTwin{Quorums::kIdLimit / 2};
 struct StatusReport {
   ReplicaId replica;
   std::string engine;
-  std::string role;
+  ReplicaRole role = ReplicaRole::silent;
   ViewNumber view;
   SequenceNumber chosen, executed, stable_checkpoint;
   Digest state_digest;  // of the state after `executed`

@@ -7,7 +7,7 @@ namespace breakwater {
 
 namespace {
 
-constexpr std::size_t kMaxBytes = 128;
+constexpr std::size_t kMaxBytes = 144;
 
 template <class T>
 Bytes seal(flatbuffers::FlatBufferBuilder& builder, wire::hint::Message kind, flatbuffers::Offset<T> message) {
@@ -22,9 +22,9 @@ Bytes encode_frame(const Echo& echo) {
   flatbuffers::FlatBufferBuilder builder(kMaxBytes);
   const StateRoot state = echo.state.value_or(StateRoot{});
   const wire::Digest32 root = wire::to_wire(state.root);
-  return seal(
-      builder, wire::hint::Message::Echo,
-      wire::hint::CreateEcho(builder, echo.sent, echo.is_answer, state.slot.value, echo.state ? &root : nullptr));
+  return seal(builder, wire::hint::Message::Echo,
+              wire::hint::CreateEcho(builder, echo.sent, echo.is_answer, state.slot.value, echo.state ? &root : nullptr,
+                                     echo.sync_us));
 }
 
 Bytes encode_frame(const RequestAuth& request_auth) {
@@ -43,7 +43,7 @@ std::optional<Hint> decode_hint_frame(ByteView frame) {
   const auto in = wire::open_envelope<wire::hint::Envelope>(aligned, wire::hint::EnvelopeIdentifier(), 2);
   if (!in) return std::nullopt;
   if (const auto* echo = (*in)->message_as_Echo()) {
-    Echo read{echo->sent(), echo->is_answer()};
+    Echo read{echo->sent(), echo->is_answer(), std::nullopt, echo->sync_us()};
     if (echo->root() != nullptr) read.state = StateRoot{SequenceNumber(echo->slot()), wire::from_wire(*echo->root())};
     return read;
   }

@@ -37,7 +37,7 @@ Bytes write(const StateRequest& m) {
   const auto wants_at = builder.CreateVector(wants);
   return seal(builder, Kind::StateRequest,
               wire::transfer::CreateStateRequest(builder, m.sender().value, m.id, m.checkpoint.value,
-                                                 static_cast<std::uint8_t>(m.part), wants_at));
+                                                 static_cast<std::uint8_t>(m.part), wants_at, m.window));
 }
 
 flatbuffers::Offset<wire::transfer::Given> write(FlatBufferBuilder& builder, const StateAnswer::Given& given) {
@@ -94,8 +94,10 @@ Decoded read(const wire::transfer::StateRequest& in) {
     wants.push_back({want->index(), {}});
     if (want->places() != nullptr) wants.back().places.assign(want->places()->begin(), want->places()->end());
   }
-  return std::make_shared<StateRequest>(ReplicaId(in.from()), in.id(), SequenceNumber(in.checkpoint()), *part,
-                                        std::move(wants));
+  auto request = std::make_shared<StateRequest>(ReplicaId(in.from()), in.id(), SequenceNumber(in.checkpoint()), *part,
+                                                std::move(wants));
+  request->window = in.window();
+  return request;
 }
 
 Decoded read(const wire::transfer::StateAnswer& in, std::size_t frame_bytes) {

@@ -69,7 +69,7 @@ BOOST_AUTO_TEST_CASE(view_state_survives_a_restart_in_mid_view_change) {
   const SignedStatement own = rig.sent_of<ViewChange>().at(0)->header;
   rig.restart();
   BOOST_TEST(rig.engine->status().view.value == 3u);
-  BOOST_TEST(rig.engine->status().role == "view-changing");
+  BOOST_TEST(rig.engine->status().role == ReplicaRole::view_changing);
   rig.step(std::make_shared<Status>(status_lacking_everything(1, 0)));
   BOOST_REQUIRE_EQUAL(rig.sent_of<ViewChange>().size(), 1u);
   BOOST_TEST((rig.sent_of<ViewChange>()[0]->header == own));
@@ -196,7 +196,7 @@ BOOST_AUTO_TEST_CASE(catching_up_holds_no_more_than_a_window_of_checkpoints) {
   EngineRig rig(1);
   for (std::uint64_t n = 1; n <= 200; ++n) rig.step(rig.decided(0, 0, n, rig.batch(n)));
   BOOST_TEST(rig.engine->status().executed.value == 200u);
-  for (const Held& held : rig.engine->held()) {
+  for (const Held& held : rig.engine->status(Detail::full).held) {
     BOOST_TEST(held.count <= held.bound, held.what << ": " << held.count << " of " << held.bound);
   }
   const auto votes =
@@ -230,7 +230,7 @@ BOOST_AUTO_TEST_CASE(a_replica_whose_state_differs_from_the_certified_one_stops_
   for (std::uint64_t n = 1; n <= 8; ++n) rig.decide(0, n, rig.batch(n));
   const Digest other = rig.root_of(SequenceNumber(99));
   for (const std::uint32_t r : {0u, 2u, 3u}) rig.step(rig.checkpoint(r, 8, other));
-  BOOST_TEST(rig.engine->status().role == "quarantined");
+  BOOST_TEST(rig.engine->status().role == ReplicaRole::quarantined);
   rig.clear();
   rig.step(rig.pre_prepare(0, 9, rig.batch(9)));
   BOOST_TEST(rig.sent_of<Prepare>().empty());
@@ -262,6 +262,9 @@ BOOST_AUTO_TEST_CASE(a_replica_far_behind_is_served_from_the_archive) {
   EngineRig rig(1);
   for (std::uint64_t n = 1; n <= 20; ++n) rig.decide(0, n, rig.batch(n));
   Status behind = status_lacking_everything(3, 0);
+  rig.step(std::make_shared<Status>(behind));
+  BOOST_TEST(rig.served.empty());  // it has chosen another donor
+  behind.window = 4096;
   rig.step(std::make_shared<Status>(behind));
   BOOST_REQUIRE_EQUAL(rig.served.size(), 1u);
   BOOST_TEST(rig.served[0].first.value == 1u);

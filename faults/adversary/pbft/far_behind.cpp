@@ -1,5 +1,5 @@
 // A replica that votes with the others, but claims in every tick that it has decided nothing yet. This small message
-// makes each peer read and send dozens of old slots.
+// makes each peer read and send a whole window of old slots.
 #include <utility>
 
 #include "faults/adversary/pbft/adversary.hpp"
@@ -18,7 +18,7 @@ class FarBehind final : public PbftAdversary {
   }
 
  protected:
-  // Drops the true status messages. A peer reads one status per tick, so they would displace the false ones.
+  // Drops the true status messages, which would contradict the false ones.
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
     if (is_active() && own<pbft::Status>(outbound) != nullptr) return;
     out.push_back(std::move(outbound));
@@ -28,6 +28,7 @@ class FarBehind final : public PbftAdversary {
     if (!std::exchange(is_due_, false)) return;
     auto status = std::make_shared<pbft::Status>(config_.self);
     status->view = this->status().view;
+    status->window = kMaxWindowBytes;
     out.push_back({std::nullopt, std::move(status), std::nullopt});
   }
 

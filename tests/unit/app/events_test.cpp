@@ -183,6 +183,16 @@ BOOST_AUTO_TEST_CASE(a_flood_of_one_replica_pushes_out_nothing_of_another) {
   BOOST_TEST(std::ranges::count(event_buffer.all(), '\n') < 5000);
 }
 
+BOOST_AUTO_TEST_CASE(a_thin_link_sends_one_frame_after_the_other) {
+  LinkFaults links(1);
+  links.set({{{kOne, {.delay_ms = 5, .kbit_per_s = 800}}}});
+  const LinkFaults::Clock::time_point start;
+  for (int i = 0; i < 10; ++i) links.hold(kOne, Bytes(1000), start);
+  int arrived = 0;
+  links.release(start + 44ms, [&](ReplicaId, ByteView) { ++arrived; });
+  BOOST_TEST((arrived == 3 && links.due() == start + 45ms));
+}
+
 BOOST_AUTO_TEST_CASE(a_faulty_link_delays_and_loses_but_keeps_the_order) {
   LinkFaults links(1);
   links.set({{{kOne, {.delay_ms = 50, .jitter_ms = 20, .loss_ppm = 250'000}}, {kTwo, kCut}}});

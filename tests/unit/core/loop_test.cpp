@@ -12,12 +12,10 @@ namespace {
 
 class Note final : public Message {
  public:
-  explicit Note(std::string_view name) : name_(name) {}
-  std::string_view name() const override { return name_; }
+  explicit Note(std::string_view name) : text(name) {}
+  MessageKind kind() const override { return MessageKind::status; }
   ReplicaId sender() const override { return ReplicaId(0); }
-
- private:
-  std::string_view name_;
+  std::string_view text;
 };
 
 Outbound note(std::string_view name, std::optional<PersistToken> after = std::nullopt) {
@@ -36,7 +34,7 @@ class ScriptedEngine final : public testing::IdleEngine {
     script.pop_front();
     return next;
   }
-  void persisted(PersistToken token) override { recorded += fmt::format("persisted {}; ", token.value); }
+  void persisted(const Persisted& done) override { recorded += fmt::format("persisted {}; ", done.token.value); }
   void executed(const Committed& slot, const Execution&) override {
     recorded += fmt::format("executed {}; ", slot.sequence.value);
   }
@@ -49,12 +47,14 @@ class RecordingHandler final : public EffectHandler {
   std::string done;
   std::optional<PersistError> obstacle, install_obstacle;
 
-  std::expected<void, PersistError> persist(std::span<const Record> records) override {
+  std::expected<SequenceNumber, PersistError> persist(std::span<const Record> records) override {
     if (obstacle) return std::unexpected(*obstacle);
     done += fmt::format("persist {}; ", records.size());
     return {};
   }
-  void send(const Outbound& outbound) override { done += "send " + std::string(outbound.message->name()) + "; "; }
+  void send(const Outbound& outbound) override {
+    done += fmt::format("send {}; ", static_cast<const Note&>(*outbound.message).text);
+  }
   Execution execute(const Committed& slot) override {
     done += fmt::format("execute {}; ", slot.sequence.value);
     return {};
@@ -70,6 +70,7 @@ class RecordingHandler final : public EffectHandler {
   }
   void found(const EvidenceFound&) override { done += "found; "; }
   void rejected(const Rejected&) override { done += "rejected; "; }
+  void verify(const MessagePtr&) override { done += "verify; "; }
 };
 
 // One effect of each kind. "vote" waits for the transaction, and "question" does not.
@@ -79,11 +80,11 @@ Ready everything(std::uint64_t token = 7) {
   ready.persist = {{Table::journal, to_bytes("k"), to_bytes("v")}};
   ready.send = {note("vote", PersistToken(token)), note("question")};
   ready.execute = {{SequenceNumber(1), ViewNumber(0), nullptr, false}};
-  ready.serve = {{ReplicaId(1), SequenceNumber(1), SequenceNumber(1)}};
+  ready.serve = {{ReplicaId(1), SequenceNumber(1), SequenceNumber(1), 1}};
   ready.answer = {nullptr};
   ready.fetch = Fetch{};
   ready.install = Install{};
-  ready.rejected = {{RejectReason::malformed, "note", std::nullopt}};
+  ready.rejected = {{RejectReason::malformed}};
   return ready;
 }
 
@@ -105,7 +106,7 @@ BOOST_AUTO_TEST_CASE(what_promises_leaves_when_its_transaction_is_durable) {
   engine.script = {everything()};
   BOOST_TEST(run() == "done");
   BOOST_TEST(handler.done ==
-             "rejected; send question; persist 1; send vote; execute 1; install; fetch; serve; answer; ");
+             "rejected; serve; send question; persist 1; send vote; execute 1; install; fetch; answer; ");
   BOOST_TEST(engine.recorded == "persisted 7; executed 1; installed; ");
 }
 
@@ -113,7 +114,7 @@ BOOST_AUTO_TEST_CASE(without_space_everything_that_depends_on_the_transaction_wa
   engine.script = {everything(7), everything(8)};
   handler.obstacle = PersistError::no_space;
   BOOST_TEST(run() == "no space");
-  BOOST_TEST(handler.done == "rejected; send question; ");
+  BOOST_TEST(handler.done == "rejected; serve; send question; ");
   BOOST_TEST(engine.recorded == "");
   for (int i = 0; i < 3; ++i) {
     BOOST_TEST(run() == "no space");
@@ -123,8 +124,8 @@ BOOST_AUTO_TEST_CASE(without_space_everything_that_depends_on_the_transaction_wa
   handler.obstacle.reset();
   BOOST_TEST(run() == "done");
   BOOST_TEST(handler.done ==
-             "persist 1; send vote; execute 1; install; fetch; serve; answer; "
-             "rejected; send question; persist 1; send vote; execute 1; install; fetch; serve; answer; ");
+             "persist 1; send vote; execute 1; install; fetch; answer; "
+             "rejected; serve; send question; persist 1; send vote; execute 1; install; fetch; answer; ");
   BOOST_TEST(engine.recorded == "persisted 7; executed 1; installed; persisted 8; executed 1; installed; ");
 }
 
@@ -132,12 +133,12 @@ BOOST_AUTO_TEST_CASE(without_space_for_a_snapshot_the_slots_before_it_are_not_ex
   engine.script = {everything()};
   handler.install_obstacle = PersistError::no_space;
   BOOST_TEST(run() == "no space");
-  BOOST_TEST(handler.done == "rejected; send question; persist 1; send vote; execute 1; ");
+  BOOST_TEST(handler.done == "rejected; serve; send question; persist 1; send vote; execute 1; ");
   BOOST_TEST(run() == "no space");
   BOOST_TEST(handler.done == "");
   handler.install_obstacle.reset();
   BOOST_TEST(run() == "done");
-  BOOST_TEST(handler.done == "install; fetch; serve; answer; ");
+  BOOST_TEST(handler.done == "install; fetch; answer; ");
   BOOST_TEST(engine.recorded == "installed; ");
 }
 
@@ -145,7 +146,7 @@ BOOST_AUTO_TEST_CASE(after_a_failure_nothing_that_depended_on_it_has_happened) {
   engine.script = {everything()};
   handler.obstacle = PersistError::failed;
   BOOST_TEST(run() == "failed");
-  BOOST_TEST(handler.done == "rejected; send question; ");
+  BOOST_TEST(handler.done == "rejected; serve; send question; ");
   BOOST_TEST(engine.recorded == "");
 }
 

@@ -101,7 +101,7 @@ struct Leader : Member {
 
 BOOST_AUTO_TEST_SUITE(raft_catch_up)
 
-// Between two heartbeats the leader sends 64 appends to a follower that answers none. Then a checkpoint takes the entry
+// The leader sends a window of appends to a follower that answers none. Then a checkpoint takes the entry
 // before the next one out of the leader's memory, and no new entry comes until the heartbeat.
 BOOST_AUTO_TEST_CASE(a_heartbeat_names_no_entry_that_is_forgotten) {
   Leader leader;
@@ -110,17 +110,21 @@ BOOST_AUTO_TEST_CASE(a_heartbeat_names_no_entry_that_is_forgotten) {
   const std::uint64_t window = config_of(0).log_window;
   std::uint64_t sent = 0, committed = 0;  // slots: to replica 2, and in all
   while (committed % window != 0 || committed <= sent + window) {
-    leader.propose();
+    leader.propose(200'000);
     leader.let_answer(1);
     for (const auto& append : leader.take_appends_to(2)) sent = append->previous_index.value + append->entries.size();
     committed = leader.engine->status().chosen.value;
   }
-  leader.tick();
+  for (std::uint64_t ticks = 0; ticks < 2 * config_of(0).heartbeat_ticks; ++ticks) leader.tick();
+  BOOST_TEST(leader.served.empty());  // the appends may still be under way
   for (const auto& append : leader.take_appends_to(2)) {
+    leader.hear(leader.answer_to(*append, 2));
     const std::uint64_t previous = append->previous_index.value;
     BOOST_TEST((previous == 0 || previous + window >= committed), "entry " << previous << " is named");
   }
-  BOOST_TEST_REQUIRE(!leader.served.empty());
+  leader.tick();
+  leader.tick();
+  BOOST_TEST_REQUIRE(leader.served.size() == 1u);
   BOOST_TEST((leader.served.back().to == ReplicaId(2)));
 }
 

@@ -11,7 +11,7 @@ namespace breakwater::replica_test {
 namespace {
 
 struct StubMessage final : Message {
-  std::string_view name() const override { return "word"; }
+  MessageKind kind() const override { return MessageKind::decided_slot; }
   ReplicaId sender() const override { return ReplicaId(1); }
 };
 
@@ -19,7 +19,7 @@ struct StubMessage final : Message {
 class Server final : public testing::IdleEngine {
  public:
   Server(std::uint64_t last, std::vector<Committed> decided) {
-    ready_.serve.push_back({ReplicaId(2), SequenceNumber(1), SequenceNumber(last)});
+    ready_.serve.push_back({ReplicaId(2), SequenceNumber(1), SequenceNumber(last), kMaxWindowBytes});
     ready_.execute = std::move(decided);
   }
   using IdleEngine::admit;
@@ -88,7 +88,7 @@ BOOST_AUTO_TEST_CASE(a_replica_on_a_full_disk_is_paused_until_there_is_space) {
   cluster.run_for(5'000);
   BOOST_TEST(cluster.commits(3) == tries);  // the waiting transaction, however large, costs nothing meanwhile
   const EngineStatus status = cluster.status(3);
-  BOOST_TEST(status.role == "paused");
+  BOOST_TEST(status.role == ReplicaRole::paused);
   BOOST_TEST(status.waiting_for == "disk space: memory: full");
   BOOST_TEST(cluster.sends(3) == said);
   BOOST_TEST(cluster.replica(3).counters().replies == answered);
@@ -99,7 +99,7 @@ BOOST_AUTO_TEST_CASE(a_replica_on_a_full_disk_is_paused_until_there_is_space) {
   cluster.disk(3).set_full(false);
   BOOST_TEST(cluster.run_until([&] { return cluster.replica(3).executed() == cluster.replica(0).executed(); }, 60'000));
   BOOST_TEST(!cluster.replica(3).is_paused());
-  BOOST_TEST(cluster.status(3).role == "backup");
+  BOOST_TEST(cluster.status(3).role == ReplicaRole::backup);
   BOOST_TEST((cluster.replica(3).state_digest() == cluster.replica(0).state_digest()));
   BOOST_TEST(cluster.violation() == "");
 }
