@@ -103,8 +103,8 @@ void PbftEngine::on_view_change(std::shared_ptr<const ViewChange> m) {
 }
 
 void PbftEngine::follow_others() {
-  follow_resignation();
   join_if_weak_quorum_left();
+  follow_resignation();
   consider_view_changes();
 }
 

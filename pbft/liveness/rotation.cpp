@@ -125,7 +125,7 @@ void PbftEngine::note_lead(const Status& m) {
   peer.has_other_clock = m.clock != AgreedTime(0) && ticks_ > 0 && !is_within_skew(m.clock);
 }
 
-// Returns the next view whose primary can lead, as far as this replica knows. A replica that hears fewer than f backups
+// Returns the next view whose primary can lead, as far as this replica knows. A replica that hears no quorum
 // may be the one that was cut off, so it skips nobody. If replicas disagree, the lower view times out or succeeds, and
 // the others wait in theirs. Neither does harm.
 ViewNumber PbftEngine::next_led_view() const {
@@ -136,10 +136,8 @@ ViewNumber PbftEngine::next_led_view() const {
     return is_heard(id) && (peer == peers_.end() || !peer->second.declines_lead) &&
            !evidence_.convicts(config_.signatory(id)) && resignation_from(view) == nullptr;
   };
-  const auto is_heard_backup = [&](ReplicaId id) {
-    return id != config_.self && id != config_.primary_of(view_) && is_heard(id);
-  };
-  if (std::ranges::count_if(config_.quorums.ids(), is_heard_backup) < config_.quorums.f) return view_.next();
+  const auto heard = std::ranges::count_if(config_.quorums.ids(), [&](ReplicaId id) { return is_heard(id); });
+  if (heard < config_.quorums.quorum) return view_.next();
   for (ViewNumber view = view_.next(); view < view_.plus(config_.quorums.n); view = view.next()) {
     if (can_lead(view) || mutant(Mutant::nobody_skipped)) return view;
   }

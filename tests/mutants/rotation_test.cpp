@@ -65,7 +65,7 @@ BOOST_AUTO_TEST_CASE(blames_from_memory) {
 BOOST_AUTO_TEST_CASE(nobody_skipped) {
   EngineRig rig(3);
   rig.tick(2 * rig.config.idle_status_interval_ticks);
-  rig.step(std::make_shared<Status>(ReplicaId(2)));
+  for (const std::uint32_t id : {0u, 2u}) rig.step(std::make_shared<Status>(ReplicaId(id)));
   rig.step(rig.view_change(0, 1));
   if (rig.engine->status().view != ViewNumber(2)) BOOST_ERROR("violated: liveness: a dead replica costs a timeout");
 }

@@ -19,6 +19,8 @@ class Usurper {
     fixture.open_voyage();
     fixture.cluster.run_for(200);
     cut_off_ = true;
+    fixture.cluster.run_for(1500);
+    fixture.send_as(1, {2, 3}, std::make_shared<Status>(ReplicaId(1)));  // a silent replica would get no turn
     fixture.cluster.run_until([&] { return vote_of(2) && vote_of(3); }, 20'000);
     other = fixture.batch(1, 8841);
   }
@@ -176,6 +178,7 @@ BOOST_AUTO_TEST_CASE(bodies_unasked) {
 // every quorum needs the primary.
 BOOST_AUTO_TEST_CASE(no_join) {
   ClusterOptions options;
+  options.primary_term_ticks = 1'000'000;
   options.byzantine[3] = Fixture::kScripted;
   Fixture fixture(options);
   fixture.set_filter(

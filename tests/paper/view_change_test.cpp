@@ -150,12 +150,12 @@ BOOST_AUTO_TEST_CASE(a_view_change_costs_one_signature_check_while_nobody_else_a
 
 BOOST_AUTO_TEST_CASE(a_new_primary_asks_for_the_bodies_of_those_who_asked_before_it) {
   EngineRig rig(1);
-  for (const std::uint32_t r : {0u, 2u}) rig.step(rig.view_change(r, 1));
+  for (const std::uint32_t r : {2u, 3u}) rig.step(rig.view_change(r, 1));
   BOOST_TEST(rig.sent_of<ViewChange>().size() == 1u);  // it followed f+1 others
   BOOST_TEST(rig.sent_of<NewView>().empty());
   BOOST_REQUIRE(!rig.sent_of<Status>().empty());
   BOOST_TEST((rig.sent_of<Status>().back()->view_changes == std::vector{ReplicaId(1)}));
-  for (const std::uint32_t r : {0u, 2u}) rig.step(rig.view_change(r, 1));
+  for (const std::uint32_t r : {2u, 3u}) rig.step(rig.view_change(r, 1));
   BOOST_TEST(rig.sent_of<NewView>().size() == 1u);
 }
 
@@ -484,7 +484,7 @@ BOOST_AUTO_TEST_CASE(a_new_view_from_another_than_its_primary_is_refused) {
   const SignedStatement header = rig.sign(StatementKind::new_view, 3, 1, 0, good->digest());
   rig.step(std::make_shared<NewView>(header, good->body, good->encoded_body));
   BOOST_TEST(rig.was_rejected(RejectReason::not_primary));
-  BOOST_TEST(rig.engine->status().role == ReplicaRole::view_changing);
+  BOOST_TEST(rig.engine->status().waiting_for.starts_with("a new-view"));
 }
 
 BOOST_AUTO_TEST_CASE(the_new_view_timer_starts_with_a_quorum_and_backs_off_to_a_cap) {

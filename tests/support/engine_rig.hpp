@@ -50,18 +50,23 @@ class EngineRig {
   bool one_round = false;  // effects wait for perform(), as in a loop that takes many messages at once
 
   // --- inputs
-  void step(MessagePtr message) {
-    message = engine->part_to_verify(std::move(message));
-    if (const auto reason = engine->admit(*message)) {
-      rejected.push_back({*reason, message->name(), message->sender()});
-      return;
+  // Returns whether the message was useful.
+  bool step(const MessagePtr& message) {
+    const auto admitted = engine->admit(message, message->sender());
+    if (!admitted) {
+      rejected.push_back({admitted.error()});
+      return false;
     }
-    Authenticated result = authenticator_.authenticate(message, message->sender());
-    if (result.dropped) rejected.push_back({*result.dropped, message->name(), message->sender()});
-    if (result.unprovable_fault) engine->on_unprovable_fault(std::move(*result.unprovable_fault));
-    if (result.provable_fault) engine->convict(std::move(*result.provable_fault));
-    if (result.good) engine->step(std::move(*result.good));
+    Authenticated result = authenticator_.authenticate(*admitted, (*admitted)->sender());
+    if (result.dropped) rejected.push_back({*result.dropped});
+    if (result.fault) engine->on_fault(std::move(*result.fault));
+    const bool was_useful = result.good && engine->step(std::move(*result.good));
     if (!one_round) collect();
+    return was_useful;
+  }
+  std::optional<RejectReason> refusal(const MessagePtr& message) const {
+    const auto admitted = engine->admit(message, std::nullopt);
+    return admitted ? std::nullopt : std::optional(admitted.error());
   }
   // Delivers the view-changes of others, and then repeats them. A replica reads only their senders until it joins the
   // view change. Then it asks for the bodies that it lacks.
@@ -237,7 +242,7 @@ class EngineRig {
           disk[r.table].erase(r.key);
         }
       }
-      if (!ready.persist.empty()) engine->persisted(ready.token);
+      if (!ready.persist.empty()) engine->persisted({ready.token});
       for (const Rejected& r : ready.rejected) rejected.push_back(r);
       for (const EvidenceFound& e : ready.evidence) evidence.push_back(e);
       for (const ArchiveRead& s : ready.serve) served.push_back(s);
@@ -248,7 +253,7 @@ class EngineRig {
           if (c.batch != nullptr) {
             for (const RequestPtr& r : c.batch->requests) {
               const bool is_fresh = known_.emplace(r->client, r->number).second;
-              if (is_fresh) execution.fresh.push_back({r->client, r->number, work_of(*r), 0});
+              if (is_fresh) execution.fresh.emplace_back(r->client, r->number);
             }
           }
           if (c.checkpoint_due) execution.state = root_of(c.sequence);
@@ -256,7 +261,7 @@ class EngineRig {
         }
       }
     }
-    for (MessagePtr& message : echoed) step(std::move(message));
+    for (const MessagePtr& message : echoed) step(message);
   }
 
   // The statuses of f other backups that share this suspicion.
@@ -267,6 +272,7 @@ class EngineRig {
       if (id == config.self || id == config.primary_of(suspicion.view)) continue;
       auto status = std::make_shared<Status>(suspicion);
       status->from = id;
+      status->declines_lead = false;
       out.push_back(std::move(status));
     }
     return out;
