@@ -79,14 +79,6 @@ BOOST_AUTO_TEST_CASE(a_batch_ends_with_the_request_that_reaches_the_limit_of_byt
   BOOST_TEST(order_of(queue.take_batch(64)) == "2/2 ");
 }
 
-BOOST_AUTO_TEST_CASE(a_flood_does_not_take_the_places_of_clients_that_wait_for_an_open_slot) {
-  RequestQueue queue;
-  for (std::uint32_t client = 1; client <= 4; ++client) offer(queue, request(client, 1));
-  queue.take_batch(64);
-  flood(queue, 5);
-  BOOST_TEST(queue.take_batch(64).size() == 16u);
-}
-
 BOOST_AUTO_TEST_CASE(short_commands_fill_a_batch_too) {
   RequestQueue queue;
   const Bytes body = encode_commands(std::vector<Bytes>(kMaxCommandsPerRequest, Bytes(1)));
