@@ -104,7 +104,7 @@ BOOST_AUTO_TEST_CASE(votes_of_others_are_passed_on_to_a_peer_that_lacks_them) {
   rig.clear();
   rig.step(primary);
   BOOST_TEST((speakers(rig.sent_of<ViewChange>()) == Ids{1}));
-  rig.tick(rig.config.view_change_timeout_ticks / 4);
+  rig.tick(rig.config.view_change_timeout_ticks / 2);
   rig.clear();
   rig.step(primary);
   BOOST_TEST((speakers(rig.sent_of<ViewChange>()) == Ids{1, 3}));
