@@ -69,10 +69,7 @@ EngineGroup::EngineGroup(sim::Engines engine, std::uint32_t replicas)
     members_.push_back(std::move(member));
   }
   // If a leader must be elected, only the first engine gets ticks.
-  const auto leads = [&] {
-    const std::string role = members_[0]->engine->status().role;
-    return role == "leader" || role == "primary";
-  };
+  const auto leads = [&] { return is_leading(members_[0]->engine->status().role); };
   for (int ticks = 0; ticks < kMaxTicks && !leads(); ++ticks) {
     members_[0]->engine->tick(AgreedTime(now_us_));
     run();
@@ -126,7 +123,7 @@ void EngineGroup::run() {
     const Delivery delivery = std::move(deliveries_.front());
     deliveries_.pop_front();
     Member& to = *members_[delivery.to.value];
-    if (to.engine->admit(*delivery.message)) continue;
+    if (!to.engine->admit(delivery.message, delivery.from)) continue;
     Authenticated result = members_[to.id.value]->gate->authenticate(delivery.message, delivery.from);
     BW_ASSERT(result.good);
     {
@@ -147,7 +144,7 @@ void EngineGroup::take(Member& member) {
     }
     if (ready.empty()) return;
     ++spent_.readies;
-    if (!ready.persist.empty()) member.engine->persisted(ready.token);
+    if (!ready.persist.empty()) member.engine->persisted({ready.token});
     for (const Outbound& outbound : ready.send) {
       for (const auto& other : members_) {
         const bool is_meant = outbound.to ? *outbound.to == other->id : other->id != member.id;

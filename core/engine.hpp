@@ -94,13 +94,15 @@ struct Execution {
   // For the clients in the slot: the request numbers that are now spent, whether they executed or not.
   std::vector<std::pair<ClientId, SpentNumbers>> spent;
   std::vector<RequestKey> fresh;  // the requests that had not executed before, in their order
+  std::uint64_t state_bytes = 0;  // with `state`: about how large the state is on disk
 };
 
 // Decided slots that a peer asked for; the EffectHandler reads them from the archive and sends them.
 struct ArchiveRead {
   ReplicaId to;
   SequenceNumber first;
-  SequenceNumber last;  // inclusive
+  SequenceNumber last;   // inclusive
+  std::uint32_t window;  // it stops when the slots have reached this many bytes
 };
 
 // Names a checkpoint, without its state (OSDI '99, section 4.3; dissertation, chapter 5).
@@ -143,8 +145,8 @@ struct Rejected {
 
 // All effects since the last call; core/loop.hpp performs them. One Ready may hold effects of every kind,
 // because inputs come in any order: in a single round, a fetch may complete, slots may be decided and a checkpoint may
-// be due. The order of effects is: `persist`, the messages in `send` that wait for it, `execute`, `install`, `fetch`,
-// `serve`, `answer`, `load_snapshot`. For `install` this means:
+// be due. The order of effects is: `serve`, `persist`, the messages in `send` that wait for it, `execute`, `install`,
+// `fetch`, `answer`, `load_snapshot`. For `install` this means:
 // - The slots in `execute` are applied first, to the state that is about to be replaced.
 // - Until installed() is called, the engine hands out no further slot and asks for no other fetch. The next slot
 //   follows the installed state or, if nothing was installed, the slots in `execute`.
@@ -158,7 +160,7 @@ struct Ready {
   std::vector<Outbound> send;           // each waits for the token it names, if it names one
   std::vector<Committed> execute;       // strictly increasing sequence numbers, each once; after `persist`, since a
                                         // decision may count this replica's own vote
-  std::vector<ArchiveRead> serve;       // promises nothing, waits for nothing
+  std::vector<ArchiveRead> serve;       // waits for nothing; the slots leave before the messages in `send`
   std::vector<RequestPtr> answer;       // reads, to be answered from the state after `execute`
   bool load_snapshot = false;           // answered with Engine::snapshot_loaded
   std::optional<Fetch> fetch;           // asynchronous; replaces an earlier fetch; answered with Engine::fetched
@@ -190,9 +192,12 @@ struct Held {
   std::size_t bound;
 };
 
+// The one reason for a view change that is no failure: the primary has led for its term, or another can do it better.
+inline constexpr std::string_view kPlannedHandOver = "planned hand-over";
+
 // What an engine reports about itself. Use it for status pages and tests, never for decisions.
 struct EngineStatus {
-  ReplicaRole role = ReplicaRole::joining;
+  ReplicaRole role = ReplicaRole::silent;
   bool quarantined = false;  // its state is known to be wrong: it must not sign that state or answer from it
   bool old_copy = false;     // the store was restored from a copy: it lacks signed statements that peers hold
   bool silent = false;       // it waits to hear that its store is not an old copy: nothing is signed or answered
@@ -308,7 +313,8 @@ struct Recovered {
   std::vector<Bytes> evidence;                   // values of Table::evidence
   // Set if the journal is empty: the replica may have joined its configuration at this checkpoint.
   SnapshotPtr checkpoint = nullptr;
-  bool keys_are_new = false;  // this process knows that its keys have never voted
+  bool keys_are_new = false;      // this process knows that its keys have never voted
+  std::uint64_t state_bytes = 0;  // see Execution
 };
 
 // Makes the engine of one configuration, and decodes the records that it left in the archive. Any thread may call the

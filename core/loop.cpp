@@ -28,6 +28,7 @@ void EffectLoop::announce(const Ready& ready, EffectHandler& handler) {
   for (const Rejected& rejected : ready.rejected) handler.rejected(rejected);
   for (const EvidenceFound& evidence : ready.evidence) handler.found(evidence);
   if (ready.verify != nullptr) handler.verify(ready.verify);
+  for (const ArchiveRead& read : ready.serve) handler.serve(read);
   for (const Outbound& outbound : ready.send) {
     if (!waits_for_sync(outbound)) handler.send(outbound);
   }
@@ -58,7 +59,6 @@ std::expected<void, PersistError> EffectLoop::perform(Engine& engine, EffectHand
     engine.installed(*installed);
   }
   if (ready_.fetch) handler.fetch(*ready_.fetch);
-  for (const ArchiveRead& read : ready_.serve) handler.serve(read);
   for (const RequestPtr& read : ready_.answer) handler.answer(read);
   if (ready_.load_snapshot) engine.snapshot_loaded(handler.load_snapshot());
   return {};

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 #include "core/assert.hpp"
+#include "core/mutant.hpp"
 #include "pbft/engine.hpp"
 
 namespace breakwater::pbft {
@@ -13,27 +14,16 @@ void PbftEngine::executed(const Committed& slot, const Execution& execution) {
   const std::optional<Digest>& state = execution.state;
   BW_ASSERT(follows_in_order(sequence, executed_) && sequence <= delivered_);
   BW_ASSERT(state.has_value() == config_.is_checkpoint(sequence));
-  const bool was_behind = executed_ < stable_;
   executed_ = sequence;
-  batcher_.executed(sequence);
-  std::set<RequestQueue::Key> large;
-  if (slot.batch != nullptr) {
-    for (const RequestPtr& r : slot.batch->requests) {
-      requests_.executed({r->client, r->number});
-      if (RequestQueue::is_large(*r)) large.emplace(r->client, r->number);
-    }
+  requests_.executed(slot.batch, execution);
+  for (const RequestKey& fresh : execution.fresh) request_auths_.executed(fresh.first);
+  for (const RequestKey& fresh : execution.fresh) {
+    if (!mutant(Mutant::turns_forgotten)) timers_.served(fresh.first);
   }
-  for (const Execution::Fresh& fresh : execution.fresh) {
-    const bool was_large = large.contains({fresh.client, fresh.number});
-    request_auths_.executed(fresh.client);
-    requests_.served({fresh.client, fresh.number}, was_large, request_clock_.now());
-    request_clock_.worked(fresh.work, fresh.extra_work);
-  }
-  for (const auto& [client, numbers] : execution.spent) requests_.spent(client, numbers);
-  cooldown_.executed(sequence, ticks_, requests_.took(execution));
-  if (was_behind) adopt_late_proposals();
+  if (mutant(Mutant::timer_reset_by_any)) timers_.tick({});
   deliver();
   if (!state) return;
+  state_bytes_ = execution.state_bytes;
   archive_is_due_ = true;  // the checkpoint's transaction holds every slot up to it
   // A checkpoint is signed once; after a restart the journal's own is sent again.
   if (!own_checkpoints_.contains(sequence)) {
@@ -100,7 +90,7 @@ void PbftEngine::on_checkpoint(const Checkpoint& m) {
     const auto held = votes.find(m.sender());
     if (held != votes.end()) {
       check_contradiction(held->second, m.header);
-      return reject(RejectReason::contradicts_vote, m.name(), m.sender());
+      return reject(RejectReason::contradicts_vote, m);
     }
     votes[m.sender()] = m.header;
   }
@@ -137,6 +127,7 @@ void PbftEngine::make_stable(const Certificate& certificate) {
   BW_ASSERT(certificate.statement.sequence > stable_);
   stable_ = certificate.statement.sequence;
   stable_certificate_ = certificate;
+  term_.stable_at = ticks_;
   journal_stable();
   forget_journal(stable_);
   log_.erase(log_.begin(), log_.upper_bound(stable_));
@@ -175,7 +166,7 @@ void PbftEngine::quarantine(std::string why, std::optional<SequenceNumber> wrong
   quarantined_ = true;
   wrong_at_ = wrong_at;
   quarantine_reason_ = std::move(why);
-  reject(RejectReason::quarantined, "state", config_.self);
+  reject(RejectReason::quarantined);
   consider_fetch();
 }
 

@@ -1,7 +1,6 @@
 // The PBFT engine: Castro & Liskov, OSDI '99, with signatures throughout. Sans-I/O: see core/engine.hpp.
 #pragma once
 
-#include <array>
 #include <map>
 #include <memory>
 #include <set>
@@ -9,18 +8,16 @@
 #include <vector>
 
 #include "core/admission/batcher.hpp"
-#include "core/admission/cooldown.hpp"
 #include "core/engine.hpp"
 #include "core/outbox.hpp"
+#include "core/pull.hpp"
 #include "crypto/signer.hpp"
 #include "pbft/config.hpp"
 #include "pbft/deferred_verification.hpp"
 #include "pbft/evidence/evidence_pool.hpp"
 #include "pbft/invariants.hpp"
 #include "pbft/limits.hpp"
-#include "pbft/liveness/back_off.hpp"
-#include "pbft/liveness/primary_monitor.hpp"
-#include "pbft/liveness/request_clock.hpp"
+#include "pbft/liveness/request_timers.hpp"
 #include "pbft/messages.hpp"
 #include "pbft/slot.hpp"
 #include "pbft/validation.hpp"
@@ -34,45 +31,38 @@ class PbftEngine final : public Engine {
   static std::expected<std::unique_ptr<PbftEngine>, std::string> create(Config config, Signer& signer,
                                                                         const Recovered& recovered);
 
-  std::optional<RejectReason> admit(const Message& message) const override;
+  std::expected<MessagePtr, RejectReason> admit(MessagePtr message, std::optional<ReplicaId> from) const override;
   std::optional<RejectReason> admit(const RequestHead& request) const override;
-  MessagePtr part_to_verify(MessagePtr message) const override;
-  MessagePtr defer_verification(MessagePtr message) const override;
-  MessagePtr next_deferred_verification() override;
   bool add_request_auth(ClientId client, KeyVersion key, const RequestAuth& request_auth) override {
     return request_auths_.add(client, key, request_auth);
   }
   void set_timing(const Timing& timing) override;
-  bool is_single_use(const Message& message) const override;
-  bool pay_debt(const Request& request) override { return requests_.pay_debt(request); }
-  void step(Verified<MessagePtr> message) override;
-  void convict(Verified<ProvableFault> provable_fault) override;
-  void on_unprovable_fault(Verified<UnprovableFault> unprovable_fault) override;
-  void submit(Verified<RequestPtr> request, bool relayed) override;
+  bool step(Verified<MessagePtr> message) override;
+  void on_fault(Verified<Fault> fault) override;
+  void submit(Verified<RequestPtr> request, bool is_read) override;
   void tick(AgreedTime wall_clock) override;
-  void persisted(PersistToken token) override;
+  void persisted(const Persisted& transaction) override;
   void executed(const Committed& slot, const Execution& execution) override;
   void end_at(SequenceNumber last) override { last_ = last; }
-  void set_archive_start(SequenceNumber first) override { archived_from_ = std::max(archived_from_, first); }
   void fetched(SequenceNumber sequence, bool whole) override;
   void installed(bool ok) override;
   Ready finish_round() override;
-  EngineStatus status() const override;
-  std::optional<OpenSlot> open_slot() const override;
-  std::vector<Held> held() const override;
+  EngineStatus status(Detail detail = Detail::brief) const override;
 
   const Config& config() const { return config_; }
   // Fault injection only, before the first tick: a liar need not resign after a restart.
   void skip_resignation() { must_resign_ = false; }
+  // Fault injection only: a liar need not resign at the end of its term either.
+  void set_overstays(bool overstays) { overstays_ = overstays; }
 
  private:
   PbftEngine(Config config, Signer& signer)
-      : config_(config),
-        signer_(signer),
-        batcher_(config_.max_batch_requests, config_.pipeline, kSignedPerTick),
-        monitor_(config_) {}
+      : config_(config), signer_(signer), batcher_(config_.max_batch_requests, config_.pipeline) {}
 
   // --- admission.cpp: cheap checks, one per kind
+  MessagePtr part_to_verify(MessagePtr message) const;
+  std::optional<RejectReason> refusal_of(const Message& message) const;
+  bool is_single_use(const Message& message) const;
   std::optional<RejectReason> admit_pre_prepare(const PrePrepare& m) const;
   std::optional<RejectReason> admit_prepare(const Prepare& m) const;
   std::optional<RejectReason> admit_commit(const Commit& m) const;
@@ -85,6 +75,8 @@ class PbftEngine final : public Engine {
   std::optional<RejectReason> voting_view_only(ViewNumber view) const;
   std::optional<RejectReason> admit_own(const PbftMessage& m) const;
   MessagePtr as_proposal(const BatchBody& m) const;
+  MessagePtr defer_verification(MessagePtr message) const;
+  void tick_deferred_verification();
   bool is_deferred_verification(const PrePrepare& m) const {
     return m.deferred_signatures.empty() && was_accepted_unverified(m.header);
   }
@@ -92,25 +84,14 @@ class PbftEngine final : public Engine {
   void note_checked(const PrePrepare& m);
 
   // --- requests.cpp (section 4.1)
-  struct RelayQuotaKey {
-    ReplicaId backup;
-    ClientId client;
-    bool is_large, is_lowest;
-    auto operator<=>(const RelayQuotaKey&) const = default;
-  };
-  std::optional<RelayQuotaKey> relay_quota_key_of(const RelayedRequest& m) const;
-  std::optional<RejectReason> admit_relay(const RelayedRequest& m) const;
-  void on_relayed_request(const RelayedRequest& m);
-  void enqueue(RequestPtr request, bool relayed);
+  void enqueue(RequestPtr request);
   bool is_proposed(const RequestQueue::Key& key) const;
-  void relay();
-  void resume_requests();
-  void stop_timers_of(const Batch& batch);
+  void relay(RequestPtr request);
+  void relay_requests_of(std::span<const ClientId> clients);
   void tick_requests();
 
   // --- normal_case.cpp (section 4.2)
-  std::uint64_t max_open() const { return timing_.max_open(config_.pipeline); }
-  std::uint64_t far_behind_slots() const { return kFarBehindSlots + max_open() - config_.pipeline; }
+  std::uint64_t max_open() const { return batcher_.max_open(timing_.round_trip_ticks(config_.tick_us)); }
   bool may_vote_on(SequenceNumber n) const;
   bool is_repeated(const SignedStatement& proposal) const;
   bool has_stopped_voting() const;
@@ -121,7 +102,6 @@ class PbftEngine final : public Engine {
   void on_commit(const Commit& m);
   void propose_batches();
   void send_proposal(MessagePtr proposal, std::optional<ReplicaId> to = std::nullopt);
-  Batcher::Observation batcher_input() const;
   void accept_pre_prepare(Slot& slot, const SignedStatement& pre_prepare, BatchPtr batch);
   void note_proposals();
   void send_prepare(Slot& slot);
@@ -131,6 +111,7 @@ class PbftEngine final : public Engine {
   void deliver();
   std::optional<RejectReason> proposal_fault(const Batch& batch) const;
   bool is_timely(const Slot& slot) const;
+  bool is_within_skew(AgreedTime time) const;
 
   // --- checkpointing.cpp (section 4.3)
   void on_checkpoint(const Checkpoint& m);
@@ -150,28 +131,31 @@ class PbftEngine final : public Engine {
   Statement checkpoint_to_fetch() const;
   void resume_slots();
 
-  // --- pbft/liveness/suspicion.cpp
+  // --- pbft/liveness/rotation.cpp
   void tick_view(std::uint64_t passed_ticks);
-  bool is_next_in_flight() const;
-  void monitor_proposals();
-  bool awaits_primary_message() const;
-  bool is_far_behind() const;
-  std::vector<Signatory> others_ahead() const;
-  PrimaryMonitor::Observation observe_primary(std::uint64_t passed_ticks) const;
-  bool is_suspicion_shared() const;
+  bool is_behind_by(std::uint64_t slots) const;
+  bool has_work() const;
+  std::uint64_t term_ticks() const;
+  void resign_if_due();
+  std::string_view complaint() const;
+  void leave_if_others_complain();
+  bool is_resignation_planned() const;
+  bool is_heard(ReplicaId id) const;
+  bool is_unfit_to_lead() const;
+  void report_lead(Status& status) const;
+  void note_lead(const Status& m);
   ViewNumber next_led_view() const;
-  void leave_if_others_suspect();
-  PrimaryMonitor::Time monitor_time() const { return {request_clock_.now(), timeout_ticks(), round_trip_ticks()}; }
   std::uint64_t round_trip_ticks() const { return timing_.round_trip_ticks(config_.tick_us); }
-  std::uint64_t timeout_ticks() const { return back_off_.timeout(); }
+  std::uint64_t timeout_ticks() const { return timers_.timeout(); }
 
   // --- view_change.cpp (section 4.4)
-  void leave_view_unless_silent(ViewNumber next, std::string_view why);
+  void leave_view_unless_silent(std::string_view why, ViewNumber at_least = {});
   void close_view();
   void ask_for_view();
   void on_view_change_header(const ViewChangeHeader& m);
   void on_view_change(std::shared_ptr<const ViewChange> m);
   bool record_view_change_header(const StatementMessage& m);
+  void follow_others();
   void join_if_weak_quorum_left();
   const SignedStatement* resignation_from(ViewNumber view) const;
   void follow_resignation();
@@ -189,19 +173,23 @@ class PbftEngine final : public Engine {
   // --- retransmission.cpp
   void tick_status();
   void on_status(const Status& m);
-  void send_status(std::optional<ReplicaId> to);
+  void send_status(std::optional<ReplicaId> to, bool asks_donor = false);
   void retransmit_view_state(const Status& m);
   void retransmit_checkpoints(const Status& m);
-  void retransmit_bodies(const Status& m);
   void retransmit_slots(const Status& m);
   void forward_prepares(const PreparedCertificate& prepared, ReplicaId to);
   void pass_on(MessagePtr message, ReplicaId to);
   bool is_new_view_late() const;
+  bool busy() const;
+
+  // --- catch_up.cpp
+  void tick_catch_up();
+  std::vector<ReplicaId> donor_candidates() const;
+  void donate(const Status& m);
+  bool is_withheld(SequenceNumber n, const Slot& slot) const;
   bool wants_body(SequenceNumber n, const Slot& slot, const Batch& batch) const;
   void on_batch_body(const BatchBody& m);
   void on_decided_slot(const DecidedSlot& m);
-  bool busy() const;
-  bool is_withheld(SequenceNumber n, const Slot& slot) const;
 
   // --- rollback_detection.cpp
   // A silent replica does not vote, ask for views or answer.
@@ -216,6 +204,7 @@ class PbftEngine final : public Engine {
   void tick_rollback_detection();
 
   // --- pbft/evidence/conviction.cpp
+  void convict(MessagePtr message);
   void on_proof(const Proof& m);
   void check_contradiction(const SignedStatement& a, const SignedStatement& b, ByteView view_change_body = {});
   void check_hidden_prepared(const ViewChange& m);
@@ -241,7 +230,10 @@ class PbftEngine final : public Engine {
   void forget_own_checkpoint(SequenceNumber n);
 
   // --- engine.cpp: effects
-  void reject(RejectReason reason, std::string_view message, std::optional<ReplicaId> sender);
+  void reject(RejectReason reason) { outbox_.reject(reason); }
+  void reject(RejectReason reason, const Message& message) { outbox_.reject(reason, message); }
+  std::optional<OpenSlot> open_slot() const;
+  std::vector<Held> held() const;
   void dispatch(const MessagePtr& verified);
   void check_invariants();
   void persist_deferred();
@@ -284,7 +276,16 @@ class PbftEngine final : public Engine {
   // Who leads must be durable before a proposal leaves. The view's record stores that.
   enum class ViewRecord : std::uint8_t { none, unsaved, saved } view_record_ = ViewRecord::none;
   bool must_resign_ = false;  // it led view_ before a restart, and may have lost proposals
-  bool has_decided_ = false;  // a slot was decided in this view
+  bool overstays_ = false;
+  // What this replica has seen in view_. Times are in ticks.
+  struct Term {
+    std::uint64_t ticks = 0;                  // with work
+    std::optional<std::uint64_t> decided_at;  // when the view last decided a slot
+    std::optional<std::uint64_t> stable_at;   // when a checkpoint last became stable
+    bool saw_lie = false;                     // of the primary; it cannot be proved to others
+    bool has_complained = false;              // at the last tick
+  } term_;
+  std::uint64_t left_at_ = 0;  // when it last left a view
   // The last view that began without the body of a batch which this peer had prepared. Progress clears it.
   std::map<ReplicaId, ViewNumber> owed_body_in_;
 
@@ -327,6 +328,7 @@ class PbftEngine final : public Engine {
   };
   std::optional<Installation> installing_;
   std::uint64_t next_fetch_tick_ = 0;
+  std::uint64_t state_bytes_ = 0;
   std::uint64_t stuck_ticks_ = 0;  // behind the stable checkpoint, and no peer sends the next slot
   bool old_copy_ = false;
   bool detecting_rollback_ = false;           // after a restart: waits for peers to return this replica's statements
@@ -335,32 +337,41 @@ class PbftEngine final : public Engine {
   // Requests and time.
   RequestQueue requests_;
   RequestAuthTable request_auths_;
-  DeferredVerificationQueue deferred_verification_;
+  DeferredVerificationQueue deferred_verification_{config_.secret};
   std::optional<Statement> last_deferred_verification_;
   std::uint64_t last_proposal_tick_ = 0;
   Timing timing_;
   AgreedTime wall_clock_;
   std::uint64_t ticks_ = 0;
   std::string_view view_change_reason_ = "before this replica restarted";  // why it left the last view
-  PrimaryMonitor monitor_;
-  SequenceNumber last_monitored_;  // the last slot that monitor_ saw
-  BackOff back_off_{config_};
-  RequestClock request_clock_;
-  Cooldown cooldown_;
-  // Bytes left in this tick for small and for large requests. Negative if the last relay went over the limit.
-  std::array<std::int64_t, 2> relay_budget_{};
-  std::map<RelayQuotaKey, std::size_t> relay_quota_used_;  // in this tick
+  RequestTimers timers_{config_};
 
   // Retransmission.
   struct Peer {
-    SequenceNumber decided;                      // as its last status said
-    std::optional<std::uint64_t> fetches_since;  // its first fetch since it last reached our stable checkpoint
+    SequenceNumber decided;  // as its last status said
     std::optional<ViewNumber> suspected;
+    bool declines_lead = false, has_other_clock = false;
     std::uint64_t heard = 0;            // when its last status came
     std::optional<ViewNumber> entered;  // the view that it works in; absent during its view change
   };
   std::map<ReplicaId, Peer> peers_;
   std::uint64_t next_status_tick_ = 0;
+  // The numbers of the statuses that were exchanged with one peer.
+  struct Exchange {
+    std::uint64_t received = 0, sent = 0, sent_at = 0;  // the last ones; `sent_at` is a tick
+    std::uint64_t before_retransmission = 0;            // the last one before this replica sent something again
+    bool is_status_due = false;
+    ViewNumber view_change_repeated;  // the last view that this peer, as its primary, asked a view-change for
+  };
+  std::map<ReplicaId, Exchange> exchanges_;
+  std::uint64_t statuses_ = 0;                            // the number of the last one
+  std::pair<ViewNumber, std::uint64_t> first_status_in_;  // the latest view that a status named, and its number
+  ServiceQuota quota_;
+
+  // Catching up.
+  Pull pull_;
+  std::uint64_t next_pull_tick_ = 0;
+  SequenceNumber pulled_;  // delivered_ at the last tick, or after the last slot from a donor
 
   EvidencePool evidence_{config_};
 };

@@ -9,20 +9,15 @@
 
 namespace breakwater::pbft {
 
-Batcher::Observation PbftEngine::batcher_input() const {
-  return {.open = next_sequence_.value - 1 - std::min(delivered_.value, next_sequence_.value - 1),
-          .is_behind = executed_ < delivered_,
-          .cooldown = cooldown_.lasts(ticks_),
-          .timing = timing_};
-}
-
 // Deviation from the paper: a batch stands where the paper has one request (section 5.1.2 of TOCS 2002).
 void PbftEngine::propose_batches() {
   if (!active() || is_silent() || !is_primary() || must_resign_ || wall_clock_ == AgreedTime(0)) return;
   const SequenceNumber last = last_to_propose();
   while (next_sequence_ <= last && in_window(next_sequence_)) {
     const SequenceNumber n = next_sequence_;
-    std::vector<RequestPtr> requests = batcher_.next_requests(n, requests_, batcher_input());
+    const std::uint64_t open = n.value - 1 - std::min(delivered_.value, n.value - 1);
+    std::vector<RequestPtr> requests =
+        batcher_.next_requests(requests_, open, timing_.round_trip_ticks(config_.tick_us));
     if (requests.empty()) return;
     // Propose the clock's reading even if it is below an earlier proposal. Agreed time takes the larger value when the
     // slot is applied, and a clock that was once ahead must not spoil every later proposal.
@@ -51,10 +46,6 @@ std::optional<RejectReason> PbftEngine::proposal_fault(const Batch& batch) const
   for (const RequestPtr& request : batch.requests) largest = std::max(largest, request->body.size());
   if (batch.encoded.size() > kMaxProposedBytes + largest + kMaxProposalFraming) return RejectReason::oversized;
   if (std::ranges::adjacent_find(batch.keys) != batch.keys.end()) return RejectReason::duplicate_request;
-  const auto is_from_before_restore = [&](const RequestKey& key) {
-    return position_of(key.second) < config_.lowest_request.value;
-  };
-  if (std::ranges::any_of(batch.keys, is_from_before_restore)) return RejectReason::already_executed;
   return std::nullopt;
 }
 
@@ -62,9 +53,12 @@ std::optional<RejectReason> PbftEngine::proposal_fault(const Batch& batch) const
 // the proposals of the O set may have any time: a quorum prepared them, so a correct replica has checked that time.
 bool PbftEngine::is_timely(const Slot& slot) const {
   if (slot.batch == nullptr || mutant(Mutant::any_time)) return true;
-  const std::uint64_t now = wall_clock_.value, proposed = slot.batch->time.value;
-  if (now != 0 && std::max(now, proposed) - std::min(now, proposed) <= config_.max_clock_skew_us) return true;
-  return is_repeated(*slot.pre_prepare);
+  return is_within_skew(slot.batch->time) || is_repeated(*slot.pre_prepare);
+}
+
+bool PbftEngine::is_within_skew(AgreedTime time) const {
+  const std::uint64_t now = wall_clock_.value;
+  return now != 0 && std::max(now, time.value) - std::min(now, time.value) <= config_.max_clock_skew_us;
 }
 
 // Whether the proposal is in the O set of this view.
@@ -100,6 +94,14 @@ void PbftEngine::on_pre_prepare(const PrePrepare& m) {
     last_deferred_verification_ = m.header.statement;
     return note_checked(m);
   }
+  // The new-view has settled every slot up to the last one of its O set, also those that are not adopted here yet.
+  if (new_view_ != nullptr && !is_free_to_propose(*new_view_, m.header.statement) &&
+      !mutant(Mutant::fresh_in_new_view)) {
+    const std::vector<SignedStatement>& set = new_view_->body.pre_prepares;
+    const auto settled = std::ranges::find(set, n, [](const SignedStatement& s) { return s.statement.sequence; });
+    if (settled != set.end()) check_contradiction(SignedStatement(*settled), m.header);  // it may end the new-view
+    return reject(RejectReason::equivocation, m);
+  }
   last_proposal_tick_ = ticks_;
   if (!may_vote_on(n)) {
     early_.emplace(n, std::make_shared<PrePrepare>(m));
@@ -108,16 +110,15 @@ void PbftEngine::on_pre_prepare(const PrePrepare& m) {
   Slot& slot = log_[n];
   if (slot.claimed) check_contradiction(*slot.claimed, m.header);
   if (view_changing_) return;  // the contradiction made this replica leave the view
-  if (slot.pre_prepare) return reject(RejectReason::equivocation, m.name(), m.sender());
+  if (slot.pre_prepare) return reject(RejectReason::equivocation, m);
   slot.claimed = m.header;
-  if (const auto fault = proposal_fault(*m.batch)) return reject(*fault, m.name(), m.sender());
+  if (const auto fault = proposal_fault(*m.batch)) return reject(*fault, m);
   if (slot.decided && *slot.decided != m.digest()) {
-    return reject(RejectReason::contradicts_vote, m.name(), m.sender());
+    return reject(RejectReason::contradicts_vote, m);
   }
   slot.is_unchecked = !m.deferred_signatures.empty();
   deferred_verification_.add(m, new_view_);
   accept_pre_prepare(slot, m.header, m.batch);
-  monitor_proposals();
 }
 
 // Handles proposals that arrived too early to vote on.
@@ -135,19 +136,14 @@ void PbftEngine::accept_pre_prepare(Slot& slot, const SignedStatement& pre_prepa
   slot.pre_prepare = pre_prepare;
   slot.claimed = pre_prepare;
   slot.batch = std::move(batch);
-  if (slot.batch != nullptr) {
-    cooldown_.proposed(pre_prepare.statement.sequence, ticks_, Cooldown::content_of(*slot.batch, requests_));
-  }
   note_proposals();
-  relay();  // the primary has time for more
 
   if (!slot.has_body()) return;  // retransmission.cpp fetches it; then adopt_proposal() goes on
-  slot.accepted_at = ticks_;
   const bool is_saved_with_commit = is_primary() && !is_repeated(pre_prepare);
   if (is_saved_with_commit) return check_prepared(slot);
   journal_body(slot, pre_prepare.statement.sequence, slot.batch);
   slot.is_untimely = !is_timely(slot);
-  if (slot.is_untimely) reject(RejectReason::time_skew, "pre-prepare", config_.primary_of(view_));
+  if (slot.is_untimely) reject(RejectReason::time_skew, PrePrepare(*slot.pre_prepare, nullptr));
   if (!slot.is_untimely && !is_primary() && !quarantined_ && !is_silent()) {
     send_prepare(slot);
   } else {
@@ -188,12 +184,9 @@ void PbftEngine::on_prepare(const Prepare& m) {
   const SignedStatement answered = m.answered();
   if (slot.claimed) check_contradiction(*slot.claimed, answered);
   if (has_stopped_voting()) return;
-  if (!slot.claimed) {
-    slot.claimed = answered;
-    slot.claimed_at = ticks_;
-  }
+  if (!slot.claimed) slot.claimed = answered;
   if (has_voted(slot.prepares, m)) {
-    return reject(RejectReason::contradicts_vote, m.name(), m.sender());
+    return reject(RejectReason::contradicts_vote, m);
   }
   keep_vote(slot.prepares, m.header);
   check_prepared(slot);
@@ -217,7 +210,6 @@ void PbftEngine::check_prepared(Slot& slot) {
   const SignedStatement commit = sign(StatementKind::commit, proposal.view, proposal.sequence, proposal.digest);
   slot.own_commit = std::make_shared<Commit>(commit);
   slot.commits[config_.self] = commit;
-  slot.committed_at = ticks_;
   if (is_primary()) {
     journal_body(slot, proposal.sequence, slot.batch);
     journal_proposal(slot);
@@ -235,7 +227,7 @@ void PbftEngine::on_commit(const Commit& m) {
   if (held != slot.commits.end()) check_contradiction(held->second, m.header);
   if (has_stopped_voting()) return;
   if (has_voted(slot.commits, m)) {
-    return reject(RejectReason::contradicts_vote, m.name(), m.sender());
+    return reject(RejectReason::contradicts_vote, m);
   }
   keep_vote(slot.commits, m.header);
   check_decided(slot);
@@ -283,21 +275,19 @@ void PbftEngine::deliver() {
     Decision& decision = it->second;
     delivered_ = it->first;
     stuck_ticks_ -= std::min(stuck_ticks_, config_.status_interval_ticks);  // not to 0: a liar may send slots slowly
-    batcher_.decided(delivered_);
     archive(decision.commits, decision.batch);
     outbox_.ready().execute.push_back(
         {delivered_, decision.commits.statement.view, decision.batch, config_.is_checkpoint(delivered_)});
     if (decision.batch == nullptr) continue;
     if (may_end_configuration(decision.batch)) may_end_ = delivered_;
-    stop_timers_of(*decision.batch);
+    for (const RequestKey& key : decision.batch->keys) requests_.decided(key);
     if (!view_changing_ && decision.commits.statement.view == view_) {
-      has_decided_ = true;
+      term_.decided_at = ticks_;
       owed_body_in_.clear();
     }
   }
   if (next_sequence_ <= delivered_) next_sequence_ = delivered_.next();
   note_proposals();
-  if (!is_primary()) monitor_proposals();
 }
 
 }  // namespace breakwater::pbft

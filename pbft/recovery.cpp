@@ -137,7 +137,7 @@ void PbftEngine::archive(const Certificate& commits, const BatchPtr& batch) {
   if (archived_from_.value == 0) archived_from_ = delivered_;
   expire_slots(oldest_archived_, delivered_, first_to_keep(delivered_),
                [&](SequenceNumber n) { deferred_.push_back({delivered_, {Table::archive, key(n), std::nullopt}}); });
-  set_archive_start(oldest_archived_);
+  archived_from_ = std::max(archived_from_, oldest_archived_);
 }
 
 SequenceNumber PbftEngine::first_to_keep(SequenceNumber last) const {
@@ -163,6 +163,7 @@ std::optional<std::string> PbftEngine::recover(const Recovered& recovered) {
   delivered_ = executed_ = recovered.delivered;
   stable_ = config_.base;
   archived_from_ = recovered.archived_from;
+  state_bytes_ = recovered.state_bytes;
   oldest_archived_ = recovered.oldest_archived;
   // Read the view first, to tell which slot records belong to the current view. Unknown keys come last and mean damage.
   for (const char kind : {'V', 'S', 'a', 'b', 'c', 'k', '\0'}) {
@@ -175,7 +176,7 @@ std::optional<std::string> PbftEngine::recover(const Recovered& recovered) {
     const std::optional<Evidence> evidence = decode_evidence(bytes);
     if (evidence && evidence->first.statement.cluster != config_.cluster) continue;  // of an earlier configuration
     if (!evidence || !config_.knows(evidence->signer())) {  // useless, but not a reason to refuse to start
-      reject(RejectReason::bad_evidence, "evidence", std::nullopt);
+      reject(RejectReason::bad_evidence);
       continue;
     }
     evidence_.restore(*evidence);

@@ -87,10 +87,6 @@ void PbftEngine::finish_rollback_detection() {
   if (quarantined_) return;
   sign_missing_checkpoints();
   if (view_changing_) return;  // the new view brings the rest
-  // The silent replica could not monitor the primary, so waiting requests get a full timeout. Otherwise a replica that
-  // has just restarted would suspect the primary.
-  requests_.disarm_all();
-  requests_.arm_all(request_clock_.now());
   resume_slots();
 }
 

@@ -20,10 +20,16 @@ std::expected<std::unique_ptr<RaftEngine>, std::string> RaftEngine::create(const
   return engine;
 }
 
-std::optional<RejectReason> RaftEngine::admit(const Message& message) const {
+std::expected<MessagePtr, RejectReason> RaftEngine::admit(MessagePtr message, std::optional<ReplicaId>) const {
+  if (const std::optional<RejectReason> reason = refusal_of(*message)) return std::unexpected(*reason);
+  return message;
+}
+
+std::optional<RejectReason> RaftEngine::refusal_of(const Message& message) const {
   if (dynamic_cast<const RaftMessage*>(&message) == nullptr) return RejectReason::unexpected_message;
   if (message.sender() == config_.self) return RejectReason::from_self;
   if (!config_.is_member(message.sender())) return RejectReason::unknown_sender;
+  if (lost_entry_) return RejectReason::quarantined;
   return std::nullopt;
 }
 
@@ -32,23 +38,23 @@ std::optional<RejectReason> RaftEngine::admit(const RequestHead& request) const 
   return requests_.refusal(request);
 }
 
-void RaftEngine::step(Verified<MessagePtr> message) {
+bool RaftEngine::step(Verified<MessagePtr> message) {
   outbox_.set_input(*message);
   dispatch(*message);
   outbox_.set_input(nullptr);
   if (config_.checks_all_invariants) check_invariants();
+  return true;  // members are trusted
 }
 
 void RaftEngine::dispatch(const MessagePtr& verified) {
-  if (const auto reason = admit(*verified)) return reject(*reason, *verified);
+  if (const auto reason = refusal_of(*verified)) return reject(*reason, *verified);
   const auto& m = static_cast<const RaftMessage&>(*verified);
   // The next effects install a snapshot. Until then, messages about the log would apply to the wrong log.
   const bool is_of_the_log = m.kind() == MessageKind::append_entries || m.kind() == MessageKind::committed_slot ||
                              m.kind() == MessageKind::install_snapshot;
   if (installing_ && is_of_the_log) return reject(RejectReason::throttled, m);
-  if (m.kind() == MessageKind::status) return on_status(static_cast<const Status&>(m));
   if (m.kind() == MessageKind::committed_slot) return on_committed_slot(static_cast<const CommittedSlot&>(m));
-  if (m.kind() == MessageKind::request_vote) return on_request_vote(static_cast<const RequestVote&>(m));
+  if (const auto* request = dynamic_cast<const RequestVote*>(&m)) return on_request_vote(*request);
   if (m.kind() == MessageKind::request_vote_result) {
     return on_request_vote_result(static_cast<const RequestVoteResult&>(m));
   }
@@ -61,10 +67,7 @@ void RaftEngine::dispatch(const MessagePtr& verified) {
       const auto& append = static_cast<const AppendEntries&>(m);
       if (!stale) return on_append_entries(append);
       // The answer omits the round: the sender may lead again in this term, and restart its count of rounds.
-      return outbox_.send_after_persist(
-          std::make_shared<AppendEntriesResult>(config_.self, term_, false, commit_, commit_, append.previous_index, 0u,
-                                                wall_clock_),
-          m.sender());
+      return send_append_result(m.sender(), false, commit_, append.previous_index, 0);
     }
     case MessageKind::install_snapshot:
       if (!stale) return on_install_snapshot(static_cast<const InstallSnapshot&>(m));
@@ -76,19 +79,11 @@ void RaftEngine::dispatch(const MessagePtr& verified) {
     case MessageKind::install_snapshot_result:
       if (!stale) on_install_snapshot_result(static_cast<const InstallSnapshotResult&>(m));
       return;
+    case MessageKind::timeout_now:
+      if (!stale) on_timeout_now(static_cast<const TimeoutNow&>(m));
+      return;
     default: return;
   }
-}
-
-// Nothing here is signed: there is nothing to convict anybody with.
-void RaftEngine::convict(Verified<ProvableFault> provable_fault) {
-  reject(RejectReason::bad_nested_signature, *provable_fault->message);
-}
-
-void RaftEngine::on_status(const Status& m) {
-  if (!m.asks) return;
-  outbox_.send_after_persist(
-      std::make_shared<Status>(config_.self, term_, log_.last(), commit_, false, has_been_in_a_term_), m.sender());
 }
 
 void RaftEngine::tick(AgreedTime wall_clock) {
@@ -97,9 +92,8 @@ void RaftEngine::tick(AgreedTime wall_clock) {
   read_own_clock(wall_clock);
   if (role_ == Role::leader) check_quorum();
   if (role_ == Role::leader) {
-    // If no append has announced the new commit index yet, announce it now.
-    if (ticks_ >= next_heartbeat_tick_ || sent_commit_ < commit_) send_heartbeats();
-  } else if (ticks_ >= election_deadline_) {
+    tick_replication();
+  } else if (!lost_entry_ && ticks_ >= election_deadline_) {
     campaign(true);
   }
   // Committed slots go to the archive with the next transaction. If there was none since the last tick, they get their
@@ -108,7 +102,8 @@ void RaftEngine::tick(AgreedTime wall_clock) {
   archive_is_due_ = !deferred_.empty();
 }
 
-void RaftEngine::persisted(PersistToken) {
+void RaftEngine::persisted(const Persisted& transaction) {
+  archived_from_ = std::max(archived_from_, transaction.archive_start);
   durable_ = pending_durable_;
   if (role_ == Role::leader) advance_commit();
 }
@@ -118,12 +113,7 @@ void RaftEngine::executed(const Committed& slot, const Execution& execution) {
   BW_ASSERT(sequence == executed_.next() && sequence <= delivered_);
   BW_ASSERT(execution.state.has_value() == config_.is_checkpoint(sequence));
   executed_ = sequence;
-  batcher_.executed(sequence);
-  if (slot.batch != nullptr) {
-    for (const RequestPtr& request : slot.batch->requests) requests_.executed({request->client, request->number});
-  }
-  for (const auto& [client, numbers] : execution.spent) requests_.spent(client, numbers);
-  cooldown_.executed(sequence, ticks_, requests_.took(execution));
+  requests_.executed(slot.batch, execution);
   if (execution.state) {
     checkpoint_ = sequence;
     archive_is_due_ = true;  // the checkpoint's transaction holds every slot up to it
@@ -141,15 +131,11 @@ void RaftEngine::end_at(SequenceNumber last) {
 
 Ready RaftEngine::finish_round() {
   if (role_ == Role::leader) {
-    propose_batches();
+    if (!hand_over_if_slow()) propose_batches();
     begin_reads();
     if (append_is_due_) replicate();
   }
-  if (catch_up_answer_is_due_ && leader_) {
-    outbox_.send_after_persist(
-        std::make_shared<AppendEntriesResult>(config_.self, term_, true, commit_, commit_, commit_, 0u, wall_clock_),
-        leader_);
-  }
+  if (catch_up_answer_is_due_ && leader_) send_append_result(*leader_, true, commit_, commit_, 0);
   catch_up_answer_is_due_ = false;
   if (executed_ == last_) persist_deferred();
   if (outbox_.has_records()) {
@@ -177,27 +163,35 @@ void RaftEngine::check_invariants() {
   if (const char* broken = invariants_.check(config_, state, log_)) assertion_failed(broken, __FILE__, __LINE__);
 }
 
-EngineStatus RaftEngine::status() const {
+EngineStatus RaftEngine::status(Detail detail) const {
   EngineStatus status;
+  if (detail == Detail::full) {
+    status.open_slot = open_slot();
+    status.held = held();
+  }
+  status.redirect = leader_;
   switch (role_) {
-    case Role::leader: status.role = "leader"; break;
-    case Role::follower: status.role = "follower"; break;
+    case Role::leader: status.role = ReplicaRole::leader; break;
+    case Role::follower: status.role = ReplicaRole::follower; break;
     case Role::pre_candidate:
-    case Role::candidate: status.role = "candidate"; break;
+    case Role::candidate: status.role = ReplicaRole::candidate; break;
   }
   status.view = term_;
-  status.view_change_reason = "an election";
+  status.view_change_reason = planned_term_ == term_ ? kPlannedHandOver : "an election";
   status.chosen = commit_;
   status.executed = executed_;
   status.stable_checkpoint = checkpoint_;
   status.answers = role_ == Role::leader;
-  if (std::string complaint = clock_skew_warning(); role_ != Role::leader && !complaint.empty()) {
+  if (lost_entry_) {
+    status.role = ReplicaRole::quarantined;
+    status.quarantined = status.old_copy = true;
+    status.waiting_for = fmt::format(
+        "a repair, because it told the leader that it holds entry {}, which its store lacks", lost_entry_->value);
+  } else if (std::string complaint = clock_skew_warning(); role_ != Role::leader && !complaint.empty()) {
     status.waiting_for = std::move(complaint);
   } else if (role_ == Role::candidate || role_ == Role::pre_candidate) {
-    const std::size_t missing = votes_needed() - std::min(votes_needed(), votes_.size());
-    const bool is_new = votes_needed() > config_.quorums.quorum;
-    status.waiting_for = is_new ? fmt::format("all members of this new group: {} missing", missing)
-                                : fmt::format("{} more votes to lead", missing);
+    const std::size_t quorum = config_.quorums.quorum;
+    status.waiting_for = plural(quorum - std::min(quorum, votes_.size()), "more vote") + " to lead";
   } else if (!leader_) {
     status.waiting_for = "a leader";
   } else if (role_ == Role::leader && requests_.size() > 0) {
@@ -218,8 +212,7 @@ std::optional<OpenSlot> RaftEngine::open_slot() const {
 
 std::vector<Held> RaftEngine::held() const {
   return {{"entries", log_.size(), config_.log_window + config_.checkpoint_interval + max_uncommitted_entries(term_)},
-          {"requests", requests_.size(), kMaxWaitingRequests},
-          {"work of requests", requests_.work(), kMaxWaitingWork + kMinRequestWork + kMaxRequestBodyBytes},
+          {"work of requests", requests_.work(), kMaxWaitingWork},
           {"reads", reads_.size() + new_reads_.size(), kMaxWaitingReads},
           {"followers", progress_.size(), config_.quorums.n},
           {"clocks", clock_offsets_.size(), config_.quorums.n}};
@@ -229,10 +222,6 @@ std::vector<ReplicaId> RaftEngine::peers() const {
   std::vector<ReplicaId> others = config_.quorums.ids();
   std::erase(others, config_.self);
   return others;
-}
-
-void RaftEngine::reject(RejectReason reason, const Message& message) {
-  outbox_.reject(reason, message.name(), message.sender());
 }
 
 }  // namespace breakwater::raft

@@ -12,7 +12,6 @@
 #include <vector>
 
 #include "core/admission/batcher.hpp"
-#include "core/admission/cooldown.hpp"
 #include "core/engine.hpp"
 #include "core/outbox.hpp"
 #include "raft/config.hpp"
@@ -30,9 +29,7 @@ constexpr std::uint64_t max_uncommitted_entries(ViewNumber term) {
 inline constexpr std::size_t kMaxWaitingReads = 4096;  // of a leader
 // Clients do not take turns for reads. So a client's reads beyond this limit go through the log, where they do.
 inline constexpr std::size_t kMaxReadsOfClient = 8;
-inline constexpr std::size_t kMaxAppendsInFlight = 64;  // to one follower, not answered yet
 inline constexpr std::size_t kMaxDeferredRecords = 64;  // archive records that wait for a transaction
-inline constexpr std::uint64_t kServedSlots = 64;       // from the archive, per answer of a follower far behind
 
 // One thread. Parts: engine.cpp (dispatch, effects), election.cpp (dissertation 3.4, 6.2, 9.6), clocks.cpp,
 // replication.cpp (3.5, 3.6), reads.cpp (6.4), snapshots.cpp (5), recovery.cpp (3.8).
@@ -42,27 +39,20 @@ class RaftEngine final : public Engine {
   static std::expected<std::unique_ptr<RaftEngine>, std::string> create(const Config& config,
                                                                         const Recovered& recovered);
 
-  std::optional<RejectReason> admit(const Message& message) const override;
+  std::expected<MessagePtr, RejectReason> admit(MessagePtr message, std::optional<ReplicaId> from) const override;
   std::optional<RejectReason> admit(const RequestHead& request) const override;
-  void step(Verified<MessagePtr> message) override;
-  void convict(Verified<ProvableFault> provable_fault) override;
-  void submit(Verified<RequestPtr> request, bool relayed) override;
+  bool step(Verified<MessagePtr> message) override;
+  void submit(Verified<RequestPtr> request, bool is_read) override;
   void tick(AgreedTime wall_clock) override;
   void set_timing(const Timing& timing) override { timing_ = timing; }
-  void persisted(PersistToken token) override;
+  void persisted(const Persisted& transaction) override;
   void executed(const Committed& slot, const Execution& execution) override;
   void end_at(SequenceNumber last) override;
-  void set_archive_start(SequenceNumber first) override { archived_from_ = std::max(archived_from_, first); }
-  bool serves_reads() const override { return true; }
-  bool read(const Verified<RequestPtr>& request) override;
   void snapshot_loaded(SnapshotPtr snapshot) override;
   void fetched(SequenceNumber sequence, bool whole) override;
   void installed(bool installed) override;
   Ready finish_round() override;
-  EngineStatus status() const override;
-  std::optional<OpenSlot> open_slot() const override;
-  std::optional<ReplicaId> redirect() const override { return leader_; }
-  std::vector<Held> held() const override;
+  EngineStatus status(Detail detail = Detail::brief) const override;
 
  private:
   enum class Role { follower, pre_candidate, candidate, leader };
@@ -73,21 +63,22 @@ class RaftEngine final : public Engine {
     SequenceNumber match;  // its log equals the leader's up to here
     SequenceNumber next;   // the next slot to send, from log or archive; those between match and next are in flight
     std::optional<SequenceNumber> committed;  // as it reported; absent until it answers in this term
-    std::size_t in_flight = 0;
-    std::uint64_t heard_tick = 0;  // when it last answered
-    std::uint64_t round = 0;       // the last round that it answered
-    bool probed = false;           // a probe is on its way
+    std::uint64_t heard_tick = 0;             // when it last answered
+    std::uint64_t round = 0;                  // the last round that it answered
+    std::uint64_t next_probe_tick = 0;
+    std::uint64_t awaited_round = 0;  // its answer to this round shows that no slots or snapshot are under way
+    bool is_fetching = false;         // as it reported
+
+    bool is_far_behind() const { return state == State::archive || state == State::snapshot; }
   };
 
-  explicit RaftEngine(const Config& config)
-      : config_(config), batcher_(config.max_batch_requests, config.pipeline, kUnsignedPerTick) {}
+  explicit RaftEngine(const Config& config) : config_(config), batcher_(config.max_batch_requests, config.pipeline) {}
 
   // --- election.cpp
   void on_request_vote(const RequestVote& m);
   void on_request_vote_result(const RequestVoteResult& m);
   void become_follower(ViewNumber term, std::optional<ReplicaId> leader);
   void follow(ReplicaId leader);  // on a message from this term's leader
-  std::size_t votes_needed() const;
   void count_votes();
   void campaign(bool pre_vote);
   void become_leader();
@@ -95,6 +86,10 @@ class RaftEngine final : public Engine {
   void set_election_deadline();
   bool is_up_to_date(const RequestVote& m) const;
   bool leader_is_alive() const;
+
+  // --- leadership_transfer.cpp
+  bool hand_over_if_slow();  // returns whether the leader must not propose now
+  void on_timeout_now(const TimeoutNow& m);
 
   // --- clocks.cpp
   void note_clock(ReplicaId whose, AgreedTime reading);
@@ -110,11 +105,12 @@ class RaftEngine final : public Engine {
   void on_append_entries(const AppendEntries& m);
   void on_append_entries_result(const AppendEntriesResult& m);
   void on_committed_slot(const CommittedSlot& m);
+  void send_append_result(ReplicaId to, bool success, SequenceNumber index, SequenceNumber previous,
+                          std::uint64_t round);
   std::optional<RejectReason> append_all(const AppendEntries& m);
   void truncate(SequenceNumber n);
   SequenceNumber conflict_hint(SequenceNumber previous) const;
   void propose_batches();
-  Batcher::Observation batcher_input() const;
   // An election takes two round trips.
   std::uint64_t election_timeout() const {
     return std::max(config_.election_timeout_ticks, 4 * timing_.round_trip_ticks(config_.tick_us));
@@ -125,14 +121,15 @@ class RaftEngine final : public Engine {
   void send_append(ReplicaId to, const Progress& progress, std::vector<Entry> entries);
   void send_probe(ReplicaId to, Progress& progress);
   void send_heartbeats();
-  void send_bare_heartbeat(ReplicaId to);
-  static void become_replicating(Progress& progress);
+  void await_answer(ReplicaId to, Progress& progress);
+  void tick_replication();
   void catch_up(ReplicaId to, Progress& progress);
   void advance_commit();
   void commit_up_to(SequenceNumber n);
   void deliver();
 
   // --- reads.cpp
+  bool take_read(const RequestPtr& request);
   void begin_reads();
   void confirm_reads();
   void drop_reads();
@@ -154,11 +151,13 @@ class RaftEngine final : public Engine {
   void forget_entry(SequenceNumber n);
 
   // --- engine.cpp: effects
-  void reject(RejectReason reason, const Message& message);
+  std::optional<RejectReason> refusal_of(const Message& message) const;
+  void reject(RejectReason reason, const Message& message) { outbox_.reject(reason, message); }
+  std::optional<OpenSlot> open_slot() const;
+  std::vector<Held> held() const;
   void dispatch(const MessagePtr& verified);
   void check_invariants();
   void persist_deferred();
-  void on_status(const Status& m);
   std::vector<ReplicaId> peers() const;
 
   Config config_;
@@ -170,14 +169,14 @@ class RaftEngine final : public Engine {
   // Durable.
   ViewNumber term_;
   std::optional<ReplicaId> voted_for_;
-  bool has_been_in_a_term_ = false;  // false: this member has promised nothing, ever
   Log log_;
 
   // State of the current term.
   Role role_ = Role::follower;
   std::optional<ReplicaId> leader_;
   std::set<ReplicaId> votes_;
-  std::uint64_t elections_ = 0;  // begun by this replica since it started
+  std::uint64_t elections_ = 0;             // begun by this replica since it started
+  std::optional<ViewNumber> planned_term_;  // the last one that a leadership transfer began
 
   // Time.
   AgreedTime wall_clock_;
@@ -201,7 +200,6 @@ class RaftEngine final : public Engine {
 
   // Leader state.
   RequestQueue requests_;
-  Cooldown cooldown_;
   Batcher batcher_;
   Timing timing_;
   std::map<ReplicaId, Progress> progress_;
@@ -210,6 +208,13 @@ class RaftEngine final : public Engine {
   SequenceNumber term_start_index_;  // its first entry of this term
   SequenceNumber sent_commit_;       // the commit index in the last heartbeats
   bool append_is_due_ = false;       // entries to send
+  struct HandOver {
+    SequenceNumber began_after;
+    std::uint64_t deadline;  // in ticks
+    bool has_asked = false;
+  };
+  std::optional<HandOver> hand_over_;  // the last attempt in this term
+  std::uint64_t hand_overs_ = 0;
   struct PendingRead {
     RequestPtr request;
     SequenceNumber index;
@@ -224,6 +229,8 @@ class RaftEngine final : public Engine {
 
   // Follower state.
   bool catch_up_answer_is_due_ = false;
+  std::optional<std::pair<ViewNumber, ReplicaId>> last_leader_;  // a pre-vote does not clear it
+  std::optional<SequenceNumber> lost_entry_;                     // it acknowledged this one, and the store lacks it
   struct Fetching {
     Snapshot snapshot;
     ViewNumber term;  // of its slot

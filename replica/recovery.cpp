@@ -76,6 +76,7 @@ std::expected<void, StoreError> Replica::load_leaves() {
 
 std::expected<Recovered, StoreError> Replica::read_journal() {
   Recovered recovered;
+  recovered.state_bytes = parts_->store.bytes_in(Table::leaves);
   recovered.delivered = executed_;
   const auto checkpoints = installed_checkpoints(parts_->store);
   if (!checkpoints) return std::unexpected(checkpoints.error());

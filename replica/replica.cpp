@@ -18,13 +18,6 @@ bool executes_in_order() { return !mutant(Mutant::out_of_order); }
 bool keeps_order_of_batch() { return !mutant(Mutant::unordered_apply); }
 bool keeps_past_history() { return !mutant(Mutant::install_erases); }
 
-// We measured half a microsecond for a unit of execution work, and a tenth of a millisecond to order a small request.
-constexpr std::uint64_t kOrderingPerUnit = kMinRequestWork / 200;
-// The cost that each ordinary command adds to a request, measured with 1, 32 and 256 commands per request.
-constexpr std::uint64_t kOrderingPerCommand = kMinRequestWork / 100;
-// Commands beyond this number count against a slot's time, as lists do. They cost double, to cover their writes.
-constexpr std::size_t kUsualCommands = 16;
-
 constexpr std::size_t kProofsKept = 512;
 
 std::vector<ReplicaId> donors_in(const Roster& roster) {
@@ -48,7 +41,6 @@ Replica::Replica(const ReplicaParts& parts)
     : parts_(parts),
       application_(parts.machine, parts.roster, parts.rules),
       transfer_(parts.self, donors_in(parts.roster), parts.store, parts.message_sender),
-      service_(std::in_place, parts.service_per_tick),
       archive_quota_(std::in_place, parts.store, parts.archive_bytes) {
   if (parts.chain_entry != nullptr) application_.enter(*parts.chain_entry);
   if (parts.donors) transfer_.change_donors(*parts.donors);
@@ -57,7 +49,6 @@ Replica::Replica(const ReplicaParts& parts)
 std::optional<RejectReason> Replica::admit(const RequestHead& request) const {
   if (is_paused()) return RejectReason::no_room;
   if (group().client(request.client) == nullptr) return RejectReason::unknown_client;
-  if (repeated_.holds(request)) return RejectReason::already_pending;
   const std::optional<RejectReason> refusal = engine_->admit(request);
   // A request beyond a full window gets no answer, so a check would be wasted too. Other refused requests are still
   // checked, because the client gets an answer: the refusal, or the result of an earlier execution.
@@ -79,19 +70,21 @@ std::expected<MessagePtr, RejectReason> Replica::screen(MessagePtr message, std:
   if (const auto refusal = refusal_of_relay(*message)) return std::unexpected(*refusal);
   if (chain_body<CatchUpRequest>(*message) != nullptr) return message;
   const auto* part = dynamic_cast<const TransferMessage*>(message.get());
-  const bool is_direct = from == message->sender();
-  if (part == nullptr) message = engine_->part_to_verify(std::move(message));
-  const std::optional<RejectReason> reason = part == nullptr ? engine_->admit(*message) : transfer_.admit(*part);
-  if (reason) return std::unexpected(*reason);
-  return is_direct && from == message->sender() ? engine_->defer_verification(std::move(message)) : message;
+  if (part == nullptr) return engine_->admit(std::move(message), from);
+  if (const std::optional<RejectReason> reason = transfer_.admit(*part)) return std::unexpected(*reason);
+  return message;
 }
 
 bool Replica::add_request_auth(ClientId client, KeyVersion key, const RequestAuth& request_auth) {
-  return !is_paused() && group().client(client) != nullptr && engine_->add_request_auth(client, key, request_auth);
+  const ClientEntry* const entry = is_paused() ? nullptr : group().client(client);
+  if (entry == nullptr) return false;
+  // An operator's signature is always checked at once. So its authenticator is counted, but matches no request.
+  const bool vouches = entry->role != ClientRole::operator_role || mutant(Mutant::operator_deferred);
+  return engine_->add_request_auth(client, key, vouches ? request_auth : RequestAuth{request_auth.number, {}});
 }
 
 void Replica::verify_deferred(const GateAuthenticator& gate) {
-  const MessagePtr message = is_paused() ? nullptr : engine_->next_deferred_verification();
+  const MessagePtr message = is_paused() ? nullptr : std::exchange(to_verify_, nullptr);
   if (message == nullptr) return;
   Authenticated verdict = gate.authenticate(message, message->sender());
   if (verdict.good) return;
@@ -112,8 +105,7 @@ bool Replica::step(Authenticated message) {
   else if (is_paused()) count_rejected(RejectReason::no_room);
   if (is_paused()) return false;
   if (on_refusal && message.dropped_message) on_refusal(*message.dropped_message, *message.dropped);
-  if (message.unprovable_fault) engine_->on_unprovable_fault(std::move(*message.unprovable_fault));
-  if (message.provable_fault) engine_->convict(std::move(*message.provable_fault));
+  if (message.fault) engine_->on_fault(std::move(*message.fault));
   return message.good && step(std::move(*message.good));
 }
 
@@ -124,14 +116,12 @@ bool Replica::step(Verified<MessagePtr> verified) {
     count_rejected(*refusal);
     return false;
   }
-  if (PeerService::is_peer_request(*message)) {
-    if (!service_->ask(std::move(verified))) count_rejected(RejectReason::throttled);
-    return false;
+  if (message->kind() == MessageKind::state_request || message->kind() == MessageKind::catch_up_request) {
+    return answer_peer(*message);
   } else if (const auto* part = dynamic_cast<const TransferMessage*>(message.get())) {
     refusal = transfer_.step(*part);
   } else {
-    engine_->step(std::move(verified));
-    return engine_->is_single_use(*message);
+    return engine_->step(std::move(verified));
   }
   if (refusal) count_rejected(*refusal);
   return !refusal;
@@ -141,8 +131,7 @@ void Replica::tick(AgreedTime wall_clock) {
   ++ticks_since_retry_;
   wall_clock_ = wall_clock;
   transfer_.tick();
-  service_->tick();
-  repeated_.tick();
+  quota_.tick();
   if (!is_paused()) engine_->tick(wall_clock);
 }
 
@@ -151,16 +140,14 @@ bool Replica::request(Verified<RequestPtr> request) {
     count_rejected(RejectReason::no_room);
     return false;
   }
-  if (const std::optional<std::size_t> bytes = application_.cached_result_bytes(**request)) {
-    const std::size_t cost = Application::reply_cost(**request, *bytes);
-    if (cost <= kShortAnswerBytes) resend_reply(*request);
-    else if (!repeated_.add(*request, cost)) count_rejected(RejectReason::throttled);
+  if (application_.cached_result_bytes(**request)) {
+    resend_reply(*request);
     return false;
   }
-  if (const KeyVersion key = key_version_of((*request)->body); !group().accepts((*request)->client, key)) {
+  if (const ClientKey key = client_key_of((*request)->body); !group().accepts((*request)->client, key)) {
     count_rejected(RejectReason::not_permitted);
     // A later key may still come into force here.
-    if (group().is_outdated((*request)->client, key) && engine_->status().answers)
+    if (group().is_outdated((*request)->client, key.version) && engine_->status().answers)
       send_refusal(**request, ReplyStatus::key_refused);
     return false;
   }
@@ -171,11 +158,9 @@ bool Replica::request(Verified<RequestPtr> request) {
     }
     return false;
   }
-  const bool is_read = engine_->serves_reads() && may_be_read(**request) && engine_->read(request);
-  if (is_read) return true;
-  const RequestPtr taken = *request;
-  engine_->submit(std::move(request), false);
-  return !engine_->pay_debt(*taken);
+  const bool is_read = parts_->factory.serves_reads && may_be_read(**request);
+  engine_->submit(std::move(request), is_read);
+  return true;
 }
 
 void Replica::resend_reply(const RequestPtr& request) {
@@ -206,8 +191,9 @@ Reply Replica::reply_for(const Request& request, ReplyStatus status, ViewNumber 
 }
 
 void Replica::send_refusal(const Request& request, ReplyStatus status) {
-  Reply reply = reply_for(request, status, engine_->status().view);
-  if (status == ReplyStatus::redirected) reply.leader = engine_->redirect();
+  const EngineStatus engine = engine_->status();
+  Reply reply = reply_for(request, status, engine.view);
+  if (status == ReplyStatus::redirected) reply.leader = engine.redirect;
   parts_->message_sender.reply(reply);
 }
 
@@ -218,10 +204,7 @@ std::expected<void, StoreError> Replica::run() {
   if (is_paused() && !parts_->store.may_have_space()) return {};
   if (!is_paused() || transfer_needs_space_) run_transfer();
   if (!failure_ && !transfer_needs_space_) perform();
-  serve_peers();
   if (failure_) return std::unexpected(*failure_);
-  if (is_paused()) return {};
-  while (const RequestPtr request = repeated_.next()) resend_reply(request);
   return {};
 }
 
@@ -232,50 +215,40 @@ void Replica::perform() {
   if (done) run_transfer();  // a fetch that the engine asked for begins at once
 }
 
+// Returns consecutive records of the archive, until they fill the window. A slot may not be archived yet, or any more.
+std::vector<Bytes> Replica::read_slots(SequenceNumber first, SequenceNumber last, std::size_t window) {
+  std::vector<Bytes> slots;
+  std::size_t bytes = 0;
+  const auto read = parts_->store.scan(Table::archive, sequence_key(first), [&](ByteView key, ByteView record) {
+    const SequenceNumber n = first.plus(slots.size());
+    if (n > last || sequence_of_key(key) != n) return false;
+    slots.emplace_back(record.begin(), record.end());
+    bytes += record.size();
+    return bytes < std::min<std::size_t>(window, kMaxWindowBytes);
+  });
+  if (!read) failure_ = read.error();  // damaged data is never served; run() reports it
+  return slots;
+}
+
 void Replica::serve(const ArchiveRead& read) {
-  if (!service_->ask(read)) count_rejected(RejectReason::throttled);
-}
-
-// Runs last, because votes have priority over the requests of peers.
-void Replica::serve_peers() {
-  while (!failure_ && !is_paused()) {
-    std::optional<PeerService::Turn> turn = service_->next();
-    if (!turn) return;
-    const ReplicaId peer = turn->peer;
-    service_->charge(peer, serve(std::move(*turn)));
+  for (const Bytes& record : read_slots(read.first, read.last, read.window)) {
+    if (const MessagePtr message = parts_->factory.slot_message(record)) send({read.to, message, std::nullopt});
   }
 }
 
-// Returns the cost, in bytes read and sent.
-std::size_t Replica::serve(PeerService::Turn turn) {
-  if (const auto* read = std::get_if<ArchiveRead>(&turn.question)) return serve_slot(*read);
-  auto& question = std::get<Verified<MessagePtr>>(turn.question);
-  if (const auto* request = dynamic_cast<const StateRequest*>(question->get())) {
-    const auto cost = transfer_.answer(*request);
-    if (!cost) failure_ = cost.error();  // damaged data is never served; run() reports it
-    return cost.value_or(0);
-  }
-  if (const auto* catch_up = chain_body<CatchUpRequest>(**question)) return serve_learner(turn.peer, *catch_up);
-  const std::uint64_t messages = counters_.messages_sent, bytes = parts_->message_sender.bytes_sent();
-  engine_->step(std::move(question));
-  perform();
-  return (counters_.messages_sent - messages) * kAnswerCost + (parts_->message_sender.bytes_sent() - bytes);
-}
-
-// Serves only the first slot. The others wait for the peer's next turn.
-std::size_t Replica::serve_slot(const ArchiveRead& read) {
-  const auto record = parts_->store.get(Table::archive, sequence_key(read.first));
-  if (!record) {
-    failure_ = record.error();  // damaged data is never served; run() reports it
-    return 0;
-  }
-  if (!*record) return 0;  // not archived yet, or past its retention
-  if (const MessagePtr message = parts_->factory.slot_message(**record)) {
-    ++counters_.messages_sent;
-    parts_->message_sender.send(read.to, message);
-  }
-  if (read.first < read.last) serve(ArchiveRead{read.to, read.first.next(), read.last});
-  return 2 * (*record)->size();  // read and sent
+// Answers a request for state or a learner's request. Beyond the peer's quota, the answer has no data and the request
+// counts as useless.
+bool Replica::answer_peer(const Message& request) {
+  constexpr std::size_t kEmptyAnswerCost = 16 * 1024;
+  const ReplicaId peer = request.sender();
+  const bool is_allowed = quota_.allows(peer);
+  std::expected<std::size_t, StoreError> cost;
+  if (const auto* question = chain_body<CatchUpRequest>(request)) cost = answer_learner(peer, *question, is_allowed);
+  else cost = transfer_.answer(static_cast<const StateRequest&>(request), is_allowed);
+  if (!cost) failure_ = cost.error();  // damaged data is never served; run() reports it
+  if (is_allowed) quota_.charge(peer, kEmptyAnswerCost + cost.value_or(0));
+  else count_rejected(RejectReason::throttled);
+  return is_allowed;
 }
 
 // If the disk has no space for fetched data, the replica pauses, as it does for a transaction of its engine.
@@ -291,25 +264,25 @@ void Replica::run_transfer() {
   if (outcome && *outcome) engine_->fetched((*outcome)->sequence, (*outcome)->whole);
 }
 
-EngineStatus Replica::status() const {
-  EngineStatus status = engine_->status();
+EngineStatus Replica::status(Detail detail) const {
+  EngineStatus status = engine_->status(detail);
   const std::string progress = transfer_.progress();
   status.fetches_state = !progress.empty();
   if (status.fetches_state) status.waiting_for = progress;
   if (!out_of_space_) return status;
-  status.role = "paused";
+  status.role = ReplicaRole::paused;
   status.waiting_for = fmt::format("disk space: {}", out_of_space_->message);
   status.answers = false;
   return status;
 }
 
-std::expected<void, PersistError> Replica::persist(std::span<const Record> records) {
+std::expected<SequenceNumber, PersistError> Replica::persist(std::span<const Record> records) {
   const auto expired = archive_quota_->reclaim_space(records);
   if (!expired) {
     failure_ = expired.error();
     return std::unexpected(PersistError::failed);
   }
-  if (!expired->empty()) engine_->set_archive_start(sequence_of_key(expired->back().key)->next());
+  if (!expired->empty()) archive_start_ = sequence_of_key(expired->back().key)->next();
   std::ranges::copy(*expired, std::back_inserter(with_next_transaction_));
   std::ranges::transform(records, std::back_inserter(with_next_transaction_), sealed);
   parts_->message_sender.flush();  // messages that are ready must not wait for the disk
@@ -327,10 +300,10 @@ std::expected<void, PersistError> Replica::persist(std::span<const Record> recor
   counters_.records += with_next_transaction_.size();
   with_next_transaction_ = {};
   must_commit_ = false;
-  if (!unsaved_checkpoint_) return {};
+  if (!unsaved_checkpoint_) return archive_start_;
   const auto held = transfer_.hold(unsaved_checkpoint_->sequence, unsaved_checkpoint_->nodes);
   unsaved_checkpoint_.reset();
-  if (held) return {};
+  if (held) return archive_start_;
   failure_ = held.error();
   return std::unexpected(PersistError::failed);
 }
@@ -352,7 +325,10 @@ Execution Replica::execute(const Committed& slot) {
   if (on_execute) on_execute(slot, answers);
   reply_to(answers, slot.sequence);
   Execution execution;
-  if (slot.checkpoint_due) execution.state = checkpoint(slot.sequence);
+  if (slot.checkpoint_due) {
+    execution.state = checkpoint(slot.sequence);
+    execution.state_bytes = parts_->store.bytes_in(Table::leaves);
+  }
   record_group_changes(slot.checkpoint_due);
   if (group().end()) engine_->end_at(*group().end());
   // No primary takes their waiting requests, so no timer may run for them.
@@ -363,11 +339,7 @@ Execution Replica::execute(const Committed& slot) {
     if (a.verdict != SessionVerdict::fresh) continue;  // it moves no window and costs no work
     if (served.insert(a.request->client).second)
       execution.spent.emplace_back(a.request->client, application_.spent(a.request->client));
-    const std::size_t commands = a.results.size();
-    const std::size_t usual = std::min(commands, kUsualCommands);
-    const std::uint64_t of_lists = kOrderingPerUnit * (a.work - kWorkPerCommand * commands);
-    execution.fresh.push_back({a.request->client, a.request->number, work_of(*a.request) + kOrderingPerCommand * usual,
-                               of_lists + 2 * kOrderingPerCommand * (commands - usual)});
+    execution.fresh.emplace_back(a.request->client, a.request->number);
   }
   return execution;
 }

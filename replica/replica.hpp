@@ -9,13 +9,12 @@
 
 #include "core/engine.hpp"
 #include "core/loop.hpp"
+#include "core/pull.hpp"
 #include "core/reply.hpp"
 #include "crypto/authenticator.hpp"
 #include "crypto/signer.hpp"
 #include "replica/application.hpp"
 #include "replica/archive_quota.hpp"
-#include "replica/duplicate_request_queue.hpp"
-#include "replica/peer_service.hpp"
 #include "replica/reconfig/messages.hpp"
 #include "replica/transfer/state_transfer.hpp"
 #include "store/store.hpp"
@@ -30,8 +29,6 @@ class MessageSender {
   virtual void reply(const Reply& reply) = 0;
   // Returns false if a reply with this many bytes of results would be dropped, so the caller need not build it.
   virtual bool reaches(ClientId, RequestNumber, std::size_t /*bytes*/) const { return true; }
-  // The total bytes sent so far, counting every copy of a message. Returns 0 if sending costs nothing.
-  virtual std::uint64_t bytes_sent() const { return 0; }
   // Messages may be buffered until this call, or until the caller waits for input.
   virtual void flush() {}
 };
@@ -50,7 +47,6 @@ struct ReplicaParts {
   // For observers: called for each archived slot that is replayed at startup.
   std::function<void(const Committed&, const std::vector<Application::Answer>&)> on_replay = {};
   std::uint64_t archive_bytes = 0;  // the disk space limit for decided slots; 0 limits only their number
-  std::size_t service_per_tick = kServicePerTick;
   // These three come from a Reconfigurator. Without a configuration, the group cannot change.
   const ChainEntry* chain_entry = nullptr;
   std::optional<std::vector<ReplicaId>> donors = {};  // of state; by default, the others in the roster
@@ -86,11 +82,11 @@ class Replica final : private EffectHandler {
   // Takes the authenticator's verdict on a peer's message, good or bad. Returns whether the message was useful.
   bool step(Authenticated message);
   // Answers from the session table, passes the request to the engine, or redirects the client.
-  // Returns whether it was useful (core/admission/penalty_meter.hpp).
+  // Returns whether the engine took it.
   bool request(Verified<RequestPtr> request);
   // `key` is the version of the key whose channel the authenticator came over. Returns whether it was useful.
   bool add_request_auth(ClientId client, KeyVersion key, const RequestAuth& request_auth);
-  // Checks some of the signatures whose verification was deferred. Call it at each tick.
+  // Checks the deferred signatures that the engine has asked for. Call it before each tick.
   void verify_deferred(const GateAuthenticator& gate);
   void tick(AgreedTime wall_clock);
   void set_timing(const Timing& timing) { engine_->set_timing(timing); }
@@ -105,7 +101,10 @@ class Replica final : private EffectHandler {
   // After close(), run() saves what the engine has executed, together with `records`. Once that is done, leave()
   // destroys the engine, and enter() must come next. The state, and the receipts of recent slots, stay in memory.
   void close(std::vector<Record> records);
-  void leave() { engine_.reset(); }
+  void leave() {
+    engine_.reset();
+    to_verify_.reset();
+  }
   std::expected<void, StoreError> enter(const ReplicaParts& parts);
   const GroupState& group() const { return application_.group(); }
   // The slot and root of the latest readiness check, if this process has executed it.
@@ -113,9 +112,7 @@ class Replica final : private EffectHandler {
 
   bool is_paused() const { return out_of_space_.has_value(); }
 
-  EngineStatus status() const;
-  std::optional<OpenSlot> open_slot() const { return engine_->open_slot(); }
-  std::vector<Held> held() const { return engine_->held(); }
+  EngineStatus status(Detail detail = Detail::brief) const;
   Digest state_digest() { return application_.root(); }
   SequenceNumber executed() const { return executed_; }
   // How far agreed time is ahead of this replica's clock. No hold or lease ends until the clock has caught up.
@@ -157,12 +154,11 @@ class Replica final : private EffectHandler {
   std::optional<RejectReason> refusal_of_relay(const Message& message) const;
   void run_transfer();
   void perform();
-  void serve_peers();
-  std::size_t serve(PeerService::Turn turn);
-  std::size_t serve_slot(const ArchiveRead& read);
-  std::size_t serve_learner(ReplicaId learner, const CatchUpRequest& question);
+  bool answer_peer(const Message& request);
+  std::size_t answer_learner(ReplicaId learner, const CatchUpRequest& question, bool with_data);
+  std::vector<Bytes> read_slots(SequenceNumber first, SequenceNumber last, std::size_t window);
 
-  std::expected<void, PersistError> persist(std::span<const Record> records) override;
+  std::expected<SequenceNumber, PersistError> persist(std::span<const Record> records) override;
   void send(const Outbound& outbound) override;
   Execution execute(const Committed& slot) override;
   Digest checkpoint(SequenceNumber sequence);
@@ -175,6 +171,7 @@ class Replica final : private EffectHandler {
   std::expected<bool, PersistError> reload(const Snapshot& snapshot);
   void found(const EvidenceFound& evidence) override;
   void rejected(const Rejected& rejected) override;
+  void verify(const MessagePtr& message) override { to_verify_ = message; }
   void answer(const Application::Answer& answer, ViewNumber view);
   void resend_reply(const RequestPtr& request);
   Reply reply_for(const Request& request, ReplyStatus status, ViewNumber view) const;
@@ -200,8 +197,7 @@ class Replica final : private EffectHandler {
   AgreedTime wall_clock_;  // at the last tick
   SequenceNumber executed_;
   StateTransfer transfer_;
-  std::optional<PeerService> service_;
-  DuplicateRequestQueue repeated_;
+  ServiceQuota quota_;  // for state, and for learners
   // The checkpoint that the next transaction saves: its sealed leaves and root, and the nodes of its tree.
   std::vector<Record> with_next_transaction_;
   struct UnsavedCheckpoint {
@@ -213,6 +209,8 @@ class Replica final : private EffectHandler {
   bool must_commit_ = false;                    // those records must not wait for the engine's next transaction
   std::optional<Fetch> at_readiness_check_;
   std::optional<ArchiveQuota> archive_quota_;
+  SequenceNumber archive_start_;  // the quota has dropped the slots below this one
+  MessagePtr to_verify_;          // for the next verify_deferred()
   std::optional<StoreError> failure_;
   ReplicaCounters counters_;
 };

@@ -105,7 +105,7 @@ bool Tracer::mark_emitted(SequenceNumber slot, std::string what) {
 void Tracer::heard(const Message& message) {
   for_each_proposal(message, [&](SequenceNumber slot, ViewNumber view, const Digest& digest, const BatchPtr& batch) {
     sample_slot(slot, view, batch);
-    if (batch == nullptr || message.name() != "pre-prepare") return;
+    if (batch == nullptr || message.kind() != MessageKind::pre_prepare) return;
     received_.push_back({clock_(), digest, batch});
     if (received_.size() > kMaxReceivedProposals) received_.pop_front();
   });
@@ -117,14 +117,14 @@ void Tracer::sent(const Message& message) {
     sample_slot(slot, view, batch);
     when_traced(slot, [=, this] { proposed(slot, view, digest, batch); });
   });
-  if (const std::string_view name = message.name(); name == "prepare" || name == "commit") {
+  if (const MessageKind kind = message.kind(); kind == MessageKind::prepare || kind == MessageKind::commit) {
     const auto* vote = dynamic_cast<const pbft::StatementMessage*>(&message);
     if (vote == nullptr) return;
     if (slots_ == Slots::all) sample_slot(vote->sequence(), vote->view(), nullptr);  // a new-view may have proposed it
-    when_traced(vote->sequence(), [this, name, slot = vote->sequence(), view = vote->view(), digest = vote->digest()] {
-      voted(slot, view, std::string(name), short_hex(digest));
+    when_traced(vote->sequence(), [this, kind, slot = vote->sequence(), view = vote->view(), digest = vote->digest()] {
+      voted(slot, view, std::string(name_of(kind)), short_hex(digest));
     });
-  } else if (name == "append-entries-result") {
+  } else if (kind == MessageKind::append_entries_result) {
     const auto* result = dynamic_cast<const raft::AppendEntriesResult*>(&message);
     if (result == nullptr || !result->success) return;
     for (auto slot = traced_.upper_bound(result->previous_index); slot != traced_.end() && slot->first <= result->index;

@@ -67,7 +67,7 @@ events::Event SimTracer::observe(std::uint32_t place, TracedNode& node) {
   return {"status",
           now(),
           ReplicaId(place),
-          {{"role", s.role},
+          {{"role", std::string(name_of(s.role))},
            {"view", s.view.value},
            {"chosen", s.chosen.value},
            {"executed", s.executed.value},

@@ -112,7 +112,7 @@ std::span<const MessageType> message_types(ProtocolKind protocol) {
       {MessageKind::install_snapshot, true, true, false, {"term", "index", "digest"}},
       {MessageKind::install_snapshot_result, true, true, false, {"term", "index"}},
       {MessageKind::committed_slot, true, true, false, {}},
-      {MessageKind::status, true, false, false, {}},
+      {MessageKind::timeout_now, true, false, false, {}},
       {MessageKind::state_request, false, true, false, {}},
       {MessageKind::state_answer, false, true, false, {}},
   };

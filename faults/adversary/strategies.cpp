@@ -46,7 +46,8 @@ struct Entry {
 // clang-format off
 constexpr Entry kStrategies[] = {
     {.name = "equivocate", .summary = "proposes different batches for one slot; as a backup, sends conflicting votes",
-     .equivocates = {MessageKind::pre_prepare, MessageKind::prepare, MessageKind::commit, MessageKind::append_entries}, .campaigns = true},
+     .equivocates = {MessageKind::pre_prepare, MessageKind::prepare, MessageKind::commit, MessageKind::append_entries},
+     .campaigns = true},
     {.name = "silent", .summary = "sends nothing",
      .pbft = make_silent, .raft = make_raft_silent, .sender = make_silent_sender, .campaigns = true},
     {.name = "slow", .summary = "delays each proposal", .option = "delay_ms=MILLISECONDS",

@@ -37,6 +37,13 @@ std::string range_in_words(std::string_view noun, const Range& range) {
   return fmt::format("{}s {} to {}", noun, range.first, range.last);
 }
 
+std::vector<std::string> names_of_messages(const Rule& rule) {
+  std::vector<std::string> names;
+  names.reserve(rule.messages.size());
+  for (const MessageKind kind : rule.messages) names.emplace_back(name_of(kind));
+  return names;
+}
+
 std::string field_suggestion(const std::string& word, const std::vector<MessageType>& types) {
   std::set<std::string> fields;
   for (const MessageType& type : types) {
@@ -59,14 +66,14 @@ void read_mutation(TableReader& table, Rule& rule) {
 void check_message(const FileValue& message, const MessageType& type, const Rule& rule) {
   const auto lacks = [&](std::string_view key) {
     message.fail(fmt::format("'{0}' has no {1}, so this rule cannot match it; remove '{1}', or name another message",
-                             type.name, key));
+                             name_of(type.kind), key));
   };
   if (rule.view && !type.has_view) lacks("view");
   if (rule.slot && !type.has_slot) lacks("slot");
   if (rule.action == Action::equivocate && !type.can_equivocate)
-    message.fail(fmt::format("a replica cannot equivocate in '{}'; use \"mutate\" or \"drop\"", type.name));
+    message.fail(fmt::format("a replica cannot equivocate in '{}'; use \"mutate\" or \"drop\"", name_of(type.kind)));
   if (rule.action == Action::mutate && type.mutable_fields.empty())
-    message.fail(fmt::format("'{}' has no field to mutate; use \"drop\", or name another message", type.name));
+    message.fail(fmt::format("'{}' has no field to mutate; use \"drop\", or name another message", name_of(type.kind)));
 }
 
 // Returns the types that the rule names, or all if it names none.
@@ -74,13 +81,13 @@ std::vector<MessageType> read_messages(const std::optional<FileValue>& value, co
   const auto all = adversary::message_types(scenario.options.protocol());
   if (!value) return {all.begin(), all.end()};
   std::vector<std::string> names;
-  for (const MessageType& type : all) names.emplace_back(type.name);
+  for (const MessageType& type : all) names.emplace_back(name_of(type.kind));
   const bool is_raft = scenario.options.engine == sim::Engines::raft;
   std::vector<MessageType> types;
   for (const FileValue& item : value->items()) {
     types.push_back(all[item.choice(names, is_raft ? "a message of Raft" : "a message of PBFT")]);
     check_message(item, types.back(), rule);
-    rule.messages.emplace(types.back().name);
+    rule.messages.insert(types.back().kind);
   }
   return types;
 }
@@ -92,7 +99,8 @@ std::string read_field(const FileValue& value, const std::vector<MessageType>& t
   for (const MessageType& type : types) {
     if (!found) found = type.field(word);
     if (are_named && !type.field(word))
-      value.fail(fmt::format("'{}' is not a field of '{}'; {}", word, type.name, field_suggestion(word, {type})));
+      value.fail(
+          fmt::format("'{}' is not a field of '{}'; {}", word, name_of(type.kind), field_suggestion(word, {type})));
   }
   if (!found) value.fail(fmt::format("no message has a field '{}'; {}", word, field_suggestion(word, types)));
   return std::string(*found);
@@ -131,7 +139,7 @@ std::string rule_keys(const Rule& rule) {
   if (!rule.from.empty()) key("from", toml_list(id_texts(rule.from)));
   if (!rule.to.empty()) key("to", toml_list(id_texts(rule.to)));
   std::vector<std::string> messages(rule.messages.size());
-  std::ranges::transform(rule.messages, messages.begin(), toml_string);
+  std::ranges::transform(names_of_messages(rule), messages.begin(), toml_string);
   if (!messages.empty()) key("message", messages.size() == 1 ? messages[0] : toml_list(messages));
   if (rule.view) key("view", range_value(*rule.view));
   if (rule.slot) key("slot", range_value(*rule.slot));
@@ -145,7 +153,7 @@ std::string rule_keys(const Rule& rule) {
 }
 
 std::string describe(const Rule& rule, sim::Engines engine) {
-  std::string what = rule.messages.empty() ? "message" : listed({rule.messages.begin(), rule.messages.end()}, "or");
+  std::string what = rule.messages.empty() ? "message" : listed(names_of_messages(rule), "or");
   if (rule.slot) what += " for " + range_in_words("slot", *rule.slot);
   if (rule.view) what += " in " + range_in_words(view_or_term(engine), *rule.view);
   if (!rule.is_lie() && !rule.from.empty()) what += " from " + named_replicas(rule.from);

@@ -100,8 +100,7 @@ std::optional<RequestNumber> ClientProxy::spent() const {
 void ClientProxy::submit(RequestNumber number, const std::vector<Bytes>& commands, Clock::time_point now,
                          Clock::duration timeout, Done done) {
   Pending pending;
-  pending.request =
-      make_request(identity_.id, number, encode_commands(commands, identity_.nonce, identity_.version), {});
+  pending.request = make_request(identity_.id, number, encode_commands(commands, identity_.nonce, identity_.key), {});
   sign_and_encode(pending);
   pending.done = std::move(done);
   pending.started = now;

@@ -34,7 +34,7 @@ struct ClientIdentity {
   ClientId id;
   Digest cluster;
   std::uint64_t nonce = 0;  // random per ClientProxy, to tell its requests from another ClientProxy's (encode_commands)
-  KeyVersion version = {};  // of its key
+  ClientKey key = {};
 };
 
 // Sends one client's requests; several may be outstanding. A request goes to the presumed primary or leader. One timer

@@ -22,7 +22,7 @@ class RaftRoutingPolicy final : public RoutingPolicy {
   }
 
   bool heard(ReplicaId from, const StatusReport& report) override {
-    if (report.role != "leader" || report.view < term_) return false;
+    if (report.role != ReplicaRole::leader || report.view < term_) return false;
     is_searching_ = false;
     return learn(report.view, Known::leader, from);
   }

@@ -61,7 +61,7 @@ void check_flipped(const SignatureAuthenticator& authenticator, const pbft::Pbft
   ++counts.changed;
   BOOST_REQUIRE((read_again(**decoded) == canonical));
   const Authenticated verdict = authenticator.authenticate(*decoded, original.sender());
-  BOOST_REQUIRE(!verdict.provable_fault.has_value());  // damage on the way must not convict
+  BOOST_REQUIRE(!verdict.convicts());  // damage on the way must not convict
   if (!has_unsigned_content((*decoded)->kind())) BOOST_REQUIRE(!verdict.good.has_value());
 }
 

@@ -260,7 +260,7 @@ BOOST_AUTO_TEST_CASE(texts_and_lists_of_a_report_are_bounded) {
   const auto with = [](std::size_t role, std::size_t suspects, std::size_t counters, bool are_shared = false) {
     flatbuffers::FlatBufferBuilder builder;
     const auto text = builder.CreateString("x");
-    const auto role_at = builder.CreateString(std::string(role, 'r'));
+    const auto role_at = builder.CreateString(role == 0 ? "backup" : std::string(role, 'r'));
     const auto suspects_at = builder.CreateVector(std::vector<std::uint32_t>(suspects, 1));
     std::vector tables(counters, wire::client::CreateCounter(builder, text, 1));
     for (auto& table : tables) table = are_shared ? table : wire::client::CreateCounter(builder, text, 1);
@@ -271,8 +271,9 @@ BOOST_AUTO_TEST_CASE(texts_and_lists_of_a_report_are_bounded) {
     return outcome(decode_answer_frame(
         client_frame(builder, wire::kProtocol, wire::client::Message::StatusReport, report.Union())));
   };
-  BOOST_TEST(with(64, kMaxSigners, 1000) == "decoded");
-  BOOST_TEST(with(1, 0, 1000, true) == "malformed");  // decoding it would take more memory than the frame
+  BOOST_TEST(with(0, kMaxSigners, 1000) == "decoded");
+  BOOST_TEST(with(1, 0, 0) == "malformed");           // no such role
+  BOOST_TEST(with(0, 0, 1000, true) == "malformed");  // decoding it would take more memory than the frame
   BOOST_TEST(with(65, 0, 0) == "oversized");
   BOOST_TEST(with(1, kMaxSigners + 1, 0) == "oversized");
   BOOST_TEST(with(1, 0, 1030) == "oversized");

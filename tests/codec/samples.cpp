@@ -61,6 +61,8 @@ PbftMessagePtr status() {
   status->slots = {{SequenceNumber(132), pbft::Status::kHasPrePrepare},
                    {SequenceNumber(134), pbft::Status::kHasPrePrepare | pbft::Status::kPrepared},
                    {SequenceNumber(135), pbft::Status::kDecided}};
+  status->declines_lead = true;
+  status->clock = AgreedTime(1'700'000'000'000'000);
   status->view_changes = {ReplicaId(0), ReplicaId(3)};
   status->wanted_batches = {filled(1), filled(2)};
   return status;
@@ -161,7 +163,7 @@ StatusReport report() {
   StatusReport report;
   report.replica = ReplicaId(1);
   report.engine = "pbft";
-  report.role = "primary";
+  report.role = ReplicaRole::primary;
   report.view = ViewNumber(5);
   report.chosen = SequenceNumber(140);
   report.executed = SequenceNumber(139);

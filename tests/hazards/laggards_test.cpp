@@ -132,7 +132,7 @@ BOOST_AUTO_TEST_CASE(a_raft_follower_is_seen_to_have_caught_up_though_its_answer
   Fixture fixture(options);
   fixture.open(250);
   std::uint32_t leader = 0;
-  while (fixture.status(leader).role != "leader") ++leader;
+  while (fixture.status(leader).role != ReplicaRole::leader) ++leader;
   fixture.run_for(200);
   fixture.crash((leader + 1) % 3);
   book(fixture, 64 - fixture.status(leader).executed.value);  // it ends on a checkpoint

@@ -87,7 +87,7 @@ BOOST_AUTO_TEST_CASE(hazard_11_raft_elects_who_lacks_committed_entries) {
   fixture.world.filter(
       [&](ReplicaId from, ReplicaId, const Message& m) { return from.value != 0 || !asks_for_votes(m); });
   fixture.open();
-  const std::uint32_t leader = fixture.world.status(1).role == "leader" ? 1 : 2;
+  const std::uint32_t leader = fixture.world.status(1).role == ReplicaRole::leader ? 1 : 2;
   const SequenceNumber opened = fixture.world.status(leader).executed;
   BOOST_REQUIRE(fixture.world.run_until([&] { return fixture.world.status(0).executed == opened; }, 30'000));
   // The liar misses the booking. The other follower gets it, but does not learn that it is committed.

@@ -47,7 +47,7 @@ bool RaftFixture::answered(std::uint64_t limit_ms) {
 }
 
 bool RaftFixture::waits_until_leads(std::uint32_t id) {
-  return world.run_until([&] { return world.status(id).role == "leader"; }, 10'000);
+  return world.run_until([&] { return world.status(id).role == ReplicaRole::leader; }, 10'000);
 }
 
 std::vector<std::uint32_t> RaftFixture::correct() const {

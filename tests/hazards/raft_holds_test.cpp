@@ -64,7 +64,7 @@ BOOST_AUTO_TEST_CASE(hazard_14_raft_repeated_vote_counts_once) {
       }
     }
     fixture.world.run_for(50);
-    ever_led = ever_led || fixture.world.status(0).role == "leader";
+    ever_led = ever_led || fixture.world.status(0).role == ReplicaRole::leader;
   }
   BOOST_TEST(!ever_led);
   fixture.world.heal();

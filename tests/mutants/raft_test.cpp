@@ -99,7 +99,7 @@ class RaftGroup {
   // --- inspection
   std::uint64_t term(std::uint32_t id) const { return members_[id].engine->status().view.value; }
   std::uint64_t committed(std::uint32_t id) const { return members_[id].engine->status().chosen.value; }
-  bool leads(std::uint32_t id) const { return members_[id].engine->status().role == "leader"; }
+  bool leads(std::uint32_t id) const { return members_[id].engine->status().role == ReplicaRole::leader; }
   std::uint64_t entries(std::uint32_t id) const {
     return static_cast<std::uint64_t>(
         std::ranges::count_if(members_[id].journal, [](const auto& record) { return record.first.at(0) == 'e'; }));
@@ -149,7 +149,6 @@ class RaftGroup {
     raft::Config config = config_;
     config.quorums = Quorums::crash(static_cast<std::uint32_t>(members_.size()));
     config.self = ReplicaId(id);
-    config.bootstrap_needs_all = false;
     Recovered recovered;
     recovered.journal.assign(member.journal.begin(), member.journal.end());
     recovered.delivered = member.executed;
@@ -175,7 +174,7 @@ class RaftGroup {
           member.journal.erase(record.key);
         }
       }
-      if (!ready.persist.empty()) member.engine->persisted(ready.token);
+      if (!ready.persist.empty()) member.engine->persisted({ready.token});
       for (const Outbound& sent : ready.send) send(id, sent);
       for (const Committed& slot : ready.execute) {
         member.executed = slot.sequence;

@@ -11,14 +11,13 @@ BOOST_AUTO_TEST_SUITE(admission)
 BOOST_AUTO_TEST_CASE(needless_messages_are_refused_by_name) {
   EngineRig rig(1);
   const BatchPtr b = rig.batch(1);
-  const auto refusal = [&](const MessagePtr& m) { return rig.engine->admit(*m); };
-  BOOST_TEST((refusal(std::make_shared<BatchBody>(ReplicaId(2), b)) == RejectReason::unwanted_batch));
-  BOOST_TEST((refusal(rig.decided(2, 0, kMaxCatchUpSlots + 1, b)) == RejectReason::unwanted_slot));
+  BOOST_TEST((rig.refusal(std::make_shared<BatchBody>(ReplicaId(2), b)) == RejectReason::unwanted_batch));
+  BOOST_TEST((rig.refusal(rig.decided(2, 0, kMaxCatchUpSlots + 1, b)) == RejectReason::unwanted_slot));
   rig.step(rig.pre_prepare(0, 1, b));
   rig.step(rig.prepare(2, 0, 1, b->digest));
-  BOOST_TEST((refusal(rig.prepare(3, 0, 1, b->digest)) == RejectReason::already_prepared));
+  BOOST_TEST((rig.refusal(rig.prepare(3, 0, 1, b->digest)) == RejectReason::already_prepared));
   for (const std::uint32_t voter : {0u, 2u}) rig.step(rig.commit(voter, 0, 1, b->digest));
-  BOOST_TEST((refusal(rig.commit(3, 0, 1, b->digest)) == RejectReason::already_decided));
+  BOOST_TEST((rig.refusal(rig.commit(3, 0, 1, b->digest)) == RejectReason::already_decided));
 }
 
 // A lying primary signs the proposal, and a lying backup shows it in a vote. The body must not wait in memory.
@@ -39,9 +38,8 @@ BOOST_AUTO_TEST_CASE(the_messages_of_the_normal_case_incur_no_penalty) {
                                  rig.commit(0, 0, 1, b->digest), rig.commit(2, 0, 1, b->digest),
                                  rig.decided(3, 0, 3, rig.batch(3))};
   for (const MessagePtr& m : messages) {
-    BOOST_TEST(!rig.engine->is_single_use(*m), m->name());
-    rig.step(m);
-    BOOST_TEST(rig.engine->is_single_use(*m), m->name());
+    BOOST_TEST(rig.step(m), m->name());
+    BOOST_TEST(!rig.step(m), m->name());
   }
 }
 
@@ -49,9 +47,8 @@ BOOST_AUTO_TEST_CASE(the_messages_of_the_normal_case_incur_no_penalty) {
 BOOST_AUTO_TEST_CASE(a_refused_proposal_incurs_a_penalty) {
   EngineRig rig(1);
   const auto twice = rig.pre_prepare(0, 1, make_batch(AgreedTime(rig.now_us), {rig.request(1, 1), rig.request(1, 1)}));
-  rig.step(twice);
+  BOOST_TEST(!rig.step(twice));
   BOOST_TEST(rig.was_rejected(RejectReason::duplicate_request));
-  BOOST_TEST(!rig.engine->is_single_use(*twice));
 }
 
 BOOST_AUTO_TEST_CASE(messages_that_a_liar_can_vary_without_end_incur_a_penalty) {
@@ -59,9 +56,8 @@ BOOST_AUTO_TEST_CASE(messages_that_a_liar_can_vary_without_end_incur_a_penalty) 
   const MessagePtr messages[] = {rig.checkpoint(2, 800, kNullDigest),
                                  std::make_shared<ViewChangeHeader>(rig.view_change(2, 9)->header)};
   for (const MessagePtr& m : messages) {
-    rig.step(m);
-    BOOST_TEST((rig.engine->admit(*m) == RejectReason::duplicate), m->name());
-    BOOST_TEST(!rig.engine->is_single_use(*m), m->name());
+    BOOST_TEST(!rig.step(m), m->name());
+    BOOST_TEST((rig.refusal(m) == RejectReason::duplicate), m->name());
   }
 }
 

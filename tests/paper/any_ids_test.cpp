@@ -35,7 +35,7 @@ struct RaftGroup {
   }
   void perform(ReplicaId self, raft::RaftEngine& engine) {
     for (Ready ready = engine.finish_round(); !ready.empty(); ready = engine.finish_round()) {
-      if (!ready.persist.empty()) engine.persisted(ready.token);
+      if (!ready.persist.empty()) engine.persisted({ready.token});
       for (const Outbound& sent : ready.send) {
         if (sent.to) inboxes[*sent.to].push_back(sent.message);
         for (const auto& [id, other] : engines) {
@@ -75,7 +75,7 @@ BOOST_AUTO_TEST_CASE(a_pbft_group_decides_and_changes_its_view) {
 
   rig.step_all({rig.view_change(1, 1), rig.view_change(3, 1)});
   BOOST_TEST(rig.sent_of<NewView>().size() == 1u);
-  BOOST_TEST(rig.engine->status().role == "primary");
+  BOOST_TEST(rig.engine->status().role == ReplicaRole::primary);
   rig.restart();
   BOOST_TEST(rig.engine->status().view.value == 2u);  // it resigns
 }
@@ -85,8 +85,8 @@ BOOST_AUTO_TEST_CASE(a_raft_group_commits_and_replaces_its_leader) {
   RaftGroup group(quorums);
   for (const std::size_t number : {1u, 2u}) {
     group.run(1000);
-    const auto leader =
-        std::ranges::find_if(group.engines, [](const auto& e) { return e.second->status().role == "leader"; });
+    const auto leader = std::ranges::find_if(
+        group.engines, [](const auto& e) { return e.second->status().role == ReplicaRole::leader; });
     BOOST_REQUIRE(leader != group.engines.end());
     const auto request = std::make_shared<const Request>(
         make_request(ClientId(1), RequestNumber(number), encode_commands({to_bytes("command")}), {}));

@@ -193,7 +193,7 @@ BOOST_AUTO_TEST_CASE(a_second_view_change_is_not_checked_again_once_it_has_convi
   const auto second = std::make_shared<ViewChangeHeader>(rig.sign(StatementKind::view_change, 3, 1, 8, Digest{{1}}));
   rig.step(second);
   BOOST_REQUIRE(rig.evidence.size() == 1u);
-  BOOST_TEST((rig.engine->admit(*second) == RejectReason::known_evidence));
+  BOOST_TEST((rig.refusal(second) == RejectReason::known_evidence));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -199,7 +199,7 @@ BOOST_AUTO_TEST_CASE(what_waited_while_it_was_silent_gets_a_whole_timeout) {
   BOOST_TEST(rig.engine->status().silent);
   rig.tick(20);
   BOOST_TEST(!rig.engine->status().silent);
-  BOOST_TEST(rig.engine->status().role == "backup");
+  BOOST_TEST(rig.engine->status().role == ReplicaRole::backup);
   BOOST_TEST(rig.sent_of<ViewChange>().empty());
   rig.tick(2 * timeout);
   BOOST_TEST(rig.sent_of<ViewChange>().size() >= 1u);  // this primary does nothing about it

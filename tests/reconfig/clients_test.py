@@ -75,7 +75,7 @@ class Clients(ClusterTest):
                          [("stays", None), ("stays", None), ("is replaced", asked)])
 
     def test_a_forged_request_under_a_later_key_convicts_its_primary(self):
-        self.start("--fault-injection", settings={"primary_term_ms": 0})
+        self.start("--fault-injection")
         first_roster = shutil.copy(self.dir / "cluster.toml", self.tmp / "first.toml")
         self.ask("client", "add", "night", "--role", "desk")
         self.ask("client", "rotate", "night")

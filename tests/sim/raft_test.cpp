@@ -55,7 +55,7 @@ struct Group {
     std::optional<std::uint32_t> found;
     ViewNumber term;
     for (std::uint32_t id = 0; id < 3; ++id) {
-      if (!world.is_up(id) || world.status(id).role != "leader" || world.status(id).view < term) continue;
+      if (!world.is_up(id) || world.status(id).role != ReplicaRole::leader || world.status(id).view < term) continue;
       found = id;
       term = world.status(id).view;
     }
@@ -168,7 +168,7 @@ BOOST_AUTO_TEST_CASE(a_leader_without_a_majority_steps_down) {
   const std::uint32_t stale = *group.leader();
   group.world.isolate(stale);
   const SequenceNumber before = group.world.status(stale).chosen;
-  BOOST_TEST(group.world.run_until([&] { return group.world.status(stale).role != "leader"; }, 10'000));
+  BOOST_TEST(group.world.run_until([&] { return group.world.status(stale).role != ReplicaRole::leader; }, 10'000));
   group.sell(5);
   group.expect_answered();
   BOOST_TEST((group.world.status(stale).chosen == before));
@@ -301,7 +301,7 @@ BOOST_AUTO_TEST_CASE(a_leader_whose_clock_jumps_steps_down_and_says_why) {
     const std::uint32_t skewed = *group.leader();
     group.world.skew_clock(skewed, ahead_us);
     group.world.run_for(2 * Cluster::kTickMs);
-    BOOST_TEST(group.world.status(skewed).role != "leader");
+    BOOST_TEST(group.world.status(skewed).role != ReplicaRole::leader);
     expect_time_goes_on(group, 700);
     BOOST_TEST(*group.leader() != skewed);
     const std::string why = group.world.status(skewed).waiting_for;

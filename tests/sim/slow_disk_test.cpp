@@ -16,7 +16,7 @@ struct SlowWorld {
     ClusterOptions o;
     o.engine = engine;
     o.replicas = replicas;
-    o.primary_term_ticks = 0;  // no rotation
+    o.primary_term_ticks = 1'000'000;  // no rotation
     return o;
   }
 

@@ -7,17 +7,17 @@ namespace breakwater::testing {
 
 class IdleEngine : public Engine {
  public:
-  std::optional<RejectReason> admit(const Message&) const override { return std::nullopt; }
+  std::expected<MessagePtr, RejectReason> admit(MessagePtr message, std::optional<ReplicaId>) const override {
+    return message;
+  }
   std::optional<RejectReason> admit(const RequestHead&) const override { return std::nullopt; }
-  void step(Verified<MessagePtr>) override {}
-  void convict(Verified<ProvableFault>) override {}
+  bool step(Verified<MessagePtr>) override { return true; }
   void submit(Verified<RequestPtr>, bool) override {}
   void tick(AgreedTime) override {}
-  void persisted(PersistToken) override {}
   void executed(const Committed&, const Execution&) override {}
   void end_at(SequenceNumber) override {}
   Ready finish_round() override { return {}; }
-  EngineStatus status() const override { return {}; }
+  EngineStatus status(Detail = Detail::brief) const override { return {}; }
 };
 
 }  // namespace breakwater::testing

@@ -55,7 +55,7 @@ class ReconfigCluster : public sim::Cluster {
   std::uint32_t configurations() const { return history().latest().configuration.number; }
   std::uint32_t leader() const {
     for (std::uint32_t id = 0; id < options().hosts(); ++id) {
-      if (is_up(id) && (status(id).role == "leader" || status(id).role == "primary")) return id;
+      if (is_up(id) && is_leading(status(id).role)) return id;
     }
     return 0;
   }

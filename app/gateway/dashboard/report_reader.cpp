@@ -41,7 +41,7 @@ void ReportReader::take(const StatusReport& report, std::uint64_t now_ms, std::v
   out.push_back({"status",
                  now_ms,
                  replica_,
-                 {{"role", report.role},
+                 {{"role", std::string(name_of(report.role))},
                   {"view", report.view.value},
                   {"chosen", report.chosen.value},
                   {"executed", report.executed.value},

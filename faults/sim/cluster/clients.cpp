@@ -23,6 +23,19 @@ bool Cluster::connects(ClientId client, const Node& node) {
 void Cluster::use_key(std::uint32_t client, KeyVersion version) {
   KeyVersion& key = client_of(ClientId(client)).key;
   key = std::max(key, version);
+  named_key_of(client);  // while a replica that knows it is up
+}
+
+// Operators may have proposed several keys for one version. The client holds the one that was approved.
+ClientKey Cluster::named_key_of(std::uint32_t client) {
+  Client& proxy = client_of(ClientId(client));
+  if (proxy.key == KeyVersion(0)) return {};
+  for (const Node& node : nodes_) {
+    const PublicKey* const key = node.roster.key_of({SignerRole::client, client, proxy.key});
+    if (key != nullptr) proxy.public_keys.try_emplace(proxy.key, *key);
+  }
+  const auto known = proxy.public_keys.find(proxy.key);
+  return {proxy.key, known == proxy.public_keys.end() ? PublicKey{} : known->second};
 }
 
 void Cluster::ask_for_chain(std::uint32_t client) {
@@ -52,7 +65,7 @@ void Cluster::deliver_chain_to_client(ClientId id, const ChainResponse& answer) 
 RequestPtr Cluster::make_signed_request(std::uint32_t client, std::uint64_t number, const std::vector<Bytes>& commands,
                                         std::uint64_t nonce) {
   Request request =
-      make_request(ClientId(client), RequestNumber(number), encode_commands(commands, nonce, key_of(client)), {});
+      make_request(ClientId(client), RequestNumber(number), encode_commands(commands, nonce, named_key_of(client)), {});
   request.signature = crypto_.sign(request_statement(cluster_id_, request));
   if (observer_ != nullptr) observer_->submitted(request);
   return std::make_shared<const Request>(std::move(request));
@@ -140,10 +153,8 @@ void Cluster::send_request_to_place(const RequestPtr& request, std::uint32_t pla
     auto verified = node.authenticator->authenticate(request);
     const bool is_accomplice = from.value > kDesks && options_.byzantine.contains(place);
     if (!verified && is_accomplice) verified = ChannelAuthenticator().authenticate(request);
-    if (!verified) {
-      note_fault(node, Principal::of(from), verified.error());
-      return node.replica->count_rejected(verified.error());
-    }
+    if (node.processor) node.processor->checked(1, false);  // its tokens come back when it executes
+    if (!verified) return node.replica->count_rejected(verified.error());
     node.replica->request(std::move(*verified));
     took_input(node);
   };

@@ -15,6 +15,7 @@
 #include "booking/booking_machine.hpp"
 #include "breakwater/booking.hpp"
 #include "core/call.hpp"
+#include "core/slow_disk_detector.hpp"
 #include "faults/adversary/replica_faults.hpp"
 #include "faults/sim/cluster/caller.hpp"
 #include "faults/sim/cluster/network.hpp"
@@ -107,6 +108,7 @@ class Cluster {
   // The client gets its next key. It uses that key when the present one is refused, or after use_key().
   void give_next_key(std::uint32_t client) { client_of(ClientId(client)).newest_key = key_of(client).next(); }
   void use_key(std::uint32_t client, KeyVersion version);
+  ClientKey named_key_of(std::uint32_t client);
   KeyVersion key_of(std::uint32_t client) { return client_of(ClientId(client)).key; }
 
   // --- configurations; only if ClusterOptions::may_change. A replica's id is also the number of its host.
@@ -261,6 +263,7 @@ class Cluster {
   struct Client {
     Chain chain;
     KeyVersion key = {}, newest_key = {};
+    std::map<KeyVersion, PublicKey> public_keys = {};  // as the group approved them
     std::uint32_t questions = 0;
   };
   // What clients have heard about the leader of one configuration.
@@ -305,13 +308,15 @@ class Cluster {
     bool tick_is_due = false;              // the processor was busy
     std::int64_t clock_skew_us = 0;
     std::optional<std::uint64_t> frozen_at_us;
-    std::uint64_t paused_until_ms = 0;
+    std::uint64_t paused_until_ms = 0, sync_ms = 0;
+    std::optional<SlowDiskDetector> disk_detector;  // absent until a sync of this process takes time
     struct Held {
       std::function<void()> input;
       MessagePtr message;  // null if the input is not a message
     };
     std::vector<Held> held;  // what arrived during the pause
     bool lost = false;
+    bool was_rolled_back = false;
   };
 
   void at(std::uint64_t ms, std::function<void()> act);
@@ -352,11 +357,12 @@ class Cluster {
   void send_to_all(const Submission& submission);
 
   void took_input(Node& node);
-  void note_fault(Node& node, const Principal& principal, RejectReason reason);
   void end_round();
   void run_effects(Node& node);  // runs the replica's effects; removes the replica if it died meanwhile
+  void wait_for_syncs(Node& node, std::uint64_t syncs);
   void arrive(std::uint32_t place, const Principal& principal, std::size_t bytes, std::function<void()> input,
               MessagePtr message = nullptr);
+  static void attach_processor(Node& node);
   void enqueue_input(Node& node, const Principal& principal, std::size_t bytes, std::function<void()> input);
   void serve(Node& node);
   void tick(Node& node);
@@ -380,6 +386,7 @@ class Cluster {
   std::expected<Store, StoreError> open_checked(Node& node);
   void flip_bit(Node& node, std::uint64_t which);
   void split(std::uint64_t sides);
+  void roll_back(Node& node, const MemoryDisk& old);
   void swizzle(std::uint32_t place, std::uint64_t within_ms);
   void replay_old(std::uint64_t how_many);
   void act_as_byzantine_client(std::uint64_t how);

@@ -59,7 +59,7 @@ std::string Cluster::violation() const {
       return true;
     });
     if (!problem.empty()) return problem;
-    if (nodes_[id].replica != nullptr && nodes_[id].replica->status().role == "quarantined") {
+    if (nodes_[id].replica != nullptr && nodes_[id].replica->status().role == ReplicaRole::quarantined) {
       return fmt::format("correct replica {} is quarantined: {}", id, nodes_[id].replica->status().waiting_for);
     }
     if (nodes_[id].store != nullptr && (options_.engine == Engines::pbft || options_.may_change)) {

@@ -18,8 +18,8 @@ void RaftOracles::sent_message(ReplicaId id, std::optional<ReplicaId> to, const 
   const auto* m = dynamic_cast<const raft::RaftMessage*>(&message);
   if (m == nullptr || m->sender() != id) return;
   // Pre-votes name a term that nobody is in.
-  const bool is_vote =
-      m->kind() == raft::MessageKind::request_vote || m->kind() == raft::MessageKind::request_vote_result;
+  const bool is_vote = m->kind() == MessageKind::pre_vote || m->kind() == MessageKind::request_vote ||
+                       m->kind() == raft::MessageKind::request_vote_result;
   if (!is_vote) terms_[id] = std::max(terms_[id], m->term);
   if (m->kind() == raft::MessageKind::append_entries || m->kind() == raft::MessageKind::install_snapshot) {
     check_leader(id, m->term);

@@ -14,7 +14,7 @@ BOOST_AUTO_TEST_CASE(a_replica_with_a_skewed_clock_does_not_vote) {
   GroupStatus group;
   const int clocks[] = {60'000, 1'000, -2'000, 0};
   for (std::uint32_t id = 0; id < 4; ++id) {
-    group.reports[ReplicaId(id)].role = "backup";
+    group.reports[ReplicaId(id)].role = ReplicaRole::backup;
     group.clocks_ahead[ReplicaId(id)] = milliseconds(clocks[id]);
   }
   group.quorum_healthy = true;
@@ -52,7 +52,7 @@ GroupStatus group_with(const std::vector<std::set<ReplicaId>>& unheard) {
   group.quorum_healthy = true;
   for (std::uint32_t id = 0; id < unheard.size(); ++id) {
     StatusReport& report = group.reports[ReplicaId(id)];
-    report.role = "backup";
+    report.role = ReplicaRole::backup;
     report.unheard = unheard[id];
   }
   group.find_disconnected(Quorums::byzantine(static_cast<std::uint32_t>(unheard.size())));

@@ -13,7 +13,7 @@ const Digest kCluster{{42}};
 class ChannelOnly final : public Message {
  public:
   explicit ChannelOnly(ReplicaId from) : from_(from) {}
-  std::string_view name() const override { return "channel-only"; }
+  MessageKind kind() const override { return MessageKind::status; }
   ReplicaId sender() const override { return from_; }
 
  private:
@@ -24,7 +24,7 @@ class FakeSigned final : public SignedMessage {
  public:
   FakeSigned(ReplicaId from, std::vector<CarriedSignature> carried, bool digests_match)
       : from_(from), carried_(std::move(carried)), digests_match_(digests_match) {}
-  std::string_view name() const override { return "fake"; }
+  MessageKind kind() const override { return MessageKind::pre_prepare; }
   ReplicaId sender() const override { return from_; }
   void list_carried(std::vector<CarriedSignature>& out, const Digest&) const override { out = carried_; }
   bool digests_match() const override { return digests_match_; }
@@ -70,18 +70,18 @@ SignedStatement broken(SignedStatement signed_statement) {
 // "good", "spoiled", or the reason of the drop; nothing else may be set.
 std::string outcome_of(const Group& group, MessagePtr message, std::uint32_t channel) {
   const Authenticated result = group.authenticator->authenticate(message, ReplicaId(channel));
-  BOOST_TEST(result.good.has_value() + result.provable_fault.has_value() + result.dropped.has_value() == 1);
+  BOOST_TEST(result.good.has_value() + result.convicts() + result.dropped.has_value() == 1);
   if (result.good) {
     BOOST_TEST((**result.good == message));
     return "good";
   }
-  if (result.provable_fault) {
-    BOOST_TEST(((*result.provable_fault)->message == message));
+  if (result.convicts()) {
+    BOOST_TEST(((*result.fault)->message == message));
     return "spoiled";
   }
   const bool is_own =
       *result.dropped == RejectReason::bad_signature || *result.dropped == RejectReason::digest_mismatch;
-  BOOST_TEST(result.unprovable_fault.has_value() == (is_own && message->sender() == ReplicaId(channel)));
+  BOOST_TEST(result.fault.has_value() == (is_own && message->sender() == ReplicaId(channel)));
   return std::string(name_of(*result.dropped));
 }
 

@@ -206,7 +206,7 @@ BOOST_DATA_TEST_CASE(forge_signs_what_no_client_signed, boost::unit_test::data::
   const auto falsified = std::dynamic_pointer_cast<const pbft::PrePrepare>(sent[0].message);
   BOOST_TEST_REQUIRE(falsified != nullptr);
   BOOST_TEST(falsified->batch->requests.size() == (n == 4 ? 3u : 2u));  // invented, edited
-  BOOST_TEST(byzantine.authenticate(falsified).provable_fault.has_value());
+  BOOST_TEST(byzantine.authenticate(falsified).convicts());
   const pbft::Evidence evidence{pbft::EvidenceKind::forged_request, falsified->header, std::nullopt,
                                 falsified->batch->encoded};
   BOOST_TEST(pbft::verify(evidence, byzantine.crypto, byzantine.config).has_value());
@@ -217,7 +217,7 @@ BOOST_AUTO_TEST_CASE(forge_keeps_within_the_batch_limit) {
   const std::vector<Outbound> sent = byzantine.send(byzantine.proposal(4, byzantine.config.max_batch_requests));
   const auto falsified = std::dynamic_pointer_cast<const pbft::PrePrepare>(sent.at(0).message);
   BOOST_TEST(falsified->batch->requests.size() == byzantine.config.max_batch_requests);
-  BOOST_TEST(byzantine.authenticate(falsified).provable_fault.has_value());
+  BOOST_TEST(byzantine.authenticate(falsified).convicts());
 }
 
 BOOST_DATA_TEST_CASE(a_backup_sends_half_of_the_others_commits_that_convict_it,

@@ -21,9 +21,12 @@ class FakeEngine final : public testing::IdleEngine {
     SequenceNumber chosen;
   };
   explicit FakeEngine(State& state) : state_(state) {}
-  void step(Verified<MessagePtr> message) override { state_.stepped.push_back(*message); }
+  bool step(Verified<MessagePtr> message) override {
+    state_.stepped.push_back(*message);
+    return true;
+  }
   Ready finish_round() override { return std::exchange(state_.ready, {}); }
-  EngineStatus status() const override {
+  EngineStatus status(Detail) const override {
     EngineStatus status;
     status.chosen = state_.chosen;
     return status;

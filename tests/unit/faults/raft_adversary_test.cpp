@@ -78,7 +78,7 @@ BOOST_DATA_TEST_CASE(a_liar_that_must_lead_does,
     options.seed = seed;
     sim::Cluster world(options);
     world.run_for(2'000);
-    BOOST_TEST(world.status(0).role == "leader", "seed " << seed);
+    BOOST_TEST(world.status(0).role == ReplicaRole::leader, "seed " << seed);
     BOOST_TEST(world.status(0).view.value == 1u);
   }
 }
@@ -88,9 +88,9 @@ BOOST_AUTO_TEST_CASE(a_follower_that_begins_to_lie_deposes_the_leader) {
   options.byzantine = {{0, ""}, {1, ""}};
   sim::Cluster world(options);
   serve(world, 3);
-  const std::uint32_t follower = world.status(0).role == "leader" ? 1 : 0;
+  const std::uint32_t follower = world.status(0).role == ReplicaRole::leader ? 1 : 0;
   world.set_strategy(follower, "equivocate");
-  BOOST_TEST(world.run_until([&] { return world.status(follower).role == "leader"; }, 2'000));
+  BOOST_TEST(world.run_until([&] { return world.status(follower).role == ReplicaRole::leader; }, 2'000));
 }
 
 // Each half of the followers gets a different entry for each index. A retransmission repeats the same entry.

@@ -44,7 +44,8 @@ bool is_signed(const ByzantineRig& rig, const pbft::StatementMessage& m) { retur
 BOOST_AUTO_TEST_SUITE(scenario_rules)
 
 BOOST_AUTO_TEST_CASE(the_table_lists_every_kind_of_message) {
-  constexpr std::size_t kOfTransfer = 2, kOfRaft = static_cast<std::size_t>(raft::MessageKind::status) + 1;  // pre-vote
+  constexpr std::size_t kOfTransfer = 2;
+  constexpr auto kOfRaft = static_cast<std::size_t>(MessageKind::state_request) - pbft::kMessageKinds - 1;
   BOOST_TEST(adversary::message_types(ProtocolKind::pbft).size() == pbft::kMessageKinds + kOfTransfer);
   BOOST_TEST(adversary::message_types(ProtocolKind::raft).size() == kOfRaft + kOfTransfer);
 }
@@ -59,9 +60,9 @@ BOOST_AUTO_TEST_CASE(a_rule_matches_only_if_all_its_conditions_do) {
   };
   const auto commit = rig.commit(5);
   BOOST_TEST(drops({}, *commit));
-  BOOST_TEST(drops({{k0}, {k2, k3}, {"commit"}, Range{0, 0}, Range{3, 5}}, *commit));
-  for (const Rule& rule : {Rule{.from = {k1}}, Rule{.to = {k3}}, Rule{.messages = {"prepare"}}, Rule{.view = Range{1}},
-                           Rule{.slot = Range{6}}, Rule{.slot = Range{0, 4}}}) {
+  BOOST_TEST(drops({{k0}, {k2, k3}, {MessageKind::commit}, Range{0, 0}, Range{3, 5}}, *commit));
+  for (const Rule& rule : {Rule{.from = {k1}}, Rule{.to = {k3}}, Rule{.messages = {MessageKind::prepare}},
+                           Rule{.view = Range{1}}, Rule{.slot = Range{6}}, Rule{.slot = Range{0, 4}}}) {
     BOOST_TEST(!drops(rule, *commit));
   }
   BOOST_TEST(!drops({.slot = Range{}}, pbft::Status(k0)));

@@ -5,6 +5,7 @@
 #include <boost/test/unit_test.hpp>
 #include <set>
 
+#include "crypto/authenticator.hpp"
 #include "crypto/batch.hpp"
 #include "crypto/keys.hpp"
 #include "pbft/evidence/evidence.hpp"
@@ -223,6 +224,33 @@ BOOST_AUTO_TEST_CASE(a_roster_that_fits_badly_makes_nobody_guilty) {
   const Evidence hidden{EvidenceKind::forged_request, sign(honest, StatementKind::pre_prepare, 1, 5, mixed->digest),
                         std::nullopt, mixed->encoded, new_view_by(honest, 4)};
   BOOST_TEST(audit::verify_by_roster(hidden, group.roster, group.config).has_value());
+}
+
+// The primary's state may hold any key for this version, and the verifier's roster another one, or none.
+BOOST_AUTO_TEST_CASE(a_request_under_a_later_key_is_judged_by_the_key_that_it_names) {
+  const Author primary{"a replica", {SignerRole::replica, 2}, kCluster, true};
+  const SigningKey named = key_of({SignerRole::client, 5}), other = key_of({SignerRole::client, 6});
+  for (const SigningKey* known : {&named, &other, static_cast<const SigningKey*>(nullptr)}) {
+    for (const SigningKey* signer : {&named, &other}) {
+      Group group;
+      if (known != nullptr) group.roster.learn_keys(ClientId(9), {known->public_key(), {}, "late", {}, KeyVersion(1)});
+      const Bytes body = encode_commands({to_bytes("book")}, 0, {KeyVersion(1), named.public_key()});
+      Request request = make_request(ClientId(9), RequestNumber(1), body, {});
+      request.signature = signer->sign(request_statement(kCluster, request).encode());
+      const BatchPtr batch = make_batch(AgreedTime(1), {std::make_shared<const Request>(request)});
+      const Evidence evidence{EvidenceKind::forged_request,
+                              sign(primary, StatementKind::pre_prepare, 1, 5, batch->digest), std::nullopt,
+                              batch->encoded, new_view_by(primary, 4)};
+      BOOST_TEST(audit::verify_by_roster(evidence, group.roster, group.config).has_value() == (signer != &named));
+      // A correct primary takes no request that would convict it, whichever key its state holds.
+      const Ed25519Checker checker(group.roster);
+      const SignatureAuthenticator gate(checker, kCluster);
+      const bool is_genuine = known == &named && signer == &named;
+      BOOST_TEST(gate.authenticate(batch->requests[0]).has_value() == is_genuine);
+      const auto relay = std::make_shared<RelayedRequest>(ReplicaId(1), batch->requests[0]);
+      BOOST_TEST(gate.authenticate(relay, ReplicaId(1)).good.has_value() == is_genuine);
+    }
+  }
 }
 
 BOOST_AUTO_TEST_CASE(a_bad_signature_convicts_the_replica_that_carries_it) {

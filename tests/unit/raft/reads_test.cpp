@@ -14,7 +14,7 @@ std::vector<Outbound> step(RaftEngine& engine, const MessagePtr& message) {
   engine.step(std::move(*kChannel.authenticate(message, message->sender()).good));
   std::vector<Outbound> sent;
   for (Ready ready = engine.finish_round(); !ready.empty(); ready = engine.finish_round()) {
-    if (!ready.persist.empty()) engine.persisted(ready.token);
+    if (!ready.persist.empty()) engine.persisted({ready.token});
     std::ranges::move(ready.send, std::back_inserter(sent));
   }
   return sent;

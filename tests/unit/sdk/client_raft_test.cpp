@@ -31,7 +31,7 @@ struct RaftClientRig : ClientRig {
     StatusReport report;
     report.replica = ReplicaId(from);
     report.engine = "raft";
-    report.role = role;
+    report.role = replica_role_named(role).value();
     report.view = ViewNumber(term);
     hear(from, encode_frame(report));
   }
