@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include "app/node/monitoring/log_queue.hpp"
 
 namespace breakwater::gateway {
 
@@ -30,6 +31,7 @@ std::string GatewayMetrics::text(bool is_forked, bool is_ready_for_writes) const
   add_answers(out);
   out.begin("connections", "gauge", "Open connections, without the streams.").put("", server_.open_connections());
   out.begin("streams", "gauge", "Open streams, such as those of the change feed.").put("", server_.open_streams());
+  out.begin("dropped_log_lines_total", "counter", "Lines that the log could not take.").put("", dropped_log_lines());
   if (booking_api_ != nullptr) add_bookings(out, is_forked, is_ready_for_writes);
   return out.text();
 }

@@ -9,10 +9,10 @@
 
 #include "app/admin/process/link_faults.hpp"
 #include "app/admin/process/process.hpp"
+#include "app/admin/process/stop.hpp"
 #include "app/gateway/dashboard/demo_load.hpp"
 #include "app/gateway/dashboard/job.hpp"
 #include "app/node/engines/engine_adapter.hpp"
-#include "app/node/os/process_table.hpp"
 
 namespace breakwater::gateway {
 
@@ -81,12 +81,12 @@ class ActionRunner {
   void inject_process_fault(const ClusterDir& cluster, const FaultRequest& request) {
     const std::string name = fmt::format("Replica {}", request.replica.value);
     if (!cluster.has_store(request.replica)) throw UserError(name + " has no store on this machine");
-    const std::optional<pid_t> pid = running_replica(cluster.dir, request.replica.value);
+    const std::optional<pid_t> pid = replica_pid(cluster, request.replica);
     if (request.action == "kill") {
       if (!pid || ::kill(*pid, SIGKILL) != 0) throw UserError(name + " does not run, or is another user's");
       return event_buffer_.note(name + " was killed (kill -9).");
     }
-    if (pid) stop_processes({*pid}, 5s);
+    stop_replica(cluster, request.replica);
     children_.push_back(spawn_replica(cluster, request.replica, ""));
     event_buffer_.note(name + " was started again, and follows the protocol.");
   }
