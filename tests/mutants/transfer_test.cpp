@@ -7,7 +7,7 @@ namespace breakwater::testing::transfer_test {
 
 BOOST_AUTO_TEST_SUITE(directed)
 
-// A replica missed a log window, and the one donor that it hears for a while lies.
+// A replica missed a log window, and the first donor that it hears lies.
 BOOST_AUTO_TEST_CASE(one_donor_trusted) {
   ClusterOptions options;
   options.byzantine[2] = "bad-transfer";
@@ -22,11 +22,15 @@ BOOST_AUTO_TEST_CASE(one_donor_trusted) {
   book(0, 8);
   fixture.cluster.crash(3);
   book(8, 60);
-  fixture.set_filter([](ReplicaId from, ReplicaId, const Message& m) {
-    return m.name() != "decided-slot" && (m.name() != "state-answer" || from == ReplicaId(2));
+  bool has_lied = false;
+  fixture.set_filter([&](ReplicaId from, ReplicaId, const Message& m) {
+    if (m.kind() != MessageKind::state_answer) return m.kind() != MessageKind::decided_slot;
+    has_lied |= from == ReplicaId(2) && static_cast<const StateAnswer&>(m).part == StatePart::bucket;
+    return from == ReplicaId(2) || has_lied;
   });
   fixture.cluster.restart(3);
   fixture.cluster.run_for(5'000);
+  fixture.set_filter([](ReplicaId, ReplicaId, const Message& m) { return m.kind() != MessageKind::state_answer; });
   book(60, 70);  // pass a checkpoint: a false state shows there, and no donor can fix it
   fixture.check_safe_and_live();
   fixture.clear_filter();
