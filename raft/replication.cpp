@@ -156,10 +156,10 @@ void RaftEngine::send_entries(ReplicaId to, Progress& progress) {
     if (ticks_ >= progress.next_probe_tick) send_probe(to, progress);
     return;
   }
-  if (!log_.term_at(SequenceNumber(progress.next.value - 1))) return catch_up(to, progress);
+  if (progress.match < log_.base()) return catch_up(to, progress);
   if (progress.next > log_.last()) return;
   std::size_t under_way = 0;
-  for (SequenceNumber n = std::max(progress.match, log_.base()).next(); n < progress.next; n = n.next())
+  for (SequenceNumber n = progress.match.next(); n < progress.next; n = n.next())
     under_way += Log::bytes_of(log_.at(n));
   while (progress.next <= log_.last() && under_way < kAppendWindowBytes) {
     std::vector<Entry> entries;

@@ -101,8 +101,7 @@ struct Leader : Member {
 
 BOOST_AUTO_TEST_SUITE(raft_catch_up)
 
-// The leader sends a window of appends to a follower that answers none. Then a checkpoint takes the entry
-// before the next one out of the leader's memory, and no new entry comes until the heartbeat.
+// A follower answers no append. Then a checkpoint takes the entries that it lacks out of the leader's memory.
 BOOST_AUTO_TEST_CASE(a_heartbeat_names_no_entry_that_is_forgotten) {
   Leader leader;
   leader.let_answer(1);
@@ -110,7 +109,7 @@ BOOST_AUTO_TEST_CASE(a_heartbeat_names_no_entry_that_is_forgotten) {
   const std::uint64_t window = config_of(0).log_window;
   std::uint64_t sent = 0, committed = 0;  // slots: to replica 2, and in all
   while (committed % window != 0 || committed <= sent + window) {
-    leader.propose(200'000);
+    leader.propose();
     leader.let_answer(1);
     for (const auto& append : leader.take_appends_to(2)) sent = append->previous_index.value + append->entries.size();
     committed = leader.engine->status().chosen.value;
