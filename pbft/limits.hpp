@@ -15,25 +15,16 @@ struct BodyLimits {
 inline constexpr BodyLimits kMaxBodyLimits{kMaxViewChangeBodyBytes, 16 * 1024 * 1024};
 // The limits for a group with this quorum, assuming that every slot of its window is prepared.
 BodyLimits body_limits(std::size_t quorum, std::uint64_t log_window);
-inline constexpr std::size_t kMaxDeferredRecords = 64;     // archive records that wait for a transaction
-inline constexpr std::size_t kMaxBodiesPerSlot = 8;        // journalled bodies that only an old vote refers to
-inline constexpr std::size_t kMaxEvidencePerAccused = 16;  // pieces that are kept
-inline constexpr std::size_t kTranscriptsKept = 64;        // new-views on disk, for this many latest view numbers
-inline constexpr std::size_t kMaxServedSlots = 64;         // decided slots sent per answer to one status
-// Bytes of batches sent per answer to one status; one batch always fits. The lowest slots go first, and the peer has
-// them by its next status.
-inline constexpr std::size_t kMaxServedBytes = 256 * 1024;
+inline constexpr std::size_t kMaxDeferredRecords = 64;         // archive records that wait for a transaction
+inline constexpr std::size_t kMaxBodiesPerSlot = 8;            // journalled bodies that only an old vote refers to
+inline constexpr std::size_t kMaxEvidencePerAccused = 16;      // pieces that are kept
+inline constexpr std::size_t kTranscriptsKept = 64;            // new-views on disk, for this many latest view numbers
 inline constexpr std::size_t kMaxProposalFraming = 64 * 1024;  // bytes of framing around a batch's requests
 // Bytes of proposals that a backup holds above its last delivered slot. The next few slots are always accepted.
 inline constexpr std::size_t kMaxBytesAhead = 6 * 1024 * 1024;
-// Bytes that a backup relays per tick, for small and for large requests separately. All backups together relay far less
-// than a primary can receive.
-inline constexpr std::size_t kMaxRelayedBytes = 16 * 1024;
-// How long a backup waits for a proposal after another backup's vote on it, before it asks the others for the proposal.
+// How long a replica waits for what others have, beyond a round trip, before it asks a donor.
 inline constexpr std::uint64_t kProposalTicks = 5;
-inline constexpr std::uint64_t kIdleTicks = 10;  // without a proposal; a replica then checks deferred signatures
-// A replica that lacks more than this many decided slots is served at once, and does not monitor the primary.
-inline constexpr std::uint64_t kFarBehindSlots = 32;
+inline constexpr std::uint64_t kIdleTicks = 10;        // without a proposal; a replica then checks deferred signatures
 inline constexpr std::size_t kMaxCatchUpSlots = 4096;  // decided slots buffered above a gap
 
 }  // namespace breakwater::pbft

@@ -24,9 +24,7 @@ struct Config {
   std::uint64_t election_timeout_ticks = 100;
   std::uint64_t heartbeat_ticks = 10;
   std::uint64_t max_clock_skew_us = 5'000'000;  // between a leader's clock and those of a majority: clocks.cpp
-  // The first leader of a new group needs the pre-vote of every member (election.cpp). Off in groups of the simulator
-  // and of tests, which begin with members that are known to be new.
-  bool bootstrap_needs_all = true;
+  bool detects_rollback = true;  // off only in simulations with liars or twins, which look like old copies
   bool checks_all_invariants = kIsDebugBuild;  // if false, only the cheap ones
 
   bool is_member(ReplicaId id) const { return quorums.has(id); }

@@ -7,7 +7,7 @@ namespace breakwater {
 std::map<ReplicaId, SetLinkFaults> region_links(const std::vector<ReplicaId>& ids, const bench::Delays& delays,
                                                 LinkFault common) {
   const auto delayed = [&](double ms) {
-    return LinkFault{static_cast<std::uint32_t>(std::ceil(ms)), common.jitter_ms, common.loss_ppm};
+    return LinkFault{static_cast<std::uint32_t>(std::ceil(ms)), common.jitter_ms, common.loss_ppm, common.kbit_per_s};
   };
   std::map<ReplicaId, SetLinkFaults> requests;
   for (std::size_t from = 0; from < ids.size(); ++from) {

@@ -34,7 +34,7 @@ inline Chain chain() {
     for (const std::uint32_t id : {1u, 2u, 3u}) {
       reconfiguration.votes[id] = key_in(next.number - 1, ReplicaId(id)).sign(reconfiguration.statement(id).encode());
     }
-    const auto added = made.add(reconfiguration, Chain::RestorePolicy::refused);
+    const auto added = made.add(reconfiguration);
     BW_ASSERT(added.has_value());
   }
   return made;
@@ -69,7 +69,7 @@ inline std::vector<ChainSample> chain_samples() {
       {"end_vote", EndVote{SequenceNumber(200), Digest{{9}}, Signature{{1}}}},
       {"chain_question", ChainRequest{Digest{{7}}}},
       {"chain_answer", ChainResponse{chain().reconfigurations(), 3}},
-      {"follow", CatchUpRequest{SequenceNumber(128), true, false}},
+      {"follow", CatchUpRequest{SequenceNumber(128), 4096, false, 7}},
       {"followed", CatchUpResponse{SequenceNumber(130), true, checkpoint, SequenceNumber(128),
                                    std::vector{to_bytes("one"), to_bytes("two")}}},
       {"group_question", GroupQuery{false, true}},
