@@ -11,16 +11,16 @@ bool Pull::is_waiting() const {
   return current_ && owes_answer(*current_) && ticks_ - donors_.at(*current_).asked_at < timeout_ticks();
 }
 
-// Follows the fastest donor, so a liar cannot raise it once a correct donor has answered. It also grows with each donor
-// that is overdue, because the receiver's own link may be the cause.
+// Follows the fastest donor, once most donors have sent data. One of those is correct, so liars cannot raise it. It
+// also grows with each donor that is overdue, because the receiver's own link may be the cause.
 std::uint64_t Pull::timeout_ticks() const {
-  std::optional<std::uint64_t> needed;
-  std::uint64_t overdue = 0;
+  std::uint64_t needed = UINT64_MAX, measured = 0, overdue = 0;
   for (const auto& [id, donor] : donors_) {
-    if (donor.slowest) needed = std::min(*donor.slowest, needed.value_or(UINT64_MAX));
+    needed = std::min(needed, donor.slowest.value_or(UINT64_MAX));
+    measured += donor.slowest ? 1 : 0;
     overdue += donor.owed && id != current_ ? 1 : 0;
   }
-  return std::max(kMinTimeoutTicks, 4 * needed.value_or(0)) * (1 + overdue);
+  return std::max(kMinTimeoutTicks, 2 * measured > donors_.size() ? 4 * needed : 0) * (1 + overdue);
 }
 
 // Donors get equal shares of the receiver's time. So a slow or lying donor wastes only its own share.

@@ -266,6 +266,7 @@ void ClientProxy::give_up_late_requests(Clock::time_point now) {
     unknown.latency = std::chrono::duration_cast<std::chrono::microseconds>(now - node.mapped().started);
     node.mapped().done(unknown);
   }
+  if (timer_ && pending_.empty()) timer_->length = kFirstTimeout;  // the next request does not inherit the back-off
 }
 
 void ClientProxy::send_to_leader(const Bytes& frame) {

@@ -64,7 +64,7 @@ struct ClusterConfig : Configuration {
 // Returns why the messages of this configuration might not fit the limits, or an empty string.
 std::string message_size_error(const Configuration& configuration, const TransportLimits& limits);
 // A new-view grows with the log window and with the square of the quorum. This halves the window and the checkpoint
-// interval until it fits, or as often as they allow. The defaults fit up to 30 replicas.
+// interval until it fits, or as often as they allow.
 void fit_log_window(Configuration& configuration, const TransportLimits& limits);
 
 // Errors name the file, the key and the fix. Unknown keys are refused.

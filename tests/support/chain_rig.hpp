@@ -110,7 +110,7 @@ struct ChangingGroup {
     return reconfiguration;
   }
   void enter_next(const Reconfiguration& reconfiguration) {
-    const auto added = chain.add(reconfiguration, Chain::RestorePolicy::trusted);
+    const auto added = chain.add(reconfiguration);
     BOOST_REQUIRE_MESSAGE(added.has_value(), (added ? "" : added.error()));
     for (const std::uint32_t id : up) {
       keep_checkpoint((*this)[id], last);

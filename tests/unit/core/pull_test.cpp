@@ -80,6 +80,19 @@ BOOST_AUTO_TEST_CASE(a_lying_donor_wastes_only_its_share_of_the_time) {
   }
 }
 
+BOOST_AUTO_TEST_CASE(a_liar_that_was_the_only_donor_so_far_cannot_make_the_receiver_wait) {
+  Pull pull;
+  const ReplicaId liar(0);
+  for (const ReplicaId id : kDonors) pull.answered(id, 0);  // all have sent a status
+  pull.ask(liar, 1);
+  for (int tick = 0; tick < 10'000; ++tick) pull.tick();
+  pull.received(liar, 1);
+  pull.answered(liar, 1);
+  pull.ask(liar, 2);
+  for (std::uint64_t tick = 0; tick < Pull::kMinTimeoutTicks; ++tick) pull.tick();
+  BOOST_TEST((pull.choose(kDonors) == ReplicaId(1)));
+}
+
 BOOST_AUTO_TEST_CASE(a_donor_is_asked_again_only_when_a_later_answer_shows_the_loss) {
   Pull pull;
   const ReplicaId only(0);
