@@ -54,19 +54,12 @@ class Distance(ClusterTest):
         self.assertIn("Latency against throughput, over distance", report.read_text())
 
     def test_the_group_checks_a_request_once(self):
-        self.start()
+        # An idle backup checks the deferred signatures, one batch in each tick. Long ticks keep that out of the count.
+        self.start("--fault-injection", settings={"tick_ms": 500})
+        self.run_words("links", "--delay-ms", 30, "--between", "0:1,2,3")  # so authenticators arrive before proposals
         trace = self.tmp / "trace.csv"
         trace.write_text("date,action,voyage,class,booking\n" + "".join(f"2030-01-01,reserve,T,A,t{n}\n" for n in range(2000)))
-
-        def totals():
-            counters = [replica["counters"] for replica in self.replicas().values()]
-            return sum(each["verifications_done"] for each in counters) - 16 * counters[0]["slots"], counters[0]["requests"]
-
-        def checks_once():
-            checks_before, requests_before = totals()
-            self.ask("replay", trace, "--desks", 4, "--outstanding", 16)
-            checks, requests = totals()
-            return (checks - checks_before) / (requests - requests_before) < 3  # without request authenticators, it is 4
-
-        # On a starved machine the authenticators come too late, so more requests may follow.
-        self.assertTrue(any(checks_once() for _ in range(4)))
+        self.ask("replay", trace, "--desks", 4, "--outstanding", 16)
+        counters = [replica["counters"] for replica in self.replicas().values()]
+        checks = sum(each["verifications_done"] for each in counters) - 16 * counters[0]["slots"]
+        self.assertLess(checks / counters[0]["requests"], 3)  # without request authenticators, it is 4

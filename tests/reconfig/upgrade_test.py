@@ -22,7 +22,7 @@ class Upgrade(ClusterTest):
         self.assertIn("replicas 0, 3", self.change("--rules", "latest", expect=1)["reason"])
         self.upgrade(0)
         self.reserve(13)  # new programs speak the old rules
-        self.assertEqual(self.change("--rules", "latest")["rules"], 5)
+        self.assertEqual(self.change("--rules", "latest")["rules"], 6)
         self.assertEqual(self.reserve(13, expect=1)["reason"], "malformed")
         log = self.dir / "replica-3" / "log"
         wait_until(lambda: "install the newer program" in log.read_text().splitlines()[-1], "the old program has stopped")
