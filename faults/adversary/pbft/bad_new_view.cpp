@@ -10,18 +10,13 @@ namespace breakwater::adversary {
 
 namespace {
 
-// The lies are used in turn, one per view.
+// The view selects the lie. A convicted replica leads no more, so it could not try them in turn.
 enum class NewViewDefect { omits_batch, too_few_view_changes, edits_batch, two_new_views };
 constexpr std::uint64_t kNewViewDefects = 4;
 
 class BadNewViewer final : public PbftAdversary {
  public:
   using PbftAdversary::PbftAdversary;
-
-  void tick(AgreedTime wall_clock) override {
-    asks_ = ++ticks_ % config_.view_change_timeout_ticks == 0;
-    PbftAdversary::tick(wall_clock);
-  }
 
  protected:
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
@@ -35,14 +30,6 @@ class BadNewViewer final : public PbftAdversary {
     for (const ReplicaId to : recipients(outbound)) out.push_back({to, message_for(to), outbound.after});
   }
 
-  // Only a primary can lie about a new view, so this replica asks for the next view in which it is the primary.
-  void add_unsolicited(std::vector<Outbound>& out) override {
-    if (!std::exchange(asks_, false) || status().role == ReplicaRole::view_changing) return;
-    ViewNumber mine = status().view.next();
-    while (config_.primary_of(mine) != config_.self) mine = mine.next();
-    out.push_back({std::nullopt, byzantine_signer_.view_change(mine, SequenceNumber(0), {}), std::nullopt});
-  }
-
  private:
   // If there are two new-views, each goes to half of the backups. A backup that asks again gets the other new-view.
   MessagePtr message_for(ReplicaId to) {
@@ -52,7 +39,7 @@ class BadNewViewer final : public PbftAdversary {
 
   std::shared_ptr<const pbft::NewView> falsify(const pbft::NewView& honest) {
     pbft::NewView::Body body = honest.body;
-    const NewViewDefect defect = static_cast<NewViewDefect>(falsified_++ % kNewViewDefects);
+    const NewViewDefect defect = static_cast<NewViewDefect>((honest.view().value - 1) % kNewViewDefects);
     if (defect == NewViewDefect::two_new_views) return other_new_view(honest);
     first_ = nullptr;
     const auto batch = std::ranges::find_if(body.pre_prepares,
@@ -86,9 +73,6 @@ class BadNewViewer final : public PbftAdversary {
   std::optional<ViewNumber> falsified_view_;
   std::shared_ptr<const pbft::NewView> first_, second_;  // first_ is null if all backups get second_
   std::map<ReplicaId, std::uint32_t> sent_;
-  std::uint64_t ticks_ = 0;
-  std::uint64_t falsified_ = 0;
-  bool asks_ = false;
 };
 
 }  // namespace

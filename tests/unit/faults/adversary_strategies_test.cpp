@@ -87,20 +87,23 @@ struct Group {
   std::uint64_t booking_ = 0;
 };
 
-// Lets slots be prepared but not decided, until the group has left a view whose primary is the liar.
-void make_byzantine_lead(Group& group) {
-  group.spy([](ReplicaId, const Message& message) { return message.name() == "commit"; });
+// Lets slots be prepared but not decided, until the group is past the liar's next view. Returns false if the group
+// skipped that view.
+bool pass_liars_turn(Group& group) {
+  std::uint64_t turn = group.view() + 1;
+  while (turn % 4 != group.byzantine_id) ++turn;
+  bool was_asked_for = false;
+  group.spy([&](ReplicaId from, const Message& message) {
+    const auto* asked = dynamic_cast<const pbft::ViewChange*>(&message);
+    was_asked_for |=
+        asked != nullptr && asked->view().value == turn && from.value != group.byzantine_id && asked->sender() == from;
+    return message.kind() == MessageKind::commit;
+  });
   group.reserve();
-  const std::uint64_t start = group.view();
-  std::uint64_t led = 0;
-  BOOST_TEST_REQUIRE(group.cluster.run_until(
-      [&] {
-        if (group.view() > start && group.view() % 4 == group.byzantine_id) led = group.view();
-        return led != 0 && group.view() > led;
-      },
-      400'000));
+  BOOST_TEST_REQUIRE(group.cluster.run_until([&] { return group.view() > turn; }, 400'000));
   group.spy();
   group.expect_answered();
+  return was_asked_for;
 }
 
 std::vector<std::string> all_strategies() {
@@ -207,7 +210,7 @@ BOOST_AUTO_TEST_CASE(bad_view_change_is_refused_and_convicted) {
     // The liar asks for a view change alone. The others do not follow soon.
     group.cluster.run_for(10'000);
     BOOST_TEST(group.view() == 0u);
-    for (int i = 0; i < 3; ++i) make_byzantine_lead(group);
+    for (int i = 0; i < 3; ++i) pass_liars_turn(group);
     BOOST_TEST(group.rejected(RejectReason::bad_nested_signature) > 0u);  // forged certificates
     BOOST_TEST(group.rejected(RejectReason::bad_view_change) > 0u);       // a low watermark that nothing proves
     convictions.merge(group.convictions());
@@ -216,22 +219,21 @@ BOOST_AUTO_TEST_CASE(bad_view_change_is_refused_and_convicted) {
   BOOST_TEST(convictions.contains("hidden_prepared"));
 }
 
-BOOST_AUTO_TEST_CASE(bad_new_view_is_refused_each_time_and_convicted) {
-  Group group(1, "bad-new-view");
+// Each of the four replicas tells a different lie. Replica 0 sends two valid versions, for which it signs two
+// view-changes.
+BOOST_DATA_TEST_CASE(bad_new_view_is_convicted_and_its_sender_leads_no_more, boost::unit_test::data::xrange(4u), id) {
+  Group group(id, "bad-new-view");
   group.serve(3);
   std::set<Digest> seen;
   group.on_send = [&](const Message& message) {
     const auto* new_view = dynamic_cast<const pbft::NewView*>(&message);
-    if (new_view != nullptr && new_view->sender() == ReplicaId(1)) seen.insert(new_view->digest());
+    if (new_view != nullptr && new_view->sender() == ReplicaId(id)) seen.insert(new_view->digest());
   };
-  for (std::size_t round = 1; round <= 3; ++round) {
-    make_byzantine_lead(group);
-    BOOST_TEST(seen.size() == round);
-  }
-  BOOST_TEST(group.rejected(RejectReason::bad_new_view) > 0u);
-  BOOST_TEST(group.convictions().contains("bad_new_view"));
-  make_byzantine_lead(group);  // the fourth time it sends two versions, each valid by itself
-  BOOST_TEST(seen.size() == 5u);
+  BOOST_TEST(pass_liars_turn(group));
+  BOOST_TEST(seen.size() == (id == 0 ? 2u : 1u));
+  BOOST_TEST((group.rejected(RejectReason::bad_new_view) > 0) == (id != 0));
+  BOOST_TEST(group.convictions().contains(id == 0 ? "conflicting_view_changes" : "bad_new_view"));
+  BOOST_TEST(!pass_liars_turn(group));
 }
 
 BOOST_AUTO_TEST_CASE(view_flood_moves_nobody) {
@@ -249,8 +251,8 @@ BOOST_AUTO_TEST_CASE(view_flood_moves_nobody) {
   BOOST_TEST(highest == 1'000'000u);
   BOOST_TEST(group.rejected(RejectReason::superseded) > 0u);
   BOOST_TEST(group.view() == 0u);
-  make_byzantine_lead(group);  // and when views do change, they change one by one
-  BOOST_TEST(group.view() < 10u);
+  BOOST_TEST(!pass_liars_turn(group));  // it has left its own view already
+  BOOST_TEST(group.view() == 4u);
 }
 
 BOOST_AUTO_TEST_CASE(bad_votes_are_refused_and_stop_nobody) {
@@ -315,7 +317,7 @@ BOOST_DATA_TEST_CASE(random_lies_of_every_kind_are_tolerated, boost::unit_test::
   std::set<std::string> kinds;
   group.on_send = [&](const Message& message) { kinds.insert(std::string(message.name())); };
   group.serve(60);
-  make_byzantine_lead(group);
+  pass_liars_turn(group);
   BOOST_TEST(kinds.size() >= 7u);
   const std::uint64_t refused =
       group.rejected(RejectReason::stale_view) + group.rejected(RejectReason::future_view) +
@@ -331,7 +333,7 @@ BOOST_DATA_TEST_CASE(a_liar_lies_the_same_way_again, boost::unit_test::data::mak
     std::string seen;
     group.cluster.trace = [&](const std::string& line) { seen += line + "\n"; };
     group.serve(10);
-    make_byzantine_lead(group);
+    pass_liars_turn(group);
     return seen;
   };
   BOOST_TEST((run_once() == run_once()));
@@ -342,8 +344,10 @@ BOOST_DATA_TEST_CASE(every_strategy_is_tolerated_at_the_primary_and_at_a_backup,
                      byzantine_id) {
   Group group(static_cast<std::uint32_t>(byzantine_id), name);
   group.serve(20);
-  // A replica whose status does not arrive gets no turn. `false-requests` pushes out its status with its own flood.
-  if (name != "silent" && name != "false-requests") make_byzantine_lead(group);
+  // A replica gets no turn if it is convicted, if its status does not arrive (`false-requests` pushes out its status
+  // with its own flood), or if it has asked for a later view.
+  const std::set<std::string> skipped = {"silent", "false-requests", "view-flood", "stuffed-view-changes"};
+  BOOST_TEST((pass_liars_turn(group) || !group.convictions().empty() || skipped.contains(name)));
   group.serve(20);
 }
 
