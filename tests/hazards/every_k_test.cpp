@@ -69,6 +69,7 @@ sim::Plan script(Engines engine) {
   plan.options.view_change_timeout_ticks = 50;
   plan.options.view_change_timeout_cap_ticks = 800;
   plan.options.snapshot_lag = 64;
+  if (engine == Engines::pbft) plan.options.archive_retention = 64;  // else donors would send the missing slots
   plan.faults_end_ms = kScriptMs;
   plan.commands.push_back({0, 0, booking::Open{"V", "A", kCommands, {}}});
   for (std::uint64_t i = 1; i < kCommands; ++i) {

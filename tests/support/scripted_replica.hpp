@@ -158,6 +158,8 @@ class Member {
 // Runs the transfer until the follower's engine is told that the state is complete.
 inline void fetch(Member& donor, Member& follower) {
   for (int rounds = 0; rounds < 200 && !follower.engine().has_fetched; ++rounds) {
+    follower.replica().tick(AgreedTime(0));  // it asks at most once in a tick
+    donor.replica().tick(AgreedTime(0));     // it serves a limited amount in a tick
     for (const auto& [to, message] : follower.take_sent()) donor.hear(1, message);
     donor.run();
     for (const auto& [to, message] : donor.take_sent()) follower.hear(0, message);
