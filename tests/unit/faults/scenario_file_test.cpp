@@ -26,9 +26,9 @@ const std::vector<Form> kForms = {
      "[[rule]]\nfrom = [0]\nto = [3]\nmessage = \"pre-prepare\"\nview = 0\nslot = 5\naction = \"equivocate\"\n",
      "replica 0 sends a conflicting pre-prepare for slot 5 in view 0 to replica 3"},
     {"rule = [{from = [2, 1], message = ['prepare', 'COMMIT'], term = '1..', index = '..7', action = 'delay', ms = 9}]",
-     "[[rule]]\nfrom = [1, 2]\nmessage = [\"commit\", \"prepare\"]\nview = \"1..\"\nslot = \"0..7\"\n"
+     "[[rule]]\nfrom = [1, 2]\nmessage = [\"prepare\", \"commit\"]\nview = \"1..\"\nslot = \"0..7\"\n"
      "action = \"delay\"\nms = 9\n",
-     "the network delays every commit or prepare for slots 0 to 7 in view 1 or later from replicas 1, 2 by 9 ms"},
+     "the network delays every prepare or commit for slots 0 to 7 in view 1 or later from replicas 1, 2 by 9 ms"},
     {"rule = [{message = 'commit', action = 'mutate', field = 'term', by = -1}]",
      "[[rule]]\nmessage = \"commit\"\naction = \"mutate\"\nfield = \"view\"\nby = -1\n",
      "each Byzantine replica changes 'view' by -1 in every commit"},
