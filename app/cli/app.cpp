@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <poll.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -137,6 +138,12 @@ void add_commands(Subcommand app, GlobalOptions& options) {
   app.list_under("Set up your shell");
 }
 
+// As `head` does when it has seen enough.
+bool has_reader_of_stdout_gone() {
+  pollfd out{STDOUT_FILENO, 0, 0};
+  return ::poll(&out, 1, 0) > 0 && (out.revents & (POLLERR | POLLHUP)) != 0;
+}
+
 }  // namespace
 
 std::filesystem::path GlobalOptions::cluster() const {
@@ -215,7 +222,7 @@ int breakwater::run(int argc, char** argv, const Program& program) {
     return fail_with(fmt::format("there is not enough memory for this command; {}", fix_for_errno(ENOMEM)));
   }
   std::cout.flush();
-  if (std::cout.good()) return exit_code;
+  if (std::cout.good() || has_reader_of_stdout_gone()) return exit_code;
   std::cerr << "breakwater: " << (exit_code == kDone ? "the command succeeded, but its" : "the")
             << " output could not be written; free space at its destination\n";
   return exit_code == kDone ? kUnknown : exit_code;

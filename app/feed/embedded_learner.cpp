@@ -33,7 +33,8 @@ std::string choose_client(const ClusterDir& cluster, const std::string& given) {
     if (cluster.config.client_named(*name)->second.role == role) return *name;
   }
   throw UserError(
-      "following the log needs the key of a reader or an operator; see 'breakwater client add NAME --role reader'");
+      "following the log needs the key of a reader or an operator; see 'breakwater client add NAME --role reader'",
+      ErrorCode::no_key);
 }
 
 EventIds event_ids_of(const ClusterConfig& config) {
@@ -119,9 +120,15 @@ class EmbeddedLearner::Inner {
   void lock_data_dir() {
     for (std::uint32_t number = 1; !lock_ || !lock_->take(); ++number) {
       data_dir_ = cluster_.dir / "followers" / fmt::format("{}-{}", options_.purpose, number);
-      std::error_code refused;  // taking the lock reports any other error
+      std::error_code refused;
       std::filesystem::create_directories(data_dir_, refused);
-      if (is_transient_errno(refused.value())) throw std::system_error(refused, data_dir_.string());
+      if (refused) {
+        throw UserError(fmt::format("{} cannot be made: {}; {}", data_dir_.string(), refused.message(),
+                                    refused.value() == EROFS
+                                        ? "mount a writable volume at followers/ in the cluster directory"
+                                        : fix_for_errno(refused.value())))
+            .passing_if(is_transient_errno(refused.value()));
+      }
       lock_.emplace(data_dir_ / "lock");
     }
   }
@@ -229,7 +236,7 @@ class EmbeddedLearner::Inner {
                stop_signal, *log, metrics, booking_state_});
     watch(replica);
     const auto code = node.run();
-    if (!code) throw UserError(code.error().message);
+    if (!code) throw UserError(code.error().message + "; the learner starts again");
     if (*code != 0) throw UserError("the learner has stopped, and starts again");
   }
 

@@ -53,8 +53,9 @@ void Monitoring::get_readiness(const RouteCall& call) {
   const std::string purpose = call.parameter("for").value_or("writes");
   if (purpose == "writes") return readiness_.ask(call.respond);
   if (purpose != "reads") return call.respond(problem(400, "malformed", "ask with ?for=reads or ?for=writes"));
-  const ReadReplica* const read_replica = booking_api_ != nullptr ? booking_api_->read_replica() : nullptr;
-  if (read_replica == nullptr) return call.respond(unavailable("no_key", "this gateway keeps no copy of the bookings"));
+  if (booking_api_ == nullptr) return call.respond(unavailable("no_key", "this gateway keeps no copy of the bookings"));
+  const ReadReplica* const read_replica = booking_api_->read_replica();
+  if (read_replica == nullptr) return call.respond(booking_api_->refusal());
   fork_check_.ask([](const HttpResponse&) {});  // for the next caller: reads never wait for the group
   if (group_.is_forked()) return call.respond(forked_response());
   call.respond(read_replica->can_read() ? ready_response() : ReadReplica::stale_response());

@@ -43,7 +43,9 @@ void ChainService::take(const FromClient& from, const ChainMessage::Body& body) 
     answer = parts_.reconfigurator.answer(*about_chain);
   } else if (const auto* question = std::get_if<GroupQuery>(&body); question != nullptr && from.client <= kLastClient) {
     const bool is_operator = parts_.host.has_role(from.client, ClientRole::operator_role);
-    answer = parts_.reconfigurator.answer(is_operator ? *question : GroupQuery{question->with_clients});
+    GroupReport report = parts_.reconfigurator.answer(is_operator ? *question : GroupQuery{question->with_clients});
+    if (is_operator && question->with_next_keys) note_refused_keys(report);
+    answer = std::move(report);
   } else {
     return refuse(RejectReason::not_permitted);
   }
@@ -60,6 +62,13 @@ void ChainService::take_from_learner(const FromClient& from, const std::function
   const auto admitted = replica.admit(message(as));
   if (!admitted) return refuse(admitted.error());
   replica.step(ChannelAuthenticator().authenticate(*admitted, as));
+}
+
+// An operator asks many times for one change.
+void ChainService::note_refused_keys(const GroupReport& report) {
+  const std::string why = report.next_keys ? "" : report.why_not_ready;
+  if (std::exchange(why_no_keys_, why) != why && !why.empty())
+    parts_.log.warn("it gives no keys for the next configuration: {}", why);
 }
 
 void ChainService::refuse(RejectReason reason) { parts_.reconfigurator.replica().count_rejected(reason); }

@@ -39,10 +39,12 @@ class ChainService {
   void take(const FromClient& from, const ChainMessage::Body& body);
   void take_state_request(const FromClient& from, ByteView frame);
   void take_from_learner(const FromClient& from, const std::function<MessagePtr(ReplicaId as)>& message);
+  void note_refused_keys(const GroupReport& report);
   void refuse(RejectReason reason);
   void run_discovery(Clock::time_point now);
 
   Parts parts_;
+  std::string why_no_keys_;  // as last logged
   std::optional<Discovery> any_discovery_, member_discovery_;
   Clock::time_point reached_quorum_at_ = parts_.clocks.steady(), next_save_;
   std::pair<std::size_t, std::uint64_t> saved_{};  // the reconfigurations, and the changes of the state

@@ -331,18 +331,15 @@ void Node::report_health() {
   report_to_systemd("STATUS=" + line);
 }
 
-int Node::stop_after(const StoreError& failure) {
+std::expected<int, ConfigError> Node::stop_after(const StoreError& failure) {
   if (failure.is_transient) {
     parts_.log.error("{}", failure.message);
     return kOpenStoreAgain;
   }
-  if (failure.store_is_sound) {
-    parts_.log.critical("{}", failure.message);
-    return 2;
-  }
-  parts_.log.critical("{}; this replica stops at slot {}: it must not vote on a store that it cannot trust",
-                      failure.message, replica_.executed().value);
-  return 2;
+  if (failure.store_is_sound || !votes()) return std::unexpected(ConfigError{failure.message});
+  return std::unexpected(
+      ConfigError{fmt::format("{}; this replica stops at slot {}: it must not vote on a store that it cannot trust",
+                              failure.message, replica_.executed().value)});
 }
 
 // --- who may vote
@@ -351,6 +348,7 @@ std::optional<ConfigError> Node::check_rollback() const {
   const EngineStatus status = replica_.status();
   if (!status.old_copy) return std::nullopt;
   mark_old_copy(data_dir_of(parts_) / "store");
+  mark_lost_store(data_dir_of(parts_), std::nullopt);
   return ConfigError{
       fmt::format("{} is an old copy (it needs {}): a replica that forgot what it promised must not vote again; {}",
                   parts_.store.where(), status.waiting_for, lost_store_advice(parts_))};

@@ -52,11 +52,9 @@ class Node {
     parts_.host.message_sender().on_transmit = nullptr;
   }
 
-  // Runs until SIGTERM or SIGINT, or until the replica has left its group, then returns 0. Logs a durability failure
-  // and returns 2; nothing that depended on the failed write was sent. Claims an empty store once the group turns out
-  // to be fresh. In a group with history, an empty store is an error and stays empty. A store that turns out to be an
-  // old copy is also an error.
-  // It returns kOpenStoreAgain if a write failed for a cause that may pass.
+  // Runs until SIGTERM or SIGINT, or until the replica has left its group, then returns 0. A durability failure is an
+  // error; nothing that depended on the failed write was sent. A store that turns out to be an old copy is an error
+  // too. It returns kOpenStoreAgain if a write failed for a cause that may pass.
   std::expected<int, ConfigError> run();
 
  private:
@@ -113,7 +111,7 @@ class Node {
   std::optional<ConfigError> check_rollback() const;
   std::optional<ConfigError> check_peer_rules();
   std::expected<void, StoreError> keep_rules();
-  int stop_after(const StoreError& failure);
+  std::expected<int, ConfigError> stop_after(const StoreError& failure);
 
   NodeParts parts_;
   Replica& replica_;

@@ -8,6 +8,7 @@
 
 #include "app/node/engines/engine_config.hpp"
 #include "app/node/host_waiter.hpp"
+#include "app/node/last_error.hpp"
 #include "app/node/monitoring/log.hpp"
 #include "app/node/monitoring/systemd.hpp"
 #include "app/node/node.hpp"
@@ -31,6 +32,7 @@ namespace {
 struct RunFailure {
   std::string message;
   bool is_transient;
+  bool has_run = false;  // so the line belongs in the log
 };
 using RunResult = std::expected<int, RunFailure>;
 
@@ -144,7 +146,7 @@ RunResult run_with_store(const Inputs& in, const HostParts& parts, Store& store,
              log, metrics, *machine, &parts.health});
   parts.starting.reset();
   const auto code = node.run();
-  return code ? RunResult(*code) : fault(code.error().message);
+  return code ? RunResult(*code) : std::unexpected(RunFailure{code.error().message, false, true});
 }
 
 // Checking a large store takes many seconds.
@@ -179,11 +181,19 @@ RunResult run_on_disk(const Inputs& in, const HostParts& parts) {
   if (!opened) return fault(opened.error());
   opened->disk->use_path(in.lasting_data_dir() / "store");
   if (!options.reader && opened->store.was_empty() && !opened->store.was_blank()) return lost_store(in);
+  if (const auto same = refuse_replaced_store(in.lasting_data_dir(), opened->store); !same) return fault(same.error());
   for (const std::string& line : opened->fixed) log.warn("{}", line);
   opened->disk->on_commit = [&](std::chrono::nanoseconds time) { metrics.synced(time); };
   RunResult code = run_with_store(in, parts, opened->store, metrics);
-  const bool may_refill = options.reader && !noted_stop_signal() && std::filesystem::exists(in.data_dir);
-  return may_refill && !opened->disk->check_in_place() ? Node::kOpenStoreAgain : code;
+  if (opened->disk->check_in_place()) return code;
+  if (options.reader)
+    return !noted_stop_signal() && std::filesystem::exists(in.data_dir) ? Node::kOpenStoreAgain : code;
+  if (!mark_lost_store(in.lasting_data_dir(), opened->store.head().transactions))
+    log.error("{} takes no mark of the lost store; never start this replica on a copy of it", in.data_dir.string());
+  if (!code && !code.error().is_transient)
+    code.error().message +=
+        "; unless you can put that very file back, run: " + rejoin_command(in.data_dir / "store", options.id);
+  return code;
 }
 
 // Runs with the same store code in memory. Every record is sealed and kept, but nothing is written or synced.
@@ -219,10 +229,16 @@ std::expected<int, ConfigError> run_locked(const Inputs& in, spdlog::logger& log
   if (!lock.has_pid_file())
     log.warn("{} cannot be written; the replica works without it", (in.data_dir / "pid").string());
   HealthListener health(in.data_dir);
+  clear_last_error(in.lasting_data_dir());
   for (;;) {
     const RunResult code = attempt(in, {log, waiter, health, starting});
     if (code && *code != Node::kOpenStoreAgain) return *code;
-    if (!code && !code.error().is_transient) return std::unexpected(ConfigError{code.error().message});
+    if (!code && !code.error().is_transient) {
+      save_last_error(in.lasting_data_dir(), code.error().message);
+      if (!code.error().has_run) return std::unexpected(ConfigError{code.error().message});
+      log.critical("{}", code.error().message);
+      return 2;
+    }
     starting.emplace(&lock);
     waiter.pause(code ? "its store has failed" : code.error().message, health);
   }

@@ -64,6 +64,7 @@ std::string rules_as_toml(const Scenario& scenario) {
 // This puts a blank store next to a key that may have voted, as only a Byzantine replica may.
 void forget_store(const std::filesystem::path& data_dir, ReplicaId id) {
   std::filesystem::remove_all(data_dir / "store");
+  clear_lost_store_mark(data_dir);
   if (const auto made = create_blank_store(data_dir / "store", id); !made) throw UserError(made.error().message);
 }
 

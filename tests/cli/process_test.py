@@ -18,6 +18,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import urllib.error
 import urllib.request
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "reconfig"))
@@ -68,9 +69,9 @@ class Group(unittest.TestCase):
         assert expect in (None, done.returncode), done
         return done.stdout if "--json" in words else done.stdout + done.stderr
 
-    def begin(self, *words, prefix=(), log=None, out=None):
+    def begin(self, *words, prefix=(), log=None, out=None, cluster=None):
         with self.log.open("a") as file:
-            child = subprocess.Popen([*prefix, PROGRAM, *map(str, words), "--dir", self.dir], stdout=out or log or file, stderr=log or file)
+            child = subprocess.Popen([*prefix, PROGRAM, *map(str, words), "--dir", cluster or self.dir], stdout=out or log or file, stderr=log or file)
         self.addCleanup(lambda: (child.kill(), child.communicate()))
         return child
 
@@ -116,6 +117,26 @@ class BothEngines:
         self.addCleanup((self.tmp / "data.mdb").rename, self.store / "data.mdb")
         self.assertEqual(replica.wait(120), 2)
         self.expect_log("replica-2/store/data.mdb was deleted while it was in use")
+
+    def test_a_replica_remembers_that_its_store_was_replaced(self):
+        data, old = self.store / "data.mdb", self.tmp / "old.mdb"
+        self.cli("stop", "--id", 2)
+        shutil.copy(data, old)
+        replica = self.run_by_hand()
+        self.expect_to_work()
+        old.rename(data)
+        self.assertEqual(replica.wait(120), 2)
+        self.expect_log("run: breakwater rejoin --id 2")
+        self.assertRegex(self.cli("doctor", expect=None), "replica 2 has stopped: .* was replaced .*\n.*fix: .*rejoin --id 2")
+        self.cli("stop")  # no peer can expose the copy now
+        self.assertEqual(self.begin("replica", "--id", 2).wait(20), 2)
+        self.assertRegex(self.cli("health", "--id", 2, expect=1), "is an old copy.*rejoin --id 2")
+        for peer in self.dir.glob("replica-[013]"):
+            self.cli("start", "--detach", "--id", peer.name[-1])
+        self.cli("rejoin", "--id", 2)
+        self.expect_to_work()
+        self.assertFalse((self.home / "store-lost").exists() or (self.home / "last-error").exists())
+        shutil.rmtree(self.home / "store.former")
 
     def test_a_replica_never_waits_for_its_log_and_ignores_incidental_signals(self):
         ends = full_pipe()
@@ -173,6 +194,26 @@ class Raft(BothEngines, Group):
         wait_until(lambda: "ulimit -n" in self.cli("health", "--id", 2, expect=None), "health names the limit")
         self.expect_log("ulimit -n")
 
+    def test_the_doctor_names_a_limit_that_stopped_a_replica(self):
+        replica = self.run_by_hand(prefix=("prlimit", "--fsize=4096"), log=subprocess.DEVNULL)
+        self.book()
+        self.assertEqual(replica.wait(120), 2)
+        self.assertRegex(self.cli("doctor", expect=None), r"replica 2 has stopped: .*ulimit -f")
+
+    @needs_namespaces
+    def test_the_doctor_names_a_host_that_has_no_address(self):
+        cluster = self.tmp / "nameless"
+        self.cli("init", "--engine", "raft", "--desks", 1, "--hosts", "a.invalid,b.invalid,c.invalid", cluster=cluster)
+        said = self.cli("doctor", "--timeout", 0.2, expect=None, cluster=cluster, prefix=("unshare", "--net"))
+        self.assertIn("the name c.invalid of replica 2 has no address", said)
+
+    def test_a_closed_pipe_is_no_failure(self):
+        reader, writer = os.pipe()
+        os.close(reader)
+        self.addCleanup(os.close, writer)
+        self.assertEqual(self.begin("book", "show", "--voyage", "V", out=writer).wait(120), 0)
+        self.assertEqual(self.log.read_text(), "")
+
     def test_a_second_process_waits_only_for_one_that_does_not_answer(self):
         self.assertRegex(self.cli("replica", "--id", 2, expect=2), r"^breakwater: .*replica 2 runs already.*\n$")
         pid = int((self.home / "pid").read_text())
@@ -218,6 +259,14 @@ class Raft(BothEngines, Group):
         wait_until(lambda: list(self.dir.glob("followers/*/store/data.mdb")), "it has a new store")
         second = self.book()
         wait_until(lambda: shows(first) and shows(second), "it serves all events")
+        self.assertNotIn("must not vote", self.log.read_text())
+        limits = resource.prlimit(gateway.pid, resource.RLIMIT_NOFILE)
+        resource.prlimit(gateway.pid, resource.RLIMIT_NOFILE, (16, limits[1]))
+        with contextlib.ExitStack() as callers:
+            for _ in range(16):
+                callers.enter_context(socket.create_connection(address.split(":")))
+            self.expect_log("cannot accept a connection: Too many open files")
+        resource.prlimit(gateway.pid, resource.RLIMIT_NOFILE, limits)
         self.stop(gateway)
         for end in ends:
             os.close(end)
@@ -239,6 +288,10 @@ class Raft(BothEngines, Group):
 
 
 class Pbft(BothEngines, Group):
+    def copy_for_clients(self, name):
+        shell(f"mkdir {self.tmp / name} && cp -a {self.dir}/cluster.toml {self.dir}/clients {self.tmp / name}")
+        return self.tmp / name
+
     def try_to_erase(self, **how):
         return self.cli("group", "request", self.tmp / "request", "--id", 2, "--lost", expect=2, **how)
 
@@ -287,6 +340,21 @@ class Pbft(BothEngines, Group):
         self.book("--as", "desk-2")
         self.assertIn("is a mount point", self.try_to_erase())
         self.assertEqual((self.status()["up"], list(self.home.glob("store.former*"))), (True, []))
+        remote = self.copy_for_clients("operator")
+        self.assertIn("it runs, so read its log", self.cli("group", "change", "--rotate", 1, cluster=remote, expect=1))
+        wait_until(lambda: re.search("gives no keys .* is a mount point", (self.home / "log").read_text()), "it logs why")
+
+    @needs_namespaces
+    def test_a_gateway_says_that_it_needs_a_place_to_write(self):
+        place = self.copy_for_clients("gateway")
+        self.mount(f"--bind -o ro {place}", place)
+        self.begin("gateway", "--listen", "127.0.0.1:0", "--no-auth", cluster=place)
+        self.expect_log("/healthz")
+        self.expect_log("Read-only file system; mount a writable volume at followers/")
+        with self.assertRaises(urllib.error.HTTPError) as refusal:
+            NO_PROXY.open(re.search(r"http://\S+/", self.log.read_text())[0] + "v1/voyages", timeout=120)
+        self.assertEqual(json.load(refusal.exception)["reason"], "no_storage")
+        self.assertNotIn("bookings are at", self.log.read_text())
 
     @needs_namespaces
     def test_store_on_a_volume_is_replaced_there(self):

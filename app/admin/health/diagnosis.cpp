@@ -160,21 +160,36 @@ class Diagnoser {
     }
   }
 
+  // A replica's last error ends with its fix, which may be a command.
+  void check_stopped_replica(ReplicaId id) {
+    const std::string start = is_stopped(cluster_)
+                                  ? start_command(cluster_)
+                                  : command_for(cluster_.dir, fmt::format("start --detach --id {}", id.value));
+    const auto error = health_check_.errors.find(id);
+    if (error == health_check_.errors.end()) return find("down", id, named(id) + " does not run", start);
+    const std::string line = named(id) + " has stopped: " + error->second;
+    const std::size_t command = line.rfind("run: breakwater ");
+    if (command == std::string::npos) return find("down", id, line, "remove that cause, then: " + start);
+    const std::size_t fix = line.rfind("; ", command);
+    find("down", id, line.substr(0, fix), line.substr(fix == std::string::npos ? command : fix + 2));
+  }
+
   void check_silent_replica(const Member& member) {
     const ReplicaId id = member.id;
     const ReplicaProcess process = health_check_.processes.at(id);
     if (member.is_vacant()) {
       find("no_keys", id, named(id) + " has no keys of this configuration", replacement_of(member));
     } else if (process == ReplicaProcess::gone) {
-      find("down", id, named(id) + " does not run",
-           is_stopped(cluster_) ? start_command(cluster_)
-                                : command_for(cluster_.dir, fmt::format("start --detach --id {}", id.value)));
+      check_stopped_replica(id);
     } else if (process == ReplicaProcess::suspended) {
       find("suspended", id, named(id) + " is suspended",
            fmt::format("kill -CONT $(cat {})", shell_word((cluster_.replica_dir(id) / "pid").string())));
     } else if (health_check_.waits.contains(id)) {
       find("host", id, fmt::format("{} waits for {}", named(id), health_check_.waits.at(id)),
            "remove that cause; the replica then goes on by itself");
+    } else if (health_check_.unresolved.contains(id)) {
+      find("name", id, fmt::format("the name {} of {} has no address on this machine", member.host, named(id)),
+           "check its spelling, the name server and /etc/hosts: getent ahosts " + shell_word(member.host));
     } else if (process == ReplicaProcess::runs) {
       find("no_answer", id, named(id) + " runs, but does not answer", log_of(member));
     } else if (is_missed(id)) {
@@ -196,8 +211,11 @@ class Diagnoser {
     if (report.role == ReplicaRole::paused && report.waiting_for.contains(fix_for_errno(EFBIG))) {
       find("full_disk", id, fmt::format("the store of {} has reached the file size limit of its process", named(id)),
            host + fix_for_errno(EFBIG));
+    } else if (has_host_problem(report) && report.waiting_for.contains(fix_for_errno(EMFILE))) {
+      find("host", id, named(id) + " has no file descriptors left", host + fix_for_errno(EMFILE));
     } else if (has_host_problem(report)) {
-      find("host", id, named(id) + " cannot open all its connections" + waits, log_of(member));
+      find("host", id, named(id) + " cannot open all its connections",
+           fmt::format("{}breakwater health --id {} gives the cause", host, id.value));
     } else if (report.role == ReplicaRole::paused) {
       find("full_disk", id, fmt::format("the disk of {} is full", named(id)),
            host + "free space; the replica then goes on by itself");

@@ -1,9 +1,6 @@
 #include "app/admin/health/group_status.hpp"
 
 #include <fmt/format.h>
-#include <netdb.h>
-#include <sys/socket.h>
-#include <unistd.h>
 #include <ranges>
 
 #include <algorithm>
@@ -12,7 +9,9 @@
 #include "app/admin/interrupts.hpp"
 #include "app/admin/process/hosts.hpp"
 #include "app/admin/process/process.hpp"
+#include "app/node/os/ports.hpp"
 #include "app/node/os/replica_lock.hpp"
+#include "net/transport/resolver.hpp"
 #include "sdk/client/cluster_client.hpp"
 #include "sdk/config/key_files.hpp"
 
@@ -98,20 +97,8 @@ std::uint64_t counter(const StatusReport& report, std::string_view name) {
 }
 
 bool is_listening(const Member& replica) {
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
-  addrinfo* found = nullptr;
-  const std::string port = std::to_string(replica.client_port);
-  if (::getaddrinfo(replica.host.c_str(), port.c_str(), &hints, &found) != 0) return false;
-  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> places(found, &::freeaddrinfo);
-  for (const addrinfo* place = found; place != nullptr; place = place->ai_next) {
-    const int fd = ::socket(place->ai_family, place->ai_socktype | SOCK_CLOEXEC, place->ai_protocol);
-    const bool connected =
-        fd >= 0 && ::connect(fd, place->ai_addr, place->ai_addrlen) == 0;  // a local connect returns at once
-    if (fd >= 0) ::close(fd);
-    if (connected) return true;
-  }
-  return false;
+  return std::ranges::any_of(look_up_host(replica.host),
+                             [&](const std::string& address) { return can_connect(address, replica.client_port); });
 }
 
 // We cannot tell whether a replica runs if it lives in another directory.

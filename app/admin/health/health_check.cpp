@@ -7,6 +7,7 @@
 #include "app/admin/interrupts.hpp"
 #include "app/admin/process/hosts.hpp"
 #include "app/admin/process/process.hpp"
+#include "app/node/last_error.hpp"
 #include "breakwater/booking.hpp"
 #include "sdk/client/cluster_client.hpp"
 
@@ -57,7 +58,10 @@ HealthCheck HealthChecker::check(const ClusterDir& cluster, GroupStatus group, s
     health_check.processes[id] = process_of(cluster, member);
     if (health_check.processes[id] == ReplicaProcess::runs) {
       if (const auto problem = host_problem_of(cluster, id)) health_check.waits[id] = *problem;
+    } else if (const auto error = last_error_of(cluster.replica_dir(id))) {
+      health_check.errors[id] = *error;
     }
+    if (is_known_to_have_no_address(member.host)) health_check.unresolved.insert(id);
     if (is_known_to_be_local(member.host) && is_listening(member)) health_check.listening.insert(id);
   }
   return health_check;

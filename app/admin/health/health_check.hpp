@@ -25,6 +25,8 @@ struct HealthCheck {
   std::set<ReplicaId> listening;                  // those of them whose port is known to be open
   std::set<ReplicaId> laggards = {};              // more than a second after the probe, they still lacked its slot
   std::map<ReplicaId, std::string> waits = {};    // what silent replicas of this machine wait for on their host
+  std::map<ReplicaId, std::string> errors = {};   // why replicas of this machine have stopped
+  std::set<ReplicaId> unresolved = {};            // silent replicas whose host name has no address here
 };
 
 // Turns the replicas' reports into a check without a probe. If states differ, it also searches for proof of a fork. It

@@ -1,7 +1,6 @@
 #include "app/admin/process/hosts.hpp"
 
 #include <ifaddrs.h>
-#include <netdb.h>
 #include <netinet/in.h>
 
 #include <future>
@@ -10,13 +9,15 @@
 #include <set>
 
 #include "net/transport/detached_call.hpp"
+#include "net/transport/resolver.hpp"
+#include "net/transport/tcp_connection.hpp"
 
 namespace breakwater {
 
 namespace {
 
 // Returns the address as comparable bytes, or an empty string if it is not an IP address.
-std::string address_of(const sockaddr* address) {
+std::string bytes_of_address(const sockaddr* address) {
   if (address == nullptr) return {};
   if (address->sa_family == AF_INET) {
     const auto& v4 = reinterpret_cast<const sockaddr_in*>(address)->sin_addr;
@@ -27,37 +28,38 @@ std::string address_of(const sockaddr* address) {
   return {reinterpret_cast<const char*>(&v6), sizeof v6};
 }
 
-std::set<std::string> addresses_of(const std::string& host) {
-  std::set<std::string> found;
-  addrinfo hints{}, *all = nullptr;
-  hints.ai_socktype = SOCK_STREAM;  // each address once
-  if (::getaddrinfo(host.c_str(), nullptr, &hints, &all) != 0) return found;
-  for (const addrinfo* i = all; i != nullptr; i = i->ai_next) found.insert(address_of(i->ai_addr));
-  ::freeaddrinfo(all);
-  return found;
-}
+enum class HostPlace { here, elsewhere, no_address };
 
-bool is_interface_address(const std::string& host) {
-  const std::set<std::string> addresses = addresses_of(host);
+HostPlace find_place_of(const std::string& host) {
+  std::set<std::string> addresses;
+  for (const std::string& address : look_up_host(host)) addresses.insert(whole_address_of(address));
+  if (addresses.empty()) return HostPlace::no_address;
   ifaddrs* all = nullptr;
-  if (::getifaddrs(&all) != 0) return false;
+  if (::getifaddrs(&all) != 0) return HostPlace::elsewhere;
   bool found = false;
   for (const ifaddrs* i = all; i != nullptr && !found; i = i->ifa_next)
-    found = addresses.contains(address_of(i->ifa_addr));
+    found = addresses.contains(bytes_of_address(i->ifa_addr));
   ::freeifaddrs(all);
-  return found;
+  return found ? HostPlace::here : HostPlace::elsewhere;
 }
 
 bool is_loopback(const std::string& host) { return host == "localhost" || host.starts_with("127."); }
 
-// The first call for a host waits a moment for the answer. Nobody waits for the thread.
-std::shared_future<bool> lookup_of(const std::string& host) {
-  static std::map<std::string, std::shared_future<bool>> lookups;
+bool has_found(const std::shared_future<HostPlace>& lookup, HostPlace place) {
+  return lookup.wait_for(std::chrono::seconds(0)) == std::future_status::ready && lookup.get() == place;
+}
+
+// The call that begins a lookup waits a moment for the answer. Nobody waits for the thread.
+std::shared_future<HostPlace> lookup_of(const std::string& host) {
+  using Clock = std::chrono::steady_clock;
+  static std::map<std::string, std::pair<std::shared_future<HostPlace>, Clock::time_point>> lookups;
   static std::mutex mutex;
   const std::lock_guard lock(mutex);
-  std::shared_future<bool>& lookup = lookups[host];
-  if (lookup.valid()) return lookup;
-  const auto look_up = [host] { return is_interface_address(host); };
+  auto& [lookup, begun] = lookups[host];
+  if (lookup.valid() && (Clock::now() - begun < std::chrono::minutes(1) || !has_found(lookup, HostPlace::no_address)))
+    return lookup;
+  const auto look_up = [host] { return find_place_of(host); };
+  begun = Clock::now();
   lookup = call_detached(look_up);
   if (!lookup.valid()) lookup = std::async(std::launch::deferred, look_up);
   lookup.wait_for(std::chrono::milliseconds(300));
@@ -66,12 +68,14 @@ std::shared_future<bool> lookup_of(const std::string& host) {
 
 }  // namespace
 
-bool is_local(const std::string& host) { return is_loopback(host) || lookup_of(host).get(); }
+bool is_local(const std::string& host) { return is_loopback(host) || lookup_of(host).get() == HostPlace::here; }
 
 bool is_known_to_be_local(const std::string& host) {
-  if (is_loopback(host)) return true;
-  const std::shared_future<bool> lookup = lookup_of(host);
-  return lookup.wait_for(std::chrono::seconds(0)) == std::future_status::ready && lookup.get();
+  return is_loopback(host) || has_found(lookup_of(host), HostPlace::here);
+}
+
+bool is_known_to_have_no_address(const std::string& host) {
+  return !is_loopback(host) && has_found(lookup_of(host), HostPlace::no_address);
 }
 
 }  // namespace breakwater

@@ -10,5 +10,7 @@ namespace breakwater {
 bool is_local(const std::string& host);
 // The same for callers with a deadline: false while a lookup takes longer than a moment.
 bool is_known_to_be_local(const std::string& host);
+// True if the lookup of this name has ended without an address. Such a name is looked up again after a minute.
+bool is_known_to_have_no_address(const std::string& host);
 
 }  // namespace breakwater

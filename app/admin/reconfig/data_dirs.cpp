@@ -14,6 +14,7 @@
 #include "app/admin/reconfig/operator_session.hpp"
 #include "app/admin/stores/former_stores.hpp"
 #include "app/admin/stores/supported_lmdb.hpp"
+#include "app/node/last_error.hpp"
 #include "app/node/old_copy.hpp"
 #include "replica/membership/membership_record.hpp"
 #include "sdk/config/key_files.hpp"
@@ -78,6 +79,8 @@ PublicKeys newcomer_keys(const ClusterDir& cluster, ReplicaId id) {
     }
     std::filesystem::create_directories(data_dir);
     clear_old_copy_mark(store);
+    if (!files.current()) clear_lost_store_mark(data_dir);
+    clear_last_error(data_dir);
     const auto made = create_blank_store(store, id, {membership_record({cluster.config.cluster, false, {}})});
     if (!made) throw UserError(made.error().message);
   }

@@ -242,10 +242,11 @@ class Planner {
     std::optional<PublicKeys> keys = report == reports_.end() ? std::nullopt : report->second.next_keys;
     if (!keys) {
       if (is_out_of_reach(present) && !plan_.absent.contains(member.id)) {
+        const char* const fix = report == reports_.end() ? "start it" : "it runs, so read its log for the cause";
         throw refused(
-            fmt::format("replica {} on {} gives no keys for the next configuration; start it, or name it with "
+            fmt::format("replica {} on {} gives no keys for the next configuration; {}, or name it with "
                         "--replace, --remove or --absent {}. Nothing was changed",
-                        member.id.value, present.host, member.id.value));
+                        member.id.value, present.host, fix, member.id.value));
       }
       plan_.absent.insert(member.id);
       if (!has_local_data_dir(cluster_, present) || present.is_vacant()) return;

@@ -20,6 +20,7 @@
 #include "app/gateway/routes.hpp"
 #include "app/node/monitoring/log_queue.hpp"
 #include "app/node/monitoring/systemd.hpp"
+#include "core/printable.hpp"
 
 namespace breakwater::cli {
 
@@ -40,7 +41,7 @@ void reload(gateway::TlsCertificate& certificate) {
   try {
     certificate.reload();
   } catch (const UserError& error) {
-    std::cerr << "breakwater: the earlier certificate stays: " << error.what() << "\n";
+    std::cerr << fmt::format("breakwater: the earlier certificate stays: {}\n", printable(error.what()));
   }
 }
 
@@ -59,10 +60,12 @@ int serve_site(const GlobalOptions& options, GatewayArguments& a, gateway::HttpS
   } else {
     std::cout << "the dashboard is at " << dashboard << "\n";
     if (site.is_live) std::cout << "also serving " << url << "/metrics, /readyz and /healthz\n";
-    if (booking_api != nullptr) std::cout << "bookings are at " << url << "/v1; /openapi.json describes them\n";
-    if (booking_api != nullptr && site.auth.trusts_direct_calls)
+    if (booking_api != nullptr && booking_api->read_replica() != nullptr)
+      std::cout << "bookings are at " << url << "/v1; /openapi.json describes them\n";
+    const bool takes_writes = booking_api != nullptr && booking_api->takes_writes();
+    if (takes_writes && site.auth.trusts_direct_calls)
       std::cout << "anyone on this machine may write without a token; do not put a proxy in front of this gateway\n";
-    else if (!token_file.empty())
+    else if (takes_writes && !token_file.empty())
       std::cout << "to write, send 'Authorization: Bearer TOKEN' with the token in " << token_file << "\n";
   }
   std::cout.flush();
@@ -197,6 +200,7 @@ int run_gateway(const GlobalOptions& options, GatewayArguments& a) {
   const std::unique_ptr<gateway::EventBuffer> event_buffer = read_recording(a.play);
   options.note_unused_dir("--play names the recording");
   if (!a.page.empty()) return export_page(options, a, *event_buffer);
+  queue_stderr();
   gateway::HttpServer server(a.listen);
   return serve_site(options, a, server, {*event_buffer, false, nullptr, {a.names.begin(), a.names.end()}, "", {}});
 }

@@ -7,7 +7,9 @@
 #include "app/admin/process/process.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/output.hpp"
+#include "app/node/last_error.hpp"
 #include "app/node/monitoring/health.hpp"
+#include "core/printable.hpp"
 #include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater::cli {
@@ -54,7 +56,8 @@ int check_health(const GlobalOptions& options, std::optional<std::uint32_t> only
       continue;
     }
     report->replica = id;
-    group.add(std::move(*report));
+    group.add(*report);
+    group.reports.at(id).waiting_for = printable(report->waiting_for);  // whole, because it may end with a fix
   }
   const Diagnosis diagnosis = diagnose_from_here(cluster, group, options.timeout_or(1));
   Json replicas = Json::array();
@@ -65,6 +68,7 @@ int check_health(const GlobalOptions& options, std::optional<std::uint32_t> only
         group.late.contains(id)
             ? "its process runs, but does not answer: it is starting, hangs, or has another network namespace"
             : "it does not run";
+    if (const auto error = last_error_of(cluster.replica_dir(id))) line += ": " + *error;
     if (const auto report = group.reports.find(id); report != group.reports.end()) {
       const std::optional<std::string> problem = problem_of(report->second, diagnosis, cluster.quorums());
       is_healthy = !problem;

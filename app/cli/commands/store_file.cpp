@@ -31,19 +31,18 @@ std::vector<std::uint32_t> signers_of(const CheckpointFile& file) {
 }
 
 std::string described(const CheckpointFile& file) {
-  std::string text = fmt::format("checkpoint {} of cluster {}, {}, root {}", file.sequence.value,
-                                 to_hex(file.cluster.view()).substr(0, 16),
-                                 plural(file.leaves.size(), "leaf", "leaves"), to_hex(file.root.view()).substr(0, 16));
-  if (const Reconfiguration* const reconfiguration = file.reconfiguration()) {
-    text += fmt::format(", the first state of configuration {}", reconfiguration->next.number);
-  } else if (file.slot.empty() && !file.certificate) {
-    return text + ", the state from which the group was restored";
-  } else if (!file.certificate) {
-    return text + "; unsigned: its configuration's replicas sign nothing, so nothing proves it";
+  const std::string text = fmt::format(
+      "checkpoint {} of cluster {}, {}, root {}", file.sequence.value, to_hex(file.cluster.view()).substr(0, 16),
+      plural(file.leaves.size(), "leaf", "leaves"), to_hex(file.root.view()).substr(0, 16));
+  std::string signers = "replicas";
+  for (const std::uint32_t id : signers_of(file)) signers += fmt::format(" {}", id);
+  if (const Reconfiguration* const reconfiguration = file.reconfiguration()) {  // Raft's members sign that too
+    return fmt::format("{}, the first state of configuration {}; {} signed that change", text,
+                       reconfiguration->next.number, signers);
   }
-  text += ", certified by replicas";
-  for (const std::uint32_t id : signers_of(file)) text += fmt::format(" {}", id);
-  return text;
+  if (file.certificate) return text + ", certified by " + signers;
+  if (file.slot.empty()) return text + ", the state from which the group was restored";
+  return text + "; unsigned: its configuration's replicas sign nothing, so nothing proves it";
 }
 
 Json file_json(const CheckpointFile& file) {

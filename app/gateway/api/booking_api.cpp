@@ -45,7 +45,9 @@ HttpResponse receipt_response(const ClusterDir& known) {
 }  // namespace
 
 BookingApi::BookingApi(HttpServer& server, const Options& options)
-    : probe_timeout_(options.probe_timeout), probed_stamp_(stamp_of(options.cluster.cluster_file())) {
+    : probe_timeout_(options.probe_timeout),
+      probed_stamp_(stamp_of(options.cluster.cluster_file())),
+      refusal_(unavailable("no_key", "this gateway lacks a key for that; its log says which")) {
   try {
     read_replica_.emplace(server,
                           std::make_unique<feed::EmbeddedLearner>(
@@ -57,6 +59,9 @@ BookingApi::BookingApi(HttpServer& server, const Options& options)
     if (!options.reader.empty() || may_pass(error)) throw;
     read_replica_.reset();
     routes_.clear();
+    if (const auto* const own = dynamic_cast<const Error*>(&error); own == nullptr || own->code() != ErrorCode::no_key)
+      refusal_ = unavailable("no_storage",
+                             "this gateway cannot keep its copy of the bookings in followers/; its log says why");
     close_routes({"GET", "PUT", "POST", "DELETE"}, std::string("/v1 is closed: ") + error.what());
   }
   try {
@@ -104,7 +109,7 @@ void BookingApi::open_clients(HttpServer& server, const Options& options) {
 }
 
 HttpResponse BookingApi::readiness() {
-  if (!writer_) return unavailable("no_key", "this gateway takes no bookings; its log says why");
+  if (!writer_) return refusal_;
   const auto until = std::chrono::steady_clock::now() + probe_timeout_;
   if (needs_probe()) {
     const Client::Answer answer = probe();
@@ -144,9 +149,7 @@ bool BookingApi::expects_to_write() const {
 
 void BookingApi::close_routes(const std::vector<std::string>& methods, const std::string& why) {
   std::cerr << fmt::format("breakwater: {}\n", printable(why));
-  const auto refuse = [](const RouteCall& call) {
-    call.respond(unavailable("no_key", "this gateway cannot serve that; its log says why"));
-  };
+  const auto refuse = [refusal = refusal_](const RouteCall& call) { call.respond(refusal); };
   for (const std::string& method : methods) {
     for (const char* pattern : {"/v1/*", "/v1/*/*", "/v1/*/*/*"}) routes_.push_back({method, pattern, refuse});
   }

@@ -21,8 +21,10 @@ class BookingApi {
   BookingApi(HttpServer& server, const Options& options);
 
   const std::vector<Route>& routes() const { return routes_; }
-  // Null if it has no key to follow the log.
+  // Null if it cannot follow the log.
   const ReadReplica* read_replica() const { return read_replica_ ? &*read_replica_ : nullptr; }
+  // The answer of the routes that it has closed.
+  const HttpResponse& refusal() const { return refusal_; }
   bool takes_writes() const { return writer_.has_value(); }
   WriteMonitor::State write_state() const { return monitor_.state(); }
   // 200 if a request of its desk has just executed, and its state shows that. It sends a probe unless a recent request
@@ -46,6 +48,7 @@ class BookingApi {
   std::optional<ReadReplica> read_replica_;
   std::optional<Client> writer_, receipt_client_, operator_client_;
   std::vector<Route> routes_;
+  HttpResponse refusal_;
 };
 
 // Returns the token in `file`. A missing file is made, with a new token that only its owner may read. Throws UserError.

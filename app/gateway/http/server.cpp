@@ -6,6 +6,7 @@
 
 #include <charconv>
 #include <ctime>
+#include <iostream>
 #include <list>
 #include <nlohmann/json.hpp>
 // Boost 1.74 needs this before its own headers.
@@ -95,6 +96,7 @@ struct HttpServer::Inner {
   Connections waiting;  // for their client to send a request or to take a response, the longest first
   Connections idle;     // between two requests, the longest first
   std::size_t streams_to_poll = 0;
+  SteadyClock::time_point next_warning;
   std::optional<SteadyClock::time_point> stopping_since;
   const TlsCertificate* certificate = nullptr;
   Handler handler;
@@ -368,6 +370,11 @@ void HttpServer::Inner::accept(Tcp::acceptor& acceptor) {
   acceptor.async_accept([this, &acceptor](const Failure& failure, Tcp::socket socket) {
     if (!failure) admit(std::move(socket));
     if (!failure || !acceptor.is_open()) return accept(acceptor);
+    if (is_transient_errno(failure.value()) && SteadyClock::now() >= next_warning) {
+      next_warning = SteadyClock::now() + std::chrono::minutes(1);
+      std::cerr << fmt::format("breakwater: cannot accept a connection: {}; {}\n", failure.message(),
+                               fix_for_errno(failure.value()));
+    }
     evict();  // no descriptor is free
     const auto pause = std::make_shared<asio::steady_timer>(io, std::chrono::milliseconds(10));
     pause->async_wait([this, &acceptor, pause](const Failure&) { accept(acceptor); });

@@ -7,7 +7,10 @@
 
 namespace breakwater {
 
-bool can_listen(const std::string& host, std::uint16_t port) {
+namespace {
+
+// Makes a socket, and returns whether `call`, which is bind(2) or connect(2), succeeds.
+bool try_socket(int (*call)(int, const sockaddr*, socklen_t), const std::string& host, std::uint16_t port) {
   sockaddr_in v4{};
   v4.sin_family = AF_INET;
   v4.sin_port = htons(port);
@@ -19,11 +22,17 @@ bool can_listen(const std::string& host, std::uint16_t port) {
   const int fd = ::socket(is_v6 ? AF_INET6 : AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   const int reuses = host.empty() ? 0 : 1;  // as a replica does
   ::setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &reuses, sizeof reuses);
-  const bool is_bound = is_v6 ? ::bind(fd, reinterpret_cast<sockaddr*>(&v6), sizeof v6) == 0
-                              : ::bind(fd, reinterpret_cast<sockaddr*>(&v4), sizeof v4) == 0;
+  const bool has_succeeded = is_v6 ? call(fd, reinterpret_cast<sockaddr*>(&v6), sizeof v6) == 0
+                                   : call(fd, reinterpret_cast<sockaddr*>(&v4), sizeof v4) == 0;
   ::close(fd);
-  return is_bound;
+  return has_succeeded;
 }
+
+}  // namespace
+
+bool can_listen(const std::string& host, std::uint16_t port) { return try_socket(::bind, host, port); }
+
+bool can_connect(const std::string& address, std::uint16_t port) { return try_socket(::connect, address, port); }
 
 bool is_host_name(const std::string& host) { return whole_address_of(host).empty() && !host.starts_with('['); }
 

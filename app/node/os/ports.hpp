@@ -10,6 +10,9 @@ namespace breakwater {
 // empty host, the answer is about every IPv4 interface.
 bool can_listen(const std::string& host, std::uint16_t port);
 
+// Whether anybody listens at this IPv4 or IPv6 address. It returns at once only for an address of this machine.
+bool can_connect(const std::string& address, std::uint16_t port);
+
 // False for an IPv4 or IPv6 address.
 bool is_host_name(const std::string& host);
 

@@ -1,0 +1,16 @@
+// Keeps the line with which a replica has stopped in replica-N/last-error, because its log may be anywhere.
+#pragma once
+
+#include <filesystem>
+#include <optional>
+#include <string>
+
+namespace breakwater {
+
+// It does nothing if the file cannot be written.
+void save_last_error(const std::filesystem::path& data_dir, const std::string& line);
+void clear_last_error(const std::filesystem::path& data_dir);
+// Returns one printable line, or nothing if the replica's last run did not end with an error.
+std::optional<std::string> last_error_of(const std::filesystem::path& data_dir);
+
+}  // namespace breakwater
