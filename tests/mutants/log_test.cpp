@@ -8,15 +8,23 @@ namespace breakwater::testing::log_test {
 
 BOOST_AUTO_TEST_SUITE(directed)
 
-// A lying primary proposes far beyond the window.
+// A lying primary proposes and votes far beyond the window.
 BOOST_AUTO_TEST_CASE(no_high_watermark) {
   ClusterOptions options;
   options.byzantine[0] = Fixture::kScripted;
+  options.checks_all_invariants = false;  // as in the real program
   Fixture fixture(options);
   const BatchPtr batch = fixture.batch(1, 8841);
   const SignedStatement proposal = fixture.sign(StatementKind::pre_prepare, 0, 0, 1000, batch->digest);
   fixture.send_as(0, {1, 2, 3}, std::make_shared<PrePrepare>(proposal, batch));
+  for (std::uint64_t n = 1000; n <= 1000 + options.log_window; ++n) {
+    fixture.send_as(0, {1, 2, 3},
+                    std::make_shared<Commit>(fixture.sign(StatementKind::commit, 0, 0, n, batch->digest)));
+  }
   fixture.cluster.run_for(100);
+  for (const Held& held : fixture.cluster.replica(1).status(Detail::full).held) {
+    if (held.count > held.bound) BOOST_ERROR("violated: bounded memory: " << held.count << " " << held.what);
+  }
   fixture.open_voyage();
   fixture.check_safe_and_live();
 }
@@ -24,18 +32,21 @@ BOOST_AUTO_TEST_CASE(no_high_watermark) {
 // After a restart from a checkpoint, a request arrives again that was executed before that checkpoint.
 BOOST_AUTO_TEST_CASE(sessions_outside_digest) {
   Fixture fixture({});
+  const std::size_t first = fixture.reserve(1, 8841);  // it is refused now, and would take a suite later
+  fixture.settles();
   fixture.open_voyage();
   fixture.settles();
-  const std::size_t first = fixture.reserve(1, 8841);
-  fixture.settles();
-  fixture.cluster.submit(1, booking::Cancel{"8841"});
   for (std::uint64_t i = 0; i < 8; ++i) {
     fixture.reserve(2, 100 + i);
     fixture.settles();
   }
-  fixture.cluster.crash(0);
-  fixture.cluster.restart(0);
-  fixture.cluster.send_request(fixture.cluster.submission(first).request, ReplicaId(0));
+  for (std::uint32_t id = 0; id < 4; ++id) fixture.cluster.crash(id);
+  for (std::uint32_t id = 0; id < 4; ++id) fixture.cluster.restart(id);
+  fixture.reserve(2, 199);
+  fixture.settles();
+  for (std::uint32_t id = 0; id < 4; ++id) {
+    fixture.cluster.send_request(fixture.cluster.submission(first).request, ReplicaId(id));
+  }
   for (std::uint64_t i = 0; i < 8; ++i) {
     fixture.reserve(2, 200 + i);
     fixture.settles();

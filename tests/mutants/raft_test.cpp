@@ -40,15 +40,18 @@ class RaftGroup {
   }
 
   // --- what happens to messages: they wait until they are handed over, or lost
+  // Delivers the first message that waits on this link.
+  void hand_over_one(std::uint32_t from, std::uint32_t to) {
+    std::deque<MessagePtr>& waiting = links_[{from, to}];
+    BOOST_REQUIRE(!waiting.empty());
+    Authenticated authenticated = channel_.authenticate(waiting.front(), ReplicaId(from));
+    waiting.pop_front();
+    members_[to].engine->step(std::move(*authenticated.good));
+    perform(to);
+  }
   // Delivers the messages that wait on this link now, but not the messages that they cause.
   void hand_over(std::uint32_t from, std::uint32_t to) {
-    std::deque<MessagePtr> waiting;
-    std::swap(waiting, links_[{from, to}]);
-    for (const MessagePtr& message : waiting) {
-      Authenticated authenticated = channel_.authenticate(message, ReplicaId(from));
-      members_[to].engine->step(std::move(*authenticated.good));
-      perform(to);
-    }
+    for (std::size_t left = links_[{from, to}].size(); left > 0; --left) hand_over_one(from, to);
   }
   // Delivers messages between these replicas until none is left.
   void hand_over_all(const std::vector<std::uint32_t>& ids) {
@@ -249,8 +252,8 @@ BOOST_AUTO_TEST_CASE(raft_commits_prior_term) {
   group.elect(0, {1, 2});  // (c) replica 2 gets the entry of term 1; only replica 1 gets the entry of term 3
   BOOST_TEST_REQUIRE(group.term(0) == 3u);
   group.hand_over_all({0, 1});
-  for (int answers = 0; answers < 2; ++answers) {  // first find where the logs match, then send the entries
-    group.hand_over(0, 2);
+  while (group.entries(2) == 0) {  // probes find where the logs match, and then the first append arrives
+    group.hand_over_one(0, 2);
     group.hand_over(2, 0);
   }
   BOOST_TEST_REQUIRE(group.entries(2) == raft::kMaxEntriesPerAppend);
