@@ -40,12 +40,21 @@ BOOST_AUTO_TEST_CASE(slots_from_before_an_installed_state_expire_under_raft) {
 }
 
 BOOST_AUTO_TEST_CASE(a_bad_signature_that_a_byzantine_primary_lets_in_is_no_violation) {
-  PlanOptions options;
-  options.profile = Profile::changes;
-  options.commands = 15;
-  FaultCounts faults;
-  expect_clean(56, options, faults);
-  BOOST_TEST(faults["lying-client"] > 0u);
+  constexpr std::uint64_t kBadSignatureAndAuthenticators = 6;  // see Cluster::act_as_byzantine_client
+  ClusterOptions options;
+  options.seed = 0;  // its world is audited
+  options.may_change = true;
+  options.spare_hosts = 4;
+  options.byzantine[0] = "favour:client=5";
+  Run running(options, false, nullptr);
+  running.world().submit(0, booking::Open{"V", "A", 20, {}});
+  running.advance(1000);
+  running.world().apply({1000, FaultKind::byzantine_client, 0, 0, kBadSignatureAndAuthenticators});
+  running.advance(3000);
+  running.end_faults();
+  running.check_recovery();
+  if (const auto& violation = running.violation()) BOOST_ERROR(violation->property << ": " << violation->detail);
+  BOOST_TEST(running.audit().signatures.requests_forged > 0u);
 }
 
 BOOST_AUTO_TEST_CASE(a_sample_of_the_schedules_of_a_reconfiguration) {
