@@ -96,7 +96,15 @@ class ChangingTestbed final : public scenario::LiveTestbed {
     raft_wait = clients().take_longest_wait();
     submit(ClientId(0), booking::Open{"V2", "S", kSuites, {}});
     std::ignore = check_liveness();
+    // A newcomer to a Raft group believes any member. So the follower that was lied to stays down during the change.
+    // That is one fault, so the liar pauses until the follower is back.
+    settle();
+    group().set_strategy(kLiar, "");
+    group().kill(kDeceived);
     change_engine();
+    group().start_stopped();
+    group().release();
+    group().set_strategy(kLiar, "equivocate");
     for (int round = 0; round < kRoundsAfterChange && is_live; ++round) race();
     return LiveTestbed::audit();
   }
@@ -108,6 +116,7 @@ class ChangingTestbed final : public scenario::LiveTestbed {
  private:
   static constexpr std::uint32_t kSuites = 500;
   static constexpr int kRoundsAfterChange = 10;
+  static constexpr ReplicaId kLiar{0}, kDeceived{2};
 
   void race() {
     for (const ClientId desk : {ClientId(1), ClientId(2)})
@@ -120,7 +129,8 @@ class ChangingTestbed final : public scenario::LiveTestbed {
       ChangeOptions options;
       options.add = {cluster.config.replicas.begin()->second.host};
       options.engine = "pbft";
-      options.lead = 0;
+      options.lead = kLiar.value;
+      options.absent = {kDeceived.value};
       std::ostringstream progress;  // not shown
       OperatorSession session(cluster, "operator", std::chrono::seconds(60), progress);
       change_group(session, options, [](const PlannedChange&) { return true; });
@@ -164,7 +174,7 @@ ContrastResult result_in(const ChainEntry& entry, SequenceNumber last, const aud
   return result;
 }
 
-ContrastRow try_raft_to_pbft(const std::filesystem::path& dir) {
+ContrastRow raft_to_pbft(const std::filesystem::path& dir) {
   const FaultModelFile file("raft", "byzantine");
   ChangingTestbed testbed(file.scenario, dir, false);
   const scenario::Verdict verdict = scenario::play(file.scenario, testbed);
@@ -191,21 +201,6 @@ ContrastRow try_raft_to_pbft(const std::filesystem::path& dir) {
       pbft.accused.empty() ? "Its lie was NOT proved." : "This time its own signatures convict it.",
       describe_sales(pbft.double_sold));
   return {raft, pbft};
-}
-
-// A newcomer to a Raft group believes any member. Now and then it learns from the follower that was lied to. Then two
-// replicas have each state, and the change is rightly refused. That shows nothing about PBFT, so the row begins again.
-ContrastRow raft_to_pbft(const std::filesystem::path& dir) {
-  constexpr int kAttempts = 3;
-  for (int attempt = 1;; ++attempt) {
-    try {
-      return try_raft_to_pbft(dir);
-    } catch (const ExperimentFailed& failure) {
-      const std::string newcomer_differs = fmt::format("replica 3 ({})", kStateDiffers);
-      if (attempt == kAttempts || !std::string_view(failure.what()).contains(newcomer_differs)) throw;
-      std::filesystem::remove_all(dir);
-    }
-  }
 }
 
 }  // namespace

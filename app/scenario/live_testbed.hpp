@@ -36,9 +36,10 @@ class LiveTestbed : public Testbed {
   bool has_converged() const { return has_converged_; }
   std::function<void(ReplicaId)> on_crash;  // after a step has killed it
 
- private:
+ protected:
   void settle();
 
+ private:
   const Scenario& scenario_;
   ControlledGroup group_;
   LiveClients clients_;

@@ -6,9 +6,6 @@
 
 namespace breakwater {
 
-// A refusal gives this reason for a member that is not ready, as in "replica 3 (REASON)".
-inline constexpr std::string_view kStateDiffers = "its state differs from the others'";
-
 struct ChangeResult {
   ChainEntry chain_entry;      // the configuration that has begun
   std::set<ReplicaId> voting;  // its members that report that they vote

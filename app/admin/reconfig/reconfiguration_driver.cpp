@@ -155,7 +155,7 @@ class ReconfigurationDriver {
       const auto ready = ready_.find(id);
       const auto report = reports_.find(id);
       if (ready != ready_.end() && ready->second.readiness_check == check_slot) {
-        if (ready->second.root != root) missing[id] = kStateDiffers;
+        if (ready->second.root != root) missing[id] = "its state differs from the others'";
       } else if (report == reports_.end()) {
         missing[id] = "no answer from " + plan_.next.member(id)->host;
       } else if (const std::string& why = report->second.why_not_ready; !why.empty()) {
