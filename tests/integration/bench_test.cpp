@@ -198,7 +198,7 @@ BOOST_AUTO_TEST_CASE(an_interrupted_attack_leaves_nothing) {
   Process running(bench(place, {"--attack", "--only", "flood-good"}));
   const auto is_attacked = [&] {
     return std::ranges::any_of(fs::directory_iterator(place.path()), [](const fs::directory_entry& bench) {
-      return fs::exists(bench.path() / "flood-good" / "replica-3" / "pid");
+      return fs::exists(bench.path() / "flood-good" / "attacked" / "attacker.log");
     });
   };
   BOOST_TEST_REQUIRE(wait_until(is_attacked));
