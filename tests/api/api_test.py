@@ -176,6 +176,7 @@ class Bookings(ApiTest):
 class Receipts(ApiTest):
     def test_a_saved_page_checks_a_receipt_from_a_later_configuration(self):
         self.start("--engine", "raft")
+        self.ask("client", "rotate", "desk-1")  # its requests now name their key
         self.start_gateway()
         self.put(201, 8841)
         self.assertEqual(self.call(404, "GET", "/v1/bookings/8841/receipt"), "no_signatures")
@@ -191,18 +192,22 @@ class Receipts(ApiTest):
         self.addCleanup(browser.end)
         browser.begin()
         browser.open((self.tmp / "page.html").as_uri())
-        good, *changed = browser.call("/execute/async", {"args": [list(receipt)], "script": """
-            const [bytes, done] = arguments, verdict = document.getElementById("verdict"), chooser = document.getElementById("file");
+        browser.call("/timeouts", {"script": None})
+        script = """
+            const [files, done] = arguments, verdict = document.getElementById("verdict"), chooser = document.getElementById("file");
             const verdictOn = (content) => new Promise((told) => {
               const seen = new MutationObserver(() => verdict.textContent && (seen.disconnect(), told(verdict.textContent)));
               seen.observe(verdict, { childList: true });
-              const files = new DataTransfer();
-              files.items.add(new File([Uint8Array.from(content)], "r"));
-              chooser.files = files.files;
+              const chosen = new DataTransfer();
+              chosen.items.add(new File([Uint8Array.from(content.match(/../g), (pair) => parseInt(pair, 16))], "r"));
+              chooser.files = chosen.files;
               chooser.dispatchEvent(new Event("change"));
             });
-            const all = [bytes, [...bytes, 0], bytes.slice(0, -1), ...bytes.map((byte, at) => bytes.with(at, byte ^ (1 << at % 8)))];
-            (async () => { const told = []; for (const one of all) told.push(await verdictOn(one)); done(told); })();"""})
+            (async () => { const told = []; for (const one of files) told.push(await verdictOn(one)); done(told); })();"""
+        files = [receipt, receipt + b"\0", receipt[:-1]]
+        files += [receipt[:at] + bytes([byte ^ 1 << at % 8]) + receipt[at + 1:] for at, byte in enumerate(receipt)]
+        good, *changed = [verdict for at in range(0, len(files), 50)  # each call is short, however long the receipt is
+                          for verdict in browser.call("/execute/async", {"script": script, "args": [[file.hex() for file in files[at:at + 50]]]})]
         for words in ("is genuine", "Booking 8841: voyage V, suite C-1, reserved", "cancelled since", "configuration 2"):
             self.assertIn(words, good)
         self.assertEqual([at for at, verdict in enumerate(changed) if "is refused" not in verdict], [])

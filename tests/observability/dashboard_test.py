@@ -283,7 +283,7 @@ class InBrowser(DashboardTest):
         self.see("#rules li", r"^Replica 0 .* It fired (once|\d+ times)\. .* It fired \d+ times\.$")
         self.see("#topic :checked", "^Slot 5: a lie$")
         self.see("#diagram .arrow", r"Replica 0 to replica 3: pre-prepare B.*A lie, by rule 1\.")
-        self.see("#diagram .mark", "has proof against 0.*new primary by ., ., . .*committed A")
+        self.see("#diagram .mark", "has proof against 0.*new primary by ., ., . .*committed C")  # nobody had prepared A or B
         self.expect_fit_and_silence()
 
         self.browser.devtools("Browser.setDownloadBehavior", behavior="allow", downloadPath=str(self.tmp))

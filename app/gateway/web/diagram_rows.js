@@ -152,10 +152,10 @@ function rowsOf(arrows, marks, log) {
   return rows;
 }
 
-// The batches get letters in the order in which they appear. A true one comes before a lie.
+// The batches get letters in the order in which they appear. Within a view, a true one comes before a lie.
 function batchesOf(events, arrows, marks, slot) {
   const told = [...arrows.filter((arrow) => !arrow.lie), ...arrows].map((arrow) => arrow.message);
-  const digests = unique([...told.filter(isProposal), ...told, ...marks].filter((one) => one.slot === slot && one.digest).map((one) => one.digest));
+  const digests = unique([...told.filter(isProposal).sort((a, b) => a.view - b.view), ...told, ...marks].filter((one) => one.slot === slot && one.digest).map((one) => one.digest));
   const mostReported = (found) => {
     const count = (event) => unique(found.filter((other) => other.what.join() === event.what.join()).map((other) => other.replica)).length;
     return found.sort((a, b) => count(b) - count(a))[0];
