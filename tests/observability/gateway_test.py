@@ -66,7 +66,9 @@ class Gateway(GatewayTest):
         self.start_gateway()
         self.assertEqual(get(self.url + "/healthz")[0], 200)
         self.assertEqual(json.loads(get(self.url + "/readyz")[1])["reason"], "no_quorum")
-        self.assertIn("--listen", self.run_words("gateway", "--listen", self.url.removeprefix("http://"), expect=2)[1])
+        second = self.begin("gateway", "--listen", self.url.removeprefix("http://"))
+        self.assertIn("waiting, and trying again: --listen", second.stderr.readline())
+        self.assertEqual(get(self.url + "/healthz")[0], 200)
 
     def test_callers_that_read_nothing_take_little_memory(self):
         self.start()
