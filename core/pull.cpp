@@ -78,12 +78,12 @@ bool Pull::answered(ReplicaId donor, std::uint64_t number) {
   return true;
 }
 
-void ServiceQuota::tick() {
+void DonorQuota::tick() {
   std::erase_if(debts_, [](const auto& debt) { return debt.second <= kBytesPerTick; });
   for (auto& [peer, debt] : debts_) debt -= kBytesPerTick;
 }
 
-void ServiceQuota::charge(ReplicaId peer, std::size_t bytes) {
+void DonorQuota::charge(ReplicaId peer, std::size_t bytes) {
   if (!mutant(Mutant::askers_not_charged)) debts_[peer] += bytes;
 }
 

@@ -1,5 +1,5 @@
 // How a replica that is behind gets what it lacks: decided slots, batches or a checkpoint's state (docs/protocol.md,
-// "Catching up"). Pull is the receiver's side, and ServiceQuota is the donor's.
+// "Catching up"). Pull is the receiver's side, and DonorQuota is the donor's.
 #pragma once
 
 #include <cstddef>
@@ -63,7 +63,7 @@ class Pull {
 };
 
 // A short request can have a long answer, and a liar can ask for ever. So each peer gets kBytesPerTick on average.
-class ServiceQuota {
+class DonorQuota {
  public:
   static constexpr std::size_t kBytesPerTick = 256 * 1024;
 

@@ -19,8 +19,8 @@
   X(client_unsigned, "backups do not check client signatures")                          \
   X(any_time, "backups prepare a batch whatever its time")                              \
   /* deferred verification */                                                           \
-  X(notice_of_any_body, "an authenticator vouches for any request with its number")     \
-  X(notice_of_any_key, "an authenticator vouches for the client's other keys")          \
+  X(auth_for_any_body, "an authenticator vouches for any request with its number")      \
+  X(auth_for_any_key, "an authenticator vouches for the client's other keys")           \
   X(any_named_key, "a request executes under a key that is not its client's")           \
   X(operator_deferred, "the signature of an operator's request is checked late")        \
   X(check_predictable, "a primary can foresee which signature is checked late")         \
@@ -55,7 +55,6 @@
   X(forget_votes, "a restart loses what was proposed and prepared, and signs again")    \
   X(failed_write_condemns, "one failed write of a meta page condemns the store")        \
   X(dead_readers_stay, "the space that a dead reader held is never used again")         \
-  /* beginning */                                                                       \
   /* transfer */                                                                        \
   X(one_donor_trusted, "fetched state is not checked against the certified root")       \
   X(installs_unverified, "a fetched state is committed before its root is checked")     \
@@ -70,7 +69,7 @@
   X(end_vote_unnamed, "an end vote does not name the next configuration")               \
   X(old_keys_kept, "a replica without a vote keeps the keys of an ended configuration") \
   X(sessions_end_too, "a new configuration forgets which requests have executed")       \
-  X(journal_crosses, "the journal of one configuration is used in the next")            \
+  X(journal_reused, "the journal of one configuration is used in the next")             \
   X(unready_counted, "f members need neither be ready nor be named as absent")          \
   X(readiness_lasts, "readiness never goes stale")                                      \
   X(ready_for_any_rules, "a member is ready for rules that its program lacks")          \
@@ -98,15 +97,15 @@
   X(deadline_ignored, "a call executes after its deadline")                             \
   X(calls_outside_digest, "checkpoints leave out the outcomes of calls")                \
   X(full_table_forgets, "a call executes though the table cannot remember it")          \
-  /* shares */                                                                          \
+  /* liveness */                                                                        \
   X(work_is_free, "nobody is charged for the work that it causes")                      \
   X(latecomer_refused, "the latest client is refused, not the greediest")               \
-  X(faults_forgiven, "useless input takes no tokens from its sender")                   \
-  X(withheld_stays_so, "backups do not pass on a proposal that some of them lack")      \
-  X(words_kept, "nobody passes on what a liar hid from the primary")                    \
+  X(bucket_not_drained, "useless input takes no tokens from its sender")                \
+  X(proposal_not_forwarded, "backups do not pass on a proposal that some of them lack") \
+  X(votes_not_forwarded, "nobody passes on what a liar hid from the primary")           \
   X(votes_far_ahead, "backups vote on a whole window behind a gap")                     \
-  X(blames_from_memory, "a backup that is far behind blames the primary")               \
-  X(turns_forgotten, "a request is late though its client had its turns")               \
+  X(laggard_complains, "a backup that is far behind blames the primary")                \
+  X(timer_not_restarted, "a timer runs on though its client was served")                \
   X(term_unenforced, "backups let a primary lead beyond its term")                      \
   X(nobody_skipped, "dead and convicted replicas get their turns to lead")              \
   X(leaves_alone, "one backup leaves a view by itself")                                 \

@@ -52,7 +52,7 @@ std::vector<ReplicaId> PbftEngine::donor_candidates() const {
 // what they have.
 bool PbftEngine::is_withheld(SequenceNumber n, const Slot& slot) const {
   return active() && !is_primary() && slot.claimed && !slot.pre_prepare && !slot.decided && n > delivered_ &&
-         n <= delivered_.plus(max_open()) && !mutant(Mutant::withheld_stays_so);
+         n <= delivered_.plus(max_open()) && !mutant(Mutant::proposal_not_forwarded);
 }
 
 // Answers a status with a window.

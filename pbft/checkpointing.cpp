@@ -18,7 +18,7 @@ void PbftEngine::executed(const Committed& slot, const Execution& execution) {
   requests_.executed(slot.batch, execution);
   for (const RequestKey& fresh : execution.fresh) request_auths_.executed(fresh.first);
   for (const RequestKey& fresh : execution.fresh) {
-    if (!mutant(Mutant::turns_forgotten)) timers_.served(fresh.first);
+    if (!mutant(Mutant::timer_not_restarted)) timers_.served(fresh.first);
   }
   if (mutant(Mutant::timer_reset_by_any)) timers_.tick({});
   deliver();

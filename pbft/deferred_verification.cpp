@@ -34,8 +34,8 @@ bool RequestAuthTable::covers(const Request& request) const {
   if (own == clients_.end()) return false;
   const Received& received = own->second.ring[place_in_ring(request.number)];
   return received.number == request.number &&
-         (received.key == key_version_of(request.body) || mutant(Mutant::notice_of_any_key)) &&
-         (received.fingerprint == request_auth_of(request).fingerprint || mutant(Mutant::notice_of_any_body));
+         (received.key == key_version_of(request.body) || mutant(Mutant::auth_for_any_key)) &&
+         (received.fingerprint == request_auth_of(request).fingerprint || mutant(Mutant::auth_for_any_body));
 }
 
 void DeferredVerificationQueue::add(const PrePrepare& proposal, std::shared_ptr<const NewView> new_view) {

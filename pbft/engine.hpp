@@ -144,7 +144,7 @@ class PbftEngine final : public Engine {
   bool is_unfit_to_lead() const;
   void report_lead(Status& status) const;
   void note_lead(const Status& m);
-  ViewNumber next_led_view() const;
+  ViewNumber next_eligible_view() const;
   std::uint64_t round_trip_ticks() const { return timing_.round_trip_ticks(config_.tick_us); }
   std::uint64_t timeout_ticks() const { return timers_.timeout(); }
 
@@ -282,7 +282,7 @@ class PbftEngine final : public Engine {
     std::uint64_t ticks = 0;                  // with work
     std::optional<std::uint64_t> decided_at;  // when the view last decided a slot
     std::optional<std::uint64_t> stable_at;   // when a checkpoint last became stable
-    bool saw_lie = false;                     // of the primary; it cannot be proved to others
+    bool saw_primary_fault = false;           // of the primary; it cannot be proved to others
     bool has_complained = false;              // at the last tick
   } term_;
   std::uint64_t left_at_ = 0;  // when it last left a view
@@ -366,7 +366,7 @@ class PbftEngine final : public Engine {
   std::map<ReplicaId, Exchange> exchanges_;
   std::uint64_t statuses_ = 0;                            // the number of the last one
   std::pair<ViewNumber, std::uint64_t> first_status_in_;  // the latest view that a status named, and its number
-  ServiceQuota quota_;
+  DonorQuota quota_;
 
   // Catching up.
   Pull pull_;

@@ -24,7 +24,7 @@ std::size_t cost_of_sending(const Message& m) {
 }
 
 bool resends_what_peers_lack() { return !mutant(Mutant::no_retransmission); }
-bool forwards_messages_of_others() { return !mutant(Mutant::words_kept); }
+bool forwards_messages_of_others() { return !mutant(Mutant::votes_not_forwarded); }
 
 }  // namespace
 

@@ -41,7 +41,7 @@ void PbftEngine::leave_view_unless_silent(std::string_view why, ViewNumber at_le
   close_view();
   view_change_reason_ = why;
   left_at_ = ticks_;
-  view_ = std::max(next_led_view(), at_least);
+  view_ = std::max(next_eligible_view(), at_least);
   view_changing_ = true;
   new_view_ = nullptr;
   new_view_deadline_.reset();

@@ -72,7 +72,6 @@ class Learner final : public Engine {
 
   SequenceNumber taken() const { return delivered_.plus(waiting_.size()); }
   bool wants_slots() const { return taken() < last_ && !fetching_ && !has_moved_; }
-  bool needs_witnesses() const { return !parts_.proves && weak_ > 1; }
   void ask(ReplicaId source, std::uint32_t window);
   void ask_for_slots();
   bool is_worth_asking(ReplicaId source) const;

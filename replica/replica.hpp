@@ -197,7 +197,7 @@ class Replica final : private EffectHandler {
   AgreedTime wall_clock_;  // at the last tick
   SequenceNumber executed_;
   StateTransfer transfer_;
-  ServiceQuota quota_;  // for state, and for learners
+  DonorQuota quota_;  // for state, and for learners
   // The checkpoint that the next transaction saves: its sealed leaves and root, and the nodes of its tree.
   std::vector<Record> with_next_transaction_;
   struct UnsavedCheckpoint {

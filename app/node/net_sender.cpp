@@ -8,7 +8,7 @@ namespace breakwater {
 
 namespace {
 constexpr std::size_t kLargeReply = 64 * 1024;
-constexpr ReplicaId kFirstLearner{64};
+constexpr ReplicaId kFirstLearner{Quorums::kIdLimit};
 constexpr std::size_t kLearnersPerKey = 4;
 }  // namespace
 

@@ -17,7 +17,7 @@ bool TokenBuckets::is_empty(const Principal& principal, Time now) const {
 }
 
 bool TokenBuckets::drain(const Principal& principal, Time tokens, Time now) {
-  if (mutant(Mutant::faults_forgiven)) return false;
+  if (mutant(Mutant::bucket_not_drained)) return false;
   const Time limit = now + 2 * kRefillTime;
   Bucket& bucket = buckets_[principal];
   bucket.full_at = std::min(std::max(bucket.full_at, now) + kShare * tokens, limit);

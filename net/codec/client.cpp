@@ -12,7 +12,6 @@ namespace {
 using flatbuffers::FlatBufferBuilder;
 using Kind = wire::client::Message;
 
-constexpr std::size_t kTableOverheadBytes = 512;
 constexpr std::size_t kMaxPathDigests = 32;  // a path under 2^32 leaves
 constexpr std::size_t kMaxShortTextBytes = 64;
 constexpr std::size_t kMaxLongTextBytes = 4096;
@@ -201,12 +200,12 @@ std::expected<const wire::client::Envelope*, RejectReason> open(const wire::Alig
 }  // namespace
 
 Bytes encode_frame(const Request& request) {
-  FlatBufferBuilder builder(kTableOverheadBytes + request.body.size());
+  FlatBufferBuilder builder(wire::kTableOverheadBytes + request.body.size());
   return seal(builder, Kind::Request, wire::to_wire(builder, request));
 }
 
 Bytes encode_frame(const StatusQuery& query) {
-  FlatBufferBuilder builder(kTableOverheadBytes);
+  FlatBufferBuilder builder(wire::kTableOverheadBytes);
   flatbuffers::Optional<std::uint64_t> after;
   if (query.events) after = query.events->after;
   flatbuffers::Optional<std::uint16_t> session;
@@ -217,7 +216,7 @@ Bytes encode_frame(const StatusQuery& query) {
 }
 
 Bytes encode_frame(const SetLinkFaults& faults) {
-  FlatBufferBuilder builder(kTableOverheadBytes);
+  FlatBufferBuilder builder(wire::kTableOverheadBytes);
   std::vector<wire::client::Link> links;
   links.reserve(faults.links.size());
   for (const auto& [peer, f] : faults.links)
@@ -230,7 +229,7 @@ Bytes encode_frame(const SetLinkFaults& faults) {
 }
 
 Bytes encode_frame(const SetFaults& faults) {
-  FlatBufferBuilder builder(kTableOverheadBytes);
+  FlatBufferBuilder builder(wire::kTableOverheadBytes);
   flatbuffers::Offset<flatbuffers::String> strategy, scenario;
   if (faults.strategy) strategy = builder.CreateString(*faults.strategy);
   if (faults.scenario) scenario = builder.CreateString(*faults.scenario);
@@ -242,7 +241,7 @@ Bytes encode_frame(const SetFaults& faults) {
 }
 
 Bytes encode_frame(const Reply& reply) {
-  std::size_t size = kTableOverheadBytes + reply.path.size() * Digest::kSize;
+  std::size_t size = wire::kTableOverheadBytes + reply.path.size() * Digest::kSize;
   for (const Bytes& result : reply.results) size += result.size() + 32;
   FlatBufferBuilder builder(size);
   std::vector<flatbuffers::Offset<wire::client::CommandResult>> results;
@@ -317,7 +316,7 @@ std::expected<ClientFrame, RejectReason> decode_client_frame(
 }
 
 std::expected<ReplicaAnswer, RejectReason> decode_answer_frame(ByteView frame) {
-  if (frame.size() > wire::kMaxAnswerFrameBytes) return std::unexpected(RejectReason::oversized);
+  if (frame.size() > wire::kMaxReplicaFrameBytes) return std::unexpected(RejectReason::oversized);
   const wire::AlignedFrame aligned(frame);
   const auto in = open(aligned);
   if (!in) return std::unexpected(in.error());

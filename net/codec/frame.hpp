@@ -26,7 +26,9 @@ inline constexpr std::uint16_t kProtocol = 13;
 // The largest frames that a decoder accepts, even if the transport allows more.
 inline constexpr std::size_t kMaxReplicaFrameBytes = 16 * 1024 * 1024;
 inline constexpr std::size_t kMaxClientFrameBytes = 512 * 1024;
-inline constexpr std::size_t kMaxAnswerFrameBytes = 16 * 1024 * 1024;
+
+// For the first size of a builder: the envelope and vtables of a message, and the table and padding of an element.
+inline constexpr std::size_t kTableOverheadBytes = 512, kElementOverheadBytes = 64;
 
 // A frame that is aligned for the widest number in the schemas, because generated accessors read in place. The ZeroMQ
 // transport delivers aligned bytes, so only other callers need a copy. `frame` must outlive this object.

@@ -13,8 +13,6 @@ using flatbuffers::FlatBufferBuilder;
 using wire::put_bytes;
 using Kind = wire::pbft::Message;
 
-constexpr std::size_t kTableOverheadBytes = 512;  // envelope, header and vtables of any one message
-
 template <class T>
 Bytes seal(FlatBufferBuilder& builder, Kind kind, flatbuffers::Offset<T> message) {
   const auto envelope = wire::pbft::CreateEnvelope(builder, wire::kProtocol, kind, message.Union());
@@ -23,7 +21,7 @@ Bytes seal(FlatBufferBuilder& builder, Kind kind, flatbuffers::Offset<T> message
 }
 
 Bytes write(const pbft::PrePrepare& m) {
-  FlatBufferBuilder builder(kTableOverheadBytes + (m.batch == nullptr ? 0 : m.batch->encoded.size()));
+  FlatBufferBuilder builder(wire::kTableOverheadBytes + (m.batch == nullptr ? 0 : m.batch->encoded.size()));
   flatbuffers::Offset<flatbuffers::Vector<std::uint8_t>> batch;
   if (m.batch != nullptr) batch = put_bytes(builder, m.batch->encoded);
   const auto header = wire::to_wire(m.header);
@@ -31,7 +29,7 @@ Bytes write(const pbft::PrePrepare& m) {
 }
 
 Bytes write(const pbft::Prepare& m) {
-  FlatBufferBuilder builder(kTableOverheadBytes);
+  FlatBufferBuilder builder(wire::kTableOverheadBytes);
   const auto header = wire::to_wire(m.header);
   const auto primary = wire::to_wire(m.primary);
   const auto signature = wire::to_wire(m.primary_signature);
@@ -39,39 +37,39 @@ Bytes write(const pbft::Prepare& m) {
 }
 
 Bytes write(const pbft::Commit& m) {
-  FlatBufferBuilder builder(kTableOverheadBytes);
+  FlatBufferBuilder builder(wire::kTableOverheadBytes);
   const auto header = wire::to_wire(m.header);
   return seal(builder, Kind::Commit, wire::pbft::CreateCommit(builder, &header));
 }
 
 Bytes write(const pbft::Checkpoint& m) {
-  FlatBufferBuilder builder(kTableOverheadBytes);
+  FlatBufferBuilder builder(wire::kTableOverheadBytes);
   const auto header = wire::to_wire(m.header);
   return seal(builder, Kind::Checkpoint, wire::pbft::CreateCheckpoint(builder, &header));
 }
 
 Bytes write(const pbft::ViewChangeHeader& m) {
-  FlatBufferBuilder builder(kTableOverheadBytes);
+  FlatBufferBuilder builder(wire::kTableOverheadBytes);
   const auto header = wire::to_wire(m.header);
   return seal(builder, Kind::ViewChangeHeader, wire::pbft::CreateViewChangeHeader(builder, &header));
 }
 
 Bytes write(const pbft::ViewChange& m) {
-  FlatBufferBuilder builder(kTableOverheadBytes + m.encoded_body.size());
+  FlatBufferBuilder builder(wire::kTableOverheadBytes + m.encoded_body.size());
   const auto body = put_bytes(builder, m.encoded_body);
   const auto header = wire::to_wire(m.header);
   return seal(builder, Kind::ViewChange, wire::pbft::CreateViewChange(builder, &header, body));
 }
 
 Bytes write(const pbft::NewView& m) {
-  FlatBufferBuilder builder(kTableOverheadBytes + m.encoded_body.size());
+  FlatBufferBuilder builder(wire::kTableOverheadBytes + m.encoded_body.size());
   const auto body = put_bytes(builder, m.encoded_body);
   const auto header = wire::to_wire(m.header);
   return seal(builder, Kind::NewView, wire::pbft::CreateNewView(builder, &header, body));
 }
 
 Bytes write(const pbft::Status& m) {
-  FlatBufferBuilder builder(kTableOverheadBytes);
+  FlatBufferBuilder builder(wire::kTableOverheadBytes);
   std::vector<wire::pbft::SlotStatus> slots;
   slots.reserve(m.slots.size());
   for (const pbft::Status::Slot& slot : m.slots) slots.emplace_back(slot.sequence.value, slot.has);
@@ -91,20 +89,20 @@ Bytes write(const pbft::Status& m) {
 }
 
 Bytes write(const pbft::RelayedRequest& m) {
-  FlatBufferBuilder builder(kTableOverheadBytes + m.request->body.size());
+  FlatBufferBuilder builder(wire::kTableOverheadBytes + m.request->body.size());
   const auto request = wire::to_wire(builder, *m.request);
   return seal(builder, Kind::RelayedRequest, wire::pbft::CreateRelayedRequest(builder, m.from.value, request));
 }
 
 Bytes write(const pbft::BatchBody& m) {
-  FlatBufferBuilder builder(kTableOverheadBytes + m.batch->encoded.size());
+  FlatBufferBuilder builder(wire::kTableOverheadBytes + m.batch->encoded.size());
   const auto batch = put_bytes(builder, m.batch->encoded);
   return seal(builder, Kind::BatchBody, wire::pbft::CreateBatchBody(builder, m.from.value, batch));
 }
 
 Bytes write(const pbft::DecidedSlot& m) {
   const Bytes archived = pbft::encode_archived(m.commits, m.batch);
-  FlatBufferBuilder builder(kTableOverheadBytes + archived.size());
+  FlatBufferBuilder builder(wire::kTableOverheadBytes + archived.size());
   const auto bytes = put_bytes(builder, archived);
   return seal(builder, Kind::DecidedSlot, wire::pbft::CreateDecidedSlot(builder, m.from.value, bytes));
 }
@@ -112,13 +110,13 @@ Bytes write(const pbft::DecidedSlot& m) {
 Bytes write(const pbft::StableCheckpoint& m) {
   Writer certificate;
   encode(certificate, m.votes);
-  FlatBufferBuilder builder(kTableOverheadBytes);
+  FlatBufferBuilder builder(wire::kTableOverheadBytes);
   const auto bytes = put_bytes(builder, certificate.take());
   return seal(builder, Kind::StableCheckpoint, wire::pbft::CreateStableCheckpoint(builder, m.from.value, bytes));
 }
 
 Bytes write(const pbft::Proof& m) {
-  FlatBufferBuilder builder(kTableOverheadBytes + m.body.size());
+  FlatBufferBuilder builder(wire::kTableOverheadBytes + m.body.size());
   const auto body = put_bytes(builder, m.body);
   const auto first = wire::to_wire(m.first);
   const auto second = wire::to_wire(m.second);

@@ -13,9 +13,6 @@ using flatbuffers::FlatBufferBuilder;
 using wire::put_bytes;
 using Kind = wire::raft::Message;
 
-constexpr std::size_t kTableOverheadBytes = 512;   // envelope, message and vtables of any one message
-constexpr std::size_t kElementOverheadBytes = 64;  // table, lengths and padding of an entry
-
 template <class T>
 Bytes seal(FlatBufferBuilder& builder, Kind kind, flatbuffers::Offset<T> message) {
   const auto envelope = wire::raft::CreateEnvelope(builder, wire::kProtocol, kind, message.Union());
@@ -24,23 +21,23 @@ Bytes seal(FlatBufferBuilder& builder, Kind kind, flatbuffers::Offset<T> message
 }
 
 Bytes write(const raft::RequestVote& m) {
-  FlatBufferBuilder builder(kTableOverheadBytes);
+  FlatBufferBuilder builder(wire::kTableOverheadBytes);
   return seal(builder, Kind::RequestVote,
               wire::raft::CreateRequestVote(builder, m.sender().value, m.term.value, m.pre_vote, m.last_index.value,
                                             m.last_term.value, m.is_transfer));
 }
 
 Bytes write(const raft::RequestVoteResult& m) {
-  FlatBufferBuilder builder(kTableOverheadBytes);
+  FlatBufferBuilder builder(wire::kTableOverheadBytes);
   return seal(builder, Kind::RequestVoteResult,
               wire::raft::CreateRequestVoteResult(builder, m.sender().value, m.term.value, m.pre_vote, m.granted,
                                                   m.clock.value));
 }
 
 Bytes write(const raft::AppendEntries& m) {
-  std::size_t size = kTableOverheadBytes;
+  std::size_t size = wire::kTableOverheadBytes;
   for (const raft::Entry& entry : m.entries) {
-    size += kElementOverheadBytes + (entry.batch == nullptr ? 0 : entry.batch->encoded.size());
+    size += wire::kElementOverheadBytes + (entry.batch == nullptr ? 0 : entry.batch->encoded.size());
   }
   FlatBufferBuilder builder(size);
   std::vector<flatbuffers::Offset<wire::raft::Entry>> entries;
@@ -56,7 +53,7 @@ Bytes write(const raft::AppendEntries& m) {
 }
 
 Bytes write(const raft::AppendEntriesResult& m) {
-  FlatBufferBuilder builder(kTableOverheadBytes);
+  FlatBufferBuilder builder(wire::kTableOverheadBytes);
   return seal(builder, Kind::AppendEntriesResult,
               wire::raft::CreateAppendEntriesResult(builder, m.sender().value, m.term.value, m.success, m.index.value,
                                                     m.committed.value, m.previous_index.value, m.round, m.clock.value,
@@ -64,7 +61,7 @@ Bytes write(const raft::AppendEntriesResult& m) {
 }
 
 Bytes write(const raft::InstallSnapshot& m) {
-  FlatBufferBuilder builder(kTableOverheadBytes + m.slot.size());
+  FlatBufferBuilder builder(wire::kTableOverheadBytes + m.slot.size());
   const auto slot = put_bytes(builder, m.slot);
   const auto root = wire::to_wire(m.root);
   return seal(
@@ -73,19 +70,19 @@ Bytes write(const raft::InstallSnapshot& m) {
 }
 
 Bytes write(const raft::InstallSnapshotResult& m) {
-  FlatBufferBuilder builder(kTableOverheadBytes);
+  FlatBufferBuilder builder(wire::kTableOverheadBytes);
   return seal(builder, Kind::InstallSnapshotResult,
               wire::raft::CreateInstallSnapshotResult(builder, m.sender().value, m.term.value, m.sequence.value));
 }
 
 Bytes write(const raft::TimeoutNow& m) {
-  FlatBufferBuilder builder(kTableOverheadBytes);
+  FlatBufferBuilder builder(wire::kTableOverheadBytes);
   return seal(builder, Kind::TimeoutNow, wire::raft::CreateTimeoutNow(builder, m.sender().value, m.term.value));
 }
 
 Bytes write(const raft::CommittedSlot& m) {
   const Bytes archived = raft::encode_archived(m.archived);
-  FlatBufferBuilder builder(kTableOverheadBytes + archived.size());
+  FlatBufferBuilder builder(wire::kTableOverheadBytes + archived.size());
   const auto bytes = put_bytes(builder, archived);
   return seal(builder, Kind::CommittedSlot, wire::raft::CreateCommittedSlot(builder, m.sender().value, bytes));
 }

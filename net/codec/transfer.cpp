@@ -13,8 +13,6 @@ using flatbuffers::FlatBufferBuilder;
 using wire::put_bytes;
 using Kind = wire::transfer::Message;
 
-constexpr std::size_t kTableOverheadBytes = 256;
-constexpr std::size_t kElementOverheadBytes = 64;  // table, lengths and padding of a leaf
 constexpr std::size_t kMaxLeavesPerAnswer = kMaxStateLeaves;
 constexpr std::uint32_t kMaxTables = 8 + kMaxStateWants + kMaxLeavesPerAnswer;
 
@@ -28,7 +26,7 @@ Bytes seal(FlatBufferBuilder& builder, Kind kind, flatbuffers::Offset<T> message
 }
 
 Bytes write(const StateRequest& m) {
-  FlatBufferBuilder builder(kTableOverheadBytes + m.wants.size() * kElementOverheadBytes);
+  FlatBufferBuilder builder(wire::kTableOverheadBytes + m.wants.size() * wire::kElementOverheadBytes);
   std::vector<flatbuffers::Offset<wire::transfer::Want>> wants;
   for (const StateRequest::Want& want : m.wants) {
     const auto places = builder.CreateVector(want.places);
@@ -56,11 +54,11 @@ flatbuffers::Offset<wire::transfer::Given> write(FlatBufferBuilder& builder, con
 }
 
 Bytes write(const StateAnswer& m) {
-  std::size_t size = kTableOverheadBytes;
+  std::size_t size = wire::kTableOverheadBytes;
   for (const StateAnswer::Given& given : m.given) {
-    size += kElementOverheadBytes + given.digests.size() * Digest::kSize;
+    size += wire::kElementOverheadBytes + given.digests.size() * Digest::kSize;
     for (const StateAnswer::Leaf& leaf : given.leaves)
-      size += kElementOverheadBytes + leaf.key.size() + leaf.value.size();
+      size += wire::kElementOverheadBytes + leaf.key.size() + leaf.value.size();
   }
   FlatBufferBuilder builder(size);
   std::vector<flatbuffers::Offset<wire::transfer::Given>> given;

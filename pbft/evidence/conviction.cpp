@@ -45,7 +45,7 @@ bool PbftEngine::keep_evidence(const Evidence& evidence) {
 // that cannot be proved to others counts as an ordinary suspicion.
 void PbftEngine::leave_view_of(ReplicaId accused, ViewNumber view, bool evidence_was_sent) {
   if (view != view_ || view_changing_ || config_.primary_of(view_) != accused || accused == config_.self) return;
-  term_.saw_lie = true;
+  term_.saw_primary_fault = true;
   if (evidence_was_sent) return leave_view_unless_silent("its primary lies");
   leave_if_others_complain();
 }

@@ -32,7 +32,7 @@ bool PbftEngine::is_behind_by(std::uint64_t slots) const {
   const SequenceNumber limit = delivered_.plus(slots);
   const auto is_ahead = [&](const auto& peer) { return peer.second.decided > limit; };
   const bool is_behind = stable_ > limit || std::ranges::count_if(peers_, is_ahead) >= config_.quorums.weak;
-  return is_behind && !mutant(Mutant::blames_from_memory);
+  return is_behind && !mutant(Mutant::laggard_complains);
 }
 
 // A backup does not see a request that waits only at the primary, so work lasts for a while after each decision. A
@@ -62,7 +62,8 @@ void PbftEngine::resign_if_due() {
 // Returns why this backup wants another primary, or nothing.
 std::string_view PbftEngine::complaint() const {
   if (view_changing_ || is_primary()) return {};
-  if (term_.saw_lie || evidence_.convicts(config_.signatory(config_.primary_of(view_)))) return "its primary lies";
+  if (term_.saw_primary_fault || evidence_.convicts(config_.signatory(config_.primary_of(view_))))
+    return "its primary lies";
   if (timers_.has_expired()) return "a request waited too long";
   const bool overstays = term_.ticks >= term_ticks() + timeout_ticks() / 2 && !mutant(Mutant::term_unenforced);
   return overstays ? "its primary did not hand over" : "";
@@ -87,7 +88,7 @@ void PbftEngine::leave_if_others_complain() {
 // A primary also leaves its view when it has restarted, and when f+1 backups have left. Both show in earlier statuses.
 // The messages of others may overtake a resignation. Then only the time tells.
 bool PbftEngine::is_resignation_planned() const {
-  if (view_changing_ || term_.saw_lie || timers_.has_expired()) return false;
+  if (view_changing_ || term_.saw_primary_fault || timers_.has_expired()) return false;
   const auto complains = [&](const auto& peer) { return peer.second.suspected == view_; };
   const auto complaints = std::ranges::count_if(peers_, complains);
   if (resignation_from(view_) == nullptr)
@@ -128,7 +129,7 @@ void PbftEngine::note_lead(const Status& m) {
 // Returns the next view whose primary can lead, as far as this replica knows. A replica that hears no quorum
 // may be the one that was cut off, so it skips nobody. If replicas disagree, the lower view times out or succeeds, and
 // the others wait in theirs. Neither does harm.
-ViewNumber PbftEngine::next_led_view() const {
+ViewNumber PbftEngine::next_eligible_view() const {
   const auto can_lead = [&](ViewNumber view) {
     const ReplicaId id = config_.primary_of(view);
     if (id == config_.self) return !is_unfit_to_lead();

@@ -184,7 +184,7 @@ std::expected<void, StoreError> Reconfigurator::begin_transition() {
   }
   const bool stays = membership_.votes && transition->membership == membership_;
   if (membership_.votes && !stays) records.push_back(voted_in_record(membership_.chain_entry));
-  if (!stays && !mutant(Mutant::journal_crosses)) {
+  if (!stays && !mutant(Mutant::journal_reused)) {
     const auto read = parts_.store.scan_keys(Table::journal, [&](ByteView key) {
       records.push_back({Table::journal, Bytes(key.begin(), key.end()), std::nullopt});
       return true;

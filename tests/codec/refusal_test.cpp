@@ -193,7 +193,7 @@ BOOST_AUTO_TEST_CASE(left_over_bytes_in_a_body_are_refused) {
 BOOST_AUTO_TEST_CASE(frames_are_bounded_before_they_are_read) {
   BOOST_TEST(outcome(decode_pbft_frame(Bytes(wire::kMaxReplicaFrameBytes + 1))) == "oversized");
   BOOST_TEST(outcome(decode_client_frame(Bytes(wire::kMaxClientFrameBytes + 1))) == "oversized");
-  BOOST_TEST(outcome(decode_answer_frame(Bytes(wire::kMaxAnswerFrameBytes + 1))) == "oversized");
+  BOOST_TEST(outcome(decode_answer_frame(Bytes(wire::kMaxReplicaFrameBytes + 1))) == "oversized");
   BOOST_TEST(outcome(decode_pbft_frame({})) == "malformed");
 }
 

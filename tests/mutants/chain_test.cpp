@@ -66,7 +66,7 @@ BOOST_AUTO_TEST_CASE(sessions_end_too) {
   world.check_safe_and_live();
 }
 
-BOOST_AUTO_TEST_CASE(journal_crosses) {
+BOOST_AUTO_TEST_CASE(journal_reused) {
   ReconfigCluster world(changing(Engines::raft));
   world.changes({.add = {3}, .engine = "pbft"});
   world.check_safe_and_live();

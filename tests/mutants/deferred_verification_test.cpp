@@ -65,7 +65,7 @@ bool all_suspect_the_primary(Fixture& fixture) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(notice_of_any_body) {
+BOOST_AUTO_TEST_CASE(auth_for_any_body) {
   for (const bool changes_body : {true, false}) {
     Fixture fixture(with_scripted_primary());
     open(fixture);
@@ -81,7 +81,7 @@ BOOST_AUTO_TEST_CASE(notice_of_any_body) {
 }
 
 // A thief with the client's old key must not vouch for requests under the next one.
-BOOST_AUTO_TEST_CASE(notice_of_any_key) {
+BOOST_AUTO_TEST_CASE(auth_for_any_key) {
   const Request request =
       make_request(ClientId(1), RequestNumber(1), encode_commands({to_bytes("book")}, 1, {KeyVersion(1)}), {});
   RequestAuthTable request_auths;

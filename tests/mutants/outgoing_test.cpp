@@ -60,7 +60,7 @@ BOOST_AUTO_TEST_CASE(askers_not_charged) {
   }
   fixture.clear_filter();
   BOOST_TEST(served > 0u);
-  if (served > 2 * kTicks * ServiceQuota::kBytesPerTick) BOOST_ERROR("violated: bounded work for one who asks");
+  if (served > 2 * kTicks * DonorQuota::kBytesPerTick) BOOST_ERROR("violated: bounded work for one who asks");
   fixture.check_safe_and_live();
 }
 

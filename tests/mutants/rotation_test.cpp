@@ -28,7 +28,7 @@ BOOST_AUTO_TEST_CASE(timer_reset_by_any) {
 }
 
 // Client 1 has many requests in flight, and a correct primary serves it in every round.
-BOOST_AUTO_TEST_CASE(turns_forgotten) {
+BOOST_AUTO_TEST_CASE(timer_not_restarted) {
   EngineRig rig(1);
   for (std::uint64_t n = 1; n <= 8; ++n) rig.submit(rig.request(1, n));
   if (leaves_within(rig, 4 * rig.config.view_change_timeout_ticks))
@@ -50,7 +50,7 @@ BOOST_AUTO_TEST_CASE(leaves_alone) {
 }
 
 // After a pause, a replica holds requests that the others have long executed.
-BOOST_AUTO_TEST_CASE(blames_from_memory) {
+BOOST_AUTO_TEST_CASE(laggard_complains) {
   EngineRig rig(1);
   rig.submit(rig.request(7, 1));
   for (const std::uint32_t other : {2u, 3u}) {

@@ -41,7 +41,7 @@ BOOST_AUTO_TEST_CASE(latecomer_refused) {
   require(!rig.engine->admit(*rig.request(99, 1)), "fairness: a client is refused because others hold everything");
 }
 
-BOOST_AUTO_TEST_CASE(faults_forgiven) {
+BOOST_AUTO_TEST_CASE(bucket_not_drained) {
   AdmissionQueue<int> admission_queue;
   const Principal attacker = Principal::of(ReplicaId(1));
   int checks = 0;

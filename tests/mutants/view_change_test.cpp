@@ -209,7 +209,7 @@ BOOST_AUTO_TEST_CASE(left_while_silent) {
 
 // Of seven replicas, two get no proposals and one is gone. The rest are too few to decide, and the two are too few to
 // change the view.
-BOOST_AUTO_TEST_CASE(withheld_stays_so) {
+BOOST_AUTO_TEST_CASE(proposal_not_forwarded) {
   ClusterOptions options;
   options.replicas = 7;
   Fixture fixture(options);
@@ -223,7 +223,7 @@ BOOST_AUTO_TEST_CASE(withheld_stays_so) {
 }
 
 // One backup is gone, and one sends the primary no votes. The primary can commit only if the third passes them on.
-BOOST_AUTO_TEST_CASE(words_kept) {
+BOOST_AUTO_TEST_CASE(votes_not_forwarded) {
   Fixture fixture({});
   fixture.set_filter([](ReplicaId from, ReplicaId to, const Message& m) {
     return from.value != 3 || to.value != 0 || (m.name() != "prepare" && m.name() != "commit");

@@ -1,4 +1,4 @@
-// What a replica refuses before it checks a signature, and which messages incur a penalty.
+// What a replica refuses before it checks a signature, and which messages count as useless.
 #include <boost/test/unit_test.hpp>
 
 #include "pbft/limits.hpp"
@@ -31,7 +31,7 @@ BOOST_AUTO_TEST_CASE(a_vote_does_not_admit_a_body_far_ahead) {
   }
 }
 
-BOOST_AUTO_TEST_CASE(the_messages_of_the_normal_case_incur_no_penalty) {
+BOOST_AUTO_TEST_CASE(the_messages_of_the_normal_case_are_useful) {
   EngineRig rig(1);
   const BatchPtr b = rig.batch(1);
   const MessagePtr messages[] = {rig.pre_prepare(0, 1, b), rig.prepare(2, 0, 1, b->digest),
@@ -44,14 +44,14 @@ BOOST_AUTO_TEST_CASE(the_messages_of_the_normal_case_incur_no_penalty) {
 }
 
 // Its signatures hold, and it leaves no trace. So a lying primary can make a backup check it again and again.
-BOOST_AUTO_TEST_CASE(a_refused_proposal_incurs_a_penalty) {
+BOOST_AUTO_TEST_CASE(a_refused_proposal_is_useless) {
   EngineRig rig(1);
   const auto twice = rig.pre_prepare(0, 1, make_batch(AgreedTime(rig.now_us), {rig.request(1, 1), rig.request(1, 1)}));
   BOOST_TEST(!rig.step(twice));
   BOOST_TEST(rig.was_rejected(RejectReason::duplicate_request));
 }
 
-BOOST_AUTO_TEST_CASE(messages_that_a_liar_can_vary_without_end_incur_a_penalty) {
+BOOST_AUTO_TEST_CASE(messages_that_a_liar_can_vary_without_end_are_useless) {
   EngineRig rig(1);
   const MessagePtr messages[] = {rig.checkpoint(2, 800, kNullDigest),
                                  std::make_shared<ViewChangeHeader>(rig.view_change(2, 9)->header)};

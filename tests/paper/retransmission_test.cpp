@@ -164,7 +164,7 @@ BOOST_AUTO_TEST_CASE(a_small_status_buys_little) {
   const std::size_t served = rig.sent_of<BatchBody>().size();
   BOOST_TEST((served > 0 && served <= kMaxWindowBytes / kBatchBytes + 1));
   for (int i = 0; i < 100; ++i) rig.step(greedy);
-  BOOST_TEST(rig.sent_of<BatchBody>().size() * kBatchBytes <= kMaxWindowBytes + ServiceQuota::kBytesPerTick);
+  BOOST_TEST(rig.sent_of<BatchBody>().size() * kBatchBytes <= kMaxWindowBytes + DonorQuota::kBytesPerTick);
 }
 
 BOOST_AUTO_TEST_CASE(a_waiting_request_is_relayed_three_more_times_before_its_timer_expires) {

@@ -46,7 +46,7 @@ const char* name_of(bench::Attacker attacker) {
     case bench::Attacker::desks: return "client";
     case bench::Attacker::unauthenticated: break;
   }
-  return "stranger";
+  return "outsider";
 }
 
 Json attack_json(const AttackReport& report, const AttackResult& r) {
