@@ -11,7 +11,7 @@ namespace breakwater::raft {
 
 namespace {
 // Of entries for one follower: under way, and in one append. Short appends also serve as heartbeats on a thin link.
-constexpr std::size_t kAppendWindowBytes = 4 * kMaxWindowBytes, kUsualAppendBytes = 32 * 1024;
+constexpr std::size_t kAppendWindowBytes = std::size_t{4} * kMaxWindowBytes, kUsualAppendBytes = 32 * 1024;
 
 Bytes archive_key(SequenceNumber n) { return Writer().ordered_u64(n.value).take(); }
 bool asks_before_offering_snapshot() { return !mutant(Mutant::raft_needless_snapshot); }

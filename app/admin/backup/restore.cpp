@@ -140,7 +140,7 @@ Manifest plan_restore(const ClusterDir& old, const RestoreFiles& files, const Ch
 
   std::vector<SecretKeys> made;
   const auto drafted = std::exchange(chosen.replicas, requested_members(options.requests, known.chain()));
-  for (auto [old_id, member] : options.requests.empty() ? drafted : decltype(drafted)()) {
+  for (const auto& [old_id, member] : options.requests.empty() ? drafted : decltype(drafted)()) {
     const NewKeys keys = new_keys();
     const ReplicaId id(static_cast<std::uint32_t>(made.size()));  // a new group has no gaps in its ids
     chosen.replicas[id] = {id, member.host, member.replica_port, member.client_port, keys.key, keys.transport_key};

@@ -34,10 +34,6 @@ std::size_t variable_bytes(const pbft::PbftMessage& message) {
       const auto& status = static_cast<const pbft::Status&>(message);
       return status.slots.size() * 16 + status.wanted_batches.size() * 32;
     }
-    case MessageKind::prepare:
-    case MessageKind::commit:
-    case MessageKind::checkpoint:
-    case MessageKind::view_change_header: break;
     default: break;
   }
   return 0;

@@ -121,7 +121,7 @@ void Oracles::note_first_execution(const Committed& slot, const std::vector<Appl
     });
   }
   for (const auto& [client, suites] : listed) {
-    if (suites <= 2 * booking::kSuitesPerPage) continue;
+    if (suites <= std::size_t{2} * booking::kSuitesPerPage) continue;
     violated("bounded-work", fmt::format("{} had {} suites listed in {}", adversary::name_of_client(client), suites,
                                          text_of(slot.sequence)));
   }
