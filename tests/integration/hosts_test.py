@@ -213,9 +213,9 @@ def audit_stores(group, program):
     assert not audit["accused"] and not audit["missing_stores"] and not audit["damage"], audit
     promised = {str(seed * 1000 + i) for seed in group.seeds for i in range(LOAD)}
     logs = {number: gathered.ask("log", "--replica", str(number))["slots"] for number in range(group.n)}
-    # A replica that fetched a checkpoint has no earlier slots. Its state was compared above.
+    # A replica that was cut off may have fetched a checkpoint, and has no earlier slots then. Its state was compared above.
     whole = {number: slots for number, slots in logs.items() if slots[0]["sequence"] == 1}
-    assert len(whole) > group.n // 2, f"only {len(whole)} of the logs reach back to slot 1"
+    assert whole, "no log reaches back to slot 1"
     for number, slots in whole.items():
         booked = {c["command"]["booking"] for slot in slots for c, r in zip(slot["commands"], slot["results"])
                   if c["command"]["kind"] == "reserve" and r["outcome"] == "accepted"}

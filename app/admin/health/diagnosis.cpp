@@ -231,7 +231,7 @@ class Diagnoser {
     } else if (!votes(report) && report.role != ReplicaRole::candidate) {  // an election is not a fault
       find("not_voting", id, fmt::format("{} does not vote ({}){}", named(id), name_of(report.role), waits),
            "if that lasts, " + log_of(member));
-    } else if (group_.behind.contains(id)) {
+    } else if (group_.behind.contains(id) && !is_missed(id)) {  // a broken link is the cause, and is named below
       find("behind", id, fmt::format("{} is seconds behind, at slot {}{}", named(id), report.executed.value, waits),
            command_for(cluster_.dir, "status --wait") + "; if it does not catch up, " + log_of(member));
     }
