@@ -90,4 +90,14 @@ std::unique_ptr<LiveAttack> make_handshakes(const ClusterDir&);
 std::unique_ptr<LiveAttack> make_far_behind(const ClusterDir&, const DeskNames&);
 std::unique_ptr<LiveAttack> make_stuffed_view_changes(const ClusterDir&);
 
+// A client that signs and numbers its requests by itself, and uses only the connections of `client`.
+struct HostileClient {
+  HostileClient(const ClusterDir& cluster, const std::string& name, const std::shared_ptr<ClientIo>& io)
+      : client(cluster, name, io), identity(identity_of(cluster, name)), signer(signer_of(cluster, name)) {}
+  ClusterClient client;
+  ClientIdentity identity;
+  Ed25519Signer signer;
+  RequestNumber next{1};
+};
+
 }  // namespace breakwater

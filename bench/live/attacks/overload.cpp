@@ -56,13 +56,8 @@ class FullWindows final : public LiveAttack {
   }
 
  private:
-  struct Desk {
-    Desk(const ClusterDir& cluster, const std::string& name, const std::shared_ptr<ClientIo>& io)
-        : client(cluster, name, io), identity(identity_of(cluster, name)), signer(signer_of(cluster, name)) {}
-    ClusterClient client;
-    ClientIdentity identity;
-    Ed25519Signer signer;
-    RequestNumber next{1};
+  struct Desk : HostileClient {
+    using HostileClient::HostileClient;
     std::map<RequestNumber, Bytes> asked;  // frames without an outcome
   };
 

@@ -43,13 +43,8 @@ class Flood final : public LiveAttack {
  private:
   using Clock = ClientProxy::Clock;
 
-  struct Desk {
-    Desk(const ClusterDir& cluster, const std::string& name, const std::shared_ptr<ClientIo>& io)
-        : client(cluster, name, io), identity(identity_of(cluster, name)), signer(signer_of(cluster, name)) {}
-    ClusterClient client;
-    ClientIdentity identity;
-    Ed25519Signer signer;
-    RequestNumber next{1};
+  struct Desk : HostileClient {
+    using HostileClient::HostileClient;
     Signature first = signed_request(identity, signer, next, refused_commands()).signature;
     std::map<ReplicaId, std::uint32_t> owed;       // the rounds that each replica has not answered
     Clock::time_point last_answer = Clock::now();  // of any replica
