@@ -1,6 +1,7 @@
 // A replica that lacks decided slots, batches or a new-view asks one donor at a time for them (core/pull.hpp). The
 // request is a status with a window. The donor's next status ends the answer.
 #include <algorithm>
+#include <ranges>
 #include <set>
 
 #include "core/mutant.hpp"
@@ -13,11 +14,13 @@ namespace breakwater::pbft {
 void PbftEngine::tick_catch_up() {
   constexpr std::uint64_t kFarBehindSlots = 32;
   pull_.tick();
-  const std::vector<ReplicaId> candidates = donor_candidates();
   const auto is_far_ahead = [&](ReplicaId id) {
     return peers_.contains(id) && peers_.at(id).decided > delivered_.plus(kFarBehindSlots + max_open());
   };
   const bool has_votes = std::exchange(pulled_, delivered_) < delivered_;
+  // Finding candidates takes a pass over the log. A replica that keeps up needs none.
+  const bool keeps_up = has_votes && std::ranges::none_of(peers_ | std::views::keys, is_far_ahead);
+  const std::vector<ReplicaId> candidates = keeps_up ? std::vector<ReplicaId>() : donor_candidates();
   const std::uint64_t later = ticks_ + kProposalTicks + round_trip_ticks();
   if (candidates.empty() || (has_votes && std::ranges::none_of(candidates, is_far_ahead))) next_pull_tick_ = later;
   const std::optional<ReplicaId> donor = ticks_ >= next_pull_tick_ ? pull_.choose(candidates) : std::nullopt;

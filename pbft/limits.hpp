@@ -6,7 +6,7 @@
 
 namespace breakwater::pbft {
 
-inline constexpr std::size_t kMaxLogWindow = 1024;  // slots; the configured window is at most this
+inline constexpr std::size_t kMaxLogWindow = 1024;  // slots; bounds the configured window and the lists in a status
 inline constexpr std::size_t kMaxViewChangeBodyBytes = 4 * 1024 * 1024;
 // The largest bodies of view-changes and new-views that a correct replica sends, in bytes.
 struct BodyLimits {
@@ -15,7 +15,6 @@ struct BodyLimits {
 inline constexpr BodyLimits kMaxBodyLimits{kMaxViewChangeBodyBytes, 16 * 1024 * 1024};
 // The limits for a group with this quorum, assuming that every slot of its window is prepared.
 BodyLimits body_limits(std::size_t quorum, std::uint64_t log_window);
-inline constexpr std::size_t kMaxDeferredRecords = 64;         // archive records that wait for a transaction
 inline constexpr std::size_t kMaxBodiesPerSlot = 8;            // journalled bodies that only an old vote refers to
 inline constexpr std::size_t kMaxEvidencePerAccused = 16;      // pieces that are kept
 inline constexpr std::size_t kTranscriptsKept = 64;            // new-views on disk, for this many latest view numbers

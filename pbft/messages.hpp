@@ -14,8 +14,6 @@ namespace breakwater::pbft {
 using breakwater::MessageKind;
 inline constexpr auto kMessageKinds = static_cast<std::size_t>(MessageKind::stable_checkpoint);  // the last one
 
-inline constexpr std::size_t kMaxSlotsInStatus = 1024;  // at least the log window
-inline constexpr std::size_t kMaxWantedBatches = 1024;
 // Nearly the largest frame (net/codec/frame.hpp): what arrives can be kept as evidence, read back and passed on.
 inline constexpr std::size_t kMaxProofBodyBytes = 15 * 1024 * 1024;
 

@@ -29,7 +29,6 @@ constexpr std::uint64_t max_uncommitted_entries(ViewNumber term) {
 inline constexpr std::size_t kMaxWaitingReads = 4096;  // of a leader
 // Clients do not take turns for reads. So a client's reads beyond this limit go through the log, where they do.
 inline constexpr std::size_t kMaxReadsOfClient = 8;
-inline constexpr std::size_t kMaxDeferredRecords = 64;  // archive records that wait for a transaction
 
 // One thread. Parts: engine.cpp (dispatch, effects), election.cpp (dissertation 3.4, 6.2, 9.6), clocks.cpp,
 // replication.cpp (3.5, 3.6), reads.cpp (6.4), snapshots.cpp (5), recovery.cpp (3.8).

@@ -7,7 +7,6 @@
 namespace breakwater {
 
 namespace {
-constexpr std::size_t kLargeReply = 64 * 1024;
 constexpr ReplicaId kFirstLearner{Quorums::kIdLimit};
 constexpr std::size_t kLearnersPerKey = 4;
 }  // namespace
@@ -73,9 +72,8 @@ void NetSender::send_frame(ReplicaId to, ByteView frame) {
   transport_->reply(learner_routes_.at(to.value - kFirstLearner.value), frame);
 }
 
-// A large reply takes milliseconds to build, so skip it for a client that does not read its replies.
+// A reply can take milliseconds to build, so skip it for a client that does not read its replies.
 bool NetSender::reaches(ClientId client, RequestNumber number, std::size_t bytes) const {
-  if (bytes < kLargeReply) return routes_.has_route(client, number);
   return std::ranges::any_of(routes_.routes_of(client, number),
                              [&](const ClientRoute& route) { return transport_->takes(route, bytes); });
 }

@@ -27,6 +27,9 @@ inline constexpr std::uint16_t kProtocol = 13;
 inline constexpr std::size_t kMaxReplicaFrameBytes = 16 * 1024 * 1024;
 inline constexpr std::size_t kMaxClientFrameBytes = 512 * 1024;
 
+// A shorter frame has no file identifier.
+inline constexpr std::size_t kMinFrameBytes = sizeof(flatbuffers::uoffset_t) + flatbuffers::kFileIdentifierLength;
+
 // For the first size of a builder: the envelope and vtables of a message, and the table and padding of an element.
 inline constexpr std::size_t kTableOverheadBytes = 512, kElementOverheadBytes = 64;
 

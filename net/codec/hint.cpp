@@ -35,8 +35,7 @@ Bytes encode_frame(const RequestAuth& request_auth) {
 }
 
 std::optional<Hint> decode_hint_frame(ByteView frame) {
-  constexpr std::size_t kWithIdentifier = 8;
-  if (frame.size() < kWithIdentifier || frame.size() > kMaxBytes ||
+  if (frame.size() < wire::kMinFrameBytes || frame.size() > kMaxBytes ||
       !wire::hint::EnvelopeBufferHasIdentifier(frame.data()))
     return std::nullopt;
   const wire::AlignedFrame aligned(frame);

@@ -85,7 +85,7 @@ Decoded read(const wire::pbft::Status& in) {
   const std::size_t slots = wire::size_of(in.slots());
   const std::size_t view_changes = wire::size_of(in.view_changes());
   const std::size_t wanted = wire::size_of(in.wanted_batches());
-  if (slots > pbft::kMaxSlotsInStatus || view_changes > kMaxSigners || wanted > pbft::kMaxWantedBatches) {
+  if (slots > pbft::kMaxLogWindow || view_changes > kMaxSigners || wanted > pbft::kMaxLogWindow) {
     return refused(RejectReason::oversized);
   }
   auto status = std::make_shared<pbft::Status>(ReplicaId(in.from()));

@@ -14,8 +14,7 @@ Bytes encode_chain_frame(const ChainMessage::Body& body) {
 }
 
 bool is_chain_frame(ByteView frame) {
-  constexpr std::size_t kWithIdentifier = 8;
-  return frame.size() >= kWithIdentifier && wire::reconfig::EnvelopeBufferHasIdentifier(frame.data());
+  return frame.size() >= wire::kMinFrameBytes && wire::reconfig::EnvelopeBufferHasIdentifier(frame.data());
 }
 
 std::expected<ChainMessage::Body, RejectReason> decode_chain_frame(ByteView frame) {

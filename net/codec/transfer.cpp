@@ -136,8 +136,7 @@ Bytes encode_frame(const TransferMessage& message) {
 }
 
 bool is_transfer_frame(ByteView frame) {
-  constexpr std::size_t kMinimum = sizeof(flatbuffers::uoffset_t) + flatbuffers::kFileIdentifierLength;
-  return frame.size() >= kMinimum && wire::transfer::EnvelopeBufferHasIdentifier(frame.data());
+  return frame.size() >= wire::kMinFrameBytes && wire::transfer::EnvelopeBufferHasIdentifier(frame.data());
 }
 
 Decoded decode_transfer_frame(ByteView frame) {

@@ -7,6 +7,7 @@
 #include "net/codec/frame.hpp"
 #include "net/codec/schema/client_generated.h"
 #include "net/codec/schema/pbft_generated.h"
+#include "pbft/limits.hpp"
 #include "tests/codec/samples.hpp"
 
 namespace breakwater::refusal_test {
@@ -151,10 +152,10 @@ BOOST_AUTO_TEST_CASE(lists_of_a_status_are_bounded) {
     status.wanted_batches.assign(wanted, Digest{});
     return outcome(status);
   };
-  BOOST_TEST(with(pbft::kMaxSlotsInStatus, kMaxSigners, pbft::kMaxWantedBatches) == "decoded");
-  BOOST_TEST(with(pbft::kMaxSlotsInStatus + 1, 0, 0) == "oversized");
+  BOOST_TEST(with(pbft::kMaxLogWindow, kMaxSigners, pbft::kMaxLogWindow) == "decoded");
+  BOOST_TEST(with(pbft::kMaxLogWindow + 1, 0, 0) == "oversized");
   BOOST_TEST(with(0, kMaxSigners + 1, 0) == "oversized");
-  BOOST_TEST(with(0, 0, pbft::kMaxWantedBatches + 1) == "oversized");
+  BOOST_TEST(with(0, 0, pbft::kMaxLogWindow + 1) == "oversized");
 }
 
 BOOST_AUTO_TEST_CASE(a_status_with_unknown_bits_is_refused) {

@@ -4,6 +4,7 @@
 
 #include "crypto/batch.hpp"
 #include "crypto/digest.hpp"
+#include "pbft/limits.hpp"
 
 namespace breakwater::adversary {
 
@@ -149,8 +150,8 @@ MessagePtr Mutator::mutated_status(const pbft::Status& m, Scope scope) {
     case 5: rearrange(changed->view_changes, random_); break;
     default: changed->wanted_batches.push_back(other_digest(scope)); break;
   }
-  changed->slots.resize(std::min(changed->slots.size(), pbft::kMaxSlotsInStatus));
-  changed->wanted_batches.resize(std::min(changed->wanted_batches.size(), pbft::kMaxWantedBatches));
+  changed->slots.resize(std::min(changed->slots.size(), pbft::kMaxLogWindow));
+  changed->wanted_batches.resize(std::min(changed->wanted_batches.size(), pbft::kMaxLogWindow));
   return changed;
 }
 
