@@ -24,6 +24,7 @@
 #include "core/request_number.hpp"
 #include "core/timing.hpp"
 #include "core/verified.hpp"
+#include "core/view_change_reason.hpp"
 
 namespace breakwater {
 
@@ -192,9 +193,6 @@ struct Held {
   std::size_t bound;
 };
 
-// The one reason for a view change that is no failure: the primary has led for its term, or another can do it better.
-inline constexpr std::string_view kPlannedHandOver = "planned hand-over";
-
 // What an engine reports about itself. Use it for status pages and tests, never for decisions.
 struct EngineStatus {
   ReplicaRole role = ReplicaRole::silent;
@@ -204,12 +202,12 @@ struct EngineStatus {
   ViewNumber view;           // the view or term that it is in, or is changing to
   SequenceNumber chosen;     // highest sequence number known decided by a quorum
   SequenceNumber executed;   // every slot up to here is applied
-  SequenceNumber stable_checkpoint;     // PBFT: the low watermark. Raft: its last checkpoint.
-  std::vector<ReplicaId> suspects;      // proved or believed faulty
-  bool answers = true;                  // this replica sends results to clients; if false, another replica does
-  std::string waiting_for;              // one line, empty when idle
-  std::string_view view_change_reason;  // why this replica asked for its view; empty if it only followed. A literal.
-  bool fetches_state = false;           // a state transfer is under way; the replica sets this, not the engine
+  SequenceNumber stable_checkpoint;  // PBFT: the low watermark. Raft: its last checkpoint.
+  std::vector<ReplicaId> suspects;   // proved or believed faulty
+  bool answers = true;               // this replica sends results to clients; if false, another replica does
+  std::string waiting_for;           // one line, empty when idle
+  ViewChangeReason view_change_reason = ViewChangeReason::none;
+  bool fetches_state = false;  // a state transfer is under way; the replica sets this, not the engine
   // Who orders requests now, if that is known and this engine does not relay requests. A client whose request was
   // refused as `not_leader` is sent there (dissertation 6.2).
   std::optional<ReplicaId> redirect;

@@ -18,7 +18,7 @@ struct Config {
   std::uint64_t log_window = 512;             // L, slots: a multiple of K, at least 2K, at most kMaxLogWindow
   std::uint64_t archive_retention = 1000000;  // decided slots kept
   std::uint32_t max_batch_requests = 64;
-  std::uint32_t pipeline = 8;  // outstanding sequence numbers of a primary
+  std::uint32_t pipeline = 8;  // outstanding sequence numbers of a primary; a node takes it from ProtocolSettings
   std::uint64_t tick_us = 10'000;
   std::uint64_t max_clock_skew_us = 5'000'000;
   // After a restart, the longest wait for peers to return statements of this replica that its store lacks. 0 turns the

@@ -132,7 +132,8 @@ EngineStatus PbftEngine::status(Detail detail) const {
     status.held = held();
   }
   // A hand-over is normal operation, unless it takes long.
-  const bool is_handing_over = view_change_reason_ == kPlannedHandOver && ticks_ - left_at_ < timeout_ticks() / 2;
+  const bool is_handing_over =
+      view_change_reason_ == ViewChangeReason::planned_hand_over && ticks_ - left_at_ < timeout_ticks() / 2;
   const bool is_interrupted = view_changing_ && !is_handing_over;
   status.role = quarantined_     ? ReplicaRole::quarantined
                 : is_silent()    ? ReplicaRole::silent
@@ -154,7 +155,7 @@ EngineStatus PbftEngine::status(Detail detail) const {
     status.waiting_for = "the other replicas to confirm that this store is not an old copy";
   } else if (view_changing_) {
     status.waiting_for = fmt::format("a new-view for view {} from replica {} (left the last view: {})", view_.value,
-                                     config_.primary_of(view_).value, view_change_reason_);
+                                     config_.primary_of(view_).value, name_of(view_change_reason_));
   } else if (delivered_ < highest_decided()) {
     status.waiting_for = fmt::format("decided slot {}", delivered_.value + 1);
   } else if (requests_.size() > 0) {

@@ -137,19 +137,20 @@ class PbftEngine final : public Engine {
   bool has_work() const;
   std::uint64_t term_ticks() const;
   void resign_if_due();
-  std::string_view complaint() const;
+  ViewChangeReason complaint() const;
   void leave_if_others_complain();
   bool is_resignation_planned() const;
   bool is_heard(ReplicaId id) const;
+  bool hears_quorum() const;
   bool is_unfit_to_lead() const;
-  void report_lead(Status& status) const;
-  void note_lead(const Status& m);
+  void fill_rotation_fields(Status& status) const;
+  void record_rotation_fields(const Status& m);
   ViewNumber next_eligible_view() const;
   std::uint64_t round_trip_ticks() const { return timing_.round_trip_ticks(config_.tick_us); }
   std::uint64_t timeout_ticks() const { return timers_.timeout(); }
 
   // --- view_change.cpp (section 4.4)
-  void leave_view_unless_silent(std::string_view why, ViewNumber at_least = {});
+  void leave_view_unless_silent(ViewChangeReason why, ViewNumber at_least = {});
   void close_view();
   void ask_for_view();
   void on_view_change_header(const ViewChangeHeader& m);
@@ -343,7 +344,7 @@ class PbftEngine final : public Engine {
   Timing timing_;
   AgreedTime wall_clock_;
   std::uint64_t ticks_ = 0;
-  std::string_view view_change_reason_ = "before this replica restarted";  // why it left the last view
+  ViewChangeReason view_change_reason_ = ViewChangeReason::before_restart;  // why it left the last view
   RequestTimers timers_{config_};
 
   // Retransmission.

@@ -55,7 +55,7 @@ void PbftEngine::send_status(std::optional<ReplicaId> to, bool asks_donor) {
   status->view = view_;
   status->view_changing = view_changing_;
   status->fetching = fetching_.has_value();
-  report_lead(*status);
+  fill_rotation_fields(*status);
   status->stable_checkpoint = stable_;
   status->decided = delivered_;
   status->number = ++statuses_;
@@ -93,7 +93,7 @@ void PbftEngine::send_status(std::optional<ReplicaId> to, bool asks_donor) {
 void PbftEngine::on_status(const Status& m) {
   Peer& peer = peers_[m.sender()];
   peer.heard = ticks_;
-  note_lead(m);
+  record_rotation_fields(m);
   peer.entered = m.view_changing ? std::nullopt : std::optional(m.view);
   if (detecting_rollback_) rollback_check_peers_.insert(m.sender());
   peer.decided = m.decided;

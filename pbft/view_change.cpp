@@ -36,7 +36,7 @@ void PbftEngine::close_view() {
 
 // Leaves the current view for the next one whose primary can lead, or for `at_least` if that is later. From here on
 // this replica votes in no view below the new one.
-void PbftEngine::leave_view_unless_silent(std::string_view why, ViewNumber at_least) {
+void PbftEngine::leave_view_unless_silent(ViewChangeReason why, ViewNumber at_least) {
   if (!may_ask_for_views()) return;
   close_view();
   view_change_reason_ = why;
@@ -119,7 +119,8 @@ void PbftEngine::join_if_weak_quorum_left() {
   std::ranges::sort(asked, std::greater{});
   const ViewNumber supported = asked[config_.quorums.weak - 1];
   if (supported > view_)
-    leave_view_unless_silent(is_resignation_planned() ? kPlannedHandOver : "others left it", supported);
+    leave_view_unless_silent(
+        is_resignation_planned() ? ViewChangeReason::planned_hand_over : ViewChangeReason::others_left, supported);
 }
 
 // Returns the view-change with which the primary of `view` has left that view, or null.
@@ -135,7 +136,8 @@ void PbftEngine::follow_resignation() {
   const bool is_alone = view_changing_ && !new_view_deadline_;
   if (resignation == nullptr || is_alone || !may_ask_for_views()) return;
   send_now(std::make_shared<ViewChangeHeader>(*resignation));
-  leave_view_unless_silent(is_resignation_planned() ? kPlannedHandOver : "its primary has left it");
+  leave_view_unless_silent(is_resignation_planned() ? ViewChangeReason::planned_hand_over
+                                                    : ViewChangeReason::primary_left);
 }
 
 // Once a quorum asks for view_ or a later view, the timer starts and the view's primary proposes the new view.
@@ -238,7 +240,7 @@ void PbftEngine::enter_view(std::shared_ptr<const NewView> m) {
   for (auto& [n, slot] : log_) slot.leave_view();
   const bool is_unasked = m->view() > view_;
   if (is_unasked) {
-    view_change_reason_ = is_resignation_planned() ? kPlannedHandOver : "";
+    view_change_reason_ = is_resignation_planned() ? ViewChangeReason::planned_hand_over : ViewChangeReason::none;
     close_view();
   }
   view_ = m->view();

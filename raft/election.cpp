@@ -23,7 +23,7 @@ void RaftEngine::set_election_deadline() {
   }
   Random jitter((term_.value << 20) ^ (elections_ << 8) ^ config_.self.value);
   election_deadline_ = ticks_ + election_timeout() + jitter.below(election_timeout());
-  if (timing_.is_slow) election_deadline_ += 2 * election_timeout();  // every other replica campaigns first
+  if (timing_.has_slow_disk) election_deadline_ += 2 * election_timeout();  // every other replica campaigns first
 }
 
 bool RaftEngine::leader_is_alive() const {

@@ -177,7 +177,7 @@ EngineStatus RaftEngine::status(Detail detail) const {
     case Role::candidate: status.role = ReplicaRole::candidate; break;
   }
   status.view = term_;
-  status.view_change_reason = planned_term_ == term_ ? kPlannedHandOver : "an election";
+  status.view_change_reason = planned_term_ == term_ ? ViewChangeReason::planned_hand_over : ViewChangeReason::election;
   status.chosen = commit_;
   status.executed = executed_;
   status.stable_checkpoint = checkpoint_;

@@ -7,7 +7,7 @@ namespace breakwater::raft {
 // it still leads after an election timeout, it proposes some more entries, and then tries another follower.
 bool RaftEngine::hand_over_if_slow() {
   constexpr std::uint64_t kEntriesBetweenAttempts = 16;
-  if (!timing_.is_slow || last_) return false;
+  if (!timing_.has_slow_disk || last_) return false;
   if (!hand_over_ || log_.last() >= hand_over_->began_after.plus(kEntriesBetweenAttempts))
     hand_over_ = {log_.last(), ticks_ + election_timeout()};
   if (ticks_ >= hand_over_->deadline) return false;
@@ -24,7 +24,7 @@ bool RaftEngine::hand_over_if_slow() {
 
 void RaftEngine::on_timeout_now(const TimeoutNow& m) {
   if (role_ != Role::follower || leader_ != m.sender()) return reject(RejectReason::unexpected_message, m);
-  if (timing_.is_slow) return;
+  if (timing_.has_slow_disk) return;
   clock_offsets_.clear();
   planned_term_ = term_.next();
   campaign(false);

@@ -47,7 +47,7 @@ Replica::Replica(const ReplicaParts& parts)
 }
 
 std::optional<RejectReason> Replica::admit(const RequestHead& request) const {
-  if (is_paused()) return RejectReason::no_room;
+  if (is_paused()) return RejectReason::full_disk;
   if (group().client(request.client) == nullptr) return RejectReason::unknown_client;
   const std::optional<RejectReason> refusal = engine_->admit(request);
   // A request beyond a full window gets no answer, so a check would be wasted too. Other refused requests are still
@@ -66,7 +66,7 @@ std::expected<MessagePtr, RejectReason> Replica::admit(MessagePtr message, std::
 }
 
 std::expected<MessagePtr, RejectReason> Replica::screen(MessagePtr message, std::optional<ReplicaId> from) const {
-  if (is_paused()) return std::unexpected(RejectReason::no_room);
+  if (is_paused()) return std::unexpected(RejectReason::full_disk);
   if (const auto refusal = refusal_of_relay(*message)) return std::unexpected(*refusal);
   if (chain_body<CatchUpRequest>(*message) != nullptr) return message;
   const auto* part = dynamic_cast<const TransferMessage*>(message.get());
@@ -102,7 +102,7 @@ std::optional<RejectReason> Replica::refusal_of_relay(const Message& message) co
 
 bool Replica::step(Authenticated message) {
   if (message.dropped) count_rejected(*message.dropped);
-  else if (is_paused()) count_rejected(RejectReason::no_room);
+  else if (is_paused()) count_rejected(RejectReason::full_disk);
   if (is_paused()) return false;
   if (on_refusal && message.dropped_message) on_refusal(*message.dropped_message, *message.dropped);
   if (message.fault) engine_->on_fault(std::move(*message.fault));
@@ -137,7 +137,7 @@ void Replica::tick(AgreedTime wall_clock) {
 
 bool Replica::request(Verified<RequestPtr> request) {
   if (is_paused()) {
-    count_rejected(RejectReason::no_room);
+    count_rejected(RejectReason::full_disk);
     return false;
   }
   if (application_.cached_result_bytes(**request)) {

@@ -198,8 +198,9 @@ void Tracer::emit_outcome(SequenceNumber slot, const booking::Command& command, 
 
 void Tracer::observe(const EngineStatus& status) {
   if (view_ && status.view > *view_) {
-    emit("view_left",
-         {{"view", view_->value}, {"next", status.view.value}, {"why", std::string(status.view_change_reason)}});
+    emit("view_left", {{"view", view_->value},
+                       {"next", status.view.value},
+                       {"why", std::string(name_of(status.view_change_reason))}});
   }
   view_ = status.view;
   if (traced_.contains(status.chosen)) decided(status.chosen);  // earlier ones may still be open

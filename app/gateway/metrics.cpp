@@ -117,9 +117,10 @@ class MetricsWriter : PrometheusWriter {
           "How often the replica went on to a later view. The cause 'planned hand-over' is normal under load.");
     constexpr std::string_view kPrefix = "view_changes: ";
     for (const auto& [id, report] : group_.reports) {
-      std::map<std::string, std::uint64_t> causes = {
-          {configuration_.kind().needs_a_leader ? "an election" : "others left it", 0}};
-      if (!configuration_.kind().needs_a_leader) causes[std::string(kPlannedHandOver)] = 0;
+      const auto usual =
+          configuration_.kind().needs_a_leader ? ViewChangeReason::election : ViewChangeReason::others_left;
+      std::map<std::string, std::uint64_t> causes = {{std::string(name_of(usual)), 0}};
+      if (!configuration_.kind().needs_a_leader) causes[std::string(name_of(ViewChangeReason::planned_hand_over))] = 0;
       for (const auto& [name, count] : report.counters) {
         if (name.starts_with(kPrefix) && causes.size() < kMaxCauses) causes[name.substr(kPrefix.size())] = count;
       }

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <iostream>
 #include <set>
 #include <utility>
@@ -12,6 +11,7 @@
 #include "app/admin/progress.hpp"
 #include "booking/limits.hpp"
 #include "core/plural.hpp"
+#include "core/whole_number.hpp"
 
 namespace breakwater {
 
@@ -21,15 +21,13 @@ std::map<std::string, std::uint32_t> parse_capacities(const std::string& text) {
     const std::size_t end = std::min(text.find(',', at), text.size());
     const std::string_view item = std::string_view(text).substr(at, end - at);
     const std::size_t equals = item.rfind('=');
-    std::uint32_t value = 0;
     const std::string_view digits = equals == std::string_view::npos ? "" : item.substr(equals + 1);
-    const auto [stop, error] = std::from_chars(digits.data(), digits.data() + digits.size(), value);
-    if (digits.empty() || equals == 0 || error != std::errc{} || stop != digits.data() + digits.size() || value == 0 ||
-        value > booking::kMaxSuitesPerClass) {
+    const std::uint64_t value = whole_number(digits).value_or(0);
+    if (equals == 0 || value == 0 || value > booking::kMaxSuitesPerClass) {
       throw UserError(
           fmt::format("--capacity: '{}' is not CLASS=N with N from 1 to {}", item, booking::kMaxSuitesPerClass));
     }
-    out[std::string(item.substr(0, equals))] = value;
+    out[std::string(item.substr(0, equals))] = static_cast<std::uint32_t>(value);
     at = end + 1;
   }
   return out;

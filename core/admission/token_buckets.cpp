@@ -20,7 +20,7 @@ bool TokenBuckets::drain(const Principal& principal, Time tokens, Time now) {
   if (mutant(Mutant::bucket_not_drained)) return false;
   const Time limit = now + 2 * kRefillTime;
   Bucket& bucket = buckets_[principal];
-  bucket.full_at = std::min(std::max(bucket.full_at, now) + kShare * tokens, limit);
+  bucket.full_at = std::min(std::max(bucket.full_at, now) + kTimePerToken * tokens, limit);
   if (bucket.full_at < limit || now < bucket.reported_until) return false;
   bucket.reported_until = now + kRefillTime;
   return true;
@@ -28,7 +28,7 @@ bool TokenBuckets::drain(const Principal& principal, Time tokens, Time now) {
 
 void TokenBuckets::refill(const Principal& principal, Time tokens) {
   Time& full_at = buckets_[principal].full_at;
-  full_at = std::max(Time{0}, full_at - kShare * tokens);
+  full_at = std::max(Time{0}, full_at - kTimePerToken * tokens);
 }
 
 }  // namespace breakwater

@@ -25,8 +25,8 @@ class TokenBuckets {
  public:
   using Time = std::int64_t;  // nanoseconds
   static constexpr Time kCapacity = 200'000'000;
-  static constexpr int kShare = 50;  // a bucket refills by one part in this many of the time that passes
-  static constexpr Time kRefillTime = kShare * kCapacity;
+  static constexpr int kTimePerToken = 50;  // the nanoseconds in which a bucket regains one token
+  static constexpr Time kRefillTime = kTimePerToken * kCapacity;
 
   bool is_empty(const Principal& principal, Time now) const;
   // Returns true if the debt has reached its limit. The clock needs kRefillTime to repay it. During that time, this

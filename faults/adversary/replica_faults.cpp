@@ -129,7 +129,7 @@ std::unique_ptr<Engine> ReplicaFaults::decorate(std::unique_ptr<Engine> correct,
                                                 Signer& signer) {
   auto* const inner = dynamic_cast<pbft::PbftEngine*>(correct.get());
   const auto wrap = [this, config, &signer, inner](std::unique_ptr<Engine> engine, bool) {
-    if (inner != nullptr) inner->set_overstays(strategy_ && strategy_->name == "slow");
+    if (inner != nullptr) inner->set_overstays(strategy_ && strategy_->overstays);
     if (strategy_) engine = adversary::decorate(std::move(engine), *strategy_, config, signer);
     if (!has_lies()) return engine;
     Lies lies{rules_, byzantine_, &fired_};

@@ -39,6 +39,7 @@ struct Entry {
   RaftMaker* raft = nullptr;
   SenderMaker* sender = nullptr;      // for what no engine sends: answers to clients, archived slots, state
   bool campaigns = false;             // in a Raft group, the liar must be the leader
+  bool overstays = false;             // see Strategy::overstays
   std::string_view not_in_raft = {};  // why the strategy cannot be used in a Raft group
 
   std::string_view key() const { return option.substr(0, option.find('=')); }
@@ -51,7 +52,7 @@ constexpr Entry kStrategies[] = {
     {.name = "silent", .summary = "sends nothing",
      .pbft = make_silent, .raft = make_raft_silent, .sender = make_silent_sender, .campaigns = true},
     {.name = "slow", .summary = "delays each proposal", .option = "delay_ms=MILLISECONDS",
-     .pbft = make_slow, .raft = make_raft_slow, .campaigns = true},
+     .pbft = make_slow, .raft = make_raft_slow, .campaigns = true, .overstays = true},
     {.name = "censor", .summary = "never proposes one client's requests", .option = "client=desk-N",
      .pbft = make_censor, .raft = make_raft_censor, .campaigns = true},
     {.name = "leave-out", .summary = "skips every Nth request of each client", .option = "every=NUMBER",
@@ -184,6 +185,7 @@ std::expected<Strategy, std::string> parse_strategy(std::string_view text, Proto
     }
     return std::unexpected(fmt::format("{}; known are {}", line, fmt::join(strategy_names(group), " ")));
   }
+  strategy.overstays = entry->overstays;
   if (strategy.name.size() == text.size()) return strategy;
   std::string_view rest = text.substr(strategy.name.size() + 1);
   for (bool more = true; more;) {

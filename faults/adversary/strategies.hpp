@@ -28,6 +28,7 @@ struct Strategy {
   std::optional<std::uint64_t> own_option;     // the value of this strategy's own option, if given
   std::uint64_t tick_ms = 10;                  // the length of the replica's tick; never 0
   bool deposes = false;                        // under Raft: a liar that must lead deposes the leader first
+  bool overstays = false;                      // under PBFT: as the primary, it does not hand over after its term
   std::string text;                            // the full argument, for the log and the status
 };
 

@@ -4,8 +4,8 @@
 #include <netdb.h>
 
 #include <algorithm>
-#include <charconv>
 
+#include "core/whole_number.hpp"
 #include "net/transport/detached_call.hpp"
 #include "net/transport/tcp_connection.hpp"
 #include "net/transport/transport.hpp"
@@ -32,11 +32,10 @@ std::optional<Endpoint> parse_endpoint(const std::string& text) {
   constexpr std::string_view kScheme = "tcp://";
   const std::size_t colon = text.rfind(':');
   if (!text.starts_with(kScheme) || colon <= kScheme.size()) return std::nullopt;
-  Endpoint endpoint{text.substr(kScheme.size(), colon - kScheme.size()), 0};
+  const std::uint64_t port = whole_number(text.substr(colon + 1)).value_or(0);
+  if (port == 0 || port > UINT16_MAX) return std::nullopt;
+  Endpoint endpoint{text.substr(kScheme.size(), colon - kScheme.size()), static_cast<std::uint16_t>(port)};
   std::erase_if(endpoint.host, [](char c) { return c == '[' || c == ']'; });
-  const char* const end = text.data() + text.size();
-  if (std::from_chars(text.data() + colon + 1, end, endpoint.port).ptr != end || endpoint.port == 0)
-    return std::nullopt;
   return endpoint;
 }
 

@@ -46,7 +46,7 @@ bool PbftEngine::keep_evidence(const Evidence& evidence) {
 void PbftEngine::leave_view_of(ReplicaId accused, ViewNumber view, bool evidence_was_sent) {
   if (view != view_ || view_changing_ || config_.primary_of(view_) != accused || accused == config_.self) return;
   term_.saw_primary_fault = true;
-  if (evidence_was_sent) return leave_view_unless_silent("its primary lies");
+  if (evidence_was_sent) return leave_view_unless_silent(ViewChangeReason::primary_lies);
   leave_if_others_complain();
 }
 
@@ -107,7 +107,7 @@ void PbftEngine::convict(MessagePtr message) {
 // No correct replica can follow this new-view, so move on to the next primary at once.
 void PbftEngine::skip_view_of(const StatementMessage& bad_new_view) {
   if (bad_new_view.view() != view_ || bad_new_view.sender() == config_.self) return;
-  leave_view_unless_silent("nobody can follow its new-view");
+  leave_view_unless_silent(ViewChangeReason::unusable_new_view);
 }
 
 }  // namespace breakwater::pbft

@@ -11,17 +11,17 @@ namespace breakwater::pbft {
 // `passed_ticks`: since the last call. It is more than one if this replica was too busy to tick. The term counts those
 // ticks, because a liar can keep its backups busy. The request timers do not.
 void PbftEngine::tick_view(std::uint64_t passed_ticks) {
-  if (must_resign_) leave_view_unless_silent("it restarted while it led");
+  if (must_resign_) leave_view_unless_silent(ViewChangeReason::restarted_as_primary);
   // Others may have left the view while this replica was silent. They do not say it again.
   if (!mutant(Mutant::left_while_silent)) follow_others();
   if (view_changing_) {
     if (new_view_deadline_ && ticks_ >= *new_view_deadline_)
-      leave_view_unless_silent("its new-view did not come in time");
+      leave_view_unless_silent(ViewChangeReason::new_view_timeout);
     return;
   }
   if (may_ask_for_views() && !is_behind_by(config_.pipeline + max_open())) tick_requests();
   if (has_work()) term_.ticks += std::min(passed_ticks, timeout_ticks() / 4 + 1);
-  const bool complains = !complaint().empty();
+  const bool complains = complaint() != ViewChangeReason::none;
   if (complains && !term_.has_complained) next_status_tick_ = ticks_;  // the others are waiting to hear of it
   term_.has_complained = complains;
   leave_if_others_complain();
@@ -56,24 +56,25 @@ std::uint64_t PbftEngine::term_ticks() const {
 void PbftEngine::resign_if_due() {
   if (!active() || !is_primary() || must_resign_ || overstays_) return;
   const std::uint64_t term = is_unfit_to_lead() ? std::min(term_ticks(), timeout_ticks() / 2) : term_ticks();
-  if (term_.ticks >= (term_.stable_at == ticks_ ? term - term / 8 : term)) leave_view_unless_silent(kPlannedHandOver);
+  if (term_.ticks >= (term_.stable_at == ticks_ ? term - term / 8 : term))
+    leave_view_unless_silent(ViewChangeReason::planned_hand_over);
 }
 
-// Returns why this backup wants another primary, or nothing.
-std::string_view PbftEngine::complaint() const {
-  if (view_changing_ || is_primary()) return {};
+// Returns why this backup wants another primary, or `none`.
+ViewChangeReason PbftEngine::complaint() const {
+  if (view_changing_ || is_primary()) return ViewChangeReason::none;
   if (term_.saw_primary_fault || evidence_.convicts(config_.signatory(config_.primary_of(view_))))
-    return "its primary lies";
-  if (timers_.has_expired()) return "a request waited too long";
+    return ViewChangeReason::primary_lies;
+  if (timers_.has_expired()) return ViewChangeReason::request_timeout;
   const bool overstays = term_.ticks >= term_ticks() + timeout_ticks() / 2 && !mutant(Mutant::term_unenforced);
-  return overstays ? "its primary did not hand over" : "";
+  return overstays ? ViewChangeReason::primary_overstays : ViewChangeReason::none;
 }
 
 // Clients or its own machine sometimes mislead a single backup. If that backup left alone, the group would lack its
 // votes for the rest of the term. A backup that has left the view counts as complaining.
 void PbftEngine::leave_if_others_complain() {
-  const std::string_view why = complaint();
-  if (why.empty()) return;
+  const ViewChangeReason why = complaint();
+  if (why == ViewChangeReason::none) return;
   std::set<ReplicaId> others;
   for (const auto& [id, asked] : asked_) {
     if (asked.statement.view > view_) others.insert(id);
@@ -92,7 +93,7 @@ bool PbftEngine::is_resignation_planned() const {
   const auto complains = [&](const auto& peer) { return peer.second.suspected == view_; };
   const auto complaints = std::ranges::count_if(peers_, complains);
   if (resignation_from(view_) == nullptr)
-    return complaints == 0 && complaint().empty() && term_.ticks >= term_ticks() * 3 / 4;
+    return complaints == 0 && complaint() == ViewChangeReason::none && term_.ticks >= term_ticks() * 3 / 4;
   const auto primary = peers_.find(config_.primary_of(view_));
   return complaints < config_.quorums.weak && (primary == peers_.end() || !complains(*primary));
 }
@@ -104,22 +105,26 @@ bool PbftEngine::is_heard(ReplicaId id) const {
   return id == config_.self || ticks_ - heard < 2 * config_.idle_status_interval_ticks;
 }
 
+bool PbftEngine::hears_quorum() const {
+  const auto heard = std::ranges::count_if(config_.quorums.ids(), [&](ReplicaId id) { return is_heard(id); });
+  return heard >= config_.quorums.quorum;
+}
+
 // If f+1 others have another time, too few backups would accept this replica's proposals.
 bool PbftEngine::is_unfit_to_lead() const {
   const auto has_other_clock = [](const auto& peer) { return peer.second.has_other_clock; };
-  return timing_.is_slow || quarantined_ || fetching_ || is_behind_by(config_.log_window) ||
+  return timing_.has_slow_disk || quarantined_ || fetching_ || is_behind_by(config_.log_window) ||
          std::ranges::count_if(peers_, has_other_clock) >= config_.quorums.weak;
 }
 
 // The others cannot tell by themselves that their messages do not arrive here.
-void PbftEngine::report_lead(Status& status) const {
-  const auto heard = std::ranges::count_if(config_.quorums.ids(), [&](ReplicaId id) { return is_heard(id); });
-  status.suspects_primary = must_resign_ || !complaint().empty();
-  status.declines_lead = is_unfit_to_lead() || heard < config_.quorums.quorum;
+void PbftEngine::fill_rotation_fields(Status& status) const {
+  status.suspects_primary = must_resign_ || complaint() != ViewChangeReason::none;
+  status.declines_lead = is_unfit_to_lead() || !hears_quorum();
   status.clock = wall_clock_;
 }
 
-void PbftEngine::note_lead(const Status& m) {
+void PbftEngine::record_rotation_fields(const Status& m) {
   Peer& peer = peers_[m.sender()];
   peer.suspected = m.suspects_primary ? std::optional(m.view) : std::nullopt;
   peer.declines_lead = m.declines_lead;
@@ -137,8 +142,7 @@ ViewNumber PbftEngine::next_eligible_view() const {
     return is_heard(id) && (peer == peers_.end() || !peer->second.declines_lead) &&
            !evidence_.convicts(config_.signatory(id)) && resignation_from(view) == nullptr;
   };
-  const auto heard = std::ranges::count_if(config_.quorums.ids(), [&](ReplicaId id) { return is_heard(id); });
-  if (heard < config_.quorums.quorum) return view_.next();
+  if (!hears_quorum()) return view_.next();
   for (ViewNumber view = view_.next(); view < view_.plus(config_.quorums.n); view = view.next()) {
     if (can_lead(view) || mutant(Mutant::nobody_skipped)) return view;
   }

@@ -138,7 +138,7 @@ def full_disk(cluster):
     cluster.load(seed + 1)  # the group goes on
     after = cluster.replica(VICTIM)
     assert after["executed"] == paused["executed"] and after["role"] == "paused", (paused, after)
-    assert after["counters"]["rejected_no_room"] > 0, after
+    assert after["counters"]["rejected_full_disk"] > 0, after
     assert max(r["executed"] for r in cluster.ask("status")["replicas"]) > after["executed"]
     # After a kill, the replica starts on the full disk and pauses again.
     cluster.running[VICTIM].kill()

@@ -92,7 +92,8 @@ BOOST_AUTO_TEST_CASE(hazard_32_clocks_an_hour_off_backwards_frozen) {
   busy(30, [&] { fixture.skew_clock(0, -kHour); });  // the primary, set back: its time stands still
   BOOST_TEST(fixture.answered());
   BOOST_TEST(fixture.highest_view() >= 1u);
-  BOOST_TEST(fixture.status(2).view_change_reason == kPlannedHandOver);  // it sees that nobody shares its time
+  BOOST_TEST(fixture.status(2).view_change_reason ==
+             ViewChangeReason::planned_hand_over);  // it sees that nobody shares its time
   fixture.skew_clock(0, 0);
   const std::uint64_t frozen_at = fixture.now_ms();
   busy(10, [&] {

@@ -9,7 +9,7 @@ namespace {
 
 struct Observed {
   std::uint64_t answers = 0, longest_wait_ms = 0;
-  std::set<std::string_view> reasons;  // for which correct replicas left views
+  std::set<ViewChangeReason> reasons;  // for which correct replicas left views
 };
 
 // Each of `clients` desks keeps one request in flight for `ms`.
@@ -43,7 +43,7 @@ BOOST_AUTO_TEST_CASE(a_healthy_group_hands_over_as_planned_and_no_client_waits_f
     Fixture fixture(with_term(group_of(n), 500));
     const Observed observed = load(fixture, 2, 4200);
     BOOST_TEST(fixture.highest_view() >= 8u);
-    BOOST_TEST((observed.reasons == std::set{kPlannedHandOver}));
+    BOOST_TEST((observed.reasons == std::set{ViewChangeReason::planned_hand_over}));
     BOOST_TEST(observed.longest_wait_ms < 300u);
     fixture.run_for(5000);
     const std::uint64_t idle_view = fixture.highest_view();
@@ -72,7 +72,7 @@ BOOST_AUTO_TEST_CASE(rotation_costs_less_than_five_percent_at_a_round_trip_of_20
 BOOST_AUTO_TEST_CASE(a_primary_that_answers_just_before_the_clients_timeout_leads_for_one_term) {
   Fixture fixture(with_term(group_of(4, {{0, "slow:delay_ms=250"}}), 5000));
   BOOST_TEST(load(fixture, 1, 5000).reasons.empty());
-  BOOST_TEST(load(fixture, 1, 1500).reasons.contains("its primary did not hand over"));
+  BOOST_TEST(load(fixture, 1, 1500).reasons.contains(ViewChangeReason::primary_overstays));
   BOOST_TEST(fixture.highest_view() == 1u);
 }
 
@@ -82,7 +82,7 @@ BOOST_AUTO_TEST_CASE(silent_and_convicted_replicas_cost_no_term) {
   BOOST_TEST(fixture.accused().contains(3));
   for (const auto& begun : fixture.wire_of<pbft::NewView>()) BOOST_TEST(begun->sender().value != 3u);
   BOOST_TEST(fixture.highest_view() >= 7u);
-  BOOST_TEST((observed.reasons == std::set{kPlannedHandOver}));
+  BOOST_TEST((observed.reasons == std::set{ViewChangeReason::planned_hand_over}));
   BOOST_TEST(observed.longest_wait_ms < 300u);
 }
 

@@ -34,7 +34,7 @@ BOOST_AUTO_TEST_CASE(a_busy_primary_resigns_at_a_stable_checkpoint_near_the_end_
   EngineRig rig(0);
   const std::uint64_t term = rig.config.primary_term_ticks, ticks = lead(rig, 9);
   BOOST_TEST((ticks >= term - term / 8 && ticks < term), ticks);
-  BOOST_TEST(rig.engine->status().view_change_reason == kPlannedHandOver);
+  BOOST_TEST(rig.engine->status().view_change_reason == ViewChangeReason::planned_hand_over);
   BOOST_TEST(rig.sent_of<ViewChange>().at(0)->body.prepared.empty());
 }
 
@@ -56,10 +56,10 @@ BOOST_AUTO_TEST_CASE(idle_time_does_not_count) {
 BOOST_AUTO_TEST_CASE(a_primary_with_a_slow_disk_says_so_and_resigns_early) {
   EngineRig rig(0);
   BOOST_TEST(!rig.sent_of<Status>().back()->declines_lead);
-  rig.engine->set_timing({.is_slow = true});
+  rig.engine->set_timing({.has_slow_disk = true});
   BOOST_TEST(lead(rig, 9) <= rig.config.view_change_timeout_ticks / 2);
   BOOST_TEST(rig.sent_of<Status>().back()->declines_lead);
-  BOOST_TEST(rig.engine->status().view_change_reason == kPlannedHandOver);
+  BOOST_TEST(rig.engine->status().view_change_reason == ViewChangeReason::planned_hand_over);
 }
 
 BOOST_AUTO_TEST_CASE(a_former_primary_relays_its_queue_and_later_requests_at_once) {
@@ -83,7 +83,7 @@ BOOST_AUTO_TEST_CASE(the_successor_proposes_what_came_before_the_resignation) {
 BOOST_AUTO_TEST_CASE(a_hand_over_shows_as_a_view_change_only_if_it_takes_long) {
   EngineRig rig(2);
   rig.step(rig.view_change(0, 1));
-  BOOST_TEST(rig.engine->status().view_change_reason == kPlannedHandOver);
+  BOOST_TEST(rig.engine->status().view_change_reason == ViewChangeReason::planned_hand_over);
   BOOST_TEST(rig.engine->status().role == ReplicaRole::backup);
   rig.tick(rig.config.view_change_timeout_ticks / 2);
   BOOST_TEST(rig.engine->status().role == ReplicaRole::view_changing);
@@ -94,7 +94,7 @@ BOOST_AUTO_TEST_CASE(a_primary_that_restarted_or_was_deposed_did_not_plan_to_res
     EngineRig rig(2);
     for (const std::uint32_t id : complaining) hear(rig, id, &Status::suspects_primary);
     rig.step(rig.view_change(0, 1));
-    BOOST_TEST(rig.engine->status().view_change_reason == "its primary has left it");
+    BOOST_TEST(rig.engine->status().view_change_reason == ViewChangeReason::primary_left);
   }
 }
 

@@ -106,8 +106,9 @@ BOOST_DATA_TEST_CASE(it_is_left_in_time, boost::unit_test::data::make(kAttacks),
     attack.play(backup, number, ticks % kPeriod);
     backup.tick();
   }
-  const std::string_view why = backup.engine->status().view_change_reason;
-  BOOST_TEST(why == (attack.serves_the_client ? "its primary did not hand over" : "a request waited too long"));
+  const ViewChangeReason why = backup.engine->status().view_change_reason;
+  BOOST_TEST(why ==
+             (attack.serves_the_client ? ViewChangeReason::primary_overstays : ViewChangeReason::request_timeout));
   BOOST_TEST(ticks <= kPeriod + (attack.serves_the_client ? term + timeout / 2 : timeout));
 }
 

@@ -62,7 +62,7 @@ BOOST_AUTO_TEST_CASE(a_slow_leader_hands_over_once_and_as_planned) {
     BOOST_TEST(group.leader() != slow);
     for (std::uint32_t id = 0; id < replicas; ++id) {
       BOOST_TEST(group.world.status(id).view.value == view.value + 1);
-      BOOST_TEST(group.world.status(id).view_change_reason == kPlannedHandOver);
+      BOOST_TEST(group.world.status(id).view_change_reason == ViewChangeReason::planned_hand_over);
     }
   }
 }

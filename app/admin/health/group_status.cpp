@@ -86,7 +86,7 @@ ViewChanges view_changes_of(const StatusReport& report) {
   ViewChanges changes;
   for (const auto& [name, count] : report.counters) {
     if (name.starts_with("view_changes: "))
-      (name.ends_with(kPlannedHandOver) ? changes.planned : changes.unplanned) += count;
+      (name.ends_with(name_of(ViewChangeReason::planned_hand_over)) ? changes.planned : changes.unplanned) += count;
   }
   return changes;
 }

@@ -1,13 +1,13 @@
 // book: sends one command to the group. The subcommands and their flags follow from breakwater/booking.hpp.
 #include <fmt/format.h>
 #include <algorithm>
-#include <charconv>
 #include <memory>
 
 #include "app/cli/booking_request.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "booking/command_kind.hpp"
 #include "core/printable.hpp"
+#include "core/whole_number.hpp"
 
 namespace breakwater::cli {
 
@@ -21,12 +21,8 @@ using SendCommand = std::function<int(const booking::Command&)>;
 // "nightly:7" is a job and its token. The last colon separates them.
 booking::Fence parse_fence(const std::string& text) {
   const std::size_t colon = text.rfind(':');
-  booking::Fence fence;
   if (colon != std::string::npos && colon > 0) {
-    fence.job = text.substr(0, colon);
-    const char* const end = text.data() + text.size();
-    const auto [stop, error] = std::from_chars(text.data() + colon + 1, end, fence.token);
-    if (error == std::errc{} && stop == end) return fence;
+    if (const auto token = whole_number(text.substr(colon + 1))) return {text.substr(0, colon), *token};
   }
   throw UserError(fmt::format("--fence: '{}' is not JOB:TOKEN, such as nightly:7; `acquire` gives the token", text));
 }

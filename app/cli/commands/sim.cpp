@@ -14,6 +14,7 @@
 #include "app/cli/output/scenario_output.hpp"
 #include "app/cli/output/sim_trace.hpp"
 #include "core/plural.hpp"
+#include "core/whole_number.hpp"
 #include "faults/scenario/simulate.hpp"
 #include "faults/sim/workers.hpp"
 
@@ -34,16 +35,8 @@ struct SimArguments {
 std::pair<std::uint64_t, std::uint64_t> parse_range(const std::string& text) {
   const std::size_t dots = text.find("..");
   const auto number = [&](const std::string& part) -> std::uint64_t {
-    std::size_t used = 0;
-    std::uint64_t value = 0;
-    try {
-      value = std::stoull(part, &used);
-    } catch (const std::exception&) {
-      used = 0;
-    }
-    if (part.empty() || used != part.size() || part[0] == '-' || value == 0) {
-      throw UserError(fmt::format("--seeds: '{}' is not A..B with A and B from 1", text));
-    }
+    const std::uint64_t value = whole_number(part).value_or(0);
+    if (value == 0) throw UserError(fmt::format("--seeds: '{}' is not A..B with A and B from 1", text));
     return value;
   };
   const std::uint64_t first = number(text.substr(0, dots));

@@ -11,6 +11,7 @@
 #include <span>
 
 #include "core/spelling.hpp"
+#include "core/whole_number.hpp"
 #include "sdk/config/user_error.hpp"
 
 namespace breakwater::cli {
@@ -22,13 +23,11 @@ constexpr const char* kNoHeading = "Commands";
 // Accepts only a whole decimal number, and strips its leading zeros. CLI11 alone would read 010 as eight, 0x10 as
 // sixteen, and a number that is too large as the maximum.
 std::string decimal(std::string& text, std::uint64_t maximum) {
-  std::uint64_t value = 0;
-  const char* const end = text.data() + text.size();
-  const auto [stop, error] = std::from_chars(text.data(), end, value);
-  if (text.empty() || stop != end || error != std::errc{} || value > maximum) {
+  const std::optional<std::uint64_t> value = whole_number(text);
+  if (!value || *value > maximum) {
     return fmt::format("'{}' is not a whole number from 0 to {} in decimal digits", text, maximum);
   }
-  text = std::to_string(value);
+  text = std::to_string(*value);
   return "";
 }
 

@@ -18,7 +18,7 @@ namespace {
 constexpr std::uint64_t kMaxExactInteger = (std::uint64_t{1} << 53) - 1;
 
 // `max` is at most kMaxExactInteger.
-std::optional<std::uint64_t> whole_number(const Json& value, std::uint64_t max) {
+std::optional<std::uint64_t> json_whole_number(const Json& value, std::uint64_t max) {
   const double number = value.is_number() ? value.get<double>() : -1;
   if (number < 0 || number > static_cast<double>(max) || std::trunc(number) < number) return std::nullopt;
   return static_cast<std::uint64_t>(number);
@@ -31,7 +31,7 @@ std::string name_in(const Json& value, const std::string& what) {
 
 std::string id_in(const Json& value, const std::string& what) {
   if (value.is_string()) return checked_id(value.get_ref<const std::string&>());
-  const std::optional<std::uint64_t> number = whole_number(value, kMaxExactInteger);
+  const std::optional<std::uint64_t> number = json_whole_number(value, kMaxExactInteger);
   if (!number) throw BadRequest(what + " must be a string, or a whole number from 0 to 2^53-1");
   return std::to_string(*number);
 }
@@ -104,7 +104,7 @@ std::vector<std::string> Body::ids(const std::string& key, std::size_t max_size)
 std::optional<std::uint64_t> Body::number(const std::string& key, std::uint64_t max) const {
   const Json* const given = find(key);
   if (given == nullptr) return std::nullopt;
-  const std::optional<std::uint64_t> number = whole_number(*given, max);
+  const std::optional<std::uint64_t> number = json_whole_number(*given, max);
   if (number.value_or(0) == 0) throw BadRequest(fmt::format("{} must be a whole number from 1 to {}", key, max));
   return number;
 }

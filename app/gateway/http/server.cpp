@@ -4,7 +4,6 @@
 #include <sys/ioctl.h>
 #include <sys/resource.h>
 
-#include <charconv>
 #include <ctime>
 #include <iostream>
 #include <list>
@@ -20,6 +19,7 @@
 // clang-format on
 
 #include "app/gateway/http/wire.hpp"
+#include "core/whole_number.hpp"
 #include "net/transport/resolver.hpp"
 #include "sdk/config/host_name.hpp"
 #include "sdk/config/user_error.hpp"
@@ -448,11 +448,10 @@ HttpServer::HttpServer(const std::string& listen, std::size_t own_files)
   const std::size_t colon = std::min(listen.rfind(':'), listen.size());
   std::string host = listen.substr(0, colon);
   std::erase_if(host, [](char c) { return c == '[' || c == ']'; });
-  const std::string digits = listen.substr(std::min(colon + 1, listen.size()));
-  std::uint16_t port = 0;
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), port);
-  if (!is_host(host) || error != std::errc() || end != digits.data() + digits.size())
+  const std::optional<std::uint64_t> number = whole_number(listen.substr(std::min(colon + 1, listen.size())));
+  if (!is_host(host) || !number || *number > UINT16_MAX)
     throw UserError(fmt::format("--listen {}: give an address and a port, such as 127.0.0.1:8080", listen));
+  auto port = static_cast<std::uint16_t>(*number);
   const std::vector<std::string> addresses = look_up_host(host);
   if (addresses.empty()) {
     throw UserError(

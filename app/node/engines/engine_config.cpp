@@ -28,6 +28,7 @@ pbft::Config pbft_config(const Digest& group, const ChainEntry& chain_entry, Rep
 
 raft::Config raft_config(const ChainEntry& chain_entry, ReplicaId self) {
   const ProtocolSettings& p = chain_entry.configuration.protocol;
+  constexpr std::uint32_t kRaftEntriesPerSlot = 4;  // an entry takes about a quarter of the time of a PBFT slot
   raft::Config config;
   config.quorums = chain_entry.configuration.quorums();
   config.base = chain_entry.base;
@@ -36,7 +37,7 @@ raft::Config raft_config(const ChainEntry& chain_entry, ReplicaId self) {
   config.log_window = p.log_window;
   config.archive_retention = p.archive_retention;
   config.max_batch_requests = p.max_batch_requests;
-  config.pipeline = 4 * p.pipeline;  // an entry takes about a quarter of the time of a PBFT slot
+  config.pipeline = kRaftEntriesPerSlot * p.pipeline;
   config.tick_us = std::uint64_t{1000} * p.tick_ms;
   config.election_timeout_ticks = p.ticks(p.election_timeout_ms);
   config.heartbeat_ticks = p.ticks(p.heartbeat_ms);

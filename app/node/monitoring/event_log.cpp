@@ -11,7 +11,8 @@ void EventLog::observe(const EngineStatus& status, const ReplicaCounters& counte
     const auto level = status.role == ReplicaRole::quarantined ? spdlog::level::err
                        : status.role == ReplicaRole::paused    ? spdlog::level::warn
                                                                : spdlog::level::info;
-    const bool is_planned = last_->view != status.view && status.view_change_reason == kPlannedHandOver;
+    const bool is_planned =
+        last_->view != status.view && status.view_change_reason == ViewChangeReason::planned_hand_over;
     const std::string why = is_planned                   ? ", after a planned hand-over"
                             : status.waiting_for.empty() ? ""
                                                          : ", waiting for " + status.waiting_for;

@@ -13,6 +13,7 @@ namespace {
 
 constexpr int kMaxPendingQueries = 32;
 constexpr std::size_t kMaxHealthBytes = 16 * 1024;
+constexpr const char* kHostProblemPrefix = "its host: ";
 
 struct stat status_of(const std::filesystem::path& path) {
   struct stat found{};
@@ -51,9 +52,11 @@ std::string describe_replica(const StatusReport& report) {
   return line;
 }
 
-void note_host_problem(StatusReport& report, const std::string& cause) { report.waiting_for = "its host: " + cause; }
+void note_host_problem(StatusReport& report, const std::string& cause) {
+  report.waiting_for = kHostProblemPrefix + cause;
+}
 
-bool has_host_problem(const StatusReport& report) { return report.waiting_for.starts_with("its host: "); }
+bool has_host_problem(const StatusReport& report) { return report.waiting_for.starts_with(kHostProblemPrefix); }
 
 HealthListener::HealthListener(const std::filesystem::path& data_dir)
     : address_(health_address(data_dir)),

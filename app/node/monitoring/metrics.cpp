@@ -61,8 +61,10 @@ void Metrics::executed(SequenceNumber slot) {
 }
 
 void Metrics::observe(const EngineStatus& status) {
-  if (view_ && status.view > *view_)
-    ++view_changes_[status.view_change_reason.empty() ? "it missed the view change" : status.view_change_reason];
+  if (view_ && status.view > *view_) {
+    const ViewChangeReason reason = status.view_change_reason;
+    ++view_changes_[reason == ViewChangeReason::none ? "it missed the view change" : name_of(reason)];
+  }
   view_ = status.view;
   // A replica that catches up has not seen the votes on those slots.
   if (!status.answers || status.silent || status.fetches_state) counted_ = due_ = status.chosen;

@@ -284,7 +284,7 @@ void Cluster::attach_observer(Node& node) {
 void Cluster::run_effects(Node& node) {
   node.has_input = false;
   if (node.replica == nullptr) return;
-  Timing timing{.is_slow = node.disk_detector && node.disk_detector->is_slow()};
+  Timing timing{.has_slow_disk = node.disk_detector && node.disk_detector->is_slow()};
   if (options_.measures_distance) {
     timing.round_trip = std::min(1000 * (options_.min_delay_ms + options_.max_delay_ms), RoundTripEstimator::kLongest);
   }

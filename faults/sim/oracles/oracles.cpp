@@ -132,7 +132,8 @@ void Oracles::ticked(ReplicaId id, const Replica& replica) {
   if (!replica.is_paused()) {  // a paused replica has not yet stored or announced what it knows
     if (status.view < views_[id])
       violated("views-grow", fmt::format("{} went back to view {}", text_of(id), status.view.value));
-    if (status.view > views_[id]) ++(status.view_change_reason == kPlannedHandOver ? hand_overs_ : other_view_changes_);
+    if (status.view > views_[id])
+      ++(status.view_change_reason == ViewChangeReason::planned_hand_over ? hand_overs_ : other_view_changes_);
     views_[id] = status.view;
   }
   if (status.quarantined)

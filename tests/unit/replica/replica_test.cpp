@@ -93,7 +93,7 @@ BOOST_AUTO_TEST_CASE(a_replica_on_a_full_disk_is_paused_until_there_is_space) {
   BOOST_TEST(cluster.sends(3) == said);
   BOOST_TEST(cluster.replica(3).counters().replies == answered);
   BOOST_TEST(cluster.replica(3).executed().value == stood_at.value);
-  BOOST_TEST(cluster.rejected(3, RejectReason::no_room) > 0u);
+  BOOST_TEST(cluster.rejected(3, RejectReason::full_disk) > 0u);
   BOOST_TEST(cluster.status(0).executed.value > stood_at.value);  // the others went on
 
   cluster.disk(3).set_full(false);
