@@ -10,8 +10,9 @@ ExpiringTable::Record ExpiringTable::read_record(Reader& in) {
 }
 
 std::optional<ByteView> ExpiringTable::find(const Digest& key, AgreedTime now) const {
-  const auto found = index_.find(key_of(key));
-  if (found == index_.end()) return std::nullopt;
+  const auto& shard = index_[shard_of(key_of(key))];
+  const auto found = shard.find(key_of(key));
+  if (found == shard.end()) return std::nullopt;
   const auto [number, offset] = found->second;
   Reader in(ByteView(pages_.at(number).records).subspan(offset));
   const Record record = read_record(in);
@@ -49,7 +50,7 @@ void ExpiringTable::add(ClientId owner, const Digest& key, ByteView value, Agree
 
 // Pages load in any order, so a newer record of the key may be known already.
 void ExpiringTable::index(const Record& record, const Place& place, Page& page) {
-  Place& newest = index_[record.key];
+  Place& newest = index_[shard_of(record.key)][record.key];
   newest = std::max(newest, place);
   page.expiry = std::max(page.expiry, record.expiry);
   memory_of_[record.owner] += record.memory();
@@ -61,8 +62,9 @@ bool ExpiringTable::drop_expired_page(AgreedTime now) {
   const auto page = pages_.extract(pages_.begin());
   for (Reader in(page.mapped().records); in.remaining() > 0;) {
     const Record record = read_record(in);
-    const auto newest = index_.find(record.key);
-    if (newest != index_.end() && newest->second.first == page.key()) index_.erase(newest);
+    auto& shard = index_[shard_of(record.key)];
+    const auto newest = shard.find(record.key);
+    if (newest != shard.end() && newest->second.first == page.key()) shard.erase(newest);
     memory_of_[record.owner] -= record.memory();
     memory_ -= record.memory();
   }

@@ -61,13 +61,16 @@ class ExpiringTable {
   using Place = std::pair<std::uint64_t, std::size_t>;  // a page's number, and an offset in it
 
   static Key key_of(const Digest& digest) { return *Key::from(digest.view().first(Key::kSize)); }
+  std::size_t shard_of(const Key& key) const { return Reader(key.view()).u32() % index_.size(); }
   static Record read_record(Reader& in);
   std::optional<std::uint64_t> page_number(ByteView key) const;
   void index(const Record& record, const Place& place, Page& page);
 
   std::string_view prefix_;
   std::map<std::uint64_t, Page> pages_;
-  std::map<Key, Place> index_;  // the newest record of each key
+  // The newest record of each key. Keys are digests, so a look-up meets a small tree and few cache misses. Chosen keys
+  // can only make one tree large.
+  std::vector<std::map<Key, Place>> index_{std::size_t{1} << 12};
   std::map<ClientId, std::uint64_t> memory_of_;
   std::uint64_t memory_ = 0;
   std::set<std::uint64_t> changed_;
