@@ -103,4 +103,20 @@ std::vector<std::string> violated_guarantees(const AttackResult& r) {
   return broken;
 }
 
+AttackResult decisive_result(const std::function<AttackResult()>& measure) {
+  constexpr double kNoise = 1.25;
+  std::vector<double> shares;
+  for (;;) {
+    AttackResult result = measure();
+    if (result.failure) return result;
+    const double kept = result.kept_share(), required = result.required_share();
+    const bool misses = kept < required;
+    const bool is_clear = shares.empty() && (kept >= required * kNoise || kept * kNoise < required);
+    const bool is_confirmed = std::ranges::any_of(shares, [&](double other) { return (other < required) == misses; });
+    shares.push_back(kept);
+    result.shares_of_pairs = shares;
+    if (is_clear || is_confirmed || violated_guarantees(result).size() > (misses ? 1u : 0u)) return result;
+  }
+}
+
 }  // namespace breakwater::bench

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -70,11 +71,12 @@ struct AttackResult {
   std::string strategy;                // as passed to the replica; empty if a client attacks
   Service attacked;
   std::optional<FloodFigures> flood;
-  std::uint64_t views = 0;             // by which the correct replicas advanced during the attack
-  bool has_rotated = false;            // every replica's turn came, or was skipped
-  bool is_accused = false;             // a replica has evidence against the attacker at the end
-  bool states_differ = false;          // a correct replica reports that its state differed from a correct one's
-  std::uint32_t stopped_replicas = 0;  // correct ones that do not answer at the end
+  std::uint64_t views = 0;              // by which the correct replicas advanced during the attack
+  bool has_rotated = false;             // every replica's turn came, or was skipped
+  bool is_accused = false;              // a replica has evidence against the attacker at the end
+  bool states_differ = false;           // a correct replica reports that its state differed from a correct one's
+  std::uint32_t stopped_replicas = 0;   // correct ones that do not answer at the end
+  std::vector<double> shares_of_pairs;  // what each measured pair kept, this one included
 
   // Both are parts of the fault-free throughput. Under a flood of connections, nothing is required.
   double kept_share() const;
@@ -93,5 +95,9 @@ inline constexpr std::uint64_t kMaxMemoryGrowth = 256ull << 20;
 std::chrono::milliseconds answer_bound(const Attack& attack, const ProtocolSettings& settings, const BenchCase& group);
 // Describes each violated guarantee briefly, with its figures. Empty if the group kept all guarantees.
 std::vector<std::string> violated_guarantees(const AttackResult& result);
+// Returns the result that counts for an attack. `measure` runs one pair of groups. The speed of a shared machine varies
+// between the two. So if the kept share is near the required one, on either side, two of three pairs decide. Any other
+// violation counts at once.
+AttackResult decisive_result(const std::function<AttackResult()>& measure);
 
 }  // namespace breakwater::bench

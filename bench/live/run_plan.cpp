@@ -29,7 +29,8 @@ void measure_attacks(bench::Result& result, const BenchPlan& plan, const BenchTi
     const std::string unit = plan.attacks.size() == 1 ? "attack" : "attacks";
     progress(fmt::format("{}; {} ...",
                          progress_text(i, plan.attacks.size(), unit, std::chrono::steady_clock::now() - begun), name));
-    result.attacks->results.push_back(measure_attack(attack, group, timing.at(group), site.dir() / name));
+    result.attacks->results.push_back(
+        bench::decisive_result([&] { return measure_attack(attack, group, timing.at(group), site.dir() / name); }));
   }
 }
 

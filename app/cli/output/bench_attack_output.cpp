@@ -63,6 +63,7 @@ Json attack_json(const AttackReport& report, const AttackResult& r) {
   json.update({{"holds", broken.empty()},
                {"broken_promises", broken},
                {"kept_share", rounded(r.kept_share())},
+               {"shares_of_pairs", r.shares_of_pairs},
                {"required_share", rounded(r.required_share())},
                {"bound_us", std::chrono::microseconds(r.bound).count()},
                {"views", r.views},
@@ -92,6 +93,12 @@ void print_attack(const AttackResult& r) {
        std::to_string(r.attacked.memory_growth_bytes >> 20), std::to_string(r.views),
        figure(r.attacked.attacker_cpus)});
   for (const std::string& guarantee : broken) std::cout << "    fails: " << guarantee << "\n";
+  if (r.shares_of_pairs.size() > 1) {
+    std::cout << "    a close result, so it was measured again; the pairs kept";
+    for (const char* comma = ""; const double share : r.shares_of_pairs)
+      std::cout << std::exchange(comma, ",") << " " << bench::percent(share);
+    std::cout << "\n";
+  }
   if (r.is_accused) std::cout << "    a replica holds evidence against the attacker\n";
   if (r.flood) {
     std::cout << "    the attacker sent " << std::llround(r.flood->requests_per_s) << " requests, "

@@ -119,12 +119,27 @@ void inspect_replicas(bench::AttackResult& result, LoadRun& run) {
   }
 }
 
+// Runs the load until the lead has passed on `terms` times since `view`. Returns false if that takes too long.
+bool run_for_terms(LoadRun& run, const bench::AttackResult& result, ViewNumber view, std::uint32_t terms) {
+  const milliseconds longest_term = milliseconds(result.settings.primary_term_ms) + result.bound;
+  return run.run_until([&] { return run.view() >= view.plus(terms); }, terms * longest_term);
+}
+
+// Returns the view in which the measurement begins. A rotation begins with a term, so that a lying primary has all of
+// its own.
+ViewNumber warm_up(LoadRun& run, const bench::AttackResult& result, const BenchTiming& timing) {
+  run.run_for(timing.warm_up);
+  run.ask();
+  if (result.attack.is_replica() && !run_for_terms(run, result, run.view(), 1))
+    throw ExperimentFailed("the primary's term did not end");
+  return run.view();
+}
+
 void attack_under_load(bench::AttackResult& result, LoadRun& run, const BenchTiming& timing, milliseconds round_trip) {
   constexpr int kRoundTripsToPrepare = 64 * 5;  // `far-behind` first sends 64 requests, one after the other
   const bench::Attack& attack = result.attack;
   const ClusterDir& cluster = run.group().cluster();
   const Quorums quorums = cluster.quorums();
-  const milliseconds longest_term = milliseconds(result.settings.primary_term_ms) + result.bound;
   if (attack.is_replica() && attack.attacker != bench::Attacker::primary) run.liar = quorums.ids().back();
   if (attack.attacker == bench::Attacker::impersonator) run.group().kill(*run.liar);
   std::optional<AttackerProcess> attacker;
@@ -133,13 +148,7 @@ void attack_under_load(bench::AttackResult& result, LoadRun& run, const BenchTim
     if (!run.run_until([&] { return attacker->is_ready(); }, kAttackerTimeout + kRoundTripsToPrepare * round_trip))
       throw ExperimentFailed("the attacker was not ready in time");
   }
-  run.run_for(timing.warm_up);
-  run.ask();
-  // A rotation begins with a term, so that a lying primary has all of its own.
-  if (const ViewNumber view = run.view();
-      attack.is_replica() && !run.run_until([&] { return run.view() > view; }, longest_term))
-    throw ExperimentFailed("the primary's term did not end");
-  const ViewNumber first = run.view();
+  const ViewNumber first = warm_up(run, result, timing);
   if (attack.attacker == bench::Attacker::primary) run.liar = quorums.in_turn(first.value);
   if (attack.uses_strategy()) {
     result.strategy = strategy_text(attack, cluster.config);
@@ -150,7 +159,7 @@ void attack_under_load(bench::AttackResult& result, LoadRun& run, const BenchTim
   const auto whole_attack = [&] {
     if (!attack.is_replica())
       return run.run_for(timing.window * timing.windows + milliseconds(result.settings.view_change_timeout_ms));
-    result.has_rotated = run.run_until([&] { return run.view() >= first.plus(quorums.n); }, quorums.n * longest_term);
+    result.has_rotated = run_for_terms(run, result, first, quorums.n);
   };
   result.attacked = run.measure(whole_attack, attacker ? attacker->pid() : run.group().processes().at(*run.liar));
   if (attacker) result.flood = attacker->stop();
@@ -179,7 +188,7 @@ bench::AttackResult measure_attack(const bench::Attack& attack, const bench::Ben
       result.settings = cluster.config.protocol;
       result.bound = bench::answer_bound(attack, result.settings, bench_case);
       LoadRun run(cluster, bench_case, timing);
-      run.run_for(timing.warm_up);
+      warm_up(run, result, timing);  // as long as the other group's, because the bookings that stay slow a group
       result.fault_free = run.measure([&] { run.run_for(timing.window * timing.windows); });
     }
     if (result.fault_free.window.commands == 0) throw ExperimentFailed("the fault-free group did not answer");

@@ -43,9 +43,7 @@ const Example kExamples[] = {
     {"questions", 0, {"throughput", "2 views"}, [](auto& r) { r.views = 2; }},
 };
 
-BOOST_AUTO_TEST_SUITE(promises_under_attack)
-
-BOOST_DATA_TEST_CASE(are_kept_or_named, boost::unit_test::data::make(kExamples), example) {
+AttackResult result_of(const Example& example) {
   AttackResult result;
   result.attack = *find_attack(example.attack);
   result.honest_clients = 4;
@@ -55,9 +53,29 @@ BOOST_DATA_TEST_CASE(are_kept_or_named, boost::unit_test::data::make(kExamples),
   result.fault_free.window.commands = 1000;
   result.attacked.window.commands = example.throughput_per_s;
   example.change(result);
-  const std::vector<std::string> broken = violated_guarantees(result);
+  return result;
+}
+
+BOOST_AUTO_TEST_SUITE(promises_under_attack)
+
+BOOST_DATA_TEST_CASE(are_kept_or_named, boost::unit_test::data::make(kExamples), example) {
+  const std::vector<std::string> broken = violated_guarantees(result_of(example));
   BOOST_TEST_REQUIRE(broken.size() == example.broken.size());
   for (std::size_t i = 0; i < broken.size(); ++i) BOOST_TEST(broken[i].contains(example.broken[i]), broken[i]);
+}
+
+BOOST_AUTO_TEST_CASE(two_of_three_pairs_decide_a_close_result) {
+  const auto holds = [](const std::vector<std::uint64_t>& throughputs, bool states_differ = false) {
+    std::size_t pairs = 0;
+    const AttackResult result = decisive_result([&] {
+      return result_of({"slow", throughputs.at(pairs++), {}, [&](auto& r) { r.states_differ = states_differ; }});
+    });
+    BOOST_TEST(result.shares_of_pairs.size() == throughputs.size());
+    return violated_guarantees(result).empty();
+  };
+  BOOST_TEST((holds({700}) && holds({510, 510}) && holds({490, 700, 510})));
+  BOOST_TEST((!holds({300}) && !holds({490, 490}) && !holds({510, 300, 490})));
+  BOOST_TEST((!holds({510}, true) && !holds({490}, true)));
 }
 
 BOOST_AUTO_TEST_CASE(attacks_are_chosen_by_name) {
