@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <expected>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -96,6 +97,8 @@ struct Execution {
   std::vector<std::pair<ClientId, SpentNumbers>> spent;
   std::vector<RequestKey> fresh;  // the requests that had not executed before, in their order
   std::uint64_t state_bytes = 0;  // with `state`: about how large the state is on disk
+  // For the clients in the slot: the work of their searches and lists, in the state machine's units.
+  std::map<ClientId, std::uint64_t> extra_work = {};
 };
 
 // Decided slots that a peer asked for; the EffectHandler reads them from the archive and sends them.

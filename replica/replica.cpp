@@ -340,6 +340,7 @@ Execution Replica::execute(const Committed& slot) {
     if (served.insert(a.request->client).second)
       execution.spent.emplace_back(a.request->client, application_.spent(a.request->client));
     execution.fresh.emplace_back(a.request->client, a.request->number);
+    execution.extra_work[a.request->client] += a.work - kWorkPerCommand * a.results.size();
   }
   return execution;
 }

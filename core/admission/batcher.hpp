@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <vector>
 
 #include "core/admission/request_queue.hpp"
@@ -11,7 +12,8 @@ namespace breakwater {
 
 // Every slot costs a round of votes. So while slots are open, another opens only for a full batch, or for as many
 // requests as are in flight. If the round trip takes a tick or more, one also opens in each tick, so that no request
-// waits for a round trip. Both engines use it. One thread.
+// waits for a round trip. The clients of the latest batches each get the same part of a batch, the quantum. A client
+// whose debt exceeds it opens no slot beside others. Both engines use it. One thread.
 class Batcher {
  public:
   Batcher(std::size_t max_batch_requests, std::uint64_t pipeline)
@@ -24,9 +26,13 @@ class Batcher {
   void tick() { opened_in_this_tick_ = false; }
 
  private:
+  BatchShare share_for(const RequestQueue& requests) const;
+
   std::size_t max_batch_requests_;
   std::uint64_t pipeline_;
   bool opened_in_this_tick_ = false;
+  std::uint64_t batches_ = 0;
+  std::map<ClientId, std::uint64_t> active_;  // the clients of the latest batches, and the last batch of each
 };
 
 }  // namespace breakwater

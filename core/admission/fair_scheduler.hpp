@@ -38,12 +38,15 @@ class FairScheduler {
     if (queue_.empty()) now_ = max_used_;  // cancels all debts
   }
 
-  // Returns the key that goes next, or nothing if no key waits.
-  std::optional<Key> next() {
+  // Returns the key that goes next, or nothing if no key has its turn before the virtual time `end`.
+  std::optional<Key> next(std::uint64_t end = UINT64_MAX) {
     if (queue_.empty()) return std::nullopt;
-    now_ = queue_.back().first;
-    return queue_.back().second;
+    now_ = std::min(next_turn(), end);
+    return now_ < end ? std::optional<Key>(std::in_place, queue_.back().second) : std::nullopt;
   }
+  // Virtual time is the cost that a key would have been served, had it always waited. `end` must not be below now().
+  std::uint64_t now() const { return now_; }
+  std::uint64_t next_turn() const { return queue_.empty() ? now_ : queue_.back().first; }
 
   // Charges `key` for work that it caused, now or earlier. The work is free if no key waits.
   void charge(const Key& key, std::uint64_t cost) {
@@ -72,7 +75,7 @@ class FairScheduler {
 
   std::map<Key, Account> accounts_;  // an account stays when its key leaves, because most keys return
   std::vector<Place> queue_;         // the waiting keys; the last one goes next
-  std::uint64_t now_ = 0;            // the usage of the key served last, before that turn
+  std::uint64_t now_ = 0;            // virtual time
   std::uint64_t max_used_ = 0;       // of all accounts
 };
 

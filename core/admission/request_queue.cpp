@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "breakwater/state_machine.hpp"
 #include "core/assert.hpp"
 #include "core/mutant.hpp"
 
@@ -72,23 +73,21 @@ void RequestQueue::set_stage(Waiting& entry, Stage stage) {
   }
 }
 
-std::vector<RequestPtr> RequestQueue::take_batch(std::size_t max_requests) {
+std::vector<RequestPtr> RequestQueue::take_batch(std::size_t max_requests, const BatchShare& share) {
   constexpr std::size_t kFraming = 4 + 8 + Signature::kSize + 4;  // of a request in a batch
   constexpr std::size_t kBytesPerCommand = 64;  // otherwise ten thousand short commands would fit one slot
-  // Clients that wait for an open slot will be back for the next one. If a flood could take their part of this batch,
-  // each of their requests would wait for several long slots. One client is not counted, so that a small client alone
-  // shortens no batch.
-  const std::size_t clients = std::max<std::size_t>(2, waiting_clients().size()) - 1;
-  std::map<ClientId, std::size_t> taken;
+  const std::uint64_t end = order_.next_turn() + share.quantum;
   std::vector<RequestPtr> batch;
-  for (std::size_t bytes = 0; unproposed_ > 0 && batch.size() < max_requests && bytes < kMaxProposedBytes;) {
-    const ClientId client = *order_.next();
-    if (taken[client]++ * clients >= max_requests) break;
-    Waiting& entry = waiting_.at({client, backlogs_.at(client).by_arrival.begin()->second});
+  for (std::size_t bytes = 0; batch.size() < max_requests && bytes < kMaxProposedBytes;) {
+    const std::optional<ClientId> client = order_.next(end);
+    if (!client) break;
+    const bool is_light = unproposed_work_of(*client) < share.quantum;
+    Waiting& entry = waiting_.at({*client, backlogs_.at(*client).by_arrival.begin()->second});
     set_stage(entry, Stage::proposed);
-    const std::size_t of_commands = kBytesPerCommand * count_commands(entry.request->body);
-    order_.charge(client, work_of(*entry.request) + of_commands);
-    bytes += kFraming + entry.request->body.size() + of_commands;
+    const std::size_t size = entry.request->body.size() + kBytesPerCommand * count_commands(entry.request->body);
+    const std::uint64_t cost = kMinRequestWork + size + std::exchange(unpaid_[*client], 0);
+    order_.charge(*client, is_light ? cost : std::max(cost, share.min_request_cost));
+    bytes += kFraming + size;
     batch.push_back(entry.request);
   }
   return batch;
@@ -119,6 +118,9 @@ void RequestQueue::executed(const BatchPtr& batch, const Execution& execution) {
   for (const Key& key : batch->keys) {
     if (const auto it = waiting_.find(key); it != waiting_.end()) erase(it);
   }
+  // The whole budget of a slot costs as much as two of the largest requests.
+  for (const auto& [client, work] : execution.extra_work)
+    unpaid_[client] = std::min(work, kMaxExtraWork) * 2 * kMaxRequestBodyBytes / kMaxExtraWork;
   for (const auto& [client, spent] : execution.spent) {
     auto it = waiting_.lower_bound({client, RequestNumber(0)});
     while (it != waiting_.end() && it->first.first == client)

@@ -17,9 +17,16 @@ inline constexpr std::uint64_t kMaxWaitingWork = 16 * kCreditWindow;
 // A batch ends with the request that takes it to this many bytes, because later requests wait for the whole slot.
 inline constexpr std::size_t kMaxProposedBytes = 128 * 1024;
 
-// Clients take turns: the client that was served least, in units of work_of(), goes next. So a correct primary serves
-// each waiting client once in a round, however much the others have waiting. A client's own requests go in the order
-// of their arrival, so its sessions cannot starve each other.
+// What each client gets of one batch, in units of work_of(). The default sets no limit.
+struct BatchShare {
+  // Positive. A client gets no more once it has had this much. What its last request costs beyond it is its debt.
+  std::uint64_t quantum = kMaxWaitingWork;
+  std::uint64_t min_request_cost = 0;
+};
+
+// Clients take turns: the client that was served least, in units of work_of(), goes next. So a correct primary
+// serves each waiting client once in a round, however much the others have waiting. A client's own requests go in the
+// order of their arrival, so its sessions cannot starve each other.
 //
 // A client may have kCreditWindow of unproposed work here. A session with no request here may go beyond that, up to a
 // second window. When the queue is full, the client with the most unproposed work loses its newest request.
@@ -28,7 +35,7 @@ inline constexpr std::size_t kMaxProposedBytes = 128 * 1024;
 // there with requests that no backup has seen. Whoever times the primary must count each request of that client that
 // executes for the first time (Execution::fresh) as progress.
 //
-// Both engines use it. It has no timers. One thread. Bounded by kMaxWaitingWork.
+// Both engines use it. It has no timers. One thread. Bounded by kMaxWaitingWork and the number of clients.
 class RequestQueue {
  public:
   using Key = RequestKey;
@@ -39,7 +46,8 @@ class RequestQueue {
   std::size_t add(RequestPtr request);
 
   // Returns the next requests that are not proposed in this view, and marks them as proposed.
-  std::vector<RequestPtr> take_batch(std::size_t max_requests);
+  std::vector<RequestPtr> take_batch(std::size_t max_requests, const BatchShare& share = {});
+  std::uint64_t least_debt() const { return order_.next_turn() - order_.now(); }  // of the clients that wait
   void mark_proposed(const Key& key);  // it is in an accepted proposal: do not propose it again in this view
   void forget_proposals();             // on leaving a view
   bool is_unproposed(const Key& key) const;
@@ -56,6 +64,7 @@ class RequestQueue {
   std::vector<ClientId> waiting_clients() const;  // those with such a request, ascending
   std::size_t size() const { return waiting_.size(); }
   std::size_t unproposed() const { return unproposed_; }
+  std::uint64_t unproposed_work_of(ClientId client) const;
   std::uint64_t work() const { return work_; }  // of all requests, in units of work_of()
   void clear() { *this = RequestQueue(); }
 
@@ -74,7 +83,6 @@ class RequestQueue {
   using Requests = std::map<Key, Waiting>;
   using Backlogs = std::map<ClientId, Backlog>;
 
-  std::uint64_t unproposed_work_of(ClientId client) const;
   const Backlogs::value_type& largest_backlog() const;
   void set_stage(Waiting& entry, Stage stage);
   Requests::iterator erase(Requests::iterator it);
@@ -82,6 +90,8 @@ class RequestQueue {
   Requests waiting_;
   Backlogs backlogs_;              // none is empty
   FairScheduler<ClientId> order_;  // the clients in `backlogs_`
+  // The cost of the searches and lists in each client's last slot. Its next request pays for them.
+  std::map<ClientId, std::uint64_t> unpaid_;
   std::uint64_t work_ = 0, arrivals_ = 0;
   std::size_t unproposed_ = 0;
 };

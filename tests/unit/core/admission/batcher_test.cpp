@@ -13,9 +13,9 @@ constexpr std::size_t kBatch = 64;
 constexpr std::uint64_t kPipeline = 3;
 
 struct Primary {
-  void ask(ClientId client, std::size_t requests) {
+  void ask(ClientId client, std::size_t requests, std::size_t bytes = 10) {
     for (; requests > 0; --requests)
-      queue.add(std::make_shared<const Request>(Request{client, RequestNumber(++number), Bytes(10), {}, {}}));
+      queue.add(std::make_shared<const Request>(Request{client, RequestNumber(++number), Bytes(bytes), {}, {}}));
   }
   // Returns how many slots the primary opens now.
   std::size_t propose(std::uint64_t round_trip_ticks = 0) {
@@ -24,6 +24,24 @@ struct Primary {
       if (requests.empty()) return opened;
       open.push_back(make_batch(AgreedTime(1), std::move(requests)));
     }
+  }
+  // Runs that many slots. Every client asks again when it has an answer, but the primary proposes before that request
+  // arrives. Returns how many requests each client got.
+  std::map<ClientId, std::size_t> serve(std::size_t slots) {
+    std::map<ClientId, std::size_t> served;
+    for (; slots > 0; --slots) {
+      propose();
+      BOOST_REQUIRE(!open.empty());
+      const BatchPtr decided = open.front();
+      open.pop_front();
+      queue.executed(decided, {});
+      propose();
+      for (const RequestPtr& answered : decided->requests) {
+        ask(answered->client, 1, answered->body.size());
+        ++served[answered->client];
+      }
+    }
+    return served;
   }
 
   Batcher batcher{kBatch, kPipeline};
@@ -81,6 +99,33 @@ BOOST_FIXTURE_TEST_CASE(a_small_client_is_in_the_next_slot_and_takes_one_place_f
     }
   }
   BOOST_TEST(served == 100u);
+}
+
+BOOST_FIXTURE_TEST_CASE(a_flood_does_not_fill_the_batches_while_others_wait_for_their_answers, Primary) {
+  const ClientId flood(99);
+  for (std::uint32_t modest = 1; modest <= 4; ++modest) ask(ClientId(modest), 2);
+  ask(flood, 500);
+  serve(10);
+  const auto served = serve(100);
+  BOOST_TEST(served.at(kDesk) >= 50u);
+  BOOST_TEST(served.at(flood) >= 100u);
+  BOOST_TEST(served.at(flood) <= 100 * kBatch / 8);
+}
+
+BOOST_FIXTURE_TEST_CASE(a_large_request_takes_the_quantum_of_several_batches, Primary) {
+  const ClientId large(99);
+  for (std::uint32_t modest = 1; modest <= 4; ++modest) ask(ClientId(modest), 2);
+  ask(large, 7, kMaxRequestBodyBytes);
+  serve(10);
+  const auto served = serve(100);
+  BOOST_TEST(served.at(large) >= 15u);
+  BOOST_TEST(served.at(large) <= 50u);
+}
+
+BOOST_FIXTURE_TEST_CASE(a_busy_client_gets_whole_batches_beside_one_small_client, Primary) {
+  ask(ClientId(99), 1);
+  ask(kDesk, 500);
+  BOOST_TEST(serve(100).at(kDesk) >= 100 * (kBatch - 1));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <boost/test/unit_test.hpp>
 
+#include "breakwater/state_machine.hpp"
 #include "crypto/batch.hpp"
 
 namespace breakwater::request_queue_test {
@@ -61,14 +62,15 @@ BOOST_AUTO_TEST_CASE(work_is_shared_and_not_requests) {
   BOOST_TEST(of_first == 16);
 }
 
-BOOST_AUTO_TEST_CASE(a_flood_gets_only_its_part_of_a_batch_while_others_wait_for_their_slot) {
+BOOST_AUTO_TEST_CASE(a_client_pays_for_its_lists_with_its_next_request) {
   RequestQueue queue;
-  for (const std::uint32_t client : {1u, 2u, 3u}) offer(queue, request(client, 1));
-  BOOST_TEST(queue.take_batch(64).size() == 3u);
-  flood(queue, 4);
-  BOOST_TEST(queue.take_batch(64).size() == 22u);
-  for (const std::uint32_t client : {1u, 2u, 3u}) queue.decided({ClientId(client), RequestNumber(1)});
-  BOOST_TEST(queue.take_batch(64).size() == 64u);
+  flood(queue, 1);
+  flood(queue, 2);
+  Execution listed;
+  listed.extra_work[ClientId(1)] = kMaxExtraWork / 2;
+  queue.executed(make_batch(AgreedTime(1), queue.take_batch(2)), listed);
+  BOOST_TEST(std::ranges::count(queue.take_batch(66), ClientId(1), &Request::client) == 1);
+  BOOST_TEST(std::ranges::count(queue.take_batch(64), ClientId(1), &Request::client) == 32);
 }
 
 BOOST_AUTO_TEST_CASE(a_batch_ends_with_the_request_that_reaches_the_limit_of_bytes) {
