@@ -131,4 +131,22 @@ BOOST_AUTO_TEST_CASE(hazard_39_raft_stale_leader_returns) { expect_worlds_hold({
 
 BOOST_AUTO_TEST_CASE(hazard_40_raft_minority_side) { expect_worlds_hold({FaultKind::split}, 5); }
 
+// A follower erases executed entries at a checkpoint. A rollback just afterwards must not make that look like a loss.
+BOOST_AUTO_TEST_CASE(a_rollback_at_any_moment_around_a_checkpoint_raises_no_false_alarm) {
+  int rollbacks = 0;
+  for (std::uint64_t ms = 1000; ms < 1200; ms += 2) {
+    RaftFixture fixture;
+    fixture.open();
+    const std::uint32_t follower = fixture.world.status(2).role == ReplicaRole::follower ? 2 : 1;
+    fixture.world.apply({fixture.world.now_ms(), FaultKind::roll_back, follower, 0, ms});
+    for (std::uint32_t i = 1; i <= 50; ++i) {
+      fixture.reserve(1, 100 + i);
+      fixture.world.run_for(25);
+    }
+    BOOST_TEST(fixture.oracles.violated_properties().empty(), "rolled back after " << ms << " ms");
+    rollbacks += fixture.world.faults().contains("rollback") ? 1 : 0;
+  }
+  BOOST_TEST(rollbacks > 0);
+}
+
 BOOST_AUTO_TEST_SUITE_END()

@@ -238,6 +238,7 @@ void Cluster::roll_back(Node& node, const MemoryDisk& old) {
     return &other == &node || (other.replica != nullptr && other.replica->executed() >= last);
   };
   if (vote_in(old) != vote_in(*node.disk) || !std::ranges::all_of(nodes_, has_all)) return;
+  if (observer_ != nullptr) observer_->ticked(node.id, *node.replica);  // to judge its writes before they are undone
   crash(node.place);
   *node.disk = old;
   node.disk->set_full(false);
