@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "core/admission/request_queue.hpp"
@@ -26,7 +27,7 @@ class Batcher {
   void tick() { opened_in_this_tick_ = false; }
 
  private:
-  BatchShare share_for(const RequestQueue& requests) const;
+  std::optional<std::uint64_t> quantum_for(const RequestQueue& requests) const;
 
   std::size_t max_batch_requests_;
   std::uint64_t pipeline_;

@@ -5,6 +5,7 @@
 #include "breakwater/state_machine.hpp"
 #include "core/assert.hpp"
 #include "core/mutant.hpp"
+#include "core/sessions.hpp"
 
 namespace breakwater {
 
@@ -12,6 +13,8 @@ namespace {
 RequestKey first_of_session(const RequestKey& key) { return {key.first, number_in(session_of(key.second), 0)}; }
 RequestKey last_of_session(const RequestKey& key) { return {key.first, end_of_session(key.second)}; }
 }  // namespace
+
+bool RequestQueue::Backlog::is_flood() const { return by_arrival.size() > kSessionWindow; }
 
 std::uint64_t RequestQueue::unproposed_work_of(ClientId client) const {
   const auto backlog = backlogs_.find(client);
@@ -73,20 +76,21 @@ void RequestQueue::set_stage(Waiting& entry, Stage stage) {
   }
 }
 
-std::vector<RequestPtr> RequestQueue::take_batch(std::size_t max_requests, const BatchShare& share) {
+std::vector<RequestPtr> RequestQueue::take_batch(std::size_t max_requests, std::optional<std::uint64_t> quantum) {
   constexpr std::size_t kFraming = 4 + 8 + Signature::kSize + 4;  // of a request in a batch
   constexpr std::size_t kBytesPerCommand = 64;  // otherwise ten thousand short commands would fit one slot
-  const std::uint64_t end = order_.next_turn() + share.quantum;
+  const std::uint64_t end = quantum ? order_.next_turn() + *quantum : UINT64_MAX;
   std::vector<RequestPtr> batch;
   for (std::size_t bytes = 0; batch.size() < max_requests && bytes < kMaxProposedBytes;) {
     const std::optional<ClientId> client = order_.next(end);
     if (!client) break;
-    const bool is_light = unproposed_work_of(*client) < share.quantum;
-    Waiting& entry = waiting_.at({*client, backlogs_.at(*client).by_arrival.begin()->second});
+    const Backlog& backlog = backlogs_.at(*client);
+    const std::uint64_t least_cost = quantum && backlog.is_flood() ? *quantum : 0;
+    Waiting& entry = waiting_.at({*client, backlog.by_arrival.begin()->second});
     set_stage(entry, Stage::proposed);
     const std::size_t size = entry.request->body.size() + kBytesPerCommand * count_commands(entry.request->body);
     const std::uint64_t cost = kMinRequestWork + size + std::exchange(unpaid_[*client], 0);
-    order_.charge(*client, is_light ? cost : std::max(cost, share.min_request_cost));
+    order_.charge(*client, std::max(cost, least_cost));
     bytes += kFraming + size;
     batch.push_back(entry.request);
   }

@@ -1,8 +1,10 @@
 // The requests that wait for execution, in their fair order.
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <optional>
+#include <ranges>
 #include <vector>
 
 #include "core/admission/fair_scheduler.hpp"
@@ -16,13 +18,6 @@ namespace breakwater {
 inline constexpr std::uint64_t kMaxWaitingWork = 16 * kCreditWindow;
 // A batch ends with the request that takes it to this many bytes, because later requests wait for the whole slot.
 inline constexpr std::size_t kMaxProposedBytes = 128 * 1024;
-
-// What each client gets of one batch, in units of work_of(). The default sets no limit.
-struct BatchShare {
-  // Positive. A client gets no more once it has had this much. What its last request costs beyond it is its debt.
-  std::uint64_t quantum = kMaxWaitingWork;
-  std::uint64_t min_request_cost = 0;
-};
 
 // Clients take turns: the client that was served least, in units of work_of(), goes next. So a correct primary
 // serves each waiting client once in a round, however much the others have waiting. A client's own requests go in the
@@ -46,7 +41,10 @@ class RequestQueue {
   std::size_t add(RequestPtr request);
 
   // Returns the next requests that are not proposed in this view, and marks them as proposed.
-  std::vector<RequestPtr> take_batch(std::size_t max_requests, const BatchShare& share = {});
+  // With a `quantum`, which is positive and in units of work_of(), a client gets no more once it has had that much.
+  // What its last request costs beyond it is its debt. A client that floods pays a whole quantum for each request.
+  std::vector<RequestPtr> take_batch(std::size_t max_requests, std::optional<std::uint64_t> quantum = std::nullopt);
+  bool has_flood() const { return std::ranges::any_of(backlogs_ | std::views::values, &Backlog::is_flood); }
   std::uint64_t least_debt() const { return order_.next_turn() - order_.now(); }  // of the clients that wait
   void mark_proposed(const Key& key);  // it is in an accepted proposal: do not propose it again in this view
   void forget_proposals();             // on leaving a view
@@ -79,6 +77,7 @@ class RequestQueue {
   struct Backlog {
     std::map<std::uint64_t, RequestNumber> by_arrival;
     std::uint64_t work = 0;
+    bool is_flood() const;  // it has more requests than a correct session has in flight
   };
   using Requests = std::map<Key, Waiting>;
   using Backlogs = std::map<ClientId, Backlog>;

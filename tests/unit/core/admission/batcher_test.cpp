@@ -128,6 +128,13 @@ BOOST_FIXTURE_TEST_CASE(a_busy_client_gets_whole_batches_beside_one_small_client
   BOOST_TEST(serve(100).at(kDesk) >= 100 * (kBatch - 1));
 }
 
+BOOST_FIXTURE_TEST_CASE(a_busy_client_gets_its_quantum_beside_several_small_ones, Primary) {
+  for (std::uint32_t small = 2; small <= 5; ++small) ask(ClientId(small), 1);
+  ask(kDesk, 256);
+  serve(10);
+  BOOST_TEST(serve(100).at(kDesk) >= 100 * kBatch / 5);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
