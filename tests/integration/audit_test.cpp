@@ -80,7 +80,7 @@ BOOST_AUTO_TEST_CASE(the_log_names_signers_whose_signatures_it_checked) {
   const ClusterRig rig;
   rig.start();
   expect_all_answered(rig.run({"replay", rig.trace(13, 20).string(), "--desks", "2", "--json"}), 20);
-  for (const Json& slot : rig.ask({"log", "--replica", "1"})["slots"]) {
+  for (const Json log = rig.ask({"log", "--replica", "1"}); const Json& slot : log["slots"]) {
     BOOST_TEST(slot["proven"] == true);
     BOOST_TEST(slot["signers"].size() >= 3u);
   }

@@ -167,7 +167,7 @@ BOOST_DATA_TEST_CASE(one_liar_of_three, boost::unit_test::data::make(kCases), c)
     BOOST_TEST(wait_until([&] { return rig.status()["replicas"][0]["view"] > 1000; }));
   }
   // Only this replica lied, and the lie stopped no replica.
-  for (const Json& replica : rig.status()["replicas"]) {
+  for (const Json status = rig.status(); const Json& replica : status["replicas"]) {
     const Json expected = replica["id"] == c.liar ? Json(c.strategy) : Json(nullptr);
     BOOST_TEST(replica["byzantine"] == expected, replica.dump());
     BOOST_TEST(replica["up"] == true, replica.dump());

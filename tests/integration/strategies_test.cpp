@@ -91,7 +91,7 @@ BOOST_DATA_TEST_CASE(one_liar_of_four, boost::unit_test::data::make(kCases), c) 
   rig.start({"--byzantine", lie});
   expect_all_answered(rig.run({"replay", rig.trace(3, kCommands).string(), "--desks", "8", "--json"}), kCommands);
   // This replica lied, and no other did.
-  for (const Json& replica : rig.status()["replicas"]) {
+  for (const Json status = rig.status(); const Json& replica : status["replicas"]) {
     const Json expected = replica["id"] == c.liar ? Json(c.strategy) : Json(nullptr);
     BOOST_TEST(replica["byzantine"] == expected, replica.dump());
   }
@@ -105,7 +105,7 @@ BOOST_DATA_TEST_CASE(two_liars_of_seven, boost::unit_test::data::make(kCasesInVi
   expect_all_answered(rig.run({"replay", rig.trace(3, kCommands).string(), "--desks", "8", "--json"}), kCommands);
   let_the_silent_one_catch_up(rig);
   expect_only_liars_accused(rig, c.liar, c.convicted);
-  for (const Json& replica : rig.status()["replicas"]) {
+  for (const Json status = rig.status(); const Json& replica : status["replicas"]) {
     if (replica["up"] == true) BOOST_TEST(replica["view"] > 0, replica.dump());
   }
 }
