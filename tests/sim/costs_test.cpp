@@ -51,6 +51,7 @@ BOOST_AUTO_TEST_CASE(prices_are_those_of_the_real_program) {
 
   check_price("a signature", in_verifications(cost_of(10, [&] { (void)key.sign(statement); })), costs::kSign / price);
 
+#ifndef __SANITIZE_ADDRESS__  // it slows our decoder, but not libsodium
   // The cost of receiving a large proposal: decoding it and recomputing its digest.
   std::vector<RequestPtr> requests;
   for (std::uint64_t n = 1; n <= 64; ++n) {
@@ -63,6 +64,7 @@ BOOST_AUTO_TEST_CASE(prices_are_those_of_the_real_program) {
   const Bytes frame = encode_frame(pbft::PrePrepare({s, {}}, batch));
   const double decode = cost_of(1, [&] { BW_ASSERT(decode_pbft_frame(frame)); });
   check_price("a byte", in_verifications(decode / static_cast<double>(frame.size())), costs::kByte / price);
+#endif
 }
 
 }  // namespace
