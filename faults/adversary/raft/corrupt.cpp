@@ -41,6 +41,7 @@ class RaftCorrupter final : public RaftAdversary {
 
   MessagePtr damaged_append(const AppendEntries& m) const {
     auto changed = std::make_shared<AppendEntries>(m);
+    changed->acknowledged = {};  // or the follower would take its sound store for an old copy
     switch (part()) {
       case RaftPart::batch:
         for (Entry& entry : changed->entries) entry.batch = damaged_batch(entry.batch);
