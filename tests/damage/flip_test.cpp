@@ -72,7 +72,7 @@ Bytes store_of(const testing::ClusterRig& rig) {
     rig.stop();
     content = breakwater::testing::content_of_file(file);
     const FileCheck check = check_file(content);
-    BOOST_REQUIRE_MESSAGE(check.sound(), check.problems().front());
+    if (!check.sound()) BOOST_FAIL(check.problems().front());
     content.resize(check.pages * kPage);
     if (content.size() < kWanted) rig.start();
   }
