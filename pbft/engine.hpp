@@ -135,7 +135,7 @@ class PbftEngine final : public Engine {
   void tick_view(std::uint64_t passed_ticks);
   bool is_behind_by(std::uint64_t slots) const;
   bool has_work() const;
-  std::uint64_t term_ticks() const;
+  std::uint64_t leading_ticks() const;
   void resign_if_due();
   ViewChangeReason complaint() const;
   void leave_if_others_complain();

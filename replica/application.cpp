@@ -34,13 +34,13 @@ struct Application::Execution {
 
 std::vector<Application::Answer> Application::apply(const Committed& slot) {
   std::vector<Answer> answers;
+  extra_work_.clear();
   if (slot.batch == nullptr) return answers;  // a null request executes nothing and carries no time
   if (slot.batch->time > now_) {
     now_ = slot.batch->time;
     now_changed_ = true;
   }
   calls_.records().drop_expired_page(now_);
-  std::map<ClientId, std::uint64_t> extra_work;  // in this slot
   for (const RequestPtr& request : slot.batch->requests) {
     if (const std::optional<std::size_t> bytes = cached_result_bytes(*request)) {
       // A lying primary may repeat old requests in every slot. Long results are only for a client that asks again.
@@ -57,10 +57,10 @@ std::vector<Application::Answer> Application::apply(const Committed& slot) {
     }
     CommandContext context = context_of(request->client);
     if (context.role != ClientRole::operator_role && has_one_budget_per_slot()) {
-      context.extra_work_left -= extra_work[request->client];
+      context.extra_work_left -= extra_work_[request->client];
     }
     Done done = execute(*request, context, slot.sequence);
-    extra_work[request->client] += done.work - kWorkPerCommand * done.results.size();
+    extra_work_[request->client] += done.work - kWorkPerCommand * done.results.size();
     const Results results(std::move(done.results));
     remember(*request, results, slot.sequence);
     answers.push_back({request, SessionVerdict::fresh, slot.sequence, results, done.work});

@@ -42,6 +42,8 @@ class Application {
   };
   // The caller guarantees that slots come in order, each once.
   std::vector<Answer> apply(const Committed& slot);
+  // What each client's lists and searches cost in the last slot.
+  const std::map<ClientId, std::uint64_t>& extra_work() const { return extra_work_; }
 
   // Returns the answer if the request has executed or is spent, and so needs no ordering. Otherwise returns nothing.
   std::optional<Answer> cached_answer(const RequestPtr& request) const;
@@ -109,6 +111,7 @@ class Application {
   std::uint32_t rules_version_;
   SessionTable sessions_;
   CallTable calls_;
+  std::map<ClientId, std::uint64_t> extra_work_;
   StateTree tree_;
   AgreedTime now_;  // leaf "t": max(previous, proposed)
   bool now_changed_ = false;

@@ -325,6 +325,7 @@ Execution Replica::execute(const Committed& slot) {
   if (on_execute) on_execute(slot, answers);
   reply_to(answers, slot.sequence);
   Execution execution;
+  execution.extra_work = application_.extra_work();
   if (slot.checkpoint_due) {
     execution.state = checkpoint(slot.sequence);
     execution.state_bytes = parts_->store.bytes_in(Table::leaves);
@@ -340,7 +341,6 @@ Execution Replica::execute(const Committed& slot) {
     if (served.insert(a.request->client).second)
       execution.spent.emplace_back(a.request->client, application_.spent(a.request->client));
     execution.fresh.emplace_back(a.request->client, a.request->number);
-    execution.extra_work[a.request->client] += a.work - kWorkPerCommand * a.results.size();
   }
   return execution;
 }

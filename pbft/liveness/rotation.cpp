@@ -47,16 +47,19 @@ bool PbftEngine::has_work() const {
   return ticks_ - *term_.decided_at < config_.view_change_timeout_ticks || std::ranges::any_of(asked_, waits_ahead);
 }
 
+// Returns how long a primary leads before it must resign. The last timeout of a term is for the hand-over, so that even
+// a primary that does not resign is replaced within its term. But a short term keeps up to one timeout for leading.
 // The back-off lengthens the term too. Otherwise, on a slow network, each term could end before anybody is served.
-std::uint64_t PbftEngine::term_ticks() const {
-  return config_.primary_term_ticks + timeout_ticks() - config_.view_change_timeout_ticks;
+std::uint64_t PbftEngine::leading_ticks() const {
+  const std::uint64_t term = config_.primary_term_ticks, timeout = config_.view_change_timeout_ticks;
+  return std::min(term, std::max(term, 2 * timeout) - timeout) + timeout_ticks() - timeout;
 }
 
 // The best moment is when a checkpoint has just become stable: the next view then repeats only the slots in flight.
 void PbftEngine::resign_if_due() {
   if (!active() || !is_primary() || must_resign_ || overstays_) return;
-  const std::uint64_t term = is_unfit_to_lead() ? std::min(term_ticks(), timeout_ticks() / 2) : term_ticks();
-  if (term_.ticks >= (term_.stable_at == ticks_ ? term - term / 8 : term))
+  const std::uint64_t due = is_unfit_to_lead() ? std::min(leading_ticks(), timeout_ticks() / 2) : leading_ticks();
+  if (term_.ticks >= (term_.stable_at == ticks_ ? due - due / 8 : due))
     leave_view_unless_silent(ViewChangeReason::planned_hand_over);
 }
 
@@ -66,7 +69,7 @@ ViewChangeReason PbftEngine::complaint() const {
   if (term_.saw_primary_fault || evidence_.convicts(config_.signatory(config_.primary_of(view_))))
     return ViewChangeReason::primary_lies;
   if (timers_.has_expired()) return ViewChangeReason::request_timeout;
-  const bool overstays = term_.ticks >= term_ticks() + timeout_ticks() / 2 && !mutant(Mutant::term_unenforced);
+  const bool overstays = term_.ticks >= leading_ticks() + timeout_ticks() / 2 && !mutant(Mutant::term_unenforced);
   return overstays ? ViewChangeReason::primary_overstays : ViewChangeReason::none;
 }
 
@@ -93,7 +96,7 @@ bool PbftEngine::is_resignation_planned() const {
   const auto complains = [&](const auto& peer) { return peer.second.suspected == view_; };
   const auto complaints = std::ranges::count_if(peers_, complains);
   if (resignation_from(view_) == nullptr)
-    return complaints == 0 && complaint() == ViewChangeReason::none && term_.ticks >= term_ticks() * 3 / 4;
+    return complaints == 0 && complaint() == ViewChangeReason::none && term_.ticks >= leading_ticks() * 3 / 4;
   const auto primary = peers_.find(config_.primary_of(view_));
   return complaints < config_.quorums.weak && (primary == peers_.end() || !complains(*primary));
 }

@@ -69,10 +69,10 @@ BOOST_AUTO_TEST_CASE(rotation_costs_less_than_five_percent_at_a_round_trip_of_20
 }
 
 // Nobody but the primary sees a request before it is proposed.
-BOOST_AUTO_TEST_CASE(a_primary_that_answers_just_before_the_clients_timeout_leads_for_one_term) {
+BOOST_AUTO_TEST_CASE(a_primary_that_answers_just_before_the_clients_timeout_is_replaced_within_its_term) {
   Fixture fixture(with_term(group_of(4, {{0, "slow:delay_ms=250"}}), 5000));
-  BOOST_TEST(load(fixture, 1, 5000).reasons.empty());
-  BOOST_TEST(load(fixture, 1, 1500).reasons.contains(ViewChangeReason::primary_overstays));
+  BOOST_TEST(load(fixture, 1, 3500).reasons.empty());
+  BOOST_TEST(load(fixture, 1, 1000).reasons.contains(ViewChangeReason::primary_overstays));
   BOOST_TEST(fixture.highest_view() == 1u);
 }
 

@@ -32,15 +32,15 @@ BOOST_AUTO_TEST_SUITE(rotation)
 
 BOOST_AUTO_TEST_CASE(a_busy_primary_resigns_at_a_stable_checkpoint_near_the_end_of_its_term) {
   EngineRig rig(0);
-  const std::uint64_t term = rig.config.primary_term_ticks, ticks = lead(rig, 9);
-  BOOST_TEST((ticks >= term - term / 8 && ticks < term), ticks);
+  const std::uint64_t due = rig.config.primary_term_ticks - rig.config.view_change_timeout_ticks, ticks = lead(rig, 9);
+  BOOST_TEST((ticks >= due - due / 8 && ticks < due), ticks);
   BOOST_TEST(rig.engine->status().view_change_reason == ViewChangeReason::planned_hand_over);
   BOOST_TEST(rig.sent_of<ViewChange>().at(0)->body.prepared.empty());
 }
 
-BOOST_AUTO_TEST_CASE(without_a_checkpoint_it_resigns_when_the_term_ends) {
+BOOST_AUTO_TEST_CASE(without_a_checkpoint_it_resigns_one_timeout_before_the_term_ends) {
   EngineRig rig(0);
-  BOOST_TEST(lead(rig, 190) == rig.config.primary_term_ticks);
+  BOOST_TEST(lead(rig, 190) == rig.config.primary_term_ticks - rig.config.view_change_timeout_ticks);
 }
 
 BOOST_AUTO_TEST_CASE(idle_time_does_not_count) {

@@ -109,7 +109,7 @@ BOOST_DATA_TEST_CASE(it_is_left_in_time, boost::unit_test::data::make(kAttacks),
   const ViewChangeReason why = backup.engine->status().view_change_reason;
   BOOST_TEST(why ==
              (attack.serves_the_client ? ViewChangeReason::primary_overstays : ViewChangeReason::request_timeout));
-  BOOST_TEST(ticks <= kPeriod + (attack.serves_the_client ? term + timeout / 2 : timeout));
+  BOOST_TEST(ticks <= kPeriod + (attack.serves_the_client ? term - timeout / 2 : timeout));
 }
 
 BOOST_AUTO_TEST_SUITE_END()
