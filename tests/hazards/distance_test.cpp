@@ -74,7 +74,7 @@ BOOST_AUTO_TEST_CASE(a_correct_primary_stays_when_two_backups_share_a_site) {
 
 BOOST_AUTO_TEST_CASE(a_primary_that_delays_a_full_pipeline_is_replaced) {
   sim::ClusterOptions options = far_group(200, {{0, "slow:delay_ms=900,from=2"}});
-  options.primary_term_ticks = 400;
+  options.primary_term_ticks = 600;
   Fixture fixture(options);
   fixture.open();
   book_steadily(fixture, 6000, 20);
