@@ -19,9 +19,13 @@ std::vector<RequestPtr> Batcher::next_requests(RequestQueue& requests, std::uint
   const std::size_t waiting = requests.unproposed(), in_flight = requests.size() - waiting;
   if (waiting == 0 || open >= max_open(round_trip_ticks)) return {};
   const std::optional<std::uint64_t> quantum = quantum_for(requests);
-  // A backlog does not make a batch worth its votes if it may put only one request into it, or none.
+  // A backlog would keep every slot open with its quantum alone, and the light clients would wait behind all of them.
+  const auto has_backlog = [&](const auto& client) {
+    return requests.unproposed_work_of(client.first) >= max_batch_requests_ * kMinRequestWork;
+  };
   const bool is_held_back =
-      quantum && (requests.least_debt() >= *quantum || (active_.size() < max_batch_requests_ && requests.has_flood()));
+      quantum && (requests.least_debt() >= *quantum ||
+                  (active_.size() < max_batch_requests_ && std::ranges::any_of(active_, has_backlog)));
   const bool is_worth_a_slot = waiting >= std::min(max_batch_requests_, in_flight) && !is_held_back;
   const bool is_due = open == 0 || is_worth_a_slot || (round_trip_ticks > 0 && !opened_in_this_tick_);
   if (!is_due) return {};

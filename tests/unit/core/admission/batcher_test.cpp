@@ -135,6 +135,13 @@ BOOST_FIXTURE_TEST_CASE(a_busy_client_gets_its_quantum_beside_several_small_ones
   BOOST_TEST(serve(100).at(kDesk) >= 100 * kBatch / 5);
 }
 
+BOOST_FIXTURE_TEST_CASE(small_clients_wait_behind_one_slot_of_the_backlogs, Primary) {
+  for (std::uint32_t small = 1; small <= 4; ++small) ask(ClientId(small), 1);
+  for (std::uint32_t busy = 5; busy <= 12; ++busy) ask(ClientId(busy), 200);
+  serve(10);
+  BOOST_TEST(open.size() == 1u);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
