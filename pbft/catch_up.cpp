@@ -66,7 +66,7 @@ void PbftEngine::donate(const Status& m) {
   const bool has_slots = m.decided >= config_.base && m.decided < executed_ && m.decided.next() >= archived_from_;
   if (has_slots) {
     outbox_.ready().serve.push_back({m.sender(), m.decided.next(), executed_, window});
-    quota_.charge(m.sender(), window);
+    quota_.charge(m.sender(), std::size_t{2} * window);  // a slot is checked and decoded before it is sent
   }
   std::set<Digest> wanted(m.wanted_batches.begin(), m.wanted_batches.end());
   std::size_t bytes = 0;
