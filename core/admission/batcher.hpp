@@ -14,7 +14,8 @@ namespace breakwater {
 // Every slot costs a round of votes. So while slots are open, another opens only for a full batch, or for as many
 // requests as are in flight. If the round trip takes a tick or more, one also opens in each tick, so that no request
 // waits for a round trip. The clients of the latest batches each get the same part of a batch, the quantum. A client
-// whose debt exceeds it opens no slot beside others. Both engines use it. One thread.
+// whose debt exceeds it, or that has a whole batch waiting, then opens no slot beside others. Both engines use it. One
+// thread.
 class Batcher {
  public:
   Batcher(std::size_t max_batch_requests, std::uint64_t pipeline)

@@ -44,7 +44,6 @@ class RequestQueue {
   // With a `quantum`, which is positive and in units of work_of(), a client gets no more once it has had that much.
   // What its last request costs beyond it is its debt. A client that floods pays a whole quantum for each request.
   std::vector<RequestPtr> take_batch(std::size_t max_requests, std::optional<std::uint64_t> quantum = std::nullopt);
-  bool has_flood() const { return std::ranges::any_of(backlogs_ | std::views::values, &Backlog::is_flood); }
   std::uint64_t least_debt() const { return order_.next_turn() - order_.now(); }  // of the clients that wait
   void mark_proposed(const Key& key);  // it is in an accepted proposal: do not propose it again in this view
   void forget_proposals();             // on leaving a view
