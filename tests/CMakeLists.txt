@@ -194,3 +194,8 @@ if(TEST api_feed)
   set_tests_properties(api_feed api_api api_libraries api_sql observability_dashboard observability_doctor
                        observability_verdict hosts_pbft PROPERTIES COST 100)
 endif()
+
+if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")  # the suites then take five times as long, or more
+  get_property(all_tests DIRECTORY PROPERTY TESTS)
+  set_tests_properties(${all_tests} PROPERTIES TIMEOUT 7200)
+endif()

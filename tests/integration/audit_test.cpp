@@ -97,7 +97,7 @@ BOOST_AUTO_TEST_CASE(a_reader_that_dies_ends_with_a_line) {
   BOOST_REQUIRE(wait_until([&] { return log.has_printed("slot 1 "); }));
   const std::string parent = std::to_string(log.pid());
   const pid_t reader = std::stoi(read_file("/proc/" + parent + "/task/" + parent + "/children"));
-  BOOST_REQUIRE(::kill(reader, SIGBUS) == 0);
+  BOOST_REQUIRE(::kill(reader, SIGILL) == 0);  // the address sanitizer would catch a SIGBUS
   const ProcessResult finished = log.finish();
   BOOST_TEST(finished.exit_code == 2, finished);
   BOOST_TEST(finished.err.starts_with("breakwater: a store changed while it was read"), finished.err);
