@@ -15,6 +15,10 @@ micromamba create --quiet --yes --prefix "$work/env" --override-channels --chann
 seen=$("$work/env/bin/python" - <<'PY'
 import socket, time, zmq
 
+def close(peer):
+    peer.close()
+    time.sleep(0.3)  # until ZeroMQ has seen it
+
 def fate(closes_first):
     data = zmq.Frame(b"x" * 100, track=True, copy=False)
     tracker = data.tracker
@@ -23,11 +27,12 @@ def fate(closes_first):
         peer = socket.create_connection(("127.0.0.1", server.bind_to_random_port("tcp://127.0.0.1")))
         route = server.recv_multipart()[0]
         try:
-            for closes in (closes_first, not closes_first):
-                if closes:
-                    peer.close()
-                    time.sleep(0.3)
-                server.send(*((route, zmq.SNDMORE | zmq.DONTWAIT) if closes == closes_first else (data,)), copy=False)
+            if closes_first:
+                close(peer)
+            server.send(route, zmq.SNDMORE | zmq.DONTWAIT)
+            if not closes_first:
+                close(peer)
+            server.send(data, copy=False)
         except zmq.ZMQError:
             pass  # the route is gone
     del data
