@@ -53,6 +53,7 @@ void Link::disconnect(Clock::time_point now) {
   constexpr int kMaxPauseMs = 1000, kMaxDoublings = 8;
   socket_.disconnect();
   channel_.reset();
+  buffer_.discard_refused_write();
   is_waiting_ = true;
   is_open_ = is_paused_ = has_unread_ = has_ended_ = false;
   until_ = now;
@@ -117,7 +118,7 @@ void Link::renew(const TransportPublicKey& key, bool has_new_identity) {
   peer_.key = key;
   if (until_ == Clock::time_point()) return;  // it has given up
   if (has_new_identity) channel_->change_key(shared_.identity);
-  if (!send_output(*channel_, socket_, route_)) return give_up();
+  if (!buffer_.send_output(*channel_, socket_, route_)) return give_up();
   is_paused_ = false;
   socket_.wake();
   check_peer();
@@ -168,7 +169,7 @@ void Link::on_piece(const StreamSocket::Piece& piece, std::size_t& cost) {
     if (channel_->is_broken()) ++(was_open ? shared_.counters.malformed_frames : shared_.counters.refused_handshakes);
     if (!was_open || channel_->is_broken()) check_peer();
   }
-  if (!send_output(*channel_, socket_, route_)) give_up();
+  if (!buffer_.send_output(*channel_, socket_, route_)) give_up();
 }
 
 std::optional<ByteView> Link::receive(std::size_t& cost) {

@@ -140,7 +140,7 @@ std::size_t Listener::feed(Id id, Connection& connection, ByteView bytes) {
   Channel& channel = *connection.channel;
   if (channel.is_broken()) return 0;
   const std::size_t cost = channel.arrived(bytes);
-  if (!send_output(channel, socket_, connection.route)) {
+  if (!connection.buffer.send_output(channel, socket_, connection.route)) {
     end(id);
   } else if (connection.owner) {
     reading_ = id;
@@ -199,7 +199,7 @@ void Listener::admit(Admitted admitted, bool has_new_identity) {
     if (connection.channel == nullptr) return false;
     if (!connection.channel->is_open()) return has_new_identity;
     if (has_new_identity) connection.channel->change_key(identity_);
-    if (!send_output(*connection.channel, socket_, connection.route)) return true;
+    if (!connection.buffer.send_output(*connection.channel, socket_, connection.route)) return true;
     authorize(id, connection, true);
     return false;
   });

@@ -43,15 +43,26 @@ void SendBuffer::add(ByteView frame, std::uint32_t rules) {
   ++frames_;
 }
 
-// It encrypts only after the socket has promised to take the bytes.
+bool SendBuffer::send_refused_write(StreamSocket& socket, StreamSocket::Route route) {
+  return refused_.empty() || socket.send(route, refused_);
+}
+
 void SendBuffer::flush(Channel& channel, StreamSocket& socket, StreamSocket::Route route) {
-  if (frames_ == 0 || !socket.begin_send(route)) return drop();
+  if (frames_ == 0 || !send_refused_write(socket, route)) return drop();
   channel.write(bytes_);
-  socket.finish_send(outgoing_message(channel.take_output(), unread));
+  if (!channel.has_output()) return drop();  // it broke
+  zmq::message_t write = outgoing_message(channel.take_output(), unread);
+  if (!socket.send(route, write)) refused_ = std::move(write);
   ++counters_.writes;
   counters_.frames_out += frames_;
   counters_.bytes_out += bytes_.size();
   clear();
+}
+
+bool SendBuffer::send_output(Channel& channel, StreamSocket& socket, StreamSocket::Route route) {
+  if (!channel.has_output()) return true;
+  zmq::message_t write = outgoing_message(channel.take_output(), nullptr);
+  return send_refused_write(socket, route) && socket.send(route, write);
 }
 
 void SendBuffer::drop() {
@@ -63,13 +74,6 @@ void SendBuffer::clear() {
   if (is_full()) bytes_ = Bytes();  // a small buffer keeps its memory
   bytes_.clear();
   frames_ = 0;
-}
-
-bool send_output(Channel& channel, StreamSocket& socket, StreamSocket::Route route) {
-  if (!channel.has_output()) return true;
-  if (!socket.begin_send(route)) return false;
-  socket.finish_send(outgoing_message(channel.take_output(), nullptr));
-  return true;
 }
 
 }  // namespace breakwater

@@ -53,21 +53,25 @@ class SendBuffer {
   std::size_t frames() const { return frames_; }
   std::size_t bytes() const { return bytes_.size(); }
   bool is_full() const { return bytes() >= kWriteBytes; }
-  // Encrypts and sends the frames, or drops them if the connection is gone or at its high-water mark. The caller
-  // guarantees that the channel is open.
+  // Encrypts and sends the frames. TLS cannot skip bytes, so a write that the socket refuses is kept, and goes before
+  // the next. While it is refused, later frames are dropped. The caller guarantees that the channel is open.
   void flush(Channel& channel, StreamSocket& socket, StreamSocket::Route route);
+  // Sends what the channel has to say by itself. After false the connection must end.
+  bool send_output(Channel& channel, StreamSocket& socket, StreamSocket::Route route);
+  // Drops the frames that are not encrypted yet.
   void drop();
+  // Call it when the connection has ended.
+  void discard_refused_write() { refused_.rebuild(); }
 
  private:
   static constexpr std::size_t kWriteBytes = std::size_t{64} << 10;
+  bool send_refused_write(StreamSocket& socket, StreamSocket::Route route);
   void clear();
 
   TransportCounters& counters_;
   Bytes bytes_;
   std::size_t frames_ = 0;
+  zmq::message_t refused_;  // encrypted, or empty
 };
-
-// Sends what the channel has to say by itself. After false the connection must end, because TLS cannot skip bytes.
-bool send_output(Channel& channel, StreamSocket& socket, StreamSocket::Route route);
 
 }  // namespace breakwater

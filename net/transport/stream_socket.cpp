@@ -30,7 +30,7 @@ int uninterrupted(Call call) {
   return rc;
 }
 
-bool send_part(zmq::socket_t& socket, zmq::message_t part, int flags) {
+bool send_part(zmq::socket_t& socket, zmq::message_t& part, int flags) {
   return uninterrupted([&] { return zmq_msg_send(part.handle(), socket.handle(), ZMQ_DONTWAIT | flags); }) >= 0;
 }
 
@@ -189,14 +189,15 @@ TcpConnection StreamSocket::connection_of_last_piece() {
   return {zmq_msg_get(piece_.handle(), ZMQ_SRCFD), host_of_last_piece(), port_};
 }
 
-// If ZeroMQ accepts the route, it also accepts the next part, because it checks its capacity first.
-bool StreamSocket::begin_send(Route route) {
+// If ZeroMQ accepts the route, it also accepts the next part, because it checks its capacity first. Nothing may happen
+// between the two: if the peer closes then, the bytes are never released
+// (findings/libzmq-stream-loses-message-of-closed-peer.sh).
+bool StreamSocket::send(Route route, zmq::message_t& bytes) {
   wake();
-  std::array<std::uint8_t, kRouteBytes> bytes{};
-  std::memcpy(&bytes[1], &route, sizeof route);
-  return send_part(socket_, zmq::message_t(bytes.data(), bytes.size()), ZMQ_SNDMORE);
+  std::array<std::uint8_t, kRouteBytes> name{};
+  std::memcpy(&name[1], &route, sizeof route);
+  zmq::message_t first(name.data(), name.size());
+  return send_part(socket_, first, ZMQ_SNDMORE) && send_part(socket_, bytes, 0);
 }
-
-void StreamSocket::finish_send(zmq::message_t bytes) { send_part(socket_, std::move(bytes), 0); }
 
 }  // namespace breakwater

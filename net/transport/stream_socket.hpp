@@ -60,10 +60,9 @@ class StreamSocket {
   std::string_view host_of_last_piece();  // empty when the peer was gone at once
   TcpConnection connection_of_last_piece();
 
-  // Returns false if the connection is gone or at its high-water mark. After true, finish_send() must follow.
-  bool begin_send(Route route);
-  // Empty `bytes` close the connection.
-  void finish_send(zmq::message_t bytes);
+  // Takes `bytes`, which must not be empty. Leaves them, and returns false, if the connection is gone or at its
+  // high-water mark.
+  bool send(Route route, zmq::message_t& bytes);
 
   // The descriptor signals new events only once, and a send may consume the signal. So the caller calls wake() when it
   // is readable, and waits on it only when there can be no input. Polling an empty socket would cost two system calls.

@@ -1,0 +1,84 @@
+// What becomes of encrypted bytes when their receiver is slow or gone.
+#include "net/transport/send_buffer.hpp"
+
+#include <boost/test/unit_test.hpp>
+#include <thread>
+
+#include "tests/support/transport_rig.hpp"
+
+namespace breakwater::send_buffer_test {
+
+using namespace testing;
+
+namespace {
+
+// The handshake is made in memory. After it, the server's bytes go over TCP to `receiver`.
+struct Sender {
+  explicit Sender(const std::shared_ptr<UnreadBytes::Budget>& budget) {
+    buffer.unread = std::make_shared<UnreadBytes>(budget);
+    int port = 0;
+    do port = free_ports(1)[0];
+    while (socket.listen(endpoint(port)));
+    receiver->connect(port);
+    std::optional<StreamSocket::Piece> start;
+    for (; !start; std::this_thread::sleep_for(1ms)) {
+      socket.wake();
+      start = socket.receive();
+    }
+    route = start->route;
+  }
+  void flush() { buffer.flush(pair.server, socket, route); }
+
+  zmq::context_t context;
+  StreamSocket socket{context, {.high_water_mark = 1, .linger_ms = 0}, {8, -1, 0}};
+  std::optional<TcpSocket> receiver{std::in_place};
+  StreamSocket::Route route = 0;
+  ChannelPair pair;
+  TransportCounters counters;
+  SendBuffer buffer{counters};
+};
+
+}  // namespace
+
+BOOST_AUTO_TEST_SUITE(send_buffer)
+
+// Encrypting so many bytes takes longer than the receiver waits. Any other timing must give the same result.
+BOOST_AUTO_TEST_CASE(a_receiver_that_closes_during_a_write_leaves_nothing_unread) {
+  const auto budget = UnreadBytes::budget(SIZE_MAX);
+  for (const auto delay : {1ms, 3ms, 9ms}) {
+    Sender sender(budget);
+    sender.buffer.add(Bytes(std::size_t{32} << 20), 0);
+    const std::jthread closing([&] {
+      std::this_thread::sleep_for(delay);
+      sender.receiver.reset();
+    });
+    sender.flush();
+  }
+  BOOST_TEST(budget->used == 0u);
+}
+
+BOOST_AUTO_TEST_CASE(a_slow_receiver_misses_only_the_frames_that_count_as_dropped) {
+  Sender sender(UnreadBytes::budget(SIZE_MAX));
+  std::uint64_t added = 0;
+  const auto send = [&](const std::string& frame) {
+    sender.buffer.add(as_bytes(frame), 0);
+    sender.flush();
+    ++added;
+  };
+  while (sender.counters.dropped_sends < 3) send(std::string(100'000, 'x'));
+  const std::uint64_t kept = added - sender.counters.dropped_sends;
+
+  std::vector<std::string> frames;
+  Bytes piece(1 << 16);
+  for (const auto deadline = Clock::now() + kTimeout; frames.empty() || frames.back() != "later";) {
+    BOOST_REQUIRE(Clock::now() < deadline && sender.pair.client.is_open());
+    const ssize_t size = ::recv(sender.receiver->descriptor(), piece.data(), piece.size(), MSG_DONTWAIT);
+    if (size > 0) std::ranges::move(deliver(sender.pair.client, ByteView(piece).first(size)), back_inserter(frames));
+    else send("later");
+  }
+  BOOST_TEST(frames.size() - std::ranges::count(frames, "later") == kept);
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace breakwater::send_buffer_test
