@@ -137,7 +137,8 @@ class InBrowser(DashboardTest):
 
     def test_a_viewer_starts_an_attack_and_sees_the_proof(self):
         # The liar waits a quarter of this timeout for the second buyer. The proof changes the view without a timeout.
-        self.start("--fault-injection", settings={"view_change_timeout_ms": 12000})
+        # Replica 0 must still lead when it lies, however long the browser takes.
+        self.start("--fault-injection", settings={"view_change_timeout_ms": 12000, "primary_term_ms": 3600000})
         self.start_dashboard()
         self.browser.open(self.dashboard)
         self.see("#headline", "^All 4 replicas are up, and replica 0 leads. No suite was sold twice.$")
@@ -196,6 +197,7 @@ class InBrowser(DashboardTest):
         self.start_dashboard()
         self.browser.open(self.dashboard)
         self.see("#headline", "^Replica 0 lied")
+        self.see("#target :checked", "^[1-3]$")  # the next attack is aimed at the new primary
         self.run_words("stop")
         self.dir.rename(self.tmp / "other")
         self.start()

@@ -11,7 +11,10 @@ const HINTS = { equivocate: "tells each side another story", silent: "says nothi
 // `say` gets one sentence about each request. Returns a function that keeps the choices up to date.
 export function makeFaultControls({ strategies, token }, say) {
   const replica = html("select", { id: "target" }), strategy = html("select", { id: "strategy", "aria-label": "Kind of lie" });
+  let isChosen = false;  // until then the choice follows the leader, which changes under load
+  replica.addEventListener("change", () => (isChosen = true));
   const ask = async (action, name) => {
+    isChosen ||= !["book", "rush"].includes(action);
     const body = JSON.stringify({ action, replica: Number(replica.value), strategy: strategy.value });
     try {
       const answer = await fetch("board/play", { method: "POST", body, headers: { Authorization: `Bearer ${token}` } });
@@ -35,8 +38,9 @@ export function makeFaultControls({ strategies, token }, say) {
   fit();
   byId("latest").before(panel);
 
-  return ({ members, engine }) => {
+  return ({ members, engine }, leader) => {
     show(replica, members.map((id) => html("option", { value: id }, id)));
+    if (!isChosen && members.includes(leader)) replica.value = leader;
     show(strategy, (strategies[engine] ?? []).map((name) => html("option", { value: name }, HINTS[name] ? `${name}: ${HINTS[name]}` : name)));
     show(byId("do-engine"), engine === "raft" ? "Change to PBFT" : "Change to Raft");
   };

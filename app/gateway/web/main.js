@@ -46,7 +46,7 @@ function draw() {
   Object.assign(byId("moment"), { max: timeline.events.length, value: timeline.shown });
   byId("moment").setAttribute("aria-valuetext", time(model.t));
   byId("link").href = `#at=${timeline.moment}`;
-  if (offerChoices) offerChoices([...timeline.groups.values()].at(-1));
+  if (offerChoices) offerChoices([...timeline.groups.values()].at(-1), model.leader);
 }
 
 function pauseAnd(move) {
