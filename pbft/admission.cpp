@@ -12,6 +12,12 @@ bool names_kind(const StatementMessage& m, StatementKind kind) { return m.header
 
 bool reads_bodies_only_when_needed() { return !mutant(Mutant::bodies_unasked); }
 
+// Every message comes this way, and a cast that fails costs hundreds of instructions.
+template <class Class>
+const Class* as(const Message& message, MessageKind kind) {
+  return message.kind() == kind ? dynamic_cast<const Class*>(&message) : nullptr;
+}
+
 }  // namespace
 
 std::optional<RejectReason> PbftEngine::admit(const RequestHead& request) const { return requests_.refusal(request); }
@@ -144,15 +150,15 @@ std::optional<RejectReason> PbftEngine::admit_checkpoint(const Checkpoint& m) co
 // enough to learn that a replica asks for a view. The body matters only if this replica is in that view or is changing
 // to it. So it checks one body per signer and view, and only after f+1 others or its own timer brought it to that view.
 MessagePtr PbftEngine::part_to_verify(MessagePtr message) const {
-  if (const auto* body = dynamic_cast<const BatchBody*>(message.get())) {
+  if (const auto* body = as<BatchBody>(*message, MessageKind::batch_body)) {
     const MessagePtr proposal = as_proposal(*body);
     return proposal != nullptr ? proposal : message;
   }
-  const auto* proposal = dynamic_cast<const PrePrepare*>(message.get());
+  const auto* proposal = as<PrePrepare>(*message, MessageKind::pre_prepare);
   if (proposal != nullptr &&
       !proposal->deferred_signatures.empty())  // only in a simulation, where messages are not encoded
     return std::make_shared<PrePrepare>(proposal->header, proposal->batch);
-  const auto* m = dynamic_cast<const ViewChange*>(message.get());
+  const auto* m = as<ViewChange>(*message, MessageKind::view_change);
   if (m == nullptr || !reads_bodies_only_when_needed()) return message;
   const bool hands_over_to_this_replica = !view_changing_ && may_ask_for_views() && m->view() > view_ &&
                                           m->sender() == config_.primary_of(view_) &&
@@ -174,7 +180,7 @@ MessagePtr PbftEngine::as_proposal(const BatchBody& m) const {
 }
 
 MessagePtr PbftEngine::defer_verification(MessagePtr message) const {
-  const auto* m = dynamic_cast<const PrePrepare*>(message.get());
+  const auto* m = as<PrePrepare>(*message, MessageKind::pre_prepare);
   if (m == nullptr || m->batch == nullptr) return message;
   auto lighter = std::make_shared<PrePrepare>(*m);
   lighter->deferred_signatures.clear();

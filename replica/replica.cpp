@@ -20,6 +20,12 @@ bool keeps_past_history() { return !mutant(Mutant::install_erases); }
 
 constexpr std::size_t kProofsKept = 512;
 
+// Returns null for any other message.
+const TransferMessage* as_transfer(const Message& message) {
+  const bool is_one = message.kind() == MessageKind::state_request || message.kind() == MessageKind::state_answer;
+  return is_one ? static_cast<const TransferMessage*>(&message) : nullptr;
+}
+
 std::vector<ReplicaId> donors_in(const Roster& roster) {
   const std::set<ReplicaId> ids = roster.replica_ids();
   return {ids.begin(), ids.end()};
@@ -68,8 +74,8 @@ std::expected<MessagePtr, RejectReason> Replica::admit(MessagePtr message, std::
 std::expected<MessagePtr, RejectReason> Replica::screen(MessagePtr message, std::optional<ReplicaId> from) const {
   if (is_paused()) return std::unexpected(RejectReason::full_disk);
   if (const auto refusal = refusal_of_relay(*message)) return std::unexpected(*refusal);
-  if (chain_body<CatchUpRequest>(*message) != nullptr) return message;
-  const auto* part = dynamic_cast<const TransferMessage*>(message.get());
+  if (message->kind() == MessageKind::catch_up_request) return message;
+  const TransferMessage* const part = as_transfer(*message);
   if (part == nullptr) return engine_->admit(std::move(message), from);
   if (const std::optional<RejectReason> reason = transfer_.admit(*part)) return std::unexpected(*reason);
   return message;
@@ -118,7 +124,7 @@ bool Replica::step(Verified<MessagePtr> verified) {
   }
   if (message->kind() == MessageKind::state_request || message->kind() == MessageKind::catch_up_request) {
     return answer_peer(*message);
-  } else if (const auto* part = dynamic_cast<const TransferMessage*>(message.get())) {
+  } else if (const TransferMessage* const part = as_transfer(*message)) {
     refusal = transfer_.step(*part);
   } else {
     return engine_->step(std::move(verified));

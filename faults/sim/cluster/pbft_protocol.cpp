@@ -61,6 +61,7 @@ class PbftProtocol final : public Protocol {
   }
 
   void add_to_hash(const Message& message, const std::function<void(std::uint64_t)>& add) const override {
+    if (message.kind() == MessageKind::status) return;  // most messages; the cast is slow when it fails
     const auto* s = dynamic_cast<const pbft::StatementMessage*>(&message);
     if (s == nullptr) return;
     add(s->view().value);
