@@ -71,7 +71,7 @@ function(breakwater_part library name optimization)
   target_sources(bw_${name} PUBLIC FILE_SET HEADERS FILES ${headers})
   target_link_libraries(bw_${name} PUBLIC bw_internal)
   target_compile_options(bw_${name} PRIVATE $<$<CONFIG:RelWithDebInfo>:${optimization}>)
-  if(CMAKE_CXX_FLAGS MATCHES "-fsanitize" AND optimization STREQUAL "-O2")  # or replicas would miss their timeouts
+  if(sanitized AND optimization STREQUAL "-O2")  # or replicas would miss their timeouts
     target_compile_options(bw_${name} PRIVATE $<$<CONFIG:Debug>:-O1>)
   endif()
   target_sources(breakwater_${library} PRIVATE $<TARGET_OBJECTS:bw_${name}>)

@@ -195,7 +195,7 @@ if(TEST api_feed)
                        observability_verdict hosts_pbft PROPERTIES COST 100)
 endif()
 
-if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")  # the suites then take five times as long, or more
+if(sanitized)  # the suites then take five times as long, or more
   get_property(all_tests DIRECTORY PROPERTY TESTS)
   set_tests_properties(${all_tests} PROPERTIES TIMEOUT 7200)
 endif()

@@ -1,7 +1,7 @@
 # Sets `allocator` to what links jemalloc, which takes a tenth less CPU per command than glibc's allocator.
 # It stays empty if there is no usable jemalloc, and under sanitizers, which bring their own allocator.
 find_library(JEMALLOC jemalloc)
-if(JEMALLOC AND NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")
+if(JEMALLOC AND NOT sanitized)
   # An allocator must replace every function that we allocate with (findings/conda-jemalloc-aligned-alloc.sh).
   execute_process(COMMAND ${CMAKE_NM} --dynamic --defined-only ${JEMALLOC} OUTPUT_VARIABLE symbols ERROR_QUIET)
   if(symbols MATCHES " aligned_alloc\n")

@@ -12,6 +12,10 @@ endif()
 # Line numbers are enough for a backtrace, and save a quarter of the time. The preset `debug` has the variables, too.
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1 -DNDEBUG")
 
+if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")
+  set(sanitized TRUE)
+endif()
+
 find_program(CCACHE ccache)
 if(CCACHE)  # With relative paths, a second checkout and the build of the mutants find their objects in the cache.
   set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${CCACHE})
