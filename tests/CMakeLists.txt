@@ -198,4 +198,5 @@ endif()
 if(sanitized)  # the suites then take five times as long, or more
   get_property(all_tests DIRECTORY PROPERTY TESTS)
   set_tests_properties(${all_tests} PROPERTIES TIMEOUT 7200)
+  set_property(TEST process APPEND PROPERTY ENVIRONMENT BREAKWATER_SANITIZED=1)
 endif()

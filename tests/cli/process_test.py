@@ -28,6 +28,8 @@ CONTAINER = ("unshare", "--pid", "--fork", "--mount-proc", "--kill-child")
 NO_PROXY = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 BOOKINGS = itertools.count(1)
 needs_namespaces = unittest.skipUnless("BREAKWATER_MAY_MOUNT" in os.environ, "skipped: this user may not make namespaces")
+# The address sanitizer cannot start under a limit on memory. For open files, see findings/ubsan-vptr-check-needs-descriptors.sh.
+lowers_limits = unittest.skipIf("BREAKWATER_SANITIZED" in os.environ, "skipped: the sanitizers do not work under low limits")
 
 
 def shell(command):
@@ -97,7 +99,7 @@ class Group(unittest.TestCase):
 
     def stop(self, child):
         child.terminate()
-        self.assertEqual(child.wait(120), 0)
+        self.assertEqual(child.wait(120), 0, self.log.read_text())
 
     def hold_port(self):
         self.cli("stop", "--id", 2)
@@ -181,6 +183,7 @@ class Raft(BothEngines, Group):
         holder.close()
         self.expect_to_work()
 
+    @lowers_limits
     def test_limits_of_the_process_are_named_and_waited_for(self):
         replica = self.run_by_hand(prefix=("prlimit", "--nofile=16"))
         self.expect_log("ulimit -n")
@@ -260,6 +263,15 @@ class Raft(BothEngines, Group):
         second = self.book()
         wait_until(lambda: shows(first) and shows(second), "it serves all events")
         self.assertNotIn("must not vote", self.log.read_text())
+        self.stop(gateway)
+        for end in ends:
+            os.close(end)
+
+    @lowers_limits
+    def test_the_gateway_names_its_limit_on_open_files(self):
+        gateway = self.begin("gateway", "--listen", "127.0.0.1:0", "--no-auth")
+        self.expect_log("/healthz")
+        address = re.search(r"http://([\d.:]+)/", self.log.read_text())[1]
         limits = resource.prlimit(gateway.pid, resource.RLIMIT_NOFILE)
         resource.prlimit(gateway.pid, resource.RLIMIT_NOFILE, (16, limits[1]))
         with contextlib.ExitStack() as callers:
@@ -268,8 +280,6 @@ class Raft(BothEngines, Group):
             self.expect_log("cannot accept a connection: Too many open files")
         resource.prlimit(gateway.pid, resource.RLIMIT_NOFILE, limits)
         self.stop(gateway)
-        for end in ends:
-            os.close(end)
 
     def test_a_deleted_database_is_filled_again(self):
         file = self.tmp / "sink.sqlite"
