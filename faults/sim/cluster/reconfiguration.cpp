@@ -130,8 +130,9 @@ bool Cluster::connects(const Sent& sent) const {
 
 // Returns false if the message is for the replica.
 bool Cluster::deliver_to_reconfigurator(const Sent& sent) {
-  if (sent.message->kind() < MessageKind::end_vote) return false;
-  const auto* const message = static_cast<const ChainMessage*>(sent.message.get());
+  if (sent.message->kind() == MessageKind::status) return false;  // most messages; the cast is slow when it fails
+  const auto* const message = dynamic_cast<const ChainMessage*>(sent.message.get());
+  if (message == nullptr) return false;
   const Node& node = nodes_[sent.to];
   const ReplicaId from = nodes_[sent.from].id;
   if (const auto* vote = std::get_if<EndVote>(&message->body)) {
