@@ -17,18 +17,23 @@ struct Sender {
   explicit Sender(const std::shared_ptr<UnreadBytes::Budget>& budget) {
     buffer.unread = std::make_shared<UnreadBytes>(budget);
     int port = 0;
-    do port = free_ports(1)[0];
-    while (socket.listen(endpoint(port)));
+    do {
+      require_time_left();
+      port = free_ports(1)[0];
+    } while (socket.listen(endpoint(port)));
     receiver->connect(port);
     std::optional<StreamSocket::Piece> start;
     for (; !start; std::this_thread::sleep_for(1ms)) {
+      require_time_left();
       socket.wake();
       start = socket.receive();
     }
     route = start->route;
   }
   void flush() { buffer.flush(pair.server, socket, route); }
+  void require_time_left() const { BOOST_REQUIRE(Clock::now() < deadline); }
 
+  const Clock::time_point deadline = Clock::now() + kTimeout;
   zmq::context_t context;
   StreamSocket socket{context, {.high_water_mark = 1, .linger_ms = 0}, {8, -1, 0}};
   std::optional<TcpSocket> receiver{std::in_place};
@@ -61,6 +66,7 @@ BOOST_AUTO_TEST_CASE(a_slow_receiver_misses_only_the_frames_that_count_as_droppe
   Sender sender(UnreadBytes::budget(SIZE_MAX));
   std::uint64_t added = 0;
   const auto send = [&](const std::string& frame) {
+    sender.require_time_left();
     sender.buffer.add(as_bytes(frame), 0);
     sender.flush();
     ++added;
@@ -70,8 +76,8 @@ BOOST_AUTO_TEST_CASE(a_slow_receiver_misses_only_the_frames_that_count_as_droppe
 
   std::vector<std::string> frames;
   Bytes piece(1 << 16);
-  for (const auto deadline = Clock::now() + kTimeout; frames.empty() || frames.back() != "later";) {
-    BOOST_REQUIRE(Clock::now() < deadline && sender.pair.client.is_open());
+  while (frames.empty() || frames.back() != "later") {
+    BOOST_REQUIRE(sender.pair.client.is_open());
     const ssize_t size = ::recv(sender.receiver->descriptor(), piece.data(), piece.size(), MSG_DONTWAIT);
     if (size > 0) std::ranges::move(deliver(sender.pair.client, ByteView(piece).first(size)), back_inserter(frames));
     else send("later");
