@@ -149,4 +149,39 @@ BOOST_AUTO_TEST_CASE(a_rollback_at_any_moment_around_a_checkpoint_raises_no_fals
   BOOST_TEST(rollbacks > 0);
 }
 
+// The entries that the rollback removed are never erased, because a snapshot skips them.
+BOOST_AUTO_TEST_CASE(a_follower_that_gets_a_snapshot_after_a_rollback_leads_without_a_false_alarm) {
+  RaftFixture fixture;
+  sim::Cluster& world = fixture.world;
+  const auto sell = [&](std::uint64_t slots) {
+    for (std::uint64_t i = 0; i < slots; ++i) {
+      fixture.reserve(1, world.submissions());
+      BOOST_REQUIRE(fixture.answered());
+    }
+  };
+  const auto restart_leader = [&] {
+    for (const std::uint32_t id : fixture.correct()) {
+      if (world.status(id).role != ReplicaRole::leader) continue;
+      world.crash(id);
+      world.restart(id);
+    }
+    sell(1);
+  };
+  fixture.open();
+  const std::uint32_t follower = world.status(2).role == ReplicaRole::follower ? 2 : 1;
+  const std::uint64_t start_ms = world.now_ms();
+  world.apply({start_ms, FaultKind::roll_back, follower, 0, 2000});
+  sell(20);
+  world.run_for(start_ms + 1900 - world.now_ms());
+  world.isolate(follower);
+  BOOST_REQUIRE(world.run_until([&] { return world.faults().contains("rollback"); }, 200));
+  restart_leader();  // it would notice the rollback
+  sell(world.options().snapshot_lag);
+  world.heal();
+  world.run_for(2000);
+  for (int i = 0; i < 20 && world.status(follower).role != ReplicaRole::leader; ++i) restart_leader();
+  BOOST_REQUIRE((world.status(follower).role == ReplicaRole::leader));
+  BOOST_TEST(fixture.oracles.violated_properties().empty());
+}
+
 BOOST_AUTO_TEST_SUITE_END()

@@ -159,7 +159,10 @@ BOOST_AUTO_TEST_CASE(a_raft_follower_that_was_rolled_back_is_refused_or_catches_
       world.restart(group.leader);
     }
     world.heal();
-    world.run_for(5000);
+    for (int ms = 0; ms < 5000; ++ms) {  // also between the refusal and the tick that stops the replica
+      world.run_for(1);
+      BOOST_REQUIRE_MESSAGE(world.violation().empty(), world.violation());
+    }
     BOOST_REQUIRE(world.is_lost(group.late) == !leader_restarts);
     if (leader_restarts) BOOST_TEST((world.status(group.late).executed == world.status(group.leader).executed));
   }

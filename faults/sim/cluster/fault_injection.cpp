@@ -243,6 +243,7 @@ void Cluster::roll_back(Node& node, const MemoryDisk& old) {
   *node.disk = old;
   node.disk->set_full(false);
   node.was_rolled_back = true;
+  if (observer_ != nullptr) observer_->rolled_back(node.id, *node.disk);
   took_effect(FaultKind::roll_back);
   revive(node);
 }

@@ -59,8 +59,11 @@ std::string Cluster::violation() const {
       return true;
     });
     if (!problem.empty()) return problem;
-    if (nodes_[id].replica != nullptr && nodes_[id].replica->status().role == ReplicaRole::quarantined) {
-      return fmt::format("correct replica {} is quarantined: {}", id, nodes_[id].replica->status().waiting_for);
+    if (nodes_[id].replica != nullptr) {
+      const EngineStatus now = status(id);
+      const bool is_right_to_refuse = now.old_copy && nodes_[id].was_rolled_back;
+      if (now.role == ReplicaRole::quarantined && !is_right_to_refuse)
+        return fmt::format("correct replica {} is quarantined: {}", id, now.waiting_for);
     }
     if (nodes_[id].store != nullptr && (options_.engine == Engines::pbft || options_.may_change)) {
       for (const pbft::Conviction& conviction : convictions(id)) {

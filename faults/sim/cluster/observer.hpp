@@ -19,6 +19,7 @@ class Observer {
   virtual void sent_message(ReplicaId, std::optional<ReplicaId> /*to*/, const Message&) {}
   virtual void has_signed(ReplicaId, const Statement&) {}  // with an answer to a client
   virtual void wrote(ReplicaId, const Record&) {}          // in a durable transaction; the value is unsealed
+  virtual void rolled_back(ReplicaId, const Disk&) {}      // its store is now this earlier copy
   // The replica applied an archived slot again at startup. The observer may not have seen this slot before.
   virtual void replayed(ReplicaId, const Committed&, const std::vector<Application::Answer>&) {}
   virtual void executed(ReplicaId id, const Committed& slot, const std::vector<Application::Answer>& answers) = 0;

@@ -96,6 +96,15 @@ void RaftOracles::wrote(ReplicaId id, const Record& record) {
   check_entry(id, n, {entry->term, digest_of(*entry)});
 }
 
+void RaftOracles::rolled_back(ReplicaId id, const Disk& disk) {
+  logs_[id].clear();
+  (void)disk.scan(Table::journal, {}, [&](ByteView key, ByteView sealed) {
+    if (const auto value = unseal_value(Table::journal, key, sealed))
+      wrote(id, {Table::journal, Bytes(key.begin(), key.end()), Bytes(value->begin(), value->end())});
+    return true;
+  });
+}
+
 // Checks leader completeness for lying leaders. If the leader lacks a committed entry, its followers drop the entry
 // too. The check waits one tick, to be sure that no snapshot replaced the entry.
 void RaftOracles::note_loss(ReplicaId id, SequenceNumber n) {

@@ -11,6 +11,7 @@ class RaftOracles final : public Oracles {
  public:
   void sent_message(ReplicaId id, std::optional<ReplicaId> to, const Message& message) override;
   void wrote(ReplicaId id, const Record& record) override;
+  void rolled_back(ReplicaId id, const Disk& disk) override;
   void executed(ReplicaId id, const Committed& slot, const std::vector<Application::Answer>& answers) override;
   void ticked(ReplicaId id, const Replica& replica) override;
   // A client accepts one replica's answer. So an answer may arrive before any correct replica has executed the slot.
