@@ -24,8 +24,6 @@ class ClientIo {
       close_descriptors();
       throw std::system_error(error, std::generic_category(), "a client cannot open a file");
     }
-    // Each connection takes three sockets, and a process may have hundreds of clients. ZeroMQ's default limit is 1,023.
-    context.set(zmq::ctxopt::max_sockets, context.get(zmq::ctxopt::socket_limit));
   }
   ~ClientIo() { close_descriptors(); }
   ClientIo(const ClientIo&) = delete;
@@ -55,7 +53,7 @@ class ClientIo {
   }
   void interrupt() const { ::eventfd_write(interruption_.descriptor, 1); }
 
-  zmq::context_t context{1};
+  zmq::context_t context = start_context(1);
   Resolver resolver;
 
  private:

@@ -124,7 +124,8 @@ class ZmqReplicaTransport final : public ReplicaTransport {
   ReplicaTransportConfig config_;  // without the secret key
   TlsIdentity identity_;           // listeners and links refer to this only copy
   TransportCounters counters_;
-  zmq::context_t context_{2};  // clients have an I/O thread of their own, so that they never delay votes
+  // Clients have an I/O thread of their own, so that they never delay votes.
+  zmq::context_t context_ = start_context(2);
   Resolver resolver_;
   Listener replica_listener_;
   Listener client_listener_;

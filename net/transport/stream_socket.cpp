@@ -1,6 +1,8 @@
 #include "net/transport/stream_socket.hpp"
 
 #include <fmt/format.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -74,6 +76,21 @@ TransportError setup_error(const std::exception& error) {
   if (dynamic_cast<const zmq::error_t*>(&error) == nullptr && dynamic_cast<const std::system_error*>(&error) == nullptr)
     return {error.what()};
   return {fmt::format("cannot set up ZeroMQ: {}; check the open-file limit (ulimit -n)", error.what()), true};
+}
+
+zmq::context_t start_context(int io_threads) {
+  std::array<int, 32> spare;
+  for (int& descriptor : spare) descriptor = ::eventfd(0, EFD_CLOEXEC);
+  const int error = std::ranges::min(spare) < 0 ? errno : 0;
+  for (const int descriptor : spare) {
+    if (descriptor >= 0) ::close(descriptor);
+  }
+  if (error != 0) throw std::system_error(error, std::generic_category(), "too few descriptors are free");
+  zmq::context_t context(io_threads);
+  // Each connection takes three sockets, and a process may have hundreds of clients. ZeroMQ's default limit is 1,023.
+  context.set(zmq::ctxopt::max_sockets, context.get(zmq::ctxopt::socket_limit));
+  const zmq::socket_t first(context, zmq::socket_type::pair);  // starts the threads
+  return context;
 }
 
 StreamSocket::StreamSocket(zmq::context_t& context, const TransportLimits& limits, Options options)

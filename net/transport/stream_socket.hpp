@@ -19,6 +19,10 @@ std::optional<TransportError> limits_error(const TransportLimits& limits);
 // Explains an exception from the constructor of a socket, a context or a TlsIdentity.
 TransportError setup_error(const std::exception& error);
 
+// Returns a context whose threads run already. ZeroMQ can abort while it starts them, so this first checks that the
+// process has descriptors to spare. Throws std::system_error or zmq::error_t.
+zmq::context_t start_context(int io_threads);
+
 // Only listen() may block. One thread. The constructor throws zmq::error_t; `context` must outlive it.
 class StreamSocket {
  public:

@@ -2,9 +2,11 @@
 #include "net/transport/transport.hpp"
 
 #include <sys/eventfd.h>
+#include <sys/resource.h>
 
 #include <boost/test/unit_test.hpp>
 #include <deque>
+#include <filesystem>
 #include <random>
 #include <utility>
 
@@ -480,6 +482,20 @@ BOOST_AUTO_TEST_CASE(bad_addresses_are_named) {
   const auto connecting = ReplicaTransport::open(config);
   BOOST_REQUIRE(!connecting.has_value());
   BOOST_TEST(connecting.error().message.starts_with("cannot connect to tcp://127.0.0.1; "));
+}
+
+BOOST_AUTO_TEST_CASE(a_transport_does_not_start_with_the_last_descriptors) {
+  ReplicaTransportConfig config;
+  config.keys = new_transport_key_pair();
+  rlimit before{};
+  BOOST_REQUIRE(::getrlimit(RLIMIT_NOFILE, &before) == 0);
+  const std::filesystem::directory_iterator open_files("/proc/self/fd");
+  const rlimit tight{static_cast<rlim_t>(std::distance(open_files, {})) + 24, before.rlim_max};
+  BOOST_REQUIRE(::setrlimit(RLIMIT_NOFILE, &tight) == 0);
+  const auto opened = ReplicaTransport::open(config);
+  ::setrlimit(RLIMIT_NOFILE, &before);
+  BOOST_REQUIRE(!opened.has_value());
+  BOOST_TEST((opened.error().is_transient && opened.error().message.contains("ulimit -n")));
 }
 
 BOOST_AUTO_TEST_CASE(limits_below_one_are_refused) {
