@@ -37,7 +37,7 @@ bool reaps_dead_readers() { return !mutant(Mutant::dead_readers_stay); }
 constexpr std::size_t kPreallocatedBytes = std::size_t{4} << 20;
 
 // How much of its store a process keeps mapped (store/lmdb/mapped_pages.hpp), and how often it checks this.
-constexpr std::size_t kMaxMappedBytes = std::size_t{64} << 20;
+constexpr std::size_t kMaxMappedBytes = std::size_t{32} << 20;
 constexpr std::size_t kCommitsBetweenCleanups = 64;
 // An idle replica may be read by a peer without end. The kernel maps whole groups of pages, however little is read.
 constexpr std::size_t kReadBetweenCleanups = std::size_t{8} << 20, kMinRead = std::size_t{64} << 10;
@@ -161,7 +161,9 @@ int LmdbDisk::Environment::set_map(std::size_t bytes) {
 
 // Reserves `bytes` after the used space, or as much as is available. Returns an LMDB or system error code.
 int LmdbDisk::Environment::reserve_space(std::size_t bytes) {
-  const std::expected<bool, int> there = preallocator.grow_to(std::min(used_bytes(env) + bytes, size.max_map_bytes));
+  const std::size_t used = used_bytes(env);
+  // Zeros under a large transaction would only be written twice.
+  const auto there = preallocator.grow_to(std::min(used + bytes, size.max_map_bytes), used + kPreallocatedBytes);
   if (!there) return there.error();
   is_disk_full = !*there;
   return is_disk_full && map_bytes > allocated_bytes() ? set_map(allocated_bytes()) : 0;

@@ -26,7 +26,7 @@ int Preallocator::cut_at_hole(std::size_t used) {
   return 0;
 }
 
-std::expected<bool, int> Preallocator::grow_to(std::size_t bytes) {
+std::expected<bool, int> Preallocator::grow_to(std::size_t bytes, std::size_t filled_bytes) {
   // Allocate in steps: XFS needs as much free space as we ask for, even if the file already has all of it.
   while (without_holes_ < bytes_) {
     const std::size_t step = std::min(kStep, bytes_ - without_holes_);
@@ -35,7 +35,7 @@ std::expected<bool, int> Preallocator::grow_to(std::size_t bytes) {
     without_holes_ += step;
   }
   while (bytes_ < bytes) {
-    const std::expected<bool, int> taken = take_step();
+    const std::expected<bool, int> taken = take_step(bytes_ < filled_bytes);
     if (!taken || !*taken) return taken;
   }
   return true;
@@ -47,18 +47,18 @@ std::expected<bool, int> Preallocator::take(std::size_t from, std::size_t bytes)
     error = ::fallocate(file_, 0, static_cast<off_t>(from), static_cast<off_t>(bytes)) == 0 ? 0 : errno;
   } while (error == EINTR);
   if (is_disk_full_error(error)) return false;
-  if (error != 0 && error != EOPNOTSUPP && error != ENOSYS) return std::unexpected(error);
+  can_reserve_ = error != EOPNOTSUPP && error != ENOSYS;
+  if (error != 0 && can_reserve_) return std::unexpected(error);
   return true;
 }
 
-// Reserves the space, then fills it with zeros. A later write into space that is only reserved would cost as much as a
-// write that extends the file. If the file system cannot reserve space, the zeros allocate it.
-std::expected<bool, int> Preallocator::take_step() {
+// If the file system cannot reserve space, the zeros allocate it.
+std::expected<bool, int> Preallocator::take_step(bool fills) {
   static const std::vector<char> zeros(kStep);
   const std::expected<bool, int> taken = take(bytes_, kStep);
   if (!taken || !*taken) return taken;
   std::size_t done = 0;
-  while (done < kStep) {
+  while (done < kStep && (fills || !can_reserve_)) {
     const ssize_t written = ::pwrite(file_, zeros.data() + done, kStep - done, static_cast<off_t>(bytes_ + done));
     if (written > 0) done += static_cast<std::size_t>(written);
     else if (written == 0 || is_disk_full_error(errno)) return false;

@@ -2,12 +2,13 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <expected>
 #include <filesystem>
 
 namespace breakwater {
 
-// Keeps the file longer than its content, padded with zeros. A write within that length needs no more space, so this
+// Keeps the file longer than its content. A write within that length needs no more space, so this
 // class detects a full disk before any real data is written. One thread.
 class Preallocator {
  public:
@@ -21,14 +22,16 @@ class Preallocator {
   // all of the unallocated length. Returns 0 or an errno.
   int cut_at_hole(std::size_t used);
   // Makes the file at least this long, a step at a time. Returns false if the disk or the user's quota is full; some
-  // steps may have succeeded. For any other failure, the error is the errno.
-  std::expected<bool, int> grow_to(std::size_t bytes);
+  // steps may have succeeded. For any other failure, the error is the errno. New space below `filled_bytes` is
+  // also filled with zeros, because a small write into space that is only reserved costs as much as extending the file.
+  std::expected<bool, int> grow_to(std::size_t bytes, std::size_t filled_bytes = SIZE_MAX);
 
  private:
   std::expected<bool, int> take(std::size_t from, std::size_t bytes);
-  std::expected<bool, int> take_step();
+  std::expected<bool, int> take_step(bool fills);
 
   int file_ = -1;
+  bool can_reserve_ = true;  // the file system can
   std::size_t bytes_ = 0;
   std::size_t without_holes_ = 0;  // allocated up to here; a sparse copy may have holes after that
 };
