@@ -38,12 +38,7 @@ class Auditor {
 
   Report run() {
     list_members();
-    // A running learner must not seem to be ahead of all members, so their stores are read last.
-    for (const bool is_former : {true, false}) {
-      for (const Source& source : sources_) {
-        if (source.is_former == is_former) read_slots(source);
-      }
-    }
+    read_all_slots();
     find_lagging_stores();
     find_conflicts();
     compare_sales();
@@ -91,24 +86,31 @@ class Auditor {
     }
   }
 
-  static bool begins_with_the_first_slot(const Store& store) {
-    bool is_first = false;
-    const auto read = store.scan_keys(Table::archive, [&](ByteView key) {
-      is_first = sequence_of_key(key) == SequenceNumber(1);
-      return false;
-    });
-    return read && is_first;
+  struct CheckedReplay {
+    Replay replay;
+    OccupancyModel occupancy = {};
+    CallModel calls = {};
+  };
+
+  // A running learner must not seem to be ahead of all members, so their stores are read last.
+  void read_all_slots() {
+    CheckedReplay shared{Replay(group_)};
+    for (const bool is_former : {true, false}) {
+      for (const Source& source : sources_) {
+        if (source.is_former != is_former) continue;
+        CheckedReplay own{Replay(group_)};
+        read_slots(source, shared.replay.can_continue_with(*source.store) ? shared : own);
+      }
+    }
   }
 
-  void read_slots(const Source& source) {
+  void read_slots(const Source& source, CheckedReplay& checked) {
     const auto& [id, store, summary, is_former] = source;
     summary->installed_before = installed_states(*store).value_or(InstalledStates{});
     if (const auto membership = membership_of(*store)) summary->membership = *membership;
     if (summary->membership && group_.chain() != nullptr)
       summary->voted_in = voted_in(*store, *summary->membership, *group_.chain()).value_or(std::set<Digest>{});
     note_foreign_reconfigurations(group_, *store, summary->findings);
-    OccupancyModel occupancy;
-    CallModel calls;
     const Bytes last_key = store->last_key(Table::archive).value_or(std::nullopt).value_or(Bytes());
     const SequenceNumber last = sequence_of_key(last_key).value_or(SequenceNumber());
     std::uint64_t slots_read = 0;
@@ -134,14 +136,14 @@ class Auditor {
         summary->last_unknown = std::max(summary->last_unknown, slot.sequence);
       if (history.answers) recomputed_to_ = std::max(recomputed_to_, slot.sequence);
       if (history.answers) summary->replayed_to = slot.sequence;
-      for (const DoubleSale& sale : note_sales(history, occupancy)) add_double_sale(sale);
-      if (history.answers) note_calls(history, calls);
+      for (const DoubleSale& sale : note_sales(history, checked.occupancy)) add_double_sale(sale);
+      if (history.answers) note_calls(history, checked.calls);
       if (history.state) recomputed_.insert(slot.sequence);
       if (history.state) note_state(slot.sequence, *history.state, source);
       if (history.state && !history.is_superseded) summary->states[slot.sequence] = *history.state;
       return true;
     };
-    const HistoryReport history = walk_history(*store, group_, signatures_, summary->findings, visit);
+    const HistoryReport history = walk_history(*store, group_, checked.replay, signatures_, summary->findings, visit);
     summary->first = history.first;
     if (!is_former) report_.slots = std::max(report_.slots, history.last.value);
   }

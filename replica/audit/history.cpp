@@ -19,25 +19,16 @@ bool applies_only_certified_slots() { return !mutant(Mutant::audit_uncertified);
 
 bool reads_on_after_a_gap() { return !mutant(Mutant::audit_skips_gap); }
 
-// A replay tells its roster of new keys. It gets a roster of its own, so that no store can plant keys for the others.
-Roster founders_of(const Roster& roster) {
-  Roster founders(roster.group());
-  for (const auto& [id, client] : initial_clients_of(roster.clients())) founders.add_client(id, client);
-  return founders;
-}
-
 class HistoryWalker {
  public:
-  HistoryWalker(const Store& store, const AuditedGroup& group, Signatures& signatures, Findings& findings,
-                const std::function<bool(const HistorySlot&)>& visit)
+  HistoryWalker(const Store& store, const AuditedGroup& group, Replay& replay, Signatures& signatures,
+                Findings& findings, const std::function<bool(const HistorySlot&)>& visit)
       : store_(store),
         group_(group),
         signatures_(signatures),
         findings_(findings),
         visit_(visit),
-        machine_(group.make_service()),
-        clients_(founders_of(group.latest().replay.roster)),
-        application_(*machine_, clients_, group.periods().front().replay.rules),
+        replay_(replay),
         reconfiguration_ahead_(reconfiguration_ahead_of(group, store)) {}
 
   HistoryReport run() {
@@ -144,7 +135,7 @@ class HistoryWalker {
   // True if the record comes from a configuration that had ended before slot `n`.
   bool is_void(SequenceNumber n, ByteView record, bool is_archived, bool is_superseded) const {
     const Period& period = group_.of_slot(n);
-    if (can_apply_ && entered_ == &period && period.end == nullptr && application_.group().end()) {
+    if (can_apply_ && period.end == nullptr && replay_.has_ended_before(period, n)) {
       return true;  // the configuration has ended, but no store has its end certificate yet
     }
     const std::span<const Period> ended(group_.periods().data(), &period);
@@ -178,29 +169,27 @@ class HistoryWalker {
     if (is_archived && !report_.first) report_.first = n;  // abandoned slots may be much older than the archive
     previous_ = n;
 
-    HistorySlot visited{*slot, period, SlotValidity::decided, is_superseded, {}, {}, {}, application_.group()};
+    HistorySlot visited{*slot, period, SlotValidity::decided, is_superseded, {}, {}, {}, replay_.application().group()};
     if (period.signatures) visited.validity = signatures_.verify(*period.signatures, *slot);
     if (visited.validity == SlotValidity::unproven) is_whole_ = false;
     if (visited.validity == SlotValidity::unproven && applies_only_certified_slots()) can_apply_ = false;
     if (is_whole_ && is_archived) report_.last = n;
+    if (can_apply_ && !replay_.agrees_with(*slot)) {
+      findings_.add(fmt::format("{}: slot {} changed while it was read", store_.where(), n.value));
+      can_apply_ = false;
+    }
     if (can_apply_) apply(visited);
     is_over_ = !visit_(visited);
   }
 
   void apply(HistorySlot& visited) {
-    const DecidedSlot& slot = visited.slot;
-    const Period& period = visited.period;
-    if (std::exchange(entered_, &period) != &period && period.chain_entry != nullptr)
-      application_.enter(*period.chain_entry);
-    const bool ends_in_checkpoint = slot.sequence.value % period.replay.rules.checkpoint_interval == 0;
-    const bool is_at_reconfiguration = period.end != nullptr && period.end->slot == slot.sequence;
-    visited.answers = application_.apply({slot.sequence, slot.view, slot.batch, ends_in_checkpoint});
-    if (ends_in_checkpoint || is_at_reconfiguration || application_.group().end() == slot.sequence ||
-        abandoned_at_.contains(slot.sequence))
-      visited.state = application_.root();
-    visited.now = application_.now();
-    if (is_at_reconfiguration &&
-        visited.state != period.end->root) {  // the next configuration began with another state
+    const SequenceNumber n = visited.slot.sequence;
+    Replay::Outcome outcome = replay_.apply(visited.slot, abandoned_at_.contains(n));
+    visited.answers = std::move(outcome.answers);
+    visited.state = outcome.state;
+    visited.now = replay_.application().now();
+    const Reconfiguration* const end = visited.period.end;
+    if (end != nullptr && end->slot == n && visited.state != end->root) {  // the next one began with another state
       has_diverged_ = true;
       can_apply_ = false;
     }
@@ -223,11 +212,8 @@ class HistoryWalker {
   Signatures& signatures_;
   Findings& findings_;
   const std::function<bool(const HistorySlot&)>& visit_;
-  std::unique_ptr<StateMachine> machine_;
-  Roster clients_;
-  Application application_;
+  Replay& replay_;
   const Reconfiguration* reconfiguration_ahead_;
-  const Period* entered_ = nullptr;  // by the application
   bool has_diverged_ = false;  // this history reached a reconfiguration with another state than the reconfiguration's
 
   std::set<SequenceNumber> installed_checkpoints_;
@@ -246,7 +232,13 @@ class HistoryWalker {
 
 HistoryReport walk_history(const Store& store, const AuditedGroup& group, Signatures& signatures, Findings& findings,
                            const std::function<bool(const HistorySlot&)>& visit) {
-  return HistoryWalker(store, group, signatures, findings, visit).run();
+  Replay replay(group);
+  return walk_history(store, group, replay, signatures, findings, visit);
+}
+
+HistoryReport walk_history(const Store& store, const AuditedGroup& group, Replay& replay, Signatures& signatures,
+                           Findings& findings, const std::function<bool(const HistorySlot&)>& visit) {
+  return HistoryWalker(store, group, replay, signatures, findings, visit).run();
 }
 
 }  // namespace breakwater::audit

@@ -7,6 +7,7 @@
 #include "replica/application.hpp"
 #include "replica/audit/audited_group.hpp"
 #include "replica/audit/record_reader.hpp"
+#include "replica/audit/replay.hpp"
 #include "replica/audit/signatures.hpp"
 #include "store/store.hpp"
 
@@ -36,5 +37,9 @@ struct HistoryReport {
 // The replica may be running.
 HistoryReport walk_history(const Store& store, const AuditedGroup& group, Signatures& signatures, Findings& findings,
                            const std::function<bool(const HistorySlot&)>& visit);
+// The same with a replay that other stores have begun; see Replay::can_continue_with(). A slot that it has executed
+// already comes with an empty list of answers, and with the time and the group of its last slot.
+HistoryReport walk_history(const Store& store, const AuditedGroup& group, Replay& replay, Signatures& signatures,
+                           Findings& findings, const std::function<bool(const HistorySlot&)>& visit);
 
 }  // namespace breakwater::audit

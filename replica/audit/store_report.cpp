@@ -137,6 +137,15 @@ std::optional<Certificate> verified_stable_certificate(const Store& store, const
   return stable;
 }
 
+bool begins_with_the_first_slot(const Store& store) {
+  bool is_first = false;
+  const auto read = store.scan_keys(Table::archive, [&](ByteView key) {
+    is_first = sequence_of_key(key) == SequenceNumber(1);
+    return false;
+  });
+  return read && is_first;
+}
+
 std::expected<StoreEnd, StoreError> end_of(const Store& store) {
   StoreEnd end;
   for (const Table table : {Table::archive, Table::roots}) {

@@ -32,6 +32,8 @@ struct StoreEnd {
   SequenceNumber known;    // the last slot for which it holds any record, such as a vote
 };
 std::expected<StoreEnd, StoreError> end_of(const Store& store);
+// False also if the archive cannot be read.
+bool begins_with_the_first_slot(const Store& store);
 
 // True if the checkpoint has valid signatures from a quorum of the group.
 bool certifies_checkpoint(const SignedGroup& group, const Certificate& certificate);

@@ -12,15 +12,15 @@ static_assert(std::variant_size_v<booking::Command> == 23, "a new command: tell 
 
 // Holds end in the order of their time, and then of their id. That order says which waiter gets which suite.
 void OccupancyModel::at_time(AgreedTime now) {
-  std::set<std::pair<std::uint64_t, booking::BookingId>> over;
-  for (const auto& [booking, expires_us] : hold_expires_us_) {
-    if (expires_us <= now.value) over.emplace(expires_us, booking);
-  }
-  for (const auto& [expires_us, booking] : over) free(booking);
+  while (!holds_.empty() && holds_.begin()->first <= now.value) free(booking::BookingId(holds_.begin()->second));
+}
+
+void OccupancyModel::end_hold(const booking::BookingId& booking) {
+  if (const auto hold = hold_expires_us_.extract(booking)) holds_.erase({hold.mapped(), booking});
 }
 
 void OccupancyModel::free(const booking::BookingId& booking) {
-  hold_expires_us_.erase(booking);
+  end_hold(booking);
   if (const auto waits = waits_for_.extract(booking)) std::erase(waitlists_[waits.mapped()], booking);
   const auto suites = suites_of_.extract(booking);
   if (!suites) return;
@@ -51,7 +51,10 @@ std::vector<DoubleSale> OccupancyModel::take(const booking::BookingView& view) {
     if (was_free && on_change) on_change(occupant->first, view.booking, true);
     if (occupant->second == view.booking) suites.push_back(occupant->first);
   }
-  if (view.hold_expires_us) hold_expires_us_[view.booking] = *view.hold_expires_us;
+  if (view.hold_expires_us) {
+    end_hold(view.booking);
+    holds_.emplace(hold_expires_us_[view.booking] = *view.hold_expires_us, view.booking);
+  }
   for (const SuiteId& old : std::exchange(suites_of_[view.booking], suites)) {
     if (std::ranges::count(suites, old) == 0) vacate(old);
   }
@@ -128,7 +131,7 @@ std::vector<DoubleSale> OccupancyModel::note_booking(const booking::Command& com
   // A refusal sells nothing, but its view tells a customer that the suite is theirs.
   if (!is_accepted) return rivals_of(view);
   if (std::holds_alternative<Cancel>(command)) free(view.booking);
-  else if (std::holds_alternative<Confirm>(command)) hold_expires_us_.erase(view.booking);
+  else if (std::holds_alternative<Confirm>(command)) end_hold(view.booking);
   else if (!std::holds_alternative<Show>(command)) return take(view);
   return {};
 }

@@ -43,6 +43,7 @@ class OccupancyModel {
  private:
   using ClassId = std::pair<std::string, std::string>;  // voyage and class
   void free(const booking::BookingId& booking);
+  void end_hold(const booking::BookingId& booking);
   void vacate(const SuiteId& suite);
   std::vector<DoubleSale> rivals_of(const booking::BookingView& view) const;
   std::vector<DoubleSale> take(const booking::BookingView& view);
@@ -59,6 +60,7 @@ class OccupancyModel {
   std::map<SuiteId, booking::BookingId> occupied_;
   std::map<booking::BookingId, std::vector<SuiteId>> suites_of_;  // one on each of its voyages
   std::map<booking::BookingId, std::uint64_t> hold_expires_us_;
+  std::set<std::pair<std::uint64_t, booking::BookingId>> holds_;  // the same, by their end
 };
 
 }  // namespace breakwater::audit
