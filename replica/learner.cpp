@@ -89,7 +89,7 @@ bool Learner::are_slots_gone() const {
 // Under Raft a checkpoint comes with its slot, which may be large. So the learner asks for one only shortly before use.
 bool Learner::needs_checkpoint() const {
   const bool is_nearly_stuck = stuck_ticks_ + kStuckTicks / 2 >= stuck_limit();
-  return !fetching_ && (is_nearly_stuck || has_diverged() || group_executed() > taken().plus(parts_.max_lag));
+  return !fetching_ && (is_nearly_stuck || has_diverged() || is_far_behind());
 }
 
 void Learner::take_slots(ReplicaId from, const CatchUpResponse& m) {
@@ -160,8 +160,9 @@ void Learner::tick(AgreedTime) {
   consider_fetch();
 }
 
+// A member that keeps sending slots gets no polls. So a learner that is far behind asks for checkpoints with the slots.
 void Learner::ask(ReplicaId source, std::uint32_t window) {
-  const CatchUpRequest request{taken(), window, window == 0 && needs_checkpoint(), ++requests_};
+  const CatchUpRequest request{taken(), window, needs_checkpoint() && (window == 0 || is_far_behind()), ++requests_};
   outbox_.send_now(std::make_shared<ChainMessage>(parts_.self, request), source);
 }
 

@@ -78,6 +78,7 @@ class Learner final : public Engine {
   std::size_t witnesses_of(SequenceNumber n, const Digest& digest) const;
   bool are_slots_gone() const;
   std::uint64_t stuck_limit() const { return parts_.max_lag == kNever ? 3 * kStuckTicks : kStuckTicks; }
+  bool is_far_behind() const { return group_executed() > taken().plus(parts_.max_lag); }
   bool needs_checkpoint() const;
   void take_slots(ReplicaId from, const CatchUpResponse& m);
   bool is_witnessed(ReplicaId from, SequenceNumber n, ByteView record);

@@ -63,7 +63,7 @@ class Reconfigurator {
     ReplicaHost& host;
     std::optional<SecretKeys> reader = {};  // set for a learner that is no member; `keys` is then not used
     std::string lost_store_advice = {};
-    std::uint64_t max_lag = 2048;  // see Learner::Parts
+    std::uint64_t max_lag = 512;  // see Learner::Parts
     std::function<void(const Committed&, const std::vector<Application::Answer>&)> on_replay = {};
   };
   // `known` is the chain that the host trusts; the store may know more. An empty store stays empty if its replica is a

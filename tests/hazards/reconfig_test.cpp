@@ -390,6 +390,26 @@ BOOST_AUTO_TEST_CASE(new_rules_begin_only_when_the_programs_know_them) {
   world.check_safe_and_live();
 }
 
+// All members send slots as fast as the newcomer takes them, so it never has a reason to poll one.
+BOOST_AUTO_TEST_CASE(a_newcomer_that_is_far_behind_takes_the_state_and_not_every_slot) {
+  sim::ClusterOptions options = testing::changing(sim::Engines::pbft);
+  options.max_lag = 16;
+  testing::ReconfigCluster world(options);
+  for (int i = 0; i < 150; ++i) {
+    world.reserve(1);
+    world.settles();
+  }
+  std::size_t slots_sent = 0;
+  world.filter([&](ReplicaId, ReplicaId, const Message& m) {
+    if (const auto* answer = chain_body<CatchUpResponse>(m); answer && answer->slots)
+      slots_sent += answer->slots->size();
+    return true;
+  });
+  BOOST_REQUIRE(world.changes({.add = {4}}));
+  BOOST_TEST(slots_sent < 75u);
+  world.check_safe_and_live();
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace breakwater::hazards::reconfiguration_test
