@@ -14,8 +14,6 @@ RequestKey first_of_session(const RequestKey& key) { return {key.first, number_i
 RequestKey last_of_session(const RequestKey& key) { return {key.first, end_of_session(key.second)}; }
 }  // namespace
 
-bool RequestQueue::Backlog::is_flood() const { return by_arrival.size() > kSessionWindow; }
-
 std::uint64_t RequestQueue::unproposed_work_of(ClientId client) const {
   const auto backlog = backlogs_.find(client);
   return backlog == backlogs_.end() ? 0 : backlog->second.work;
@@ -85,7 +83,8 @@ std::vector<RequestPtr> RequestQueue::take_batch(std::size_t max_requests, std::
     const std::optional<ClientId> client = order_.next(end);
     if (!client) break;
     const Backlog& backlog = backlogs_.at(*client);
-    const std::uint64_t least_cost = quantum && backlog.is_flood() ? *quantum : 0;
+    const bool is_flood = backlog.by_arrival.size() > kSessionWindow;  // more than a correct session has in flight
+    const std::uint64_t least_cost = quantum && is_flood ? *quantum : 0;
     Waiting& entry = waiting_.at({*client, backlog.by_arrival.begin()->second});
     set_stage(entry, Stage::proposed);
     const std::size_t size = entry.request->body.size() + kBytesPerCommand * count_commands(entry.request->body);

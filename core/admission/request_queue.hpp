@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <map>
 #include <optional>
-#include <ranges>
 #include <vector>
 
 #include "core/admission/fair_scheduler.hpp"
@@ -76,7 +75,6 @@ class RequestQueue {
   struct Backlog {
     std::map<std::uint64_t, RequestNumber> by_arrival;
     std::uint64_t work = 0;
-    bool is_flood() const;  // it has more requests than a correct session has in flight
   };
   using Requests = std::map<Key, Waiting>;
   using Backlogs = std::map<ClientId, Backlog>;
