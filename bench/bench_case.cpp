@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
 namespace breakwater::bench {
 
@@ -94,6 +95,12 @@ std::vector<BenchCase> custom_cases(const Choice& choice) {
       }
     }
   }
+  for (BenchCase bench_case : std::exchange(cases, {})) {
+    for (const std::uint32_t standing : or_else(choice.standing, 0)) {
+      bench_case.standing = standing;
+      cases.push_back(bench_case);
+    }
+  }
   return cases;
 }
 
@@ -154,7 +161,7 @@ std::string BenchCase::name(double open_loop_per_s) const {
                      bundling ? fmt::format("b{}", bundle) : "unbundled", load, payload_bytes,
                      round_trip_ms > 0 ? fmt::format(" {}ms", round_trip_ms) : "", loss_ppm > 0 ? " lossy" : "",
                      has_small_client ? " +small" : "") +
-         term + (slow_primary_ms > 0 ? " slow" : "");
+         term + (slow_primary_ms > 0 ? " slow" : "") + (standing > 0 ? fmt::format(" on {}", standing) : "");
 }
 
 const std::vector<Kind>& kinds() { return kKinds; }
@@ -206,7 +213,7 @@ bool matches_pattern(std::string_view pattern, std::string_view name) {
 
 bool Choice::is_custom() const {
   return protocol || !replicas.empty() || !bundles.empty() || !outstanding.empty() || !payloads.empty() || in_memory ||
-         !round_trips_ms.empty() || loss_ppm > 0 || !terms_ms.empty() || slow_primary_ms > 0;
+         !round_trips_ms.empty() || loss_ppm > 0 || !terms_ms.empty() || slow_primary_ms > 0 || !standing.empty();
 }
 
 std::vector<BenchCase> choose(const Choice& choice) {

@@ -40,6 +40,7 @@ struct BenchCase {
   bool has_small_client = false;  // ten clients share the load, and a small one joins them afterwards: "+small"
   std::optional<std::uint32_t> term_ms = {};  // of a primary, if not the product's; 0 turns rotation off
   std::uint32_t slow_primary_ms = 0;          // the first primary delays each proposal by this much, and never resigns
+  std::uint32_t standing = 0;                 // bookings that are made before the measurement, and stay
 
   bool operator==(const BenchCase&) const = default;
   bool has_slow_links() const { return round_trip_ms > 0 || loss_ppm > 0; }
@@ -75,6 +76,7 @@ struct Choice {
   std::vector<std::uint32_t> bundles, outstanding, payloads;  // empty: the product's
   std::vector<std::uint32_t> round_trips_ms;                  // empty: loopback
   std::vector<std::uint32_t> terms_ms;                        // empty: the product's
+  std::vector<std::uint32_t> standing;                        // empty: none
   std::uint32_t loss_ppm = 0, slow_primary_ms = 0;
   bool in_memory = false;  // instead of durable
   std::string pattern;     // a part of a case's name, in which * stands for anything; empty: all

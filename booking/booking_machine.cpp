@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 #include "booking/command_kind.hpp"
 #include "booking/results.hpp"
-#include "core/assert.hpp"
 #include "core/mutant.hpp"
 #include "core/request.hpp"
 #include "core/sessions.hpp"
@@ -51,6 +50,7 @@ std::vector<std::string> BookingMachine::names_of(const std::string& suite_class
   if (suites > kMaxSuitesPerClass || (suites > 0 && !names.empty())) return {};
   for (std::uint32_t i = 1; i <= suites; ++i) all.push_back(fmt::format("{}-{}", suite_class, i));
   if (suites > 0 && !is_name(all.back())) return {};  // the number made it too long
+  if (suites > 0) return all;
   std::ranges::sort(all, NaturalLess{});
   if (std::ranges::adjacent_find(all) != all.end()) all.clear();
   return all;
@@ -70,7 +70,7 @@ Result BookingMachine::no_such_voyage(std::string_view name) const {
 }
 
 void BookingMachine::clear() {
-  BookingMachine empty(hash_key_);
+  BookingMachine empty;
   empty.on_event = std::move(on_event);
   *this = std::move(empty);
 }
@@ -120,8 +120,8 @@ std::uint64_t BookingMachine::extra_work(const Command& command, const CommandCo
   const bool is_operator = context.role == ClientRole::operator_role;
   const auto of_voyages = [](std::size_t count) { return (std::max<std::uint64_t>(count, 1) - 1) * kWorkPerVoyage; };
   const auto of_booking = [&](const BookingId& id) {
-    const Booking* const booking = bookings_.find(id);
-    return booking == nullptr ? 0 : of_voyages(booking->legs.size());
+    const std::optional<Booking> booking = bookings_.find(id);
+    return booking ? of_voyages(booking->legs.size()) : 0;
   };
   return std::visit(
       [&]<class C>(const C& c) -> std::uint64_t {
@@ -178,15 +178,14 @@ Result BookingMachine::apply_command(const Command& command, const CommandContex
 
 void BookingMachine::expire_holds(AgreedTime now) {
   while (!holds_.empty() && holds_.begin()->first <= now.value) {
-    const auto [expires_us, id] = *holds_.begin();
-    Booking& booking = *bookings_.find(id);
-    end_hold(id, booking);
+    Booking booking = *bookings_.find(holds_.begin()->second);
+    end_hold(booking);
     booking.state = BookingState::expired;
-    emit(Event::Type::hold_expired, id, booking);
+    bookings_.save(booking);
+    emit(Event::Type::hold_expired, booking);
     for (const Leg& leg : booking.legs) release(leg);
-    expired_.emplace(expires_us, id);
-    note_change(id, booking);
-    if (expired_.size() > kExpiredHoldsKept) forget(expired_.begin()->second);
+    expired_.emplace(booking.expires_us, booking.id);
+    if (expired_.size() > kExpiredHoldsKept) forget(*bookings_.find(expired_.begin()->second));
   }
 }
 
@@ -194,20 +193,20 @@ bool BookingMachine::is_hold_length(std::uint64_t seconds, const CommandContext&
   return seconds > 0 && seconds <= context.settings.get(kMaxHoldSeconds);
 }
 
-void BookingMachine::hold(const BookingId& id, Booking& booking, std::uint64_t seconds, AgreedTime now) {
+void BookingMachine::hold(Booking& booking, std::uint64_t seconds, AgreedTime now) {
   booking.state = BookingState::held;
   booking.hold_seconds = static_cast<std::uint32_t>(seconds);
   booking.expires_us = now.value + seconds * kSecond;
-  begin_hold(id, booking);
+  begin_hold(booking);
 }
 
-void BookingMachine::begin_hold(const BookingId& id, const Booking& booking) {
-  holds_.emplace(booking.expires_us, id);
+void BookingMachine::begin_hold(const Booking& booking) {
+  holds_.emplace(booking.expires_us, booking.id);
   ++holds_of_[booking.owner];
 }
 
-void BookingMachine::end_hold(const BookingId& id, const Booking& booking) {
-  holds_.erase({booking.expires_us, id});
+void BookingMachine::end_hold(const Booking& booking) {
+  holds_.erase({booking.expires_us, booking.id});
   const auto held = holds_of_.find(booking.owner);
   if (--held->second == 0) holds_of_.erase(held);
 }
@@ -227,12 +226,24 @@ Result BookingMachine::on(const Open& open, const CommandContext& context) {
     if (own) return refused(Reason::voyage_exists);
     if (voyage->size() + names.size() > kMaxSuitesPerVoyage) return refused(Reason::malformed);
   }
-  const bool added = inventory_.voyage(inventory_.find_or_add(open.voyage)).add_class(open.suite_class, names);
-  BW_ASSERT(added);  // the names are distinct, and no class uses any of them
-  changed_.insert(class_key(open.voyage, open.suite_class));
-  if (on_event)
-    on_event({.type = Event::Type::opened, .voyages = {open.voyage}, .suite_class = open.suite_class, .suites = names});
-  return accepted(OpenView{open.voyage, open.suite_class, static_cast<std::uint32_t>(names.size())});
+  return add_suites(open.voyage, open.suite_class, names, Event::Type::opened, context);
+}
+
+// `names` are new. They may be none, if the class exists.
+Result BookingMachine::add_suites(const std::string& voyage, const std::string& suite_class,
+                                  const std::vector<std::string>& names, Event::Type type,
+                                  const CommandContext& context) {
+  if (!names.empty()) {
+    const bool has_too_many_voyages = inventory_.voyages().size() == kMaxOpenVoyages && !inventory_.find(voyage);
+    if (has_too_many_voyages || inventory_.suites() + names.size() > context.settings.get(kMaxSuites))
+      return refused(Reason::capacity_reached);
+    inventory_.add_suites(voyage, suite_class, names);
+    if (on_event) on_event({.type = type, .voyages = {voyage}, .suite_class = suite_class, .suites = names});
+  }
+  const auto [at, position] = find_class({&voyage, 1}, suite_class)->front();
+  serve_waitlist(at, position);
+  const std::size_t size = inventory_.voyage(at).suite_class(position).suites.size();
+  return accepted(OpenView{voyage, suite_class, static_cast<std::uint32_t>(size)});
 }
 
 void BookingMachine::release(const Leg& leg) {
@@ -240,20 +251,13 @@ void BookingMachine::release(const Leg& leg) {
   serve_waitlist(leg.voyage, inventory_.suite(leg).suite_class);
 }
 
-std::vector<std::string> BookingMachine::voyages_of(const Legs& legs) const {
-  std::vector<std::string> names;
-  names.reserve(legs.size());
-  for (const Leg& leg : legs) names.push_back(inventory_.voyage(leg.voyage).name());
-  return names;
-}
-
 // For a booking that has a suite.
-BookingView BookingMachine::view_of(const BookingId& id, const Booking& booking) const {
+BookingView BookingMachine::view_of(const Booking& booking) const {
   const Leg& first = booking.legs.front();
   const Suite& suite = inventory_.suite(first);
-  return {id,
-          voyages_of(booking.legs),
-          suite.name,
+  return {booking.id,
+          inventory_.voyage_names(booking.legs),
+          std::string(inventory_.suite_name(first)),
           inventory_.voyage(first.voyage).suite_class(suite.suite_class).name,
           booking.owner,
           static_cast<SuiteState>(booking.state),
@@ -261,8 +265,9 @@ BookingView BookingMachine::view_of(const BookingId& id, const Booking& booking)
 }
 
 // Returns the reason why the client may not change the booking, or Reason::none if it may.
-Reason BookingMachine::check_change(const Booking* booking, const Guard& guard, const CommandContext& context) const {
-  if (booking == nullptr) return Reason::unknown_booking;
+Reason BookingMachine::check_change(const std::optional<Booking>& booking, const Guard& guard,
+                                    const CommandContext& context) const {
+  if (!booking) return Reason::unknown_booking;
   const bool is_own = booking->owner == context.client || context.role == ClientRole::operator_role;
   if (!is_own && guards_ownership()) return Reason::not_permitted;
   if (booking->state == BookingState::expired) return Reason::hold_expired;
@@ -270,39 +275,39 @@ Reason BookingMachine::check_change(const Booking* booking, const Guard& guard, 
 }
 
 Result BookingMachine::on(const Confirm& confirm, const CommandContext& context) {
-  Booking* const booking = bookings_.find(confirm.booking);
+  std::optional<Booking> booking = bookings_.find(confirm.booking);
   if (const Reason reason = check_change(booking, confirm.guard, context); reason != Reason::none) {
     return refused(reason);
   }
   if (booking->state == BookingState::waiting) return refused(Reason::still_waiting);
-  if (booking->state == BookingState::held) end_hold(confirm.booking, *booking);
+  if (booking->state == BookingState::held) end_hold(*booking);
   booking->expires_us = 0;
   if (std::exchange(booking->state, BookingState::confirmed) != BookingState::confirmed) {
-    note_change(confirm.booking, *booking);
-    emit(Event::Type::confirmed, confirm.booking, *booking);
+    bookings_.save(*booking);
+    emit(Event::Type::confirmed, *booking);
   }
-  return accepted(view_of(confirm.booking, *booking));
+  return accepted(view_of(*booking));
 }
 
 Result BookingMachine::on(const Prolong& prolong, const CommandContext& context) {
   if (!is_hold_length(prolong.ttl_seconds, context)) return refused(Reason::malformed);
-  Booking* const booking = bookings_.find(prolong.booking);
+  std::optional<Booking> booking = bookings_.find(prolong.booking);
   if (const Reason reason = check_change(booking, prolong.guard, context); reason != Reason::none)
     return refused(reason);
   if (booking->state == BookingState::waiting) return refused(Reason::still_waiting);
   if (booking->state != BookingState::held) return refused(Reason::not_held);
   if (context.now.value + prolong.ttl_seconds * kSecond < booking->expires_us) return refused(Reason::hold_is_longer);
-  end_hold(prolong.booking, *booking);
-  hold(prolong.booking, *booking, prolong.ttl_seconds, context.now);
-  note_change(prolong.booking, *booking);
-  emit(Event::Type::prolonged, prolong.booking, *booking);
-  return accepted(view_of(prolong.booking, *booking));
+  end_hold(*booking);
+  hold(*booking, prolong.ttl_seconds, context.now);
+  bookings_.save(*booking);
+  emit(Event::Type::prolonged, *booking);
+  return accepted(view_of(*booking));
 }
 
 Digest BookingMachine::tombstone_of(const BookingId& id) { return hash("tombstone", as_bytes(id)); }
 
 Result BookingMachine::on(const Cancel& cancel, const CommandContext& context) {
-  const Booking* const booking = bookings_.find(cancel.booking);
+  const std::optional<Booking> booking = bookings_.find(cancel.booking);
   if (const Reason reason = check_change(booking, cancel.guard, context); reason != Reason::none)
     return refused(reason);
   if (cancel.tombstone) {
@@ -311,30 +316,30 @@ Result BookingMachine::on(const Cancel& cancel, const CommandContext& context) {
     const AgreedTime expiry = context.now.plus(context.settings.get(kIdempotencyWindow) * kSecond);
     tombstones_.add(context.client, tombstone_of(cancel.booking), {}, expiry);
   }
-  emit(Event::Type::cancelled, cancel.booking, *booking);
+  emit(Event::Type::cancelled, *booking);
   Result result;
   if (booking->state == BookingState::waiting) {
-    result = accepted(wait_view_of(cancel.booking, *booking));
+    result = accepted(wait_view_of(*booking));
     const auto [voyage, position] = booking->legs.front();
     inventory_.voyage(voyage).leave_waitlist(position, {booking->expires_us, cancel.booking});
   } else {
-    BookingView view = view_of(cancel.booking, *booking);
+    BookingView view = view_of(*booking);
     view.state = SuiteState::free;
     view.hold_expires_us.reset();
     result = accepted(std::move(view));
     for (const Leg& leg : booking->legs) release(leg);
   }
-  forget(cancel.booking);
+  forget(*booking);
   return result;
 }
 
 Result BookingMachine::on(const Show& show, const CommandContext& context) const {
   if (show.voyage) return show_voyage(show, context.now);
-  const Booking* const booking = bookings_.find(*show.booking);
-  if (booking == nullptr) return refused(Reason::unknown_booking);
+  const std::optional<Booking> booking = bookings_.find(*show.booking);
+  if (!booking) return refused(Reason::unknown_booking);
   if (is_over(*booking, context.now)) return refused(Reason::hold_expired);
-  if (booking->state == BookingState::waiting) return accepted(wait_view_of(*show.booking, *booking));
-  return accepted(view_of(*show.booking, *booking));
+  if (booking->state == BookingState::waiting) return accepted(wait_view_of(*booking));
+  return accepted(view_of(*booking));
 }
 
 Result BookingMachine::show_voyage(const Show& show, AgreedTime now) const {
@@ -343,7 +348,7 @@ Result BookingMachine::show_voyage(const Show& show, AgreedTime now) const {
   if (show.suite) {
     const std::optional<SuiteIndex> index = voyage->find_suite(*show.suite);
     if (!index) return unknown_suite(*voyage);
-    return accepted(VoyageView{*show.voyage, {line_of(*voyage, voyage->suite(*index), now)}});
+    return accepted(VoyageView{*show.voyage, {line_of(*voyage, *index, now)}});
   }
   const std::optional<SuiteIndex> after = show.after ? voyage->find_suite(*show.after) : std::nullopt;
   if (show.after && !after) return unknown_suite(*voyage);
@@ -363,59 +368,29 @@ VoyageView BookingMachine::page_of(const Voyage& voyage, std::optional<SuiteInde
     for (const SuiteIndex index : std::span(voyage.suite_class(next->second).suites).subspan(place)) {
       page.has_more = page.suites.size() == limit;
       if (page.has_more) return page;
-      page.suites.push_back(line_of(voyage, voyage.suite(index), now));
+      page.suites.push_back(line_of(voyage, index, now));
     }
   }
   return page;
 }
 
-SuiteView BookingMachine::line_of(const Voyage& voyage, const Suite& suite, AgreedTime now) const {
-  SuiteView line{suite.name, voyage.suite_class(suite.suite_class).name, SuiteState::free, std::nullopt};
-  if (suite.is_closed) line.state = SuiteState::closed;
-  if (!suite.booking) return line;
-  const Booking& booking = *bookings_.find(*suite.booking);
+SuiteView BookingMachine::line_of(const Voyage& voyage, SuiteIndex index, AgreedTime now) const {
+  const Suite& suite = voyage.suite(index);
+  SuiteView line{std::string(voyage.suite_name(index)), voyage.suite_class(suite.suite_class).name,
+                 suite.is_closed ? SuiteState::closed : SuiteState::free, std::nullopt};
+  if (!suite.is_taken()) return line;
+  Booking booking = bookings_.at(suite.booking);
   if (is_over(booking, now)) return line;
   if (!suite.is_closed) line.state = static_cast<SuiteState>(booking.state);
-  line.booking = suite.booking;
+  line.booking = std::move(booking.id);
   return line;
 }
 
-// Removes the record of a booking whose suite is already free. A booking that was created and removed between two
-// checkpoints does not count as a change.
-// NOLINTNEXTLINE(performance-unnecessary-value-param): the caller's id may lie in a set from which this erases it
-void BookingMachine::forget(BookingId id) {
-  const Booking booking = bookings_.extract(id);
-  if (booking.state == BookingState::held) end_hold(id, booking);
-  expired_.erase({booking.expires_us, id});
-  if (booking.change != Change::none) --changes_;
-  if (booking.change != Change::created) gone_.insert(id);
-  bucket_quota_.remove(booking.owner, booking.bucket);
-}
-
-void BookingMachine::note_change(const BookingId& id, Booking& booking) {
-  if (booking.change != Change::none) return;
-  booking.change = Change::changed;
-  dirty_.push_back(id);
-  ++changes_;
-}
-
-void BookingMachine::note_creation(const BookingId& id, Booking& booking) {
-  constexpr std::size_t kDirtySlack = 16384;
-  if (dirty_.size() >= 2 * changes_ + kDirtySlack) compact_dirty();
-  booking.change = gone_.erase(id) > 0 ? Change::changed : Change::created;
-  dirty_.push_back(id);
-  ++changes_;
-}
-
-// Sorts `dirty_`, and removes duplicates and the bookings that are unchanged or gone.
-void BookingMachine::compact_dirty() {
-  std::ranges::sort(dirty_);
-  const auto repeated = std::ranges::unique(dirty_);
-  dirty_.erase(repeated.begin(), repeated.end());
-  std::erase_if(dirty_, [&](const BookingId& id) {
-    const Booking* const booking = bookings_.find(id);
-    return booking == nullptr || booking->change == Change::none;
-  });
+// Removes the record of a booking whose suite is already free.
+void BookingMachine::forget(const Booking& booking) {
+  if (booking.state == BookingState::held) end_hold(booking);
+  if (booking.state == BookingState::expired) expired_.erase({booking.expires_us, booking.id});
+  bookings_.erase(booking.id);
 }
 
 std::optional<BookingMachine::VoyageSummary> BookingMachine::summarize_voyage(std::string_view name, std::size_t limit,
@@ -433,9 +408,10 @@ std::vector<BookingMachine::Occupied> BookingMachine::occupied() const {
     for (const auto& [class_name, position] : voyage.classes()) {
       for (const SuiteIndex index : voyage.suite_class(position).suites) {
         const Suite& suite = voyage.suite(index);
-        if (!suite.booking) continue;
-        const auto state = static_cast<SuiteState>(bookings_.find(*suite.booking)->state);
-        out.push_back({voyage_name, suite.name, *suite.booking, state});
+        if (!suite.is_taken()) continue;
+        const Booking booking = bookings_.at(suite.booking);
+        const auto state = static_cast<SuiteState>(booking.state);
+        out.push_back({voyage_name, std::string(voyage.suite_name(index)), booking.id, state});
       }
     }
     std::ranges::sort(out.begin() + first, out.end(), NaturalLess{}, &Occupied::suite);

@@ -39,4 +39,9 @@ struct Event {
   std::string from_suite = {};                 // changed
 };
 
+struct Booking;
+class Inventory;
+// An event about a booking, as that is now.
+Event event_of(Event::Type type, const Booking& booking, const Inventory& inventory);
+
 }  // namespace breakwater::booking

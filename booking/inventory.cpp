@@ -1,109 +1,43 @@
+// The records of the inventory's table. In a key, a voyage and a suite are their numbers, together as a big-endian u64.
+// A name is its length (u8) and its bytes.
+//
+//   "a" voyage suite   suites that were added together, from this one on: the names of the voyage, the class, and them
+//   "v" name           empty: this voyage is closed
+//   "x" voyage suite   empty: this suite is closed
 #include "booking/inventory.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "booking/names.hpp"
 #include "core/assert.hpp"
+#include "core/bytes.hpp"
 
 namespace breakwater::booking {
 
-std::optional<std::uint32_t> Voyage::find_class(std::string_view name) const {
-  const auto found = class_at_.find(name);
-  return found == class_at_.end() ? std::nullopt : std::optional(found->second);
+namespace {
+
+std::string key_of(char kind, const Leg& leg) {
+  return kind + std::string(as_text(Writer().ordered_u64(std::uint64_t{leg.voyage} << 32 | leg.suite).bytes()));
 }
 
-std::optional<SuiteIndex> Voyage::find_suite(std::string_view name) const {
-  const SuiteIndex* const found = suite_at_.find(name);
-  if (found == nullptr || suites_[*found].suite_class == Suite::kNoClass) return std::nullopt;
-  return *found;
+void put_short_name(Writer& out, std::string_view name) {
+  out.u8(static_cast<std::uint8_t>(name.size())).raw(as_bytes(name));
 }
 
-std::uint32_t Voyage::place_of(std::uint32_t position, std::string_view name) const {
-  const std::optional<SuiteIndex> same = find_suite(name);
-  if (same && suites_[*same].suite_class == position) return suites_[*same].place;
-  const std::vector<SuiteIndex>& all = classes_[position].suites;
-  const auto name_of = [this](SuiteIndex index) -> std::string_view { return suites_[index].name; };
-  return static_cast<std::uint32_t>(std::ranges::lower_bound(all, name, NaturalLess{}, name_of) - all.begin());
+std::string get_short_name(Reader& in) {
+  std::string name(as_text(in.raw(in.u8())));
+  if (!is_name(name)) in.fail();
+  return name;
 }
 
-bool Voyage::add_class(const std::string& name, const std::vector<std::string>& suites) {
-  const std::uint32_t position = find_or_add_class(name);
-  return classes_[position].suites.empty() && add_suites(position, suites);
-}
+}  // namespace
 
-bool Voyage::add_suites(std::uint32_t position, const std::vector<std::string>& suites) {
-  std::vector<SuiteIndex> added, all;
-  for (const std::string& name : suites) {
-    added.push_back(find_or_add_suite(name));
-    if (std::exchange(suites_[added.back()].suite_class, position) != Suite::kNoClass) return false;
-  }
-  SuiteClass& suite_class = classes_[position];
-  const auto name_of = [this](SuiteIndex index) -> const std::string& { return suites_[index].name; };
-  std::ranges::merge(suite_class.suites, added, std::back_inserter(all), NaturalLess{}, name_of, name_of);
-  suite_class.suites = std::move(all);
-  std::uint32_t place = 0;
-  for (const SuiteIndex index : suite_class.suites) {
-    suites_[index].place = place++;
-    update_free_set(suites_[index]);
-  }
-  size_ += suites.size();
-  return true;
-}
-
-std::uint32_t Voyage::find_or_add_class(const std::string& name) {
-  const auto [place, is_new] = class_at_.emplace(name, static_cast<std::uint32_t>(classes_.size()));
-  if (is_new) classes_.emplace_back().name = name;
-  return place->second;
-}
-
-SuiteIndex Voyage::find_or_add_suite(const std::string& name) {
-  const auto [index, is_new] = suite_at_.insert(name, static_cast<SuiteIndex>(suites_.size()));
-  if (is_new) suites_.emplace_back().name = name;
-  return *index;
-}
-
-void Voyage::occupy(SuiteIndex index, const BookingId& booking) {
-  Suite& suite = suites_[index];
-  BW_ASSERT(!suite.booking);
-  suite.booking = booking;
-  update_free_set(suite);
-}
-
-void Voyage::vacate(SuiteIndex index) {
-  suites_[index].booking.reset();
-  update_free_set(suites_[index]);
-}
-
-void Voyage::set_closed(SuiteIndex index, bool is_closed) {
-  suites_[index].is_closed = is_closed;
-  update_free_set(suites_[index]);
-}
-
-void Voyage::update_free_set(const Suite& suite) {
-  if (suite.suite_class == Suite::kNoClass) return;
-  FreeSuites& free = classes_[suite.suite_class].free;
-  if (suite.booking || suite.is_closed) free.erase(suite.place);
-  else free.insert(suite.place);
-}
-
-void Voyage::join_waitlist(std::uint32_t position, const Waiter& waiter) {
-  std::vector<Waiter>& waitlist = classes_[position].waitlist;
-  waitlist.insert(std::ranges::lower_bound(waitlist, waiter), waiter);
-  ++waiting_;
-}
-
-void Voyage::leave_waitlist(std::uint32_t position, const Waiter& waiter) {
-  std::vector<Waiter>& waitlist = classes_[position].waitlist;
-  const auto place = std::ranges::lower_bound(waitlist, waiter);
-  BW_ASSERT(place != waitlist.end() && *place == waiter);
-  waitlist.erase(place);
-  --waiting_;
-}
-
-void Voyage::drop_first_waiters(std::uint32_t position, std::size_t count) {
-  std::vector<Waiter>& waitlist = classes_[position].waitlist;
-  waitlist.erase(waitlist.begin(), waitlist.begin() + static_cast<std::ptrdiff_t>(count));
-  waiting_ -= count;
+std::vector<std::string> Inventory::voyage_names(const Legs& legs) const {
+  std::vector<std::string> names;
+  names.reserve(legs.size());
+  for (const Leg& leg : legs) names.push_back(voyage(leg.voyage).name());
+  return names;
 }
 
 std::optional<VoyageIndex> Inventory::find(std::string_view name) const {
@@ -114,33 +48,84 @@ std::optional<VoyageIndex> Inventory::find(std::string_view name) const {
 
 const Voyage* Inventory::find_voyage(std::string_view name) const {
   const std::optional<VoyageIndex> index = find(name);
-  return index ? &voyages_[*index] : nullptr;
-}
-
-VoyageIndex Inventory::find_or_add(const std::string& name) {
-  if (const std::optional<VoyageIndex> known = find(name)) return *known;
-  if (unused_.empty()) {
-    unused_.push_back(static_cast<VoyageIndex>(voyages_.size()));
-    voyages_.emplace_back("", hash_key_);
-  }
-  const VoyageIndex index = unused_.back();
-  unused_.pop_back();
-  voyages_[index] = Voyage(name, hash_key_);
-  latest_ = name;
-  return voyage_at_[name] = index;
+  return index ? &voyage(*index) : nullptr;
 }
 
 const Voyage* Inventory::latest() const {
-  return voyage_at_.empty() ? nullptr : &voyages_[find(latest_).value_or(voyage_at_.rbegin()->second)];
+  return voyage_at_.empty() ? nullptr : &voyage(find(latest_).value_or(voyage_at_.rbegin()->second));
 }
 
-void Inventory::close(const std::string& name) {
-  closed_.insert(name);
-  const std::optional<VoyageIndex> index = find(name);
-  if (!index) return;
-  voyage_at_.erase(name);
-  voyages_[*index] = Voyage("", hash_key_);
-  unused_.push_back(*index);
+void Inventory::add_suites(const std::string& name, const std::string& suite_class,
+                           const std::vector<std::string>& names) {
+  std::optional<VoyageIndex> index = find(name);
+  if (!index) {
+    for (index = 0; has(*index);) ++*index;
+  }
+  const SuiteIndex first = has(*index) ? voyage(*index).size() : 0;
+  const bool is_added = insert_suites(*index, name, suite_class, names);
+  BW_ASSERT(is_added);
+  Writer out;
+  put_short_name(out, name);
+  put_short_name(out, suite_class);
+  for (const std::string& suite : names) put_short_name(out, suite);
+  table_.put(key_of('a', {*index, first}), out.bytes());
+}
+
+bool Inventory::insert_suites(VoyageIndex index, const std::string& name, const std::string& suite_class,
+                              const std::vector<std::string>& names) {
+  if (index >= kMaxOpenVoyages || voyage_at_.try_emplace(name, index).first->second != index) return false;
+  if (index >= voyages_.size()) voyages_.resize(index + 1);
+  if (!has(index)) voyages_[index].emplace(latest_ = name);
+  suites_ += names.size();
+  return voyage(index).name() == name && voyage(index).add_suites(suite_class, names);
+}
+
+void Inventory::set_closed(const Leg& leg, bool is_closed) {
+  voyage(leg.voyage).set_closed(leg.suite, is_closed);
+  if (is_closed) table_.put(key_of('x', leg), {});
+  else table_.erase(key_of('x', leg));
+}
+
+void Inventory::close(VoyageIndex index) {
+  const std::optional<Voyage> closing = std::exchange(voyages_[index], std::nullopt);
+  for (SuiteIndex suite = 0; suite < closing->size(); ++suite) {
+    table_.erase(key_of('a', {index, suite}));
+    if (closing->suite(suite).is_closed) table_.erase(key_of('x', {index, suite}));
+  }
+  table_.put('v' + closing->name(), {});
+  closed_.insert(closing->name());
+  voyage_at_.erase(closing->name());
+  suites_ -= closing->size();
+}
+
+// In the order of the keys, suites come in the order in which they were added, and before any closure.
+bool Inventory::finish_loading() {
+  if (!table_.finish_loading()) return false;
+  std::map<std::string_view, ByteView> records;
+  table_.for_each([&](StateTable::Row row) { records.emplace(table_.key(row), table_.value(row)); });
+  return std::ranges::all_of(records, [this](const auto& record) { return load_record(record.first, record.second); });
+}
+
+bool Inventory::load_record(std::string_view key, ByteView value) {
+  Reader at(as_bytes(key));
+  const std::uint8_t kind = at.u8();
+  if (kind == 'v') {
+    const std::string_view name = key.substr(1);
+    return value.empty() && is_name(name) && !find(name) && closed_.emplace(name).second;
+  }
+  const std::uint64_t numbers = at.ordered_u64();
+  const Leg leg{static_cast<VoyageIndex>(numbers >> 32), static_cast<SuiteIndex>(numbers)};
+  const SuiteIndex size = has(leg.voyage) ? voyage(leg.voyage).size() : 0;
+  if (!at.finished()) return false;
+  if (kind == 'x' && leg.suite < size && value.empty()) {
+    voyage(leg.voyage).set_closed(leg.suite, true);
+    return true;
+  }
+  Reader in(value);
+  const std::string name = get_short_name(in), suite_class = get_short_name(in);
+  std::vector<std::string> names;
+  while (!in.failed() && in.remaining() > 0) names.push_back(get_short_name(in));
+  return kind == 'a' && leg.suite == size && in.finished() && insert_suites(leg.voyage, name, suite_class, names);
 }
 
 }  // namespace breakwater::booking

@@ -13,6 +13,7 @@ inline ServiceSettings hold_settings(std::uint64_t max_seconds, std::uint64_t ma
   return ServiceSettings().set(kMaxHoldSeconds, max_seconds).set(kMaxHoldsPerClient, max_per_client);
 }
 
+inline constexpr std::size_t kMaxOpenVoyages = 1'000'000;
 inline constexpr std::size_t kMaxWaitingPerVoyage = 10000;
 // These limits count all jobs and shards ever named. Tokens and epochs must never repeat, so they are kept forever.
 inline constexpr std::size_t kMaxJobs = 10000;

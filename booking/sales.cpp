@@ -1,7 +1,6 @@
 // The commands that give suites to bookings: reserve, hold, party and change. Every check comes before the first
 // change, so nothing has to be undone.
 #include <algorithm>
-#include <array>
 
 #include "booking/booking_machine.hpp"
 #include "booking/results.hpp"
@@ -52,18 +51,19 @@ ClassLegs BookingMachine::classes_of(const Legs& legs) const {
 Reason BookingMachine::check_free(const Legs& legs, const BookingId& id) const {
   for (const Leg& leg : legs) {
     const Suite& suite = inventory_.suite(leg);
-    if (suite.booking == id) continue;
+    if (suite.is_taken() && bookings_.id_at(suite.booking) == id) continue;
     if (suite.is_closed) return Reason::suite_closed;
-    if (suite.booking) return Reason::suite_taken;
+    if (suite.is_taken()) return Reason::suite_taken;
     if (mutant(Mutant::first_voyage_only)) break;
   }
   return Reason::none;
 }
 
-void BookingMachine::occupy(const Legs& legs, const BookingId& id) {
-  for (const Leg& leg : legs) {
+void BookingMachine::save_and_occupy(const Booking& booking) {
+  const BookingRow row = bookings_.save(booking);
+  for (const Leg& leg : booking.legs) {
     if (mutant(Mutant::first_voyage_only)) inventory_.voyage(leg.voyage).vacate(leg.suite);
-    if (inventory_.suite(leg).booking != id) inventory_.voyage(leg.voyage).occupy(leg.suite, id);
+    if (inventory_.suite(leg).booking != row) inventory_.voyage(leg.voyage).occupy(leg.suite, row);
   }
 }
 
@@ -103,7 +103,7 @@ Result BookingMachine::take(const NewBookings& asked, const CommandContext& cont
     if (!legs) return legs.error();
     suites[i] = std::move(*legs);
   }
-  if (std::ranges::any_of(asked.ids, [&](const BookingId& id) { return find_live(id) != nullptr; }))
+  if (std::ranges::any_of(asked.ids, [&](const BookingId& id) { return find_live(id).has_value(); }))
     return refuse_existing(asked, *classes, suites, context.client);
   const auto was_cancelled = [&](const BookingId& id) {
     return tombstones_.find(tombstone_of(id), context.now) && !mutant(Mutant::tombstone_ignored);
@@ -121,20 +121,16 @@ Result BookingMachine::take(const NewBookings& asked, const CommandContext& cont
       return refused(reason);
     }
   }
-  std::array<std::uint16_t, kMaxPartySize> buckets{};
-  std::ranges::transform(asked.ids, buckets.begin(), bucket_of);
-  const Reason reason =
-      check_new_bookings({buckets.data(), size}, asked.guard, asked.hold_seconds.has_value(), context);
+  const Reason reason = check_new_bookings(size, asked.guard, asked.hold_seconds.has_value(), context);
   if (reason != Reason::none) return refused(reason);
 
   PartyView view;
   for (std::size_t i = 0; i < size; ++i) {
-    const BookingId& id = asked.ids[i];
-    Booking& booking = create(id, buckets[i], std::move(suites[i]), context.client);
-    occupy(booking.legs, id);
-    if (asked.hold_seconds) hold(id, booking, *asked.hold_seconds, context.now);
-    emit(asked.hold_seconds ? Event::Type::held : Event::Type::reserved, id, booking);
-    view.bookings.push_back(view_of(id, booking));
+    Booking booking = create(asked.ids[i], std::move(suites[i]), context.client);
+    if (asked.hold_seconds) hold(booking, *asked.hold_seconds, context.now);
+    save_and_occupy(booking);
+    emit(asked.hold_seconds ? Event::Type::held : Event::Type::reserved, booking);
+    view.bookings.push_back(view_of(booking));
   }
   return accepted(std::move(view));
 }
@@ -144,74 +140,68 @@ Result BookingMachine::refuse_existing(const NewBookings& asked, const ClassLegs
                                        const std::vector<Legs>& suites, ClientId client) const {
   PartyView view;
   for (std::size_t i = 0; i < asked.ids.size(); ++i) {
-    const Booking* const booking = find_live(asked.ids[i]);
-    const bool is_same = booking != nullptr && booking->owner == client && booking->state != BookingState::waiting &&
+    const std::optional<Booking> booking = find_live(asked.ids[i]);
+    const bool is_same = booking && booking->owner == client && booking->state != BookingState::waiting &&
                          booking->hold_seconds == asked.hold_seconds.value_or(0) &&
                          (asked.suite_class ? std::ranges::is_permutation(classes_of(booking->legs), classes)
                                             : std::ranges::is_permutation(booking->legs, suites[i]));
     if (!is_same) return refused(Reason::booking_exists);
-    view.bookings.push_back(view_of(asked.ids[i], *booking));
+    view.bookings.push_back(view_of(*booking));
   }
   return {false, Reason::booking_exists, std::move(view)};
 }
 
-// The last checks before new bookings are made. `buckets` has the bucket of each.
-Reason BookingMachine::check_new_bookings(std::span<const std::uint16_t> buckets, const Guard& guard, bool are_held,
+// The last checks before new bookings are made.
+Reason BookingMachine::check_new_bookings(std::size_t count, const Guard& guard, bool are_held,
                                           const CommandContext& context) const {
   if (const Reason stale = control_.check_guard(guard, context.now); stale != Reason::none) return stale;
   if (are_held && !mutant(Mutant::holds_uncounted)) {
     const auto held = holds_of_.find(context.client);
     const std::uint64_t holds = held == holds_of_.end() ? 0 : held->second;
-    if (holds + buckets.size() > context.settings.get(kMaxHoldsPerClient)) return Reason::too_many_holds;
+    if (holds + count > context.settings.get(kMaxHoldsPerClient)) return Reason::too_many_holds;
   }
-  const auto has_capacity = [&](std::uint16_t bucket) { return bucket_quota_.has_capacity(context.client, bucket); };
-  return std::ranges::all_of(buckets, has_capacity) ? Reason::none : Reason::crowded_id;
+  return Reason::none;
 }
 
-// Returns null also for an expired hold.
-const BookingMachine::Booking* BookingMachine::find_live(const BookingId& id) const {
-  const Booking* const known = bookings_.find(id);
-  return known != nullptr && known->state != BookingState::expired ? known : nullptr;
+// Returns nothing also for an expired hold.
+std::optional<Booking> BookingMachine::find_live(const BookingId& id) const {
+  std::optional<Booking> known = bookings_.find(id);
+  if (known && known->state == BookingState::expired) known.reset();
+  return known;
 }
 
-// Replaces an expired hold with that id.
-BookingMachine::Booking& BookingMachine::create(const BookingId& id, std::uint16_t bucket, Legs legs, ClientId owner) {
-  const auto [booking, is_new] = bookings_.insert(id, {.legs = {}, .owner = owner, .bucket = bucket});
-  if (!is_new) {
-    forget(id);
-    return create(id, bucket, std::move(legs), owner);
-  }
-  booking->legs = std::move(legs);
-  bucket_quota_.add(owner, booking->bucket);
-  note_creation(id, *booking);
-  return *booking;
+// Forgets an expired hold with that id. The caller saves the new booking.
+Booking BookingMachine::create(const BookingId& id, Legs legs, ClientId owner) {
+  if (const std::optional<Booking> expired = bookings_.find(id)) forget(*expired);
+  return {id, std::move(legs), owner};
 }
 
 // --- changes
 
 // The booking keeps its suite if that has the class on the same voyages. Otherwise its suite is one of the candidates.
-std::expected<Legs, Reason> BookingMachine::lowest_suite_for(const BookingId& id, const Booking& booking,
+std::expected<Legs, Reason> BookingMachine::lowest_suite_for(const Booking& booking,
                                                              std::span<const std::string> voyages,
                                                              const ClassLegs& classes) {
-  const std::string& name = inventory_.suite(booking.legs.front()).name;
+  const std::string_view name = inventory_.suite_name(booking.legs.front());
   const std::expected<Legs, Result> own = find_suite(voyages, name);
-  const bool own_fits = own && classes_of(*own) == classes && check_free(*own, id) == Reason::none &&
+  const bool own_fits = own && classes_of(*own) == classes && check_free(*own, booking.id) == Reason::none &&
                         std::ranges::none_of(*own, [&](const Leg& leg) { return inventory_.suite(leg).is_closed; });
   if (own_fits && std::ranges::is_permutation(*own, booking.legs)) return *own;
   std::expected<Legs, Reason> lowest = SuiteSearch(inventory_, classes, search_work_left_).next();
   const bool own_is_lowest =
-      lowest ? NaturalLess()(name, inventory_.suite(lowest->front()).name) : lowest.error() == Reason::sold_out;
+      lowest ? NaturalLess()(name, inventory_.suite_name(lowest->front())) : lowest.error() == Reason::sold_out;
   if (own_fits && own_is_lowest) return *own;
   return lowest;
 }
 
 Result BookingMachine::on(const ChangeSuite& change, const CommandContext& context) {
   const BookingId& id = change.booking;
-  Booking* const booking = bookings_.find(id);
+  std::optional<Booking> booking = bookings_.find(id);
   if (const Reason reason = check_change(booking, change.guard, context); reason != Reason::none)
     return refused(reason);
   if (booking->state == BookingState::waiting) return refused(Reason::still_waiting);
-  const std::vector<std::string> voyages = change.voyages.empty() ? voyages_of(booking->legs) : change.voyages;
+  const std::vector<std::string> voyages =
+      change.voyages.empty() ? inventory_.voyage_names(booking->legs) : change.voyages;
   std::expected<Legs, Reason> legs;
   if (change.suite) {
     const auto named = find_suite(voyages, *change.suite);
@@ -220,24 +210,23 @@ Result BookingMachine::on(const ChangeSuite& change, const CommandContext& conte
   } else {
     const auto classes = find_class(voyages, *change.suite_class);
     if (!classes) return classes.error();
-    legs = lowest_suite_for(id, *booking, voyages, *classes);
+    legs = lowest_suite_for(*booking, voyages, *classes);
   }
   if (const Reason reason = legs ? check_free(*legs, id) : legs.error(); reason != Reason::none) return refused(reason);
-  if (std::ranges::is_permutation(*legs, booking->legs)) return accepted(view_of(id, *booking));
+  if (std::ranges::is_permutation(*legs, booking->legs)) return accepted(view_of(*booking));
 
   const Legs before = std::exchange(booking->legs, *legs);
-  occupy(booking->legs, id);
-  note_change(id, *booking);
+  save_and_occupy(*booking);
   if (on_event) {
-    Event event = event_of(Event::Type::changed, id, *booking);
-    event.from_voyages = voyages_of(before);
-    event.from_suite = inventory_.suite(before.front()).name;
+    Event event = event_of(Event::Type::changed, *booking, inventory_);
+    event.from_voyages = inventory_.voyage_names(before);
+    event.from_suite = inventory_.suite_name(before.front());
     on_event(std::move(event));
   }
   for (const Leg& leg : before) {
     if (std::ranges::find(*legs, leg) == legs->end()) release(leg);
   }
-  return accepted(view_of(id, *booking));
+  return accepted(view_of(*booking));
 }
 
 }  // namespace breakwater::booking

@@ -3,7 +3,6 @@
 
 #include "booking/booking_machine.hpp"
 #include "booking/results.hpp"
-#include "core/assert.hpp"
 
 namespace breakwater::booking {
 
@@ -15,42 +14,39 @@ Result BookingMachine::on(const Wait& wait, const CommandContext& context) {
   if (taken.reason != Reason::sold_out && taken.reason != Reason::booking_exists) return taken;
   const auto [at, position] = find_class(target.voyages, wait.suite_class)->front();
   const Legs legs = {{at, position}};
-  if (const Booking* const known = find_live(wait.booking)) {
+  if (const std::optional<Booking> known = find_live(wait.booking)) {
     if (known->state == BookingState::waiting && known->owner == context.client && known->legs == legs)
-      taken.view = wait_view_of(wait.booking, *known);
+      taken.view = wait_view_of(*known);
     return taken;
   }
   Voyage& voyage = inventory_.voyage(at);
   if (voyage.waiting() >= kMaxWaitingPerVoyage) return refused(Reason::waitlist_full);
-  const std::uint16_t bucket = bucket_of(wait.booking);
-  if (const Reason reason = check_new_bookings({&bucket, 1}, wait.guard, false, context); reason != Reason::none)
+  if (const Reason reason = check_new_bookings(1, wait.guard, false, context); reason != Reason::none)
     return refused(reason);
   const std::vector<Waiter>& waitlist = voyage.suite_class(position).waitlist;
-  Booking& booking = create(wait.booking, bucket, legs, context.client);
+  Booking booking = create(wait.booking, legs, context.client);
   booking.state = BookingState::waiting;
   booking.expires_us = waitlist.empty() ? 1 : waitlist.back().ticket + 1;
+  bookings_.save(booking);
   voyage.join_waitlist(position, {booking.expires_us, wait.booking});
-  emit(Event::Type::waitlisted, wait.booking, booking);
-  return accepted(wait_view_of(wait.booking, booking));
+  emit(Event::Type::waitlisted, booking);
+  return accepted(wait_view_of(booking));
 }
 
 // Runs in the step that frees a suite. So no other command can come between, not even one of the same request.
 void BookingMachine::serve_waitlist(VoyageIndex at, std::uint32_t position) {
-  if (position == Suite::kNoClass) return;
   Voyage& voyage = inventory_.voyage(at);
   const SuiteClass& suite_class = voyage.suite_class(position);
   std::size_t served = 0;
   for (; served < suite_class.waitlist.size(); ++served) {
     const std::optional<std::uint32_t> place = suite_class.free.lowest_from(0);
     if (!place) break;
-    const Waiter& first = suite_class.waitlist[served];
-    Booking& booking = *bookings_.find(first.booking);
+    Booking booking = *bookings_.find(suite_class.waitlist[served].booking);
     booking.state = BookingState::reserved;
     booking.expires_us = 0;
     booking.legs.front().suite = suite_class.suites[*place];
-    occupy(booking.legs, first.booking);
-    note_change(first.booking, booking);
-    emit(Event::Type::reserved, first.booking, booking);
+    save_and_occupy(booking);
+    emit(Event::Type::reserved, booking);
   }
   voyage.drop_first_waiters(position, served);
 }
@@ -67,12 +63,12 @@ bool BookingMachine::is_overdue(AgreedTime now) const {
   return false;
 }
 
-WaitView BookingMachine::wait_view_of(const BookingId& id, const Booking& booking) const {
+WaitView BookingMachine::wait_view_of(const Booking& booking) const {
   const Voyage& voyage = inventory_.voyage(booking.legs.front().voyage);
   const SuiteClass& wanted = voyage.suite_class(booking.legs.front().suite);
   const auto ahead =
-      std::ranges::lower_bound(wanted.waitlist, Waiter{booking.expires_us, id}) - wanted.waitlist.begin();
-  return {id, voyage.name(), wanted.name, booking.owner, static_cast<std::uint32_t>(ahead + 1)};
+      std::ranges::lower_bound(wanted.waitlist, Waiter{booking.expires_us, booking.id}) - wanted.waitlist.begin();
+  return {booking.id, voyage.name(), wanted.name, booking.owner, static_cast<std::uint32_t>(ahead + 1)};
 }
 
 // --- what operators do
@@ -84,7 +80,7 @@ Result BookingMachine::on(const Extend& extend, const CommandContext& context) {
   const auto found = find_class({&extend.voyage, 1}, extend.suite_class);
   if (!found) return found.error();
   const auto [at, position] = found->front();
-  Voyage& voyage = inventory_.voyage(at);
+  const Voyage& voyage = inventory_.voyage(at);
   std::vector<std::string> added;
   for (const std::string& name : names) {
     const std::optional<SuiteIndex> known = voyage.find_suite(name);
@@ -95,18 +91,7 @@ Result BookingMachine::on(const Extend& extend, const CommandContext& context) {
   if (size > kMaxSuitesPerClass || voyage.size() + added.size() > kMaxSuitesPerVoyage)
     return refused(Reason::malformed);
   if (extend.suites > 0 && size != extend.suites) return refused(Reason::voyage_exists);
-  if (!added.empty()) {
-    const bool is_added = voyage.add_suites(position, added);
-    BW_ASSERT(is_added);
-    changed_.insert(class_key(extend.voyage, extend.suite_class));
-    if (on_event)
-      on_event({.type = Event::Type::extended,
-                .voyages = {extend.voyage},
-                .suite_class = extend.suite_class,
-                .suites = added});
-    serve_waitlist(at, position);
-  }
-  return accepted(OpenView{extend.voyage, extend.suite_class, static_cast<std::uint32_t>(size)});
+  return add_suites(extend.voyage, extend.suite_class, added, Event::Type::extended, context);
 }
 
 Result BookingMachine::on(const CloseSuite& close, const CommandContext& context) {
@@ -123,28 +108,26 @@ Result BookingMachine::set_closed(const std::string& voyage_name, const std::str
   const auto found = find_suite({&voyage_name, 1}, name);
   if (!found) return found.error();
   const auto [at, index] = found->front();
-  Voyage& voyage = inventory_.voyage(at);
+  const Voyage& voyage = inventory_.voyage(at);
   const Suite& suite = voyage.suite(index);
   if (suite.is_closed != is_closed) {
-    voyage.set_closed(index, is_closed);
-    changed_.insert(closed_suite_key(voyage_name, name));
+    inventory_.set_closed({at, index}, is_closed);
     const Event::Type type = is_closed ? Event::Type::suite_closed : Event::Type::suite_reopened;
-    Event event = suite.booking ? event_of(type, *suite.booking, *bookings_.find(*suite.booking)) : Event{type, {}};
+    Event event = suite.is_taken() ? event_of(type, bookings_.at(suite.booking), inventory_) : Event{type, {}};
     event.voyages = {voyage_name};
     event.suite_class = voyage.suite_class(suite.suite_class).name;
     event.suite = name;
     if (on_event) on_event(std::move(event));
     serve_waitlist(at, suite.suite_class);
   }
-  return accepted(VoyageView{voyage_name, {line_of(voyage, suite, context.now)}});
+  return accepted(VoyageView{voyage_name, {line_of(voyage, index, context.now)}});
 }
 
 // A booking ends with its last voyage.
-void BookingMachine::drop_leg(const BookingId& id, VoyageIndex voyage) {
-  Booking& booking = *bookings_.find(id);
+void BookingMachine::drop_leg(Booking booking, VoyageIndex voyage) {
   if (std::erase_if(booking.legs, [&](const Leg& leg) { return leg.voyage == voyage; }) == 0) return;
-  if (booking.legs.empty()) forget(id);
-  else note_change(id, booking);
+  if (booking.legs.empty()) forget(booking);
+  else bookings_.save(booking);
 }
 
 Result BookingMachine::on(const CloseVoyage& close, const CommandContext& context) {
@@ -155,19 +138,15 @@ Result BookingMachine::on(const CloseVoyage& close, const CommandContext& contex
   if (!at) return refused(Reason::unknown_voyage);
   const Voyage& voyage = inventory_.voyage(*at);
   for (const auto& [class_name, position] : voyage.classes()) {
-    changed_.insert(class_key(close.voyage, class_name));
-    for (const Waiter& waiter : voyage.suite_class(position).waitlist) forget(waiter.booking);
-    for (const SuiteIndex index : voyage.suite_class(position).suites) {
-      const Suite& suite = voyage.suite(index);
-      if (suite.is_closed) changed_.insert(closed_suite_key(close.voyage, suite.name));
-      if (!suite.booking) continue;
-      drop_leg(*suite.booking, *at);
-      ++view.bookings;
-    }
+    for (const Waiter& waiter : voyage.suite_class(position).waitlist) bookings_.erase(waiter.booking);
   }
-  for (auto next = expired_.begin(); next != expired_.end();) drop_leg((next++)->second, *at);
-  inventory_.close(close.voyage);
-  changed_.insert(closed_voyage_key(close.voyage));
+  for (SuiteIndex index = 0; index < voyage.size(); ++index) {
+    if (!voyage.suite(index).is_taken()) continue;
+    drop_leg(bookings_.at(voyage.suite(index).booking), *at);
+    ++view.bookings;
+  }
+  for (auto next = expired_.begin(); next != expired_.end();) drop_leg(*bookings_.find((next++)->second), *at);
+  inventory_.close(*at);
   if (on_event) on_event({Event::Type::closed, {close.voyage}});
   return accepted(std::move(view));
 }

@@ -62,6 +62,12 @@ class Writer {
   Writer& u64(std::uint64_t v) { return little_endian(v); }
   // For keys. Big-endian, so that the bytes sort in the same order as the numbers.
   Writer& ordered_u64(std::uint64_t v) { return u64(__builtin_bswap64(v)); }
+  // Seven bits in each byte, the lowest first. The highest bit says that another byte follows (LEB128).
+  Writer& varint(std::uint64_t v) {
+    for (; v >= 0x80; v >>= 7) out_.push_back(static_cast<std::uint8_t>(v | 0x80));
+    out_.push_back(static_cast<std::uint8_t>(v));
+    return *this;
+  }
   Writer& raw(ByteView bytes) {
     out_.insert(out_.end(), bytes.begin(), bytes.end());
     return *this;
@@ -107,6 +113,17 @@ class Reader {
     return byte == 1;
   }
   std::uint64_t ordered_u64() { return __builtin_bswap64(u64()); }
+  // Fails above `max`, and unless Writer::varint would write the number so.
+  std::uint64_t varint(std::uint64_t max = UINT64_MAX) {
+    std::uint64_t v = 0;
+    for (unsigned shift = 0;; shift += 7) {
+      const std::uint64_t byte = u8();
+      if ((shift == 63 && byte > 1) || (shift > 0 && byte == 0)) failed_ = true;
+      v |= (byte & 0x7f) << shift;
+      if (v > max) failed_ = true;
+      if (failed_ || byte < 0x80) return failed_ ? 0 : v;
+    }
+  }
   ByteView raw(std::size_t size) {
     if (failed_ || size > rest_.size()) {
       failed_ = true;

@@ -61,11 +61,12 @@ std::vector<Application::Answer> Application::apply(const Committed& slot) {
     }
     Done done = execute(*request, context, slot.sequence);
     extra_work_[request->client] += done.work - kWorkPerCommand * done.results.size();
+    unhashed_work_ += done.work;
     const Results results(std::move(done.results));
     remember(*request, results, slot.sequence);
     answers.push_back({request, SessionVerdict::fresh, slot.sequence, results, done.work});
   }
-  if (machine_.changes() >= kLeafHashBatch) refresh(machine_.take_changed());
+  if (unhashed_work_ >= kWorkBetweenHashes) refresh_tables();
   return answers;
 }
 
@@ -211,14 +212,18 @@ std::optional<Bytes> Application::leaf(ByteView key) const {
   return SessionTable::owns(key) ? sessions_.leaf(key) : machine_.leaf(key);
 }
 
+// The other leaves are few, and change again and again.
+void Application::refresh_tables() {
+  unhashed_work_ = 0;
+  refresh(machine_.take_changed());
+  const std::vector<Bytes> calls = calls_.records().take_changed();
+  if (!mutant(Mutant::calls_outside_digest)) refresh(calls);
+}
+
 void Application::refresh_tree() {
-  std::vector<Bytes> changed = machine_.take_changed();
-  for (Bytes& key : sessions_.take_changed()) {
-    if (hashes_sessions()) changed.push_back(std::move(key));
-  }
-  for (Bytes& key : calls_.records().take_changed()) {
-    if (!mutant(Mutant::calls_outside_digest)) changed.push_back(std::move(key));
-  }
+  refresh_tables();
+  std::vector<Bytes> changed = sessions_.take_changed();
+  if (!hashes_sessions()) changed.clear();
   for (Bytes& key : group_.take_changed()) changed.push_back(std::move(key));
   if (now_changed_) changed.push_back(kTimeKey);
   now_changed_ = false;
@@ -226,21 +231,12 @@ void Application::refresh_tree() {
 }
 
 void Application::refresh(const std::vector<Bytes>& changed) {
-  // For locality, read the machine in key order, and update the tree in bucket order.
-  std::vector<std::optional<Bytes>> values;
-  std::vector<std::pair<std::uint32_t, std::size_t>> order;
-  values.reserve(changed.size());
-  order.reserve(changed.size());
-  for (std::size_t i = 0; i < changed.size(); ++i) {
-    values.push_back(leaf(changed[i]));
-    order.emplace_back(state_bucket(changed[i]), i);
-  }
-  std::ranges::sort(order);
-  for (const auto& [bucket, i] : order) {
-    const Bytes& key = changed[i];
-    if (values[i]) tree_.put(key, *values[i], bucket);
+  for (const Bytes& key : changed) {
+    const std::uint32_t bucket = state_bucket(key);
+    std::optional<Bytes> value = leaf(key);
+    if (value) tree_.put(key, *value, bucket);
     else if (!tree_.erase(key, bucket)) continue;  // never saved, or erased since
-    keep_unsaved(bucket, sealed({Table::leaves, stored_leaf_key(key, bucket), std::move(values[i])}));
+    keep_unsaved(bucket, sealed({Table::leaves, stored_leaf_key(key, bucket), std::move(value)}));
   }
 }
 

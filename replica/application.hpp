@@ -16,10 +16,8 @@
 
 namespace breakwater {
 
-// Changed leaves are encoded and hashed in groups of this size, which takes a few milliseconds. So the work does not
-// pile up until a checkpoint. Groups are also cheaper than single leaves: a booking that soon changes again is encoded
-// once, and a booking that is soon removed is never encoded.
-inline constexpr std::size_t kLeafHashBatch = 4096;
+// Changed leaves are hashed after this much work, so that hashing does not pile up until a checkpoint.
+inline constexpr std::uint64_t kWorkBetweenHashes = 4096 * kWorkPerCommand;
 
 // Applies decided slots, exactly once per (client, number) and per (client, idempotency key). Deterministic. One
 // thread; `machine` and `roster` must outlive it.
@@ -58,6 +56,7 @@ class Application {
 
   // See ExpiringTable::usage().
   double call_table_usage() const { return calls_.records().usage(rules_.get(kIdempotencyTableBytes)); }
+  std::uint64_t capacity_used_percent() const { return machine_.capacity_used_percent(rules_); }
 
   // True when no command of the request can change anything.
   bool only_reads(const Request& request) const;
@@ -88,6 +87,8 @@ class Application {
   // Restores one leaf of a checkpoint into an empty application. `key` is the leaf's own key, without the bucket.
   // Returns false if the leaf does not decode.
   bool load(ByteView key, ByteView value);
+  // Call it after the last load(). Returns false if the leaves contradict each other.
+  bool finish_loading() { return machine_.finish_loading(); }
   // Resets to the empty state, with nothing unsaved.
   void clear();
 
@@ -101,6 +102,7 @@ class Application {
   Done read(const Request& request, AgreedTime time) const;
   void remember(const Request& request, const Results& results, SequenceNumber slot);
   std::optional<Bytes> leaf(ByteView key) const;
+  void refresh_tables();
   void refresh_tree();
   void refresh(const std::vector<Bytes>& changed);
   void keep_unsaved(std::uint32_t bucket, Record leaf);
@@ -113,6 +115,7 @@ class Application {
   CallTable calls_;
   std::map<ClientId, std::uint64_t> extra_work_;
   StateTree tree_;
+  std::uint64_t unhashed_work_ = 0;
   AgreedTime now_;  // leaf "t": max(previous, proposed)
   bool now_changed_ = false;
   std::vector<std::vector<Record>> unsaved_;  // per bucket, by key: leaves as they are in tree_, sealed

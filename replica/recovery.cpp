@@ -71,7 +71,9 @@ std::expected<void, StoreError> Replica::load_leaves() {
   });
   if (!leaves) return leaves;
   if (damage) return std::unexpected(*damage);
-  return {};
+  if (application_.finish_loading()) return {};
+  return std::unexpected(
+      StoreError{fmt::format("{}: the leaves of its checkpoint contradict each other", parts_->store.where())});
 }
 
 std::expected<Recovered, StoreError> Replica::read_journal() {

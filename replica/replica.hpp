@@ -115,12 +115,14 @@ class Replica final : private EffectHandler {
   EngineStatus status(Detail detail = Detail::brief) const;
   Digest state_digest() { return application_.root(); }
   SequenceNumber executed() const { return executed_; }
+  std::uint64_t fetched_bytes() const { return transfer_.fetched_bytes(); }  // of state, in all
   // How far agreed time is ahead of this replica's clock. No hold or lease ends until the clock has caught up.
   std::uint64_t time_ahead_us() const {
     const std::uint64_t agreed = application_.now().value;
     return wall_clock_.value == 0 || agreed < wall_clock_.value ? 0 : agreed - wall_clock_.value;
   }
   double call_table_usage() const { return application_.call_table_usage(); }
+  std::uint64_t capacity_used_percent() const { return application_.capacity_used_percent(); }
   // See SessionTable::last_position().
   std::uint64_t last_position(ClientId client, SessionId session) const {
     return application_.last_position(client, session);

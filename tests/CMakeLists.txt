@@ -73,10 +73,10 @@ set_tests_properties(sim_save PROPERTIES TIMEOUT 900 ENVIRONMENT "BREAKWATER_PRO
 add_executable(next_program reconfig/next_program.cpp)
 target_link_libraries(next_program PRIVATE bw_internal breakwater::server)
 file(GLOB reconfig_tests CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/reconfig reconfig/*_test.py)
-list(REMOVE_ITEM reconfig_tests restore_test.py)
+list(REMOVE_ITEM reconfig_tests restore_test.py large_state_test.py)
 add_test(NAME reconfig COMMAND Python3::Interpreter -B -m unittest -v ${reconfig_tests} restore_test.Restore
          WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/reconfig)
-add_test(NAME reconfig_long COMMAND Python3::Interpreter -B -m unittest -v restore_test.LongRestore
+add_test(NAME reconfig_long COMMAND Python3::Interpreter -B -m unittest -v restore_test.LongRestore large_state_test
          WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/reconfig)
 set_tests_properties(reconfig_long PROPERTIES LABELS long)
 set_tests_properties(reconfig reconfig_long PROPERTIES TIMEOUT 900 ENVIRONMENT

@@ -93,14 +93,11 @@ class EmbeddedLearner::Inner {
   std::filesystem::path journal_file() const { return data_dir_ / "events.sqlite"; }
   FileStamp cluster_file_stamp() const { return stamp_of(cluster_file_); }
 
-  Checkpoint checkpoint() const {
+  std::shared_ptr<const StateSnapshot> snapshot() const {
     return booking_state_.inspect([&](const booking::BookingMachine& machine, std::uint64_t slot) {
       const std::lock_guard lock(mutex_);
-      const AgreedTime now = kSystemClocks.wall_time();
-      Checkpoint state{ids_.end_of(slot), ""};
-      machine.replay_state(
-          [&](const booking::Event& event) { state.lines += event_json(event, {slot}, now, owner_of(event)) + "\n"; });
-      return state;
+      return std::make_shared<const StateSnapshot>(
+          StateSnapshot{machine, names_, ids_.end_of(slot), kSystemClocks.wall_time()});
     });
   }
 
@@ -334,6 +331,7 @@ class EmbeddedLearner::Inner {
                             (next_.hears_quorum || next_.span.last > 0);
     next_.has_caught_up |= not_ahead >= quorums.n - quorums.f || trusts_few;
     next_.group_slot = reconfigurator.replica().status().chosen.value;
+    next_.fetched_bytes = reconfigurator.replica().fetched_bytes();
     next_.call_table_usage = reconfigurator.replica().call_table_usage();
     // Under load it never has the very latest slot. So it measures when it reaches one that it has heard of.
     if (age_mark_ && next_.span.last >= age_mark_->slot) current_at_ = std::exchange(age_mark_, std::nullopt)->time;
@@ -358,7 +356,7 @@ class EmbeddedLearner::Inner {
   std::optional<Journal> journal_;
   std::unique_ptr<LmdbDisk> disk_;
   std::optional<Store> store_;  // nothing if it cannot be trusted
-  LockedMachine booking_state_{random_u64()};
+  LockedMachine booking_state_;
   std::vector<PendingEvent> events_;
   std::size_t ended_ = 0;  // how many of them have their id
   Progress next_;
@@ -385,6 +383,6 @@ const LockedMachine& EmbeddedLearner::booking_state() const { return inner_->boo
 std::optional<std::string> EmbeddedLearner::client_name(ClientId id) const { return inner_->client_name(id); }
 std::filesystem::path EmbeddedLearner::journal_file() const { return inner_->journal_file(); }
 FileStamp EmbeddedLearner::cluster_file_stamp() const { return inner_->cluster_file_stamp(); }
-EmbeddedLearner::Checkpoint EmbeddedLearner::checkpoint() const { return inner_->checkpoint(); }
+std::shared_ptr<const StateSnapshot> EmbeddedLearner::snapshot() const { return inner_->snapshot(); }
 
 }  // namespace breakwater::feed

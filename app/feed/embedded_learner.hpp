@@ -5,6 +5,7 @@
 
 #include "app/feed/journal.hpp"
 #include "app/feed/locked_machine.hpp"
+#include "app/feed/state_snapshot.hpp"
 #include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater::feed {
@@ -37,6 +38,7 @@ class EmbeddedLearner {
     bool is_isolated = false;           // no member has answered for two seconds
     bool hears_quorum = false;          // a quorum of members answers now
     bool is_stalled = false;            // it hears no quorum, and has got no slot for two seconds
+    std::uint64_t fetched_bytes = 0;    // of state
     double call_table_usage = 0;        // see ExpiringTable::usage()
     bool operator==(const Progress&) const = default;
   };
@@ -49,12 +51,8 @@ class EmbeddedLearner {
   std::filesystem::path journal_file() const;
   FileStamp cluster_file_stamp() const;  // asks the disk
 
-  // The present state as events without ids, one on each line. Their time is this host's present time.
-  struct Checkpoint {
-    EventId end;  // the position from which a reader continues
-    std::string lines;
-  };
-  Checkpoint checkpoint() const;
+  // Copies the present state. The learner waits meanwhile, for about 50 ms with a million bookings.
+  std::shared_ptr<const StateSnapshot> snapshot() const;
 
  private:
   class Inner;

@@ -11,8 +11,6 @@ namespace breakwater::feed {
 // The first change takes a lock, and commit_slot() gives it back. So a reader never sees half of a slot.
 class LockedMachine final : public StateMachine {
  public:
-  explicit LockedMachine(std::uint64_t secret) : machine_(secret) {}
-
   // For any thread. Returns `visit(machine, slot)`.
   auto inspect(const auto& visit) const {
     const std::lock_guard lock(mutex_);
@@ -37,6 +35,7 @@ class LockedMachine final : public StateMachine {
     return machine_.apply(command, context);
   }
   bool load_leaf(ByteView key, ByteView value) override { return lock_for_write().load_leaf(key, value); }
+  bool finish_loading() override { return lock_for_write().finish_loading(); }
   void clear() override { lock_for_write().clear(); }
   std::vector<Bytes> take_changed() override {
     const std::unique_lock lock = writing_ ? std::unique_lock<std::mutex>() : std::unique_lock(mutex_);
@@ -50,7 +49,6 @@ class LockedMachine final : public StateMachine {
     return machine_.read(command, context);
   }
   std::optional<Bytes> leaf(ByteView key) const override { return machine_.leaf(key); }
-  std::size_t changes() const override { return machine_.changes(); }
 
  private:
   booking::BookingMachine& lock_for_write() {

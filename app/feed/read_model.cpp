@@ -39,14 +39,15 @@ void ReadModel::refresh() {
   with_retries([&] { read_position(); });
 }
 
-bool ReadModel::advance(const std::vector<std::string_view>& events, std::uint64_t end) {
+std::size_t ReadModel::advance(const Events& events, std::uint64_t end) {
   const std::uint64_t from = position_;
-  bool is_applied = false, is_retry = false;
+  std::size_t applied = 0;
+  bool is_retry = false;
   with_retries([&] {
     // The last attempt may have committed, although its answer was lost.
-    is_applied = (std::exchange(is_retry, true) && position_ == end) || try_advance(events, from, end);
+    if (!std::exchange(is_retry, true) || position_ != end) try_advance(events, from, end, applied);
   });
-  return is_applied;
+  return applied;
 }
 
 // Closing the connection also ends the transaction that failed.
@@ -114,17 +115,17 @@ void ReadModel::read_position() {
   if (!has_row) throw UserError("--to: somebody has emptied the table 'progress'; name an empty database");
 }
 
-bool ReadModel::try_advance(const std::vector<std::string_view>& events, std::uint64_t from, std::uint64_t end) {
+void ReadModel::try_advance(const Events& events, std::uint64_t from, std::uint64_t end, std::size_t& applied) {
   database_->begin_write();
   bool is_next = false;
   database_->run("UPDATE progress SET slot = $1 WHERE slot = $2 AND cluster = $3 RETURNING one",
                  {std::to_string(end), std::to_string(from), group_},
                  [&](std::span<const std::string_view>) { return is_next = true; });
-  for (std::size_t place = 0; is_next && place < events.size(); ++place) apply_event(*database_, events[place], place);
+  applied = 0;
+  if (is_next) events([&](std::string_view event) { apply_event(*database_, event, applied++); });
   database_->run("COMMIT");
   if (is_next) position_ = end;
   else read_position();
-  return is_next;
 }
 
 }  // namespace breakwater::feed

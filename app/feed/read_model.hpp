@@ -26,15 +26,17 @@ class ReadModel {
   std::uint64_t position() const { return position_; }
   void refresh();
 
-  // Applies the events after position(), up to `end`. They are lines of JSON. Returns false if the database was
-  // elsewhere; the caller then goes on from the new position().
-  bool advance(const std::vector<std::string_view>& events, std::uint64_t end);
+  // Visits events, as lines of JSON. It may be called several times, and must give the same events.
+  using Events = std::function<void(const std::function<void(std::string_view)>& visit)>;
+  // Applies the events after position(), up to `end`. Returns how many, or 0 if the database was elsewhere; the caller
+  // then goes on from the new position().
+  std::size_t advance(const Events& events, std::uint64_t end);
 
  private:
   void with_retries(const std::function<void()>& work);
   void connect();
   void read_position();
-  bool try_advance(const std::vector<std::string_view>& events, std::uint64_t from, std::uint64_t end);
+  void try_advance(const Events& events, std::uint64_t from, std::uint64_t end, std::size_t& applied);
 
   const std::string target_, group_;
   const std::optional<std::chrono::milliseconds> timeout_;

@@ -102,6 +102,9 @@ class MetricsWriter : PrometheusWriter {
     for (const auto& [id, ahead] : group_.clocks_ahead) put(of(id), seconds(1e3 * static_cast<double>(ahead.count())));
     of_replicas("uptime_seconds", "gauge", "Seconds since the replica started.", &StatusReport::uptime_s);
     of_replicas("resident_memory_bytes", "gauge", "The replica's memory.", &StatusReport::rss_bytes);
+    begin("capacity_usage", "gauge", "At 1, the group has max_suites suites, and refuses new ones.");
+    for (const auto& [id, report] : group_.reports)
+      put(of(id), static_cast<double>(counter(report, "capacity_used_percent")) / 100);
   }
 
   void add_progress() {

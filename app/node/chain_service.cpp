@@ -27,6 +27,7 @@ void ChainService::take_state_request(const FromClient& from, ByteView frame) {
   if (!message) return refuse(message.error());
   const auto* const request = dynamic_cast<const StateRequest*>(message->get());
   if (request == nullptr) return refuse(RejectReason::unexpected_message);
+  if (!request->wants.empty()) note_progress_of(from.client);
   take_from_learner(from, [&](ReplicaId as) {
     auto renamed = std::make_shared<StateRequest>(as, request->id, request->checkpoint, request->part, request->wants);
     renamed->window = request->window;
@@ -35,7 +36,10 @@ void ChainService::take_state_request(const FromClient& from, ByteView frame) {
 }
 
 void ChainService::take(const FromClient& from, const ChainMessage::Body& body) {
-  if (std::holds_alternative<CatchUpRequest>(body)) {
+  if (const auto* request = std::get_if<CatchUpRequest>(&body)) {
+    constexpr std::uint64_t kUsualLagSlots = 64;  // of a learner that keeps up with a busy group
+    if (request->window > 0 && request->after.plus(kUsualLagSlots) < parts_.reconfigurator.replica().executed())
+      note_progress_of(from.client);
     return take_from_learner(from, [&](ReplicaId as) { return std::make_shared<ChainMessage>(as, body); });
   }
   ChainMessage::Body answer;
@@ -45,6 +49,7 @@ void ChainService::take(const FromClient& from, const ChainMessage::Body& body) 
     const bool is_operator = parts_.host.has_role(from.client, ClientRole::operator_role);
     GroupReport report = parts_.reconfigurator.answer(is_operator ? *question : GroupQuery{question->with_clients});
     if (is_operator && question->with_next_keys) note_refused_keys(report);
+    report.requests_of_newcomers = requests_of_newcomers_;
     answer = std::move(report);
   } else {
     return refuse(RejectReason::not_permitted);
@@ -62,6 +67,12 @@ void ChainService::take_from_learner(const FromClient& from, const std::function
   const auto admitted = replica.admit(message(as));
   if (!admitted) return refuse(admitted.error());
   replica.step(ChannelAuthenticator().authenticate(*admitted, as));
+}
+
+// A newcomer learns its address from the plan, at the end of the log. Until then only its donors can tell that it
+// works.
+void ChainService::note_progress_of(ClientId learner) {
+  if (learner >= kFirstNewcomer && learner < kFirstNewcomer.plus(Quorums::kIdLimit)) ++requests_of_newcomers_;
 }
 
 // An operator asks many times for one change.

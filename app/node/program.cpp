@@ -5,9 +5,8 @@
 namespace breakwater {
 
 Program this_program() {
-  return {kBookingService, kLatestRules, [](std::uint64_t seed) -> std::unique_ptr<StateMachine> {
-            return std::make_unique<booking::BookingMachine>(seed);
-          }};
+  return {kBookingService, kLatestRules,
+          []() -> std::unique_ptr<StateMachine> { return std::make_unique<booking::BookingMachine>(); }};
 }
 
 }  // namespace breakwater

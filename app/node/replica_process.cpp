@@ -122,7 +122,7 @@ RunResult run_with_store(const Inputs& in, const HostParts& parts, Store& store,
   spdlog::logger& log = parts.log;
   const ReplicaOptions& options = in.options;
   if (const auto fresh = refuse_old_copy(in.data_dir / "store", store); !fresh) return fault(fresh.error());
-  const std::unique_ptr<StateMachine> machine = options.program.make_service(random_u64());
+  const std::unique_ptr<StateMachine> machine = options.program.make_service();
   KeyFiles keys(in.lasting_data_dir());
   ProcessHost host(in.cluster,
                    {options.id, options.byzantine, options.program.latest_rules, in.data_dir, options.clocks,

@@ -16,6 +16,7 @@ ClusterDir make_bench_cluster(const bench::BenchCase& bench_case, const BenchClu
   ClusterDir cluster = make_cluster(dir, init);
   const bool is_pbft = bench_case.kind.protocol == bench::Protocol::pbft;
   cluster.config.protocol.primary_term_ms = needs.primary_term_ms;
+  cluster.config.protocol.service.set(booking::kMaxSuites, 1'000'000'000);
   BenchSettings& settings = cluster.config.bench;
   settings.insecure_unsigned_votes = is_pbft && !bench_case.kind.signed_votes;
   settings.insecure_unsigned_requests = is_pbft && !bench_case.kind.signed_requests;

@@ -106,7 +106,9 @@ bool TraceReplay::open_voyages(const std::vector<TraceEvent>& events) {
   }
   for (const auto& [reason, count] : refused) {
     std::cerr << "breakwater: " << plural(count, "class", "classes") << " could not be opened (" << name_of(reason)
-              << "), so nobody can book there; use shorter names, or fewer suites (--capacity)\n";
+              << "), so nobody can book there; "
+              << (reason == booking::Reason::capacity_reached ? "raise max_suites with 'group change --set'\n"
+                                                              : "use shorter names, or fewer suites (--capacity)\n");
   }
   if (existed_ > 0 && !arguments_.capacity.empty()) {
     std::cerr << "breakwater: "
@@ -151,14 +153,15 @@ bool TraceReplay::send_bundle(ClusterClient& desk, TraceQueue& queue, std::size_
   if (size == 0) return false;
   under_way_ += size;
   std::vector<Bytes> commands;
-  for (const TraceQueue::Entry& entry : bundle) commands.push_back(entry.command);
-  desk.submit(std::move(commands), timeout_, [=, this, &queue, &left](const Outcome& outcome) {
-    if (outcome.number.value != 0) count(outcome, size);  // number 0 was never sent and does not count
-    under_way_ -= size;
-    unanswered_ = outcome.status ? 0 : unanswered_ + 1;
-    left -= size;
-    queue.done_with(bundle);
-  });
+  for (TraceQueue::Entry& entry : bundle) commands.push_back(std::move(entry.command));
+  desk.submit(std::move(commands), timeout_,
+              [this, size, sent = std::move(bundle), &queue, &left](const Outcome& outcome) {
+                if (outcome.number.value != 0) count(outcome, size);  // number 0 was never sent and does not count
+                under_way_ -= size;
+                unanswered_ = outcome.status ? 0 : unanswered_ + 1;
+                left -= size;
+                queue.done_with(sent);
+              });
   return true;
 }
 

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "app/admin/interrupts.hpp"
+#include "app/admin/progress.hpp"
 #include "app/admin/temporary_directory.hpp"
 #include "bench/live/case_cluster.hpp"
 #include "bench/live/group_meter.hpp"
@@ -33,6 +34,20 @@ double outlast_first_primary(const ClusterDir& cluster, BenchLoad& load, std::ui
   return led.count();
 }
 
+// It may make a few thousand more than `bookings`.
+void make_standing_bookings(const ClusterDir& cluster, std::uint32_t bookings) {
+  using namespace std::chrono_literals;
+  constexpr std::uint32_t kBundle = 64, kCalls = 32;
+  BenchLoad load(cluster,
+                 {.workload = {.payload_bytes = 26, .prefix = "S"}, .bundle = kBundle, .idempotency_keys = false});
+  ProgressLine progress("standing bookings", bookings);
+  for (load.begin(kCalls); load.totals().accepted < bookings; progress.show(load.totals().accepted)) {
+    load.run_until(BenchLoad::Clock::now() + 10ms);
+    if (load.totals().unknown > 0) throw ExperimentFailed("the group did not answer while it was filled");
+  }
+  load.drain();
+}
+
 }  // namespace
 
 bool is_on_a_disk(const std::filesystem::path& dir) {
@@ -53,6 +68,7 @@ bench::Measurement measure_case(const bench::BenchCase& bench_case, const BenchT
     if (bench_case.slow_primary_ms > 0)
       byzantine[cluster.quorums().first] = "slow:delay_ms=" + std::to_string(bench_case.slow_primary_ms);
     LiveGroup group(cluster, byzantine);
+    if (bench_case.standing > 0) make_standing_bookings(cluster, bench_case.standing);
     slow_down_links(cluster, bench_case);
     if (prepare) prepare(group);
     BenchLoad load(cluster, options);

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 #include <list>
-#include <set>
+#include <unordered_set>
 #include <vector>
 
 #include "bench/live/trace_file.hpp"
@@ -58,7 +58,7 @@ class TraceQueue {
   static constexpr std::size_t kLookAhead = 1024;  // how far take() looks past waiting commands
 
   std::list<Entry> waiting_;
-  std::set<booking::BookingId> in_flight_;
+  std::unordered_set<booking::BookingId> in_flight_;
   std::uint64_t work_in_flight_ = 0;
 };
 

@@ -86,6 +86,13 @@ groups:
         annotations:
           summary: "Replica {{ $labels.replica }} hears nothing from replica {{ $labels.peer }}, which runs."
           runbook: monitoring.md#breakwaterlinksilent
+      - alert: BreakwaterCapacityFilling
+        expr: quantile by (instance) (0.5, breakwater_capacity_usage) >= 0.8
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The group has {{ $value | humanizePercentage }} of the suites that max_suites allows."
+          runbook: monitoring.md#breakwatercapacityfilling
   - name: breakwater-gateway
     rules:
       - alert: BreakwaterGatewayCannotWrite

@@ -61,7 +61,8 @@ void Link::disconnect(Clock::time_point now) {
   if (!opened && ++attempt_ % addresses_.size() != 0) return;
   if (opened && now - *opened >= std::chrono::milliseconds(kMaxPauseMs)) failures_ = 0;
   const int first_ms = shared_.limits.reconnect_ms;
-  until_ += std::chrono::milliseconds(std::max(first_ms, std::min(first_ms << failures_, kMaxPauseMs)));
+  until_ +=
+      std::chrono::milliseconds(std::max(first_ms, std::min({first_ms << failures_, 20 * first_ms, kMaxPauseMs})));
   failures_ = std::min(failures_ + 1, kMaxDoublings);
 }
 

@@ -71,9 +71,7 @@ void AuditedGroup::ignore_signatures() {
 }
 
 std::unique_ptr<StateMachine> AuditedGroup::make_service() const {
-  // The history holds numbers that clients chose. The secret affects no result, so an audit stays repeatable.
-  const std::uint64_t secret = random_u64();
-  return make_service_ != nullptr ? make_service_(secret) : std::make_unique<booking::BookingMachine>(secret);
+  return make_service_ != nullptr ? make_service_() : std::make_unique<booking::BookingMachine>();
 }
 
 void follow_reconfigurations_in(const Store& store, Chain& chain) {

@@ -65,7 +65,7 @@ class AuditedGroup {
   void ignore_signatures();
 
   // A replay needs the service that knows the group's rules. The default is the booking service.
-  using MakeService = std::unique_ptr<StateMachine> (*)(std::uint64_t seed);
+  using MakeService = std::unique_ptr<StateMachine> (*)();
   void replay_with(MakeService make) { make_service_ = make; }
   std::unique_ptr<StateMachine> make_service() const;
 

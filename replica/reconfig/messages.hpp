@@ -70,6 +70,7 @@ struct GroupReport {
   std::optional<Readiness> ready;
   std::string why_not_ready;                  // if the sender cannot run the plan
   std::optional<Possession> possession = {};  // of `next_keys`
+  std::uint64_t requests_of_newcomers = 0;    // for state or for old slots, since its process began
 };
 
 class ChainMessage final : public Message {

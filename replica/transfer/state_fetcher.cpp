@@ -369,7 +369,7 @@ std::expected<std::optional<std::vector<Record>>, StoreError> StateFetcher::inst
       if (auto done = replace(node - StateTree::kBuckets, {}); !done) return std::unexpected(done.error());
     }
   }
-  const auto emptied = store.scan(Table::staging, {}, [&](ByteView stored, ByteView) {
+  const auto emptied = store.scan_keys(Table::staging, [&](ByteView stored) {
     records.push_back({Table::staging, Bytes(stored.begin(), stored.end()), std::nullopt});
     return true;
   });

@@ -49,6 +49,7 @@ class StateTransfer {
 
   // Returns one line during a fetch, otherwise an empty string.
   std::string progress() const { return is_over_ ? "" : fetcher_.progress(); }
+  std::uint64_t fetched_bytes() const { return fetcher_.bytes(); }
 
  private:
   Store& store_;

@@ -332,12 +332,13 @@ void write_protocol(std::string& out, const ProtocolSettings& p, const std::stri
       "# How long a hold may last, and how many one client may have at a time.\n"
       "max_hold_seconds = {}\n"
       "max_holds_per_client = {}\n"
+      "max_suites = {}  # on all open voyages; each needs about 150 bytes of a replica's memory\n"
       "# How long the outcome of a call with an idempotency key is kept, and the memory for all of them.\n"
       "idempotency_window = {}  # seconds\n"
       "idempotency_table_bytes = {}\n",
       p.checkpoint_interval, p.log_window, p.max_batch_requests, p.pipeline, p.tick_ms, p.archive_retention,
       p.archive_mib, p.max_clock_skew_ms, p.service.get(booking::kMaxHoldSeconds),
-      p.service.get(booking::kMaxHoldsPerClient), p.service.get(kIdempotencyWindow),
+      p.service.get(booking::kMaxHoldsPerClient), p.service.get(booking::kMaxSuites), p.service.get(kIdempotencyWindow),
       p.service.get(kIdempotencyTableBytes));
   if (p.operators_needed > 1) out += fmt::format("operators_needed = {}\n", p.operators_needed);
   if (engine == "raft") {

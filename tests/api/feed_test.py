@@ -9,6 +9,19 @@ from api_rig import Books, ApiTest, wait_until
 
 
 class Feed(ApiTest):
+    def test_a_group_at_its_capacity_and_a_checkpoint_of_many_pages(self):
+        self.start(settings={"max_suites": 6000})
+        trace = self.tmp / "trace.csv"
+        trace.write_text("date,action,voyage,class,booking\n" + "".join(f"2030-01-01,reserve,T{n % 2},A,t{n}\n" for n in range(900)))
+        self.ask("replay", trace, "--capacity", "A=450", "--desks", 1, "--bundle", 64)
+        self.start_gateway("--operator", "operator")
+        self.assertEqual(self.call(409, "PUT", "/v1/voyages/W/classes/C", {"suites": 5101}), "capacity_reached")
+        self.call(201, "PUT", "/v1/voyages/W/classes/C", {"suites": 100})
+        self.read(200, "/v1/voyages/W")
+        state = Books(self.events("/v1/checkpoint")).occupied()
+        self.assertEqual((len(state), state), (900, Books(self.events()).occupied()))
+        self.assertEqual(Books(self.changes("--checkpoint")).occupied(), state)
+
     def test_a_stream_resumes_after_an_id_and_reports_an_expired_hold(self):
         self.start()
         self.start_gateway()

@@ -64,7 +64,7 @@ class Libraries(ApiTest):
     def test_only_the_public_headers_are_installed_and_each_compiles_alone(self):
         include = self.prefix / "include"
         headers = sorted(path for path in include.rglob("*") if path.is_file())
-        names = "booking booking_results client error server state_machine types verify version".split()
+        names = "booking booking_results client error server state_machine state_table types verify version".split()
         self.assertEqual(headers, [include / f"breakwater/{name}.hpp" for name in names])
         for header in headers:
             for included in re.findall(r"#include (\S+)", header.read_text()):

@@ -98,10 +98,11 @@ BOOST_AUTO_TEST_CASE(what_was_booked_stays_booked_when_a_rule_is_changed) {
   rig.stop();
   const std::string as_made = read_file(rig.cluster_file());
   rig.set("max_hold_seconds", "600");
+  rig.set("idempotency_window", "60");
   for (const Words& words : {Words{"start", "--detach"}, Words{"audit"}}) {
     const ProcessResult refused = rig.run(words);
     BOOST_TEST(refused.exit_code != 0);
-    BOOST_TEST((refused.out + refused.err).contains("max_hold_seconds = 604800"), refused);
+    BOOST_TEST((refused.out + refused.err).contains("idempotency_window = 900, max_hold_seconds = 604800"), refused);
   }
   write_file(rig.cluster_file(), as_made);
   rig.start();

@@ -82,3 +82,15 @@ tests:
         eval_time: 20m
         exp_samples:
           - {labels: '{alertname="BreakwaterIdempotencyTableFilling", instance="busy"}', value: 1}
+  - name: a group near its capacity, and one in which only a liar says so
+    interval: 1m
+    input_series:
+      - {series: 'breakwater_capacity_usage{instance="full", replica="0"}', values: 0.8x20}
+      - {series: 'breakwater_capacity_usage{instance="well", replica="0"}', values: 1x20}
+      - {series: 'breakwater_capacity_usage{instance="well", replica="1"}', values: 0.79x20}
+      - {series: 'breakwater_capacity_usage{instance="well", replica="2"}', values: 0.79x20}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="BreakwaterCapacityFilling", instance="full"}', value: 1}

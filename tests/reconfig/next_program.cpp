@@ -8,8 +8,6 @@ using namespace breakwater;
 
 class WithOneRuleMore final : public StateMachine {
  public:
-  explicit WithOneRuleMore(std::uint64_t seed) : machine_(seed) {}
-
   Applied apply(ByteView command, const CommandContext& context) override {
     const std::optional<booking::Command> decoded = booking::decode_command(command);
     const auto* const reserve = decoded ? std::get_if<booking::Reserve>(&*decoded) : nullptr;
@@ -25,15 +23,15 @@ class WithOneRuleMore final : public StateMachine {
   }
   std::vector<Bytes> take_changed() override { return machine_.take_changed(); }
   std::optional<Bytes> leaf(ByteView key) const override { return machine_.leaf(key); }
-  std::size_t changes() const override { return machine_.changes(); }
   bool load_leaf(ByteView key, ByteView value) override { return machine_.load_leaf(key, value); }
+  bool finish_loading() override { return machine_.finish_loading(); }
   void clear() override { machine_.clear(); }
 
  private:
   booking::BookingMachine machine_;
 };
 
-std::unique_ptr<StateMachine> make_service(std::uint64_t seed) { return std::make_unique<WithOneRuleMore>(seed); }
+std::unique_ptr<StateMachine> make_service() { return std::make_unique<WithOneRuleMore>(); }
 
 }  // namespace
 

@@ -134,6 +134,7 @@ struct ChangingGroup {
     BOOST_REQUIRE((*this)[0].store.scan(Table::leaves, {}, [&](ByteView key, ByteView value) {
       return replica_store.application.load(leaf_key(key), value);
     }));
+    BOOST_REQUIRE(replica_store.application.finish_loading());
     replica_store.forget_roots();
     keep_checkpoint(replica_store, last);
     write(replica_store, installed_checkpoints_record({last}));

@@ -58,15 +58,17 @@ inline Roster group_of_two() {
   return roster;
 }
 
-// Slot n opens voyage n, but slot 6 makes a booking and 12 cancels it. So checkpoint 8 has a leaf that later ones lack.
+// Slot n opens voyage n, but slot 6 makes a booking and 7 cancels it. Its tombstone expires in slot 12, so checkpoint 8
+// has a leaf that earlier and later ones lack.
 inline Committed slot(std::uint64_t n) {
   booking::Command chosen = booking::Open{"V" + std::to_string(n), "A", 1, {}};
   if (n == 6) chosen = booking::Reserve{{{"V5"}, std::nullopt, "A"}, "77", {}};
-  if (n == 12) chosen = booking::Cancel{"77", {}};
+  if (n == 7) chosen = booking::Cancel{"77", {}, true};
+  const AgreedTime time(n + (n < 12 ? 0 : kIdempotencyWindow.default_value * 1'000'000));
   const Bytes command = booking::encode(chosen);
   auto request = std::make_shared<const Request>(
       make_request(ClientId(7), RequestNumber(n), encode_commands({command}), Signature{}));
-  return {SequenceNumber(n), ViewNumber(0), make_batch(AgreedTime(n), {std::move(request)}), n % kInterval == 0};
+  return {SequenceNumber(n), ViewNumber(0), make_batch(time, {std::move(request)}), n % kInterval == 0};
 }
 
 inline std::vector<Committed> slots(std::uint64_t first, std::uint64_t last) {

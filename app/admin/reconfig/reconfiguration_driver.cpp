@@ -48,7 +48,9 @@ class ReconfigurationDriver {
         started_[id] = spawn_replica(cluster, id, "");
     }
     const TransportKeyPair keys = keys_of_client(cluster, session.name()).channel();
-    auto transport = ClientTransport::open({nullptr, keys, std::move(servers), cluster.config.limits});
+    TransportLimits limits = cluster.config.limits;
+    limits.reconnect_ms = 5;  // a newcomer listens only once it has caught up, and then it should not have to wait
+    auto transport = ClientTransport::open({nullptr, keys, std::move(servers), limits});
     if (!transport) throw UserError(transport.error().message);
     to_newcomers_ = std::move(*transport);
   }
@@ -63,6 +65,8 @@ class ReconfigurationDriver {
       const SequenceNumber check_slot = session_.request(ReadinessCheck{}).slot;
       poll_until(Clock::now() + timeout, [&] { return unready(check_slot).empty(); });
       if (has_ended()) break;
+      is_fetching_ = std::exchange(has_fetched_, false);
+      if (is_fetching_) deadline_ = Clock::now() + session_.timeout();
       if (const auto missing = unready(check_slot); !missing.empty()) {
         handle_unready(missing);
         continue;
@@ -127,6 +131,7 @@ class ReconfigurationDriver {
   }
 
   void record_report(ReplicaId from, const GroupReport& report) {
+    if (reports_.contains(from)) has_fetched_ |= report.requests_of_newcomers > reports_[from].requests_of_newcomers;
     reports_[from] = report;
     check_readiness(from, report);
   }
@@ -157,7 +162,8 @@ class ReconfigurationDriver {
       if (ready != ready_.end() && ready->second.readiness_check == check_slot) {
         if (ready->second.root != root) missing[id] = "its state differs from the others'";
       } else if (report == reports_.end()) {
-        missing[id] = "no answer from " + plan_.next.member(id)->host;
+        missing[id] = is_fetching_ && newcomers_.contains(id) ? "it is catching up; its log shows how far it is"
+                                                              : "no answer from " + plan_.next.member(id)->host;
       } else if (const std::string& why = report->second.why_not_ready; !why.empty()) {
         constexpr std::size_t kLongest = 200;
         missing[id] = printable(why.substr(0, kLongest));
@@ -221,7 +227,8 @@ class ReconfigurationDriver {
   std::map<ReplicaId, pid_t> started_;
   std::unique_ptr<ClientTransport> to_newcomers_;
   GroupReports reports_;
-  std::map<ReplicaId, Readiness> ready_;  // checked
+  std::map<ReplicaId, Readiness> ready_;            // checked
+  bool has_fetched_ = false, is_fetching_ = false;  // a newcomer: since the last readiness check, and before it
   Clock::time_point deadline_, next_progress_at_ = Clock::now() + std::chrono::seconds(1);
 };
 

@@ -46,6 +46,7 @@ struct BenchArguments {
                                                          {"--loss", !loss.empty()},
                                                          {"--term-ms", !choice.terms_ms.empty()},
                                                          {"--slow-primary-ms", choice.slow_primary_ms > 0},
+                                                         {"--standing", !choice.standing.empty()},
                                                          {"--in-memory", choice.in_memory}};
     for (const auto& [name, is_given] : options) {
       if (is_given) return name;
@@ -102,6 +103,7 @@ bench::BenchCase attacked_group(const BenchArguments& a) {
   if (a.engine == "raft") throw UserError("--attack needs a group that survives a liar; leave out --engine raft");
   if (!choice.terms_ms.empty() || choice.slow_primary_ms > 0)
     throw UserError("--attack has its own term and slow primary; leave out --term-ms and --slow-primary-ms");
+  if (!choice.standing.empty()) throw UserError("--attack measures empty groups; leave out --standing");
   bench::BenchCase bench_case = bench::product();
   const auto take = [](const std::vector<std::uint32_t>& given, std::uint32_t& figure, const std::string& option) {
     if (given.size() > 1) throw UserError(fmt::format("--attack measures one group: give {} one value", option));
@@ -320,6 +322,9 @@ void add_bench_command(Subcommand app, const GlobalOptions& options) {
       .add_option("--slow-primary-ms", choice.slow_primary_ms,
                   "custom cases: the first primary delays each proposal by this much; shows how long it leads")
       .range(1, 10000);
+  command.add_option("--standing", choice.standing, "custom cases: make this many bookings first, which stay")
+      .comma_separated()
+      .range(0, 100'000'000);
   command.add_flag("--in-memory", choice.in_memory, "custom cases: keep stores in memory and sync nothing");
   command.add_option("--windows", a->windows, "how many windows to measure per case")
       .range(1, 1000)

@@ -124,14 +124,15 @@ class ChangeReader {
     }
   }
 
-  // The timeout counts only while no slot comes. With --follow it has no default.
+  // The timeout counts only while neither slots nor state come. With --follow it has no default.
   bool catch_up() {
     std::optional<ProgressLine> line;
-    std::uint64_t reached = 0;
+    std::uint64_t reached = 0, fetched = 0;
     for (Clock::time_point moved = Clock::now(); !was_interrupted(); std::this_thread::sleep_for(kPause)) {
       const feed::EmbeddedLearner::Progress now = learner_.progress();
       if (now.has_caught_up) return true;
       if (std::exchange(reached, now.span.last) != now.span.last) moved = Clock::now();
+      if (std::exchange(fetched, now.fetched_bytes) != now.fetched_bytes) moved = Clock::now();
       if ((!a_.follow || options_.timeout_s) && Clock::now() - moved > options_.timeout_or(30)) break;
       // A heartbeat would look like the end of an empty checkpoint.
       if (a_.follow && now.is_isolated && !a_.checkpoint) emit_heartbeat(at_, false);
@@ -143,14 +144,20 @@ class ChangeReader {
   }
 
   void take_checkpoint() {
-    const feed::EmbeddedLearner::Checkpoint state = learner_.checkpoint();
-    std::vector<std::string_view> lines;
-    for (std::string_view rest = state.lines; !rest.empty(); rest.remove_prefix(lines.back().size() + 1))
-      lines.push_back(rest.substr(0, rest.find('\n')));
-    take(lines, state.end.slot);
+    const std::shared_ptr<const feed::StateSnapshot> state = learner_.snapshot();
+    const auto lines = [&](const auto& visit) {
+      std::optional<ProgressLine> progress;
+      if (model_) progress.emplace("events", std::nullopt);
+      booking::StateEvents events(state->machine);
+      for (std::uint64_t done = 0; const std::optional<booking::Event> event = events.next(); ++done) {
+        visit(state->line_of(*event));
+        if (progress) progress->show(done);
+      }
+    };
+    take(lines, state->end.slot);
     if (!model_)
-      std::cout << (options_.json ? feed::heartbeat_json(state.end, true)
-                                  : fmt::format("that was the state at slot {}", state.end.slot))
+      std::cout << (options_.json ? feed::heartbeat_json(state->end, true)
+                                  : fmt::format("that was the state at slot {}", state->end.slot))
                 << std::endl;
   }
 
@@ -158,24 +165,24 @@ class ChangeReader {
     const std::optional<feed::Journal::Page> page = journal_.read(at_, kPageBytes, true);
     if (!page) throw UserError("this follower's journal has lost events; run it again");
     if (page->is_gone) return false;
-    std::vector<std::string_view> lines;
-    lines.reserve(page->lines.size());
-    for (const feed::Journal::Line& line : page->lines) lines.push_back(line.json);
+    const auto lines = [&](const auto& visit) {
+      for (const feed::Journal::Line& line : page->lines) visit(line.json);
+    };
     take(lines, page->end.slot);
     return true;
   }
 
-  void take(const std::vector<std::string_view>& lines, std::uint64_t end) {
+  void take(const feed::ReadModel::Events& lines, std::uint64_t end) {
     if (model_) {
-      if (model_->advance(lines, end)) events_ += lines.size();
+      events_ += model_->advance(lines, end);
       at_ = {model_->position()};
       return;
     }
     at_ = {end};
-    for (const std::string_view line : lines) {
+    lines([&](std::string_view line) {
       if (options_.json) std::cout << line << "\n";
       else print_event(line);
-    }
+    });
     std::cout.flush();
   }
 

@@ -140,6 +140,7 @@ Json case_json(const CaseResult& r, double Spread::* average) {
                {"bundling", r.bench_case.bundling},
                {"outstanding", r.open_loop_per_s > 0 ? Json(nullptr) : Json(r.bench_case.outstanding)},
                {"payload_bytes", r.bench_case.payload_bytes},
+               {"standing", r.bench_case.standing},
                {"round_trip_ms", r.bench_case.round_trip_ms},
                {"loss", static_cast<double>(r.bench_case.loss_ppm) / 1e6},
                {"open_loop_per_s", r.open_loop_per_s > 0 ? Json(r.open_loop_per_s) : Json(nullptr)},

@@ -6,7 +6,6 @@
 
 #include "app/gateway/api/reads.hpp"
 #include "app/gateway/api/request_fields.hpp"
-#include "app/gateway/http/shared_bodies.hpp"
 #include "core/printable.hpp"
 
 namespace breakwater::gateway {
@@ -18,16 +17,11 @@ constexpr std::size_t kFeedPageBytes = std::size_t{16} * 1024;
 struct Feed {
   ReadReplica& read_replica;
   feed::Journal journal{read_replica.learner().journal_file()};
-  // All callers share one checkpoint, because it may be large. It is made again only when it is old.
-  struct Checkpoint {
-    std::shared_ptr<SharedBodies::Text> text;  // its last line is a heartbeat
-    std::uint64_t slot;
-    bool is_connected;  // as its heartbeat says
-    std::chrono::steady_clock::time_point until;
-  };
-  std::optional<Checkpoint> checkpoint = {};
-  SharedBodies texts = {};      // also earlier checkpoints, while callers read them
-  std::string last_error = {};  // the last one logged
+  // All callers share one snapshot, because it may be large. It is made again only when it is old.
+  std::shared_ptr<const feed::StateSnapshot> snapshot = {};
+  std::chrono::steady_clock::time_point is_recent_until = {};
+  std::weak_ptr<const feed::StateSnapshot> earlier_snapshot = {};  // while callers read it
+  std::string last_error = {};                                     // the last one logged
 };
 
 // The learner has reported events after `position`. Returns nothing if the journal cannot be read, or lacks them.
@@ -90,23 +84,23 @@ class EventStream {
   std::chrono::steady_clock::time_point next_heartbeat_;
 };
 
-const Feed::Checkpoint& recent_checkpoint(Feed& feed) {
+// Slow readers do not make it keep a third snapshot: an old one serves as long as the events after it are kept.
+std::shared_ptr<const feed::StateSnapshot> recent_snapshot(Feed& feed) {
   constexpr std::chrono::seconds kCacheLifetime{60};
   const auto now = std::chrono::steady_clock::now();
   const feed::Journal::Span& span = feed.read_replica.progress().span;
-  std::optional<Feed::Checkpoint>& kept = feed.checkpoint;
-  const bool is_connected = feed.read_replica.progress().is_connected;
-  if (kept && kept->is_connected == is_connected && kept->slot >= span.pruned_to &&
-      (kept->slot == span.last || now < kept->until))
-    return *kept;
-  kept.reset();
-  feed::EmbeddedLearner::Checkpoint made = feed.read_replica.learner().checkpoint();
-  made.lines += feed::heartbeat_json(made.end, is_connected) + "\n";
-  return *(kept = {feed.texts.add(std::move(made.lines)), made.end.slot, is_connected, now + kCacheLifetime});
+  const bool is_read = feed.snapshot.use_count() > 1, are_both_read = is_read && !feed.earlier_snapshot.expired();
+  if (feed.snapshot && feed.snapshot->end.slot >= span.pruned_to &&
+      (feed.snapshot->end.slot == span.last || now < feed.is_recent_until || are_both_read))
+    return feed.snapshot;
+  if (is_read) feed.earlier_snapshot = feed.snapshot;
+  feed.snapshot.reset();
+  feed.is_recent_until = now + kCacheLifetime;
+  return feed.snapshot = feed.read_replica.learner().snapshot();
 }
 
 HttpResponse gone(Feed& feed, const std::string& reason, const std::string& why) {
-  const std::uint64_t slot = recent_checkpoint(feed).slot;
+  const std::uint64_t slot = recent_snapshot(feed)->end.slot;
   return problem(410, reason, why + "; read /v1/checkpoint, and go on from its last line",
                  Json::object({{"checkpoint", {{"url", "/v1/checkpoint"}, {"slot", slot}}}}));
 }
@@ -142,9 +136,23 @@ void get_changes(const std::shared_ptr<Feed>& feed, const RouteCall& call) {
   });
 }
 
-HttpResponse checkpoint_of(Feed& feed) {
-  const Feed::Checkpoint& checkpoint = recent_checkpoint(feed);
-  return SharedBodies::response("application/jsonl", checkpoint.text, checkpoint.slot);
+// Its last line is a heartbeat.
+HttpResponse checkpoint_of(const std::shared_ptr<Feed>& feed) {
+  const std::shared_ptr<const feed::StateSnapshot> snapshot = recent_snapshot(*feed);
+  const auto more = [feed, snapshot, events = booking::StateEvents(snapshot->machine),
+                     is_over = false]() mutable -> std::optional<std::string> {
+    if (is_over) return std::nullopt;
+    std::string text;
+    while (!is_over && text.size() < kFeedPageBytes) {
+      const std::optional<booking::Event> event = events.next();
+      is_over = !event;
+      text += event ? snapshot->line_of(*event)
+                    : feed::heartbeat_json(snapshot->end, feed->read_replica.progress().is_connected);
+      text += '\n';
+    }
+    return text;
+  };
+  return {200, "application/jsonl", "", {}, snapshot->end.slot, more};
 }
 
 }  // namespace
@@ -153,7 +161,7 @@ std::vector<Route> feed_routes(ReadReplica& read_replica) {
   const auto feed = std::make_shared<Feed>(Feed{read_replica});
   const auto get_checkpoint = [feed](const RouteCall& call) {
     feed->read_replica.await(0, [feed, respond = call.respond](bool is_ready) {
-      respond(is_ready ? checkpoint_of(*feed) : ReadReplica::stale_response());
+      respond(is_ready ? checkpoint_of(feed) : ReadReplica::stale_response());
     });
   };
   return {read_route("/v1/changes", {"after", "follow"}, [feed](const RouteCall& call) { get_changes(feed, call); }),

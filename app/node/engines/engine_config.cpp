@@ -53,9 +53,10 @@ StoreIdentity store_identity(const ClusterConfig& cluster, ReplicaId self) {
                  {"replicas", std::to_string(first.replicas.size())},
                  {"checkpoint_interval", std::to_string(p.checkpoint_interval)},
                  {"log_window", std::to_string(p.log_window)},
-                 {"max_batch_requests", std::to_string(p.max_batch_requests)},
-                 {"max_hold_seconds", std::to_string(p.service.get(booking::kMaxHoldSeconds))},
-                 {"max_holds_per_client", std::to_string(p.service.get(booking::kMaxHoldsPerClient))}};
+                 {"max_batch_requests", std::to_string(p.max_batch_requests)}};
+  for (const ServiceSetting& setting : {booking::kMaxHoldSeconds, booking::kMaxHoldsPerClient, booking::kMaxSuites,
+                                        kIdempotencyWindow, kIdempotencyTableBytes})
+    rules[std::string(setting.name)] = std::to_string(p.service.get(setting));
   if (cluster.service != kBookingService) rules["service"] = cluster.service;  // so that peers compare it too
   if (const auto& [slot, root] = cluster.first_state; slot.value > 0)
     rules["first state"] = fmt::format("{} {}", slot.value, to_hex(root.view()));

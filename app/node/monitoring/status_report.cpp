@@ -92,6 +92,7 @@ StatusReport make_status_report(const ReportSources& sources, EngineStatus statu
   const auto clock = sources.clocks.wall().time_since_epoch();
   report.counters.emplace_back("clock_ms", std::chrono::duration_cast<std::chrono::milliseconds>(clock).count());
   report.counters.emplace_back("agreed_time_ahead_ms", sources.replica.time_ahead_us() / 1000);
+  report.counters.emplace_back("capacity_used_percent", sources.replica.capacity_used_percent());
   report.counters.emplace_back("dropped_log_lines", dropped_log_lines());
   report.counters.emplace_back("signatures_made", signatures.made);
   report.counters.emplace_back("verifications_done", signatures.verified);

@@ -193,7 +193,7 @@ bool Cluster::start(Node& node) {
   node.sends_left.reset();
   node.commits_left.reset();
   const auto make = options_.own_service.make;
-  node.machine = make != nullptr ? make(node.place) : std::make_unique<booking::BookingMachine>();
+  node.machine = make != nullptr ? make() : std::make_unique<booking::BookingMachine>();
   node.message_sender = std::make_unique<NodeSender>(*this, node.place);
   std::expected<Store, StoreError> store = open_checked(node);
   if (!store) {

@@ -17,7 +17,7 @@ enum class Engines : std::uint8_t { pbft, raft };
 
 // A service other than the bookings (app/node/program.hpp). Both are set, or neither.
 struct OwnService {
-  std::unique_ptr<StateMachine> (*make)(std::uint64_t seed) = nullptr;
+  std::unique_ptr<StateMachine> (*make)() = nullptr;
   std::string (*sample_command)(std::uint64_t random) = nullptr;
 };
 
@@ -61,7 +61,7 @@ struct ClusterOptions {
   bool may_change = false;
   std::uint32_t spare_hosts = 0;  // for newcomers; their ids follow those of the founders
   std::uint32_t operators_needed = 1;
-  std::uint64_t max_lag = 2048;  // see Learner::Parts
+  std::uint64_t max_lag = 512;   // see Learner::Parts
   bool falsifies_chain = false;  // the liars also lie about reconfigurations, and to learners
   // Replaces replica 1 by host 4 at once, under the schedule with this number (faults/sim/plan/plan_changes.hpp). It
   // needs four PBFT replicas, may_change and a spare host.

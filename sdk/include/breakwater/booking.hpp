@@ -44,6 +44,8 @@ inline constexpr std::uint64_t kMaxTtlSeconds = 366ull * 24 * 3600;
 // Settings of the group: how many seconds a hold may last, and how many holds one client may have at a time.
 inline constexpr ServiceSetting kMaxHoldSeconds{"max_hold_seconds", 7 * 24 * 3600};
 inline constexpr ServiceSetting kMaxHoldsPerClient{"max_holds_per_client", 100};
+// A setting of the group: how many suites all open voyages may have together. It bounds the replicas' memory.
+inline constexpr ServiceSetting kMaxSuites{"max_suites", 10'000'000};
 
 namespace detail {
 

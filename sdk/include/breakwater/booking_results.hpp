@@ -44,7 +44,7 @@ enum class Reason : std::uint8_t {
   stale_epoch,          // the epoch is not the expected one
   too_many_holds,       // the client would exceed the setting max_holds_per_client
   too_much_at_once,     // the request costs too much work; send this command in a request of its own
-  crowded_id,           // the client has too many bookings whose ids hash alike; choose another id
+  capacity_reached,     // the group would exceed the setting max_suites; close old voyages, or raise it
   voyage_closed,        // the voyage was closed for good
   suite_closed,         // the suite is not for sale
   still_waiting,        // the booking is on a waitlist, and has no suite yet

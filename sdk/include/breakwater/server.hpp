@@ -22,9 +22,8 @@ struct Program {
   // a new version, and applies only if CommandContext::rules_version allows it. An operator can then replace the
   // programs one by one, and switch the group to the new rules afterwards.
   std::uint32_t latest_rules;
-  // Returns the service in its empty state; never null. Clients do not know `seed`, so it may key hash tables. It must
-  // never affect a result or a leaf.
-  std::unique_ptr<StateMachine> (*make_service)(std::uint64_t seed);
+  // Returns the service in its empty state; never null.
+  std::unique_ptr<StateMachine> (*make_service)();
   // Returns a command for the simulator, which must depend on `random` alone. Every service except the booking service
   // needs one. The command line shows the commands and results of such a service as text.
   std::string (*sample_command)(std::uint64_t random) = nullptr;
@@ -41,8 +40,7 @@ template <class Service>
 Program program_of() {
   static_assert(is_service_name(Service::kName), "kName must have 1 to 64 lowercase letters, digits or hyphens");
   static_assert(Service::kName != kBookingService, "kName must differ from the name of the booking service");
-  return {Service::kName, kLatestRules,
-          [](std::uint64_t) -> std::unique_ptr<StateMachine> { return std::make_unique<Service>(); },
+  return {Service::kName, kLatestRules, []() -> std::unique_ptr<StateMachine> { return std::make_unique<Service>(); },
           Service::sample_command};
 }
 

@@ -5,14 +5,12 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
-#include <functional>
-#include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "breakwater/state_table.hpp"
 #include "breakwater/types.hpp"
 #include "breakwater/version.hpp"
 
@@ -55,7 +53,7 @@ inline constexpr ServiceSetting kIdempotencyTableBytes{"idempotency_table_bytes"
 class ServiceSettings {
  public:
   // How many settings may differ from their defaults.
-  static constexpr std::size_t kCapacity = 4;
+  static constexpr std::size_t kCapacity = 5;
 
   // Returns the value of `setting`, or its default. Never fails.
   constexpr std::uint64_t get(const ServiceSetting& setting) const {
@@ -100,7 +98,9 @@ struct Applied {
 };
 
 // A service that the group replicates. Its state is a set of leaves, each a key with a value. The replica hashes,
-// stores and transfers those leaves, so the service does no I/O (Castro and Liskov, TOCS 2002, §6.2).
+// stores and transfers those leaves, so the service does no I/O (Castro and Liskov, TOCS 2002, §6.2). Each leaf
+// costs about 100 bytes of memory, and a page of the disk whenever it changes. So keep many small values in a
+// StateTable, which packs them into few leaves.
 //
 // Determinism: the same calls must give the same results and leaves on every machine, byte for byte. Use no clock,
 // random source or floating point, and do not iterate over an unordered container.
@@ -130,18 +130,22 @@ class StateMachine {
   virtual std::vector<Bytes> take_changed() = 0;
   // Returns the value of a leaf, or nothing if the key does not exist.
   virtual std::optional<Bytes> leaf(ByteView key) const = 0;
-  // Returns roughly how many keys take_changed() would return.
-  virtual std::size_t changes() const = 0;
 
   // Restores one leaf, after a restart or a state transfer. The replica begins with the empty state, and loads the
   // leaves in any order. Returns false if the key or the value does not decode.
   virtual bool load_leaf(ByteView key, ByteView value) = 0;
+  // Called after the last load_leaf(), so that the service can rebuild its indexes. Returns false if the leaves
+  // contradict each other.
+  virtual bool finish_loading() { return true; }
   // Returns to the empty state.
   virtual void clear() = 0;
+
+  // Returns how much of its capacity the state uses, in percent. It is shown to operators, and affects nothing.
+  virtual std::uint64_t capacity_used_percent(const ServiceSettings&) const { return 0; }
 };
 
 // The short way to write a service: commands and results are text, and the state is a map of texts. Override run().
-// This class tracks the leaves, so checkpoints, state transfer and the audit need no further code. The rules of
+// It keeps them in a StateTable, so checkpoints, state transfer and the audit need no further code. The rules of
 // StateMachine for determinism, errors and threads apply.
 class TextStateMachine : public StateMachine {
  public:
@@ -154,11 +158,11 @@ class TextStateMachine : public StateMachine {
   std::uint64_t extra_work(ByteView, const CommandContext&) const final { return 0; }
   bool only_reads(ByteView) const final { return false; }
   Applied read(ByteView, const CommandContext&) const final { return {}; }
-  std::vector<Bytes> take_changed() final;
-  std::optional<Bytes> leaf(ByteView key) const final;
-  std::size_t changes() const final { return changed_.size(); }
-  bool load_leaf(ByteView key, ByteView value) final;
-  void clear() final;
+  std::vector<Bytes> take_changed() final { return values_.take_changed(); }
+  std::optional<Bytes> leaf(ByteView key) const final { return values_.leaf(key); }
+  bool load_leaf(ByteView key, ByteView value) final { return values_.load_leaf(key, value); }
+  bool finish_loading() final { return values_.finish_loading(); }
+  void clear() final { values_ = StateTable("b"); }
 
  protected:
   // Executes one command and returns its result, which is cut to kMaxResultBytes. `command` may hold any bytes except
@@ -170,11 +174,10 @@ class TextStateMachine : public StateMachine {
   // Sets the value of `key`. Returns false, and changes nothing, if the key or the value is too long.
   [[nodiscard]] bool put(const std::string& key, const std::string& value);
   // Removes `key`, if it exists.
-  void erase(const std::string& key);
+  void erase(const std::string& key) { values_.erase(key); }
 
  private:
-  std::map<std::string, std::string, std::less<>> values_;
-  std::set<std::string> changed_;
+  StateTable values_{"b"};
 };
 
 }  // namespace breakwater

@@ -139,21 +139,14 @@ void add_state(std::vector<Seed>& out) {
     out.push_back({"command", "kind_" + std::to_string(describe_kind(sample).number), encode(sample)});
   }
   out.push_back({"command", "list", encode_commands(encoded)});
-  std::size_t leaf = 0;
-  Writer all;
+  Writer all, without_inventory;
   for (const Bytes& key : machine.take_changed()) {
     const auto value = machine.leaf(key);
-    if (!value) continue;
-    out.push_back({"booking_leaf", "leaf_" + std::to_string(++leaf), Writer().blob(key).blob(*value).take()});
-    all.blob(key).blob(*value);
+    if (value) all.blob(key).blob(*value);
+    if (value && !machine.inventory().table().owns(key)) without_inventory.blob(key).blob(*value);
   }
   out.push_back({"booking_leaf", "all", all.take()});
-  // These leaves must be refused, because leaf() would return them in another form.
-  const Bytes key = Writer().u8('b').u8('c').text("V").text("C").take();
-  const Bytes unordered = Writer().u32(2).text("C-10").text("C-2").take();
-  const Bytes one = Writer().u32(1).text("C-1").take(), another = Writer().u32(1).text("C-2").take();
-  out.push_back({"booking_leaf", "unordered_names", Writer().blob(key).blob(unordered).take(), true});
-  out.push_back({"booking_leaf", "one_class_twice", Writer().blob(key).blob(one).blob(key).blob(another).take(), true});
+  out.push_back({"booking_leaf", "without_inventory", without_inventory.take(), true});
   SessionTable sessions;
   for (const std::uint64_t number : {1u, 2u, 300u}) {
     sessions.remember(ClientId(7), RequestNumber(number), {{}, SequenceNumber(number), {to_bytes("result"), {}}});

@@ -2,7 +2,7 @@
 // for byte, because the root is computed over the returned bytes.
 #include <algorithm>
 
-#include "booking/booking_machine.hpp"
+#include "booking/state_events.hpp"
 #include "core/assert.hpp"
 #include "core/call.hpp"
 #include "core/sessions.hpp"
@@ -81,19 +81,21 @@ bool session_leaf(ByteView bytes) {
   return true;
 }
 
-// The input is a list of leaves. Each key and value is a blob, as Reader::blob reads it. Commands run only on complete
-// states: a partial state has no signed root.
+// The input is a list of leaves. Each key and value is a blob, as Reader::blob reads it.
 bool booking_leaf(ByteView bytes) {
   Reader in(bytes);
   booking::BookingMachine machine;
+  std::vector<std::pair<ByteView, ByteView>> leaves;
   while (in.remaining() > 0) {
     const ByteView key = in.blob(in.remaining());
-    const ByteView value = in.blob(in.remaining());
+    const ByteView value = leaves.emplace_back(key, in.blob(in.remaining())).second;
     if (in.failed() || !machine.load_leaf(key, value)) return false;
-    const auto leaf = machine.leaf(key);
-    BW_ASSERT(leaf.has_value() && std::ranges::equal(*leaf, value));
   }
+  if (!machine.finish_loading()) return false;
+  for (const auto& [key, value] : leaves) BW_ASSERT(machine.leaf(key) == Bytes(value.begin(), value.end()));
   static_cast<void>(machine.occupied());
+  for (booking::StateEvents events(machine); events.next();) {
+  }
   return true;
 }
 

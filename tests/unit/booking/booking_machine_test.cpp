@@ -242,14 +242,10 @@ BOOST_AUTO_TEST_CASE(expired_holds_are_remembered_up_to_a_bound) {
   BOOST_TEST(group.execute(Confirm{"1"}) == "hold_expired");
   group.execute(Hold{any_of("C"), std::to_string(kExpiredHoldsKept + 1), 1});
   BOOST_TEST(group.execute(Confirm{"1"}) == "hold_expired");
-  group.machine.take_changed();
   group.now_us += kSecond;
   BOOST_TEST(group.execute(Confirm{"1"}) == "unknown_booking");
   BOOST_TEST(group.execute(Confirm{"2"}) == "hold_expired");
   BOOST_TEST(group.execute(Confirm{std::to_string(kExpiredHoldsKept + 1)}) == "hold_expired");
-  const Bytes first = to_bytes("bb1");
-  BOOST_TEST(!group.machine.leaf(first).has_value());
-  BOOST_TEST((std::ranges::count(group.machine.take_changed(), first) == 1));
 }
 
 // A reused id no longer counts as an expired hold, and must not be dropped as one.
@@ -408,6 +404,7 @@ void restore(BookingMachine& machine, const Leaves& leaves, std::mt19937& random
   std::vector<std::pair<Bytes, Bytes>> order(leaves.begin(), leaves.end());
   std::ranges::shuffle(order, random);
   for (const auto& [key, value] : order) BOOST_REQUIRE(machine.load_leaf(key, value));
+  BOOST_REQUIRE(machine.finish_loading());
 }
 
 const auto kSeeds = boost::unit_test::data::xrange(1u, 21u);
@@ -473,19 +470,19 @@ BOOST_AUTO_TEST_CASE(a_restored_machine_forgets_expired_holds_like_the_original)
 
 // The key of the hash tables differs between the machines, as it does between replicas.
 BOOST_DATA_TEST_CASE(the_same_commands_give_the_same_results_and_leaves, kSeeds, seed) {
-  const auto run = [](std::uint32_t s, std::uint64_t hash_seed, std::vector<Bytes>& results) {
+  const auto run = [](std::uint32_t s, std::vector<Bytes>& results) {
     Traffic traffic(s);
-    BookingMachine machine(hash_seed);
+    BookingMachine machine;
     Leaves leaves;
     for (int i = 0; i < 300; ++i) results.push_back(answer(machine, traffic.next()));
     refresh(leaves, machine);
     return leaves;
   };
   std::vector<Bytes> first, second, other;
-  const Leaves leaves = run(seed, 1, first);
-  BOOST_TEST((run(seed, 2, second) == leaves));
+  const Leaves leaves = run(seed, first);
+  BOOST_TEST((run(seed, second) == leaves));
   BOOST_TEST((first == second));
-  run(seed + 1000, 1, other);
+  run(seed + 1000, other);
   BOOST_TEST((first != other));
 }
 
@@ -528,50 +525,22 @@ BOOST_AUTO_TEST_CASE(malformed_bytes_are_told_so) {
   }
 }
 
-BOOST_AUTO_TEST_CASE(leaves_that_do_not_decode_are_refused) {
-  Group group = full_voyage();
-  Leaves leaves;
-  refresh(leaves, group.machine);
-  BOOST_REQUIRE(leaves.size() == 4u);  // a class and three bookings
-  for (const auto& [key, value] : leaves) {
-    for (std::size_t size = 0; size < value.size(); ++size) {
-      BOOST_TEST(!BookingMachine().load_leaf(key, ByteView(value).first(size)));
-    }
-    for (std::size_t size = 0; size < key.size(); ++size) {
-      BOOST_TEST(!BookingMachine().load_leaf(ByteView(key).first(size), value));
-    }
-    Bytes longer = value;
-    longer.push_back(0);
-    BOOST_TEST(!BookingMachine().load_leaf(key, longer));
-    Bytes other_key = key;
-    other_key[1] = 'x';
-    BOOST_TEST(!BookingMachine().load_leaf(other_key, value));
-  }
-}
-
-// Computed by hand from the layout in booking/leaves.cpp. Changing a leaf changes the state root.
+// Computed by hand from the layouts in booking/inventory.cpp and booking/bookings.hpp. Changing a leaf changes the
+// state root.
 BOOST_AUTO_TEST_CASE(golden_leaves) {
   Group group = full_voyage();
-  const Bytes class_leaf = group.machine.leaf(Writer().u8('b').u8('c').text("V").text("C").take()).value();
-  BOOST_TEST(to_hex(class_leaf) ==
-             "03000000"
-             "03000000432d31"
-             "03000000432d32"
-             "03000000432d33");
-  const Bytes key = to_bytes("bb3");
-  BOOST_TEST(to_hex(group.machine.leaf(key).value()) ==
-             "010000000100000056"
-             "03000000432d33"
-             "010a000000"
-             "8060333c00000000"
-             "01000000");
-  group.execute(Confirm{"3"});
-  BOOST_TEST(to_hex(group.machine.leaf(key).value()) ==
-             "010000000100000056"
-             "03000000432d33"
-             "030a000000"
-             "0000000000000000"
-             "01000000");
+  const auto first_page = [&](std::string_view table) {
+    return to_hex(group.machine.leaf(Writer().raw(as_bytes(table)).u64(0).take()).value());
+  };
+  BOOST_TEST(first_page("bi") ==
+             "0911610000000000000000"
+             "01560143"
+             "03432d3103432d3203432d33");
+  BOOST_TEST(first_page("bb") ==
+             "010731020100000000"
+             "010732020100000001"
+             "010732030100000001"
+             "010b3301010a80c1cde1030002");
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -36,45 +36,33 @@ BOOST_DATA_TEST_CASE(free_places_are_a_set_with_a_lowest, boost::unit_test::data
   }
 }
 
-// Leaves come in any order: a booking's suite may be known before its class.
-BOOST_AUTO_TEST_CASE(a_suite_of_no_class_is_not_to_be_found) {
-  Voyage voyage("V", HashKey{});
-  const SuiteIndex early = voyage.find_or_add_suite("C-2");
-  BOOST_TEST(voyage.find_or_add_suite("C-2") == early);
-  BOOST_TEST(!voyage.find_suite("C-2"));
-  voyage.occupy(early, "7");
-  BOOST_TEST(voyage.add_class("C", {"C-1", "C-2", "C-3"}));
-  BOOST_TEST((voyage.find_suite("C-2") == early));
-  const SuiteClass& suites = voyage.suite_class(voyage.find_class("C").value());
-  BOOST_TEST(suites.suites.size() == 3u);
-  BOOST_TEST(suites.free.lowest_from(0).value() == 0u);
-  voyage.occupy(suites.suites[0], "8");
-  BOOST_TEST(suites.free.lowest_from(0).value() == 2u);  // the second is taken
-  voyage.vacate(early);
-  BOOST_TEST(suites.free.lowest_from(0).value() == 1u);
-  BOOST_TEST(!voyage.suite(early).booking.has_value());
+BOOST_AUTO_TEST_CASE(new_suites_take_their_places_between_the_old) {
+  Voyage voyage("V");
+  BOOST_REQUIRE(voyage.add_suites("C", {"C-2", "C-10"}) && voyage.add_suites("D", {"C-3"}));
+  voyage.occupy(0, 7);
+  BOOST_REQUIRE(voyage.add_suites("C", {"C-1", "C-4"}));
+  const SuiteClass& suite_class = voyage.suite_class(0);
+  BOOST_TEST((suite_class.suites == SuiteList{3, 0, 4, 1}));
+  BOOST_TEST((suite_class.free.size() == 3 && suite_class.free.lowest_from(1) == 2u));
+  for (SuiteIndex index = 0; index < voyage.size(); ++index)
+    BOOST_TEST((voyage.find_suite(voyage.suite_name(index)) == index));
+  BOOST_TEST(!voyage.find_suite("C-02"));
+  BOOST_TEST((!voyage.add_suites("E", {"C-0", "C-4"}) && !voyage.find_class("E") && !voyage.find_suite("C-0")));
 }
 
-BOOST_AUTO_TEST_CASE(a_name_belongs_to_one_class) {
-  Voyage voyage("V", HashKey{});
-  BOOST_TEST(voyage.add_class("C", {"A1", "A2"}));
-  Voyage again = voyage, other = voyage;
-  BOOST_TEST(!again.add_class("C", {"A3"}));
-  BOOST_TEST(!other.add_class("D", {"A2", "A3"}));
-}
-
-// Positions stay valid in a copy of the inventory.
-BOOST_AUTO_TEST_CASE(positions_hold_in_a_copy) {
-  Inventory inventory(HashKey{});
-  const VoyageIndex second = inventory.find_or_add("W"), first = inventory.find_or_add("V");
-  BOOST_TEST(inventory.find_or_add("W") == second);
-  BOOST_TEST(inventory.voyage(second).add_class("C", {"C-1"}));
-  Inventory copy = inventory;
-  copy.voyage(second).occupy(0, "5");
-  BOOST_TEST((copy.voyage(second).suite(0).booking == "5"));
-  BOOST_TEST(!inventory.voyage(second).suite(0).booking.has_value());
-  BOOST_TEST(inventory.find_voyage("X") == nullptr);
-  BOOST_TEST(inventory.voyages().begin()->second == first);  // by name, not by age
+// Bookings name their voyages by number, so a replica that has restarted must choose the same.
+BOOST_AUTO_TEST_CASE(a_new_voyage_gets_the_lowest_free_number) {
+  Inventory inventory, loaded;
+  for (const char* name : {"A", "B", "C", "D"}) inventory.add_suites(name, "C", {"C-1"});
+  for (const VoyageIndex index : {1u, 3u}) inventory.close(index);
+  for (const Bytes& key : inventory.table().take_changed())
+    BOOST_REQUIRE(loaded.table().load_leaf(key, inventory.table().leaf(key).value()));
+  BOOST_REQUIRE(loaded.finish_loading());
+  for (Inventory* each : {&inventory, &loaded}) {
+    for (const char* name : {"G", "F", "E"}) each->add_suites(name, "C", {"C-1"});
+    BOOST_TEST((each->find("G") == 1u && each->find("F") == 3u && each->find("E") == 4u));
+    BOOST_TEST(each->suites() == 5u);
+  }
 }
 
 BOOST_AUTO_TEST_SUITE_END()

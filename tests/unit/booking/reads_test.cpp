@@ -10,9 +10,6 @@ constexpr std::uint64_t kSecond = 1'000'000;  // agreed time counts microseconds
 
 CommandContext context_at(std::uint64_t now_us) { return {ClientId(0), ClientRole::operator_role, AgreedTime(now_us)}; }
 
-// A read must work on the state itself, without a copy, even when holds are due to expire.
-static_assert(!std::is_copy_constructible_v<BookingMachine> && !std::is_copy_assignable_v<BookingMachine>);
-
 BOOST_AUTO_TEST_SUITE(booking_reads)
 
 BOOST_AUTO_TEST_CASE(a_read_sees_due_holds_as_over_and_changes_nothing) {

@@ -92,6 +92,7 @@ BOOST_AUTO_TEST_CASE(an_owner_survives_a_checkpoint) {
   for (const Bytes& key : group.machine.take_changed()) {
     BOOST_REQUIRE(restored.machine.load_leaf(key, group.machine.leaf(key).value()));
   }
+  BOOST_REQUIRE(restored.machine.finish_loading());
   restored.rules.set(kMaxHoldsPerClient, 1);
   BOOST_TEST(restored.execute(kOwner, Hold{Group::any(), "4", 10}) == "too_many_holds");
   BOOST_TEST(restored.execute(kOther, Cancel{"3"}) == "not_permitted");
@@ -99,27 +100,20 @@ BOOST_AUTO_TEST_CASE(an_owner_survives_a_checkpoint) {
   BOOST_TEST(restored.execute(kOwner, Hold{Group::any(), "4", 10}) == "accepted");
 }
 
-BOOST_AUTO_TEST_CASE(a_client_cannot_crowd_one_bucket_of_the_state) {
-  Group group, restored;
-  group.execute(kOperator, Open{"W", "C", 100, {}});
-  std::uint64_t number = 100;
-  const auto next_in_bucket = [&] {
-    while (BookingMachine::bucket_of(std::to_string(++number)) != 0) {
-    }
-    return Reserve{{{"W"}, std::nullopt, "C"}, std::to_string(number)};
-  };
-  for (std::uint64_t i = 0; i < BucketQuota::kMinQuota; ++i)
-    BOOST_TEST(group.execute(kOther, next_in_bucket()) == "accepted");
-  const Cancel last{std::to_string(number)};
-  restored.machine.clear();
-  for (const Bytes& key : group.machine.take_changed())
-    restored.machine.load_leaf(key, group.machine.leaf(key).value());
-  for (Group* each : {&group, &restored}) {
-    BOOST_TEST(each->execute(kOther, next_in_bucket()) == "crowded_id");
-    BOOST_TEST(each->execute(kOwner, next_in_bucket()) == "accepted");
-    BOOST_TEST(each->execute(kOperator, last) == "accepted");
-    BOOST_TEST(each->execute(kOther, next_in_bucket()) == "accepted");
-  }
+BOOST_AUTO_TEST_CASE(at_its_capacity_a_group_refuses_only_new_suites) {
+  Group group;
+  const std::uint64_t before = group.machine.inventory().suites();
+  group.rules.set(kMaxSuites, before + 10);
+  BOOST_TEST(group.execute(kOperator, Open{"W", "C", 11, {}}) == "capacity_reached");
+  BOOST_TEST(group.execute(kOperator, Open{"W", "C", 9, {}}) == "accepted");
+  BOOST_TEST(group.execute(kOperator, Extend{"W", "C", 11, {}}) == "capacity_reached");
+  BOOST_TEST(group.execute(kOperator, Extend{"W", "C", 10, {}}) == "accepted");
+  BOOST_TEST(group.machine.capacity_used_percent(group.rules) == 100u);
+  BOOST_TEST(group.execute(kOperator, Extend{"W", "C", 10, {}}) == "accepted");  // a repetition adds nothing
+  BOOST_TEST(group.execute(kOperator, Open{"X", "C", 1, {}}) == "capacity_reached");
+  BOOST_TEST(group.execute(kOwner, Reserve{{{"W"}, std::nullopt, "C"}, "9"}) == "accepted");
+  BOOST_TEST(group.execute(kOperator, CloseVoyage{"W"}) == "accepted");
+  BOOST_TEST(group.execute(kOperator, Open{"X", "C", 10, {}}) == "accepted");
 }
 
 BOOST_AUTO_TEST_CASE(a_client_has_so_many_holds_at_a_time) {

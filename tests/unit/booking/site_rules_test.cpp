@@ -35,6 +35,7 @@ struct Site {
     std::vector<std::pair<Bytes, Bytes>> all(leaves.begin(), leaves.end());
     if (backwards) std::ranges::reverse(all);
     for (const auto& [key, value] : all) BOOST_REQUIRE(machine.load_leaf(key, value));
+    BOOST_REQUIRE(machine.finish_loading());
     for (const auto& [key, value] : all) BOOST_REQUIRE((machine.leaf(key) == value));
   }
 
@@ -99,7 +100,7 @@ BOOST_FIXTURE_TEST_CASE(a_closed_voyage_leaves_only_its_name, Site) {
   BOOST_TEST((execute(CloseVoyage{"V"}).reason == Reason::not_permitted));
   BOOST_TEST(std::get<ClosedView>(execute(CloseVoyage{"V"}, 0).view).bookings == 2u);
   reload(false);
-  BOOST_TEST(leaves.size() == 1u);
+  BOOST_TEST((machine.inventory().table().size() == 1 && machine.bookings().table().size() == 0));
   BOOST_TEST((execute(Open{"V", "C", 2, {}}, 0).reason == Reason::voyage_closed));
 }
 

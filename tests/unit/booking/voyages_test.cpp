@@ -52,6 +52,7 @@ struct Hotel {
     }
     machine.clear();
     for (const auto& [key, value] : leaves) BOOST_REQUIRE(machine.load_leaf(key, value));
+    BOOST_REQUIRE(machine.finish_loading());
   }
   void pass(std::uint64_t seconds) { now = now.plus(seconds * kSecond); }
 

@@ -20,7 +20,6 @@ Bytes reservation(std::uint64_t number) {
   return booking::encode(Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(number), {}});
 }
 Bytes cancellation(std::uint64_t number) { return booking::encode(Cancel{std::to_string(number), {}}); }
-Bytes booking_key(std::uint64_t number) { return to_bytes("bb" + std::to_string(number)); }
 
 // One replica's state. Each slot has one request of client 0, the operator.
 struct Copy {
@@ -67,20 +66,13 @@ struct Copy {
 
 BOOST_AUTO_TEST_SUITE(application)
 
-BOOST_AUTO_TEST_CASE(a_booking_that_came_and_went_has_changed_nothing) {
+// With one leaf for each booking, or for neighbouring suites, the cancellations would touch pages all over the state.
+BOOST_AUTO_TEST_CASE(a_checkpoint_saves_what_changed_wherever_that_is) {
   Copy copy;
-  const std::vector<Bytes> first{stored_leaf_key(booking_key(1))};
-  copy.execute({reservation(1)});
-  BOOST_TEST((copy.take_saved() == first));
-  copy.execute({cancellation(1), reservation(2), cancellation(2)});
-  BOOST_TEST((copy.take_saved() == first));
-  // A booking is made and cancelled: first under a number that had a leaf, then under a number that had none.
-  copy.execute({reservation(1)});
-  BOOST_TEST((copy.take_saved() == first));
-  copy.execute({cancellation(1), reservation(1), cancellation(1)});
-  BOOST_TEST((copy.take_saved() == first));
-  copy.execute({reservation(1), cancellation(1)});
-  BOOST_TEST(copy.take_saved().empty());
+  copy.execute_each(1, booking::kMaxSuitesPerClass, reservation);
+  BOOST_TEST(copy.take_saved().size() > 25u);
+  copy.execute_each(1, 200, [](std::uint64_t n) { return cancellation(n * 50); });
+  BOOST_TEST(copy.take_saved().size() <= 2u);
 }
 
 // Neither hashing in between nor a restart changes the root.
@@ -92,11 +84,8 @@ BOOST_AUTO_TEST_CASE(when_leaves_are_hashed_does_not_show) {
       often.application.root();
     }
   };
-  execute_each(1, kLeafHashBatch - 1, reservation);
-  BOOST_TEST(copy.machine.changes() == kLeafHashBatch - 1);
-  execute_each(kLeafHashBatch, kLeafHashBatch + 100, reservation);
-  BOOST_TEST(copy.machine.changes() == 0u);  // that slot caused the changes to be hashed
-  execute_each(1, 50, cancellation);
+  execute_each(1, 5000, reservation);
+  execute_each(1, 4900, cancellation);  // so that records move
   BOOST_TEST((copy.application.root() == often.application.root()));
 
   Copy restored;
@@ -106,8 +95,8 @@ BOOST_AUTO_TEST_CASE(when_leaves_are_hashed_does_not_show) {
     BOOST_REQUIRE(
         restored.application.load(leaf_key(record.key), *unseal_value(record.table, record.key, *record.value)));
   }
+  BOOST_REQUIRE(restored.application.finish_loading());
   BOOST_TEST((restored.application.root() == copy.application.root()));
-  BOOST_TEST(often.take_saved().size() == kLeafHashBatch + 100);
   BOOST_TEST(copy.take_saved().empty());
 }
 

@@ -33,7 +33,6 @@ struct Counter final : StateMachine {
   Applied read(ByteView, const CommandContext&) const override { return {}; }
   std::vector<Bytes> take_changed() override { return {}; }
   std::optional<Bytes> leaf(ByteView) const override { return std::nullopt; }
-  std::size_t changes() const override { return 0; }
   bool load_leaf(ByteView, ByteView) override { return false; }
   void clear() override {}
   int count = 0;

@@ -12,20 +12,6 @@ using namespace testing;
 
 BOOST_AUTO_TEST_SUITE(audit_of_stores)
 
-// A desk that knew the secret could choose booking ids that make every audit slow.
-BOOST_AUTO_TEST_CASE(each_replay_has_its_own_secret) {
-  static std::set<std::uint64_t> secrets;
-  const AuditRig cluster;
-  AuditedGroup group({cluster.keys.roster, decode_pbft_slot, {}}, std::nullopt);
-  group.replay_with([](std::uint64_t secret) -> std::unique_ptr<StateMachine> {
-    secrets.insert(secret);
-    return nullptr;
-  });
-  group.make_service();
-  group.make_service();
-  BOOST_TEST(secrets.size() == 2u);
-}
-
 BOOST_AUTO_TEST_CASE(a_clean_group_is_safe) {
   AuditRig cluster;
   const auto& keys = cluster.keys;

@@ -1,0 +1,23 @@
+// A copy of a learner's state, from which a reader of the change feed can begin.
+#pragma once
+
+#include "app/feed/event_text.hpp"
+#include "booking/state_events.hpp"
+
+namespace breakwater::feed {
+
+// A plain value, about as large as the state. Several threads may read it.
+struct StateSnapshot {
+  booking::BookingMachine machine;
+  std::map<ClientId, std::string> client_names;
+  EventId end;      // the position from which a reader continues
+  AgreedTime time;  // of this host, when it made the copy
+
+  // One of its booking::StateEvents as a line of JSON. It has no id.
+  std::string line_of(const booking::Event& event) const {
+    const auto owner = event.owner ? client_names.find(*event.owner) : client_names.end();
+    return event_json(event, {end.slot}, time, owner == client_names.end() ? std::string_view() : owner->second);
+  }
+};
+
+}  // namespace breakwater::feed

@@ -1,0 +1,42 @@
+// The bookings, each as one record of a table.
+#pragma once
+
+#include <optional>
+
+#include "booking/inventory.hpp"
+#include "core/ids.hpp"
+
+namespace breakwater::booking {
+
+enum class BookingState : std::uint8_t { held = 1, reserved = 2, confirmed = 3, expired = 4, waiting = 5 };
+
+// A copy. Bookings::save() makes a change to it count.
+struct Booking {
+  BookingId id;
+  Legs legs;  // at least one; while it waits: one, with the position of its class in place of a suite
+  ClientId owner;
+  BookingState state = BookingState::reserved;
+  std::uint32_t hold_seconds = 0;  // as last asked for, also after `confirm`; 0 if it never was a hold
+  std::uint64_t expires_us = 0;    // of a hold, current or expired; while it waits: its ticket
+};
+
+// A record's key is the id. Its value is varints: the state, the owner, hold_seconds, expires_us, and then the voyage
+// and the suite of each leg. One thread.
+class Bookings {
+ public:
+  std::optional<Booking> find(std::string_view id) const;
+  // The caller guarantees that the row is in use. A loaded record that does not decode gives a booking without legs.
+  Booking at(BookingRow row) const;
+  std::string_view id_at(BookingRow row) const { return table_.key(row); }
+
+  BookingRow save(const Booking& booking);
+  void erase(const BookingId& id) { table_.erase(id); }
+
+  StateTable& table() { return table_; }
+  const StateTable& table() const { return table_; }
+
+ private:
+  StateTable table_{"bb"};
+};
+
+}  // namespace breakwater::booking

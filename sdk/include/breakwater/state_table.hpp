@@ -1,0 +1,102 @@
+// A replicated key-value table whose checkpoints cost what has changed, however many keys it has.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "breakwater/types.hpp"
+
+namespace breakwater {
+
+// The table is a log of records, packed into pages, and each page is one leaf of the state. A change appends a record.
+// Once half of the log is obsolete, each change also moves some records from the oldest page to the end, so that this
+// page can go (Rosenblum and Ousterhout, "The Design and Implementation of a Log-Structured File System", 1992). The
+// log stays within 2.5 times the most that was ever in use. The index is derived, and takes about 24 bytes for a key.
+//
+// The leaves depend on the order of put() and erase(), and on nothing else. Keys and values may hold any bytes, and
+// clients may choose them. A view is valid until the next change. Several threads may read while none writes.
+class StateTable {
+ public:
+  // Stands for a key until that is erased, so that other data can refer to it. It differs between replicas: no result
+  // and no leaf may depend on it.
+  using Row = std::uint32_t;
+  static constexpr Row kNoRow = UINT32_MAX;
+
+  // All keys of its leaves begin with `prefix`. No other leaf's key may.
+  explicit StateTable(std::string prefix);
+
+  // The number of keys.
+  std::size_t size() const { return positions_.size() - unused_rows_.size(); }
+  // Returns the row of `key`, or nothing if the key is absent.
+  std::optional<Row> find(std::string_view key) const;
+  // The key and the value of a row. The caller guarantees that the row's key is present.
+  std::string_view key(Row row) const { return record_at(positions_[row]).key; }
+  ByteView value(Row row) const { return *record_at(positions_[row]).value; }
+  // Visits every row, in an order that is not the same on all replicas. `visit` must not change the table.
+  void for_each(const std::function<void(Row)>& visit) const;
+
+  // Sets the value of `key`, and returns its row. The caller guarantees that both together have less than 1 MiB.
+  Row put(std::string_view key, ByteView value);
+  // Removes `key`, if it is present.
+  void erase(std::string_view key);
+
+  // True if `leaf_key` begins with the prefix.
+  bool owns(ByteView leaf_key) const { return as_text(leaf_key).starts_with(prefix_); }
+  // A StateMachine passes its calls of these four on to its tables. See <breakwater/state_machine.hpp>.
+  std::vector<Bytes> take_changed();
+  std::optional<Bytes> leaf(ByteView leaf_key) const;
+  bool load_leaf(ByteView leaf_key, ByteView value);
+  bool finish_loading();
+
+ private:
+  using Position = std::uint64_t;  // the number of a page, and in the lowest 16 bits an offset in it
+  struct Record {
+    std::string_view key;
+    std::optional<ByteView> value;  // nothing: the key was erased
+    std::size_t bytes;              // in its page; 0 if it does not decode
+  };
+  struct Slot {
+    std::uint32_t hash = 0;
+    Row row = kNoRow;
+  };
+  struct Shard {
+    std::vector<Slot> slots;  // none, or a power of two
+    std::size_t used = 0;
+  };
+
+  static Record record_in(ByteView page, std::size_t offset);
+  Record record_at(Position position) const;
+  Position append(std::string_view key, std::optional<ByteView> value);
+  void reclaim(std::size_t obsolete_bytes);
+  Bytes page_key(std::uint64_t number) const;
+
+  std::uint64_t hash_of(std::string_view key) const;
+  Row find(std::string_view key, std::uint64_t hash) const;
+  Row add_row(std::uint64_t hash);
+  void remove_row(Row row, std::uint64_t hash);
+
+  std::string prefix_;
+  std::deque<Bytes> pages_;
+  std::uint64_t first_page_ = 0;
+  std::uint64_t bytes_ = 0, live_bytes_ = 0;  // of all records, and of those in use
+  std::uint64_t credit_ = 0;                  // how many bytes of the oldest pages may be moved
+  std::set<std::uint64_t> changed_pages_;
+  bool is_credit_changed_ = false;
+  std::map<std::uint64_t, Bytes> loaded_pages_;
+
+  std::array<std::uint8_t, 16> hash_key_;
+  std::vector<Shard> shards_{256};
+  std::deque<Position> positions_;  // by row: of the key's newest record
+  std::deque<Row> unused_rows_;
+};
+
+}  // namespace breakwater

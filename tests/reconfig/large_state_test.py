@@ -1,0 +1,25 @@
+"""Groups whose state takes a while to copy."""
+import json
+import shutil
+import subprocess
+
+from rig import PROGRAM, ClusterTest
+
+
+class LargeState(ClusterTest):
+    def test_a_change_waits_beyond_its_timeout_while_the_newcomer_fetches(self):
+        self.start("--fault-injection")
+        trace = self.tmp / "trace.csv"
+        trace.write_text("date,action,voyage,class,booking\n" + "".join(f"2030-01-01,reserve,T{n % 25},A,t{n}\n" for n in range(700)))
+        self.ask("replay", trace, "--capacity", "A=10000", "--desks", 1)  # 1.7 MB of names: at least 9 s over these links
+        self.run_words("links", "--bandwidth-kbit", 500)
+        self.kill(3)
+        shutil.rmtree(self.dir / "replica-3")
+        self.assertIn("it is catching up", "".join(self.run_words("group", "change", "--replace", 3, "--timeout", 6)))
+        self.wait_for_votes(3)
+
+    def test_the_benchmark_fills_a_group_first(self):
+        words = "bench --standing 0,20000 --windows 1 --window-ms 200 --warm-up-ms 0 --json".split()
+        cases = json.loads(subprocess.check_output([PROGRAM, *words]))["cases"]
+        self.assertEqual([(case["name"].endswith(" on 20000"), case["standing"]) for case in cases], [(False, 0), (True, 20000)])
+        self.assertTrue(all(case["throughput_per_s"] > 0 for case in cases))
