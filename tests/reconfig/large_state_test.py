@@ -8,14 +8,14 @@ from rig import PROGRAM, ClusterTest
 
 class LargeState(ClusterTest):
     def test_a_change_waits_beyond_its_timeout_while_the_newcomer_fetches(self):
-        self.start("--fault-injection")
+        self.start(settings={"tick_ms": 500})  # a newcomer asks once in a tick, so it needs longer than the timeout
         trace = self.tmp / "trace.csv"
         trace.write_text("date,action,voyage,class,booking\n" + "".join(f"2030-01-01,reserve,T{n % 25},A,t{n}\n" for n in range(700)))
-        self.ask("replay", trace, "--capacity", "A=10000", "--desks", 1)  # 1.7 MB of names: at least 9 s over these links
-        self.run_words("links", "--bandwidth-kbit", 500)
+        self.ask("replay", trace, "--capacity", "A=10000", "--desks", 1)
         self.kill(3)
         shutil.rmtree(self.dir / "replica-3")
-        self.assertIn("it is catching up", "".join(self.run_words("group", "change", "--replace", 3, "--timeout", 6)))
+        output = "".join(self.run_words("group", "change", "--replace", 3, "--timeout", 8))
+        self.assertGreaterEqual(output.count("it is catching up"), 3, output)  # it says so every 4 s
         self.wait_for_votes(3)
 
     def test_the_benchmark_fills_a_group_first(self):
