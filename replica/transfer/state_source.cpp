@@ -41,7 +41,8 @@ bool StateSource::is_wanted(const Held& held) const {
 }
 
 void StateSource::prune() {
-  const auto recent = held_.end() - static_cast<std::ptrdiff_t>(std::min(held_.size(), kRecent));
+  const std::size_t kept = std::min(held_.size(), ticks_ < in_demand_until_ ? kRecent : 1);
+  const auto recent = held_.end() - static_cast<std::ptrdiff_t>(kept);
   held_.erase(std::remove_if(held_.begin(), recent, [&](const auto& held) { return !is_wanted(*held); }), recent);
 }
 
@@ -66,6 +67,7 @@ void StateSource::tick() {
 }
 
 std::expected<StateSource::Answer, StoreError> StateSource::answer(const StateRequest& request, bool with_parts) {
+  in_demand_until_ = ticks_ + kPinTicks;
   Held* held = find(request.checkpoint);
   auto answer = std::make_shared<StateAnswer>(self_, request.id, request.checkpoint, request.part, held != nullptr);
   if (held == nullptr) return Answer{answer, 0};

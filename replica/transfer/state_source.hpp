@@ -24,7 +24,9 @@ struct FrozenCheckpoint {
 // One thread. Bounded: kRecent checkpoints, and one for each peer.
 class StateSource {
  public:
-  static constexpr std::size_t kRecent = 3;  // kept whether anybody asks or not
+  // Only the last checkpoint is free to keep; an older one makes the disk write more. So this many are kept only while
+  // some peer asks for state. Its first request may come too late, but the next one does not.
+  static constexpr std::size_t kRecent = 3;
   // An older checkpoint stays while a peer fetches it. Each peer pins the one that it last asked for, and other peers
   // cannot evict it.
   static constexpr std::uint64_t kPinTicks = 500;      // since the peer last asked
@@ -70,7 +72,7 @@ class StateSource {
   const ReplicaId self_;
   std::deque<std::unique_ptr<Held>> held_;  // by sequence
   std::map<ReplicaId, LastRequest> asked_;  // per peer, its last request for a checkpoint that we hold
-  std::uint64_t ticks_ = 0;
+  std::uint64_t ticks_ = 0, in_demand_until_ = 0;
 };
 
 }  // namespace breakwater

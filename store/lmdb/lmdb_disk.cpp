@@ -80,6 +80,8 @@ struct LmdbDisk::Environment {
   }
   std::expected<void, StoreError> scan(MDB_txn* txn, Table table, ByteView from,
                                        const std::function<bool(ByteView key, ByteView value)>& visit) const;
+  std::expected<void, StoreError> scan_at_once(Table table, ByteView from,
+                                               const std::function<bool(ByteView key, ByteView value)>& visit) const;
   bool lock_directory(int& fd, int kind) const;
   // Opens LMDB's files, and the tables in them.
   int open_environment(bool writes, unsigned flags);
@@ -116,29 +118,33 @@ struct LmdbDisk::Environment {
   }
 };
 
-// A read transaction that stays open. Resizing the map ends the transaction, because the map may move. A new
-// transaction then shows the same data, provided that the table has not changed.
+// A read transaction that stays open. Meanwhile LMDB reuses no page, so every commit writes more and the file grows.
+// The writer therefore opens it only just before the table changes. Resizing the map ends it, because the map may move.
 class LmdbDisk::Frozen final : public FrozenTable {
  public:
-  Frozen(Environment& environment, Table table)
-      : environment_(environment), table_(table), changes_(changes()), txn_(begin_reading(environment.env)) {
+  Frozen(Environment& environment, Table table) : environment_(environment), table_(table), changes_(changes()) {
     environment_.frozen.insert(this);
   }
   ~Frozen() override {
     environment_.frozen.erase(this);
     environment_.is_out_of_space = false;  // the pages that it pinned can be reused
   }
-  int status() const { return txn_->status(); }
-  void release() { txn_.reset(); }
-  void reacquire() {
-    if (changes_ != changes()) return;
+  Table table() const { return table_; }
+  // Returns LMDB's status. After a failure, the snapshot is lost when the table changes.
+  int pin() {
+    if (txn_ != nullptr || changes_ != changes()) return 0;
     txn_ = begin_reading(environment_.env);
-    if (txn_->status() != 0) txn_.reset();
+    const int status = txn_->status();
+    if (status != 0) release();
+    return status;
   }
+  void release() { txn_.reset(); }
   std::expected<bool, StoreError> scan(ByteView from,
                                        const std::function<bool(ByteView key, ByteView value)>& visit) const override {
-    if (txn_ == nullptr) return false;
-    if (auto done = environment_.scan(txn_->get(), table_, from, visit); !done) return std::unexpected(done.error());
+    if (txn_ == nullptr && changes_ != changes()) return false;
+    const auto done = txn_ != nullptr ? environment_.scan(txn_->get(), table_, from, visit)
+                                      : environment_.scan_at_once(table_, from, visit);
+    if (!done) return std::unexpected(done.error());
     return true;
   }
 
@@ -155,7 +161,6 @@ int LmdbDisk::Environment::set_map(std::size_t bytes) {
   for (Frozen* reader : frozen) reader->release();
   const int status = mdb_env_set_mapsize(env, bytes);
   if (status == 0) map_bytes = bytes;
-  for (Frozen* reader : frozen) reader->reacquire();
   return status;
 }
 
@@ -177,6 +182,9 @@ int LmdbDisk::Environment::grow() {
 }
 
 int LmdbDisk::Environment::write(std::span<const Record> records) {
+  for (Frozen* reader : frozen) {
+    if (std::ranges::find(records, reader->table(), &Record::table) != records.end()) reader->pin();
+  }
   Transaction txn(env, 0);
   int status = txn.status();
   TableCursor cursor(txn.get(), tables);
@@ -463,7 +471,7 @@ bool LmdbDisk::may_have_space() {
 
 std::expected<std::optional<Bytes>, StoreError> LmdbDisk::get(Table table, ByteView key) const {
   std::optional<Bytes> found;
-  const auto scanned = scan_at_once(table, key, [&](ByteView at, ByteView value) {
+  const auto scanned = environment_->scan_at_once(table, key, [&](ByteView at, ByteView value) {
     if (std::ranges::equal(at, key)) found.emplace(value.begin(), value.end());
     return false;
   });
@@ -473,7 +481,7 @@ std::expected<std::optional<Bytes>, StoreError> LmdbDisk::get(Table table, ByteV
 
 std::expected<void, StoreError> LmdbDisk::scan(Table table, ByteView from,
                                                const std::function<bool(ByteView key, ByteView value)>& visit) const {
-  if (environment_->lock_fd >= 0) return scan_at_once(table, from, visit);
+  if (environment_->lock_fd >= 0) return environment_->scan_at_once(table, from, visit);
   std::vector<std::pair<Bytes, Bytes>> piece;
   std::optional<Bytes> last;  // the last key of the previous piece
   struct statvfs mount{};
@@ -483,7 +491,7 @@ std::expected<void, StoreError> LmdbDisk::scan(Table table, ByteView from,
     bool goes_on = !last;
     std::size_t bytes = 0;
     piece.clear();
-    auto read = scan_at_once(table, last ? ByteView(*last) : from, [&](ByteView key, ByteView value) {
+    auto read = environment_->scan_at_once(table, last ? ByteView(*last) : from, [&](ByteView key, ByteView value) {
       if (!goes_on) return goes_on = std::ranges::equal(key, *last);
       piece.emplace_back(Bytes(key.begin(), key.end()), Bytes(value.begin(), value.end()));
       return (bytes += key.size() + value.size()) < max_bytes;
@@ -508,14 +516,12 @@ std::expected<void, StoreError> LmdbDisk::scan(Table table, ByteView from,
   }
 }
 
-std::expected<void, StoreError> LmdbDisk::scan_at_once(
+std::expected<void, StoreError> LmdbDisk::Environment::scan_at_once(
     Table table, ByteView from, const std::function<bool(ByteView key, ByteView value)>& visit) const {
-  const Environment& e = *environment_;
-  const std::size_t t = static_cast<std::size_t>(table);
-  if (!e.present[t]) return {};
-  const auto txn = begin_reading(e.env);
-  if (txn->status() != 0) return std::unexpected(e.error("cannot read", txn->status()));
-  return e.scan(txn->get(), table, from, visit);
+  if (!present[static_cast<std::size_t>(table)]) return {};
+  const auto txn = begin_reading(env);
+  if (txn->status() != 0) return std::unexpected(error("cannot read", txn->status()));
+  return scan(txn->get(), table, from, visit);
 }
 
 std::expected<void, StoreError> LmdbDisk::Environment::scan(
@@ -559,7 +565,8 @@ std::expected<void, StoreError> LmdbDisk::find_replaced(
 
 std::expected<std::unique_ptr<FrozenTable>, StoreError> LmdbDisk::freeze(Table table) {
   auto frozen = std::make_unique<Frozen>(*environment_, table);
-  if (frozen->status() != 0) return std::unexpected(environment_->error("cannot read", frozen->status()));
+  const int status = environment_->lock_fd >= 0 ? 0 : frozen->pin();  // a reader cannot know when the table changes
+  if (status != 0) return std::unexpected(environment_->error("cannot read", status));
   return frozen;
 }
 

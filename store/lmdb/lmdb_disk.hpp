@@ -77,8 +77,6 @@ class LmdbDisk final : public Disk {
   struct Environment;
   class Frozen;
   explicit LmdbDisk(std::unique_ptr<Environment> environment);
-  std::expected<void, StoreError> scan_at_once(Table table, ByteView from,
-                                               const std::function<bool(ByteView key, ByteView value)>& visit) const;
   std::unique_ptr<Environment> environment_;
 };
 

@@ -479,6 +479,7 @@ BOOST_AUTO_TEST_CASE(what_is_fetched_stays_for_a_while_and_no_longer) {
     BOOST_REQUIRE(answer.has_value());
     return dynamic_cast<const StateAnswer&>(*answer->message).held;
   };
+  BOOST_TEST(!is_held(1));
   for (std::uint64_t n = 1; n <= 3; ++n) donor.save(n, some_state(static_cast<int>(n)));
   BOOST_TEST(is_held(1));
   for (std::uint64_t n = 4; n <= 8; ++n) donor.save(n, some_state(static_cast<int>(n)));
@@ -494,6 +495,9 @@ BOOST_AUTO_TEST_CASE(what_is_fetched_stays_for_a_while_and_no_longer) {
   for (; kept < 2 * StateSource::kMaxPinTicks && is_held(1); ++kept) donor.source.tick();
   BOOST_TEST(kept <= StateSource::kMaxPinTicks + 1);
   BOOST_TEST(kept > StateSource::kPinTicks);
+  for (std::uint64_t n = 10; n <= 12; ++n) donor.save(n, some_state(static_cast<int>(n)));
+  for (std::uint64_t tick = 0; tick <= StateSource::kPinTicks; ++tick) donor.source.tick();
+  BOOST_TEST((!is_held(11) && is_held(12)));  // nobody has asked for anything
 }
 
 // A request names many buckets, and leaves that may not exist. The search still reads each bucket.

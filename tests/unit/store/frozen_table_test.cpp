@@ -54,6 +54,18 @@ BOOST_AUTO_TEST_CASE(it_does_not_fill_a_small_disk) {
   BOOST_TEST(shows_the_leaf(*frozen));
 }
 
+BOOST_AUTO_TEST_CASE(it_keeps_no_page_from_reuse_while_its_table_stays_the_same) {
+  const Scratch scratch;
+  const auto disk = with_a_leaf(scratch, std::size_t{1} << 30);
+  BOOST_REQUIRE(commit(*disk, {Table::archive, Bytes{1}, Bytes(64 * kSmall)}));  // so that the map need not grow later
+  BOOST_REQUIRE(commit(*disk, {Table::archive, Bytes{1}, std::nullopt}));
+  const auto frozen = disk->freeze(Table::leaves).value();
+  const std::uintmax_t before = std::filesystem::file_size(scratch.path() / "data.mdb");
+  for (std::uint8_t n = 0; n < 40; ++n) BOOST_REQUIRE(commit(*disk, {Table::journal, Bytes{1}, Bytes(kSmall, n)}));
+  BOOST_TEST(std::filesystem::file_size(scratch.path() / "data.mdb") < before + 16 * kSmall);
+  BOOST_TEST(shows_the_leaf(*frozen));
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace breakwater::frozen_table_test
