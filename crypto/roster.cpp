@@ -56,4 +56,10 @@ const ClientEntry* Roster::client(ClientId id) const {
   return found == clients_.end() ? nullptr : &found->second;
 }
 
+Roster initial_roster(const Digest& group, const Clients& clients) {
+  Roster roster(group);
+  for (const auto& [id, client] : initial_clients_of(clients)) roster.add_client(id, client);
+  return roster;
+}
+
 }  // namespace breakwater

@@ -43,4 +43,7 @@ class Roster {
   std::shared_ptr<Learned> learned_;
 };
 
+// Returns a roster without replicas that knows only the first keys of the group's first clients.
+Roster initial_roster(const Digest& group, const Clients& clients);
+
 }  // namespace breakwater

@@ -126,7 +126,7 @@ void StateTable::reclaim(std::size_t obsolete_bytes) {
 
 // --- the index: hash tables with linear probing. There are many, so that none takes long to grow.
 
-// SipHash-2-4. Without the key, nobody can choose inputs that collide. The upper half chooses the shard.
+// SipHash-2-4. Without the key, nobody can choose inputs that collide.
 std::uint64_t StateTable::hash_of(std::string_view key) const {
   std::array<std::uint8_t, crypto_shorthash_BYTES> out{};
   crypto_shorthash(out.data(), as_bytes(key).data(), key.size(), hash_key_.data());
@@ -134,7 +134,7 @@ std::uint64_t StateTable::hash_of(std::string_view key) const {
 }
 
 StateTable::Row StateTable::find(std::string_view wanted, std::uint64_t hash) const {
-  const std::vector<Slot>& slots = shards_[(hash >> 32) % shards_.size()].slots;
+  const std::vector<Slot>& slots = shards_[shard_of(hash)].slots;
   for (std::size_t at = hash; !slots.empty(); ++at) {
     const Slot& slot = slots[at & (slots.size() - 1)];
     if (slot.row == kNoRow || (slot.hash == static_cast<std::uint32_t>(hash) && key(slot.row) == wanted))
@@ -145,7 +145,7 @@ StateTable::Row StateTable::find(std::string_view wanted, std::uint64_t hash) co
 
 // The caller sets the position.
 StateTable::Row StateTable::add_row(std::uint64_t hash) {
-  Shard& shard = shards_[(hash >> 32) % shards_.size()];
+  Shard& shard = shards_[shard_of(hash)];
   const auto insert = [&slots = shard.slots](const Slot& slot) {
     std::size_t at = slot.hash;
     while (slots[at & (slots.size() - 1)].row != kNoRow) ++at;
@@ -169,7 +169,7 @@ StateTable::Row StateTable::add_row(std::uint64_t hash) {
 
 // Later slots move into the gap, unless it lies before their first choice (Knuth, TAOCP §6.4, Algorithm R).
 void StateTable::remove_row(Row row, std::uint64_t hash) {
-  Shard& shard = shards_[(hash >> 32) % shards_.size()];
+  Shard& shard = shards_[shard_of(hash)];
   const std::size_t mask = shard.slots.size() - 1;
   std::size_t gap = hash & mask;
   while (shard.slots[gap].row != row) gap = (gap + 1) & mask;
@@ -234,7 +234,7 @@ bool StateTable::finish_loading() {
     for (std::size_t offset = 0; offset < page.size(); offset += records.back().first.bytes) {
       const Record record = record_in(page, offset);
       const std::uint64_t hash = records.emplace_back(record, hash_of(record.key)).second;
-      const std::vector<Slot>& slots = shards_[(hash >> 32) % shards_.size()].slots;
+      const std::vector<Slot>& slots = shards_[shard_of(hash)].slots;
       if (!slots.empty()) __builtin_prefetch(&slots[hash & (slots.size() - 1)]);
     }
     for (std::size_t offset = 0; const auto& [record, hash] : records) {

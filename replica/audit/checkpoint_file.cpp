@@ -228,8 +228,7 @@ Chain chain_with(const CheckpointFile& file, Chain trusted) {
 }
 
 std::expected<Clients, std::string> clients_in(const CheckpointFile& file, const Clients& known) {
-  Roster founders(file.cluster);
-  for (const auto& [id, client] : initial_clients_of(known)) founders.add_client(id, client);
+  const Roster founders = initial_roster(file.cluster, known);
   GroupState state(founders);
   for (const auto& [key, value] : file.leaves) {
     if (GroupState::owns(key) && !state.load_leaf(key, value)) return std::unexpected("its clients do not decode");

@@ -13,6 +13,8 @@ struct DecidedSlot {
   BatchPtr batch;   // null: it executes nothing
   // The unverified signatures of the replicas that decided the slot. Absent if the group signs nothing.
   std::optional<Certificate> commits;
+
+  Digest batch_digest() const { return batch == nullptr ? kNullDigest : batch->digest; }
 };
 
 // Returns nothing if the record does not decode.

@@ -7,23 +7,11 @@
 
 namespace breakwater::audit {
 
-namespace {
-
 // A replay tells its roster of new keys. It gets a roster of its own, so that no store can plant keys for the others.
-Roster founders_of(const Roster& roster) {
-  Roster founders(roster.group());
-  for (const auto& [id, client] : initial_clients_of(roster.clients())) founders.add_client(id, client);
-  return founders;
-}
-
-Digest batch_of(const DecidedSlot& slot) { return slot.batch == nullptr ? kNullDigest : slot.batch->digest; }
-
-}  // namespace
-
 Replay::Replay(const AuditedGroup& group)
     : group_(group),
       machine_(group.make_service()),
-      clients_(founders_of(group.latest().replay.roster)),
+      clients_(initial_roster(group.latest().replay.roster.group(), group.latest().replay.roster.clients())),
       application_(*machine_, clients_, group.periods().front().replay.rules) {}
 
 bool Replay::can_continue_with(const Store& store) const {
@@ -44,14 +32,14 @@ bool Replay::can_continue_with(const Store& store) const {
 
 bool Replay::agrees_with(const DecidedSlot& slot) const {
   const std::uint64_t place = slot.sequence.value - 1;
-  return place >= batches_.size() || batches_[place] == batch_of(slot);
+  return place >= batches_.size() || batches_[place] == slot.batch_digest();
 }
 
 Replay::Outcome Replay::apply(const DecidedSlot& slot, bool wants_state) {
   const SequenceNumber n = slot.sequence;
   Outcome outcome;
   if (n.value > batches_.size()) {
-    batches_.push_back(batch_of(slot));
+    batches_.push_back(slot.batch_digest());
     const Period& period = group_.of_slot(n);
     if (std::exchange(entered_, &period) != &period && period.chain_entry != nullptr)
       application_.enter(*period.chain_entry);

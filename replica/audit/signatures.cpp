@@ -10,8 +10,8 @@
 namespace breakwater::audit {
 
 bool certifies(const SignedGroup& group, const DecidedSlot& slot) {
-  const Digest digest = slot.batch == nullptr ? kNullDigest : slot.batch->digest;
-  return slot.commits && slot.digest == digest && pbft::is_commit_certificate(*slot.commits, group.config) &&
+  return slot.commits && slot.digest == slot.batch_digest() &&
+         pbft::is_commit_certificate(*slot.commits, group.config) &&
          std::ranges::all_of(slot.commits->entries, [&](const Certificate::Entry& entry) {
            return group.checker.verifies(slot.commits->signed_by(entry));
          });

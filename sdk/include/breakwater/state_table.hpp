@@ -80,6 +80,7 @@ class StateTable {
   Bytes page_key(std::uint64_t number) const;
 
   std::uint64_t hash_of(std::string_view key) const;
+  std::size_t shard_of(std::uint64_t hash) const { return (hash >> 32) % shards_.size(); }
   Row find(std::string_view key, std::uint64_t hash) const;
   Row add_row(std::uint64_t hash);
   void remove_row(Row row, std::uint64_t hash);
