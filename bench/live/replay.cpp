@@ -57,9 +57,10 @@ TraceReplay::TraceReplay(const ClusterDir& cluster, std::chrono::milliseconds ti
       arguments_(arguments),
       capacities_(parse_capacities(arguments.capacity)),
       io_(make_client_io()),
-      operator_(cluster, "operator", io_) {
+      operator_(cluster, "operator", io_, ClusterClient::kPrivate) {
   for (std::uint32_t d = 0; d < arguments.desks; ++d) {
-    desks_.push_back(std::make_unique<ClusterClient>(cluster, fmt::format("desk-{}", d + 1), io_));
+    desks_.push_back(
+        std::make_unique<ClusterClient>(cluster, fmt::format("desk-{}", d + 1), io_, ClusterClient::kPrivate));
     clients_.push_back(desks_.back().get());
   }
 }

@@ -65,7 +65,9 @@ class ReconfigurationDriver {
       const SequenceNumber check_slot = session_.request(ReadinessCheck{}).slot;
       poll_until(Clock::now() + timeout, [&] { return unready(check_slot).empty(); });
       if (has_ended()) break;
-      is_fetching_ = std::exchange(has_fetched_, false);
+      // A liar must not keep the change waiting. A newcomer's donors take turns, so correct members will say the same.
+      is_fetching_ = donors_.size() >= session_.cluster().config.quorums().weak;
+      if (is_fetching_) donors_.clear();
       if (is_fetching_) deadline_ = Clock::now() + session_.timeout();
       if (const auto missing = unready(check_slot); !missing.empty()) {
         handle_unready(missing);
@@ -131,7 +133,8 @@ class ReconfigurationDriver {
   }
 
   void record_report(ReplicaId from, const GroupReport& report) {
-    if (reports_.contains(from)) has_fetched_ |= report.requests_of_newcomers > reports_[from].requests_of_newcomers;
+    if (reports_.contains(from) && report.requests_of_newcomers > reports_[from].requests_of_newcomers)
+      donors_.insert(from);
     reports_[from] = report;
     check_readiness(from, report);
   }
@@ -227,8 +230,9 @@ class ReconfigurationDriver {
   std::map<ReplicaId, pid_t> started_;
   std::unique_ptr<ClientTransport> to_newcomers_;
   GroupReports reports_;
-  std::map<ReplicaId, Readiness> ready_;            // checked
-  bool has_fetched_ = false, is_fetching_ = false;  // a newcomer: since the last readiness check, and before it
+  std::map<ReplicaId, Readiness> ready_;  // checked
+  std::set<ReplicaId> donors_;  // they say that a newcomer has fetched from them since the deadline last moved
+  bool is_fetching_ = false;    // it moved at the last readiness check
   Clock::time_point deadline_, next_progress_at_ = Clock::now() + std::chrono::seconds(1);
 };
 
