@@ -318,6 +318,8 @@ struct Recovered {
   std::uint64_t state_bytes = 0;  // see Execution
 };
 
+class SlotAssembler;  // core/slot_assembler.hpp
+
 // Makes the engine of one configuration, and decodes the records that it left in the archive. Any thread may call the
 // const methods.
 class EngineFactory {
@@ -331,6 +333,8 @@ class EngineFactory {
   // check no signature, and return nothing or null if the record does not decode.
   virtual std::optional<Committed> read_archived(ByteView record) const = 0;
   virtual MessagePtr slot_message(ByteView record) const = 0;
+  // For a learner. Returns null if the votes of this engine prove nothing to others.
+  virtual std::shared_ptr<SlotAssembler> make_assembler() const { return nullptr; }
 
   bool serves_reads = false;  // its engines may answer a read-only request without a slot
 };

@@ -77,6 +77,7 @@
   X(one_operator_enough, "one operator's approval is always enough")                    \
   X(old_client_key_counts, "a request under a replaced or revoked key executes")        \
   X(learner_believes, "a learner believes one member")                                  \
+  X(learner_runs_ahead, "a learner delivers slots while a reconfiguration may be due")  \
   X(leaves_at_once, "a member that leaves does not wait for the next to begin")         \
   X(reads_after_the_end, "a leader answers reads after its configuration has ended")    \
   /* proofs */                                                                          \

@@ -1,5 +1,6 @@
 #include "pbft/factory.hpp"
 
+#include "pbft/slot_assembler.hpp"
 #include "pbft/validation.hpp"
 
 namespace breakwater::pbft {
@@ -21,6 +22,10 @@ MessagePtr PbftFactory::slot_message(ByteView record) const {
   std::optional<ArchivedSlot> slot = decode_archived(record);
   if (!slot) return nullptr;
   return std::make_shared<DecidedSlot>(config_.self, std::move(slot->commits), std::move(slot->batch));
+}
+
+std::shared_ptr<SlotAssembler> PbftFactory::make_assembler() const {
+  return std::make_shared<PbftSlotAssembler>(config_);
 }
 
 bool PbftFactory::proves(ByteView record, const GateAuthenticator& gate) const {

@@ -13,6 +13,7 @@ class PbftFactory final : public EngineFactory {
   std::expected<std::unique_ptr<Engine>, std::string> create(const Recovered& recovered) override;
   std::optional<Committed> read_archived(ByteView record) const override;
   MessagePtr slot_message(ByteView record) const override;
+  std::shared_ptr<SlotAssembler> make_assembler() const override;
   // Whether a record from another replica's archive holds a batch with its commit certificate.
   bool proves(ByteView record, const GateAuthenticator& gate) const;
 

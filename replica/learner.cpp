@@ -28,6 +28,7 @@ Learner::Learner(Parts parts, const Recovered& recovered)
     : parts_(std::move(parts)),
       chain_entry_(*parts_.chain.named(parts_.membership.chain_entry)),
       weak_(parts_.chain.latest().configuration.quorums().weak),
+      assembler_(&chain_entry_ == &parts_.chain.latest() ? parts_.archive.make_assembler() : nullptr),
       last_(UINT64_MAX),
       delivered_(recovered.delivered),
       executed_(recovered.delivered),
@@ -40,10 +41,16 @@ Learner::Learner(Parts parts, const Recovered& recovered)
   else if (parts_.joins_latest) last_ = chain_entry_.base;
 }
 
-std::expected<MessagePtr, RejectReason> Learner::admit(MessagePtr message, std::optional<ReplicaId>) const {
-  if (message->kind() != MessageKind::catch_up_response) return std::unexpected(RejectReason::unexpected_message);
+std::expected<MessagePtr, RejectReason> Learner::admit(MessagePtr message, std::optional<ReplicaId> from) const {
+  const std::optional<Step> pushed = subscribes() ? message->step() : std::nullopt;
+  if (!pushed && message->kind() != MessageKind::catch_up_response)
+    return std::unexpected(RejectReason::unexpected_message);
   if (!sources_.contains(message->sender())) return std::unexpected(RejectReason::unknown_sender);
-  return message;
+  if (!pushed) return message;
+  if (from && from != message->sender()) return std::unexpected(RejectReason::sender_mismatch);
+  if (pushed->slot <= taken()) return std::unexpected(RejectReason::already_decided);
+  if (pushed->slot > taken().plus(kMaxPushedSlots)) return std::unexpected(RejectReason::unwanted_slot);
+  return assembler_->admit(std::move(message));
 }
 
 bool Learner::step(Verified<MessagePtr> verified) {
@@ -52,8 +59,14 @@ bool Learner::step(Verified<MessagePtr> verified) {
     outbox_.reject(admitted.error());
     return false;
   }
-  const CatchUpResponse& m = *chain_body<CatchUpResponse>(message);
-  Source& source = sources_.at(message.sender());
+  if (const auto* response = chain_body<CatchUpResponse>(message)) return on_response(message.sender(), *response);
+  const bool is_useful = assembler_->add(message);
+  take_pushed_slots();
+  return is_useful;
+}
+
+bool Learner::on_response(ReplicaId from, const CatchUpResponse& m) {
+  Source& source = sources_.at(from);
   if (!source.has_left) source.executed = m.executed;
   source.heard = ticks_;
   source.leads = m.leads && !source.has_left;
@@ -66,13 +79,13 @@ bool Learner::step(Verified<MessagePtr> verified) {
   std::size_t bytes = 0;
   if (m.slots) {
     for (const Bytes& record : *m.slots) bytes += record.size();
-    take_slots(message.sender(), m);
+    take_slots(from, m);
     source.lacks_next_slot = m.slots->empty() && m.after == before && m.executed > before && !source.has_left;
     const bool is_busy = bytes >= (1 + ticks_ - std::exchange(answered_at_, ticks_)) * kBusyBytesPerTick;
     if (parts_.wants_every_slot && is_busy && taken() >= group_executed()) next_request_at_ = ticks_ + Pull::kPollTicks;
   }
-  pull_.received(message.sender(), bytes);
-  const bool is_new = pull_.answered(message.sender(), m.number);
+  pull_.received(from, bytes);
+  const bool is_new = pull_.answered(from, m.number);
   // A liar may be the only member with the old slots, and send them slowly. Only a reader has to put up with that.
   if (taken() > before && (parts_.wants_every_slot || !are_slots_gone())) stuck_ticks_ = 0;
   consider_fetch();
@@ -96,19 +109,36 @@ void Learner::take_slots(ReplicaId from, const CatchUpResponse& m) {
   SequenceNumber n = m.after;
   for (const Bytes& record : *m.slots) {
     n = n.next();
-    if (!wants_slots() || waiting_.size() >= kMaxSlotsPerAnswer) break;
+    if (!has_capacity()) break;
     if (n <= taken()) continue;
     if (!parts_.proves && learner_checks_slots() && !is_witnessed(from, n, record)) continue;
-    if (n != taken().next()) break;
-    std::optional<Committed> slot = parts_.archive.read_archived(record);
-    if (!slot || slot->sequence != n || (parts_.proves && learner_checks_slots() && !parts_.proves(record))) {
-      outbox_.reject(RejectReason::bad_certificate);
-      break;
-    }
-    waiting_.push_back({std::move(*slot), record});
+    if (n != taken().next() || !take_next(record)) break;
   }
   witnesses_.erase(witnesses_.begin(), witnesses_.upper_bound(taken()));
+  take_pushed_slots();
+}
+
+// While pushes bring the slots, a request would only get them again.
+void Learner::take_pushed_slots() {
+  while (assembler_ != nullptr) {
+    const std::optional<Bytes> record = assembler_->assemble(taken().next());
+    if (!record || !has_capacity() || !take_next(*record)) break;
+    next_request_at_ = ticks_ + Pull::kPollTicks;
+    stuck_ticks_ = 0;
+  }
   deliver();
+}
+
+// Every slot comes this way, whether it was asked for or pushed.
+bool Learner::take_next(const Bytes& record) {
+  std::optional<Committed> slot = parts_.archive.read_archived(record);
+  if (!slot || slot->sequence != taken().next() ||
+      (parts_.proves && learner_checks_slots() && !parts_.proves(record))) {
+    outbox_.reject(RejectReason::bad_certificate);
+    return false;
+  }
+  waiting_.push_back({std::move(*slot), record});
+  return true;
 }
 
 bool Learner::is_witnessed(ReplicaId from, SequenceNumber n, ByteView record) {
@@ -125,12 +155,12 @@ std::size_t Learner::witnesses_of(SequenceNumber n, const Digest& digest) const 
   return std::ranges::count(witnesses_.at(n) | std::views::values, digest);
 }
 
-// A liar can show valid certificates for slots beyond the end of a configuration. So the learner waits as engines do.
+// Slots beyond the end of a configuration can have valid certificates. So the learner waits as engines do.
 void Learner::deliver() {
   for (; !waiting_.empty() && executed_ >= may_end_ && delivered_ < last_ && !fetching_; waiting_.pop_front()) {
     Taken& next = waiting_.front();
     delivered_ = next.slot.sequence;
-    if (may_end_configuration(next.slot.batch)) may_end_ = delivered_;
+    if (may_end_configuration(next.slot.batch) && !mutant(Mutant::learner_runs_ahead)) may_end_ = delivered_;
     outbox_.put(Table::archive, sequence_key(delivered_), std::move(next.record));
     outbox_.ready().execute.push_back(std::move(next.slot));
     expire_slots(oldest_archived_, delivered_, first_kept_at(delivered_),
@@ -162,7 +192,8 @@ void Learner::tick(AgreedTime) {
 
 // A member that keeps sending slots gets no polls. So a learner that is far behind asks for checkpoints with the slots.
 void Learner::ask(ReplicaId source, std::uint32_t window) {
-  const CatchUpRequest request{taken(), window, needs_checkpoint() && (window == 0 || is_far_behind()), ++requests_};
+  const CatchUpRequest request{taken(), window, needs_checkpoint() && (window == 0 || is_far_behind()), ++requests_,
+                               subscribes()};
   outbox_.send_now(std::make_shared<ChainMessage>(parts_.self, request), source);
 }
 
@@ -252,6 +283,7 @@ void Learner::installed(bool ok) {
   stuck_ticks_ = 0;
   if (!ok) return;
   delivered_ = executed_ = may_end_ = n;
+  if (assembler_ != nullptr) assembler_->assemble(n.next());  // forgets the earlier slots
   // A checkpoint of Raft brings its slot along, and that must expire like any other.
   const bool has_older = oldest_archived_ != SequenceNumber(0) && oldest_archived_ < n;
   oldest_archived_ = has_older ? std::max(oldest_archived_, first_kept_at(n)) : n;
@@ -269,6 +301,7 @@ EngineStatus Learner::status(Detail detail) const {
   if (detail == Detail::full) {
     status.held = {{"slots that wait", waiting_.size(), kMaxSlotsPerAnswer},
                    {"slots without enough witnesses", witnesses_.size(), kMaxSlotsPerAnswer}};
+    if (assembler_ != nullptr) std::ranges::copy(assembler_->held(), std::back_inserter(status.held));
   }
   status.role = sources_.empty() ? ReplicaRole::left : ReplicaRole::learner;
   status.silent = true;

@@ -1,5 +1,6 @@
 // The engine of a replica that has no vote. It asks the members of the latest configuration for decided slots, or for
-// a checkpoint if it is far behind. Newcomers and members that missed a reconfiguration catch up this way.
+// a checkpoint if it is far behind. Newcomers and members that missed a reconfiguration catch up this way. Under PBFT
+// it also subscribes to proposals and commits, so that it need not ask while it keeps up.
 #pragma once
 
 #include <deque>
@@ -7,6 +8,7 @@
 
 #include "core/outbox.hpp"
 #include "core/pull.hpp"
+#include "core/slot_assembler.hpp"
 #include "replica/membership/membership_record.hpp"
 #include "replica/reconfig/messages.hpp"
 
@@ -43,6 +45,7 @@ class Learner final : public Engine {
     std::size_t recent = 0;                // those that have answered lately
   };
   Sources sources() const;
+  bool subscribes() const { return assembler_ != nullptr && wants_slots(); }
 
   std::expected<MessagePtr, RejectReason> admit(MessagePtr message, std::optional<ReplicaId> from) const override;
   std::optional<RejectReason> admit(const RequestHead&) const override { return RejectReason::not_leader; }
@@ -71,6 +74,7 @@ class Learner final : public Engine {
   };
 
   SequenceNumber taken() const { return delivered_.plus(waiting_.size()); }
+  bool has_capacity() const { return wants_slots() && waiting_.size() < kMaxSlotsPerAnswer; }
   bool wants_slots() const { return taken() < last_ && !fetching_ && !has_moved_; }
   void ask(ReplicaId source, std::uint32_t window);
   void ask_for_slots();
@@ -80,7 +84,10 @@ class Learner final : public Engine {
   std::uint64_t stuck_limit() const { return parts_.max_lag == kNever ? 3 * kStuckTicks : kStuckTicks; }
   bool is_far_behind() const { return group_executed() > taken().plus(parts_.max_lag); }
   bool needs_checkpoint() const;
+  bool on_response(ReplicaId from, const CatchUpResponse& m);
   void take_slots(ReplicaId from, const CatchUpResponse& m);
+  void take_pushed_slots();
+  bool take_next(const Bytes& record);
   bool is_witnessed(ReplicaId from, SequenceNumber n, ByteView record);
   void deliver();
   SequenceNumber first_kept_at(SequenceNumber last) const;
@@ -91,7 +98,8 @@ class Learner final : public Engine {
 
   Parts parts_;
   const ChainEntry& chain_entry_;
-  const std::uint32_t weak_;  // of the latest configuration
+  const std::uint32_t weak_;                        // of the latest configuration
+  const std::shared_ptr<SlotAssembler> assembler_;  // only in the latest configuration; may be null
   Outbox outbox_;
   std::map<ReplicaId, Source> sources_;
   SequenceNumber last_;  // it takes no slot beyond this one

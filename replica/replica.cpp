@@ -317,6 +317,7 @@ std::expected<SequenceNumber, PersistError> Replica::persist(std::span<const Rec
 void Replica::send(const Outbound& outbound) {
   ++counters_.messages_sent;
   parts_->message_sender.send(outbound.to, outbound.message);
+  if (!outbound.to) push_to_subscribers(outbound.message);
 }
 
 Execution Replica::execute(const Committed& slot) {

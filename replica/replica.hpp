@@ -158,6 +158,7 @@ class Replica final : private EffectHandler {
   void perform();
   bool answer_peer(const Message& request);
   std::size_t answer_learner(ReplicaId learner, const CatchUpRequest& question, bool with_data);
+  void push_to_subscribers(const MessagePtr& message);
   std::vector<Bytes> read_slots(SequenceNumber first, SequenceNumber last, std::size_t window);
 
   std::expected<SequenceNumber, PersistError> persist(std::span<const Record> records) override;
@@ -199,7 +200,8 @@ class Replica final : private EffectHandler {
   AgreedTime wall_clock_;  // at the last tick
   SequenceNumber executed_;
   StateTransfer transfer_;
-  DonorQuota quota_;  // for state, and for learners
+  DonorQuota quota_;                                 // for state, and for learners
+  std::map<ReplicaId, SequenceNumber> subscribers_;  // learners, with the last slot that each has
   // The checkpoint that the next transaction saves: its sealed leaves and root, and the nodes of its tree.
   std::vector<Record> with_next_transaction_;
   struct UnsavedCheckpoint {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/assert.hpp"
+#include "core/slot_assembler.hpp"
 #include "replica/replica.hpp"
 
 namespace breakwater {
@@ -27,12 +28,14 @@ std::expected<void, StoreError> Replica::enter(const ReplicaParts& parts) {
   parts_.emplace(parts);
   application_.enter(*parts.chain_entry);
   transfer_.change_donors(*parts.donors);
+  subscribers_.clear();
   archive_quota_.emplace(parts.store, parts.archive_bytes);
   return create_engine();
 }
 
 // Returns the bytes of data in the answer.
 std::size_t Replica::answer_learner(ReplicaId learner, const CatchUpRequest& question, bool with_data) {
+  if (question.subscribes) subscribers_[learner] = question.after;
   const EngineStatus status = engine_->status();
   CatchUpResponse answer{executed_, status.role == ReplicaRole::leader};
   std::size_t bytes = 0;
@@ -56,6 +59,16 @@ std::size_t Replica::answer_learner(ReplicaId learner, const CatchUpRequest& que
   ++counters_.messages_sent;
   parts_->message_sender.send(learner, std::make_shared<ChainMessage>(parts_->self, std::move(answer)));
   return bytes;
+}
+
+// A subscription ends by itself when its learner has left or has fallen behind.
+void Replica::push_to_subscribers(const MessagePtr& message) {
+  const std::optional<Step> step = message->step();
+  if (!step) return;
+  std::erase_if(subscribers_, [&](const auto& entry) { return step->slot > entry.second.plus(kMaxPushedSlots); });
+  for (const auto& [learner, last] : subscribers_) {
+    if (step->slot > last) send({learner, message, std::nullopt});
+  }
 }
 
 }  // namespace breakwater

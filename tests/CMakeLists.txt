@@ -157,7 +157,7 @@ if(CMAKE_BINARY_DIR STREQUAL "${CMAKE_SOURCE_DIR}/build/release")
     set_tests_properties(observability_${part} PROPERTIES TIMEOUT 900 ENVIRONMENT
       "BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater>;BREAKWATER_BAD_HOST=$<TARGET_FILE:bw_bad_host>")
   endforeach()
-  foreach(part api calls feed sql readiness hosts http https proxy libraries python)
+  foreach(part api calls own_execution feed sql readiness hosts http https proxy libraries python)
     add_test(NAME api_${part} COMMAND Python3::Interpreter -B -m unittest -v ${part}_test
              WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/api)
     set_tests_properties(api_${part} PROPERTIES TIMEOUT 900 ENVIRONMENT

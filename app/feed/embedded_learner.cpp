@@ -23,7 +23,7 @@ namespace {
 
 constexpr ReplicaId kSelf(kUnnamedLearner);
 constexpr auto kAnswerTimeout = std::chrono::milliseconds(700), kIsolationTimeout = std::chrono::milliseconds(2000);
-constexpr auto kRetryInterval = std::chrono::seconds(1);
+constexpr auto kRetryInterval = std::chrono::seconds(1), kProgressInterval = std::chrono::seconds(5);
 
 std::string choose_client(const ClusterDir& cluster, const std::string& given) {
   for (const ClientRole role : {ClientRole::reader, ClientRole::operator_role}) {
@@ -69,8 +69,9 @@ class EmbeddedLearner::Inner {
     if (thread_.joinable()) thread_.join();
   }
 
-  void start(std::function<void()> on_progress) {
+  void start(std::function<void()> on_progress, std::function<void(const OwnExecution&)> on_execute) {
     on_progress_ = std::move(on_progress);
+    on_execute_ = std::move(on_execute);
     if (options_.keeps_running)
       expiry_client_.emplace(ClientOptions{.dir = cluster_.dir,
                                            .client = options_.client,
@@ -242,6 +243,10 @@ class EmbeddedLearner::Inner {
       end_slot(slot.sequence.value);
       learn_names(replica);
       booking_state_.commit_slot(slot.sequence.value);
+      for (const Application::Answer& a : answers) {
+        if (on_execute_ && a.verdict == SessionVerdict::fresh)
+          on_execute_({a.request->client, a.request->number, a.request->digest, a.sequence, a.results});
+      }
       of_node(slot, answers);
       if (!slot.checkpoint_due) return;
       // Once the store has saved this checkpoint, the learner cannot produce the earlier events again.
@@ -333,9 +338,19 @@ class EmbeddedLearner::Inner {
     next_.group_slot = reconfigurator.replica().status().chosen.value;
     next_.fetched_bytes = reconfigurator.replica().fetched_bytes();
     next_.call_table_usage = reconfigurator.replica().call_table_usage();
+    report_catching_up(now);
     // Under load it never has the very latest slot. So it measures when it reaches one that it has heard of.
     if (age_mark_ && next_.span.last >= age_mark_->slot) current_at_ = std::exchange(age_mark_, std::nullopt)->time;
     if (!age_mark_ && next_.hears_quorum) age_mark_ = AgeMark{next_.group_slot, now};
+  }
+
+  void report_catching_up(Clock::time_point now) {
+    if (!options_.keeps_running || next_.has_caught_up || !next_.is_connected) return;
+    if (now < std::max(connected_at_, reported_at_) + kProgressInterval) return;
+    reported_at_ = now;
+    std::cerr << fmt::format(
+        "breakwater: catching up, at slot {} of {}{}; reads must wait\n", booking_state_.slot(), next_.group_slot,
+        next_.fetched_bytes == 0 ? "" : fmt::format(", with {} MiB of state", next_.fetched_bytes >> 20));
   }
 
   void publish() {
@@ -360,11 +375,12 @@ class EmbeddedLearner::Inner {
   std::vector<PendingEvent> events_;
   std::size_t ended_ = 0;  // how many of them have their id
   Progress next_;
-  Clock::time_point heard_at_, connected_at_, advanced_at_, next_try_, next_file_check_;
+  Clock::time_point heard_at_, connected_at_, advanced_at_, reported_at_, next_try_, next_file_check_;
   std::optional<AgeMark> age_mark_;
   std::atomic<Clock::time_point> current_at_ = Clock::now();
   std::optional<Client> expiry_client_;
   std::function<void()> on_progress_;
+  std::function<void(const OwnExecution&)> on_execute_;
   mutable std::mutex mutex_;  // for the next two; the learner's own thread reads them without it
   Progress progress_;
   std::map<ClientId, std::string> names_;
@@ -375,7 +391,9 @@ class EmbeddedLearner::Inner {
 EmbeddedLearner::EmbeddedLearner(ClusterDir cluster, Options options)
     : inner_(std::make_unique<Inner>(std::move(cluster), std::move(options))) {}
 EmbeddedLearner::~EmbeddedLearner() = default;
-void EmbeddedLearner::start(std::function<void()> on_progress) { inner_->start(std::move(on_progress)); }
+void EmbeddedLearner::start(std::function<void()> on_progress, std::function<void(const OwnExecution&)> on_execute) {
+  inner_->start(std::move(on_progress), std::move(on_execute));
+}
 EmbeddedLearner::Progress EmbeddedLearner::progress() const { return inner_->progress(); }
 std::chrono::steady_clock::duration EmbeddedLearner::state_age() const { return inner_->state_age(); }
 const EventIds& EmbeddedLearner::ids() const { return inner_->ids(); }

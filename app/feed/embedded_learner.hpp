@@ -6,6 +6,7 @@
 #include "app/feed/journal.hpp"
 #include "app/feed/locked_machine.hpp"
 #include "app/feed/state_snapshot.hpp"
+#include "sdk/client/own_execution.hpp"
 #include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater::feed {
@@ -26,8 +27,9 @@ class EmbeddedLearner {
   EmbeddedLearner(ClusterDir cluster, Options options);
   ~EmbeddedLearner();
 
-  // `on_progress` is called on the learner's thread after each change of progress().
-  void start(std::function<void()> on_progress);
+  // Both are called on the learner's thread: `on_progress` after each change of progress(), and `on_execute` for each
+  // request, once booking_state() shows its slot.
+  void start(std::function<void()> on_progress, std::function<void(const OwnExecution&)> on_execute = {});
 
   struct Progress {
     Journal::Span span;

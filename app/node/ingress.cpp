@@ -5,14 +5,21 @@
 
 namespace breakwater {
 
+namespace {
+
 // Link faults spare the operator's queries and fault settings. Otherwise a cut could not be healed.
+bool meets_link_faults(ByteView frame) {
+  if (is_transfer_frame(frame) || decode_hint_frame(frame)) return true;
+  if (const auto body = decode_chain_frame(frame)) return std::holds_alternative<CatchUpRequest>(*body);
+  const auto decoded = decode_client_frame(frame);
+  return decoded && std::holds_alternative<RequestPtr>(*decoded);
+}
+
+}  // namespace
+
 void Node::on_client_link(const FromClient& from, ByteView frame) {
   LinkFaults& links = parts_.host.links();
-  const auto is_request = [&] {
-    const auto decoded = decode_client_frame(frame);
-    return decoded && std::holds_alternative<RequestPtr>(*decoded);
-  };
-  if (links.is_faulty(LinkFaults::Direction::from_clients) && (decode_hint_frame(frame) || is_request()))
+  if (links.is_faulty(LinkFaults::Direction::from_clients) && meets_link_faults(frame))
     return links.hold(LinkFaults::Direction::from_clients, from, frame, parts_.clocks.steady());
   on_arrival(Principal::of(from.client), frame, from.route);
 }
@@ -52,7 +59,8 @@ void Node::on_arrival(const Principal& principal, ByteView frame, ClientRoute ro
     return admission_queue_.drain(principal, {.bytes = frame.size(), .answer_bytes = echoed}, now);
   }
   // The others cannot know that this member has not reached the reconfiguration yet.
-  if (principal.is_replica && !votes() && !is_chain_frame(frame) && !is_transfer_frame(frame)) return;
+  const bool expects_votes = votes() || parts_.reconfigurator.learner()->subscribes();
+  if (principal.is_replica && !expects_votes && !is_chain_frame(frame) && !is_transfer_frame(frame)) return;
   admission_queue_.push(principal, {Bytes(frame.begin(), frame.end()), std::move(route)}, frame.size(), now);
 }
 

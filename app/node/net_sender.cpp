@@ -32,7 +32,7 @@ ReplicaId NetSender::learner_at(const FromClient& from) {
 }
 
 void NetSender::send(std::optional<ReplicaId> to, const MessagePtr& message) {
-  if (on_send) on_send(*message);
+  if (on_send && to < kFirstLearner) on_send(*message);
   const Bytes frame = adapter_->encode(*message);
   if (to) return send_by_rules(*to, *message, frame);
   for (const ReplicaId peer : peers_) send_by_rules(peer, *message, frame);
@@ -61,6 +61,10 @@ void NetSender::send_past_faults(const ClientRoute& route, ByteView frame) {
 
 void NetSender::send_frame(const ClientRoute& route, ByteView frame) {
   answer_bytes_ += frame.size();
+  send_over_client_link(route, frame);
+}
+
+void NetSender::send_over_client_link(const ClientRoute& route, ByteView frame) {
   if (!links_.is_faulty(LinkFaults::Direction::to_clients)) return transport_->reply(route, frame);
   links_.hold(LinkFaults::Direction::to_clients, {{}, route}, frame, clocks_.steady());
 }
@@ -69,7 +73,7 @@ void NetSender::send_frame(ReplicaId to, ByteView frame) {
   if (links_.twins.contains(to)) send_frame(kFirstTwin.plus(to.value), frame);
   if (links_.is_faulty(to)) return links_.hold(to, frame, clocks_.steady());
   if (to < kFirstLearner) return transport_->send(to, frame);
-  transport_->reply(learner_routes_.at(to.value - kFirstLearner.value), frame);
+  send_over_client_link(learner_routes_.at(to.value - kFirstLearner.value), frame);
 }
 
 // A reply can take milliseconds to build, so skip it for a client that does not read its replies.

@@ -19,7 +19,7 @@ class NetSender final : public MessageSender {
   // `faults` is null without fault injection.
   NetSender(const ClientRoutes& routes, LinkFaults& links, adversary::ReplicaFaults* faults, Clocks clocks)
       : routes_(routes), links_(links), faults_(faults), clocks_(clocks) {}
-  std::function<void(const Message&)> on_send;
+  std::function<void(const Message&)> on_send;  // these two leave out what goes to learners
   std::function<void(ReplicaId to, const Message&, const adversary::Delivery&)> on_transmit;  // for each receiver
   // Call it before any other function, and for each new adapter. `peers`: every other replica of the group.
   void connect(ReplicaTransport& transport, const EngineAdapter& adapter, std::vector<ReplicaId> peers);
@@ -44,6 +44,7 @@ class NetSender final : public MessageSender {
 
  private:
   void send_by_rules(ReplicaId to, const Message& message, ByteView frame);
+  void send_over_client_link(const ClientRoute& route, ByteView frame);
 
   ReplicaTransport* transport_ = nullptr;
   const ClientRoutes& routes_;

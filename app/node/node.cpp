@@ -355,9 +355,9 @@ std::optional<ConfigError> Node::check_rollback() const {
 }
 
 // With different rules, the same slots would give different results, and a suite could be sold twice. So replicas with
-// different rules do not hear each other. This replica stops if more peers differ than liars alone could explain.
+// different rules do not hear each other, and learners do not hear them. This one stops if more peers differ than liars
+// alone could explain.
 std::optional<ConfigError> Node::check_peer_rules() {
-  if (!votes()) return std::nullopt;
   const std::set<ReplicaId>& others = transport().under_other_rules();
   const bool is_reported = std::ranges::includes(under_other_rules_, others);
   const bool is_isolated = others.size() > quorums_.n - quorums_.quorum;

@@ -39,7 +39,7 @@ void append_frame(Bytes& frames, ByteView frame, std::uint32_t rules = 0);
 //   a frame        size u32 | rules u32 | the frame | padding up to a multiple of 8
 //   a key change   0 u32    | 0 u32     | the new key, 32 | its signature, 64
 //
-// `rules` is a fingerprint between replicas, and otherwise 0. For key changes, see
+// `rules` is a fingerprint in what a member sends, and otherwise 0. For key changes, see
 // docs/adr/0012-connections-outlive-a-reconfiguration.md. Anything else breaks the channel for good. No clock; one
 // thread.
 class Channel {

@@ -168,9 +168,9 @@ std::size_t ZmqClientTransport::poll(std::chrono::milliseconds timeout, const Fr
     std::size_t delivered = 0;
     for (const auto& [id, link] : links_) {
       for (std::size_t frames = 0, cost = 0; frames < kFramesPerPoll; ++frames, ++delivered) {
-        const std::optional<ByteView> frame = link->receive(cost);
+        const std::optional<Channel::Frame> frame = link->receive(cost);
         if (!frame) break;
-        on_frame(id, *frame);
+        on_frame(id, frame->bytes);
       }
     }
     // Without a look at the descriptors, the next call would again find only a flooding replica.

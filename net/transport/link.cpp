@@ -91,7 +91,7 @@ void Link::maintain(Clock::time_point now) {
     socket_.wake();
     if (!is_read()) give_up();
   }
-  std::optional<ByteView> unwanted;
+  std::optional<Channel::Frame> unwanted;
   while (!is_open_ && !is_paused_ && cost < kBytesPerPoll && read(unwanted, cost)) {
   }
   if (now >= until_ && !is_waiting_) disconnect(now);
@@ -128,10 +128,10 @@ void Link::renew(const TransportPublicKey& key, bool has_new_identity) {
 // --- receiving
 
 // Takes one frame from the channel, or else one piece from the socket. Returns false if there was neither.
-bool Link::read(std::optional<ByteView>& frame, std::size_t& cost) {
+bool Link::read(std::optional<Channel::Frame>& frame, std::size_t& cost) {
   if (const std::optional<Channel::Frame> next = has_unread_ ? channel_->next_frame() : std::nullopt) {
     if (!next->is_key_change()) {
-      frame = next->bytes;
+      frame = next;
       return true;
     }
     const bool was_open = is_open_;
@@ -173,8 +173,8 @@ void Link::on_piece(const StreamSocket::Piece& piece, std::size_t& cost) {
   if (!buffer_.send_output(*channel_, socket_, route_)) give_up();
 }
 
-std::optional<ByteView> Link::receive(std::size_t& cost) {
-  std::optional<ByteView> frame;
+std::optional<Channel::Frame> Link::receive(std::size_t& cost) {
+  std::optional<Channel::Frame> frame;
   while (is_open_ && !frame && cost < kBytesPerPoll && read(frame, cost)) {
   }
   return frame;

@@ -44,7 +44,7 @@ class Link {
   void let_frames_wait_until(Clock::time_point time) { frames_wait_until_ = time; }
   void flush();
   // Returns the next frame. Adds the work to `cost`, in bytes, and stops at kBytesPerPoll.
-  std::optional<ByteView> receive(std::size_t& cost);
+  std::optional<Channel::Frame> receive(std::size_t& cost);
 
   // True if the handshake is over, so that the connection can go on under other keys.
   bool can_change_keys() const { return channel_ && channel_->is_open() && !has_ended_; }
@@ -64,7 +64,7 @@ class Link {
   Link(const Shared& shared, Endpoint endpoint, Peer peer);
   void connect(Clock::time_point now);
   void disconnect(Clock::time_point now);
-  bool read(std::optional<ByteView>& frame, std::size_t& cost);
+  bool read(std::optional<Channel::Frame>& frame, std::size_t& cost);
   void on_piece(const StreamSocket::Piece& piece, std::size_t& cost);
   void check_peer();
   void give_up();

@@ -276,17 +276,17 @@ bool Listener::takes(Id id, std::size_t bytes) {
   return connection != nullptr && connection->buffer.takes(bytes);
 }
 
-void Listener::send(Id id, ByteView frame) {
+void Listener::send(Id id, ByteView frame, std::uint32_t rules) {
   Connection* const connection = find_in_use(id);
   if (connection == nullptr) return;
   if (connection->buffer.frames() == 0) unflushed_.push_back(id);
-  connection->buffer.add(frame, 0);
+  connection->buffer.add(frame, rules);
   if (connection->buffer.is_full()) connection->buffer.flush(*connection->channel, socket_, connection->route);
 }
 
-void Listener::send_to_all(ByteView frame) {
+void Listener::send_to_all(ByteView frame, std::uint32_t rules) {
   for (const auto& [id, connection] : by_id_) {
-    if (connection.is_in_use()) send(id, frame);
+    if (connection.is_in_use()) send(id, frame, rules);
   }
 }
 

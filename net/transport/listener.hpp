@@ -49,8 +49,8 @@ class Listener {
 
   // These two count a dropped frame if the connection is not in use, or reads too slowly.
   bool takes(Id id, std::size_t bytes);
-  void send(Id id, ByteView frame);
-  void send_to_all(ByteView frame);
+  void send(Id id, ByteView frame, std::uint32_t rules);
+  void send_to_all(ByteView frame, std::uint32_t rules);
   void flush();
 
  private:

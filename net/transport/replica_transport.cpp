@@ -68,7 +68,9 @@ class ZmqReplicaTransport final : public ReplicaTransport {
     return open_listeners({});
   }
   void send(ReplicaId to, ByteView frame) override;
-  void reply(const ClientRoute& route, ByteView frame) override { client_listener_.send(connection_of(route), frame); }
+  void reply(const ClientRoute& route, ByteView frame) override {
+    client_listener_.send(connection_of(route), frame, config_.rules);
+  }
   bool takes(const ClientRoute& route, std::size_t bytes) override {
     return client_listener_.takes(connection_of(route), bytes);
   }
@@ -116,6 +118,7 @@ class ZmqReplicaTransport final : public ReplicaTransport {
   template <class Deliver>
   std::size_t deliver_frames(Listener& listener, std::size_t max_frames, const Deliver& deliver);
   std::size_t deliver_answers(std::size_t max_frames, const ReplicaHandler& on_replica);
+  bool has_same_rules(ReplicaId peer, const Channel::Frame& frame);
   void count_in(ByteView frame) {
     ++counters_.frames_in;
     counters_.bytes_in += frame.size();
@@ -169,7 +172,7 @@ std::optional<TransportError> ZmqReplicaTransport::renew(ReplicaTransportConfig 
     for (const auto& [id, link] : links_) {
       if (!config_.peers.at(id).answers && link->is_connected()) send(id, final_frame);
     }
-    client_listener_.send_to_all(final_frame);
+    client_listener_.send_to_all(final_frame, config_.rules);
   }
   flush();
 
@@ -250,6 +253,16 @@ std::size_t ZmqReplicaTransport::deliver_frames(Listener& listener, std::size_t 
   return frames;
 }
 
+bool ZmqReplicaTransport::has_same_rules(ReplicaId peer, const Channel::Frame& frame) {
+  if (frame.rules == config_.rules) {
+    under_other_rules_.erase(peer);
+    return true;
+  }
+  under_other_rules_.insert(peer);
+  ++counters_.frames_under_other_rules;
+  return false;
+}
+
 // A handler may call renew(), so no iterator is kept across it.
 std::size_t ZmqReplicaTransport::deliver_answers(std::size_t max_frames, const ReplicaHandler& on_replica) {
   std::size_t all = 0;
@@ -257,10 +270,10 @@ std::size_t ZmqReplicaTransport::deliver_answers(std::size_t max_frames, const R
     const ReplicaId id = entry->first;
     std::size_t frames = 0;
     for (std::size_t cost = 0; frames < max_frames && links_.contains(id) && links_.at(id)->is_read(); ++frames) {
-      const std::optional<ByteView> frame = links_.at(id)->receive(cost);
+      const std::optional<Channel::Frame> frame = links_.at(id)->receive(cost);
       if (!frame) break;
-      count_in(*frame);
-      on_replica({id}, *frame);
+      count_in(frame->bytes);
+      if (has_same_rules(id, *frame)) on_replica({id}, frame->bytes);
     }
     all += frames;
     entry = links_.upper_bound(id);
@@ -297,13 +310,7 @@ std::size_t ZmqReplicaTransport::poll(std::chrono::microseconds timeout, std::si
   const Clock::time_point deadline = Clock::now() + timeout;
   const auto from_replica = [&](const Listener::Arrival& arrival) {
     const ReplicaId peer(arrival.owner);
-    if (arrival.frame.rules != config_.rules) {
-      under_other_rules_.insert(peer);
-      ++counters_.frames_under_other_rules;
-      return;
-    }
-    under_other_rules_.erase(peer);
-    on_replica({peer}, arrival.frame.bytes);
+    if (has_same_rules(peer, arrival.frame)) on_replica({peer}, arrival.frame.bytes);
   };
   const auto from_client = [&](const Listener::Arrival& arrival) {
     on_client({ClientId(arrival.owner), route_of(arrival.connection)}, arrival.frame.bytes);

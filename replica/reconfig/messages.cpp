@@ -29,7 +29,7 @@ void write(Writer& out, const ChainResponse& m) {
   encode(out.u32(m.votes_in), std::span<const Reconfiguration>(m.reconfigurations));
 }
 void write(Writer& out, const CatchUpRequest& m) {
-  flag(out.u64(m.after.value).u32(m.window), m.with_checkpoint).u64(m.number);
+  flag(flag(out.u64(m.after.value).u32(m.window), m.with_checkpoint).u64(m.number), m.subscribes);
 }
 
 void write(Writer& out, const GroupQuery& m) {
@@ -99,7 +99,7 @@ std::optional<ChainMessage::Body> read_body(Reader& in) {
     case 0: return EndVote{SequenceNumber(in.u64()), in.fixed<Digest>(), in.fixed<Signature>()};
     case 1: return ChainRequest{in.fixed<Digest>()};
     case 2: return read_chain_response(in);
-    case 3: return CatchUpRequest{SequenceNumber(in.u64()), in.u32(), in.flag(), in.u64()};
+    case 3: return CatchUpRequest{SequenceNumber(in.u64()), in.u32(), in.flag(), in.u64(), in.flag()};
     case 4: return read_catch_up_response(in);
     case 5: return GroupQuery{in.flag(), in.flag(), read_last<Digest>(in)};
     case 6: return read_group_report(in);

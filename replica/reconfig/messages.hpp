@@ -34,6 +34,7 @@ struct CatchUpRequest {
   std::uint32_t window = 0;  // bytes of slots (core/pull.hpp)
   bool with_checkpoint = false;
   std::uint64_t number = 0;
+  bool subscribes = false;  // to the member's proposals and last votes on the next slots (core/slot_assembler.hpp)
 };
 struct CatchUpResponse {
   SequenceNumber executed;

@@ -69,6 +69,7 @@ class Client::Inner {
         cluster_(open_cluster(options_.dir, options_.cluster_id)),
         books_(cluster_.config.service == kBookingService) {
     keys_of_client(cluster_, options_.client);  // throws if the key cannot be used
+    id_ = cluster_.config.client_named(options_.client)->first;
     thread_ = std::thread([this] { work(); });
   }
 
@@ -122,6 +123,14 @@ class Client::Inner {
     wake_.notify_one();
   }
 
+  // An idle client has no request under way.
+  void take(OwnExecution execution) {
+    const std::lock_guard lock(mutex_);
+    if (is_idle_ || execution.client != id_ || io_ == nullptr) return;
+    executions_.push_back(std::move(execution));
+    if (executions_.size() == 1) interrupt_wait(*io_);
+  }
+
  private:
   using Clock = ClientProxy::Clock;
   // What send() was given. A bundle of them becomes one signed request.
@@ -148,6 +157,7 @@ class Client::Inner {
       try {
         if (!client_) connect();
         pump({&*client_}, std::chrono::milliseconds(in_flight_.empty() && has_quorum() ? 0 : 1));
+        for (const OwnExecution& execution : take_executions()) client_->client().conclude(execution, Clock::now());
         if (has_quorum()) had_quorum_at_ = Clock::now();
         while (has_quorum() && submit_next()) client_->drive(Clock::now());
         give_up(Clock::now() - options_.timeout, has_quorum() ? ErrorCode::overloaded : ErrorCode::no_quorum);
@@ -170,6 +180,11 @@ class Client::Inner {
     else wake_.wait(lock, has_work);
     is_idle_ = false;
     return !is_stopping_;
+  }
+
+  std::vector<OwnExecution> take_executions() {
+    const std::lock_guard lock(mutex_);
+    return std::exchange(executions_, {});
   }
 
   // Reads cluster.toml again if it has changed. Throws UserError.
@@ -282,6 +297,7 @@ class Client::Inner {
 
   void disconnect(ErrorCode why) {
     client_.reset();
+    take_executions();
     for (const Bundle& bundle : std::exchange(in_flight_, {})) complete_all(bundle, {Status::unknown, why});
   }
 
@@ -294,8 +310,10 @@ class Client::Inner {
   FileStamp stamp_;  // of cluster.toml, from just before `cluster_` was read
   ClusterDir cluster_;
   const bool books_;  // the cluster runs the booking service
-  std::mutex mutex_;  // guards the next three
+  ClientId id_;
+  std::mutex mutex_;  // guards the next four
   std::deque<Attempt> waiting_;
+  std::vector<OwnExecution> executions_;
   bool is_stopping_ = false, is_idle_ = false;
   std::shared_ptr<ClientIo> io_;  // of `client_`
   std::condition_variable wake_;
@@ -322,6 +340,8 @@ Client::Client(ClientOptions options) {
 }
 
 Client::~Client() { inner_->stop(); }  // while `inner_` is still set, because callbacks may call send()
+
+void report_execution(Client& client, OwnExecution execution) { client.inner_->take(std::move(execution)); }
 
 void Client::send(std::vector<Bytes> commands, Done done) {
   send(std::move(commands), new_call(inner_->timeout()), std::move(done));

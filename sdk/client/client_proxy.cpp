@@ -177,9 +177,23 @@ void ClientProxy::on_reply(ReplicaId from, Reply reply, Clock::time_point now) {
                             previous->second.signed_reply && !reply.signed_reply;
   if (adds_nothing) return;
   const Reply last = pending.replies.insert_or_assign(from, std::move(reply)).first->second;
-  if (!conclude(pending, last, now)) return;
-  const bool was_oldest = it == pending_.begin();
-  pending_.erase(it);
+  if (conclude(pending, last, now)) forget(last.number, now);
+}
+
+void ClientProxy::conclude(const OwnExecution& execution, Clock::time_point now) {
+  const auto it = pending_.find(execution.number);
+  if (it == pending_.end() || !receipts_wanted_.empty()) return;
+  const Pending& pending = it->second;
+  if (execution.client != identity_.id || execution.request != pending.request.digest) return;
+  const auto latency = std::chrono::duration_cast<std::chrono::microseconds>(now - pending.started);
+  pending.done(
+      {execution.number, ReplyStatus::executed, current_view(), execution.slot, execution.results.list(), {}, latency});
+  forget(execution.number, now);
+}
+
+void ClientProxy::forget(RequestNumber number, Clock::time_point now) {
+  const bool was_oldest = number == pending_.begin()->first;
+  pending_.erase(number);
   if (was_oldest) timer_ = pending_.empty() ? std::nullopt : std::optional(Timer{now, kFirstTimeout});
 }
 

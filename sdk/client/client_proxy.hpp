@@ -12,6 +12,7 @@
 #include "crypto/signer.hpp"
 #include "net/codec/codec.hpp"
 #include "net/transport/transport.hpp"
+#include "sdk/client/own_execution.hpp"
 #include "sdk/client/routing_policy.hpp"
 
 namespace breakwater {
@@ -24,9 +25,9 @@ struct Outcome {
   ViewNumber view;  // a hint: a weak quorum has reached this view or term
   SequenceNumber sequence;
   std::vector<Bytes> results;
-  std::vector<ReplicaId> replicas;      // the replicas that agreed
+  std::vector<ReplicaId> replicas;      // the replicas that agreed; none for an OwnExecution
   std::chrono::microseconds latency{};  // until f+1 replicas agreed
-  std::optional<Receipt> receipt;       // set if a receipt was wanted and f+1 agreeing replicas signed
+  std::optional<Receipt> receipt{};     // set if a receipt was wanted and f+1 agreeing replicas signed
   std::size_t signed_replies = 0;       // how many agreeing replicas signed; counted only for a receipt
 };
 
@@ -93,6 +94,8 @@ class ClientProxy {
 
   // Handles the answers that have arrived. Does not block.
   void receive(Clock::time_point now);
+  // Ends the request that `execution` names, if it is outstanding and no receipt is wanted.
+  void conclude(const OwnExecution& execution, Clock::time_point now);
   // Resends waiting requests and gives up those that timed out. It is cheap; call it every few milliseconds.
   void drive(Clock::time_point now);
 
@@ -121,6 +124,7 @@ class ClientProxy {
   void sign_and_encode(Pending& pending);
   void on_reply(ReplicaId from, Reply reply, Clock::time_point now);
   bool conclude(Pending& pending, const Reply& last, Clock::time_point now);
+  void forget(RequestNumber number, Clock::time_point now);
   bool is_agreed(Pending& pending, const Reply& last, Clock::time_point now);
   void try_make_receipt(Pending& pending) const;
   void give_up_late_requests(Clock::time_point now);

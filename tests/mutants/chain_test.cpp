@@ -140,6 +140,14 @@ BOOST_AUTO_TEST_CASE(learner_believes) {
   world.check_safe_and_live();
 }
 
+// The members push the commits of a void slot to a newcomer before those of the last slot.
+BOOST_AUTO_TEST_CASE(learner_runs_ahead) {
+  ReconfigCluster world(changing(Engines::pbft));
+  const Reconfigure reconfigure = world.prepare({.add = {4}});
+  world.decide_in_reverse([&] { world.submit_to_group(0, reconfigure); }, [&] { world.reserve(1); });
+  world.check_safe_and_live();
+}
+
 // All members leave, and the newcomers have not got the last slot yet.
 BOOST_AUTO_TEST_CASE(leaves_at_once) {
   ReconfigCluster world(changing(Engines::pbft));

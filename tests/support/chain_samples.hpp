@@ -69,7 +69,7 @@ inline std::vector<ChainSample> chain_samples() {
       {"end_vote", EndVote{SequenceNumber(200), Digest{{9}}, Signature{{1}}}},
       {"chain_question", ChainRequest{Digest{{7}}}},
       {"chain_answer", ChainResponse{chain().reconfigurations(), 3}},
-      {"follow", CatchUpRequest{SequenceNumber(128), 4096, false, 7}},
+      {"follow", CatchUpRequest{SequenceNumber(128), 4096, false, 7, true}},
       {"followed", CatchUpResponse{SequenceNumber(130), true, checkpoint, SequenceNumber(128),
                                    std::vector{to_bytes("one"), to_bytes("two")}}},
       {"group_question", GroupQuery{false, true}},

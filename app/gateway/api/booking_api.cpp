@@ -70,6 +70,7 @@ BookingApi::BookingApi(HttpServer& server, const Options& options)
     if (!options.writer.empty() || !options.operator_client.empty() || may_pass(error)) throw;
     close_routes({"PUT", "POST", "DELETE"}, std::string("/v1 takes no bookings: ") + error.what());
   }
+  if (read_replica_) read_replica_->start([this](const OwnExecution& execution) { on_execute(execution); });
   routes_.push_back({"GET", "/openapi.json", [](const RouteCall& call) {
                        call.respond({200, "application/json", std::string(dashboard_files().at("openapi.json"))});
                      }});
@@ -106,6 +107,12 @@ void BookingApi::open_clients(HttpServer& server, const Options& options) {
                                   operator_client_ ? &*operator_client_ : nullptr, options.operator_client,
                                   options.auth, cluster.config.client_named(writer)->first, writer, monitor_}),
                     std::back_inserter(routes_));
+}
+
+// Under PBFT, the learner knows an outcome one message delay before the replies arrive.
+void BookingApi::on_execute(const OwnExecution& execution) {
+  if (writer_) report_execution(*writer_, execution);
+  if (operator_client_) report_execution(*operator_client_, execution);
 }
 
 HttpResponse BookingApi::readiness() {

@@ -38,6 +38,7 @@ class BookingApi {
 
  private:
   void open_clients(HttpServer& server, const Options& options);
+  void on_execute(const OwnExecution& execution);
   void close_routes(const std::vector<std::string>& methods, const std::string& why);
   bool needs_probe();
   Client::Answer probe();
@@ -45,8 +46,8 @@ class BookingApi {
   std::chrono::milliseconds probe_timeout_;
   FileStamp probed_stamp_;  // of cluster.toml, at the last call of readiness()
   WriteMonitor monitor_;
-  std::optional<ReadReplica> read_replica_;
   std::optional<Client> writer_, receipt_client_, operator_client_;
+  std::optional<ReadReplica> read_replica_;  // its thread uses the clients, so it ends before them
   std::vector<Route> routes_;
   HttpResponse refusal_;
 };

@@ -6,10 +6,13 @@ namespace breakwater::gateway {
 
 ReadReplica::ReadReplica(HttpServer& server, std::unique_ptr<feed::EmbeddedLearner> learner,
                          std::chrono::milliseconds timeout)
-    : server_(server), timeout_(timeout), learner_(std::move(learner)) {
-  learner_->start([this] {
+    : server_(server), timeout_(timeout), learner_(std::move(learner)) {}
+
+void ReadReplica::start(std::function<void(const OwnExecution&)> on_execute) {
+  const auto wake = [this] {
     if (!has_update_.exchange(true)) server_.post([this] { on_progress(); });
-  });
+  };
+  learner_->start(wake, std::move(on_execute));
 }
 
 bool ReadReplica::has(std::uint64_t slot) const {

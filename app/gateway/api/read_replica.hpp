@@ -15,6 +15,8 @@ class ReadReplica {
   static constexpr std::size_t kMaxWaiting = 4 * HttpServer::kMaxConnections;  // some have lost their connection
 
   ReadReplica(HttpServer& server, std::unique_ptr<feed::EmbeddedLearner> learner, std::chrono::milliseconds timeout);
+  // Call it once. See EmbeddedLearner::start().
+  void start(std::function<void(const OwnExecution&)> on_execute);
 
   const feed::EmbeddedLearner& learner() const { return *learner_; }
   const feed::EmbeddedLearner::Progress& progress() const { return progress_; }

@@ -21,7 +21,8 @@ bool is_learners_question(const Message& m) {
   return chain_body<CatchUpRequest>(m) != nullptr || dynamic_cast<const StateRequest*>(&m) != nullptr;
 }
 bool is_answer_to_learner(const Message& m) {
-  return chain_body<CatchUpResponse>(m) != nullptr || dynamic_cast<const StateAnswer*>(&m) != nullptr;
+  const bool is_pushed = m.kind() == MessageKind::pre_prepare || m.kind() == MessageKind::commit;
+  return is_pushed || chain_body<CatchUpResponse>(m) != nullptr || dynamic_cast<const StateAnswer*>(&m) != nullptr;
 }
 
 bool names_channel(const Configuration& configuration, ReplicaId id, const TransportPublicKey& key) {

@@ -128,6 +128,7 @@ class Client {
 
  private:
   class Inner;
+  friend void report_execution(Client& client, struct OwnExecution execution);  // not part of the library
   std::unique_ptr<Inner> inner_;
 };
 

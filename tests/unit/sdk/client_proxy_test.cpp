@@ -63,6 +63,22 @@ BOOST_AUTO_TEST_CASE(a_weak_quorum_of_equal_replies_concludes_once) {
   BOOST_TEST(rig.outcomes.size() == 1u);
 }
 
+BOOST_AUTO_TEST_CASE(an_own_execution_concludes_exactly_the_request_that_it_names) {
+  ClientRig rig;
+  rig.submit();
+  const Results results{to_bytes("own"), to_bytes("too")};
+  const OwnExecution own{kSelf, RequestNumber(3), ClientRig::make_digest(), SequenceNumber(9), results};
+  rig.client.conclude({ClientId(6), own.number, own.request, own.slot, results}, rig.now);
+  rig.client.conclude({kSelf, RequestNumber(4), own.request, own.slot, results}, rig.now);
+  rig.client.conclude({kSelf, own.number, Digest{}, own.slot, results}, rig.now);
+  BOOST_TEST(!rig.concluded());
+  rig.client.conclude(own, rig.now);
+  for (const std::uint32_t id : {1u, 2u}) rig.hear(ClientRig::reply(id));
+  BOOST_REQUIRE(rig.outcomes.size() == 1u);
+  BOOST_TEST((rig.outcomes[0].sequence == own.slot && rig.outcomes[0].results == results.list()));
+  BOOST_TEST(rig.client.outstanding() == 0u);
+}
+
 // f+1 for n = 4, 7, 10 and, with more replicas than 3f+1, 6.
 BOOST_DATA_TEST_CASE(fewer_than_a_weak_quorum_conclude_nothing, boost::unit_test::data::make({4u, 6u, 7u, 10u}), n) {
   const std::uint32_t f = (n - 1) / 3;

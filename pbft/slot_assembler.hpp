@@ -1,0 +1,30 @@
+// A learner's half of the normal case: it counts commits, and sends nothing.
+#pragma once
+
+#include "core/slot_assembler.hpp"
+#include "pbft/slot.hpp"
+
+namespace breakwater::pbft {
+
+// Keeps each member's latest commit and latest batch for a slot. Views do not matter here: a quorum of matching commits
+// of any view decides, and their digest names the batch.
+class PbftSlotAssembler final : public SlotAssembler {
+ public:
+  explicit PbftSlotAssembler(Config config) : config_(std::move(config)) {}
+  std::expected<MessagePtr, RejectReason> admit(MessagePtr message) const override;
+  bool add(const Message& message) override;
+  std::optional<Bytes> assemble(SequenceNumber n) override;
+  std::vector<Held> held() const override;
+
+ private:
+  struct Parts {
+    Slot::Votes proposals, commits;
+    std::map<ReplicaId, BatchPtr> batches;  // of `proposals`; never null
+  };
+  std::size_t bytes_from(ReplicaId sender) const;
+
+  Config config_;
+  std::map<SequenceNumber, Parts> slots_;
+};
+
+}  // namespace breakwater::pbft

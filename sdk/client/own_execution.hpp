@@ -1,0 +1,24 @@
+// Lets a program that executes the log itself tell its Client the outcomes (docs/adr/0027-learners-count-commits.md).
+#pragma once
+
+#include "core/ids.hpp"
+#include "core/results.hpp"
+
+namespace breakwater {
+
+class Client;
+
+// A request that has executed for the first time, in a slot that this process has verified. A plain value.
+struct OwnExecution {
+  ClientId client;
+  RequestNumber number;
+  Digest request;  // of its body
+  SequenceNumber slot;
+  Results results;
+};
+
+// If `client` waits for that request and needs no receipt, it takes this outcome in place of replies. It does not
+// block; any thread.
+void report_execution(Client& client, OwnExecution execution);
+
+}  // namespace breakwater

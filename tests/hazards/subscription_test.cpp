@@ -1,0 +1,118 @@
+// A learner that counts the members' commits (docs/adr/0027-learners-count-commits.md).
+#include "core/slot_assembler.hpp"
+#include "crypto/batch.hpp"
+#include "tests/support/reconfig_cluster.hpp"
+
+namespace breakwater::hazards::subscription_test {
+
+constexpr std::uint32_t kByzantine = 3, kLearner = 4;
+
+sim::ClusterOptions far_group() {
+  sim::ClusterOptions options = testing::changing(sim::Engines::pbft, kByzantine);
+  options.min_delay_ms = options.max_delay_ms = 20;
+  return options;
+}
+
+// A newcomer follows the log, and the change never completes.
+struct Following {
+  Following() {
+    world.prepare({.add = {kLearner}});
+    world.run_for(500);
+    BOOST_REQUIRE(is_level());
+  }
+  bool is_level() { return world.replica(kLearner).executed() == world.replica(1).executed(); }
+  SequenceNumber next_slot() { return world.replica(kLearner).executed().next(); }
+
+  SignedStatement lie(StatementKind kind, SequenceNumber n, const Digest& digest, std::uint64_t view = 0) {
+    const pbft::Config& config = world.config(kByzantine);
+    const Statement statement{kind, config.cluster, config.signatory(config.self), ViewNumber(view), n, digest};
+    return {statement, world.signer(kByzantine).sign(statement)};
+  }
+  void push(MessagePtr message) { world.inject(ReplicaId(kByzantine), ReplicaId(kLearner), std::move(message)); }
+  BatchPtr other_batch(std::size_t bytes = 8) {
+    return make_batch(
+        AgreedTime(1),
+        {world.make_signed_request(1, 999, std::vector(1 + bytes / 8192, Bytes(std::min<std::size_t>(bytes, 8192))))});
+  }
+
+  // Returns how much earlier than the client the learner knows a booking.
+  std::int64_t lead_ms() {
+    const SequenceNumber n = next_slot();
+    world.reserve(1);
+    std::int64_t lead = 0;
+    for (int ms = 0; ms < 5000 && (!world.all_answered() || next_slot() == n); ++ms, world.run_for(1))
+      lead += int{next_slot() > n} - int{world.all_answered()};
+    BOOST_REQUIRE((next_slot() > n));
+    return lead;
+  }
+
+  testing::ReconfigCluster world{far_group()};
+};
+
+BOOST_FIXTURE_TEST_SUITE(subscription, Following)
+
+BOOST_AUTO_TEST_CASE(a_learner_knows_each_slot_one_message_delay_before_the_client) {
+  for (std::uint64_t i = 0; i < 2 * kMaxPushedSlots; ++i) BOOST_REQUIRE_GE(lead_ms(), 15);
+  world.check_safe_and_live();
+}
+
+BOOST_AUTO_TEST_CASE(a_false_batch_and_a_false_commit_do_not_delay_it) {
+  const BatchPtr batch = other_batch();
+  push(std::make_shared<pbft::PrePrepare>(lie(StatementKind::pre_prepare, next_slot(), batch->digest, 7), batch));
+  push(std::make_shared<pbft::Commit>(lie(StatementKind::commit, next_slot(), batch->digest, 7)));
+  BOOST_TEST(lead_ms() >= 15);
+  world.check_safe_and_live();
+}
+
+BOOST_AUTO_TEST_CASE(fewer_commits_than_a_quorum_decide_nothing) {
+  const SequenceNumber n = next_slot();
+  world.filter([](ReplicaId from, ReplicaId to, const Message& m) {
+    return m.kind() != MessageKind::commit || (to.value == kLearner && from.value < 2);
+  });
+  world.reserve(1);
+  world.run_for(200);
+  BOOST_TEST((next_slot() == n));
+  world.check_safe_and_live();
+}
+
+BOOST_AUTO_TEST_CASE(it_asks_for_a_slot_whose_batch_was_withheld) {
+  world.filter([](ReplicaId, ReplicaId to, const Message& m) {
+    return to.value != kLearner || m.kind() != MessageKind::pre_prepare;
+  });
+  BOOST_TEST(lead_ms() <= 0);
+  world.heal();
+  BOOST_TEST(lead_ms() >= 15);
+}
+
+BOOST_AUTO_TEST_CASE(members_stop_pushing_to_a_learner_that_has_left) {
+  world.crash(kLearner);
+  std::uint64_t batches = 0;
+  world.filter([&](ReplicaId, ReplicaId to, const Message& m) {
+    batches += to.value == kLearner && m.kind() == MessageKind::pre_prepare;
+    return true;
+  });
+  for (std::uint64_t i = 0; i < 2 * kMaxPushedSlots; ++i) {
+    world.reserve(1);
+    world.settles();
+  }
+  BOOST_TEST((batches > 0 && batches <= kMaxPushedSlots));
+}
+
+BOOST_AUTO_TEST_CASE(a_liar_cannot_fill_its_memory) {
+  const BatchPtr batch = other_batch(200'000);
+  for (std::uint64_t ahead = 0; ahead < 2 * kMaxPushedSlots; ++ahead) {
+    const SequenceNumber n = next_slot().plus(ahead);
+    push(std::make_shared<pbft::PrePrepare>(lie(StatementKind::pre_prepare, n, batch->digest), batch));
+    push(std::make_shared<pbft::Commit>(lie(StatementKind::commit, n, batch->digest)));
+  }
+  world.run_for(10);
+  for (const Held& held : world.replica(kLearner).status(Detail::full).held)
+    BOOST_TEST(held.count <= held.bound, held.what);
+  BOOST_TEST(world.rejected(kLearner, RejectReason::overloaded) > 0u);
+  BOOST_TEST(world.rejected(kLearner, RejectReason::unwanted_slot) > 0u);
+  BOOST_TEST(lead_ms() >= 15);
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace breakwater::hazards::subscription_test
