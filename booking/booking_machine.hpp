@@ -53,7 +53,8 @@ class BookingMachine final : public StateMachine {
   bool finish_loading() override;
   void clear() override;
   std::uint64_t capacity_used_percent(const ServiceSettings& settings) const override {
-    return 100 * inventory_.suites() / settings.get(kMaxSuites);
+    return std::max<std::uint64_t>(100 * inventory_.suites() / settings.get(kMaxSuites),
+                                   100 * inventory_.voyages().size() / kMaxOpenVoyages);
   }
 
   Result apply_command(const Command& command, const CommandContext& context);

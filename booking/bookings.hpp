@@ -10,7 +10,7 @@ namespace breakwater::booking {
 
 enum class BookingState : std::uint8_t { held = 1, reserved = 2, confirmed = 3, expired = 4, waiting = 5 };
 
-// A copy. Bookings::save() makes a change to it count.
+// A decoded copy. Call Bookings::save() to store a change.
 struct Booking {
   BookingId id;
   Legs legs;  // at least one; while it waits: one, with the position of its class in place of a suite

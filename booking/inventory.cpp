@@ -57,25 +57,23 @@ const Voyage* Inventory::latest() const {
 
 void Inventory::add_suites(const std::string& name, const std::string& suite_class,
                            const std::vector<std::string>& names) {
-  std::optional<VoyageIndex> index = find(name);
-  if (!index) {
-    for (index = 0; has(*index);) ++*index;
-  }
-  const SuiteIndex first = has(*index) ? voyage(*index).size() : 0;
-  const bool is_added = insert_suites(*index, name, suite_class, names);
+  const VoyageIndex index =
+      find(name).value_or(unused_.empty() ? static_cast<VoyageIndex>(voyages_.size()) : *unused_.begin());
+  const SuiteIndex first = has(index) ? voyage(index).size() : 0;
+  const bool is_added = insert_suites(index, name, suite_class, names);
   BW_ASSERT(is_added);
   Writer out;
   put_short_name(out, name);
   put_short_name(out, suite_class);
   for (const std::string& suite : names) put_short_name(out, suite);
-  table_.put(key_of('a', {*index, first}), out.bytes());
+  table_.put(key_of('a', {index, first}), out.bytes());
 }
 
 bool Inventory::insert_suites(VoyageIndex index, const std::string& name, const std::string& suite_class,
                               const std::vector<std::string>& names) {
   if (index >= kMaxOpenVoyages || voyage_at_.try_emplace(name, index).first->second != index) return false;
-  if (index >= voyages_.size()) voyages_.resize(index + 1);
-  if (!has(index)) voyages_[index].emplace(latest_ = name);
+  for (; voyages_.size() <= index; voyages_.emplace_back()) unused_.insert(static_cast<VoyageIndex>(voyages_.size()));
+  if (unused_.erase(index) > 0) voyages_[index].emplace(latest_ = name);
   suites_ += names.size();
   return voyage(index).name() == name && voyage(index).add_suites(suite_class, names);
 }
@@ -94,6 +92,7 @@ void Inventory::close(VoyageIndex index) {
   }
   table_.put('v' + closing->name(), {});
   closed_.insert(closing->name());
+  unused_.insert(index);
   voyage_at_.erase(closing->name());
   suites_ -= closing->size();
 }

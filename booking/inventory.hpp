@@ -69,6 +69,7 @@ class Inventory {
   StateTable table_{"bi"};
   std::map<std::string, VoyageIndex, std::less<>> voyage_at_;
   std::vector<std::optional<Voyage>> voyages_;  // nothing: the number is not in use
+  std::set<VoyageIndex> unused_;                // those numbers
   std::uint64_t suites_ = 0;
   std::string latest_;
   std::set<std::string, std::less<>> closed_;

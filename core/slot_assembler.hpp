@@ -19,9 +19,9 @@ class SlotAssembler {
   // The caller guarantees that admit() accepts the message, and that it is authentic. Returns false if it only
   // replaces one of an earlier view, which a liar could do without end.
   virtual bool add(const Message& message) = 0;
-  // Returns the record of slot `n` as Table::archive holds it, or nothing while parts are missing. Forgets the slots
-  // below `n`.
-  virtual std::optional<Bytes> assemble(SequenceNumber n) = 0;
+  // Returns the record of slot `n` as Table::archive holds it, or nothing while parts are missing.
+  virtual std::optional<Bytes> assemble(SequenceNumber n) const = 0;
+  virtual void forget_up_to(SequenceNumber n) = 0;
   virtual std::vector<Held> held() const = 0;
 };
 

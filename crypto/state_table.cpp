@@ -54,7 +54,7 @@ StateTable::Row StateTable::put(std::string_view key, ByteView value) {
   const std::uint64_t before = bytes_;
   positions_[row] = append(key, value);
   live_bytes_ += bytes_ - before - obsolete_bytes;
-  reclaim(obsolete_bytes);
+  compact(obsolete_bytes);
   return row;
 }
 
@@ -67,7 +67,7 @@ void StateTable::erase(std::string_view key) {
   append(key, std::nullopt);
   remove_row(row, hash);
   live_bytes_ -= old_bytes;
-  reclaim(old_bytes + bytes_ - before);
+  compact(old_bytes + bytes_ - before);
 }
 
 // --- the log
@@ -104,7 +104,7 @@ StateTable::Position StateTable::append(std::string_view key, std::optional<Byte
 
 // Each obsolete byte pays for two bytes of the oldest pages, so no change takes long. The record of an erased key is
 // dropped there, because all older records of that key are gone by then.
-void StateTable::reclaim(std::size_t obsolete_bytes) {
+void StateTable::compact(std::size_t obsolete_bytes) {
   const std::uint64_t credit_before = credit_;
   credit_ = bytes_ > 2 * live_bytes_ && pages_.size() > 1 ? credit_ + 2 * obsolete_bytes : 0;
   while (pages_.size() > 1 && credit_ >= pages_.front().size()) {
@@ -134,11 +134,11 @@ std::uint64_t StateTable::hash_of(std::string_view key) const {
 }
 
 StateTable::Row StateTable::find(std::string_view wanted, std::uint64_t hash) const {
-  const std::vector<Slot>& slots = shards_[shard_of(hash)].slots;
-  for (std::size_t at = hash; !slots.empty(); ++at) {
-    const Slot& slot = slots[at & (slots.size() - 1)];
-    if (slot.row == kNoRow || (slot.hash == static_cast<std::uint32_t>(hash) && key(slot.row) == wanted))
-      return slot.row;
+  const std::vector<IndexEntry>& entries = shards_[shard_of(hash)].entries;
+  for (std::size_t at = hash; !entries.empty(); ++at) {
+    const IndexEntry& entry = entries[at & (entries.size() - 1)];
+    if (entry.row == kNoRow || (entry.hash == static_cast<std::uint32_t>(hash) && key(entry.row) == wanted))
+      return entry.row;
   }
   return kNoRow;
 }
@@ -146,15 +146,15 @@ StateTable::Row StateTable::find(std::string_view wanted, std::uint64_t hash) co
 // The caller sets the position.
 StateTable::Row StateTable::add_row(std::uint64_t hash) {
   Shard& shard = shards_[shard_of(hash)];
-  const auto insert = [&slots = shard.slots](const Slot& slot) {
-    std::size_t at = slot.hash;
-    while (slots[at & (slots.size() - 1)].row != kNoRow) ++at;
-    slots[at & (slots.size() - 1)] = slot;
+  const auto insert = [&entries = shard.entries](const IndexEntry& entry) {
+    std::size_t at = entry.hash;
+    while (entries[at & (entries.size() - 1)].row != kNoRow) ++at;
+    entries[at & (entries.size() - 1)] = entry;
   };
-  if (4 * ++shard.used > 3 * shard.slots.size()) {
-    const std::size_t size = std::max<std::size_t>(4, 2 * shard.slots.size());
-    for (const Slot& slot : std::exchange(shard.slots, std::vector<Slot>(size))) {
-      if (slot.row != kNoRow) insert(slot);
+  if (4 * ++shard.used > 3 * shard.entries.size()) {
+    const std::size_t size = std::max<std::size_t>(4, 2 * shard.entries.size());
+    for (const IndexEntry& entry : std::exchange(shard.entries, std::vector<IndexEntry>(size))) {
+      if (entry.row != kNoRow) insert(entry);
     }
   }
   if (unused_rows_.empty()) {
@@ -167,17 +167,17 @@ StateTable::Row StateTable::add_row(std::uint64_t hash) {
   return row;
 }
 
-// Later slots move into the gap, unless it lies before their first choice (Knuth, TAOCP §6.4, Algorithm R).
+// Later entries move into the gap, unless it lies before their first choice (Knuth, TAOCP §6.4, Algorithm R).
 void StateTable::remove_row(Row row, std::uint64_t hash) {
   Shard& shard = shards_[shard_of(hash)];
-  const std::size_t mask = shard.slots.size() - 1;
+  const std::size_t mask = shard.entries.size() - 1;
   std::size_t gap = hash & mask;
-  while (shard.slots[gap].row != row) gap = (gap + 1) & mask;
-  for (std::size_t at = (gap + 1) & mask; shard.slots[at].row != kNoRow; at = (at + 1) & mask) {
-    if (((at - shard.slots[at].hash) & mask) >= ((at - gap) & mask))
-      shard.slots[std::exchange(gap, at)] = shard.slots[at];
+  while (shard.entries[gap].row != row) gap = (gap + 1) & mask;
+  for (std::size_t at = (gap + 1) & mask; shard.entries[at].row != kNoRow; at = (at + 1) & mask) {
+    if (((at - shard.entries[at].hash) & mask) >= ((at - gap) & mask))
+      shard.entries[std::exchange(gap, at)] = shard.entries[at];
   }
-  shard.slots[gap] = {};
+  shard.entries[gap] = {};
   --shard.used;
   positions_[row] = kUnusedRow;
   unused_rows_.push_back(row);
@@ -229,13 +229,13 @@ bool StateTable::finish_loading() {
     if (number != first_page_ + pages_.size()) return false;
     const Bytes& page = pages_.emplace_back(std::move(loaded));
     bytes_ += page.size();
-    // The slots of a page are all over the memory. Fetching them together takes a fraction of the time.
+    // The index entries of a page are all over the memory. Fetching them together takes a fraction of the time.
     records.clear();
     for (std::size_t offset = 0; offset < page.size(); offset += records.back().first.bytes) {
       const Record record = record_in(page, offset);
       const std::uint64_t hash = records.emplace_back(record, hash_of(record.key)).second;
-      const std::vector<Slot>& slots = shards_[shard_of(hash)].slots;
-      if (!slots.empty()) __builtin_prefetch(&slots[hash & (slots.size() - 1)]);
+      const std::vector<IndexEntry>& entries = shards_[shard_of(hash)].entries;
+      if (!entries.empty()) __builtin_prefetch(&entries[hash & (entries.size() - 1)]);
     }
     for (std::size_t offset = 0; const auto& [record, hash] : records) {
       const Row row = find(record.key, hash);

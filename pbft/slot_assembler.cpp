@@ -36,8 +36,7 @@ bool PbftSlotAssembler::add(const Message& message) {
   return (proposal != nullptr ? slot.proposals : slot.commits).insert_or_assign(m.sender(), m.header).second;
 }
 
-std::optional<Bytes> PbftSlotAssembler::assemble(SequenceNumber n) {
-  slots_.erase(slots_.begin(), slots_.lower_bound(n));
+std::optional<Bytes> PbftSlotAssembler::assemble(SequenceNumber n) const {
   if (!slots_.contains(n)) return std::nullopt;
   const Parts& slot = slots_.at(n);
   for (const auto& [signer, commit] : slot.commits) {

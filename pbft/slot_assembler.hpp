@@ -13,7 +13,8 @@ class PbftSlotAssembler final : public SlotAssembler {
   explicit PbftSlotAssembler(Config config) : config_(std::move(config)) {}
   std::expected<MessagePtr, RejectReason> admit(MessagePtr message) const override;
   bool add(const Message& message) override;
-  std::optional<Bytes> assemble(SequenceNumber n) override;
+  std::optional<Bytes> assemble(SequenceNumber n) const override;
+  void forget_up_to(SequenceNumber n) override { slots_.erase(slots_.begin(), slots_.upper_bound(n)); }
   std::vector<Held> held() const override;
 
  private:

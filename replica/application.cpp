@@ -212,7 +212,8 @@ std::optional<Bytes> Application::leaf(ByteView key) const {
   return SessionTable::owns(key) ? sessions_.leaf(key) : machine_.leaf(key);
 }
 
-// The other leaves are few, and change again and again.
+// Hashes the service's leaves and the call table. The few other leaves change in every slot, so they wait until the
+// root is needed.
 void Application::refresh_tables() {
   unhashed_work_ = 0;
   refresh(machine_.take_changed());

@@ -121,6 +121,7 @@ void Learner::take_slots(ReplicaId from, const CatchUpResponse& m) {
 // While pushes bring the slots, a request would only get them again.
 void Learner::take_pushed_slots() {
   while (assembler_ != nullptr) {
+    assembler_->forget_up_to(taken());
     const std::optional<Bytes> record = assembler_->assemble(taken().next());
     if (!record || !has_capacity() || !take_next(*record)) break;
     next_request_at_ = ticks_ + Pull::kPollTicks;
@@ -283,7 +284,9 @@ void Learner::installed(bool ok) {
   stuck_ticks_ = 0;
   if (!ok) return;
   delivered_ = executed_ = may_end_ = n;
-  if (assembler_ != nullptr) assembler_->assemble(n.next());  // forgets the earlier slots
+  if (assembler_ != nullptr) assembler_->forget_up_to(n);
+  // The group moves on while a large state is loaded. That must not be a reason to fetch the next one, again and again.
+  parts_.max_lag = std::min(2 * parts_.max_lag, kNever);
   // A checkpoint of Raft brings its slot along, and that must expire like any other.
   const bool has_older = oldest_archived_ != SequenceNumber(0) && oldest_archived_ < n;
   oldest_archived_ = has_older ? std::max(oldest_archived_, first_kept_at(n)) : n;

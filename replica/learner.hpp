@@ -32,7 +32,7 @@ class Learner final : public Engine {
     std::function<bool(ByteView record)> proves;  // checks a slot's certificate; empty if that configuration has none
     std::vector<ReplicaId> sources;               // members, and those who just left; empty if this replica has left
     bool joins_latest;  // it will vote in the latest configuration, so it must not execute that configuration's slots
-    std::uint64_t max_lag;          // in slots; beyond this it takes a checkpoint
+    std::uint64_t max_lag;          // in slots; beyond this it takes a checkpoint, and doubles the limit
     bool wants_every_slot = false;  // a reader: it takes slots however slowly they come
   };
   Learner(Parts parts, const Recovered& recovered);

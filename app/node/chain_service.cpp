@@ -27,7 +27,7 @@ void ChainService::take_state_request(const FromClient& from, ByteView frame) {
   if (!message) return refuse(message.error());
   const auto* const request = dynamic_cast<const StateRequest*>(message->get());
   if (request == nullptr) return refuse(RejectReason::unexpected_message);
-  if (!request->wants.empty()) note_progress_of(from.client);
+  if (!request->wants.empty()) count_newcomer_request(from.client);
   take_from_learner(from, [&](ReplicaId as) {
     auto renamed = std::make_shared<StateRequest>(as, request->id, request->checkpoint, request->part, request->wants);
     renamed->window = request->window;
@@ -37,8 +37,9 @@ void ChainService::take_state_request(const FromClient& from, ByteView frame) {
 
 void ChainService::take(const FromClient& from, const ChainMessage::Body& body) {
   if (const auto* request = std::get_if<CatchUpRequest>(&body)) {
-    if (request->window > 0 && request->after.plus(kMaxPushedSlots) < parts_.reconfigurator.replica().executed())
-      note_progress_of(from.client);
+    constexpr std::uint64_t kUsualLagSlots = 64;  // of a learner that keeps up with a busy group
+    if (request->window > 0 && request->after.plus(kUsualLagSlots) < parts_.reconfigurator.replica().executed())
+      count_newcomer_request(from.client);
     return take_from_learner(from, [&](ReplicaId as) { return std::make_shared<ChainMessage>(as, body); });
   }
   ChainMessage::Body answer;
@@ -48,7 +49,7 @@ void ChainService::take(const FromClient& from, const ChainMessage::Body& body) 
     const bool is_operator = parts_.host.has_role(from.client, ClientRole::operator_role);
     GroupReport report = parts_.reconfigurator.answer(is_operator ? *question : GroupQuery{question->with_clients});
     if (is_operator && question->with_next_keys) note_refused_keys(report);
-    report.requests_of_newcomers = requests_of_newcomers_;
+    report.catch_up_requests = catch_up_requests_;
     answer = std::move(report);
   } else {
     return refuse(RejectReason::not_permitted);
@@ -70,8 +71,9 @@ void ChainService::take_from_learner(const FromClient& from, const std::function
 
 // A newcomer learns its address from the plan, at the end of the log. Until then only its donors can tell that it
 // works.
-void ChainService::note_progress_of(ClientId learner) {
-  if (learner >= kFirstNewcomer && learner < kFirstNewcomer.plus(Quorums::kIdLimit)) ++requests_of_newcomers_;
+void ChainService::count_newcomer_request(ClientId learner) {
+  if (learner >= kFirstNewcomer && learner < kFirstNewcomer.plus(Quorums::kIdLimit))
+    ++catch_up_requests_[ReplicaId(learner.value - kFirstNewcomer.value)];
 }
 
 // An operator asks many times for one change.

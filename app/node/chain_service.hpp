@@ -39,14 +39,14 @@ class ChainService {
   void take(const FromClient& from, const ChainMessage::Body& body);
   void take_state_request(const FromClient& from, ByteView frame);
   void take_from_learner(const FromClient& from, const std::function<MessagePtr(ReplicaId as)>& message);
-  void note_progress_of(ClientId learner);
+  void count_newcomer_request(ClientId learner);
   void note_refused_keys(const GroupReport& report);
   void refuse(RejectReason reason);
   void run_discovery(Clock::time_point now);
 
   Parts parts_;
-  std::uint64_t requests_of_newcomers_ = 0;
-  std::string why_no_keys_;  // as last logged
+  std::map<ReplicaId, std::uint64_t> catch_up_requests_;  // see GroupReport
+  std::string why_no_keys_;                               // as last logged
   std::optional<Discovery> any_discovery_, member_discovery_;
   Clock::time_point reached_quorum_at_ = parts_.clocks.steady(), next_save_;
   std::pair<std::size_t, std::uint64_t> saved_{};  // the reconfigurations, and the changes of the state

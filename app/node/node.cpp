@@ -358,7 +358,11 @@ std::optional<ConfigError> Node::check_rollback() const {
 // different rules do not hear each other, and learners do not hear them. This one stops if more peers differ than liars
 // alone could explain.
 std::optional<ConfigError> Node::check_peer_rules() {
-  const std::set<ReplicaId>& others = transport().under_other_rules();
+  std::set<ReplicaId> others = transport().under_other_rules();
+  std::erase_if(others, [&](ReplicaId id) {  // those who have left are outside the fault budget
+    const Member* const member = parts_.host.latest().member(id);
+    return member == nullptr || member->is_vacant();
+  });
   const bool is_reported = std::ranges::includes(under_other_rules_, others);
   const bool is_isolated = others.size() > quorums_.n - quorums_.quorum;
   if (is_reported && !is_isolated) return std::nullopt;

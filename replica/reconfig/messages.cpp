@@ -55,7 +55,9 @@ void write(Writer& out, const GroupReport& m) {
   flag(out, m.ready.has_value());
   if (m.ready)
     out.fixed(m.ready->plan).u64(m.ready->readiness_check.value).fixed(m.ready->root).fixed(m.ready->signature);
-  out.text(std::string_view(m.why_not_ready).substr(0, kMaxReasonBytes)).u64(m.requests_of_newcomers);
+  out.text(std::string_view(m.why_not_ready).substr(0, kMaxReasonBytes))
+      .u32(static_cast<std::uint32_t>(m.catch_up_requests.size()));
+  for (const auto& [id, count] : m.catch_up_requests) out.u32(id.value).u64(count);
   if (m.possession) out.fixed(m.possession->by_key).fixed(m.possession->by_transport_key);
 }
 
@@ -89,7 +91,11 @@ GroupReport read_group_report(Reader& in) {
   if (in.flag()) m.next_keys = decode_public_keys(in);
   if (in.flag()) m.ready = {in.fixed<Digest>(), SequenceNumber(in.u64()), in.fixed<Digest>(), in.fixed<Signature>()};
   m.why_not_ready = in.text(kMaxReasonBytes);
-  m.requests_of_newcomers = in.u64();
+  for (std::uint32_t left = in.count(Quorums::kIdLimit, 12); left > 0; --left) {
+    const ReplicaId id(in.u32());
+    if (!m.catch_up_requests.empty() && id <= m.catch_up_requests.rbegin()->first) in.fail();
+    m.catch_up_requests[id] = in.u64();
+  }
   if (const auto by_key = read_last<Signature>(in)) m.possession = {*by_key, in.fixed<Signature>()};
   return m;
 }

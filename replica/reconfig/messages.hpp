@@ -71,7 +71,8 @@ struct GroupReport {
   std::optional<Readiness> ready;
   std::string why_not_ready;                  // if the sender cannot run the plan
   std::optional<Possession> possession = {};  // of `next_keys`
-  std::uint64_t requests_of_newcomers = 0;    // for state or for old slots, since its process began
+  // How often each member of a plan has asked for state or for old slots, since the sender's process began.
+  std::map<ReplicaId, std::uint64_t> catch_up_requests = {};
 };
 
 class ChainMessage final : public Message {

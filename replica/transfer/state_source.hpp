@@ -24,8 +24,8 @@ struct FrozenCheckpoint {
 // One thread. Bounded: kRecent checkpoints, and one for each peer.
 class StateSource {
  public:
-  // Only the last checkpoint is free to keep; an older one makes the disk write more. So this many are kept only while
-  // some peer asks for state. Its first request may come too late, but the next one does not.
+  // Older checkpoints keep LMDB from reusing pages. So this many are kept only for kPinTicks after a request for state,
+  // and otherwise one. A peer's first request may miss its checkpoint; its retry finds a newer one.
   static constexpr std::size_t kRecent = 3;
   // An older checkpoint stays while a peer fetches it. Each peer pins the one that it last asked for, and other peers
   // cannot evict it.

@@ -124,7 +124,7 @@ class Client::Inner {
   }
 
   // An idle client has no request under way.
-  void take(OwnExecution execution) {
+  void report_execution(OwnExecution execution) {
     const std::lock_guard lock(mutex_);
     if (is_idle_ || execution.client != id_ || io_ == nullptr) return;
     executions_.push_back(std::move(execution));
@@ -157,7 +157,7 @@ class Client::Inner {
       try {
         if (!client_) connect();
         pump({&*client_}, std::chrono::milliseconds(in_flight_.empty() && has_quorum() ? 0 : 1));
-        for (const OwnExecution& execution : take_executions()) client_->client().conclude(execution, Clock::now());
+        for (const OwnExecution& execution : take_executions()) client_->client().on_execution(execution, Clock::now());
         if (has_quorum()) had_quorum_at_ = Clock::now();
         while (has_quorum() && submit_next()) client_->drive(Clock::now());
         give_up(Clock::now() - options_.timeout, has_quorum() ? ErrorCode::overloaded : ErrorCode::no_quorum);
@@ -341,7 +341,7 @@ Client::Client(ClientOptions options) {
 
 Client::~Client() { inner_->stop(); }  // while `inner_` is still set, because callbacks may call send()
 
-void report_execution(Client& client, OwnExecution execution) { client.inner_->take(std::move(execution)); }
+void report_execution(Client& client, OwnExecution execution) { client.inner_->report_execution(std::move(execution)); }
 
 void Client::send(std::vector<Bytes> commands, Done done) {
   send(std::move(commands), new_call(inner_->timeout()), std::move(done));

@@ -180,11 +180,11 @@ void ClientProxy::on_reply(ReplicaId from, Reply reply, Clock::time_point now) {
   if (conclude(pending, last, now)) forget(last.number, now);
 }
 
-void ClientProxy::conclude(const OwnExecution& execution, Clock::time_point now) {
+void ClientProxy::on_execution(const OwnExecution& execution, Clock::time_point now) {
   const auto it = pending_.find(execution.number);
   if (it == pending_.end() || !receipts_wanted_.empty()) return;
   const Pending& pending = it->second;
-  if (execution.client != identity_.id || execution.request != pending.request.digest) return;
+  if (execution.client != identity_.id || execution.request_digest != pending.request.digest) return;
   const auto latency = std::chrono::duration_cast<std::chrono::microseconds>(now - pending.started);
   pending.done(
       {execution.number, ReplyStatus::executed, current_view(), execution.slot, execution.results.list(), {}, latency});

@@ -95,7 +95,7 @@ class ClientProxy {
   // Handles the answers that have arrived. Does not block.
   void receive(Clock::time_point now);
   // Ends the request that `execution` names, if it is outstanding and no receipt is wanted.
-  void conclude(const OwnExecution& execution, Clock::time_point now);
+  void on_execution(const OwnExecution& execution, Clock::time_point now);
   // Resends waiting requests and gives up those that timed out. It is cheap; call it every few milliseconds.
   void drive(Clock::time_point now);
 

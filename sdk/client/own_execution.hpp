@@ -12,7 +12,7 @@ class Client;
 struct OwnExecution {
   ClientId client;
   RequestNumber number;
-  Digest request;  // of its body
+  Digest request_digest;
   SequenceNumber slot;
   Results results;
 };

@@ -130,7 +130,7 @@ class LmdbDisk::Frozen final : public FrozenTable {
     environment_.is_out_of_space = false;  // the pages that it pinned can be reused
   }
   Table table() const { return table_; }
-  // Returns LMDB's status. After a failure, the snapshot is lost when the table changes.
+  // Returns LMDB's status. After a failure, the snapshot is lost when the table changes, as if the disk had grown.
   int pin() {
     if (txn_ != nullptr || changes_ != changes()) return 0;
     txn_ = begin_reading(environment_.env);

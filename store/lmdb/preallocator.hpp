@@ -31,7 +31,7 @@ class Preallocator {
   std::expected<bool, int> take_step(bool fills);
 
   int file_ = -1;
-  bool can_reserve_ = true;  // the file system can
+  bool can_reserve_ = true;  // false if the file system lacks fallocate()
   std::size_t bytes_ = 0;
   std::size_t without_holes_ = 0;  // allocated up to here; a sparse copy may have holes after that
 };

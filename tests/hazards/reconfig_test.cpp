@@ -410,6 +410,34 @@ BOOST_AUTO_TEST_CASE(a_newcomer_that_is_far_behind_takes_the_state_and_not_every
   world.check_safe_and_live();
 }
 
+// Each absence stands for the time that a large state takes to load.
+BOOST_AUTO_TEST_CASE(a_newcomer_does_not_fetch_one_state_after_the_other) {
+  sim::ClusterOptions options = testing::changing(sim::Engines::pbft);
+  options.max_lag = 16;
+  testing::ReconfigCluster world(options);
+  world.prepare({.add = {4}});
+  int installs = 0;
+  Replica& newcomer = world.replica(4);
+  newcomer.on_install = [&, observe = newcomer.on_install](SequenceNumber n) {
+    ++installs;
+    observe(n);
+  };
+  for (int absence = 0; absence < 6; ++absence) {
+    world.isolate(4);
+    for (int i = 0; i < 12; ++i) world.pass_checkpoint();
+    world.heal();
+    world.filter([](ReplicaId, ReplicaId, const Message& m) {  // so that it chooses before slots arrive
+      const auto* const answer = chain_body<CatchUpResponse>(m);
+      return answer == nullptr || !answer->slots;
+    });
+    world.run_for(700);
+    world.heal();
+    BOOST_REQUIRE(world.soon([&] { return newcomer.executed() == world.replica(0).executed(); }));
+  }
+  BOOST_TEST((installs >= 1 && installs <= 3), installs << " installations");
+  world.check_safe_and_live();
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace breakwater::hazards::reconfiguration_test

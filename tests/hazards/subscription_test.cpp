@@ -35,15 +35,16 @@ struct Following {
         {world.make_signed_request(1, 999, std::vector(1 + bytes / 8192, Bytes(std::min<std::size_t>(bytes, 8192))))});
   }
 
-  // Returns how much earlier than the client the learner knows a booking.
-  std::int64_t lead_ms() {
+  // Returns how much later than a member the learner executes a booking.
+  std::uint64_t lag_ms() {
     const SequenceNumber n = next_slot();
     world.reserve(1);
-    std::int64_t lead = 0;
-    for (int ms = 0; ms < 5000 && (!world.all_answered() || next_slot() == n); ++ms, world.run_for(1))
-      lead += int{next_slot() > n} - int{world.all_answered()};
-    BOOST_REQUIRE((next_slot() > n));
-    return lead;
+    BOOST_REQUIRE(world.soon([&] { return world.replica(1).executed() >= n; }));
+    const std::uint64_t decided_ms = world.now_ms();
+    BOOST_REQUIRE(world.soon([&] { return next_slot() > n; }));
+    const std::uint64_t lag = world.now_ms() - decided_ms;
+    world.settles();
+    return lag;
   }
 
   testing::ReconfigCluster world{far_group()};
@@ -51,8 +52,8 @@ struct Following {
 
 BOOST_FIXTURE_TEST_SUITE(subscription, Following)
 
-BOOST_AUTO_TEST_CASE(a_learner_knows_each_slot_one_message_delay_before_the_client) {
-  for (std::uint64_t i = 0; i < 2 * kMaxPushedSlots; ++i) BOOST_REQUIRE_GE(lead_ms(), 15);
+BOOST_AUTO_TEST_CASE(a_learner_knows_each_slot_as_early_as_a_member) {
+  for (std::uint64_t i = 0; i < 2 * kMaxPushedSlots; ++i) BOOST_REQUIRE_EQUAL(lag_ms(), 0u);
   world.check_safe_and_live();
 }
 
@@ -60,7 +61,7 @@ BOOST_AUTO_TEST_CASE(a_false_batch_and_a_false_commit_do_not_delay_it) {
   const BatchPtr batch = other_batch();
   push(std::make_shared<pbft::PrePrepare>(lie(StatementKind::pre_prepare, next_slot(), batch->digest, 7), batch));
   push(std::make_shared<pbft::Commit>(lie(StatementKind::commit, next_slot(), batch->digest, 7)));
-  BOOST_TEST(lead_ms() >= 15);
+  BOOST_TEST(lag_ms() == 0u);
   world.check_safe_and_live();
 }
 
@@ -79,9 +80,9 @@ BOOST_AUTO_TEST_CASE(it_asks_for_a_slot_whose_batch_was_withheld) {
   world.filter([](ReplicaId, ReplicaId to, const Message& m) {
     return to.value != kLearner || m.kind() != MessageKind::pre_prepare;
   });
-  BOOST_TEST(lead_ms() <= 0);
+  BOOST_TEST(lag_ms() >= 20u);
   world.heal();
-  BOOST_TEST(lead_ms() >= 15);
+  BOOST_TEST(lag_ms() == 0u);
 }
 
 BOOST_AUTO_TEST_CASE(members_stop_pushing_to_a_learner_that_has_left) {
@@ -110,7 +111,7 @@ BOOST_AUTO_TEST_CASE(a_liar_cannot_fill_its_memory) {
     BOOST_TEST(held.count <= held.bound, held.what);
   BOOST_TEST(world.rejected(kLearner, RejectReason::overloaded) > 0u);
   BOOST_TEST(world.rejected(kLearner, RejectReason::unwanted_slot) > 0u);
-  BOOST_TEST(lead_ms() >= 15);
+  BOOST_TEST(lag_ms() == 0u);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

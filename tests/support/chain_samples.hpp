@@ -73,8 +73,17 @@ inline std::vector<ChainSample> chain_samples() {
       {"followed", CatchUpResponse{SequenceNumber(130), true, checkpoint, SequenceNumber(128),
                                    std::vector{to_bytes("one"), to_bytes("two")}}},
       {"group_question", GroupQuery{false, true}},
-      {"group_report",
-       GroupReport{Digest{{7}}, true, 1, SequenceNumber(10), pending_changes, clients(), keys_of(7), ready, "no port"}},
+      {"group_report", GroupReport{Digest{{7}},
+                                   true,
+                                   1,
+                                   SequenceNumber(10),
+                                   pending_changes,
+                                   clients(),
+                                   keys_of(7),
+                                   ready,
+                                   "no port",
+                                   {},
+                                   {{ReplicaId(4), 9}}}},
   };
 }
 

@@ -65,11 +65,8 @@ class ReconfigurationDriver {
       const SequenceNumber check_slot = session_.request(ReadinessCheck{}).slot;
       poll_until(Clock::now() + timeout, [&] { return unready(check_slot).empty(); });
       if (has_ended()) break;
-      // A liar must not keep the change waiting. A newcomer's donors take turns, so correct members will say the same.
-      is_fetching_ = donors_.size() >= session_.cluster().config.quorums().weak;
-      if (is_fetching_) donors_.clear();
-      if (is_fetching_) deadline_ = Clock::now() + session_.timeout();
       if (const auto missing = unready(check_slot); !missing.empty()) {
+        extend_deadline_for(missing);
         handle_unready(missing);
         continue;
       }
@@ -132,9 +129,20 @@ class ReconfigurationDriver {
     session_.on_report = nullptr;
   }
 
+  // A newcomer's donors take turns. So if it is catching up, a weak quorum says so, and one liar cannot pretend it.
+  void extend_deadline_for(const std::map<ReplicaId, std::string>& missing) {
+    for (auto& [id, donors] : donors_of_) {
+      if (!missing.contains(id) || donors.size() < session_.cluster().config.quorums().weak) continue;
+      deadline_ = Clock::now() + session_.timeout();
+      donors.clear();
+    }
+  }
+
   void record_report(ReplicaId from, const GroupReport& report) {
-    if (reports_.contains(from) && report.requests_of_newcomers > reports_[from].requests_of_newcomers)
-      donors_.insert(from);
+    for (const auto& [id, count] : report.catch_up_requests) {
+      if (newcomers_.contains(id) && reports_.contains(from) && count > reports_[from].catch_up_requests[id])
+        donors_of_[id].insert(from);
+    }
     reports_[from] = report;
     check_readiness(from, report);
   }
@@ -165,8 +173,9 @@ class ReconfigurationDriver {
       if (ready != ready_.end() && ready->second.readiness_check == check_slot) {
         if (ready->second.root != root) missing[id] = "its state differs from the others'";
       } else if (report == reports_.end()) {
-        missing[id] = is_fetching_ && newcomers_.contains(id) ? "it is catching up; its log shows how far it is"
-                                                              : "no answer from " + plan_.next.member(id)->host;
+        missing[id] = donors_of_.contains(id) && Clock::now() < deadline_
+                          ? "it is catching up; its log shows how far it is"
+                          : "no answer from " + plan_.next.member(id)->host;
       } else if (const std::string& why = report->second.why_not_ready; !why.empty()) {
         constexpr std::size_t kLongest = 200;
         missing[id] = printable(why.substr(0, kLongest));
@@ -231,8 +240,8 @@ class ReconfigurationDriver {
   std::unique_ptr<ClientTransport> to_newcomers_;
   GroupReports reports_;
   std::map<ReplicaId, Readiness> ready_;  // checked
-  std::set<ReplicaId> donors_;  // they say that a newcomer has fetched from them since the deadline last moved
-  bool is_fetching_ = false;    // it moved at the last readiness check
+  // For each newcomer that has asked for data: who has said so since it last extended the deadline.
+  std::map<ReplicaId, std::set<ReplicaId>> donors_of_;
   Clock::time_point deadline_, next_progress_at_ = Clock::now() + std::chrono::seconds(1);
 };
 

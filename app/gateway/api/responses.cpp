@@ -32,7 +32,7 @@ std::pair<unsigned, const char*> meaning_of(booking::Reason reason) {
     case still_waiting: return {409, "the booking is on a waitlist, and has no suite yet"};
     case waitlist_full: return {409, "the waitlists of that voyage are full"};
     case capacity_reached:
-      return {409, "the group has as many suites as max_suites allows; close old voyages, or raise that setting"};
+      return {409, "the group has max_suites suites, or a million voyages; close old voyages, or raise that setting"};
     case too_many_tombstones: return {503, "this client has cancelled too many bookings recently; try again later"};
     case too_much_at_once: return {503, "the group had no time for it, and did nothing; try again later"};
     default: return {409, "the group refused it"};

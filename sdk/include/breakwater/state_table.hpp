@@ -64,19 +64,19 @@ class StateTable {
     std::optional<ByteView> value;  // nothing: the key was erased
     std::size_t bytes;              // in its page; 0 if it does not decode
   };
-  struct Slot {
+  struct IndexEntry {
     std::uint32_t hash = 0;
     Row row = kNoRow;
   };
   struct Shard {
-    std::vector<Slot> slots;  // none, or a power of two
+    std::vector<IndexEntry> entries;  // none, or a power of two
     std::size_t used = 0;
   };
 
   static Record record_in(ByteView page, std::size_t offset);
   Record record_at(Position position) const;
   Position append(std::string_view key, std::optional<ByteView> value);
-  void reclaim(std::size_t obsolete_bytes);
+  void compact(std::size_t obsolete_bytes);
   Bytes page_key(std::uint64_t number) const;
 
   std::uint64_t hash_of(std::string_view key) const;

@@ -315,8 +315,10 @@ BOOST_AUTO_TEST_CASE(a_leaf_that_another_target_overwrote_is_fetched_again) {
   const State first = some_state(200), second = some_state(200, "other");
   group.donors_hold(128, first);
   const Fetch earlier = group.peers[1].checkpoint();
+  group.fetcher.start(earlier);
+  group.fetch();
   group.donors_hold(256, second);
-  for (const Fetch& target : {earlier, group.peers[1].checkpoint(), earlier}) {
+  for (const Fetch& target : {group.peers[1].checkpoint(), earlier}) {
     group.fetcher.start(target);
     group.fetch();
   }

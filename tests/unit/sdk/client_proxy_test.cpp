@@ -68,11 +68,11 @@ BOOST_AUTO_TEST_CASE(an_own_execution_concludes_exactly_the_request_that_it_name
   rig.submit();
   const Results results{to_bytes("own"), to_bytes("too")};
   const OwnExecution own{kSelf, RequestNumber(3), ClientRig::make_digest(), SequenceNumber(9), results};
-  rig.client.conclude({ClientId(6), own.number, own.request, own.slot, results}, rig.now);
-  rig.client.conclude({kSelf, RequestNumber(4), own.request, own.slot, results}, rig.now);
-  rig.client.conclude({kSelf, own.number, Digest{}, own.slot, results}, rig.now);
+  rig.client.on_execution({ClientId(6), own.number, own.request_digest, own.slot, results}, rig.now);
+  rig.client.on_execution({kSelf, RequestNumber(4), own.request_digest, own.slot, results}, rig.now);
+  rig.client.on_execution({kSelf, own.number, Digest{}, own.slot, results}, rig.now);
   BOOST_TEST(!rig.concluded());
-  rig.client.conclude(own, rig.now);
+  rig.client.on_execution(own, rig.now);
   for (const std::uint32_t id : {1u, 2u}) rig.hear(ClientRig::reply(id));
   BOOST_REQUIRE(rig.outcomes.size() == 1u);
   BOOST_TEST((rig.outcomes[0].sequence == own.slot && rig.outcomes[0].results == results.list()));
