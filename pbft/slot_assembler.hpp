@@ -10,7 +10,7 @@ namespace breakwater::pbft {
 // of any view decides, and their digest names the batch.
 class PbftSlotAssembler final : public SlotAssembler {
  public:
-  explicit PbftSlotAssembler(Config config) : config_(std::move(config)) {}
+  explicit PbftSlotAssembler(const Config& config) : config_(config) {}
   std::expected<MessagePtr, RejectReason> admit(MessagePtr message) const override;
   bool add(const Message& message) override;
   std::optional<Bytes> assemble(SequenceNumber n) const override;

@@ -184,6 +184,9 @@ class EmbeddedLearner::Inner {
     auto disk = LmdbDisk::open(data_dir_ / "store", OpenMode::read_write);
     if (!disk) throw UserError(disk.error().message);
     disk_ = std::move(*disk);
+    open_store();
+  }
+  void open_store() {
     auto store = Store::open(*disk_, store_identity(cluster_.config, kSelf));
     if (!store) throw UserError(store.error().message);
     store_.emplace(*store);
@@ -199,6 +202,7 @@ class EmbeddedLearner::Inner {
     const auto saved = store_ ? store_->get(Table::meta, to_bytes("checkpoint")) : std::optional<Bytes>();
     const bool has_gap = !saved || (*saved && Reader(**saved).u64() > next_.span.last);
     if (!store_ || has_gap) reset_storage();
+    else if (store_->was_empty()) open_store();  // the last attempt has claimed it
   }
 
   // Returns when it should stop, or when cluster.toml has a change that no member can report.
@@ -234,7 +238,7 @@ class EmbeddedLearner::Inner {
                stop_signal, *log, metrics, booking_state_});
     watch(replica);
     const auto code = node.run();
-    if (!code) throw UserError(code.error().message + "; the learner starts again");
+    if (!code) throw UserError(code.error().message + "; trying again");
     if (*code != 0) throw UserError("the learner has stopped, and starts again");
   }
 

@@ -40,3 +40,7 @@ class OwnExecution(ApiTest):
         self.assertEqual(self.read(503, "/v1/bookings/1"), "behind")
         (elsewhere / "cluster.toml").write_text(right)
         wait_until(lambda: self.exchange("GET", "/v1/bookings/1")[0] == 200, "it has read the corrected file")
+        self.stop_gateway()
+        log = self.gateway.stderr.read()
+        self.assertIn("cluster.toml has other rules", log)
+        self.assertNotIn("another process", log)

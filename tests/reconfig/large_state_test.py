@@ -17,6 +17,7 @@ class LargeState(ClusterTest):
         output = "".join(self.run_words("group", "change", "--replace", 3, "--timeout", 8))
         self.assertGreaterEqual(output.count("it is catching up"), 3, output)  # it says so every 4 s
         self.wait_for_votes(3)
+        self.assertRegex((self.dir / "replica-3/log").read_text(), r"catching up, at slot \d+ of \d+")
 
     def test_the_benchmark_fills_a_group_first(self):
         words = "bench --standing 0,20000 --windows 1 --window-ms 200 --warm-up-ms 0 --json".split()

@@ -49,7 +49,7 @@ void ReadReplica::on_progress() {
 }
 
 HttpResponse ReadReplica::stale_response() {
-  return unavailable("behind", "the gateway's state is not that new yet; try again");
+  return unavailable("behind", "the gateway's state is not that new yet; try again, and if this lasts, read its log");
 }
 
 }  // namespace breakwater::gateway

@@ -22,11 +22,27 @@ void EventLog::observe(const EngineStatus& status, const ReplicaCounters& counte
               {{"view", status.view.value}, {"role", name_of(status.role)}, {"executed", status.executed.value}});
   }
   last_ = status;
+  report_catching_up(status, now);
   if (!next_summary_) next_summary_ = now + kSummaryInterval;
   if (now < *next_summary_) return;
   next_summary_ = now + kSummaryInterval;
   summarise(counters);
   host_problem_.clear();
+}
+
+// Under load, every replica is a few slots behind.
+void EventLog::report_catching_up(const EngineStatus& status, Clock::time_point now) {
+  constexpr std::chrono::seconds kInterval{3};
+  constexpr std::uint64_t kUsualLagSlots = 64;
+  const bool is_behind = status.fetches_state || status.chosen > status.executed.plus(kUsualLagSlots);
+  if (is_behind && next_progress_ && now < *next_progress_) return;
+  if (is_behind && next_progress_) {
+    log_event(log_, spdlog::level::info, "catching_up",
+              fmt::format("catching up, at slot {} of {}; waiting for {}", status.executed.value, status.chosen.value,
+                          status.waiting_for.empty() ? "the next" : status.waiting_for),
+              {{"executed", status.executed.value}, {"chosen", status.chosen.value}});
+  }
+  next_progress_ = is_behind ? std::optional(now + kInterval) : std::nullopt;
 }
 
 void EventLog::evidence(const EvidenceFound& found) {

@@ -30,13 +30,14 @@ class EventLog {
   void executed(SequenceNumber slot, const std::vector<Application::Answer>& answers, const Clients& clients);
 
  private:
+  void report_catching_up(const EngineStatus& status, Clock::time_point now);
   void summarise(const ReplicaCounters& counters);
 
   spdlog::logger& log_;
   std::optional<EngineStatus> last_;
   std::set<ReplicaId> unheard_;
   std::string host_problem_;  // as logged since the last summary
-  std::optional<Clock::time_point> next_summary_;
+  std::optional<Clock::time_point> next_summary_, next_progress_;
   decltype(ReplicaCounters::rejected) logged_{};
 };
 
