@@ -43,6 +43,7 @@ BOOST_AUTO_TEST_CASE(askers_not_charged) {
     fixture.reserve(1 + i, 100 + i);
     fixture.settles();
   }
+  fixture.cluster.run_for(100);  // so that the last checkpoint is the stable one
   std::vector<StateRequest::Want> nodes;
   for (std::uint32_t node = 0; node < kStateNodesPerWant; ++node) nodes.push_back({kStateNodesPerWant + node, {}});
   const auto request = std::make_shared<StateRequest>(ReplicaId(1), 1, fixture.cluster.status(0).stable_checkpoint,

@@ -34,7 +34,7 @@ void come_back_in_long_rounds(sim::Engines engine, std::array<int, 3> order, std
   BOOST_REQUIRE(world.run_until([&] { return world.all_answered(); }, 10'000));
   world.crash(away);
   std::uint64_t booking = 1;
-  for (; booking <= 80; ++booking) {
+  for (; booking <= 240; ++booking) {  // so many that slots do not bring it back while a first fetch is repeated
     book(booking);
     BOOST_REQUIRE(world.run_until([&] { return world.all_answered(); }, 10'000));
   }
