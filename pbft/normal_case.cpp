@@ -237,14 +237,8 @@ void PbftEngine::on_commit(const Commit& m) {
 // the commit certificate alone proves the decision. The archive keeps that certificate, and replicas relay it.
 void PbftEngine::check_decided(Slot& slot) {
   if (slot.decided || !slot.has_body()) return;
-  const Statement& proposal = slot.pre_prepare->statement;
-  const std::size_t needed = commits_needed(config_);
-  std::vector<Certificate::Entry> votes = matching(slot.commits, proposal.view, proposal.digest);
-  if (votes.size() < needed) return;
-  votes.resize(needed);
-  Statement commit = proposal;
-  commit.kind = StatementKind::commit;
-  decide({without_signer(commit), std::move(votes)}, slot.batch);
+  if (auto commits = commit_certificate(slot.commits, slot.pre_prepare->statement, config_))
+    decide(std::move(*commits), slot.batch);
 }
 
 // The caller guarantees a valid commit certificate, whose digest is the batch's.

@@ -39,6 +39,14 @@ std::size_t commits_needed(const Config& config) {
   return config.quorums.quorum - (mutant(Mutant::commit_at_2f) ? 1 : 0);
 }
 
+std::optional<Certificate> commit_certificate(const Slot::Votes& commits, Statement subject, const Config& config) {
+  std::vector<Certificate::Entry> votes = matching(commits, subject.view, subject.digest);
+  if (votes.size() < commits_needed(config)) return std::nullopt;
+  votes.resize(commits_needed(config));
+  subject.kind = StatementKind::commit;
+  return Certificate{without_signer(subject), std::move(votes)};
+}
+
 std::size_t checkpoints_needed(const Config& config) {
   return mutant(Mutant::stable_at_f_plus_1) ? config.quorums.weak : config.quorums.quorum;
 }

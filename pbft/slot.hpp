@@ -87,6 +87,8 @@ std::size_t prepares_needed(const Config& config);
 bool may_prepare(ReplicaId replica, ViewNumber view, const Config& config);
 
 std::size_t commits_needed(const Config& config);
+// Returns the certificate of the commits that match the view and digest of `subject`, if they are enough.
+std::optional<Certificate> commit_certificate(const Slot::Votes& commits, Statement subject, const Config& config);
 std::size_t checkpoints_needed(const Config& config);
 // Each replica has one vote in a view.
 bool has_voted(const Slot::Votes& votes, const StatementMessage& vote);

@@ -40,13 +40,11 @@ std::optional<Bytes> PbftSlotAssembler::assemble(SequenceNumber n) const {
   if (!slots_.contains(n)) return std::nullopt;
   const Parts& slot = slots_.at(n);
   for (const auto& [signer, commit] : slot.commits) {
-    const Statement& vote = commit.statement;
-    Certificate commits{without_signer(vote), matching(slot.commits, vote.view, vote.digest)};
-    if (commits.entries.size() < commits_needed(config_)) continue;
-    commits.entries.resize(commits_needed(config_));
-    if (vote.digest == kNullDigest) return encode_archived(commits, nullptr);
+    const std::optional<Certificate> commits = commit_certificate(slot.commits, commit.statement, config_);
+    if (!commits) continue;
+    if (commit.statement.digest == kNullDigest) return encode_archived(*commits, nullptr);
     for (const auto& [proposer, batch] : slot.batches) {
-      if (batch->digest == vote.digest) return encode_archived(commits, batch);
+      if (batch->digest == commit.statement.digest) return encode_archived(*commits, batch);
     }
   }
   return std::nullopt;

@@ -21,6 +21,9 @@
 
 namespace breakwater {
 
+// A replica or learner that keeps up with a busy group is at most this far behind.
+inline constexpr std::uint64_t kUsualLagSlots = 64;
+
 // Where a replica's messages go. Lossy: nothing is reported back.
 class MessageSender {
  public:

@@ -121,7 +121,7 @@ std::expected<Store, StoreError> Store::open(Disk& disk, const StoreIdentity& id
   if (!*present) {
     Store store(disk);
     store.identity_ = identity;
-    store.was_empty_ = true;
+    store.is_empty_ = true;
     const auto blank = store.get(Table::meta, kBlankKey);
     if (!blank) return std::unexpected(blank.error());
     if (*blank) {
@@ -174,7 +174,9 @@ std::expected<void, StoreError> Store::claim(std::vector<Record> extra_records) 
         StoreError{fmt::format("{} was claimed by another process meanwhile; stop that process", where())});
   identity_.rules.clear();
   if (was_blank_) extra_records.push_back({Table::meta, kBlankKey, std::nullopt});
-  return write_identity(std::move(extra_records));
+  auto written = write_identity(std::move(extra_records));
+  if (written) is_empty_ = false;
+  return written;
 }
 
 std::expected<void, StoreError> Store::keep_rules(const Rules& rules) {

@@ -54,7 +54,7 @@ class Store {
 
   const StoreIdentity& identity() const { return identity_; }
   const StoreHead& head() const { return head_; }
-  bool was_empty() const { return was_empty_; }
+  bool is_empty() const { return is_empty_; }  // until claim() succeeds
   bool was_blank() const { return was_blank_; }
   // Writes the identity into an empty store, without the rules.
   // `extra_records` are written in the same transaction. The errors are those of commit().
@@ -93,7 +93,7 @@ class Store {
   Disk* disk_;
   StoreIdentity identity_{};
   StoreHead head_;  // as of the last transaction
-  bool was_empty_ = false, was_blank_ = false;
+  bool is_empty_ = false, was_blank_ = false;
 };
 
 }  // namespace breakwater

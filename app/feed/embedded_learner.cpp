@@ -57,7 +57,7 @@ class EmbeddedLearner::Inner {
     }
     auto opened = open_trusted(data_dir_ / "store", store_identity(cluster_.config, kSelf));
     if (!opened && opened.error().is_transient) throw UserError(opened.error().message).passing_if(true);
-    if (opened && !opened->store.was_empty()) {  // otherwise the journal may be of another group
+    if (opened && !opened->store.is_empty()) {  // otherwise the journal may be of another group
       disk_ = std::move(opened->disk);
       store_.emplace(opened->store);
     }
@@ -184,9 +184,6 @@ class EmbeddedLearner::Inner {
     auto disk = LmdbDisk::open(data_dir_ / "store", OpenMode::read_write);
     if (!disk) throw UserError(disk.error().message);
     disk_ = std::move(*disk);
-    open_store();
-  }
-  void open_store() {
     auto store = Store::open(*disk_, store_identity(cluster_.config, kSelf));
     if (!store) throw UserError(store.error().message);
     store_.emplace(*store);
@@ -202,7 +199,6 @@ class EmbeddedLearner::Inner {
     const auto saved = store_ ? store_->get(Table::meta, to_bytes("checkpoint")) : std::optional<Bytes>();
     const bool has_gap = !saved || (*saved && Reader(**saved).u64() > next_.span.last);
     if (!store_ || has_gap) reset_storage();
-    else if (store_->was_empty()) open_store();  // the last attempt has claimed it
   }
 
   // Returns when it should stop, or when cluster.toml has a change that no member can report.
@@ -276,16 +272,12 @@ class EmbeddedLearner::Inner {
     const std::lock_guard lock(mutex_);
     for (const auto& [id, client] : replica.group().clients()) names_[id] = client.name;
   }
-  std::string_view owner_of(const booking::Event& event) const {
-    const auto name = event.owner ? names_.find(*event.owner) : names_.end();
-    return name == names_.end() ? std::string_view() : name->second;
-  }
 
   // After a restart, the learner executes some slots again. The journal has their events already.
   void write_journal(const Replica& replica) {
     std::vector<Journal::Line> lines;
     for (const auto& [id, time, event] : std::exchange(events_, {})) {
-      if (id.slot > next_.span.last) lines.push_back({id, event_json(event, id, time, owner_of(event))});
+      if (id.slot > next_.span.last) lines.push_back({id, event_json(event, id, time, names_)});
     }
     ended_ = 0;
     const std::uint64_t last = replica.executed().value, kept = cluster_.config.protocol.archive_retention;
@@ -387,7 +379,7 @@ class EmbeddedLearner::Inner {
   std::function<void(const OwnExecution&)> on_execute_;
   mutable std::mutex mutex_;  // for the next two; the learner's own thread reads them without it
   Progress progress_;
-  std::map<ClientId, std::string> names_;
+  ClientNames names_;
   std::atomic<bool> is_stopping_ = false;
   std::thread thread_;
 };

@@ -58,7 +58,9 @@ std::optional<EventId> EventId::parse(std::string_view text) {
   return EventId{*slot, *index};
 }
 
-std::string event_json(const booking::Event& event, EventId id, AgreedTime time, std::string_view client) {
+std::string event_json(const booking::Event& event, EventId id, AgreedTime time, const ClientNames& names) {
+  const auto owner = event.owner ? names.find(*event.owner) : names.end();
+  const std::string_view client = owner == names.end() ? std::string_view() : owner->second;
   JsonObject json;
   json.text_or_null("id", id.index == EventId::kEnd ? "" : id.text()).number("slot", id.slot);
   json.text("time", iso_time(time.value)).text("type", kTypeNames[static_cast<std::size_t>(event.type)]);

@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <compare>
+#include <map>
 #include <span>
 #include <string>
 
@@ -59,8 +60,10 @@ struct EventIds {
   }
 };
 
+using ClientNames = std::map<ClientId, std::string>;
+
 // Returns one line, without the newline. An event of a checkpoint has no id.
-std::string event_json(const booking::Event& event, EventId id, AgreedTime time, std::string_view client);
+std::string event_json(const booking::Event& event, EventId id, AgreedTime time, const ClientNames& names);
 // Says that all events up to `end` have been sent. If that is within a slot, it names the slot before.
 std::string heartbeat_json(EventId end, bool is_connected, bool is_within_slot = false);
 inline constexpr std::chrono::seconds kHeartbeatInterval{5};

@@ -9,15 +9,12 @@ namespace breakwater::feed {
 // A plain value, about as large as the state. Several threads may read it.
 struct StateSnapshot {
   booking::BookingMachine machine;
-  std::map<ClientId, std::string> client_names;
+  ClientNames client_names;
   EventId end;      // the position from which a reader continues
   AgreedTime time;  // of this host, when it made the copy
 
   // One of its booking::StateEvents as a line of JSON. It has no id.
-  std::string line_of(const booking::Event& event) const {
-    const auto owner = event.owner ? client_names.find(*event.owner) : client_names.end();
-    return event_json(event, {end.slot}, time, owner == client_names.end() ? std::string_view() : owner->second);
-  }
+  std::string line_of(const booking::Event& event) const { return event_json(event, {end.slot}, time, client_names); }
 };
 
 }  // namespace breakwater::feed

@@ -37,7 +37,6 @@ void ChainService::take_state_request(const FromClient& from, ByteView frame) {
 
 void ChainService::take(const FromClient& from, const ChainMessage::Body& body) {
   if (const auto* request = std::get_if<CatchUpRequest>(&body)) {
-    constexpr std::uint64_t kUsualLagSlots = 64;  // of a learner that keeps up with a busy group
     if (request->window > 0 && request->after.plus(kUsualLagSlots) < parts_.reconfigurator.replica().executed())
       count_newcomer_request(from.client);
     return take_from_learner(from, [&](ReplicaId as) { return std::make_shared<ChainMessage>(as, body); });

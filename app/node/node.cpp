@@ -137,7 +137,7 @@ std::expected<int, ConfigError> Node::run() {
       next_tick_ = parts_.clocks.steady() + tick_length_;
       report_.reset();
     }
-    if (parts_.store.was_empty()) campaign_if_first();
+    if (parts_.store.was_blank()) campaign_if_first();
   }
   report_to_systemd("READY=1");  // not only when the group works: its hosts start one after the other
   const auto code = run_until_stopped();

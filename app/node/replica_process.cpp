@@ -180,7 +180,7 @@ RunResult run_on_disk(const Inputs& in, const HostParts& parts) {
   auto opened = open_trusted(in.data_dir / "store", identity);
   if (!opened) return fault(opened.error());
   opened->disk->use_path(in.lasting_data_dir() / "store");
-  if (!options.reader && opened->store.was_empty() && !opened->store.was_blank()) return lost_store(in);
+  if (!options.reader && opened->store.is_empty() && !opened->store.was_blank()) return lost_store(in);
   if (const auto same = refuse_replaced_store(in.lasting_data_dir(), opened->store); !same) return fault(same.error());
   for (const std::string& line : opened->fixed) log.warn("{}", line);
   opened->disk->on_commit = [&](std::chrono::nanoseconds time) { metrics.synced(time); };

@@ -49,13 +49,11 @@ std::expected<std::unique_ptr<Reconfigurator>, StoreError> Reconfigurator::recov
   if (!transition) return std::unexpected(transition.error());
   if (transition->member_role == MemberRole::votes && !self->membership_.votes)
     transition = Transition{self->membership_, MemberRole::learns, transition->keys};
-  const bool changes_membership = transition->membership != self->membership_;
-  if (changes_membership) {
-    if (store.was_empty()) transition->membership.votes_from = SequenceNumber(0);
+  if (transition->membership != self->membership_) {
+    if (store.is_empty()) transition->membership.votes_from = SequenceNumber(0);
     std::vector<Record> records{membership_record(transition->membership)};
-    if (self->membership_.votes && !store.was_empty())
-      records.push_back(voted_in_record(self->membership_.chain_entry));
-    const auto saved = store.was_empty() ? store.claim(records) : store.commit(records);
+    if (self->membership_.votes && !store.is_empty()) records.push_back(voted_in_record(self->membership_.chain_entry));
+    const auto saved = store.is_empty() ? store.claim(records) : store.commit(records);
     if (!saved) return std::unexpected(saved.error());
   }
   if (auto retired = self->retire_keys(*transition); !retired) return std::unexpected(retired.error());
@@ -68,7 +66,7 @@ std::expected<std::unique_ptr<Reconfigurator>, StoreError> Reconfigurator::recov
     return fatal_error(fmt::format(
         "{} lacks the state from which this group was restored; run 'breakwater group restore apply'", store.where()));
   }
-  if (store.was_empty() && !changes_membership) {
+  if (store.is_empty()) {
     if (auto claimed = store.claim(); !claimed) return std::unexpected(claimed.error());
   }
   return self;
@@ -133,7 +131,7 @@ std::expected<Reconfigurator::Transition, StoreError> Reconfigurator::choose(Mem
         parts_.keys.where(), who));
   }
   const std::optional<SecretKeys> own = parts_.reader ? parts_.reader : parts_.keys.next(learned_chain_);
-  if (own && (!has_voted || parts_.store.was_empty())) return Transition{without_vote, MemberRole::learns, *own};
+  if (own && (!has_voted || parts_.store.is_empty())) return Transition{without_vote, MemberRole::learns, *own};
   if (member == nullptr) {
     return fatal_error(
         fmt::format("{} is not a member of {}; 'breakwater group change --add' makes one", who, name_of(latest)));

@@ -29,7 +29,7 @@ std::uintmax_t size_after_work(TrustedStore& trusted) {
 TrustedStore opened(const std::filesystem::path& directory) {
   auto trusted = open_trusted(directory, kOurs);
   BOOST_REQUIRE_MESSAGE(trusted.has_value(), (trusted ? "" : trusted.error().message));
-  if (trusted->store.was_empty()) BOOST_REQUIRE(trusted->store.claim().has_value());
+  if (trusted->store.is_empty()) BOOST_REQUIRE(trusted->store.claim().has_value());
   return std::move(*trusted);
 }
 

@@ -86,7 +86,7 @@ void fill_store(const ClusterDir& cluster, ReplicaId id, const CheckpointFile& f
   if (!opened) throw UserError(opened.error().message);
   auto store = Store::open(*opened->disk, store_identity(cluster.config, id));
   if (!store) throw UserError(store.error().message);
-  if (!store->was_empty()) throw UserError(fmt::format("{} holds a store already{}", directory.string(), put_aside));
+  if (!store->is_empty()) throw UserError(fmt::format("{} holds a store already{}", directory.string(), put_aside));
   clear_old_copy_mark(directory);
   if (auto filled = audit::fill(*store, file, cluster.config.chain(), votes); !filled)
     throw UserError(filled.error().message);

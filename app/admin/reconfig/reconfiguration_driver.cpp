@@ -7,6 +7,7 @@
 #include "app/admin/process/hosts.hpp"
 #include "app/admin/process/process.hpp"
 #include "app/admin/reconfig/group_change.hpp"
+#include "app/admin/reconfig/newcomer_progress.hpp"
 #include "core/printable.hpp"
 #include "sdk/config/key_files.hpp"
 
@@ -66,7 +67,9 @@ class ReconfigurationDriver {
       poll_until(Clock::now() + timeout, [&] { return unready(check_slot).empty(); });
       if (has_ended()) break;
       if (const auto missing = unready(check_slot); !missing.empty()) {
-        extend_deadline_for(missing);
+        for (const auto& [id, why] : missing) {
+          if (progress_.take_progress(id)) deadline_ = Clock::now() + session_.timeout();
+        }
         handle_unready(missing);
         continue;
       }
@@ -129,20 +132,8 @@ class ReconfigurationDriver {
     session_.on_report = nullptr;
   }
 
-  // A newcomer's donors take turns. So if it is catching up, a weak quorum says so, and one liar cannot pretend it.
-  void extend_deadline_for(const std::map<ReplicaId, std::string>& missing) {
-    for (auto& [id, donors] : donors_of_) {
-      if (!missing.contains(id) || donors.size() < session_.cluster().config.quorums().weak) continue;
-      deadline_ = Clock::now() + session_.timeout();
-      donors.clear();
-    }
-  }
-
   void record_report(ReplicaId from, const GroupReport& report) {
-    for (const auto& [id, count] : report.catch_up_requests) {
-      if (newcomers_.contains(id) && reports_.contains(from) && count > reports_[from].catch_up_requests[id])
-        donors_of_[id].insert(from);
-    }
+    progress_.record(from, report.catch_up_requests);
     reports_[from] = report;
     check_readiness(from, report);
   }
@@ -173,7 +164,7 @@ class ReconfigurationDriver {
       if (ready != ready_.end() && ready->second.readiness_check == check_slot) {
         if (ready->second.root != root) missing[id] = "its state differs from the others'";
       } else if (report == reports_.end()) {
-        missing[id] = donors_of_.contains(id) && Clock::now() < deadline_
+        missing[id] = progress_.has_asked(id) && Clock::now() < deadline_
                           ? "it is catching up; its log shows how far it is"
                           : "no answer from " + plan_.next.member(id)->host;
       } else if (const std::string& why = report->second.why_not_ready; !why.empty()) {
@@ -240,8 +231,7 @@ class ReconfigurationDriver {
   std::unique_ptr<ClientTransport> to_newcomers_;
   GroupReports reports_;
   std::map<ReplicaId, Readiness> ready_;  // checked
-  // For each newcomer that has asked for data: who has said so since it last extended the deadline.
-  std::map<ReplicaId, std::set<ReplicaId>> donors_of_;
+  NewcomerProgress progress_{newcomers_, session_.cluster().config.quorums().weak};
   Clock::time_point deadline_, next_progress_at_ = Clock::now() + std::chrono::seconds(1);
 };
 

@@ -30,7 +30,7 @@ std::unique_ptr<StoreFile> StoreFile::open(const ClusterDir& cluster, ReplicaId 
     if (Store::open(**disk, identity)) throw RulesMismatch(store.error().message);
     throw UserError(store.error().message);
   }
-  if (store->was_empty()) return nullptr;
+  if (store->is_empty()) return nullptr;
   std::unique_ptr<StoreFile> file(new StoreFile);
   file->disk_ = std::move(*disk);
   file->store_ = *store;

@@ -4,6 +4,7 @@
 #include <iostream>
 #include <nlohmann/json.hpp>
 
+#include "app/feed/snapshot_cache.hpp"
 #include "app/gateway/api/reads.hpp"
 #include "app/gateway/api/request_fields.hpp"
 #include "core/printable.hpp"
@@ -14,17 +15,11 @@ namespace {
 
 constexpr std::size_t kFeedPageBytes = std::size_t{16} * 1024;
 
-// The streams that read a snapshot share this. Without the snapshot, they end.
-using SharedSnapshot = std::shared_ptr<const feed::StateSnapshot>;
-
 struct Feed {
   ReadReplica& read_replica;
   feed::Journal journal{read_replica.learner().journal_file()};
-  // All callers share one snapshot, because it may be large. It is made again only when it is old.
-  std::shared_ptr<SharedSnapshot> snapshot = {};
-  std::chrono::steady_clock::time_point is_recent_until = {};
-  std::weak_ptr<SharedSnapshot> earlier_snapshot = {};  // while callers read it
-  std::string last_error = {};                          // the last one logged
+  feed::SnapshotCache snapshots{[&learner = read_replica.learner()] { return learner.snapshot(); }};
+  std::string last_error = {};  // the last one logged
 };
 
 // The learner has reported events after `position`. Returns nothing if the journal cannot be read, or lacks them.
@@ -87,28 +82,12 @@ class EventStream {
   std::chrono::steady_clock::time_point next_heartbeat_;
 };
 
-// Slow readers do not make it keep a third snapshot. An old one serves as long as the events after it are kept. After
-// that, the readers of the oldest are cut off; they could not continue from it anyway.
-std::shared_ptr<SharedSnapshot> recent_snapshot(Feed& feed) {
-  constexpr std::chrono::seconds kCacheLifetime{60};
-  const auto now = std::chrono::steady_clock::now();
-  const feed::Journal::Span& span = feed.read_replica.progress().span;
-  const bool has_readers = feed.snapshot.use_count() > 1;
-  const std::shared_ptr<SharedSnapshot> earlier = feed.earlier_snapshot.lock();
-  if (feed.snapshot) {
-    const std::uint64_t slot = (*feed.snapshot)->end.slot;
-    if (slot >= span.pruned_to && (slot == span.last || now < feed.is_recent_until || (has_readers && earlier)))
-      return feed.snapshot;
-  }
-  if (has_readers && earlier) earlier->reset();
-  if (has_readers) feed.earlier_snapshot = feed.snapshot;
-  feed.snapshot.reset();
-  feed.is_recent_until = now + kCacheLifetime;
-  return feed.snapshot = std::make_shared<SharedSnapshot>(feed.read_replica.learner().snapshot());
+std::shared_ptr<const feed::SnapshotCache::Entry> recent_snapshot(Feed& feed) {
+  return feed.snapshots.get(feed.read_replica.progress().span, std::chrono::steady_clock::now());
 }
 
 HttpResponse gone(Feed& feed, const std::string& reason, const std::string& why) {
-  const std::uint64_t slot = (*recent_snapshot(feed))->end.slot;
+  const std::uint64_t slot = recent_snapshot(feed)->snapshot->end.slot;
   return problem(410, reason, why + "; read /v1/checkpoint, and go on from its last line",
                  Json::object({{"checkpoint", {{"url", "/v1/checkpoint"}, {"slot", slot}}}}));
 }
@@ -146,11 +125,11 @@ void get_changes(const std::shared_ptr<Feed>& feed, const RouteCall& call) {
 
 // Its last line is a heartbeat.
 HttpResponse checkpoint_of(const std::shared_ptr<Feed>& feed) {
-  const std::shared_ptr<SharedSnapshot> shared = recent_snapshot(*feed);
-  const auto more = [feed, shared, events = booking::StateEvents((*shared)->machine),
+  const auto entry = recent_snapshot(*feed);
+  const auto more = [feed, entry, events = booking::StateEvents(entry->snapshot->machine),
                      is_over = false]() mutable -> std::optional<std::string> {
     if (is_over) return std::nullopt;
-    const SharedSnapshot& snapshot = *shared;
+    const feed::StateSnapshot* const snapshot = entry->snapshot.get();
     if (snapshot == nullptr) throw StreamAborted();
     std::string text;
     while (!is_over && text.size() < kFeedPageBytes) {
@@ -162,7 +141,7 @@ HttpResponse checkpoint_of(const std::shared_ptr<Feed>& feed) {
     }
     return text;
   };
-  return {200, "application/jsonl", "", {}, (*shared)->end.slot, more};
+  return {200, "application/jsonl", "", {}, entry->snapshot->end.slot, more};
 }
 
 }  // namespace

@@ -30,10 +30,8 @@ void EventLog::observe(const EngineStatus& status, const ReplicaCounters& counte
   host_problem_.clear();
 }
 
-// Under load, every replica is a few slots behind.
 void EventLog::report_catching_up(const EngineStatus& status, Clock::time_point now) {
   constexpr std::chrono::seconds kInterval{3};
-  constexpr std::uint64_t kUsualLagSlots = 64;
   const bool is_behind = status.fetches_state || status.chosen > status.executed.plus(kUsualLagSlots);
   if (is_behind && next_progress_ && now < *next_progress_) return;
   if (is_behind && next_progress_) {

@@ -60,7 +60,7 @@ audit::Report AuditOracle::audit_across_reconfigurations() const {
   for (std::uint32_t host = 0; host < world_.options().hosts(); ++host) {
     const ReplicaId id(host);
     const auto store = Store::open(world_.disk(host), {chain.group(), id});
-    if (world_.is_lost(host) || !store || store->was_empty()) continue;
+    if (world_.is_lost(host) || !store || store->is_empty()) continue;
     const Member* const member = chain.latest().configuration.member(id);
     stores.push_back(*store);
     if (member != nullptr && !member->is_vacant()) audited[id] = {&stores.back()};

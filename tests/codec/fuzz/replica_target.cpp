@@ -232,7 +232,7 @@ class FuzzedReplica final : private MessageSender {
   // --- start and restart
   void start() {
     store_.emplace(Store::open(disk_, {pool_.config.cluster, ReplicaId(kSelf)}).value());
-    BW_ASSERT(!store_->was_empty() || store_->claim());
+    BW_ASSERT(!store_->is_empty() || store_->claim());
     signer_.emplace(pool_.crypto(), pool_.config.signatory(ReplicaId(kSelf)));
     machine_.emplace();
     factory_.emplace(pool_.config, *signer_);

@@ -20,7 +20,7 @@ const StoreIdentity kOurs{Digest{{1}}, ReplicaId(2)};
 
 Store claimed(Disk& disk) {
   Store store = Store::open(disk, kOurs).value();
-  if (store.was_empty()) BOOST_REQUIRE(store.claim().has_value());
+  if (store.is_empty()) BOOST_REQUIRE(store.claim().has_value());
   return store;
 }
 

@@ -162,12 +162,13 @@ BOOST_AUTO_TEST_CASE(a_value_moved_to_another_key_is_damaged) {
 BOOST_AUTO_TEST_CASE(an_empty_store_stays_empty_until_it_is_claimed) {
   MemoryDisk disk;
   Store first = open_store(disk);
-  BOOST_TEST(first.was_empty());
-  BOOST_TEST(open_store(disk).was_empty());  // opening left no trace
+  BOOST_TEST(first.is_empty());
+  BOOST_TEST(open_store(disk).is_empty());  // opening left no trace
   BOOST_TEST(!Store::open_any(disk).has_value());
   BOOST_REQUIRE(first.claim().has_value());
+  BOOST_TEST(!first.is_empty());
   const Store again = open_store(disk);
-  BOOST_TEST(!again.was_empty());
+  BOOST_TEST(!again.is_empty());
   BOOST_TEST((again.identity() == kOurs));
   BOOST_TEST((Store::open_any(disk).value().identity() == kOurs));
 }
@@ -423,7 +424,7 @@ BOOST_AUTO_TEST_CASE(a_store_comes_back_when_it_is_opened_again) {
   }
   const auto disk = open_lmdb(directory);
   const Store store = open_store(*disk);
-  BOOST_TEST(!store.was_empty());
+  BOOST_TEST(!store.is_empty());
   BOOST_TEST(as_text(store.get(Table::archive, as_bytes("k")).value().value()) == "value");
   BOOST_TEST(store.get(Table::journal, as_bytes("j")).value().value().empty());
   BOOST_TEST(store.where() == directory.string());

@@ -144,7 +144,7 @@ BOOST_AUTO_TEST_CASE(an_imported_store_is_a_learners) {
   BOOST_REQUIRE(fill(store, file, fixture.chain).has_value());
   BOOST_TEST(check_content(disk).value().sound());
   Store again = Store::open(disk, ours).value();
-  BOOST_TEST(!again.was_empty());
+  BOOST_TEST(!again.is_empty());
   BOOST_TEST((membership_of(again).value() == MembershipRecord{ours.cluster, false, SequenceNumber(0)}));
   BOOST_TEST(!again.last_key(Table::journal).value().has_value());
   const StoreReport report = read_store(fixture.group, again);

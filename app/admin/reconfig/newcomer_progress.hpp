@@ -1,0 +1,43 @@
+// Whether the newcomers of a change are catching up, as the present members tell it.
+#pragma once
+
+#include <map>
+#include <set>
+
+#include "core/quorum.hpp"
+
+namespace breakwater {
+
+// A newcomer asks its donors in turns. So if it is catching up, a weak quorum says so, and liars alone cannot pretend
+// it. Members that stay are not followed here: one of them may lie, and could ask for data without end. One thread.
+class NewcomerProgress {
+ public:
+  using Counts = std::map<ReplicaId, std::uint64_t>;  // see GroupReport::catch_up_requests
+
+  // `weak` is the size of a weak quorum of the present configuration.
+  NewcomerProgress(std::set<ReplicaId> newcomers, std::size_t weak) : newcomers_(std::move(newcomers)), weak_(weak) {}
+
+  // A donor's first report only says where its counts begin.
+  void record(ReplicaId donor, const Counts& counts) {
+    const auto [before, is_first] = counts_.try_emplace(donor);
+    for (const auto& [id, count] : counts) {
+      if (!is_first && newcomers_.contains(id) && count > before->second[id]) donors_of_[id].insert(donor);
+    }
+    before->second = counts;
+  }
+  bool has_asked(ReplicaId id) const { return donors_of_.contains(id); }
+  // Returns true if a weak quorum has got requests from that newcomer since this last returned true.
+  bool take_progress(ReplicaId id) {
+    if (!has_asked(id) || donors_of_[id].size() < weak_) return false;
+    donors_of_[id].clear();
+    return true;
+  }
+
+ private:
+  std::set<ReplicaId> newcomers_;
+  std::size_t weak_;
+  std::map<ReplicaId, Counts> counts_;  // by donor
+  std::map<ReplicaId, std::set<ReplicaId>> donors_of_;
+};
+
+}  // namespace breakwater
