@@ -44,6 +44,7 @@ class BookingMachine final : public StateMachine {
  public:
   Applied apply(ByteView command, const CommandContext& context) override;
   std::uint64_t extra_work(ByteView command, const CommandContext& context) const override;
+  void prefetch(std::span<const ByteView> commands) const override;
   bool only_reads(ByteView command) const override;
   Applied read(ByteView command, const CommandContext& context) const override;
   bool is_overdue(AgreedTime now) const override;

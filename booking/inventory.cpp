@@ -41,8 +41,8 @@ std::vector<std::string> Inventory::voyage_names(const Legs& legs) const {
 }
 
 std::optional<VoyageIndex> Inventory::find(std::string_view name) const {
-  const auto found = voyage_at_.find(name);
-  if (found == voyage_at_.end()) return std::nullopt;
+  const auto found = hashed_at_.find(name);
+  if (found == hashed_at_.end()) return std::nullopt;
   return found->second;
 }
 
@@ -72,6 +72,7 @@ void Inventory::add_suites(const std::string& name, const std::string& suite_cla
 bool Inventory::insert_suites(VoyageIndex index, const std::string& name, const std::string& suite_class,
                               const std::vector<std::string>& names) {
   if (index >= kMaxOpenVoyages || voyage_at_.try_emplace(name, index).first->second != index) return false;
+  hashed_at_.try_emplace(name, index);
   for (; voyages_.size() <= index; voyages_.emplace_back()) unused_.insert(static_cast<VoyageIndex>(voyages_.size()));
   if (unused_.erase(index) > 0) voyages_[index].emplace(latest_ = name);
   suites_ += names.size();
@@ -94,6 +95,7 @@ void Inventory::close(VoyageIndex index) {
   closed_.insert(closing->name());
   unused_.insert(index);
   voyage_at_.erase(closing->name());
+  hashed_at_.erase(closing->name());
   suites_ -= closing->size();
 }
 

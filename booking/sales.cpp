@@ -172,7 +172,7 @@ std::optional<Booking> BookingMachine::find_live(const BookingId& id) const {
 
 // Forgets an expired hold with that id. The caller saves the new booking.
 Booking BookingMachine::create(const BookingId& id, Legs legs, ClientId owner) {
-  if (const std::optional<Booking> expired = bookings_.find(id)) forget(*expired);
+  if (const std::optional<Booking> expired = expired_.empty() ? std::nullopt : bookings_.find(id)) forget(*expired);
   return {id, std::move(legs), owner};
 }
 

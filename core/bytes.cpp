@@ -1,6 +1,16 @@
 #include "core/bytes.hpp"
 
+#include <algorithm>
+
 namespace breakwater {
+
+void Writer::grow_by(ByteView bytes) {
+  constexpr std::size_t kFirstBytes = 32, kMaxSpareBytes = 512;
+  if (out_.capacity() == 0) out_.reserve(std::max(kFirstBytes, bytes.size()));
+  out_.resize(size_);
+  out_.insert(out_.end(), bytes.begin(), bytes.end());
+  out_.resize(std::min(out_.capacity(), out_.size() + kMaxSpareBytes));
+}
 
 std::string to_hex(ByteView bytes) {
   static constexpr char kDigits[] = "0123456789abcdef";

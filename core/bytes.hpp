@@ -14,6 +14,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "breakwater/types.hpp"
@@ -64,12 +65,13 @@ class Writer {
   Writer& ordered_u64(std::uint64_t v) { return u64(__builtin_bswap64(v)); }
   // Seven bits in each byte, the lowest first. The highest bit says that another byte follows (LEB128).
   Writer& varint(std::uint64_t v) {
-    for (; v >= 0x80; v >>= 7) out_.push_back(static_cast<std::uint8_t>(v | 0x80));
-    out_.push_back(static_cast<std::uint8_t>(v));
-    return *this;
+    for (; v >= 0x80; v >>= 7) u8(static_cast<std::uint8_t>(v | 0x80));
+    return u8(static_cast<std::uint8_t>(v));
   }
   Writer& raw(ByteView bytes) {
-    out_.insert(out_.end(), bytes.begin(), bytes.end());
+    if (bytes.size() > out_.size() - size_) grow_by(bytes);
+    else if (!bytes.empty()) std::memcpy(out_.data() + size_, bytes.data(), bytes.size());
+    size_ += bytes.size();
     return *this;
   }
   Writer& blob(ByteView bytes) { return u32(static_cast<std::uint32_t>(bytes.size())).raw(bytes); }
@@ -79,20 +81,26 @@ class Writer {
     return raw(value.view());
   }
   void reserve(std::size_t bytes) { out_.reserve(bytes); }
-  std::size_t size() const { return out_.size(); }
-  Bytes take() { return std::move(out_); }
-  const Bytes& bytes() const { return out_; }
+  std::size_t size() const { return size_; }
+  Bytes take() {
+    out_.resize(std::exchange(size_, 0));
+    return std::move(out_);
+  }
+  const Bytes& bytes() const {
+    out_.resize(size_);
+    return out_;
+  }
 
  private:
   template <class U>
   Writer& little_endian(U v) {
-    const std::size_t at = out_.size();
-    out_.resize(at + sizeof(U));
-    v = swapped_on_big_endian(v);
-    std::memcpy(out_.data() + at, &v, sizeof(U));
-    return *this;
+    return raw(std::bit_cast<std::array<std::uint8_t, sizeof(U)>>(swapped_on_big_endian(v)));
   }
-  Bytes out_;
+  void grow_by(ByteView bytes);
+
+  // It is longer than `size_`, so that most writes are only a copy.
+  mutable Bytes out_;
+  std::size_t size_ = 0;
 };
 
 // Reads hostile bytes. A read beyond the end returns zero or nothing and latches failure; callers read a whole

@@ -5,6 +5,7 @@
 
 #include "core/bytes.hpp"
 #include "core/ids.hpp"
+#include "core/results.hpp"
 
 namespace breakwater {
 
@@ -27,7 +28,7 @@ struct Reply {
   ReplyStatus status;
   ViewNumber view;          // the replica's view now: a hint of who is primary
   SequenceNumber sequence;  // slot that decided it; 0 unless executed or number_reused
-  std::vector<Bytes> results;
+  Results results;
   std::optional<ReplicaId> leader;  // only when redirected
 
   // Proof part: the reply statement's signature over `root`, and the path of this result under it.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/mutant.hpp"
+#include "core/request_number.hpp"
 
 namespace breakwater {
 
@@ -10,19 +11,23 @@ namespace {
 
 bool tells_equal_requests_apart() { return !mutant(Mutant::request_without_nonce); }
 
-constexpr std::uint32_t kHasNonce = 0x8000'0000, kHasKeyVersion = 0x4000'0000;  // flags in the count field
+// Flags in the count field.
+constexpr std::uint32_t kHasNonce = 0x8000'0000, kHasKeyVersion = 0x4000'0000, kAcknowledges = 0x2000'0000;
 
 struct BodyHead {
   std::uint32_t count;
   std::uint64_t nonce = 0;
   ClientKey key = {};
+  ByteView acknowledged = {};
 };
 
 BodyHead read_head(Reader& in) {
   const std::uint32_t marked = in.u32();
-  BodyHead head{marked & ~(kHasNonce | kHasKeyVersion)};
+  BodyHead head{marked & ~(kHasNonce | kHasKeyVersion | kAcknowledges)};
   if ((marked & kHasNonce) != 0) head.nonce = in.u64();
   if ((marked & kHasKeyVersion) != 0) head.key = {KeyVersion(in.u32()), in.fixed<PublicKey>()};
+  if ((marked & kAcknowledges) != 0) head.acknowledged = in.raw(in.u8());
+  if ((marked & kAcknowledges) != 0 && head.acknowledged.empty()) in.fail();
   if (((marked & kHasNonce) != 0 && head.nonce == 0) || ((marked & kHasKeyVersion) != 0 && head.key.version.value == 0))
     in.fail();
   return head;
@@ -30,13 +35,15 @@ BodyHead read_head(Reader& in) {
 
 }  // namespace
 
-Bytes encode_commands(const std::vector<Bytes>& commands, std::uint64_t nonce, const ClientKey& key) {
+Bytes encode_commands(const std::vector<Bytes>& commands, std::uint64_t nonce, const ClientKey& key,
+                      ByteView acknowledged) {
   const bool has_nonce = nonce != 0 && tells_equal_requests_apart(), has_version = key.version.value != 0;
   Writer out;
   out.u32(static_cast<std::uint32_t>(commands.size()) | (has_nonce ? kHasNonce : 0) |
-          (has_version ? kHasKeyVersion : 0));
+          (has_version ? kHasKeyVersion : 0) | (acknowledged.empty() ? 0 : kAcknowledges));
   if (has_nonce) out.u64(nonce);
   if (has_version) out.u32(key.version.value).fixed(key.key);
+  if (!acknowledged.empty()) out.u8(static_cast<std::uint8_t>(acknowledged.size())).raw(acknowledged);
   for (const Bytes& command : commands) out.blob(command);
   return out.take();
 }
@@ -54,6 +61,15 @@ ClientKey client_key_of(ByteView body) {
 std::size_t count_commands(ByteView body) {
   Reader in(body);
   return read_head(in).count;
+}
+
+std::vector<RequestNumber> acknowledged_by(const Request& request) {
+  Reader in(request.body);
+  std::vector<RequestNumber> numbers;
+  for (const std::uint8_t distance : read_head(in).acknowledged) {
+    if (distance > 0 && distance < position_of(request.number)) numbers.emplace_back(request.number.value - distance);
+  }
+  return numbers;
 }
 
 bool may_end_configuration(const BatchPtr& batch) {

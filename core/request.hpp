@@ -45,13 +45,19 @@ struct ClientKey {
 // an empty list, an oversized command or list, and left-over bytes. A client may use one number twice by mistake, for
 // example after its counter was restored from a copy. The nonce tells the two requests apart: even with equal commands,
 // the second gets `number_reused` and is not treated as a repetition. Unless the client's key has version 0, the
-// next bit of the count is set, and the version (u32) and the public key follow the nonce.
-Bytes encode_commands(const std::vector<Bytes>& commands, std::uint64_t nonce = 0, const ClientKey& key = {});
+// next bit of the count is set, and the version (u32) and the public key follow the nonce. If the request
+// acknowledges earlier ones, the third bit is set, and their count (u8) and `acknowledged` follow the key. Each of its
+// at most 255 bytes says how far such a request's number is below this one's.
+Bytes encode_commands(const std::vector<Bytes>& commands, std::uint64_t nonce = 0, const ClientKey& key = {},
+                      ByteView acknowledged = {});
+inline constexpr std::size_t kMaxRequestHeadBytes = 4 + 8 + 4 + PublicKey::kSize + 1 + UINT8_MAX;
 std::optional<std::vector<ByteView>> decode_commands(ByteView body);
 std::uint64_t nonce_of(ByteView body);  // `body` must be valid; returns 0 if it has no nonce
 ClientKey client_key_of(ByteView body);
 inline KeyVersion key_version_of(ByteView body) { return client_key_of(body).version; }
 std::size_t count_commands(ByteView body);
+// The earlier requests of its session whose results the client no longer needs (ADR 28).
+std::vector<RequestNumber> acknowledged_by(const Request& request);
 
 // A request authenticator. With it, a client tells a backup that it has sent this request to the primary.
 // crypto/batch.hpp makes it.

@@ -262,6 +262,14 @@ void SessionTable::remember_locally(ClientId client, RequestNumber number, const
   limit_local_bytes();
 }
 
+void SessionTable::acknowledge(ClientId client, RequestNumber number) {
+  if (held(client, number) == nullptr) return;
+  const SessionKey key{client, session_of(number)};
+  Session& session = sessions_.at(key);
+  drop({client, number}, session, session.cached.at(number));
+  changed_.insert(key);
+}
+
 std::vector<Bytes> SessionTable::take_changed() {
   std::vector<Bytes> keys;
   keys.reserve(changed_.size() + changed_evicted_.size() + changed_long_.size());

@@ -69,6 +69,8 @@ class SessionTable {
   void remember(ClientId client, RequestNumber number, const CachedResult& result);
   // For long results of a read-only request. They stay outside the state, because losing them does no harm.
   void remember_locally(ClientId client, RequestNumber number, const CachedResult& result);
+  // Drops the results of that number, if it has any. The number stays spent.
+  void acknowledge(ClientId client, RequestNumber number);
   static bool are_long(const Results& results);
 
   // As in StateMachine (breakwater/state_machine.hpp). A loaded leaf does not count as changed. A second load of one

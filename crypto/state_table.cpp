@@ -24,13 +24,19 @@ constexpr std::uint64_t kUnusedRow = UINT64_MAX;  // as a position
 
 }  // namespace
 
-StateTable::StateTable(std::string prefix) : prefix_(std::move(prefix)) {
-  static_assert(sizeof hash_key_ == crypto_shorthash_KEYBYTES);
-  std::ranges::copy(random_bytes(hash_key_.size()), hash_key_.begin());
+KeyedHash::KeyedHash() {
+  static_assert(sizeof key_ == crypto_shorthash_KEYBYTES);
+  std::ranges::copy(random_bytes(key_.size()), key_.begin());
+}
+
+std::uint64_t KeyedHash::operator()(std::string_view text) const {
+  std::array<std::uint8_t, crypto_shorthash_BYTES> out{};
+  crypto_shorthash(out.data(), as_bytes(text).data(), text.size(), key_.data());
+  return Reader(out).u64();
 }
 
 std::optional<StateTable::Row> StateTable::find(std::string_view key) const {
-  const Row row = find(key, hash_of(key));
+  const Row row = find(key, hash_of_(key));
   return row == kNoRow ? std::nullopt : std::optional(row);
 }
 
@@ -41,7 +47,7 @@ void StateTable::for_each(const std::function<void(Row)>& visit) const {
 }
 
 StateTable::Row StateTable::put(std::string_view key, ByteView value) {
-  const std::uint64_t hash = hash_of(key);
+  const std::uint64_t hash = hash_of_(key);
   Row row = find(key, hash);
   std::size_t obsolete_bytes = 0;
   if (row == kNoRow) {
@@ -59,7 +65,7 @@ StateTable::Row StateTable::put(std::string_view key, ByteView value) {
 }
 
 void StateTable::erase(std::string_view key) {
-  const std::uint64_t hash = hash_of(key);
+  const std::uint64_t hash = hash_of_(key);
   const Row row = find(key, hash);
   if (row == kNoRow) return;
   const std::size_t old_bytes = record_at(positions_[row]).bytes;
@@ -111,7 +117,7 @@ void StateTable::compact(std::size_t obsolete_bytes) {
     const Bytes& oldest = pages_.front();
     for (std::size_t offset = 0; offset < oldest.size();) {
       const Record record = record_in(oldest, offset);
-      const Row row = find(record.key, hash_of(record.key));
+      const Row row = find(record.key, hash_of_(record.key));
       if (row != kNoRow && positions_[row] == (first_page_ << kOffsetBits | offset))
         positions_[row] = append(record.key, record.value);
       offset += record.bytes;
@@ -126,11 +132,9 @@ void StateTable::compact(std::size_t obsolete_bytes) {
 
 // --- the index: hash tables with linear probing. There are many, so that none takes long to grow.
 
-// SipHash-2-4. Without the key, nobody can choose inputs that collide.
-std::uint64_t StateTable::hash_of(std::string_view key) const {
-  std::array<std::uint8_t, crypto_shorthash_BYTES> out{};
-  crypto_shorthash(out.data(), as_bytes(key).data(), key.size(), hash_key_.data());
-  return Reader(out).u64();
+void StateTable::prefetch(std::uint64_t hash) const {
+  const std::vector<IndexEntry>& entries = shards_[shard_of(hash)].entries;
+  if (!entries.empty()) __builtin_prefetch(&entries[hash & (entries.size() - 1)]);
 }
 
 StateTable::Row StateTable::find(std::string_view wanted, std::uint64_t hash) const {
@@ -233,9 +237,7 @@ bool StateTable::finish_loading() {
     records.clear();
     for (std::size_t offset = 0; offset < page.size(); offset += records.back().first.bytes) {
       const Record record = record_in(page, offset);
-      const std::uint64_t hash = records.emplace_back(record, hash_of(record.key)).second;
-      const std::vector<IndexEntry>& entries = shards_[shard_of(hash)].entries;
-      if (!entries.empty()) __builtin_prefetch(&entries[hash & (entries.size() - 1)]);
+      prefetch(records.emplace_back(record, hash_of_(record.key)).second);
     }
     for (std::size_t offset = 0; const auto& [record, hash] : records) {
       const Row row = find(record.key, hash);

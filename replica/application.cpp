@@ -63,6 +63,7 @@ std::vector<Application::Answer> Application::apply(const Committed& slot) {
     extra_work_[request->client] += done.work - kWorkPerCommand * done.results.size();
     unhashed_work_ += done.work;
     const Results results(std::move(done.results));
+    for (const RequestNumber number : acknowledged_by(*request)) sessions_.acknowledge(request->client, number);
     remember(*request, results, slot.sequence);
     answers.push_back({request, SessionVerdict::fresh, slot.sequence, results, done.work});
   }
@@ -75,6 +76,7 @@ Application::Done Application::execute(const Request& request, const CommandCont
   BW_ASSERT(commands);  // the gate and decode_batch refuse a body that is not a list of commands
   Execution execution{context, slot};
   execution.done.results.reserve(commands->size());
+  if (commands->size() > 1) machine_.prefetch(*commands);
   while (execution.done.results.size() < commands->size()) {
     const auto rest = std::span(*commands).subspan(execution.done.results.size());
     if (const std::optional<CallHeader> header = call_at(rest))
@@ -131,8 +133,9 @@ Applied Application::execute_command(ByteView command, const Execution& executio
 // is replaced by a result that tells the client to ask again.
 void Application::remember(const Request& request, const Results& results, SequenceNumber slot) {
   CachedResult cached{request.digest, slot, results};
-  if (SessionTable::are_long(results)) {
-    if (only_reads(request)) return sessions_.remember_locally(request.client, request.number, cached);
+  if (SessionTable::are_long(results) && only_reads(request))
+    return sessions_.remember_locally(request.client, request.number, cached);
+  if (std::ranges::any_of(results, [](const Bytes& result) { return result.size() > kMaxSharedResultBytes; })) {
     CommandContext no_work = context_of(request.client);
     no_work.extra_work_left = 0;
     const auto commands = decode_commands(request.body);

@@ -402,7 +402,7 @@ void Replica::answer(const Application::Answer& a, ViewNumber view) {
                                                                           : ReplyStatus::executed;
   Reply reply = reply_for(*a.request, status, view);
   reply.sequence = a.sequence;
-  reply.results = a.results.list();
+  reply.results = a.results;
   const auto proof = proofs_.find(a.sequence);
   if (reply.status == ReplyStatus::executed && proof != proofs_.end()) {
     const SlotProof& signed_slot = proof->second;

@@ -44,6 +44,7 @@ class LockedMachine final : public StateMachine {
   std::uint64_t extra_work(ByteView command, const CommandContext& context) const override {
     return machine_.extra_work(command, context);
   }
+  void prefetch(std::span<const ByteView> commands) const override { machine_.prefetch(commands); }
   bool only_reads(ByteView command) const override { return machine_.only_reads(command); }
   Applied read(ByteView command, const CommandContext& context) const override {
     return machine_.read(command, context);

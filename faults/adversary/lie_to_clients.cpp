@@ -27,10 +27,12 @@ class FalseReplySender final : public MessageSender {
   void flush() override { honest_.flush(); }
 
  private:
-  static void flip(std::vector<Bytes>& results, std::size_t (*place)(const Bytes&)) {
-    for (Bytes& result : results) {
+  static void flip(Results& results, std::size_t (*place)(const Bytes&)) {
+    std::vector<Bytes> flipped = results.list();
+    for (Bytes& result : flipped) {
       if (!result.empty()) result[place(result)] ^= 1;
     }
+    results = std::move(flipped);
   }
 
   MessageSender& honest_;

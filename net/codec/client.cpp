@@ -70,13 +70,16 @@ std::expected<ReplicaAnswer, RejectReason> read(const wire::client::Reply& in, s
   reply.sequence = SequenceNumber(in.sequence());
   if (in.leader().has_value()) reply.leader = ReplicaId(*in.leader());
   std::size_t total = 0;
+  std::vector<Bytes> results;
+  results.reserve(wire::size_of(in.results()));
   for (std::size_t i = 0; i < wire::size_of(in.results()); ++i) {
     const ByteView result = wire::view_of(in.results()->Get(static_cast<flatbuffers::uoffset_t>(i))->bytes());
     // Offsets may share a target. Without this check, a large result with 256 references would be copied 256 times.
     total += result.size();
     if (total > frame_bytes) return std::unexpected(RejectReason::malformed);
-    reply.results.emplace_back(result.begin(), result.end());
+    results.emplace_back(result.begin(), result.end());
   }
+  reply.results = std::move(results);
   if (in.proof() != nullptr && !read_proof(*in.proof(), reply)) return std::unexpected(RejectReason::oversized);
   return reply;
 }

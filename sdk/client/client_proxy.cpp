@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/sessions.hpp"
 #include "crypto/batch.hpp"
 #include "sdk/client/receipts.hpp"
 
@@ -100,7 +101,8 @@ std::optional<RequestNumber> ClientProxy::spent() const {
 void ClientProxy::submit(RequestNumber number, const std::vector<Bytes>& commands, Clock::time_point now,
                          Clock::duration timeout, Done done) {
   Pending pending;
-  pending.request = make_request(identity_.id, number, encode_commands(commands, identity_.nonce, identity_.key), {});
+  Bytes body = encode_commands(commands, identity_.nonce, identity_.key, take_acknowledgements(number));
+  pending.request = make_request(identity_.id, number, std::move(body), {});
   sign_and_encode(pending);
   pending.done = std::move(done);
   pending.started = now;
@@ -111,6 +113,16 @@ void ClientProxy::submit(RequestNumber number, const std::vector<Bytes>& command
   if (timed_out_in_ >= current_view()) send_to_all(pending.frame);
   else send_to_leader(pending.frame);
   pending_.emplace(number, std::move(pending));
+}
+
+// Numbers that are further back have left the session's window, or belong to another session.
+Bytes ClientProxy::take_acknowledgements(RequestNumber next) {
+  Bytes distances;
+  for (const RequestNumber number : std::exchange(to_acknowledge_, {})) {
+    if (number < next && next.value - number.value <= UINT8_MAX)
+      distances.push_back(static_cast<std::uint8_t>(next.value - number.value));
+  }
+  return distances;
 }
 
 // Authenticators go only to the backups that have returned an echo, so that none pile up for a replica that is down.
@@ -186,6 +198,7 @@ void ClientProxy::on_execution(const OwnExecution& execution, Clock::time_point 
   const Pending& pending = it->second;
   if (execution.client != identity_.id || execution.request_digest != pending.request.digest) return;
   const auto latency = std::chrono::duration_cast<std::chrono::microseconds>(now - pending.started);
+  if (SessionTable::are_long(execution.results)) to_acknowledge_.insert(execution.number);
   pending.done(
       {execution.number, ReplyStatus::executed, current_view(), execution.slot, execution.results.list(), {}, latency});
   forget(execution.number, now);
@@ -204,6 +217,7 @@ bool ClientProxy::conclude(Pending& pending, const Reply& last, Clock::time_poin
     try_make_receipt(pending);
     if (!pending.outcome->receipt) return false;
   }
+  if (last.status == ReplyStatus::executed && SessionTable::are_long(last.results)) to_acknowledge_.insert(last.number);
   pending.done(*pending.outcome);
   return true;
 }
@@ -219,7 +233,7 @@ bool ClientProxy::is_agreed(Pending& pending, const Reply& last, Clock::time_poi
   outcome.status = last.status;
   outcome.view = current_view();
   outcome.sequence = last.sequence;
-  outcome.results = last.results;
+  outcome.results = last.results.list();
   outcome.latency = std::chrono::duration_cast<std::chrono::microseconds>(now - pending.started);
   pending.outcome = std::move(outcome);
   pending.agreed = last;

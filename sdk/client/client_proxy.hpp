@@ -121,6 +121,7 @@ class ClientProxy {
     std::size_t signers;
   };
   const ReceiptsWanted* receipt_for(const Reply& agreed) const;
+  Bytes take_acknowledgements(RequestNumber next);
   void sign_and_encode(Pending& pending);
   void on_reply(ReplicaId from, Reply reply, Clock::time_point now);
   bool conclude(Pending& pending, const Reply& last, Clock::time_point now);
@@ -146,6 +147,7 @@ class ClientProxy {
   Signer& signer_;
   std::map<SequenceNumber, ReceiptsWanted> receipts_wanted_;  // by base
   std::map<RequestNumber, Pending> pending_;
+  std::set<RequestNumber> to_acknowledge_;  // answered with long results, since the last submit()
   std::map<ReplicaId, ViewNumber> claimed_views_;
   std::map<ReplicaId, RequestNumber> last_requests_;  // since the last announce()
   bool sends_hints_ = false;

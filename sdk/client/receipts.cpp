@@ -11,7 +11,7 @@ MerklePath path_of(const Reply& reply) { return {reply.path_index, reply.path_le
 
 bool has_good_proof(const Reply& reply, const Roster& roster, const SignatureChecker& checker) {
   if (!reply.signed_reply || reply.status != ReplyStatus::executed) return false;
-  const Digest leaf = result_leaf(reply.client, reply.number, reply.request, reply.results);
+  const Digest leaf = result_leaf(reply.client, reply.number, reply.request, reply.results.list());
   if (!merkle_path_leads_to(leaf, path_of(reply), reply.root)) return false;
   const Signatory signer{SignerRole::replica, reply.replica.value};
   return checker.verifies({reply_statement(roster.cluster(), signer, reply.sequence, reply.root), reply.signature});
@@ -35,7 +35,7 @@ std::optional<Receipt> make_receipt(const Request& request, const std::vector<Re
     if (replies.size() < signers) continue;
     const Reply& one = *replies.front();
     const Statement statement = without_signer(reply_statement(roster.cluster(), {}, one.sequence, root));
-    Receipt receipt{request.client, request.number, request.body, one.results, path_of(one), {statement, {}}};
+    Receipt receipt{request.client, request.number, request.body, one.results.list(), path_of(one), {statement, {}}};
     for (std::size_t i = 0; i < signers; ++i) {
       receipt.replies.entries.push_back({replies[i]->replica, replies[i]->signature});
     }

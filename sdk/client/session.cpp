@@ -11,7 +11,7 @@ constexpr auto kQuestionPause = std::chrono::milliseconds(250);  // a question m
 void ClientSession::submit(std::vector<Bytes> commands, Clock::time_point now, Clock::duration timeout,
                            ClientProxy::Done done) {
   ++outstanding_;
-  std::uint64_t work = kMinRequestWork + 4 + 8 + 4 + PublicKey::kSize;  // with the head: see encode_commands()
+  std::uint64_t work = kMinRequestWork + kMaxRequestHeadBytes;
   for (const Bytes& command : commands) work += 4 + command.size();
   waiting_.push_back({std::move(commands), now, now + timeout, std::move(done), std::min(work, kCreditWindow)});
 }

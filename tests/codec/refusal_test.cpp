@@ -214,9 +214,9 @@ BOOST_AUTO_TEST_CASE(requests_are_bounded_and_canonical) {
 
 BOOST_AUTO_TEST_CASE(lists_of_a_reply_are_bounded) {
   Reply reply = samples::signed_reply();
-  reply.results.assign(kMaxCommandsPerRequest, Bytes{1});
+  reply.results = std::vector(kMaxCommandsPerRequest, Bytes{1});
   BOOST_TEST(outcome(decode_answer_frame(encode_frame(reply))) == "decoded");
-  reply.results.emplace_back();
+  reply.results = std::vector(kMaxCommandsPerRequest + 1, Bytes{1});
   BOOST_TEST(outcome(decode_answer_frame(encode_frame(reply))) == "oversized");
   reply = samples::signed_reply();
   reply.path.assign(33, Digest{});

@@ -63,9 +63,9 @@ void Cluster::deliver_chain_to_client(ClientId id, const ChainResponse& answer) 
 }
 
 RequestPtr Cluster::make_signed_request(std::uint32_t client, std::uint64_t number, const std::vector<Bytes>& commands,
-                                        std::uint64_t nonce) {
-  Request request =
-      make_request(ClientId(client), RequestNumber(number), encode_commands(commands, nonce, named_key_of(client)), {});
+                                        std::uint64_t nonce, ByteView acknowledged) {
+  Request request = make_request(ClientId(client), RequestNumber(number),
+                                 encode_commands(commands, nonce, named_key_of(client), acknowledged), {});
   request.signature = crypto_.sign(request_statement(cluster_id_, request));
   if (observer_ != nullptr) observer_->submitted(request);
   return std::make_shared<const Request>(std::move(request));
@@ -103,7 +103,13 @@ std::size_t Cluster::hold_back(std::uint32_t client, const std::vector<Bytes>& c
   auto submission = std::make_unique<Submission>();
   submission->client = ClientId(client);
   submission->number = take_number(submission->client);
-  submission->request = make_signed_request(client, submission->number.value, commands, 1 + submissions_.size());
+  // Results are short here. So clients with several sessions acknowledge those too, and faults meet dropped results.
+  const RequestNumber previous(submission->number.value - options_.sessions);
+  Bytes acknowledged;
+  if (options_.sessions > 1 && !open_submissions_.contains({submission->client, previous}))
+    acknowledged.push_back(static_cast<std::uint8_t>(options_.sessions));
+  submission->request =
+      make_signed_request(client, submission->number.value, commands, 1 + submissions_.size(), acknowledged);
   submission->submitted_ms = now_ms_;
   submission->last_sent_ms = std::max(now_ms_, until_ms);
   submission->held_until_ms = until_ms;
@@ -219,7 +225,7 @@ void Cluster::on_reply(const Node& from, const Reply& reply) {
     return close(submission);
   }
   const std::vector<ByteView> commands = decode_commands(submission.request->body).value();
-  const std::vector<CommandOutcome> outcomes = outcomes_of(commands, reply.results);
+  const std::vector<CommandOutcome> outcomes = outcomes_of(commands, reply.results.list());
   if (outcomes.empty()) return;
   submission.status = outcomes.back().status;
   submission.result = booking::decode_result(outcomes.back().result);
@@ -229,7 +235,7 @@ void Cluster::on_reply(const Node& from, const Reply& reply) {
   hint.leader = reply.replica;
   ++answered_;
   if (observer_ != nullptr)
-    observer_->answered(*submission.request, reply.sequence, reply.results, submission.asked_after);
+    observer_->answered(*submission.request, reply.sequence, reply.results.list(), submission.asked_after);
   close(submission);
 }
 

@@ -100,7 +100,7 @@ class Cluster {
     return make_signed_request(client, number, std::vector<Bytes>{command}, nonce);
   }
   RequestPtr make_signed_request(std::uint32_t client, std::uint64_t number, const std::vector<Bytes>& commands,
-                                 std::uint64_t nonce = 0);
+                                 std::uint64_t nonce = 0, ByteView acknowledged = {});
   // Restores the client's counter from an old copy: its next request has the number after `last`. The caller guarantees
   // that the client is not waiting for an answer.
   void restore_counter(std::uint32_t client, std::uint64_t last) { next_number_[ClientId(client)] = last; }

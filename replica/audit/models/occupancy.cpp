@@ -27,8 +27,23 @@ void OccupancyModel::free(const booking::BookingId& booking) {
   for (const SuiteId& suite : suites.mapped()) vacate(suite);
 }
 
+std::map<SuiteId, booking::BookingId> OccupancyModel::occupied() const {
+  std::map<SuiteId, booking::BookingId> all;
+  for (const auto& [voyage, suites] : occupied_) {
+    for (const auto& [suite, booking] : suites) all[{voyage, suite}] = booking;
+  }
+  return all;
+}
+
+const booking::BookingId* OccupancyModel::occupant_of(const SuiteId& suite) const {
+  const auto voyage = occupied_.find(suite.voyage);
+  if (voyage == occupied_.end()) return nullptr;
+  const auto occupant = voyage->second.find(suite.suite);
+  return occupant == voyage->second.end() ? nullptr : &occupant->second;
+}
+
 void OccupancyModel::vacate(const SuiteId& suite) {
-  const auto occupant = occupied_.extract(suite);
+  const auto occupant = occupied_.at(suite.voyage).extract(suite.suite);
   if (on_change) on_change(suite, occupant.mapped(), false);
   offer(suite);
 }
@@ -36,9 +51,9 @@ void OccupancyModel::vacate(const SuiteId& suite) {
 std::vector<DoubleSale> OccupancyModel::rivals_of(const booking::BookingView& view) const {
   std::vector<DoubleSale> twice;
   for (const std::string& voyage : view.voyages) {
-    const auto occupant = occupied_.find({voyage, view.suite});
-    if (occupant != occupied_.end() && occupant->second != view.booking)
-      twice.push_back({occupant->first, {occupant->second, view.booking}});
+    const booking::BookingId* const occupant = occupant_of({voyage, view.suite});
+    if (occupant != nullptr && *occupant != view.booking)
+      twice.push_back({{voyage, view.suite}, {*occupant, view.booking}});
   }
   return twice;
 }
@@ -47,9 +62,9 @@ std::vector<DoubleSale> OccupancyModel::rivals_of(const booking::BookingView& vi
 std::vector<DoubleSale> OccupancyModel::take(const booking::BookingView& view) {
   std::vector<SuiteId> suites;
   for (const std::string& voyage : view.voyages) {
-    const auto [occupant, was_free] = occupied_.emplace(SuiteId{voyage, view.suite}, view.booking);
-    if (was_free && on_change) on_change(occupant->first, view.booking, true);
-    if (occupant->second == view.booking) suites.push_back(occupant->first);
+    const auto [occupant, was_free] = occupied_[voyage].try_emplace(view.suite, view.booking);
+    if (was_free && on_change) on_change({voyage, view.suite}, view.booking, true);
+    if (occupant->second == view.booking) suites.push_back({voyage, view.suite});
   }
   if (view.hold_expires_us) {
     end_hold(view.booking);
@@ -58,11 +73,12 @@ std::vector<DoubleSale> OccupancyModel::take(const booking::BookingView& view) {
   for (const SuiteId& old : std::exchange(suites_of_[view.booking], suites)) {
     if (std::ranges::count(suites, old) == 0) vacate(old);
   }
-  return rivals_of(view);
+  return suites.size() == view.voyages.size() ? std::vector<DoubleSale>() : rivals_of(view);
 }
 
 void OccupancyModel::offer(const SuiteId& suite) {
-  if (waits_for_.empty() || !class_of_.contains(suite) || closed_.contains(suite) || occupied_.contains(suite)) return;
+  if (waits_for_.empty() || !class_of_.contains(suite) || closed_.contains(suite) || occupant_of(suite) != nullptr)
+    return;
   std::deque<booking::BookingId>& waitlist = waitlists_[{suite.voyage, class_of_.at(suite)}];
   if (waitlist.empty()) return;
   waits_for_.erase(waitlist.front());
@@ -88,12 +104,13 @@ void OccupancyModel::close_voyage(const std::string& voyage) {
   erase_suites(closed_);
   erase_suites(waitlists_);
   std::erase_if(waits_for_, [&](const auto& entry) { return entry.second.first == voyage; });
-  for (auto next = occupied_.lower_bound({voyage, ""}); next != occupied_.end() && next->first.voyage == voyage;) {
-    const auto [suite, booking] = *next++;
+  for (const auto& [name, booking] : std::map(occupied_[voyage].begin(), occupied_[voyage].end())) {
+    const SuiteId suite{voyage, name};
     std::erase(suites_of_.at(booking), suite);
     vacate(suite);
     if (suites_of_.at(booking).empty()) free(booking);
   }
+  occupied_.erase(voyage);
 }
 
 std::vector<DoubleSale> OccupancyModel::note(const booking::Command& command, const booking::Result& result) {

@@ -7,9 +7,11 @@
 #include <map>
 #include <set>
 #include <string>
+#include <unordered_map>
 #include <vector>
 
 #include "breakwater/booking.hpp"
+#include "breakwater/state_table.hpp"
 #include "core/ids.hpp"
 
 namespace breakwater::audit {
@@ -36,7 +38,7 @@ class OccupancyModel {
   // Records a result. Returns the double sales that it causes, one for each voyage and suite.
   std::vector<DoubleSale> note(const booking::Command& command, const booking::Result& result);
 
-  const std::map<SuiteId, booking::BookingId>& occupied() const { return occupied_; }
+  std::map<SuiteId, booking::BookingId> occupied() const;
   // Called with each suite that a booking gets (true) or gives back.
   std::function<void(const SuiteId&, const booking::BookingId&, bool gets)> on_change;
 
@@ -44,6 +46,7 @@ class OccupancyModel {
   using ClassId = std::pair<std::string, std::string>;  // voyage and class
   void free(const booking::BookingId& booking);
   void end_hold(const booking::BookingId& booking);
+  const booking::BookingId* occupant_of(const SuiteId& suite) const;  // null if it is free
   void vacate(const SuiteId& suite);
   std::vector<DoubleSale> rivals_of(const booking::BookingView& view) const;
   std::vector<DoubleSale> take(const booking::BookingView& view);
@@ -57,8 +60,8 @@ class OccupancyModel {
   std::set<SuiteId> closed_;
   std::map<ClassId, std::deque<booking::BookingId>> waitlists_;
   std::map<booking::BookingId, ClassId> waits_for_;
-  std::map<SuiteId, booking::BookingId> occupied_;
-  std::map<booking::BookingId, std::vector<SuiteId>> suites_of_;  // one on each of its voyages
+  std::map<std::string, std::unordered_map<std::string, booking::BookingId>> occupied_;  // by voyage, then by suite
+  std::unordered_map<booking::BookingId, std::vector<SuiteId>, KeyedHash> suites_of_;    // one on each of its voyages
   std::map<booking::BookingId, std::uint64_t> hold_expires_us_;
   std::set<std::pair<std::uint64_t, booking::BookingId>> holds_;  // the same, by their end
 };

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -114,6 +115,10 @@ class StateMachine {
   // Executes one decided command, in the order of the log. A command that the service does not know must change
   // nothing and get a result that says so: health checks send such a command.
   virtual Applied apply(ByteView command, const CommandContext& context) = 0;
+
+  // A hint that apply() is about to get these commands, or some of them. With a large state, most of a command's time
+  // is a wait for memory. A service may begin those reads here, for all commands at once. It must change nothing.
+  virtual void prefetch(std::span<const ByteView>) const {}
 
   // Returns the units that apply() would cost beyond kWorkPerCommand, without doing the work.
   virtual std::uint64_t extra_work(ByteView command, const CommandContext& context) const = 0;

@@ -17,6 +17,17 @@
 
 namespace breakwater {
 
+// A hash function for keys that clients may choose: SipHash-2-4, with a random key for each object. So nobody can
+// choose keys that collide, and no result may depend on its values. Any thread.
+class KeyedHash {
+ public:
+  KeyedHash();
+  std::uint64_t operator()(std::string_view text) const;
+
+ private:
+  std::array<std::uint8_t, 16> key_;
+};
+
 // The table is a log of records, packed into pages, and each page is one leaf of the state. A change appends a record.
 // Once half of the log is obsolete, each change also moves some records from the oldest page to the end, so that this
 // page can go (Rosenblum and Ousterhout, "The Design and Implementation of a Log-Structured File System", 1992). The
@@ -32,12 +43,14 @@ class StateTable {
   static constexpr Row kNoRow = UINT32_MAX;
 
   // All keys of its leaves begin with `prefix`. No other leaf's key may.
-  explicit StateTable(std::string prefix);
+  explicit StateTable(std::string prefix) : prefix_(std::move(prefix)) {}
 
   // The number of keys.
   std::size_t size() const { return positions_.size() - unused_rows_.size(); }
   // Returns the row of `key`, or nothing if the key is absent.
   std::optional<Row> find(std::string_view key) const;
+  // Begins to load what find() will need for `key`, and does not wait for it.
+  void prefetch(std::string_view key) const { prefetch(hash_of_(key)); }
   // The key and the value of a row. The caller guarantees that the row's key is present.
   std::string_view key(Row row) const { return record_at(positions_[row]).key; }
   ByteView value(Row row) const { return *record_at(positions_[row]).value; }
@@ -79,7 +92,7 @@ class StateTable {
   void compact(std::size_t obsolete_bytes);
   Bytes page_key(std::uint64_t number) const;
 
-  std::uint64_t hash_of(std::string_view key) const;
+  void prefetch(std::uint64_t hash) const;
   std::size_t shard_of(std::uint64_t hash) const { return (hash >> 32) % shards_.size(); }
   Row find(std::string_view key, std::uint64_t hash) const;
   Row add_row(std::uint64_t hash);
@@ -94,7 +107,7 @@ class StateTable {
   bool is_credit_changed_ = false;
   std::map<std::uint64_t, Bytes> loaded_pages_;
 
-  std::array<std::uint8_t, 16> hash_key_;
+  KeyedHash hash_of_;
   std::vector<Shard> shards_{256};
   std::deque<Position> positions_;  // by row: of the key's newest record
   std::deque<Row> unused_rows_;

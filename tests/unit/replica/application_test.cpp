@@ -34,11 +34,12 @@ struct Copy {
     }();
     return made;
   }
-  void execute(const std::vector<Bytes>& commands) {
+  RequestPtr execute(const std::vector<Bytes>& commands, const Bytes& acknowledged = {}) {
     ++slots;
-    const auto request =
-        std::make_shared<const Request>(make_request(ClientId(0), RequestNumber(slots), encode_commands(commands), {}));
+    const auto request = std::make_shared<const Request>(
+        make_request(ClientId(0), RequestNumber(slots), encode_commands(commands, 0, {}, acknowledged), {}));
     application.apply({SequenceNumber(slots), ViewNumber(0), make_batch(AgreedTime(slots), {request}), false});
+    return request;
   }
   void execute_each(std::uint64_t first, std::uint64_t last, Bytes (*command)(std::uint64_t)) {
     for (std::uint64_t n = first; n <= last; n += kBundle) {
@@ -65,6 +66,23 @@ struct Copy {
 };
 
 BOOST_AUTO_TEST_SUITE(application)
+
+BOOST_AUTO_TEST_CASE(acknowledged_results_leave_the_state_and_their_request_stays_spent) {
+  Copy copy;
+  std::vector<RequestPtr> requests;
+  for (std::uint64_t i = 0; i < 3; ++i) requests.push_back(copy.execute(std::vector(64, reservation(i))));
+  copy.execute({cancellation(0), cancellation(2)}, {0, 1, 3, 5, 255});  // only 1 and 3 name a request
+  std::size_t long_results = 0;
+  for (const Record& record : copy.application.take_unsaved())
+    long_results += SessionTable::owns(leaf_key(record.key)) && record.value && record.value->size() > 64 * 30;
+  BOOST_TEST(long_results == 1u);
+
+  const auto again =
+      copy.application.apply({SequenceNumber(9), ViewNumber(0), make_batch(AgreedTime(9), requests), false});
+  BOOST_TEST((again.at(0).verdict == SessionVerdict::expired && again.at(2).verdict == SessionVerdict::expired));
+  BOOST_TEST(copy.application.cached_answer(requests[1]).value().results.size() == 64u);
+  BOOST_TEST(copy.machine.occupied().size() == 1u);
+}
 
 // With one leaf for each booking, or for neighbouring suites, the cancellations would touch pages all over the state.
 BOOST_AUTO_TEST_CASE(a_checkpoint_saves_what_changed_wherever_that_is) {

@@ -41,6 +41,26 @@ BOOST_AUTO_TEST_CASE(the_first_sending_is_a_signed_request_to_the_primary) {
   BOOST_TEST(rig.client.outstanding() == 1u);
 }
 
+BOOST_DATA_TEST_CASE(long_results_are_acknowledged_once_the_caller_has_them, boost::unit_test::data::make({10, 1000}),
+                     bytes) {
+  ClientRig rig;
+  const auto acknowledged_in = [&](std::uint64_t number) {
+    rig.client.submit(RequestNumber(number), kCommands, rig.now, 1s, [](const Outcome&) {});
+    return acknowledged_by(*std::get<RequestPtr>(decode_client_frame(rig.transport.sent.back().second).value()));
+  };
+  const auto hear = [&](std::uint32_t from) {
+    Reply reply = ClientRig::reply(from);
+    reply.results = Results{Bytes(bytes)};
+    rig.hear(reply);
+  };
+  rig.submit();
+  hear(1);
+  BOOST_TEST(acknowledged_in(4).empty());
+  hear(2);
+  BOOST_TEST((acknowledged_in(7) == std::vector(bytes == 1000 ? 1 : 0, RequestNumber(3))));
+  BOOST_TEST(acknowledged_in(8).empty());
+}
+
 BOOST_AUTO_TEST_CASE(a_weak_quorum_of_equal_replies_concludes_once) {
   ClientRig rig;
   rig.submit();
@@ -105,7 +125,7 @@ const IgnoredReply kIgnoredReplies[] = {
      [](Reply& r) {
        r.status = ReplyStatus::overloaded;
        r.sequence = {};
-       r.results.clear();
+       r.results = Results();
      }},
     {"another client", [](Reply& r) { r.client = ClientId(6); }},
     {"another number", [](Reply& r) { r.number = RequestNumber(4); }},
@@ -154,9 +174,9 @@ BOOST_AUTO_TEST_CASE(a_malformed_frame_is_ignored) {
 }
 
 const IgnoredReply kDifferences[] = {
-    {"another result", [](Reply& r) { r.results[0] = to_bytes("not done"); }},
-    {"one result fewer", [](Reply& r) { r.results.pop_back(); }},
-    {"the results in another order", [](Reply& r) { std::swap(r.results[0], r.results[1]); }},
+    {"another result", [](Reply& r) { r.results = Results{to_bytes("not done"), to_bytes("and done")}; }},
+    {"one result fewer", [](Reply& r) { r.results = Results{r.results[0]}; }},
+    {"the results in another order", [](Reply& r) { r.results = Results{r.results[1], r.results[0]}; }},
     {"another slot", [](Reply& r) { r.sequence = SequenceNumber(18); }},
     {"another status", [](Reply& r) { r.status = ReplyStatus::number_reused; }},
 };
@@ -181,7 +201,7 @@ BOOST_AUTO_TEST_CASE(only_the_last_reply_of_a_replica_counts) {
   ClientRig rig;
   rig.submit();
   Reply other = ClientRig::reply(0);
-  other.results[0] = to_bytes("not done");
+  other.results = Results{to_bytes("not done"), to_bytes("and done")};
   rig.hear(other);
   rig.hear(ClientRig::reply(0));
   other.replica = ReplicaId(1);
@@ -214,7 +234,7 @@ BOOST_DATA_TEST_CASE(expired_and_reused_numbers_are_outcomes, boost::unit_test::
     Reply reply = ClientRig::reply(id);
     reply.status = static_cast<ReplyStatus>(status);
     reply.sequence = SequenceNumber(status == 1 ? 0 : 17);
-    reply.results.clear();
+    reply.results = Results();
     rig.hear(reply);
   }
   BOOST_REQUIRE(rig.concluded());

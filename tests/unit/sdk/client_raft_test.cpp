@@ -18,7 +18,7 @@ struct RaftClientRig : ClientRig {
     out.status = ReplyStatus::redirected;
     out.view = ViewNumber(term);
     out.sequence = {};
-    out.results.clear();
+    out.results = Results();
     if (leader) out.leader = ReplicaId(*leader);
     hear(out);
   }

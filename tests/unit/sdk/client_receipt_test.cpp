@@ -52,7 +52,7 @@ struct ClientRig {
     out.status = ReplyStatus::executed;
     out.sequence = SequenceNumber(17);
     out.results = {to_bytes(result)};
-    const std::vector<Digest> leaves = {Digest{{1}}, result_leaf(kSelf, out.number, out.request, out.results)};
+    const std::vector<Digest> leaves = {Digest{{1}}, result_leaf(kSelf, out.number, out.request, out.results.list())};
     const MerklePath path = MerkleTree(leaves).path(1);
     out.signed_reply = true;
     out.root = MerkleTree(leaves).root();
@@ -137,7 +137,8 @@ BOOST_AUTO_TEST_CASE(no_lie_gets_into_a_receipt) {
   ClientRig rig;
   rig.hear(rig.signed_reply(3, "a lie"));
   Reply other_root = rig.signed_reply(3);  // the true outcome under a root of its own
-  const std::vector<Digest> leaves = {result_leaf(kSelf, other_root.number, other_root.request, other_root.results)};
+  const std::vector<Digest> leaves = {
+      result_leaf(kSelf, other_root.number, other_root.request, other_root.results.list())};
   other_root.root = MerkleTree(leaves).root();
   other_root.path_index = 0;
   other_root.path_leaves = 1;
@@ -181,7 +182,7 @@ BOOST_AUTO_TEST_CASE(what_was_not_executed_has_no_receipt_and_is_not_waited_for)
   for (const std::uint32_t id : {0u, 1u}) {
     Reply expired = rig.unsigned_reply(id);
     expired.status = ReplyStatus::expired;
-    expired.results.clear();
+    expired.results = Results();
     rig.hear(expired);
   }
   BOOST_REQUIRE(rig.outcomes.size() == 1u);

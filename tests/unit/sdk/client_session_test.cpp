@@ -43,7 +43,7 @@ struct SessionRig : ClientRig {
     for (const std::uint32_t id : {1u, 2u}) {
       Reply reply = ClientRig::reply(id, number);
       reply.status = status;
-      if (status != ReplyStatus::executed) reply.results.clear();
+      if (status != ReplyStatus::executed) reply.results = Results();
       hear(reply);
     }
     drive();
