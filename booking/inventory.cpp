@@ -41,9 +41,19 @@ std::vector<std::string> Inventory::voyage_names(const Legs& legs) const {
 }
 
 std::optional<VoyageIndex> Inventory::find(std::string_view name) const {
-  const auto found = hashed_at_.find(name);
-  if (found == hashed_at_.end()) return std::nullopt;
+  if (const VoyageIndex likely = cached_[cache_place(name)]; has(likely) && voyage(likely).name() == name)
+    return likely;
+  const auto found = voyage_at_.find(name);
+  if (found == voyage_at_.end()) return std::nullopt;
   return found->second;
+}
+
+// With at least eight places for each voyage, few names share one.
+void Inventory::cache(const std::string& name, VoyageIndex index) {
+  cached_[cache_place(name)] = index;
+  if (cached_.size() >= 8 * voyage_at_.size()) return;
+  cached_.resize(16 * voyage_at_.size());
+  for (const auto& [other, at] : voyage_at_) cached_[cache_place(other)] = at;
 }
 
 const Voyage* Inventory::find_voyage(std::string_view name) const {
@@ -72,7 +82,7 @@ void Inventory::add_suites(const std::string& name, const std::string& suite_cla
 bool Inventory::insert_suites(VoyageIndex index, const std::string& name, const std::string& suite_class,
                               const std::vector<std::string>& names) {
   if (index >= kMaxOpenVoyages || voyage_at_.try_emplace(name, index).first->second != index) return false;
-  hashed_at_.try_emplace(name, index);
+  cache(name, index);
   for (; voyages_.size() <= index; voyages_.emplace_back()) unused_.insert(static_cast<VoyageIndex>(voyages_.size()));
   if (unused_.erase(index) > 0) voyages_[index].emplace(latest_ = name);
   suites_ += names.size();
@@ -95,7 +105,6 @@ void Inventory::close(VoyageIndex index) {
   closed_.insert(closing->name());
   unused_.insert(index);
   voyage_at_.erase(closing->name());
-  hashed_at_.erase(closing->name());
   suites_ -= closing->size();
 }
 

@@ -6,7 +6,6 @@
 #include <set>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <vector>
 
 #include "booking/voyage.hpp"
@@ -63,17 +62,15 @@ class Inventory {
   bool finish_loading();
 
  private:
-  struct NameHash : std::hash<std::string_view> {  // only operators choose these names
-    using is_transparent = void;
-  };
-
+  void cache(const std::string& name, VoyageIndex index);
+  std::size_t cache_place(std::string_view name) const { return std::hash<std::string_view>()(name) % cached_.size(); }
   bool insert_suites(VoyageIndex index, const std::string& voyage, const std::string& suite_class,
                      const std::vector<std::string>& names);
   bool load_record(std::string_view key, ByteView value);
 
   StateTable table_{"bi"};
   std::map<std::string, VoyageIndex, std::less<>> voyage_at_;
-  std::unordered_map<std::string, VoyageIndex, NameHash, std::equal_to<>> hashed_at_;  // the same, for a fast find()
+  std::vector<VoyageIndex> cached_{0};          // by the hash of a name: the voyage that find() tries first
   std::vector<std::optional<Voyage>> voyages_;  // nothing: the number is not in use
   std::set<VoyageIndex> unused_;                // those numbers
   std::uint64_t suites_ = 0;

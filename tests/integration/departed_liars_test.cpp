@@ -40,7 +40,7 @@ BOOST_AUTO_TEST_CASE(departed_liars_cannot_stop_a_late_member_by_naming_other_ru
     }
     return late.ended() || std::min(answers[ReplicaId(3)], answers[ReplicaId(4)]) >= 3;
   }));
-  BOOST_REQUIRE_MESSAGE(!late.ended(), late.finish());
+  BOOST_TEST(!late.ended(), (late.ended() ? late.finish() : ProcessResult{}));
 }
 
 }  // namespace breakwater::testing::departed_liars_test
