@@ -9,6 +9,7 @@
 #include <algorithm>
 
 #include "booking/fields.hpp"
+#include "booking/peek.hpp"
 
 namespace breakwater::booking {
 
@@ -130,6 +131,28 @@ Bytes encode(const Command& command) {
       },
       command);
   return out.take();
+}
+
+PeekedNames peek_names(ByteView command) {
+  Reader in(command);
+  const auto name = [&in] { return as_text(in.blob(kMaxNameBytes)); };
+  auto kind = in.u8();
+  if (kind == kGuardNumber) {
+    get_guard(in);
+    kind = in.u8();
+  }
+  PeekedNames names;
+  if (kind == Reserve::kKind.number || kind == Hold::kKind.number) {
+    const std::uint32_t voyages = in.count(kMaxVoyagesPerBooking, 5);
+    names.first_voyage = name();
+    for (std::uint32_t i = 1; i < voyages; ++i) name();
+    if (in.flag()) name();  // the suite
+    if (in.flag()) names.suite_class = name();
+    names.booking = name();
+  } else if (kind == Confirm::kKind.number || kind == Prolong::kKind.number || kind == Cancel::kKind.number) {
+    names.booking = name();
+  }
+  return names;
 }
 
 std::optional<Command> decode_command(ByteView bytes) {

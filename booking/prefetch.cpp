@@ -2,31 +2,27 @@
 // takes the next, and the processor waits for their reads together (Chen et al., "Improving Hash Join Performance
 // through Prefetching", ICDE 2004: group prefetching).
 #include "booking/booking_machine.hpp"
-#include "booking/command_kind.hpp"
+#include "booking/peek.hpp"
 
 namespace breakwater::booking {
 
 void BookingMachine::prefetch(std::span<const ByteView> commands) const {
   struct Sale {
-    Target target;
+    PeekedNames names;
     const Voyage* voyage = nullptr;
     const SuiteClass* suite_class = nullptr;
     const std::uint16_t* suite = nullptr;
   };
   std::vector<Sale> sales;
   sales.reserve(commands.size());
-  const auto begin = [&]<class C>(C& command) {
-    if constexpr (OneOf<C, Reserve, Hold, Confirm, Prolong, Cancel>) bookings_.table().prefetch(command.booking);
-    if constexpr (OneOf<C, Reserve, Hold>) {
-      if (command.target.suite_class) sales.push_back({std::move(command.target)});
-    }
-  };
-  for (const ByteView bytes : commands) {
-    if (std::optional<Command> command = decode_command(bytes)) std::visit(begin, *command);
+  for (const ByteView command : commands) {
+    const PeekedNames names = peek_names(command);
+    if (!names.booking.empty()) bookings_.table().prefetch(names.booking);
+    if (!names.suite_class.empty()) sales.push_back({names});
   }
-  for (Sale& sale : sales) sale.voyage = inventory_.find_voyage(sale.target.voyages.front());
+  for (Sale& sale : sales) sale.voyage = inventory_.find_voyage(sale.names.first_voyage);
   for (Sale& sale : sales) {
-    const auto position = sale.voyage != nullptr ? sale.voyage->find_class(*sale.target.suite_class) : std::nullopt;
+    const auto position = sale.voyage != nullptr ? sale.voyage->find_class(sale.names.suite_class) : std::nullopt;
     if (position) sale.suite_class = &sale.voyage->suite_class(*position);
   }
   for (Sale& sale : sales) {

@@ -56,10 +56,11 @@ std::uint64_t PbftEngine::leading_ticks() const {
 }
 
 // The best moment is when a checkpoint has just become stable: the next view then repeats only the slots in flight.
+// Under full load, checkpoints are up to three seconds apart.
 void PbftEngine::resign_if_due() {
   if (!active() || !is_primary() || must_resign_ || overstays_) return;
   const std::uint64_t due = is_unfit_to_lead() ? std::min(leading_ticks(), timeout_ticks() / 2) : leading_ticks();
-  if (term_.ticks >= (term_.stable_at == ticks_ ? due - due / 8 : due))
+  if (term_.ticks >= (term_.stable_at == ticks_ ? due - due / 5 : due))
     leave_view_unless_silent(ViewChangeReason::planned_hand_over);
 }
 

@@ -8,6 +8,7 @@
 
 #include "booking/command_kind.hpp"
 #include "booking/names.hpp"
+#include "booking/peek.hpp"
 #include "booking/results.hpp"
 #include "breakwater/booking.hpp"
 #include "core/bytes.hpp"
@@ -139,6 +140,20 @@ BOOST_DATA_TEST_CASE(a_result_has_one_spelling, kResults, c) {
 }
 
 // Written by hand from the layout: signed requests and archived slots hold these bytes for good.
+BOOST_AUTO_TEST_CASE(a_peek_finds_the_names_that_the_encoder_wrote) {
+  const auto peeked = [](const Command& command) {
+    const Bytes bytes = encode(command);
+    const auto [id, voyage, suite_class] = peek_names(bytes);
+    return std::string(id) + "/" + std::string(voyage) + "/" + std::string(suite_class);
+  };
+  const Guard guard{Fence{"job", 1}, 2, true};
+  BOOST_TEST(peeked(Reserve{{{"V", "W"}, std::nullopt, "A"}, "b1", guard}) == "b1/V/A");
+  BOOST_TEST(peeked(Hold{{{"V"}, "S12", std::nullopt}, "b2", 60}) == "b2/V/");
+  for (const Command& command : std::vector<Command>{Confirm{"b3"}, Prolong{"b3", 60}, Cancel{"b3", guard}})
+    BOOST_TEST(peeked(command) == "b3//");
+  BOOST_TEST(peeked(Open{"V", "A", 1, {}}) == "//");
+}
+
 BOOST_AUTO_TEST_CASE(golden_bytes) {
   const Hold hold{{{"V1"}, std::nullopt, "C"}, "B2", 60};
   BOOST_TEST(to_hex(encode(hold)) ==
