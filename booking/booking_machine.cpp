@@ -252,10 +252,10 @@ void BookingMachine::release(const Leg& leg) {
 }
 
 // For a booking that has a suite.
-BookingView BookingMachine::view_of(const Booking& booking) const {
+BookingView BookingMachine::view_of(Booking booking) const {
   const Leg& first = booking.legs.front();
   const Suite& suite = inventory_.suite(first);
-  return {booking.id,
+  return {std::move(booking.id),
           inventory_.voyage_names(booking.legs),
           std::string(inventory_.suite_name(first)),
           inventory_.voyage(first.voyage).suite_class(suite.suite_class).name,

@@ -115,6 +115,7 @@ class BookingMachine final : public StateMachine {
     std::span<const std::string> suites;  // one for each id, unless there is a class
     std::optional<std::uint64_t> hold_seconds;
     const Guard& guard;
+    bool is_party = false;  // otherwise there is one id, and the result shows its booking alone
   };
   std::expected<Legs, Result> find_suite(std::span<const std::string> voyages, std::string_view name) const;
   std::expected<ClassLegs, Result> find_class(std::span<const std::string> voyages, std::string_view name) const;
@@ -125,6 +126,7 @@ class BookingMachine final : public StateMachine {
   Result take(const NewBookings& asked, const CommandContext& context);
   Result take_one(const Target& target, const BookingId& id, std::optional<std::uint64_t> hold_seconds,
                   const Guard& guard, const CommandContext& context);
+  Result make_bookings(const NewBookings& asked, std::span<Legs> suites, const CommandContext& context);
   Result refuse_existing(const NewBookings& asked, const ClassLegs& classes, const std::vector<Legs>& suites,
                          ClientId client) const;
   Reason check_new_bookings(std::size_t count, const Guard& guard, bool are_held, const CommandContext& context) const;
@@ -164,7 +166,7 @@ class BookingMachine final : public StateMachine {
     return booking.state == BookingState::expired ||
            (booking.state == BookingState::held && booking.expires_us <= now.value);
   }
-  BookingView view_of(const Booking& booking) const;
+  BookingView view_of(Booking booking) const;
   void forget(const Booking& booking);
   bool index_booking(BookingRow row);
 

@@ -24,11 +24,10 @@ Booking Bookings::at(BookingRow row) const {
 
 BookingRow Bookings::save(const Booking& booking) {
   Writer out;
-  out.reserve(32);
   out.varint(static_cast<std::uint8_t>(booking.state)).varint(booking.owner.value);
   out.varint(booking.hold_seconds).varint(booking.expires_us);
   for (const Leg& leg : booking.legs) out.varint(leg.voyage).varint(leg.suite);
-  return table_.put(booking.id, out.bytes());
+  return table_.put(booking.id, out.view());
 }
 
 }  // namespace breakwater::booking

@@ -122,7 +122,6 @@ Guard guard_of(const Command& command) {
 
 Bytes encode(const Command& command) {
   Writer out;
-  out.reserve(64);  // enough for most
   if (const Guard guard = guard_of(command); guard != Guard{}) put_guard(out, guard);
   std::visit(
       [&]<class C>(const C& c) {

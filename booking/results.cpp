@@ -153,9 +153,7 @@ ClassesView get_classes_view(Reader& in) {
 }  // namespace
 
 Bytes encode(const Result& result) {
-  constexpr std::size_t kShortBytes = 64;  // enough for most results, including their names
   Writer out;
-  out.reserve(kShortBytes);
   out.u8(result.accepted ? 1 : 0).u8(static_cast<std::uint8_t>(result.reason));
   out.u8(static_cast<std::uint8_t>(result.view.index()));
   std::visit([&](const auto& view) { put(out, view); }, result.view);

@@ -78,7 +78,7 @@ Result BookingMachine::on(const Hold& hold, const CommandContext& context) {
 }
 
 Result BookingMachine::on(const Party& party, const CommandContext& context) {
-  return take({party.bookings, party.voyages, party.suite_class, party.suites, party.ttl_seconds, party.guard},
+  return take({party.bookings, party.voyages, party.suite_class, party.suites, party.ttl_seconds, party.guard, true},
               context);
 }
 
@@ -86,10 +86,7 @@ Result BookingMachine::on(const Party& party, const CommandContext& context) {
 Result BookingMachine::take_one(const Target& target, const BookingId& id, std::optional<std::uint64_t> hold_seconds,
                                 const Guard& guard, const CommandContext& context) {
   const auto suites = target.suite ? std::span(&*target.suite, 1) : std::span<const std::string>();
-  Result result = take({{&id, 1}, target.voyages, target.suite_class, suites, hold_seconds, guard}, context);
-  if (auto* const party = std::get_if<PartyView>(&result.view))
-    result.view = BookingView(std::move(party->bookings[0]));
-  return result;
+  return take({{&id, 1}, target.voyages, target.suite_class, suites, hold_seconds, guard}, context);
 }
 
 Result BookingMachine::take(const NewBookings& asked, const CommandContext& context) {
@@ -123,16 +120,21 @@ Result BookingMachine::take(const NewBookings& asked, const CommandContext& cont
   }
   const Reason reason = check_new_bookings(size, asked.guard, asked.hold_seconds.has_value(), context);
   if (reason != Reason::none) return refused(reason);
+  return make_bookings(asked, suites, context);
+}
 
-  PartyView view;
-  for (std::size_t i = 0; i < size; ++i) {
+// `suites` has the legs of each booking.
+Result BookingMachine::make_bookings(const NewBookings& asked, std::span<Legs> suites, const CommandContext& context) {
+  Result result{true, Reason::none, PartyView()};
+  for (std::size_t i = 0; i < suites.size(); ++i) {
     Booking booking = create(asked.ids[i], std::move(suites[i]), context.client);
     if (asked.hold_seconds) hold(booking, *asked.hold_seconds, context.now);
     save_and_occupy(booking);
     emit(asked.hold_seconds ? Event::Type::held : Event::Type::reserved, booking);
-    view.bookings.push_back(view_of(booking));
+    if (asked.is_party) std::get<PartyView>(result.view).bookings.push_back(view_of(std::move(booking)));
+    else result.view = view_of(std::move(booking));
   }
-  return accepted(std::move(view));
+  return result;
 }
 
 // The refusal shows the bookings only if the command repeats what made them.
@@ -148,6 +150,7 @@ Result BookingMachine::refuse_existing(const NewBookings& asked, const ClassLegs
     if (!is_same) return refused(Reason::booking_exists);
     view.bookings.push_back(view_of(*booking));
   }
+  if (!asked.is_party) return {false, Reason::booking_exists, std::move(view.bookings.front())};
   return {false, Reason::booking_exists, std::move(view)};
 }
 

@@ -4,12 +4,17 @@
 
 namespace breakwater {
 
-void Writer::grow_by(ByteView bytes) {
-  constexpr std::size_t kFirstBytes = 32, kMaxSpareBytes = 512;
-  if (out_.capacity() == 0) out_.reserve(std::max(kFirstBytes, bytes.size()));
-  out_.resize(size_);
-  out_.insert(out_.end(), bytes.begin(), bytes.end());
-  out_.resize(std::min(out_.capacity(), out_.size() + kMaxSpareBytes));
+const Bytes& Writer::bytes() const {
+  if (long_.empty()) long_.assign(short_.begin(), short_.begin() + static_cast<std::ptrdiff_t>(size_));
+  else long_.resize(size_);
+  return long_;
+}
+
+void Writer::grow_by(ByteView more) {
+  constexpr std::size_t kMaxSpareBytes = 1024;  // they must be filled
+  bytes();
+  long_.insert(long_.end(), more.begin(), more.end());
+  long_.resize(std::min(long_.capacity(), long_.size() + kMaxSpareBytes));
 }
 
 std::string to_hex(ByteView bytes) {

@@ -14,7 +14,6 @@
 #include <span>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "breakwater/types.hpp"
@@ -68,9 +67,10 @@ class Writer {
     for (; v >= 0x80; v >>= 7) u8(static_cast<std::uint8_t>(v | 0x80));
     return u8(static_cast<std::uint8_t>(v));
   }
-  Writer& raw(ByteView bytes) {
-    if (bytes.size() > out_.size() - size_) grow_by(bytes);
-    else if (!bytes.empty()) std::memcpy(out_.data() + size_, bytes.data(), bytes.size());
+  [[gnu::always_inline]] Writer& raw(ByteView bytes) {
+    const std::span<std::uint8_t> room = long_.empty() ? std::span<std::uint8_t>(short_) : long_;
+    if (bytes.size() > room.size() - size_) grow_by(bytes);
+    else if (!bytes.empty()) std::memcpy(room.data() + size_, bytes.data(), bytes.size());
     size_ += bytes.size();
     return *this;
   }
@@ -80,26 +80,29 @@ class Writer {
   Writer& fixed(const FixedBytes<Tag, N>& value) {
     return raw(value.view());
   }
-  void reserve(std::size_t bytes) { out_.reserve(bytes); }
+  void reserve(std::size_t bytes) {
+    if (bytes > short_.size()) long_.reserve(bytes);
+  }
   std::size_t size() const { return size_; }
   Bytes take() {
-    out_.resize(std::exchange(size_, 0));
-    return std::move(out_);
+    bytes();
+    size_ = 0;
+    return std::move(long_);
   }
-  const Bytes& bytes() const {
-    out_.resize(size_);
-    return out_;
-  }
+  // Both are valid until the next write. The view is cheaper.
+  const Bytes& bytes() const;
+  ByteView view() const { return {long_.empty() ? short_.data() : long_.data(), size_}; }
 
  private:
   template <class U>
-  Writer& little_endian(U v) {
+  [[gnu::always_inline]] Writer& little_endian(U v) {
     return raw(std::bit_cast<std::array<std::uint8_t, sizeof(U)>>(swapped_on_big_endian(v)));
   }
   void grow_by(ByteView bytes);
 
-  // It is longer than `size_`, so that most writes are only a copy.
-  mutable Bytes out_;
+  // The bytes are in `short_` while `long_` is empty. Either has room to spare, so that most writes are only a copy.
+  std::array<std::uint8_t, 128> short_{};
+  mutable Bytes long_;
   std::size_t size_ = 0;
 };
 

@@ -93,7 +93,6 @@ StateTable::Record StateTable::record_at(Position position) const {
 
 StateTable::Position StateTable::append(std::string_view key, std::optional<ByteView> value) {
   Writer record;
-  record.reserve(key.size() + (value ? value->size() : 0) + 8);
   record.varint(key.size()).varint(value ? value->size() + 1 : 0).raw(as_bytes(key)).raw(value.value_or(ByteView()));
   if (pages_.empty() || pages_.back().size() + record.size() > kTablePageBytes) {
     if (!pages_.empty() && pages_.back().size() < kTablePageBytes * 7 / 8) pages_.back().shrink_to_fit();
@@ -102,9 +101,9 @@ StateTable::Position StateTable::append(std::string_view key, std::optional<Byte
   Bytes& page = pages_.back();
   const std::uint64_t number = first_page_ + pages_.size() - 1;
   const Position position = number << kOffsetBits | page.size();
-  page.insert(page.end(), record.bytes().begin(), record.bytes().end());
+  page.insert(page.end(), record.view().begin(), record.view().end());
   bytes_ += record.size();
-  changed_pages_.insert(changed_pages_.end(), number);
+  if (changed_pages_.empty() || *changed_pages_.rbegin() != number) changed_pages_.insert(number);
   return position;
 }
 
@@ -161,12 +160,9 @@ StateTable::Row StateTable::add_row(std::uint64_t hash) {
       if (entry.row != kNoRow) insert(entry);
     }
   }
-  if (unused_rows_.empty()) {
-    unused_rows_.push_back(static_cast<Row>(positions_.size()));
-    positions_.push_back(kUnusedRow);
-  }
-  const Row row = unused_rows_.back();
-  unused_rows_.pop_back();
+  const Row row = unused_rows_.empty() ? static_cast<Row>(positions_.size()) : unused_rows_.back();
+  if (unused_rows_.empty()) positions_.push_back(kUnusedRow);
+  else unused_rows_.pop_back();
   insert({static_cast<std::uint32_t>(hash), row});
   return row;
 }

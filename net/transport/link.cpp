@@ -50,7 +50,7 @@ void Link::connect(Clock::time_point now) {
 
 // An address that worked is tried first again. A peer that hangs up after each handshake gets growing pauses too.
 void Link::disconnect(Clock::time_point now) {
-  constexpr int kMaxPauseMs = 1000, kMaxDoublings = 8;
+  constexpr int kMaxPauseMs = 1000, kMaxSteps = 20, kFailuresPerStep = 3;
   socket_.disconnect();
   channel_.reset();
   buffer_.discard_refused_write();
@@ -60,10 +60,11 @@ void Link::disconnect(Clock::time_point now) {
   const std::optional<Clock::time_point> opened = std::exchange(opened_, std::nullopt);
   if (!opened && ++attempt_ % addresses_.size() != 0) return;
   if (opened && now - *opened >= std::chrono::milliseconds(kMaxPauseMs)) failures_ = 0;
-  const int first_ms = shared_.limits.reconnect_ms;
+  // The pause grows slowly, so that it adds little to the time that a peer needs to restart.
+  const int step_ms = shared_.limits.reconnect_ms;
   until_ +=
-      std::chrono::milliseconds(std::max(first_ms, std::min({first_ms << failures_, 20 * first_ms, kMaxPauseMs})));
-  failures_ = std::min(failures_ + 1, kMaxDoublings);
+      std::chrono::milliseconds(std::max(step_ms, std::min(step_ms * (1 + failures_ / kFailuresPerStep), kMaxPauseMs)));
+  failures_ = std::min(failures_ + 1, (kMaxSteps - 1) * kFailuresPerStep);
 }
 
 void Link::give_up() {
