@@ -72,9 +72,8 @@ void PbftEngine::tick(AgreedTime wall_clock) {
   tick_deferred_verification();
   tick_status();
   // Decided slots go to the archive with the next transaction. If there was none since the last tick, they get their
-  // own. While slots are open, one is likely to come soon.
-  constexpr std::uint64_t kTicksWhileBusy = 8;
-  if (archive_is_due_ && (!busy() || ticks_ % kTicksWhileBusy == 0)) persist_deferred();
+  // own.
+  if (archive_is_due_) persist_deferred();
   archive_is_due_ = !deferred_.empty();
 }
 

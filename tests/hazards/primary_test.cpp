@@ -104,7 +104,9 @@ BOOST_AUTO_TEST_CASE(hazard_04_correct_primary_is_not_blamed_for_what_others_kee
   for (const std::uint32_t replicas : {4u, 7u}) {
     std::map<std::uint32_t, std::string> byzantine{{replicas - 1, "accuse"}};
     if (replicas == 7) byzantine[5] = "silent";
-    Fixture fixture(group_of(replicas, std::move(byzantine)));
+    sim::ClusterOptions options = group_of(replicas, std::move(byzantine));
+    options.primary_term_ticks = 3000;  // longer than this test
+    Fixture fixture(options);
     fixture.open(8000);
     std::uint64_t served = 0;
     for (int pauses = 0; pauses < 6; ++pauses) {

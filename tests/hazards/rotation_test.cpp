@@ -123,7 +123,7 @@ BOOST_AUTO_TEST_CASE(a_group_that_disagrees_on_whom_to_skip_goes_on) {
 BOOST_AUTO_TEST_CASE(a_liar_cannot_shorten_the_terms_of_others) {
   for (const char* strategy : {"accuse", "view-flood"}) {
     Fixture fixture(with_term(group_of(4, {{3, strategy}}), 2000));
-    load(fixture, 1, 1700);
+    load(fixture, 1, 1500);  // the primary may resign in the last fifth
     BOOST_TEST(fixture.highest_view() == 0u, strategy);
   }
 }

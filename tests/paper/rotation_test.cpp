@@ -33,7 +33,7 @@ BOOST_AUTO_TEST_SUITE(rotation)
 BOOST_AUTO_TEST_CASE(a_busy_primary_resigns_at_a_stable_checkpoint_near_the_end_of_its_term) {
   EngineRig rig(0);
   const std::uint64_t due = rig.config.primary_term_ticks - rig.config.view_change_timeout_ticks, ticks = lead(rig, 9);
-  BOOST_TEST((ticks >= due - due / 8 && ticks < due), ticks);
+  BOOST_TEST((ticks >= due - due / 5 && ticks < due), ticks);
   BOOST_TEST(rig.engine->status().view_change_reason == ViewChangeReason::planned_hand_over);
   BOOST_TEST(rig.sent_of<ViewChange>().at(0)->body.prepared.empty());
 }

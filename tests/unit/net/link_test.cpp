@@ -63,7 +63,7 @@ BOOST_AUTO_TEST_CASE(a_link_comes_back_after_any_answer_but_less_and_less_often)
     }
   };
   const Clock::time_point begun = Clock::now();
-  BOOST_TEST(group.until([&] { return calls >= 5; }, serve));
+  BOOST_TEST(group.until([&] { return calls >= 10; }, serve));
   BOOST_TEST((Clock::now() - begun >= 750ms));
   other.close();
   BOOST_REQUIRE(group.until([&] { return group.start(1); }));
