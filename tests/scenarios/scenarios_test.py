@@ -10,6 +10,7 @@ import unittest
 HERE = pathlib.Path(__file__).resolve().parent
 PROGRAM = os.environ.get("BREAKWATER_PROGRAM", HERE.parents[1] / "build/release/breakwater")
 ATTACKS = sorted((HERE.parents[1] / "faults/scenario/attacks").glob("*.toml"))
+COUNTEREXAMPLES = sorted((HERE.parents[1] / "docs/spec").glob("*.toml"))
 SEEDS = int(os.environ.get("BREAKWATER_SEEDS", "3"))
 QUICK_LIVE = ("two_buyers", "two_colluders", "raft_equivocation")
 
@@ -208,4 +209,4 @@ class Live(ScenarioTest):
 
 class AllLive(ScenarioTest):
     def test_the_other_attacks_on_real_processes(self):
-        self.play_live(file for file in ATTACKS if file.stem not in QUICK_LIVE)
+        self.play_live(file for file in ATTACKS + COUNTEREXAMPLES if file.stem not in QUICK_LIVE)

@@ -1,0 +1,169 @@
+"""What is proved of pbft.py. Each function is true in every reachable state, for all values of its parameters."""
+from pbft import *
+
+# --- The theorems
+
+
+def agreement(a: Replica, b: Replica, n: Slot):
+    """No two correct replicas decide different batches for one slot."""
+    return all(first == second for first in decided[a, n] for second in decided[b, n])
+
+
+def no_conflicting_votes(r: Replica, v: View, n: Slot):
+    """No correct replica signs two pre-prepares, prepares or commits that differ, in any combination."""
+    return all(a == b for a in Digest for b in Digest if has_signed(r, v, n, a) and has_signed(r, v, n, b))
+
+
+def no_conflicting_bodies(r: Replica, v: View, n: Slot):
+    """No correct replica signs two checkpoints, view-changes or new-views that differ."""
+    return (all(a == b for a in checkpoints[r, n] for b in checkpoints[r, n])
+            and all(a == b for a in view_changes[r, v] for b in view_changes[r, v])
+            and all(a == b for a in new_views[r, v] for b in new_views[r, v]))
+
+
+def no_hidden_prepared(r: Replica):
+    """No correct replica asks for a view without the certificate that its commit has promised."""
+    return not any(v < later and hides(body, v, n) for v, n, d in commits[r] for later, body in view_changes[r])
+
+
+def no_bad_view_change(r: Replica):
+    """No correct replica signs a view-change whose certificates do not hold."""
+    return all(proves_low_watermark(body) and proves_certificates(body) and is_from_before(body, v) for v, body in view_changes[r])
+
+
+def no_bad_new_view(r: Replica):
+    """No correct replica signs a new-view that does not follow from its view-changes."""
+    return all(primary(v) == r and is_valid(m, v) for v, m in new_views[r])
+
+
+def has_signed(r, v, n, d):
+    return pre_prepares(r, v, n, d) or prepares(r, v, n, d) or commits(r, v, n, d)
+
+
+def is_valid(m, v):
+    return (v > FIRST_VIEW and is_quorum(senders(m)) and all_asked(m, v) and all_certificates_hold(m) and all_are_from_before(m, v)
+            and proves_min_s(m) and begins_above_checkpoints(m) and covers_certificates(m) and has_no_gap(m) and repeats_highest(m))
+
+
+# --- The lemmas that make the theorems inductive
+
+
+def decisions_are_certified(r: Replica):
+    return all(any(is_quorum(signers) and all_committed(signers, v, n, d) for v in View for signers in Signers) for n, d in decided[r])
+
+
+def commits_are_accepted(r: Replica):
+    return all(prepares(r, v, n, d) for v, n, d in commits[r])
+
+
+def certificates_hold(r: Replica):
+    return all(is_quorum(signers) and all_voted(signers, v, n, d) for v, n, d, signers in certificates[r])
+
+
+def commits_are_prepared(r: Replica):
+    return all(any(is_quorum(signers) and all_voted(signers, v, n, d) for signers in Signers) for v, n, d in commits[r])
+
+
+def prepares_are_proposed(r: Replica):
+    return all(lies(primary(v)) or pre_prepares(primary(v), v, n, d) for v, n, d in prepares[r])
+
+
+def proposals_are_remembered(r: Replica):
+    """A primary knows each of its fresh proposals, or it will never propose in that view again."""
+    return all(primary(v) == r and not lies(r) and (any(repeats(m, n, d) for m in new_views[r, v]) or (
+        leads(r, v) and (proposed(r, v, n) or resigned(r, v)) and (v == FIRST_VIEW or any(n > max_s(m) for m in new_views[r, v]))))
+        for v, n, d in pre_prepares[r])
+
+
+def askers_have_left(r: Replica):
+    return all(has_left(r, earlier) for v, body in view_changes[r] for earlier in below(v))
+
+
+def new_views_are_entered(r: Replica):
+    return all(entered(r, v, m) for v, m in new_views[r])
+
+
+def entered_views_are_valid(r: Replica):
+    return all(is_valid(m, v) for v, m in entered[r])
+
+
+def repeats_are_unique(r: Replica):
+    return all(v > FIRST_VIEW and all(a == b and n <= max_s(m) for n, a in repeats[m] for b in repeats[m, n]) for v, m in entered[r])
+
+
+def senders_have_left(r: Replica, s: Replica):
+    return all(is_quorum(senders(m)) and all(has_left(s, earlier) for earlier in below(v) if members(senders(m), s) and not lies(s))
+               for v, m in entered[r])
+
+
+def new_views_follow_commits(r: Replica, s: Replica, n: Slot, d: Digest):
+    """If a correct sender has committed in the slot, the new-view allows only that batch, or one that got a vote after it."""
+    return all(other == d or any(later > earlier and (prepares(t, later, n, d) or pre_prepares(t, later, n, d)) for t in Replica for later in View)
+               for v, m in entered[r] if members(senders(m), s) and not lies(s) and (repeats(m, n, d) or n > max_s(m))
+               for earlier in below(v) for other in commits[s, earlier, n])
+
+
+def is_safe_at(v, n, d):
+    """No earlier view has decided another batch, or ever will: each quorum has a correct replica that left without that commit."""
+    return all(any(not lies(r) and not commits(r, earlier, n, other) and has_left(r, earlier) for r in members[signers])
+               for earlier in View for other in Digest for signers in Signers if earlier < v and other != d and is_quorum(signers))
+
+
+def new_views_allow_only_safe_batches(r: Replica, n: Slot, d: Digest):
+    return all(is_safe_at(v, n, d) for v, m in entered[r] if repeats(m, n, d) or n > max_s(m))
+
+
+def votes_are_safe(r: Replica):
+    return all(is_safe_at(v, n, d) for v in View for n in Slot for d in Digest if prepares(r, v, n, d) or pre_prepares(r, v, n, d))
+
+
+THEOREMS = [agreement, no_conflicting_votes, no_conflicting_bodies, no_hidden_prepared, no_bad_view_change, no_bad_new_view]
+
+# The induction proves all of these together. To show that an action keeps one true, z3 gets that one and those on its right. It
+# assumes them before the action, or after it if they stand higher in this table.
+INVARIANTS = {
+    agreement: [decisions_are_certified, commits_are_prepared, commits_are_accepted, votes_are_safe, no_conflicting_votes],
+    no_conflicting_votes: [commits_are_accepted, prepares_are_proposed, proposals_are_remembered, no_conflicting_bodies,
+                           new_views_are_entered, repeats_are_unique],
+    no_conflicting_bodies: [],
+    no_hidden_prepared: [askers_have_left],
+    no_bad_view_change: [certificates_hold],
+    no_bad_new_view: [entered_views_are_valid],
+    decisions_are_certified: [],
+    commits_are_accepted: [],
+    certificates_hold: [],
+    commits_are_prepared: [],
+    prepares_are_proposed: [],
+    proposals_are_remembered: [],
+    askers_have_left: [],
+    new_views_are_entered: [],
+    entered_views_are_valid: [],
+    repeats_are_unique: [no_conflicting_votes],
+    senders_have_left: [askers_have_left],
+    new_views_follow_commits: [senders_have_left, no_hidden_prepared, commits_are_prepared, no_conflicting_votes],
+    new_views_allow_only_safe_batches: [senders_have_left, new_views_follow_commits, votes_are_safe],
+    votes_are_safe: [new_views_are_entered, new_views_allow_only_safe_batches],
+}
+
+# --- Runs that must exist. Without them, the theorems might hold only because nothing can happen.
+
+
+def a_decision(r: Replica, n: Slot, d: Digest):
+    """A correct primary gets a batch decided."""
+    return decided(r, n, d) and pre_prepares(primary(FIRST_VIEW), FIRST_VIEW, n, d) and not any(True for a in Replica for v, body in view_changes[a])
+
+
+def a_repeated_decision(r: Replica, v: View, n: Slot, d: Digest):
+    """A primary proposes and restarts. The next view repeats its batch, and commits it."""
+    return (pre_prepares(primary(FIRST_VIEW), FIRST_VIEW, n, d) and resigned(primary(FIRST_VIEW), FIRST_VIEW) and d != null_request()
+            and any(repeats(m, n, d) for m in new_views[primary(v), v]) and commits(r, v, n, d) and decided(r, n, d))
+
+
+WITNESSES = [a_decision, a_repeated_decision]
+
+
+def two_decisions(a: Replica, b: Replica, n: Slot):
+    """Two buyers get one suite. A group in which two quorums share only liars can reach this."""
+    return n > BASE and a != b and any(
+        first != second and first != null_request() and second != null_request() and decided(a, n, first) and decided(b, n, second)
+        for first in commits[a, FIRST_VIEW, n] for second in commits[b, FIRST_VIEW, n])
