@@ -183,6 +183,11 @@ class Receipts(ApiTest):
         (self.tmp / "page.html").write_bytes(self.exchange("GET", "/receipt")[1])
         self.change("--engine", "pbft", "--add", "127.0.0.1")
         self.assertEqual(self.call(404, "GET", "/v1/bookings/1/receipt"), "unknown_booking")
+        voyages = [letter * 60 for letter in "WXYZ"]  # their booking has a long result, which the next request acknowledges
+        for voyage in voyages:
+            self.run_words("book", "--as", "operator", "open", "--voyage", voyage, "--class", "C", "--suites", 1)
+        self.call(201, "PUT", "/v1/bookings/long", {"voyages": voyages, "class": "C"})
+        self.assertEqual(self.exchange("GET", "/v1/bookings/long/receipt")[0], 200)
         status, receipt = self.exchange("GET", "/v1/bookings/8841/receipt")
         (self.tmp / "r").write_bytes(receipt)
         self.assertTrue(self.ask("receipt", "verify", self.tmp / "r", "--roster", self.dir / "cluster.toml")["proves"], status)
