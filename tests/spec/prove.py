@@ -30,7 +30,11 @@ class Failed(Exception):
     pass
 
 
-def find(function, wanted, groups, without=None, describe=lambda steps: f"{len(steps)} step" + "s" * (len(steps) > 1)):
+def count_steps(steps):
+    return f"{len(steps)} step" + "s" * (len(steps) > 1)
+
+
+def find(function, wanted, groups, without=None, describe=count_steps):
     for group in groups:
         if values := search_of(group).solve(function, wanted, without):
             with executing:
@@ -42,7 +46,7 @@ def witness(function):
     def describe(steps):
         if not all(pbft.quorums_intersect(a, b) for a in pbft.Signers for b in pbft.Signers):
             raise Failed("the group does not meet the assumption")
-        return f"{len(steps)} steps"
+        return count_steps(steps)
 
     return find(function, True, GROUPS, describe=describe)
 

@@ -114,14 +114,14 @@ class Search:
             self.lines += definitions
         self.last = Reader(self.logic, state)
 
-    def solve(self, function, wanted, without=None, seconds=300):
+    def solve(self, function, wanted, without=None):
         """Finds a run after which `function` is `wanted` for some arguments. Returns the value of each term, or None."""
         terms = [term for _, _, term in self.logic.constants()] + [term for _, happens, names in self.steps for term in [happens, *names]]
         arguments = [(f"the_{name}", sort) for name, sort in function.__annotations__.items()]
         script = ["(set-logic QF_UFBV)", *self.lines, *(formula for guard, formula in self.guards if guard != without),
                   *map(self.logic.constant, arguments), f"(assert (= {str(wanted).lower()} {self.last.result(function, arguments)}))",
                   "(check-sat)", *(f"(get-value ({term}))" for term in terms)]
-        verdict, *lines = z3("\n".join(script), seconds)
+        verdict, *lines = z3("\n".join(script), seconds=300)
         if verdict != "sat":
             return None
         words = (re.search(r"(#x.|true|false)\)\)$", line)[1] for line in lines)

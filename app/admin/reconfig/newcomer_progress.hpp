@@ -8,8 +8,8 @@
 
 namespace breakwater {
 
-// A newcomer asks its donors in turns. So if it is catching up, a weak quorum says so, and liars alone cannot pretend
-// it. Members that stay are not followed here: one of them may lie, and could ask for data without end. One thread.
+// A newcomer counts as catching up when a weak quorum of donors has got new requests from it. Liars alone are too few
+// for that. Members that stay never count, because a lying one could ask for data without end. One thread.
 class NewcomerProgress {
  public:
   using Counts = std::map<ReplicaId, std::uint64_t>;  // see GroupReport::catch_up_requests
