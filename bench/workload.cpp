@@ -10,15 +10,15 @@ namespace breakwater::bench {
 
 namespace {
 
-// Builds an `open` of the class with enough suites to fill `bytes`. Each suite's name has a four-byte length prefix.
+// Builds an `open` of the class with enough suites to fill `bytes`. Each suite's name has a length prefix of one byte.
 Bytes open_of(const std::string& voyage, const std::string& suite_class, std::uint32_t bytes) {
   booking::Open open{voyage, suite_class, 0, {}};
   const std::size_t space = bytes - booking::encode(open).size();
-  const std::size_t names = (space + booking::kMaxNameBytes + 3) / (booking::kMaxNameBytes + 4);
+  const std::size_t names = (space + booking::kMaxNameBytes) / (booking::kMaxNameBytes + 1);
   for (std::size_t i = 0; i < names; ++i) {
     const std::size_t share = space / names + (i < space % names ? 1 : 0);
     std::string name = std::to_string(i);
-    name.resize(share - 4, 'S');
+    name.resize(share - 1, 'S');
     open.names.push_back(std::move(name));
   }
   return booking::encode(open);

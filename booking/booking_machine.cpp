@@ -33,7 +33,7 @@ constexpr bool kFencesOthers = C::kKind.effect == Effect::fences_others;
 
 static_assert(kSuitesPerPage * kWorkPerSuiteListed <= kMaxExtraWork, "any page can be shown");
 static_assert(kMaxSuitesPerClass * kWorkPerSuiteOpened <= kMaxExtraWork, "any class can be opened");
-constexpr std::size_t kNameBytes = 4 + kMaxNameBytes;
+constexpr std::size_t kNameBytes = 1 + kMaxNameBytes;
 constexpr std::size_t kLineBytes = 3 * kNameBytes + 1 + 1;                        // of an encoded SuiteView
 constexpr std::size_t kMaxOtherBytes = 64 + (1 + kMaxClassesNamed) * kNameBytes;  // of a ClassesView, the longest
 static_assert(kMaxVoyagesPerBooking * kNameBytes + 2 * kMaxPartySize * kNameBytes + 256 <= kMaxCommandBytes);
@@ -286,7 +286,7 @@ Result BookingMachine::on(const Confirm& confirm, const CommandContext& context)
     bookings_.save(*booking);
     emit(Event::Type::confirmed, *booking);
   }
-  return accepted(view_of(*booking));
+  return accepted(view_of(std::move(*booking)));
 }
 
 Result BookingMachine::on(const Prolong& prolong, const CommandContext& context) {
@@ -301,7 +301,7 @@ Result BookingMachine::on(const Prolong& prolong, const CommandContext& context)
   hold(*booking, prolong.ttl_seconds, context.now);
   bookings_.save(*booking);
   emit(Event::Type::prolonged, *booking);
-  return accepted(view_of(*booking));
+  return accepted(view_of(std::move(*booking)));
 }
 
 Digest BookingMachine::tombstone_of(const BookingId& id) { return hash("tombstone", as_bytes(id)); }
@@ -335,11 +335,11 @@ Result BookingMachine::on(const Cancel& cancel, const CommandContext& context) {
 
 Result BookingMachine::on(const Show& show, const CommandContext& context) const {
   if (show.voyage) return show_voyage(show, context.now);
-  const std::optional<Booking> booking = bookings_.find(*show.booking);
+  std::optional<Booking> booking = bookings_.find(*show.booking);
   if (!booking) return refused(Reason::unknown_booking);
   if (is_over(*booking, context.now)) return refused(Reason::hold_expired);
   if (booking->state == BookingState::waiting) return accepted(wait_view_of(*booking));
-  return accepted(view_of(*booking));
+  return accepted(view_of(std::move(*booking)));
 }
 
 Result BookingMachine::show_voyage(const Show& show, AgreedTime now) const {

@@ -27,7 +27,7 @@ BookingRow Bookings::save(const Booking& booking) {
   out.varint(static_cast<std::uint8_t>(booking.state)).varint(booking.owner.value);
   out.varint(booking.hold_seconds).varint(booking.expires_us);
   for (const Leg& leg : booking.legs) out.varint(leg.voyage).varint(leg.suite);
-  return table_.put(booking.id, out.view());
+  return table_.put(booking.id, out.bytes());
 }
 
 }  // namespace breakwater::booking

@@ -28,11 +28,11 @@ void put_guard(Writer& out, const Guard& guard) {
   out.u8(kGuardNumber);
   out.u8(static_cast<std::uint8_t>((guard.fence ? kHasFence : 0) | (guard.epoch ? kHasEpoch : 0) |
                                    (guard.unless_cancelled ? kUnlessCancelled : 0)));
-  if (guard.fence) out.text(guard.fence->job).u64(guard.fence->token);
+  if (guard.fence) put_name(out, guard.fence->job).u64(guard.fence->token);
   if (guard.epoch) out.u64(*guard.epoch);
 }
 
-void put_field(Writer& out, const std::string& name) { out.text(name); }
+void put_field(Writer& out, const std::string& name) { put_name(out, name); }
 void put_field(Writer& out, std::uint32_t number) { out.u32(number); }
 void put_field(Writer& out, std::uint64_t number) { out.u64(number); }
 void put_field(Writer& out, bool flag) { out.u8(flag ? 1 : 0); }
@@ -134,7 +134,6 @@ Bytes encode(const Command& command) {
 
 PeekedNames peek_names(ByteView command) {
   Reader in(command);
-  const auto name = [&in] { return as_text(in.blob(kMaxNameBytes)); };
   auto kind = in.u8();
   if (kind == kGuardNumber) {
     get_guard(in);
@@ -142,14 +141,14 @@ PeekedNames peek_names(ByteView command) {
   }
   PeekedNames names;
   if (kind == Reserve::kKind.number || kind == Hold::kKind.number) {
-    const std::uint32_t voyages = in.count(kMaxVoyagesPerBooking, 5);
-    names.first_voyage = name();
-    for (std::uint32_t i = 1; i < voyages; ++i) name();
-    if (in.flag()) name();  // the suite
-    if (in.flag()) names.suite_class = name();
-    names.booking = name();
+    const std::size_t voyages = in.varint(kMaxVoyagesPerBooking);
+    names.first_voyage = view_name(in);
+    for (std::size_t i = 1; i < voyages; ++i) view_name(in);
+    if (in.flag()) view_name(in);  // the suite
+    if (in.flag()) names.suite_class = view_name(in);
+    names.booking = view_name(in);
   } else if (kind == Confirm::kKind.number || kind == Prolong::kKind.number || kind == Cancel::kKind.number) {
-    names.booking = name();
+    names.booking = view_name(in);
   }
   return names;
 }
@@ -163,8 +162,7 @@ std::optional<Command> decode_command(ByteView bytes) {
     kind = in.u8();
   }
   std::optional<Command> command = get_command(in, kind);
-  if (!command || !in.finished()) return std::nullopt;
-  if (guard && !set_guard(*command, std::move(*guard))) return std::nullopt;
+  if (command && (!in.finished() || (guard && !set_guard(*command, std::move(*guard))))) command.reset();
   return command;
 }
 

@@ -6,9 +6,9 @@
 
 namespace breakwater::booking {
 
-void put_optional(Writer& out, const std::optional<std::string>& text) {
-  out.u8(text ? 1 : 0);
-  if (text) out.text(*text);
+void put_optional(Writer& out, const std::optional<std::string>& name) {
+  out.u8(name ? 1 : 0);
+  if (name) put_name(out, *name);
 }
 
 void put_optional(Writer& out, const std::optional<std::uint64_t>& value) {
@@ -17,20 +17,24 @@ void put_optional(Writer& out, const std::optional<std::uint64_t>& value) {
 }
 
 void put_names(Writer& out, const std::vector<std::string>& names) {
-  out.u32(static_cast<std::uint32_t>(names.size()));
-  for (const std::string& name : names) out.text(name);
+  out.varint(names.size());
+  for (const std::string& name : names) put_name(out, name);
 }
 
 std::vector<std::string> get_names(Reader& in, std::size_t max) {
-  std::vector<std::string> names(in.count(max, 5));
-  for (std::string& name : names) name = get_name(in);
+  const std::size_t count = in.varint(std::min(max, in.remaining()));
+  std::vector<std::string> names;
+  names.reserve(count);
+  while (names.size() < count) names.push_back(get_name(in));
   return names;
 }
 
+std::string_view view_name(Reader& in) { return as_text(in.raw(in.varint(kMaxNameBytes))); }
+
 std::string get_name(Reader& in) {
-  std::string name = in.text(kMaxNameBytes);
+  const std::string_view name = view_name(in);
   if (!is_name(name)) in.fail();
-  return name;
+  return std::string(name);
 }
 
 std::optional<std::string> get_optional_name(Reader& in) {

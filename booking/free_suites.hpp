@@ -31,6 +31,10 @@ class FreeSuites {
     }
     return static_cast<std::uint32_t>(lowest_bit(word, bits));
   }
+  void prefetch() const {
+    __builtin_prefetch(bits_.data());
+    __builtin_prefetch(filled_.data());
+  }
   void insert(std::uint32_t place) {
     set(bits_, place);
     set(filled_, place / kBits);

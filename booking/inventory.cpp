@@ -1,5 +1,5 @@
 // The records of the inventory's table. In a key, a voyage and a suite are their numbers, together as a big-endian u64.
-// A name is its length (u8) and its bytes.
+// A name is encoded as in booking/fields.hpp.
 //
 //   "a" voyage suite   suites that were added together, from this one on: the names of the voyage, the class, and them
 //   "v" name           empty: this voyage is closed
@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "booking/fields.hpp"
 #include "booking/names.hpp"
 #include "core/assert.hpp"
 #include "core/bytes.hpp"
@@ -21,16 +22,6 @@ std::string key_of(char kind, const Leg& leg) {
   return kind + std::string(as_text(Writer().ordered_u64(std::uint64_t{leg.voyage} << 32 | leg.suite).bytes()));
 }
 
-void put_short_name(Writer& out, std::string_view name) {
-  out.u8(static_cast<std::uint8_t>(name.size())).raw(as_bytes(name));
-}
-
-std::string get_short_name(Reader& in) {
-  std::string name(as_text(in.raw(in.u8())));
-  if (!is_name(name)) in.fail();
-  return name;
-}
-
 }  // namespace
 
 std::vector<std::string> Inventory::voyage_names(const Legs& legs) const {
@@ -41,19 +32,23 @@ std::vector<std::string> Inventory::voyage_names(const Legs& legs) const {
 }
 
 std::optional<VoyageIndex> Inventory::find(std::string_view name) const {
-  if (const VoyageIndex likely = cached_[cache_place(name)]; has(likely) && voyage(likely).name() == name)
-    return likely;
-  const auto found = voyage_at_.find(name);
-  if (found == voyage_at_.end()) return std::nullopt;
-  return found->second;
+  for (std::size_t at = first_place(name); by_hash_[at] != kNoVoyage; at = next_place(at)) {
+    if (has(by_hash_[at]) && voyage(by_hash_[at]).name() == name) return by_hash_[at];
+  }
+  return std::nullopt;
 }
 
-// With at least eight places for each voyage, few names share one.
-void Inventory::cache(const std::string& name, VoyageIndex index) {
-  cached_[cache_place(name)] = index;
-  if (cached_.size() >= 8 * voyage_at_.size()) return;
-  cached_.resize(16 * voyage_at_.size());
-  for (const auto& [other, at] : voyage_at_) cached_[cache_place(other)] = at;
+// The entry of a closed voyage stays until the table is built again. Three of four places are always empty.
+void Inventory::add_to_hash_table(const std::string& name, VoyageIndex index) {
+  const auto insert = [this](const std::string& key, VoyageIndex value) {
+    std::size_t at = first_place(key);
+    while (by_hash_[at] != kNoVoyage) at = next_place(at);
+    by_hash_[at] = value;
+  };
+  if (4 * ++hashed_ <= by_hash_.size()) return insert(name, index);
+  hashed_ = voyage_at_.size();
+  by_hash_.assign(std::bit_ceil(16 * hashed_), kNoVoyage);
+  for (const auto& [other, at] : voyage_at_) insert(other, at);
 }
 
 const Voyage* Inventory::find_voyage(std::string_view name) const {
@@ -73,16 +68,18 @@ void Inventory::add_suites(const std::string& name, const std::string& suite_cla
   const bool is_added = insert_suites(index, name, suite_class, names);
   BW_ASSERT(is_added);
   Writer out;
-  put_short_name(out, name);
-  put_short_name(out, suite_class);
-  for (const std::string& suite : names) put_short_name(out, suite);
+  put_name(out, name);
+  put_name(out, suite_class);
+  for (const std::string& suite : names) put_name(out, suite);
   table_.put(key_of('a', {index, first}), out.bytes());
 }
 
 bool Inventory::insert_suites(VoyageIndex index, const std::string& name, const std::string& suite_class,
                               const std::vector<std::string>& names) {
-  if (index >= kMaxOpenVoyages || voyage_at_.try_emplace(name, index).first->second != index) return false;
-  cache(name, index);
+  if (index >= kMaxOpenVoyages) return false;
+  const auto [entry, is_new] = voyage_at_.try_emplace(name, index);
+  if (entry->second != index) return false;
+  if (is_new) add_to_hash_table(name, index);
   for (; voyages_.size() <= index; voyages_.emplace_back()) unused_.insert(static_cast<VoyageIndex>(voyages_.size()));
   if (unused_.erase(index) > 0) voyages_[index].emplace(latest_ = name);
   suites_ += names.size();
@@ -132,9 +129,9 @@ bool Inventory::load_record(std::string_view key, ByteView value) {
     return true;
   }
   Reader in(value);
-  const std::string name = get_short_name(in), suite_class = get_short_name(in);
+  const std::string name = get_name(in), suite_class = get_name(in);
   std::vector<std::string> names;
-  while (!in.failed() && in.remaining() > 0) names.push_back(get_short_name(in));
+  while (!in.failed() && in.remaining() > 0) names.push_back(get_name(in));
   return kind == 'a' && leg.suite == size && in.finished() && insert_suites(leg.voyage, name, suite_class, names);
 }
 

@@ -45,6 +45,11 @@ class Inventory {
   std::vector<std::string> voyage_names(const Legs& legs) const;
   std::optional<VoyageIndex> find(std::string_view name) const;
   const Voyage* find_voyage(std::string_view name) const;
+  // The voyage that most likely has this name, or null. It reads nothing of that voyage.
+  const std::optional<Voyage>* guess(std::string_view name) const {
+    const VoyageIndex index = by_hash_[first_place(name)];
+    return index == kNoVoyage ? nullptr : &voyages_[index];
+  }
   // The voyage that was added last, or any other if that one is closed. Null if there is none.
   const Voyage* latest() const;
   std::uint64_t suites() const { return suites_; }  // of all voyages that are open
@@ -62,17 +67,22 @@ class Inventory {
   bool finish_loading();
 
  private:
-  void cache(const std::string& name, VoyageIndex index);
-  std::size_t cache_place(std::string_view name) const { return std::hash<std::string_view>()(name) % cached_.size(); }
+  static constexpr VoyageIndex kNoVoyage = UINT32_MAX;
+
+  void add_to_hash_table(const std::string& name, VoyageIndex index);
+  std::size_t first_place(std::string_view name) const { return next_place(std::hash<std::string_view>()(name)); }
+  std::size_t next_place(std::size_t at) const { return (at + 1) & (by_hash_.size() - 1); }
   bool insert_suites(VoyageIndex index, const std::string& voyage, const std::string& suite_class,
                      const std::vector<std::string>& names);
   bool load_record(std::string_view key, ByteView value);
 
   StateTable table_{"bi"};
   std::map<std::string, VoyageIndex, std::less<>> voyage_at_;
-  std::vector<VoyageIndex> cached_{0};          // by the hash of a name: the voyage that find() tries first
-  std::vector<std::optional<Voyage>> voyages_;  // nothing: the number is not in use
-  std::set<VoyageIndex> unused_;                // those numbers
+  // The same for find(), with linear probing. Only operators choose the names, so the hash needs no key.
+  std::vector<VoyageIndex> by_hash_{kNoVoyage};  // a power of two
+  std::size_t hashed_ = 0;                       // its entries
+  std::vector<std::optional<Voyage>> voyages_;   // nothing: the number is not in use
+  std::set<VoyageIndex> unused_;                 // those numbers
   std::uint64_t suites_ = 0;
   std::string latest_;
   std::set<std::string, std::less<>> closed_;

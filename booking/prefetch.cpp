@@ -1,4 +1,4 @@
-// A sale reads six places in memory, and each tells where the next one is. So all commands take one step before any
+// A sale reads eight places in memory, and each tells where the next one is. So all commands take one step before any
 // takes the next, and the processor waits for their reads together (Chen et al., "Improving Hash Join Performance
 // through Prefetching", ICDE 2004: group prefetching).
 #include "booking/booking_machine.hpp"
@@ -6,32 +6,46 @@
 
 namespace breakwater::booking {
 
+namespace {
+
+template <class T>
+const T* prefetched(const T* object) {
+  constexpr std::size_t kCacheLineBytes = 64;
+  const auto* const bytes = reinterpret_cast<const char*>(object);
+  for (std::size_t at = 0; at < sizeof(T); at += kCacheLineBytes) __builtin_prefetch(bytes + at);
+  __builtin_prefetch(bytes + sizeof(T) - 1);
+  return object;
+}
+
+}  // namespace
+
 void BookingMachine::prefetch(std::span<const ByteView> commands) const {
   struct Sale {
-    PeekedNames names;
-    const Voyage* voyage = nullptr;
+    std::string_view class_name;
+    const std::optional<Voyage>* place;
     const SuiteClass* suite_class = nullptr;
     const std::uint16_t* suite = nullptr;
+    const Voyage& voyage() const { return **place; }
   };
   std::vector<Sale> sales;
   sales.reserve(commands.size());
   for (const ByteView command : commands) {
     const PeekedNames names = peek_names(command);
     if (!names.booking.empty()) bookings_.table().prefetch(names.booking);
-    if (!names.suite_class.empty()) sales.push_back({names});
+    const std::optional<Voyage>* const place =
+        names.suite_class.empty() ? nullptr : inventory_.guess(names.first_voyage);
+    if (place != nullptr) sales.push_back({names.suite_class, prefetched(place)});
   }
-  for (Sale& sale : sales) sale.voyage = inventory_.find_voyage(sale.names.first_voyage);
+  std::erase_if(sales, [](const Sale& sale) { return !sale.place->has_value(); });
+  for (const Sale& sale : sales) prefetched(&sale.voyage().suite_class(0));
   for (Sale& sale : sales) {
-    const auto position = sale.voyage != nullptr ? sale.voyage->find_class(sale.names.suite_class) : std::nullopt;
-    if (position) sale.suite_class = &sale.voyage->suite_class(*position);
+    sale.suite_class = &sale.voyage().suite_class(sale.voyage().find_class(sale.class_name).value_or(0));
+    sale.suite_class->free.prefetch();
   }
-  for (Sale& sale : sales) {
-    const auto place = sale.suite_class != nullptr ? sale.suite_class->free.lowest_from(0) : std::nullopt;
-    if (place) __builtin_prefetch(sale.suite = &sale.suite_class->suites[*place]);
-  }
-  for (const Sale& sale : sales) {
-    if (sale.suite != nullptr) __builtin_prefetch(sale.voyage->suite_name(*sale.suite).data());
-  }
+  for (Sale& sale : sales)
+    sale.suite = prefetched(&sale.suite_class->suites[sale.suite_class->free.lowest_from(0).value_or(0)]);
+  for (const Sale& sale : sales) prefetched(&sale.voyage().suite(*sale.suite));
+  for (const Sale& sale : sales) prefetched(sale.voyage().suite_name(*sale.suite).data());
 }
 
 }  // namespace breakwater::booking

@@ -31,39 +31,44 @@ E get_enum(Reader& in, std::size_t count) {
   return value < count ? static_cast<E>(value) : E{};
 }
 
+Writer& put_each(Writer& out, const auto&... names) {
+  (put_name(out, names), ...);
+  return out;
+}
+
 void put(Writer&, std::monostate) {}
 
-void put(Writer& out, const OpenView& view) { out.text(view.voyage).text(view.suite_class).u32(view.suites); }
+void put(Writer& out, const OpenView& view) { put_each(out, view.voyage, view.suite_class).u32(view.suites); }
 
 void put(Writer& out, const BookingView& view) {
-  put_names(out.text(view.booking), view.voyages);
-  out.text(view.suite).text(view.suite_class).u32(view.owner.value).u8(static_cast<std::uint8_t>(view.state));
+  put_names(put_name(out, view.booking), view.voyages);
+  put_each(out, view.suite, view.suite_class).u32(view.owner.value).u8(static_cast<std::uint8_t>(view.state));
   put_optional(out, view.hold_expires_us);
 }
 
 void put(Writer& out, const VoyageView& view) {
-  out.text(view.voyage).u32(static_cast<std::uint32_t>(view.suites.size()));
+  put_name(out, view.voyage).u32(static_cast<std::uint32_t>(view.suites.size()));
   for (const SuiteView& suite : view.suites) {
-    out.text(suite.suite).text(suite.suite_class).u8(static_cast<std::uint8_t>(suite.state));
+    put_each(out, suite.suite, suite.suite_class).u8(static_cast<std::uint8_t>(suite.state));
     put_optional(out, suite.booking);
   }
   out.u8(view.has_more ? 1 : 0);
 }
 
 void put(Writer& out, const ShardView& view) {
-  out.text(view.shard);
+  put_name(out, view.shard);
   put_optional(out, view.owner);
   out.u64(view.epoch);
 }
 
 void put(Writer& out, const JobView& view) {
-  out.text(view.job).u64(view.token).u8(view.lease ? 1 : 0);
-  if (view.lease) out.text(view.lease->candidate).u64(view.lease->expires_us);
+  put_name(out, view.job).u64(view.token).u8(view.lease ? 1 : 0);
+  if (view.lease) put_name(out, view.lease->candidate).u64(view.lease->expires_us);
 }
 
 void put(Writer& out, const EpochView& view) { out.u64(view.epoch); }
 
-void put(Writer& out, const ClassesView& view) { put_names(out.text(view.voyage).u32(view.count), view.classes); }
+void put(Writer& out, const ClassesView& view) { put_names(put_name(out, view.voyage).u32(view.count), view.classes); }
 
 void put(Writer& out, const PartyView& view) {
   out.u32(static_cast<std::uint32_t>(view.bookings.size()));
@@ -71,10 +76,10 @@ void put(Writer& out, const PartyView& view) {
 }
 
 void put(Writer& out, const WaitView& view) {
-  out.text(view.booking).text(view.voyage).text(view.suite_class).u32(view.owner.value).u32(view.place);
+  put_each(out, view.booking, view.voyage, view.suite_class).u32(view.owner.value).u32(view.place);
 }
 
-void put(Writer& out, const ClosedView& view) { out.text(view.voyage).u32(view.bookings); }
+void put(Writer& out, const ClosedView& view) { put_name(out, view.voyage).u32(view.bookings); }
 
 OpenView get_open_view(Reader& in) {
   OpenView view;
@@ -99,7 +104,7 @@ BookingView get_booking_view(Reader& in) {
 
 PartyView get_party_view(Reader& in) {
   PartyView view;
-  view.bookings.resize(in.count(kMaxPartySize, 20));
+  view.bookings.resize(in.count(kMaxPartySize, 15));
   for (BookingView& booking : view.bookings) booking = get_booking_view(in);
   return view;
 }
@@ -107,7 +112,7 @@ PartyView get_party_view(Reader& in) {
 VoyageView get_voyage_view(Reader& in) {
   VoyageView view;
   view.voyage = get_name(in);
-  const std::uint32_t count = in.count(kMaxSuitesPerVoyage, 12);
+  const std::uint32_t count = in.count(kMaxSuitesPerVoyage, 6);
   for (std::uint32_t i = 0; i < count && !in.failed(); ++i) {
     SuiteView suite;
     suite.suite = get_name(in);

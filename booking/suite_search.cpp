@@ -5,7 +5,7 @@ namespace breakwater::booking {
 std::expected<Legs, Reason> SuiteSearch::next() {
   Legs legs(classes_.size());
   std::optional<std::string_view> candidate;
-  for (std::size_t i = 0, agreeing = 0; agreeing < legs.size(); i = (i + 1) % legs.size()) {
+  for (std::size_t i = 0, agreeing = 0; agreeing < legs.size(); i = i + 1 < legs.size() ? i + 1 : 0) {
     if (candidate && ++steps_ % kSearchStepsPerWork == 0) {
       if (work_left_ == 0) return std::unexpected(Reason::too_much_at_once);
       --work_left_;

@@ -82,11 +82,11 @@ class Voyage {
   void update_free_set(const Suite& suite);
 
   std::string name_;
-  std::map<std::string, std::uint32_t, std::less<>> class_at_;
   std::vector<SuiteClass> classes_;
   std::vector<Suite> suites_;
   std::string names_;  // of the suites, one after the other
   SuiteList by_name_;  // in natural order
+  std::map<std::string, std::uint32_t, std::less<>> class_at_;
   std::size_t waiting_ = 0;
 };
 

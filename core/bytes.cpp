@@ -1,20 +1,30 @@
 #include "core/bytes.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace breakwater {
 
-const Bytes& Writer::bytes() const {
-  if (long_.empty()) long_.assign(short_.begin(), short_.begin() + static_cast<std::ptrdiff_t>(size_));
-  else long_.resize(size_);
-  return long_;
+void Writer::reserve(std::size_t capacity) {
+  if (capacity <= room_.size()) return;
+  long_.reserve(capacity);
+  if (!long_.empty()) room_ = long_;
+}
+
+Bytes Writer::take() {
+  if (long_.empty()) long_.assign(bytes().begin(), bytes().end());
+  long_.resize(std::exchange(size_, 0));
+  room_ = short_;
+  return std::move(long_);
 }
 
 void Writer::grow_by(ByteView more) {
   constexpr std::size_t kMaxSpareBytes = 1024;  // they must be filled
-  bytes();
+  if (long_.empty()) long_.assign(bytes().begin(), bytes().end());
+  long_.resize(size_);
   long_.insert(long_.end(), more.begin(), more.end());
   long_.resize(std::min(long_.capacity(), long_.size() + kMaxSpareBytes));
+  room_ = long_;
 }
 
 std::string to_hex(ByteView bytes) {

@@ -56,7 +56,11 @@ constexpr U swapped_on_big_endian(U v) {
 // Appends to a byte string it owns. Integers are little-endian; `blob` is a u32 length and the bytes.
 class Writer {
  public:
-  Writer& u8(std::uint8_t v) { return little_endian(v); }
+  Writer() {}  // NOLINT: `short_` stays unset, because only what was written is read
+  Writer(const Writer& other) { raw(other.bytes()); }
+  Writer& operator=(const Writer&) = delete;
+
+  [[gnu::always_inline]] Writer& u8(std::uint8_t v) { return little_endian(v); }
   Writer& u16(std::uint16_t v) { return little_endian(v); }
   Writer& u32(std::uint32_t v) { return little_endian(v); }
   Writer& u64(std::uint64_t v) { return little_endian(v); }
@@ -68,9 +72,8 @@ class Writer {
     return u8(static_cast<std::uint8_t>(v));
   }
   [[gnu::always_inline]] Writer& raw(ByteView bytes) {
-    const std::span<std::uint8_t> room = long_.empty() ? std::span<std::uint8_t>(short_) : long_;
-    if (bytes.size() > room.size() - size_) grow_by(bytes);
-    else if (!bytes.empty()) std::memcpy(room.data() + size_, bytes.data(), bytes.size());
+    if (bytes.size() > room_.size() - size_) grow_by(bytes);
+    else if (!bytes.empty()) std::memcpy(room_.data() + size_, bytes.data(), bytes.size());
     size_ += bytes.size();
     return *this;
   }
@@ -80,18 +83,12 @@ class Writer {
   Writer& fixed(const FixedBytes<Tag, N>& value) {
     return raw(value.view());
   }
-  void reserve(std::size_t bytes) {
-    if (bytes > short_.size()) long_.reserve(bytes);
-  }
+  void reserve(std::size_t capacity);
   std::size_t size() const { return size_; }
-  Bytes take() {
-    bytes();
-    size_ = 0;
-    return std::move(long_);
-  }
-  // Both are valid until the next write. The view is cheaper.
-  const Bytes& bytes() const;
-  ByteView view() const { return {long_.empty() ? short_.data() : long_.data(), size_}; }
+  // Valid until the next write.
+  ByteView bytes() const { return room_.first(size_); }
+  // Leaves the writer empty.
+  Bytes take();
 
  private:
   template <class U>
@@ -100,9 +97,9 @@ class Writer {
   }
   void grow_by(ByteView bytes);
 
-  // The bytes are in `short_` while `long_` is empty. Either has room to spare, so that most writes are only a copy.
-  std::array<std::uint8_t, 128> short_{};
-  mutable Bytes long_;
+  std::array<std::uint8_t, 128> short_;
+  Bytes long_;
+  std::span<std::uint8_t> room_ = short_;  // all of `short_`, or else of `long_`, so that most writes are only a copy
   std::size_t size_ = 0;
 };
 

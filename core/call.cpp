@@ -60,14 +60,15 @@ std::optional<CallHeader> call_at(std::span<const ByteView> commands) {
   return header;
 }
 
-std::vector<CommandOutcome> outcomes_of(std::span<const ByteView> commands, std::span<const Bytes> results) {
+std::vector<CommandOutcome> outcomes_of(std::span<const ByteView> commands, const Results& all) {
+  const std::vector<ByteView> results = all.views();
   if (commands.size() != results.size()) return {};
   std::vector<CommandOutcome> outcomes;
   outcomes.reserve(commands.size());
   for (std::size_t i = 0; i < commands.size(); ++i) {
     const std::optional<CallHeader> header = call_at(commands.subspan(i));
     if (!header) {
-      outcomes.push_back({commands[i], std::nullopt, CallStatus::executed, results[i]});
+      outcomes.push_back({commands[i], std::nullopt, CallStatus::executed, to_bytes(as_text(results[i]))});
       continue;
     }
     const std::optional<CallResult> call = decode_call_result(results[i]);
@@ -75,7 +76,8 @@ std::vector<CommandOutcome> outcomes_of(std::span<const ByteView> commands, std:
     if (!call || (is_repeat && call->results.size() != header->commands)) return {};
     for (std::size_t k = 0; k < header->commands; ++k) {
       ++i;
-      outcomes.push_back({commands[i], header, call->status, is_repeat ? call->results[k] : results[i], call->slot});
+      Bytes result = is_repeat ? call->results[k] : to_bytes(as_text(results[i]));
+      outcomes.push_back({commands[i], header, call->status, std::move(result), call->slot});
     }
   }
   return outcomes;

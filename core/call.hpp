@@ -11,6 +11,7 @@
 
 #include "core/bytes.hpp"
 #include "core/ids.hpp"
+#include "core/results.hpp"
 
 namespace breakwater {
 
@@ -61,7 +62,7 @@ struct CommandOutcome {
 };
 // Pairs the commands of a request with its results, and leaves out the headers. It is for everything that reads the log
 // or a receipt. Returns no outcomes if the results do not fit the commands.
-std::vector<CommandOutcome> outcomes_of(std::span<const ByteView> commands, std::span<const Bytes> results);
+std::vector<CommandOutcome> outcomes_of(std::span<const ByteView> commands, const Results& results);
 // The commands without the headers, for a request that has no results yet.
 std::vector<ByteView> without_call_headers(std::span<const ByteView> commands);
 

@@ -70,7 +70,7 @@ struct RequestAuth {
 using RequestKey = std::pair<ClientId, RequestNumber>;
 
 // The content of one slot: the requests in order and the time that the primary proposes for them.
-// `encoded` is the canonical layout (crypto/batch.hpp makes and reads it), `digest` its digest. Immutable once
+// `encoded` is the canonical layout (crypto/batch.hpp makes and reads it, and defines `digest`). Immutable once
 // made, shared by the log, the journal and the executor.
 struct Batch {
   AgreedTime time;

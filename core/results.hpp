@@ -3,31 +3,33 @@
 
 #include <initializer_list>
 #include <memory>
-#include <utility>
+#include <optional>
 #include <vector>
 
 #include "core/bytes.hpp"
 
 namespace breakwater {
 
-// Encoded results, one per command, in order. They are immutable and all copies share them: a session keeps them, and
-// every answer returns them. Any thread.
+// One result per command, in order, kept in the form that is hashed, stored and sent: a count u32, and each result as a
+// blob. They are immutable, and all copies share the bytes. Any thread.
 class Results {
  public:
-  Results() : Results(std::vector<Bytes>{}) {}
-  Results(std::vector<Bytes> results) : list_(std::make_shared<const std::vector<Bytes>>(std::move(results))) {}
+  Results() = default;
+  Results(const std::vector<Bytes>& results);
   Results(std::initializer_list<Bytes> results) : Results(std::vector<Bytes>(results)) {}
+  // Returns nothing if the bytes are malformed, or hold more than kMaxCommandsPerRequest results.
+  static std::optional<Results> decode(ByteView bytes);
 
-  const std::vector<Bytes>& list() const { return *list_; }
-  std::size_t size() const { return list_->size(); }
-  bool empty() const { return list_->empty(); }
-  const Bytes& operator[](std::size_t i) const { return (*list_)[i]; }
-  auto begin() const { return list_->begin(); }
-  auto end() const { return list_->end(); }
-  bool operator==(const Results& other) const { return *list_ == *other.list_; }
+  ByteView encoded() const;
+  std::size_t size() const { return Reader(encoded()).u32(); }
+  bool empty() const { return encoded_ == nullptr; }
+  // The views are valid as long as any copy exists.
+  std::vector<ByteView> views() const;
+  std::vector<Bytes> list() const;
+  bool operator==(const Results& other) const { return as_text(encoded()) == as_text(other.encoded()); }
 
  private:
-  std::shared_ptr<const std::vector<Bytes>> list_;
+  std::shared_ptr<const Bytes> encoded_;  // null without results
 };
 
 }  // namespace breakwater

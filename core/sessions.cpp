@@ -40,37 +40,9 @@ RequestNumber end_of_window(RequestNumber highest) {
   return RequestNumber(highest.value - std::min(position_of(highest), kSessionWindow));
 }
 
-std::size_t bytes_of(const Results& results) {
-  std::size_t bytes = results.empty() ? 0 : 4;
-  for (const Bytes& result : results) bytes += 4 + result.size();
-  return bytes;
-}
+std::size_t bytes_of(const Results& results) { return results.empty() ? 0 : results.encoded().size(); }
 
 bool is_long(std::size_t result_bytes) { return result_bytes > kMaxSharedResultBytes; }
-
-Bytes encoded(const Results& results) {
-  if (results.empty()) return {};
-  Writer out;
-  out.reserve(bytes_of(results));
-  out.u32(static_cast<std::uint32_t>(results.size()));
-  for (const Bytes& result : results) out.blob(result);
-  return out.take();
-}
-
-Results get_results(Reader& in) {
-  std::vector<Bytes> results(in.count(kMaxCommandsPerRequest, 4));
-  for (Bytes& result : results) {
-    const ByteView bytes = in.blob(in.remaining());
-    result.assign(bytes.begin(), bytes.end());
-  }
-  return results;
-}
-
-bool are_results(ByteView bytes) {
-  Reader in(bytes);
-  get_results(in);
-  return in.finished();
-}
 
 }  // namespace
 
@@ -131,7 +103,7 @@ void SessionTable::move_window(ClientId client, Session& session) {
 void SessionTable::drop(const RequestId& place, Session& session, Cached& cached) {
   discount(place, session, cached);
   cached.bytes = 0;
-  cached.results = Bytes();
+  cached.results = {};
 }
 
 // Call this before the results are dropped.
@@ -195,13 +167,12 @@ std::uint64_t SessionTable::last_position(ClientId client, SessionId session) co
 std::optional<CachedResult> SessionTable::find(ClientId client, RequestNumber number) const {
   const Cached* const cached = held(client, number);
   if (cached == nullptr) return std::nullopt;
-  Reader in(cached->results);
-  return CachedResult{cached->request, cached->sequence, cached->results.empty() ? Results() : get_results(in)};
+  return CachedResult{cached->request, cached->sequence, cached->results};
 }
 
 std::size_t SessionTable::result_bytes(ClientId client, RequestNumber number) const {
   const Cached* const cached = held(client, number);
-  return cached == nullptr ? 0 : cached->results.size();
+  return cached == nullptr ? 0 : bytes_of(cached->results);
 }
 
 const SessionTable::Cached* SessionTable::held(ClientId client, RequestNumber number) const {
@@ -231,9 +202,7 @@ SessionTable::Session& SessionTable::add(ClientId client, RequestNumber number, 
 }
 
 void SessionTable::remember(ClientId client, RequestNumber number, const CachedResult& result) {
-  Bytes results = encoded(result.results);
-  const std::size_t bytes = results.size();
-  Session& session = add(client, number, {result.request, result.sequence, std::move(results), bytes});
+  Session& session = add(client, number, {result.request, result.sequence, result.results, bytes_of(result.results)});
   evict_local(session, kMaxCachedBytesPerSession, 0);
   limit_state_bytes();
 }
@@ -244,7 +213,7 @@ void SessionTable::evict_local(Session& session, std::size_t limit, std::size_t 
   while (session.cached_bytes + session.local_bytes > limit && session.local_results.size() > kept) {
     const auto [oldest, size] = session.local_results.front();
     const auto cached = session.cached.find(oldest);
-    if (cached != session.cached.end()) cached->second.results = Bytes();
+    if (cached != session.cached.end()) cached->second.results = {};
     session.local_bytes -= size;
     local_bytes_ -= size;
     session.local_results.pop_front();
@@ -252,9 +221,8 @@ void SessionTable::evict_local(Session& session, std::size_t limit, std::size_t 
 }
 
 void SessionTable::remember_locally(ClientId client, RequestNumber number, const CachedResult& result) {
-  Bytes results = encoded(result.results);
-  const std::size_t bytes = results.size();
-  Session& session = add(client, number, {result.request, result.sequence, std::move(results), 0});
+  const std::size_t bytes = bytes_of(result.results);
+  Session& session = add(client, number, {result.request, result.sequence, result.results, 0});
   session.local_results.emplace_back(number, bytes);
   session.local_bytes += bytes;
   local_bytes_ += bytes;
@@ -291,7 +259,7 @@ std::optional<Bytes> SessionTable::leaf(ByteView key) const {
   if (key.size() == kLongKeyBytes) {
     const Cached* const cached = held(client, RequestNumber(at.ordered_u64()));
     if (cached == nullptr || !is_long(cached->bytes)) return std::nullopt;
-    return cached->results;
+    return to_bytes(as_text(cached->results.encoded()));
   }
   if (evicted_.contains(client) && std::ranges::equal(key, evicted_key_of(client)))
     return Writer().u64(evicted_.at(client)).take();
@@ -305,7 +273,7 @@ std::optional<Bytes> SessionTable::leaf(ByteView key) const {
   for (const auto& [number, cached] : session.cached) {
     out.u64(number.value).fixed(cached.request).u64(cached.sequence.value);
     out.u32(static_cast<std::uint32_t>(cached.bytes));
-    if (cached.bytes > 0 && !is_long(cached.bytes)) out.raw(cached.results);
+    if (cached.bytes > 0 && !is_long(cached.bytes)) out.raw(cached.results.encoded());
   }
   return out.take();
 }
@@ -346,9 +314,8 @@ bool SessionTable::load_session(const SessionKey& key, ByteView value) {
     cached.sequence = SequenceNumber(in.u64());
     cached.bytes = in.u32();
     if (cached.bytes > 0 && !is_long(cached.bytes)) {
-      const ByteView results = in.raw(cached.bytes);
-      if (!are_results(results)) return false;
-      cached.results.assign(results.begin(), results.end());
+      cached.results = Results::decode(in.raw(cached.bytes)).value_or(Results());
+      if (cached.results.empty()) return false;
     }
     session.cached_bytes += cached.bytes;
     if (is_long(cached.bytes)) long_bytes += cached.bytes;
@@ -372,18 +339,19 @@ bool SessionTable::load_session(const SessionKey& key, ByteView value) {
 }
 
 bool SessionTable::load_long_results(const RequestId& place, ByteView value) {
-  if (!are_results(value) || !is_long(value.size())) return false;
-  if (sessions_.contains({place.first, session_of(place.second)})) return join(place, value);
-  return early_.emplace(place, Bytes(value.begin(), value.end())).second;
+  const std::optional<Results> results = Results::decode(value);
+  if (!results || !are_long(*results)) return false;
+  if (sessions_.contains({place.first, session_of(place.second)})) return join(place, *results);
+  return early_.emplace(place, *results).second;
 }
 
 // Attaches long results to their session. Returns false if the session does not name them, or already has them.
-bool SessionTable::join(const RequestId& place, ByteView results) {
+bool SessionTable::join(const RequestId& place, const Results& results) {
   Session& session = sessions_.at({place.first, session_of(place.second)});
   const auto cached = session.cached.find(place.second);
   if (cached == session.cached.end() || !is_long(cached->second.bytes)) return false;
-  if (cached->second.bytes != results.size() || !cached->second.results.empty()) return false;
-  cached->second.results.assign(results.begin(), results.end());
+  if (cached->second.bytes != bytes_of(results) || !cached->second.results.empty()) return false;
+  cached->second.results = results;
   return true;
 }
 

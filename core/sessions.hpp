@@ -51,7 +51,7 @@ enum class SessionVerdict { fresh, duplicate, number_reused, expired, key_refuse
 // - nothing for the shared session, or the id (u16, little-endian) of another session: floor u64 | count u32 | per
 //   cached number, ascending: number u64, request digest 32, sequence u64, length u32 of its results (0: dropped), and
 //   these unless they are long.
-// - a number (u64, big-endian): long results. Results: count u32, each a blob.
+// - a number (u64, big-endian): long results (core/results.hpp).
 // - "e": the highest position (u64) that executed in a session which was evicted since.
 class SessionTable {
  public:
@@ -84,7 +84,7 @@ class SessionTable {
   struct Cached {
     Digest request;
     SequenceNumber sequence;
-    Bytes results;          // encoded, which takes far less memory than a list; empty once dropped
+    Results results;        // empty once dropped
     std::size_t bytes = 0;  // their size in the state; also 0 if only this replica has them
   };
   struct Session {
@@ -114,7 +114,7 @@ class SessionTable {
   bool load_session(const SessionKey& key, ByteView value);
   bool load_evicted_position(ClientId client, ByteView value);
   bool load_long_results(const RequestId& place, ByteView value);
-  bool join(const RequestId& place, ByteView results);
+  bool join(const RequestId& place, const Results& results);
 
   Sessions sessions_;
   std::map<ClientId, std::uint64_t> evicted_;     // see evicted_position()
@@ -122,7 +122,7 @@ class SessionTable {
   std::set<SessionKey> changed_;
   std::set<ClientId> changed_evicted_;
   std::set<RequestId> changed_long_;
-  std::map<RequestId, Bytes> early_;  // long results that were loaded before their session; leaves load in any order
+  std::map<RequestId, Results> early_;  // long results that were loaded before their session; leaves load in any order
 };
 
 }  // namespace breakwater

@@ -32,8 +32,16 @@ Bytes encode_batch(AgreedTime time, const std::vector<RequestPtr>& requests) {
   return out.take();
 }
 
+Digest digest_of_batch(AgreedTime time, const std::vector<RequestPtr>& requests) {
+  Writer out;
+  out.u64(time.value);
+  for (const RequestPtr& request : requests)
+    out.u32(request->client.value).u64(request->number.value).fixed(request->signature).fixed(request->digest);
+  return hash("batch", out.bytes());
+}
+
 BatchPtr batch_of(AgreedTime time, std::vector<RequestPtr> requests, Bytes encoded) {
-  const Digest digest = hash("batch", encoded);
+  const Digest digest = digest_of_batch(time, requests);
   std::vector<RequestKey> keys;
   keys.reserve(requests.size());
   for (const RequestPtr& request : requests) keys.emplace_back(request->client, request->number);

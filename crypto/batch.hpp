@@ -14,7 +14,8 @@ RequestAuth request_auth_of(const Request& request);
 
 // Layout: time u64 | count u32 | per request: client u32, number u64, signature 64, body blob. If all signatures are
 // zero (the crash fault model signs nothing), they are omitted, and the highest bit of the count is set.
-// The digest covers everything, including the signatures, so that a batch with a forged request convicts its primary.
+// The digest covers the time and, per request, its client, number, signature and the digest of its body. So each body
+// is hashed once, and a batch with a forged request convicts its primary.
 BatchPtr make_batch(AgreedTime time, std::vector<RequestPtr> requests);
 // Null for bytes that are not exactly one canonical batch within the limits of core/request.hpp. Empty batches
 // are refused too.

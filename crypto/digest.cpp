@@ -24,10 +24,11 @@ class Hasher {
   void update(ByteView bytes) {
     if (!bytes.empty()) crypto_generichash_update(&state_, bytes.data(), bytes.size());
   }
-  void update_prefixed(ByteView bytes) {
+  void update_prefixed(ByteView bytes) { update_prefixed(bytes, bytes.size()); }
+  void update_prefixed(ByteView bytes, std::uint64_t length) {
     std::array<std::uint8_t, 8> size{};
     for (std::size_t i = 0; i < size.size(); ++i) {
-      size[i] = static_cast<std::uint8_t>(std::uint64_t{bytes.size()} >> (8 * i));
+      size[i] = static_cast<std::uint8_t>(length >> (8 * i));
     }
     update(size);
     update(bytes);
@@ -41,6 +42,16 @@ class Hasher {
  private:
   crypto_generichash_state state_;
 };
+
+constexpr std::size_t kLongPartBytes = 512;
+
+// Poly1305 with a public key. Like a CRC, it finds damage but not forgery, and it is much faster than BLAKE2b.
+std::array<std::uint8_t, crypto_onetimeauth_BYTES> polynomial_hash(ByteView bytes) {
+  static const Digest key = hash("checksum key", {});
+  std::array<std::uint8_t, crypto_onetimeauth_BYTES> out;
+  crypto_onetimeauth(out.data(), bytes.data(), bytes.size(), key.bytes.data());
+  return out;
+}
 
 }  // namespace
 
@@ -59,7 +70,10 @@ Digest hash(std::string_view domain, ByteView first, ByteView second) {
 
 std::array<std::uint8_t, 16> checksum(std::initializer_list<ByteView> parts) {
   Hasher hasher("checksum");
-  for (ByteView part : parts) hasher.update_prefixed(part);
+  for (const ByteView part : parts) {
+    if (part.size() <= kLongPartBytes) hasher.update_prefixed(part);
+    else hasher.update_prefixed(polynomial_hash(part), part.size());
+  }
   const Digest digest = hasher.finish();
   std::array<std::uint8_t, 16> out;
   std::memcpy(out.data(), digest.bytes.data(), out.size());

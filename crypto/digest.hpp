@@ -14,7 +14,8 @@ Digest hash(std::string_view domain, ByteView bytes);
 // The same over the length of `first` (u64), `first`, `second`. A domain is used with one part or with two, never both.
 Digest hash(std::string_view domain, ByteView first, ByteView second);
 
-// The first 16 bytes of a digest over all parts, length-prefixed: the checksum of stored values.
+// The first 16 bytes of a digest over all parts, length-prefixed: the checksum of stored values. A long part is
+// first condensed with a faster function. So the checksum finds damage, but anybody can make two equal ones.
 std::array<std::uint8_t, 16> checksum(std::initializer_list<ByteView> parts);
 
 }  // namespace breakwater

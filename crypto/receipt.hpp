@@ -5,6 +5,7 @@
 #include <string>
 
 #include "core/request.hpp"
+#include "core/results.hpp"
 #include "crypto/certificate.hpp"
 #include "crypto/digest.hpp"
 #include "crypto/merkle.hpp"
@@ -13,15 +14,8 @@
 namespace breakwater {
 
 // One leaf per request executed in a slot, in batch order.
-inline Digest result_leaf(ClientId client, RequestNumber number, const Digest& request,
-                          const std::vector<Bytes>& results) {
-  Writer out;
-  std::size_t bytes = 4 + 8 + Digest::kSize + 4;
-  for (const Bytes& result : results) bytes += 4 + result.size();
-  out.reserve(bytes);
-  out.u32(client.value).u64(number.value).fixed(request).u32(static_cast<std::uint32_t>(results.size()));
-  for (const Bytes& result : results) out.blob(result);
-  return hash("result", out.bytes());
+inline Digest result_leaf(ClientId client, RequestNumber number, const Digest& request, const Results& results) {
+  return hash("result", Writer().u32(client.value).u64(number.value).fixed(request).raw(results.encoded()).bytes());
 }
 
 // What a replica signs once per slot: the Merkle root of its results.

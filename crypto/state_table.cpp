@@ -101,7 +101,7 @@ StateTable::Position StateTable::append(std::string_view key, std::optional<Byte
   Bytes& page = pages_.back();
   const std::uint64_t number = first_page_ + pages_.size() - 1;
   const Position position = number << kOffsetBits | page.size();
-  page.insert(page.end(), record.view().begin(), record.view().end());
+  page.insert(page.end(), record.bytes().begin(), record.bytes().end());
   bytes_ += record.size();
   if (changed_pages_.empty() || *changed_pages_.rbegin() != number) changed_pages_.insert(number);
   return position;

@@ -62,7 +62,7 @@ std::vector<Application::Answer> Application::apply(const Committed& slot) {
     Done done = execute(*request, context, slot.sequence);
     extra_work_[request->client] += done.work - kWorkPerCommand * done.results.size();
     unhashed_work_ += done.work;
-    const Results results(std::move(done.results));
+    const Results results(done.results);
     for (const RequestNumber number : acknowledged_by(*request)) sessions_.acknowledge(request->client, number);
     remember(*request, results, slot.sequence);
     answers.push_back({request, SessionVerdict::fresh, slot.sequence, results, done.work});
@@ -76,7 +76,7 @@ Application::Done Application::execute(const Request& request, const CommandCont
   BW_ASSERT(commands);  // the gate and decode_batch refuse a body that is not a list of commands
   Execution execution{context, slot};
   execution.done.results.reserve(commands->size());
-  if (commands->size() > 1) machine_.prefetch(*commands);
+  if (commands->size() > (call_at(*commands) ? 2 : 1)) machine_.prefetch(*commands);
   while (execution.done.results.size() < commands->size()) {
     const auto rest = std::span(*commands).subspan(execution.done.results.size());
     if (const std::optional<CallHeader> header = call_at(rest))
@@ -135,18 +135,19 @@ void Application::remember(const Request& request, const Results& results, Seque
   CachedResult cached{request.digest, slot, results};
   if (SessionTable::are_long(results) && only_reads(request))
     return sessions_.remember_locally(request.client, request.number, cached);
-  if (std::ranges::any_of(results, [](const Bytes& result) { return result.size() > kMaxSharedResultBytes; })) {
+  const std::vector<ByteView> each = results.views();
+  if (std::ranges::any_of(each, [](ByteView result) { return result.size() > kMaxSharedResultBytes; })) {
     CommandContext no_work = context_of(request.client);
     no_work.extra_work_left = 0;
     const auto commands = decode_commands(request.body);
     std::vector<Bytes> kept;
     for (const ByteView command : *commands) {
-      const Bytes& result = results[kept.size()];
+      const ByteView result = each[kept.size()];
       const bool may_be_list = result.size() > kMaxSharedResultBytes && changes_nothing(command);
       const Applied short_answer = may_be_list ? machine_.read(command, no_work) : Applied{};
-      kept.push_back(short_answer.is_over_budget ? short_answer.result : result);
+      kept.push_back(short_answer.is_over_budget ? short_answer.result : Bytes(result.begin(), result.end()));
     }
-    cached.results = Results(std::move(kept));
+    cached.results = kept;
   }
   sessions_.remember(request.client, request.number, cached);
 }

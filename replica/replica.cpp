@@ -381,7 +381,7 @@ void Replica::sign_results(const std::vector<Application::Answer>& answers, Sequ
   for (const Application::Answer& a : answers) {
     if (a.verdict != SessionVerdict::fresh) continue;
     place[{a.request->client, a.request->number}] = static_cast<std::uint32_t>(leaves.size());
-    leaves.push_back(result_leaf(a.request->client, a.request->number, a.request->digest, a.results.list()));
+    leaves.push_back(result_leaf(a.request->client, a.request->number, a.request->digest, a.results));
   }
   if (leaves.empty()) return;
   MerkleTree results(leaves);
@@ -393,9 +393,7 @@ void Replica::sign_results(const std::vector<Application::Answer>& answers, Sequ
 
 void Replica::answer(const Application::Answer& a, ViewNumber view) {
   ++counters_.replies;
-  std::size_t bytes = 0;
-  for (const Bytes& result : a.results) bytes += result.size();
-  if (!parts_->message_sender.reaches(a.request->client, a.request->number, bytes)) return;
+  if (!parts_->message_sender.reaches(a.request->client, a.request->number, a.results.encoded().size())) return;
   const ReplyStatus status = a.verdict == SessionVerdict::expired         ? ReplyStatus::expired
                              : a.verdict == SessionVerdict::number_reused ? ReplyStatus::number_reused
                              : a.verdict == SessionVerdict::key_refused   ? ReplyStatus::key_refused
@@ -419,9 +417,9 @@ void Replica::answer(const Application::Answer& a, ViewNumber view) {
 
 // Answers a read. The state includes everything decided before the read arrived. The request number stays unspent.
 void Replica::answer(const RequestPtr& read) {
-  Application::Done done = application_.read(*read);
+  const Application::Done done = application_.read(*read);
   if (on_read) on_read(*read, done);
-  answer({read, SessionVerdict::fresh, executed_, std::move(done.results)}, engine_->status().view);
+  answer({read, SessionVerdict::fresh, executed_, done.results}, engine_->status().view);
 }
 
 SnapshotPtr Replica::load_snapshot() {

@@ -9,7 +9,7 @@
 namespace breakwater {
 
 // Increase this when a record changes, and also when stored slots would execute differently.
-inline constexpr std::uint32_t kStoreFormat = 9;
+inline constexpr std::uint32_t kStoreFormat = 10;
 std::string_view name_of(Table table);
 std::optional<Table> table_of(std::string_view name);
 

@@ -13,7 +13,8 @@ namespace breakwater::events {
 namespace {
 
 constexpr std::size_t kMaxTracedSlots = 256, kMaxEventsPerSlot = 16, kMaxReceivedProposals = 64, kMaxDeferred = 64;
-constexpr std::size_t kMaxOutcomes = 4;      // of a live slot
+constexpr std::size_t kMaxOutcomes = 4;  // of a live slot
+constexpr std::size_t kMaxKeptResultBytes = 16 * 1024;
 constexpr std::uint64_t kMinBetweenMs = 50;  // between two live slots, whatever times a primary proposes
 
 // Calls `visit` with the slot, view, digest and batch of each proposal in the message.
@@ -154,22 +155,29 @@ void Tracer::executed(const Committed& slot, const std::vector<Application::Answ
   if (slots_ == Slots::all) sample_slot(slot.sequence, slot.view, slot.batch);
   executed_ = slot.sequence;
   messages_.executed(slot);
-  const bool is_traced = traced_.contains(slot.sequence);
-  const std::size_t requests = is_traced ? answers.size() : std::min(answers.size(), kMaxOutcomes);
+  if (traced_.contains(slot.sequence)) return emit_execution(slot, answers, true);
+  // Most slots are never traced. So it keeps only what it needs to describe the first outcomes later.
+  std::vector<Application::Answer> first;
+  for (const Application::Answer& answer : std::span(answers).first(std::min(answers.size(), kMaxOutcomes))) {
+    if (answer.results.encoded().size() <= kMaxKeptResultBytes) first.push_back(answer);
+  }
+  when_traced(slot.sequence, [this, slot, first = std::move(first)] { emit_execution(slot, first, false); });
+}
+
+// Bookings that come late would undo newer ones in a viewer, so they are left out then.
+void Tracer::emit_execution(const Committed& slot, std::span<const Application::Answer> answers, bool with_bookings) {
   Texts outcomes;
-  for_each_outcome(std::span(answers).first(requests), [&](const BookingOutcome& outcome) {
+  for_each_outcome(answers, [&](const BookingOutcome& outcome) {
     if (outcomes.size() < kMaxOutcomes) outcomes.push_back(describe_outcome(outcome));
-    if (is_traced && outcome.result && outcome.result->accepted)
+    if (with_bookings && outcome.result && outcome.result->accepted)
       emit_outcome(slot.sequence, outcome.command, *outcome.result);
     return slots_ == Slots::all || outcomes.size() < kMaxOutcomes;
   });
-  when_traced(slot.sequence, [this, n = slot.sequence, batch = slot.batch, what = std::move(outcomes)] {
-    decided(n);
-    std::map<std::string, Value> fields = fields_of(batch);
-    if (!what.empty()) fields["what"] = what;
-    fields.insert({{"slot", n.value}, {"digest", short_hex(batch ? batch->digest : kNullDigest)}});
-    emit("executed", std::move(fields));
-  });
+  decided(slot.sequence);
+  std::map<std::string, Value> fields = fields_of(slot.batch);
+  if (!outcomes.empty()) fields["what"] = outcomes;
+  fields.insert({{"slot", slot.sequence.value}, {"digest", short_hex(slot.batch ? slot.batch->digest : kNullDigest)}});
+  emit("executed", std::move(fields));
 }
 
 void Tracer::emit_outcome(SequenceNumber slot, const booking::Command& command, const booking::Result& result) {

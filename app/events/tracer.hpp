@@ -57,6 +57,7 @@ class Tracer {
   void proposed(SequenceNumber slot, ViewNumber view, const Digest& digest, const BatchPtr& batch);
   void voted(SequenceNumber slot, ViewNumber view, const std::string& phase, const std::string& digest);
   void decided(SequenceNumber slot);
+  void emit_execution(const Committed& slot, std::span<const Application::Answer> answers, bool with_bookings);
   void emit_outcome(SequenceNumber slot, const booking::Command& command, const booking::Result& result);
   void emit(const std::string& type, std::map<std::string, Value> fields) const;
 

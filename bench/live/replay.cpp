@@ -153,6 +153,7 @@ bool TraceReplay::send_bundle(ClusterClient& desk, TraceQueue& queue, std::size_
   if (size == 0) return false;
   under_way_ += size;
   std::vector<Bytes> commands;
+  commands.reserve(size);
   for (TraceQueue::Entry& entry : bundle) commands.push_back(std::move(entry.command));
   desk.submit(std::move(commands), timeout_,
               [this, size, sent = std::move(bundle), &queue, &left](const Outcome& outcome) {

@@ -17,7 +17,7 @@ namespace breakwater {
 class TraceQueue {
  public:
   struct Entry {
-    booking::BookingId booking;
+    std::size_t booking;  // a hash of its id; if two ids have the same, one only waits needlessly
     Bytes command;
     std::uint64_t work;  // the most that it can take of kMaxExtraWork
   };
@@ -27,11 +27,12 @@ class TraceQueue {
   void push(const TraceEvent& event, std::uint32_t suites) {
     const std::uint64_t per_voyage = booking::kWorkPerVoyage + suites / booking::kSearchStepsPerWork + 1;
     const std::uint64_t work = std::min<std::uint64_t>((event.voyages.size() - 1) * per_voyage, kMaxExtraWork);
-    waiting_.push_back({event.booking, booking::encode(event.command), work});
+    waiting_.push_back({std::hash<booking::BookingId>()(event.booking), booking::encode(event.command), work});
   }
   // Returns up to `limit` commands that may be sent now, in trace order. The bundle is empty if all must wait.
   Bundle take(std::size_t limit) {
     Bundle bundle;
+    bundle.reserve(std::min(limit, waiting_.size()));
     std::size_t skips_left = kLookAhead;
     for (auto next = waiting_.begin(); next != waiting_.end() && bundle.size() < limit && skips_left > 0;) {
       if (in_flight_.contains(next->booking)) {
@@ -58,7 +59,7 @@ class TraceQueue {
   static constexpr std::size_t kLookAhead = 1024;  // how far take() looks past waiting commands
 
   std::list<Entry> waiting_;
-  std::unordered_set<booking::BookingId> in_flight_;
+  std::unordered_set<std::size_t> in_flight_;
   std::uint64_t work_in_flight_ = 0;
 };
 

@@ -22,7 +22,7 @@ void LoggedResults::add(const Store& store, const audit::AuditedGroup& group) {
     if (!slot.answers) return true;
     auto& results = results_[slot.slot.sequence];
     for (const Application::Answer& answer : *slot.answers) {
-      for (const Bytes& result : answer.results) results.emplace(answer.request->client, result);
+      for (const Bytes& result : answer.results.list()) results.emplace(answer.request->client, result);
     }
     return true;
   });

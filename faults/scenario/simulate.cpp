@@ -58,7 +58,7 @@ class SimulatedTestbed final : public Testbed {
   std::optional<Answer> answer_to(std::size_t submission) override {
     const sim::Cluster::Submission& sent = world_.submission(submission);
     if (sent.results.empty()) return std::nullopt;
-    return Answer{sent.client, sent.command, sent.sequence, sent.results[0]};
+    return Answer{sent.client, sent.command, sent.sequence, sent.results.list()[0]};
   }
   std::size_t unanswered() override { return world_.open_submissions(); }
   void apply(const Step& step) override {

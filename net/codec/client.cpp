@@ -54,12 +54,11 @@ bool read_proof(const wire::client::ReplyProof& in, Reply& reply) {
   return true;
 }
 
-std::expected<ReplicaAnswer, RejectReason> read(const wire::client::Reply& in, std::size_t frame_bytes) {
+std::expected<ReplicaAnswer, RejectReason> read(const wire::client::Reply& in) {
   const bool is_redirection = in.status() == static_cast<std::uint8_t>(ReplyStatus::redirected);
   if (in.status() > static_cast<std::uint8_t>(ReplyStatus::key_refused))
     return std::unexpected(RejectReason::malformed);
   if (in.leader().has_value() && !is_redirection) return std::unexpected(RejectReason::malformed);
-  if (wire::size_of(in.results()) > kMaxCommandsPerRequest) return std::unexpected(RejectReason::oversized);
   Reply reply{};
   reply.replica = ReplicaId(in.replica());
   reply.client = ClientId(in.client());
@@ -69,17 +68,9 @@ std::expected<ReplicaAnswer, RejectReason> read(const wire::client::Reply& in, s
   reply.view = ViewNumber(in.view());
   reply.sequence = SequenceNumber(in.sequence());
   if (in.leader().has_value()) reply.leader = ReplicaId(*in.leader());
-  std::size_t total = 0;
-  std::vector<Bytes> results;
-  results.reserve(wire::size_of(in.results()));
-  for (std::size_t i = 0; i < wire::size_of(in.results()); ++i) {
-    const ByteView result = wire::view_of(in.results()->Get(static_cast<flatbuffers::uoffset_t>(i))->bytes());
-    // Offsets may share a target. Without this check, a large result with 256 references would be copied 256 times.
-    total += result.size();
-    if (total > frame_bytes) return std::unexpected(RejectReason::malformed);
-    results.emplace_back(result.begin(), result.end());
-  }
-  reply.results = std::move(results);
+  std::optional<Results> results = Results::decode(wire::view_of(in.results()));
+  if (!results) return std::unexpected(RejectReason::malformed);
+  reply.results = std::move(*results);
   if (in.proof() != nullptr && !read_proof(*in.proof(), reply)) return std::unexpected(RejectReason::oversized);
   return reply;
 }
@@ -244,16 +235,9 @@ Bytes encode_frame(const SetFaults& faults) {
 }
 
 Bytes encode_frame(const Reply& reply) {
-  std::size_t size = wire::kTableOverheadBytes + reply.path.size() * Digest::kSize;
-  for (const Bytes& result : reply.results) size += result.size() + 32;
-  FlatBufferBuilder builder(size);
-  std::vector<flatbuffers::Offset<wire::client::CommandResult>> results;
-  results.reserve(reply.results.size());
-  for (const Bytes& result : reply.results) {
-    const auto bytes = wire::put_bytes(builder, result);
-    results.push_back(wire::client::CreateCommandResult(builder, bytes));
-  }
-  const auto results_at = builder.CreateVector(results);
+  const ByteView results = reply.results.encoded();
+  FlatBufferBuilder builder(wire::kTableOverheadBytes + reply.path.size() * Digest::kSize + results.size());
+  const auto results_at = wire::put_bytes(builder, results);
   flatbuffers::Offset<wire::client::ReplyProof> proof;
   if (reply.signed_reply) proof = put_proof(builder, reply);
   const auto request = wire::to_wire(reply.request);
@@ -323,7 +307,7 @@ std::expected<ReplicaAnswer, RejectReason> decode_answer_frame(ByteView frame) {
   const wire::AlignedFrame aligned(frame);
   const auto in = open(aligned);
   if (!in) return std::unexpected(in.error());
-  if (const auto* reply = (*in)->message_as_Reply()) return read(*reply, frame.size());
+  if (const auto* reply = (*in)->message_as_Reply()) return read(*reply);
   if (const auto* report = (*in)->message_as_StatusReport()) return read(*report, frame.size());
   return std::unexpected(RejectReason::unexpected_message);
 }

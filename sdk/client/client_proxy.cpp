@@ -189,7 +189,7 @@ void ClientProxy::on_reply(ReplicaId from, Reply reply, Clock::time_point now) {
                             previous->second.signed_reply && !reply.signed_reply;
   if (adds_nothing) return;
   const Reply last = pending.replies.insert_or_assign(from, std::move(reply)).first->second;
-  if (conclude(pending, last, now)) forget(last.number, now);
+  if (is_complete(pending, last, now)) finish(pending, *pending.outcome, last.results, now);
 }
 
 void ClientProxy::on_execution(const OwnExecution& execution, Clock::time_point now) {
@@ -198,28 +198,27 @@ void ClientProxy::on_execution(const OwnExecution& execution, Clock::time_point 
   const Pending& pending = it->second;
   if (execution.client != identity_.id || execution.request_digest != pending.request.digest) return;
   const auto latency = std::chrono::duration_cast<std::chrono::microseconds>(now - pending.started);
-  if (SessionTable::are_long(execution.results)) to_acknowledge_.insert(execution.number);
-  pending.done(
-      {execution.number, ReplyStatus::executed, current_view(), execution.slot, execution.results.list(), {}, latency});
-  forget(execution.number, now);
+  const auto& [client, number, digest, slot, results] = execution;
+  finish(pending, {number, ReplyStatus::executed, current_view(), slot, results.list(), {}, latency}, results, now);
 }
 
-void ClientProxy::forget(RequestNumber number, Clock::time_point now) {
+// Reports the outcome, and forgets the request.
+void ClientProxy::finish(const Pending& pending, const Outcome& outcome, const Results& results,
+                         Clock::time_point now) {
+  const RequestNumber number = outcome.number;
+  if (SessionTable::are_long(results)) to_acknowledge_.insert(number);
+  pending.done(outcome);
   const bool was_oldest = number == pending_.begin()->first;
   pending_.erase(number);
   if (was_oldest) timer_ = pending_.empty() ? std::nullopt : std::optional(Timer{now, kFirstTimeout});
 }
 
-// Returns true if the request is finished and its outcome was reported.
-bool ClientProxy::conclude(Pending& pending, const Reply& last, Clock::time_point now) {
+// True if the request has its outcome now, and its receipt if one is wanted.
+bool ClientProxy::is_complete(Pending& pending, const Reply& last, Clock::time_point now) {
   if (pending.outcome ? !agree(last, pending.agreed) : !is_agreed(pending, last, now)) return false;
-  if (receipt_for(pending.agreed) != nullptr && pending.outcome->status == ReplyStatus::executed) {
-    try_make_receipt(pending);
-    if (!pending.outcome->receipt) return false;
-  }
-  if (last.status == ReplyStatus::executed && SessionTable::are_long(last.results)) to_acknowledge_.insert(last.number);
-  pending.done(*pending.outcome);
-  return true;
+  if (receipt_for(pending.agreed) == nullptr || pending.outcome->status != ReplyStatus::executed) return true;
+  try_make_receipt(pending);
+  return pending.outcome->receipt.has_value();
 }
 
 // True if a weak quorum of distinct replicas say the same. At least one of them is correct.

@@ -124,8 +124,8 @@ class ClientProxy {
   Bytes take_acknowledgements(RequestNumber next);
   void sign_and_encode(Pending& pending);
   void on_reply(ReplicaId from, Reply reply, Clock::time_point now);
-  bool conclude(Pending& pending, const Reply& last, Clock::time_point now);
-  void forget(RequestNumber number, Clock::time_point now);
+  bool is_complete(Pending& pending, const Reply& last, Clock::time_point now);
+  void finish(const Pending& pending, const Outcome& outcome, const Results& results, Clock::time_point now);
   bool is_agreed(Pending& pending, const Reply& last, Clock::time_point now);
   void try_make_receipt(Pending& pending) const;
   void give_up_late_requests(Clock::time_point now);

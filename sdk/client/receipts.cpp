@@ -11,7 +11,7 @@ MerklePath path_of(const Reply& reply) { return {reply.path_index, reply.path_le
 
 bool has_good_proof(const Reply& reply, const Roster& roster, const SignatureChecker& checker) {
   if (!reply.signed_reply || reply.status != ReplyStatus::executed) return false;
-  const Digest leaf = result_leaf(reply.client, reply.number, reply.request, reply.results.list());
+  const Digest leaf = result_leaf(reply.client, reply.number, reply.request, reply.results);
   if (!merkle_path_leads_to(leaf, path_of(reply), reply.root)) return false;
   const Signatory signer{SignerRole::replica, reply.replica.value};
   return checker.verifies({reply_statement(roster.cluster(), signer, reply.sequence, reply.root), reply.signature});

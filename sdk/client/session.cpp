@@ -64,25 +64,25 @@ void ClientSession::give_up(Clock::time_point now, Clock::time_point latest_dead
   }
 }
 
-void ClientSession::send(RequestNumber number, Waiting request, Clock::time_point now) {
-  const std::vector<Bytes> commands = request.commands;
-  const Clock::duration left = request.deadline - now;
-  const auto queued = std::chrono::duration_cast<std::chrono::microseconds>(now - request.submitted);
-  work_in_flight_ += request.work;
-  client_.submit(number, commands, now, left, [this, number, queued, request = std::move(request)](Outcome outcome) {
-    outcome.latency += queued;  // it counts from the caller's call
-    numbers_.release(number);
-    work_in_flight_ -= request.work;
-    const bool is_reused = outcome.status == ReplyStatus::number_reused;
-    if (is_reused || outcome.status == ReplyStatus::expired) {  // others used more numbers than we knew
-      numbers_.collided(number);
-      client_.use_session(numbers_.session());
-      spent_.reset();
-    }
-    if (is_reused) return waiting_.push_front(request);
-    --outstanding_;
-    request.done(outcome);
-  });
+void ClientSession::send(RequestNumber number, Waiting waiting, Clock::time_point now) {
+  const auto request = std::make_shared<const Waiting>(std::move(waiting));
+  const auto queued = std::chrono::duration_cast<std::chrono::microseconds>(now - request->submitted);
+  work_in_flight_ += request->work;
+  client_.submit(number, request->commands, now, request->deadline - now,
+                 [this, number, queued, request](Outcome outcome) {
+                   outcome.latency += queued;  // it counts from the caller's call
+                   numbers_.release(number);
+                   work_in_flight_ -= request->work;
+                   const bool is_reused = outcome.status == ReplyStatus::number_reused;
+                   if (is_reused || outcome.status == ReplyStatus::expired) {  // others used more numbers than we knew
+                     numbers_.collided(number);
+                     client_.use_session(numbers_.session());
+                     spent_.reset();
+                   }
+                   if (is_reused) return waiting_.push_front(*request);
+                   --outstanding_;
+                   request->done(outcome);
+                 });
 }
 
 }  // namespace breakwater

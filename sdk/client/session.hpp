@@ -47,7 +47,7 @@ class ClientSession {
   };
   void ask_for_spent(Clock::time_point now);
   void give_up(Clock::time_point now, Clock::time_point latest_deadline);
-  void send(RequestNumber number, Waiting request, Clock::time_point now);
+  void send(RequestNumber number, Waiting waiting, Clock::time_point now);
 
   ClientProxy& client_;
   NumberSource& numbers_;

@@ -60,6 +60,7 @@ struct LmdbDisk::Environment {
   std::array<bool, kTableCount> present{};  // a reader may find that a table does not exist yet
   std::size_t map_bytes = 0;
   std::size_t commits = 0;
+  std::size_t grew_at = 0;  // `commits` when the file last grew
   mutable std::size_t read_since_cleanup = 0;
   std::array<std::uint64_t, kTableCount> changes{};  // committed changes, per table
   StoreSize size;
@@ -167,8 +168,13 @@ int LmdbDisk::Environment::set_map(std::size_t bytes) {
 // Reserves `bytes` after the used space, or as much as is available. Returns an LMDB or system error code.
 int LmdbDisk::Environment::reserve_space(std::size_t bytes) {
   const std::size_t used = used_bytes(env);
-  // Zeros under a large transaction would only be written twice.
-  const auto there = preallocator.grow_to(std::min(used + bytes, size.max_map_bytes), used + kPreallocatedBytes);
+  // Zeros only pay if many small transactions follow. Under large ones, everything would be written twice.
+  constexpr std::size_t kManyCommitsPerStep = 128;
+  const bool grows_fast = commits > 0 && commits < grew_at + kManyCommitsPerStep;
+  const std::size_t had = preallocator.bytes();
+  const auto there =
+      preallocator.grow_to(std::min(used + bytes, size.max_map_bytes), grows_fast ? 0 : used + kPreallocatedBytes);
+  if (preallocator.bytes() > had) grew_at = commits;
   if (!there) return there.error();
   is_disk_full = !*there;
   return is_disk_full && map_bytes > allocated_bytes() ? set_map(allocated_bytes()) : 0;

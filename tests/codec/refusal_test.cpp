@@ -217,7 +217,7 @@ BOOST_AUTO_TEST_CASE(lists_of_a_reply_are_bounded) {
   reply.results = std::vector(kMaxCommandsPerRequest, Bytes{1});
   BOOST_TEST(outcome(decode_answer_frame(encode_frame(reply))) == "decoded");
   reply.results = std::vector(kMaxCommandsPerRequest + 1, Bytes{1});
-  BOOST_TEST(outcome(decode_answer_frame(encode_frame(reply))) == "oversized");
+  BOOST_TEST(outcome(decode_answer_frame(encode_frame(reply))) == "malformed");
   reply = samples::signed_reply();
   reply.path.assign(33, Digest{});
   BOOST_TEST(outcome(decode_answer_frame(encode_frame(reply))) == "oversized");
@@ -231,8 +231,9 @@ BOOST_AUTO_TEST_CASE(a_leader_goes_with_a_redirection_only) {
   const auto with_status = [](ReplyStatus status) {
     flatbuffers::FlatBufferBuilder builder;
     const auto request = wire::to_wire(Digest{});
+    const auto results = wire::put_bytes(builder, Results().encoded());
     const auto reply =
-        wire::client::CreateReply(builder, 1, 7, 1, &request, static_cast<std::uint8_t>(status), 0, 1, 0, 0, 2);
+        wire::client::CreateReply(builder, 1, 7, 1, &request, static_cast<std::uint8_t>(status), 0, 1, results, 0, 2);
     return outcome(
         decode_answer_frame(client_frame(builder, wire::kProtocol, wire::client::Message::Reply, reply.Union())));
   };
@@ -240,21 +241,21 @@ BOOST_AUTO_TEST_CASE(a_leader_goes_with_a_redirection_only) {
   BOOST_TEST(with_status(ReplyStatus::executed) == "malformed");
 }
 
-// The frame refers to one large result many times. Copying it for each reference would take much memory.
-BOOST_AUTO_TEST_CASE(shared_results_do_not_multiply) {
-  const auto with_names = [](std::size_t names) {
+BOOST_AUTO_TEST_CASE(the_results_of_a_reply_must_fill_their_bytes) {
+  const auto with_results = [](const Writer& encoded) {
     flatbuffers::FlatBufferBuilder builder;
-    const auto bytes = wire::put_bytes(builder, Bytes(100'000, 7));
-    const auto result = wire::client::CreateCommandResult(builder, bytes);
-    const auto results = builder.CreateVector(std::vector(names, result));
+    const auto results = wire::put_bytes(builder, encoded.bytes());
     const auto request = wire::to_wire(Digest{});
     const auto reply = wire::client::CreateReply(builder, 1, 7, 1, &request, 0, 0, 1, results);
     return outcome(
         decode_answer_frame(client_frame(builder, wire::kProtocol, wire::client::Message::Reply, reply.Union())));
   };
-  BOOST_TEST(with_names(1) == "decoded");
-  BOOST_TEST(with_names(2) == "malformed");
-  BOOST_TEST(with_names(kMaxCommandsPerRequest) == "malformed");
+  BOOST_TEST(with_results(Writer().u32(2).text("one").text("")) == "decoded");
+  BOOST_TEST(with_results(Writer().u32(0)) == "decoded");
+  BOOST_TEST(with_results(Writer()) == "malformed");
+  BOOST_TEST(with_results(Writer().u32(2).text("only one")) == "malformed");
+  BOOST_TEST(with_results(Writer().u32(1).text("one").u8(0)) == "malformed");
+  BOOST_TEST(with_results(Writer().u32(1).u32(UINT32_MAX)) == "malformed");
 }
 
 BOOST_AUTO_TEST_CASE(texts_and_lists_of_a_report_are_bounded) {

@@ -33,7 +33,7 @@ class Recorder final : public MessageSender {
   void reply(const Reply& reply) override {
     said_.u32(reply.client.value).u64(reply.number.value).u8(static_cast<std::uint8_t>(reply.status));
     said_.u64(reply.sequence.value);
-    for (const Bytes& result : reply.results) said_.blob(result);
+    said_.raw(reply.results.encoded());
   }
   Digest digest() const { return hash("said", said_.bytes()); }
 

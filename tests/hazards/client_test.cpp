@@ -51,9 +51,9 @@ BOOST_AUTO_TEST_CASE(hazard_36_f_replicas_lie_in_replies) {
     accepted += call.result->accepted;
     for (const auto& [replica, reply] : call.replies) {
       if (fixture.is_byzantine(replica.value)) {
-        lies += reply.sequence != call.sequence || booking::decode_result(reply.results[0]) != call.result;
+        lies += reply.sequence != call.sequence || booking::decode_result(reply.results.views()[0]) != call.result;
       } else {
-        BOOST_TEST((booking::decode_result(reply.results[0]) == call.result));
+        BOOST_TEST((booking::decode_result(reply.results.views()[0]) == call.result));
       }
     }
   }

@@ -225,7 +225,7 @@ void Cluster::on_reply(const Node& from, const Reply& reply) {
     return close(submission);
   }
   const std::vector<ByteView> commands = decode_commands(submission.request->body).value();
-  const std::vector<CommandOutcome> outcomes = outcomes_of(commands, reply.results.list());
+  const std::vector<CommandOutcome> outcomes = outcomes_of(commands, reply.results);
   if (outcomes.empty()) return;
   submission.status = outcomes.back().status;
   submission.result = booking::decode_result(outcomes.back().result);
@@ -235,7 +235,7 @@ void Cluster::on_reply(const Node& from, const Reply& reply) {
   hint.leader = reply.replica;
   ++answered_;
   if (observer_ != nullptr)
-    observer_->answered(*submission.request, reply.sequence, reply.results.list(), submission.asked_after);
+    observer_->answered(*submission.request, reply.sequence, reply.results, submission.asked_after);
   close(submission);
 }
 

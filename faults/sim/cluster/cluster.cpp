@@ -54,7 +54,7 @@ class Cluster::NodeSender final : public MessageSender {
     const Node& node = world_.nodes_[place_];
     if (node.dying) return;
     world_.charge(costs::kMessage);
-    for (const Bytes& result : reply.results) world_.charge(costs::kByte * result.size());
+    world_.charge(costs::kByte * reply.results.encoded().size());
     if (world_.observer_ != nullptr && reply.signed_reply && !world_.is_byzantine(node.id.value)) {
       world_.observer_->has_signed(node.id, {StatementKind::reply,
                                              node.roster.cluster(),

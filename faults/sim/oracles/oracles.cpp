@@ -16,7 +16,7 @@ Digest digest_of(const std::vector<Application::Answer>& answers) {
   Writer out;
   for (const Application::Answer& a : answers) {
     out.u32(a.request->client.value).u64(a.request->number.value).u8(static_cast<std::uint8_t>(a.verdict));
-    for (const Bytes& result : a.results) out.blob(result);
+    out.raw(a.results.encoded());
   }
   return hash("outcomes", out.bytes());
 }

@@ -94,7 +94,7 @@ void PbftOracles::archived(ReplicaId id, ByteView record) {
   check_certificate(id, slot->commits);
   agree(id, slot->commits.statement.sequence, slot->commits.statement.digest);
   kept(slot->commits.statement.sequence, slot->commits.statement.digest);
-  const Digest batch = slot->batch == nullptr ? kNullDigest : hash("batch", slot->batch->encoded);
+  const Digest batch = slot->batch == nullptr ? kNullDigest : slot->batch->digest;
   if (batch != slot->commits.statement.digest) {
     violated("certificate-soundness", text_of(id) + " archived a batch that does not match its certificate");
   }

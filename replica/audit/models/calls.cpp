@@ -40,7 +40,7 @@ std::vector<CallViolation> CallModel::note(const Application::Answer& answer, Cl
   if (answer.verdict != SessionVerdict::fresh || !decoded || decoded->size() != answer.results.size()) return {};
   const ClientId client = answer.request->client;
   const std::span<const ByteView> commands = *decoded;
-  const std::span<const Bytes> results = answer.results.list();
+  const std::vector<Bytes> results = answer.results.list();
   for (std::size_t i = 0; i < commands.size(); ++i) {
     const std::optional<CallHeader> header = call_at(commands.subspan(i));
     if (!header) continue;
@@ -55,7 +55,7 @@ std::vector<CallViolation> CallModel::note(const Application::Answer& answer, Cl
     const bool ran = result->status == CallStatus::executed;
     if (ran && header->deadline != AgreedTime() && header->deadline < now_) report("executed after its deadline");
     if (header->key.empty() || role == ClientRole::reader || result->status == CallStatus::busy) continue;
-    const std::span<const Bytes> own_results = results.subspan(first, header->commands);
+    const std::span<const Bytes> own_results = std::span(results).subspan(first, header->commands);
     const Outcome attempt{digest_of_parts(commands.subspan(first, header->commands)),
                           ran ? std::optional(digest_of_parts(own_results)) : std::nullopt, sequence_,
                           min_table_bytes(own_results)};

@@ -17,7 +17,7 @@ void for_each_executed(const Application::Answer& answer,
   if (answer.verdict != SessionVerdict::fresh) return;  // it did not execute in this slot
   const auto commands = decode_commands(answer.request->body);
   if (!commands) return;
-  for (const CommandOutcome& outcome : outcomes_of(*commands, answer.results.list())) {
+  for (const CommandOutcome& outcome : outcomes_of(*commands, answer.results)) {
     if (outcome.status != CallStatus::executed) continue;
     const auto command = booking::decode_command(outcome.command);
     const auto result = booking::decode_result(outcome.result);

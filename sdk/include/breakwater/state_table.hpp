@@ -93,7 +93,8 @@ class StateTable {
   Bytes page_key(std::uint64_t number) const;
 
   void prefetch(std::uint64_t hash) const;
-  std::size_t shard_of(std::uint64_t hash) const { return (hash >> 32) % shards_.size(); }
+  static constexpr std::size_t kShards = 256;
+  static std::size_t shard_of(std::uint64_t hash) { return (hash >> 32) % kShards; }
   Row find(std::string_view key, std::uint64_t hash) const;
   Row add_row(std::uint64_t hash);
   void remove_row(Row row, std::uint64_t hash);
@@ -108,7 +109,7 @@ class StateTable {
   std::map<std::uint64_t, Bytes> loaded_pages_;
 
   KeyedHash hash_of_;
-  std::vector<Shard> shards_{256};
+  std::vector<Shard> shards_{kShards};
   std::deque<Position> positions_;  // by row: of the key's newest record
   std::deque<Row> unused_rows_;
 };

@@ -16,7 +16,7 @@ using namespace pbft;
 
 namespace {
 
-bool same(const Bytes& written, ByteView bytes) { return std::ranges::equal(written, bytes); }
+bool same(ByteView written, ByteView bytes) { return std::ranges::equal(written, bytes); }
 
 // The group against which bodies are validated. Signatures count as valid: the rules must handle any content.
 const Config& group() {

@@ -157,50 +157,50 @@ BOOST_AUTO_TEST_CASE(a_peek_finds_the_names_that_the_encoder_wrote) {
 BOOST_AUTO_TEST_CASE(golden_bytes) {
   const Hold hold{{{"V1"}, std::nullopt, "C"}, "B2", 60};
   BOOST_TEST(to_hex(encode(hold)) ==
-             "03"                    // hold
-             "01000000020000005631"  // voyages
-             "00"                    // no suite
-             "010100000043"          // class
-             "020000004232"          // booking
-             "3c00000000000000"      // seconds
+             "03"                // hold
+             "01025631"          // voyages
+             "00"                // no suite
+             "010143"            // class
+             "024232"            // booking
+             "3c00000000000000"  // seconds
   );
   const Confirm confirm{"B2", fenced("J", 7, 3)};
   BOOST_TEST(to_hex(encode(confirm)) ==
              "07"                // guarded
              "03"                // by a fence and an epoch
-             "010000004a"        // job
+             "014a"              // job
              "0700000000000000"  // token
              "0300000000000000"  // epoch
              "04"                // confirm
-             "020000004232"      // booking
+             "024232"            // booking
   );
-  BOOST_TEST(to_hex(encode(Confirm{"B2"})) == "04020000004232");
+  BOOST_TEST(to_hex(encode(Confirm{"B2"})) == "04024232");
   const Renew renew{"J", 7, 60};
   BOOST_TEST(to_hex(encode(renew)) ==
              "0a"                // renew
-             "010000004a"        // job
+             "014a"              // job
              "0700000000000000"  // token
              "01"                // for
              "3c00000000000000"  // seconds
   );
   const Open open{"V1", "C", 0, {"S1", "S2"}};
   BOOST_TEST(to_hex(encode(open)) ==
-             "01"            // open
-             "020000005631"  // voyage
-             "0100000043"    // class
-             "00000000"      // suites
-             "02000000"      // names
-             "020000005331"
-             "020000005332");
+             "01"        // open
+             "025631"    // voyage
+             "0143"      // class
+             "00000000"  // suites
+             "02"        // names
+             "025331"
+             "025332");
   const Result held{true, Reason::none, BookingView{"7", {"V"}, "S", "C", ClientId(1), SuiteState::reserved, 0x0a}};
   BOOST_TEST(to_hex(encode(held)) ==
              "01"                  // accepted
              "00"                  // no reason
              "02"                  // a booking
-             "0100000037"          // id
-             "010000000100000056"  // voyages
-             "0100000053"          // suite
-             "0100000043"          // class
+             "0137"                // id
+             "010156"              // voyages
+             "0153"                // suite
+             "0143"                // class
              "01000000"            // owner
              "02"                  // reserved
              "010a00000000000000"  // expiry
@@ -212,13 +212,13 @@ Bytes under_guard(ByteView guard, const Command& command) {
 }
 
 BOOST_AUTO_TEST_CASE(a_guard_has_one_form) {
-  const Bytes fence = Writer().u8(1).text("J").u64(7).take(), epoch = Writer().u8(2).u64(3).take();
+  const Bytes fence = Writer().u8(1).u8(1).u8('J').u64(7).take(), epoch = Writer().u8(2).u64(3).take();
   const Command confirm = Confirm{"1"};
   BOOST_TEST((decode_command(under_guard(fence, confirm)) == Command(Confirm{"1", fenced("J", 7)})));
   BOOST_TEST((decode_command(under_guard(epoch, confirm)) == Command(Confirm{"1", in_epoch(3)})));
   BOOST_TEST(!decode_command(under_guard(Writer().u8(0).bytes(), confirm)).has_value());  // an empty guard
   BOOST_TEST(!decode_command(under_guard(Writer().u8(8).bytes(), confirm)).has_value());
-  BOOST_TEST(!decode_command(under_guard(Writer().u8(1).text("").u64(7).bytes(), confirm)).has_value());
+  BOOST_TEST(!decode_command(under_guard(Writer().u8(1).u8(0).u64(7).bytes(), confirm)).has_value());
   BOOST_TEST(!decode_command(under_guard(epoch, Confirm{"1", in_epoch(3)})).has_value());  // twice
 }
 
@@ -368,9 +368,9 @@ BOOST_AUTO_TEST_CASE(results_that_mean_nothing_are_refused) {
 
 // Nothing is allocated for a length that the bytes cannot hold.
 BOOST_AUTO_TEST_CASE(absurd_counts_are_refused) {
-  BOOST_TEST(!decode_command(Writer().u8(1).text("V").text("C").u32(0).u32(0xffffffff).bytes()).has_value());
-  BOOST_TEST(!decode_command(Writer().u8(1).u32(0xffffffff).bytes()).has_value());
-  BOOST_TEST(!decode_result(Writer().u8(1).u8(0).u8(3).text("V").u32(0xffffffff).bytes()).has_value());
+  BOOST_TEST(!decode_command(Writer().u8(1).u8(1).u8('V').u8(1).u8('C').u32(0).varint(0xffffffff).bytes()).has_value());
+  BOOST_TEST(!decode_command(Writer().u8(1).varint(0xffffffff).bytes()).has_value());
+  BOOST_TEST(!decode_result(Writer().u8(1).u8(0).u8(3).u8(1).u8('V').u32(0xffffffff).bytes()).has_value());
 }
 
 BOOST_AUTO_TEST_CASE(every_reason_and_state_comes_back_and_has_a_name_of_its_own) {

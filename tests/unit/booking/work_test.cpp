@@ -39,7 +39,7 @@ struct Copy {
     const auto answers =
         application.apply({SequenceNumber(slots), ViewNumber(0), make_batch(AgreedTime(slots), {request}), false});
     Answer answer{{}, answers.at(0).work};
-    for (const Bytes& result : answers.at(0).results)
+    for (const Bytes& result : answers.at(0).results.list())
       answer.reasons.push_back(booking::decode_result(result).value().reason);
     return answer;
   }
@@ -105,7 +105,8 @@ BOOST_AUTO_TEST_CASE(requests_of_a_desk_in_one_slot_share_a_budget) {
                                                            request(kOperator, 100), request(kOperator, 101)}),
                               false});
   std::vector<Reason> reasons;
-  for (const auto& answer : answers) reasons.push_back(booking::decode_result(answer.results[1]).value().reason);
+  for (const auto& answer : answers)
+    reasons.push_back(booking::decode_result(answer.results.views()[1]).value().reason);
   BOOST_TEST((reasons == std::vector{Reason::none, Reason::too_much_at_once, Reason::none, Reason::none}));
   BOOST_TEST((copy.ask(kDesk, {kWhole}).reasons[0] == Reason::none));  // the next slot
 }

@@ -50,7 +50,7 @@ BOOST_AUTO_TEST_CASE(golden_bytes_and_digests) {
              "202122232425262728292a2b2c2d2e2f303132333435363738393a3b3c3d3e3f"
              "0a000000"  // body: one command of two bytes
              "01000000020000006869");
-  BOOST_TEST(to_hex(batch->digest.view()) == "ecf42a1ee73596a5715a401e90f305fa49f0272fceeb06204c8ca8b668bf84cc");
+  BOOST_TEST(to_hex(batch->digest.view()) == "13589c7196eddc033794c60ed800b68b0b10e9150f0ba32c0702f301588c4745");
   BOOST_TEST(to_hex(batch->requests[0]->digest.view()) ==
              "ceb645493b9f44438c87f44f073e76c76a332b5fd4509a783367812a450e06d7");
 }

@@ -46,6 +46,18 @@ BOOST_AUTO_TEST_CASE(checksums_keep_their_parts_apart) {
   BOOST_TEST(distinct.size() == 7u);
 }
 
+BOOST_AUTO_TEST_CASE(every_bit_and_the_length_of_a_long_part_change_its_checksum) {
+  Bytes part(1000);
+  std::set distinct = {checksum({part})};
+  for (std::size_t bit = 0; bit < 8 * part.size(); ++bit) {
+    Bytes flipped = part;
+    flipped[bit / 8] ^= static_cast<std::uint8_t>(1 << bit % 8);
+    distinct.insert(checksum({flipped}));
+  }
+  for (std::size_t size = 0; size < part.size(); ++size) distinct.insert(checksum({ByteView(part).first(size)}));
+  BOOST_TEST(distinct.size() == 1 + 9 * part.size());
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace

@@ -131,11 +131,11 @@ BOOST_AUTO_TEST_CASE(signed_statements_survive_and_latch_failure) {
   BOOST_TEST((decode_signed_statement(in) == original));
   BOOST_TEST(in.finished());
 
-  Reader truncated(ByteView(out.bytes()).first(out.size() - 1));
+  Reader truncated(out.bytes().first(out.size() - 1));
   decode_signed_statement(truncated);
   BOOST_TEST(truncated.failed());
 
-  Bytes damaged = out.bytes();
+  Bytes damaged = out.take();
   damaged[12] = 0;
   Reader wrong_kind(damaged);
   decode_signed_statement(wrong_kind);

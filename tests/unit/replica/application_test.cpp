@@ -74,7 +74,7 @@ BOOST_AUTO_TEST_CASE(acknowledged_results_leave_the_state_and_their_request_stay
   copy.execute({cancellation(0), cancellation(2)}, {0, 1, 3, 5, 255});  // only 1 and 3 name a request
   std::size_t long_results = 0;
   for (const Record& record : copy.application.take_unsaved())
-    long_results += SessionTable::owns(leaf_key(record.key)) && record.value && record.value->size() > 64 * 30;
+    long_results += SessionTable::owns(leaf_key(record.key)) && record.value && record.value->size() > 64 * 20;
   BOOST_TEST(long_results == 1u);
 
   const auto again =
@@ -150,14 +150,14 @@ BOOST_AUTO_TEST_CASE(a_list_beside_a_change_is_not_kept) {
   copy.application.take_unsaved();
   const auto answers =
       copy.application.apply({SequenceNumber(2), ViewNumber(0), make_batch(AgreedTime(2), {shared}), false});
-  BOOST_TEST(answers.at(0).results[2].size() > 10'000u);
+  BOOST_TEST(answers.at(0).results.list()[2].size() > 9'000u);
   std::size_t saved = 0;
   for (const Record& record : copy.application.take_unsaved()) saved += record.value ? record.value->size() : 0;
   BOOST_TEST(saved < 3'000u);
   const auto again = copy.application.cached_answer(shared);
   BOOST_REQUIRE((again && again->verdict == SessionVerdict::duplicate && again->results.size() == 3));
-  for (const int i : {0, 1}) BOOST_TEST((again->results[i] == answers[0].results[i]), "command " << i);
-  BOOST_TEST((booking::decode_result(again->results[2])->reason == booking::Reason::too_much_at_once));
+  for (const int i : {0, 1}) BOOST_TEST((again->results.list()[i] == answers[0].results.list()[i]), "command " << i);
+  BOOST_TEST((booking::decode_result(again->results.list()[2])->reason == booking::Reason::too_much_at_once));
 }
 
 BOOST_AUTO_TEST_CASE(a_long_answer_is_not_copied_for_a_primary_that_repeats_its_request) {

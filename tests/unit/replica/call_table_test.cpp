@@ -106,7 +106,7 @@ BOOST_AUTO_TEST_CASE(all_attempts_get_the_first_outcome_for_the_window) {
   now = now.plus(kWindow * kSecond);
   restart();
   BOOST_TEST(send(call("k")) == "repeated:1 ");
-  BOOST_TEST((decode_call_result(last[0])->slot == SequenceNumber(1) && last[1].empty()));
+  BOOST_TEST((decode_call_result(last.views()[0])->slot == SequenceNumber(1) && last.views()[1].empty()));
   now = now.next();
   BOOST_TEST(send(call("k")) == "executed:5 ");
   restart();
@@ -171,7 +171,7 @@ BOOST_AUTO_TEST_CASE(repeats_of_long_results_stay_within_the_budget) {
   for (int i = 0; i < 128; ++i) many = many + call("long", "r200000");
   BOOST_TEST(send(many).ends_with("busy: "));
   std::size_t bytes = 0;
-  for (const Bytes& result : last) bytes += result.size();
+  for (const ByteView result : last.views()) bytes += result.size();
   BOOST_TEST((bytes > 500'000 && bytes < kMaxCachedBytesPerSession));
   BOOST_TEST(machine.count == 2);
 }

@@ -175,8 +175,8 @@ BOOST_AUTO_TEST_CASE(a_malformed_frame_is_ignored) {
 
 const IgnoredReply kDifferences[] = {
     {"another result", [](Reply& r) { r.results = Results{to_bytes("not done"), to_bytes("and done")}; }},
-    {"one result fewer", [](Reply& r) { r.results = Results{r.results[0]}; }},
-    {"the results in another order", [](Reply& r) { r.results = Results{r.results[1], r.results[0]}; }},
+    {"one result fewer", [](Reply& r) { r.results = Results{r.results.list()[0]}; }},
+    {"the results in another order", [](Reply& r) { r.results = Results{r.results.list()[1], r.results.list()[0]}; }},
     {"another slot", [](Reply& r) { r.sequence = SequenceNumber(18); }},
     {"another status", [](Reply& r) { r.status = ReplyStatus::number_reused; }},
 };
