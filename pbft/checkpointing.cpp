@@ -128,7 +128,7 @@ void PbftEngine::make_stable(const Certificate& certificate) {
   stable_ = certificate.statement.sequence;
   stable_certificate_ = certificate;
   term_.stable_at = ticks_;
-  journal_stable();
+  save(journal::Stable{certificate});
   forget_journal(stable_);
   log_.erase(log_.begin(), log_.upper_bound(stable_));
   // Keep the votes on the stable checkpoint: a late vote that contradicts an earlier one still convicts its signer.

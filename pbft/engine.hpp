@@ -16,6 +16,7 @@
 #include "pbft/deferred_verification.hpp"
 #include "pbft/evidence/evidence_pool.hpp"
 #include "pbft/invariants.hpp"
+#include "pbft/journal_records.hpp"
 #include "pbft/limits.hpp"
 #include "pbft/liveness/request_timers.hpp"
 #include "pbft/messages.hpp"
@@ -213,20 +214,23 @@ class PbftEngine final : public Engine {
   void leave_view_of(ReplicaId accused, ViewNumber view, bool evidence_was_sent);
   void skip_view_of(const StatementMessage& bad_new_view);
 
-  // --- recovery.cpp: the journal's keys
+  // --- recovery.cpp: the journal
   std::optional<std::string> recover(const Recovered& recovered);
-  std::optional<std::string> recover_record(ByteView key, ByteView value);
+  void restore(const journal::View& entry);
+  void restore(const journal::Stable& entry);
+  void restore(const journal::Accepted& entry);
+  void restore(const journal::Body& entry);
+  void restore(const journal::Prepared& entry);
+  void restore(const journal::OwnCheckpoint& entry);
+  void save(const journal::Entry& entry) { outbox_.persist(journal::record_of(entry)); }
   void journal_view();
   void keep_transcript();
   void journal_proposal(Slot& slot);
-  void journal_prepared(Slot& slot);
   void journal_body(Slot& slot, SequenceNumber n, const BatchPtr& batch);
   void journal_own_checkpoint(const SignedStatement& vote);
-  void journal_stable();
   void archive(const Certificate& commits, const BatchPtr& batch);
   SequenceNumber first_to_keep(SequenceNumber last) const;
   void forget_journal(SequenceNumber up_to);
-  static Record checkpoint_record(const SignedStatement& vote);
   static Record forgotten_checkpoint(SequenceNumber n);
   void forget_own_checkpoint(SequenceNumber n);
 

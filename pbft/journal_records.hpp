@@ -1,28 +1,59 @@
-// What others may know of the journal's records. pbft/recovery.cpp describes the layout.
+// The records of Table::journal: what a replica must remember to never contradict what it sent.
+//
+// Keys (sequence numbers big-endian), and values:
+//   'V'                     view u64, changing u8, own view-change (statement, body blob; absent: no bytes), new-view
+//                           in the same form. In view 0, only a primary that has proposed has this record
+//   'S'                     the stable checkpoint's certificate
+//   'k' sequence            own checkpoint's statement
+//   's' sequence 'a'        accepted pre-prepare, then own prepare's statement if one was sent
+//   's' sequence 'b' digest a batch body (canonical)
+//   's' sequence 'c'        prepared certificate, then own commit's statement
+// The records of one slot are adjacent, so that a transaction touches few pages.
 #pragma once
 
 #include <optional>
+#include <variant>
 
 #include "core/engine.hpp"
 #include "pbft/messages.hpp"
 
-namespace breakwater::pbft {
+namespace breakwater::pbft::journal {
 
-// In Table::journal.
-inline Bytes stable_record_key() { return to_bytes("S"); }
+struct View {
+  ViewNumber view;
+  bool is_changing;
+  ViewChangePtr own_view_change;            // its latest, or null
+  std::shared_ptr<const NewView> new_view;  // null in view 0, and while it changes
+};
+struct Stable {
+  Certificate votes;
+};
+struct OwnCheckpoint {
+  SignedStatement vote;  // a silent replica keeps it unsigned
+};
+struct Accepted {
+  SignedStatement pre_prepare;
+  std::optional<SignedStatement> own_prepare;
+};
+struct Body {
+  SequenceNumber sequence;
+  BatchPtr batch;
+};
+struct Prepared {
+  PreparedCertificate certificate;
+  SignedStatement own_commit;
+};
+// In the order in which recovery needs them.
+using Entry = std::variant<View, Stable, Accepted, Body, Prepared, OwnCheckpoint>;
 
-inline Record stable_record(const Certificate& certificate) {
-  Writer out;
-  encode(out, certificate);
-  return {Table::journal, stable_record_key(), out.take()};
-}
+Record record_of(const Entry& entry);
+// Returns nothing for an unknown key or a malformed value. Verifies no signature.
+std::optional<Entry> read(ByteView key, ByteView value);
 
-// Returns nothing if `value` is malformed. Does not verify the certificate.
-inline std::optional<Certificate> read_stable_record(ByteView value) {
-  Reader in(value);
-  Certificate certificate = decode_certificate(in);
-  if (!in.finished()) return std::nullopt;
-  return certificate;
-}
+Bytes stable_key();
+Bytes checkpoint_key(SequenceNumber n);
+Bytes accepted_key(SequenceNumber n);
+Bytes body_key(SequenceNumber n, const Digest& digest);
+Bytes prepared_key(SequenceNumber n);
 
-}  // namespace breakwater::pbft
+}  // namespace breakwater::pbft::journal

@@ -214,7 +214,7 @@ void PbftEngine::check_prepared(Slot& slot) {
     journal_body(slot, proposal.sequence, slot.batch);
     journal_proposal(slot);
   }
-  journal_prepared(slot);
+  save(journal::Prepared{*slot.prepared, commit});
   send_after_persist(slot.own_commit);
   check_decided(slot);
 }

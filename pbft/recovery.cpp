@@ -1,88 +1,27 @@
-// The engine's journal: what it must remember to never contradict what it sent.
-//
-// Keys of Table::journal (sequence numbers big-endian), and values:
-//   'V'                     view u64, changing u8, own view-change (statement, body blob; absent: no bytes), new-view
-//                           in the same form. In view 0, only a primary that has proposed has this record
-//   'S'                     the stable checkpoint's certificate
-//   'k' sequence            own checkpoint's statement
-//   's' sequence 'a'        accepted pre-prepare, then own prepare's statement if one was sent
-//   's' sequence 'b' digest a batch body (canonical)
-//   's' sequence 'c'        prepared certificate, then own commit's statement
-// The records of one slot are adjacent, so that a transaction touches few pages.
+// Writes the engine's journal (pbft/journal_records.hpp), and recovers from it.
 #include <algorithm>
 
 #include <fmt/format.h>
 #include "core/mutant.hpp"
 #include "core/retention.hpp"
 #include "pbft/engine.hpp"
-#include "pbft/journal_records.hpp"
 #include "pbft/limits.hpp"
 
 namespace breakwater::pbft {
 
 namespace {
 
-Bytes slot_key(SequenceNumber n, char kind) {
-  return Writer().u8('s').ordered_u64(n.value).u8(static_cast<std::uint8_t>(kind)).take();
-}
-
-Bytes body_key(SequenceNumber n, const Digest& digest) {
-  return Writer().u8('s').ordered_u64(n.value).u8('b').fixed(digest).take();
-}
-
-Bytes checkpoint_key(SequenceNumber n) { return Writer().u8('k').ordered_u64(n.value).take(); }
-
-// A record's kind and slot. The kind is 0 for an unknown key.
-struct JournalKey {
-  char kind;
-  SequenceNumber sequence;
-};
-JournalKey read_key(ByteView key) {
-  Reader in(key);
-  const char first = static_cast<char>(in.u8());
-  if (first == 'V' || first == 'S') return {first, SequenceNumber(0)};
-  const SequenceNumber n(in.ordered_u64());
-  const char kind = first == 's' ? static_cast<char>(in.u8()) : first;
-  const bool known = first == 's' ? kind == 'a' || kind == 'b' || kind == 'c' : first == 'k';
-  return {known && !in.failed() ? kind : '\0', n};
-}
-
-template <class M>
-void encode_optional(Writer& out, const std::shared_ptr<const M>& message) {
-  out.u8(message != nullptr ? 1 : 0);
-  if (message == nullptr) return;
-  encode(out, message->header);
-  out.blob(message->encoded_body);
-}
-
-template <class M, class Decode>
-std::shared_ptr<const M> decode_optional(Reader& in, Decode decode_body) {
-  if (in.u8() == 0) return nullptr;
-  const SignedStatement header = decode_signed_statement(in);
-  const ByteView encoded = in.blob(kMaxProofBodyBytes);
-  if (in.failed()) return nullptr;
-  auto body = decode_body(encoded);
-  if (!body) {
-    in.fail();
-    return nullptr;
-  }
-  return std::make_shared<M>(header, std::move(*body), Bytes(encoded.begin(), encoded.end()));
-}
-
-bool survives_restart(char kind) {
-  if (kind == 'V' || kind == 'c') return !mutant(Mutant::forget_view);
-  return kind != 'a' || !mutant(Mutant::forget_votes);
+bool survives_restart(const journal::Entry& entry) {
+  if (std::holds_alternative<journal::View>(entry) || std::holds_alternative<journal::Prepared>(entry))
+    return !mutant(Mutant::forget_view);
+  return !std::holds_alternative<journal::Accepted>(entry) || !mutant(Mutant::forget_votes);
 }
 
 }  // namespace
 
 void PbftEngine::journal_view() {
-  Writer out;
-  out.u64(view_.value).u8(view_changing_ ? 1 : 0);
   const auto own = view_changes_.find(config_.self);
-  encode_optional(out, own == view_changes_.end() ? ViewChangePtr{} : own->second);
-  encode_optional(out, new_view_);
-  outbox_.put(Table::journal, to_bytes("V"), out.take());
+  save(journal::View{view_, view_changing_, own == view_changes_.end() ? nullptr : own->second, new_view_});
   view_record_ = ViewRecord::unsaved;
 }
 
@@ -97,38 +36,19 @@ void PbftEngine::keep_transcript() {
 void PbftEngine::journal_body(Slot& slot, SequenceNumber n, const BatchPtr& batch) {
   if (batch == nullptr || std::ranges::find(slot.bodies, batch->digest, &Batch::digest) != slot.bodies.end()) return;
   slot.bodies.push_back(batch);
-  outbox_.put(Table::journal, body_key(n, batch->digest), batch->encoded);
+  save(journal::Body{n, batch});
   const auto unused = [&](const BatchPtr& body) { return !slot.refers_to(body->digest); };
   if (static_cast<std::size_t>(std::ranges::count_if(slot.bodies, unused)) <= kMaxBodiesPerSlot) return;
   const auto oldest = std::ranges::find_if(slot.bodies, unused);
-  outbox_.erase(Table::journal, body_key(n, (*oldest)->digest));
+  outbox_.erase(Table::journal, journal::body_key(n, (*oldest)->digest));
   slot.bodies.erase(oldest);
 }
 
 void PbftEngine::journal_proposal(Slot& slot) {
-  Writer out;
-  encode(out, *slot.pre_prepare);
-  out.u8(slot.own_prepare != nullptr ? 1 : 0);
-  if (slot.own_prepare != nullptr) encode(out, slot.own_prepare->header);
-  outbox_.put(Table::journal, slot_key(slot.pre_prepare->statement.sequence, 'a'), out.take());
+  save(journal::Accepted{*slot.pre_prepare, slot.own_prepare ? std::optional(slot.own_prepare->header) : std::nullopt});
 }
 
-void PbftEngine::journal_prepared(Slot& slot) {
-  Writer out;
-  encode(out, *slot.prepared);
-  encode(out, slot.own_commit->header);
-  outbox_.put(Table::journal, slot_key(slot.prepared->sequence(), 'c'), out.take());
-}
-
-Record PbftEngine::checkpoint_record(const SignedStatement& vote) {
-  Writer out;
-  encode(out, vote);
-  return {Table::journal, checkpoint_key(vote.statement.sequence), out.take()};
-}
-
-void PbftEngine::journal_own_checkpoint(const SignedStatement& vote) { outbox_.persist(checkpoint_record(vote)); }
-
-void PbftEngine::journal_stable() { outbox_.persist(stable_record(*stable_certificate_)); }
+void PbftEngine::journal_own_checkpoint(const SignedStatement& vote) { save(journal::OwnCheckpoint{vote}); }
 
 // Archives the slot that was just delivered. Drops the oldest slots, including those from before a state transfer.
 void PbftEngine::archive(const Certificate& commits, const BatchPtr& batch) {
@@ -149,13 +69,15 @@ void PbftEngine::forget_journal(SequenceNumber up_to) {
   archive_is_due_ = true;  // in the same transaction: a decided slot must be in the journal or the archive
   for (const auto& [n, slot] : log_) {
     if (n > up_to) break;
-    outbox_.erase(Table::journal, slot_key(n, 'a'));
-    outbox_.erase(Table::journal, slot_key(n, 'c'));
-    for (const BatchPtr& body : slot.bodies) outbox_.erase(Table::journal, body_key(n, body->digest));
+    outbox_.erase(Table::journal, journal::accepted_key(n));
+    outbox_.erase(Table::journal, journal::prepared_key(n));
+    for (const BatchPtr& body : slot.bodies) outbox_.erase(Table::journal, journal::body_key(n, body->digest));
   }
 }
 
-Record PbftEngine::forgotten_checkpoint(SequenceNumber n) { return {Table::journal, checkpoint_key(n), std::nullopt}; }
+Record PbftEngine::forgotten_checkpoint(SequenceNumber n) {
+  return {Table::journal, journal::checkpoint_key(n), std::nullopt};
+}
 
 void PbftEngine::forget_own_checkpoint(SequenceNumber n) { outbox_.persist(forgotten_checkpoint(n)); }
 
@@ -165,11 +87,16 @@ std::optional<std::string> PbftEngine::recover(const Recovered& recovered) {
   archived_from_ = recovered.archived_from;
   state_bytes_ = recovered.state_bytes;
   oldest_archived_ = recovered.oldest_archived;
-  // Read the view first, to tell which slot records belong to the current view. Unknown keys come last and mean damage.
-  for (const char kind : {'V', 'S', 'a', 'b', 'c', 'k', '\0'}) {
-    for (const auto& [key, value] : recovered.journal) {
-      if (read_key(key).kind != kind || !survives_restart(kind)) continue;
-      if (auto damage = recover_record(key, value)) return damage;
+  std::vector<journal::Entry> entries;
+  for (const auto& [key, value] : recovered.journal) {
+    std::optional<journal::Entry> entry = journal::read(key, value);
+    if (!entry) return fmt::format("the journal's record '{}' does not decode", to_hex(key));
+    if (survives_restart(*entry)) entries.push_back(std::move(*entry));
+  }
+  // The view comes first, to tell which records of slots belong to it.
+  for (std::size_t kind = 0; kind < std::variant_size_v<journal::Entry>; ++kind) {
+    for (const journal::Entry& entry : entries) {
+      if (entry.index() == kind) std::visit([this](const auto& e) { restore(e); }, entry);
     }
   }
   for (const Bytes& bytes : recovered.evidence) {
@@ -213,62 +140,56 @@ std::optional<std::string> PbftEngine::recover(const Recovered& recovered) {
   return std::nullopt;
 }
 
-std::optional<std::string> PbftEngine::recover_record(ByteView key, ByteView value) {
-  Reader in(value);
-  const auto [kind, n] = read_key(key);
-  if (kind == 'V') {
-    view_ = ViewNumber(in.u64());
-    view_changing_ = in.u8() != 0;
-    if (const ViewChangePtr own = decode_optional<ViewChange>(in, decode_view_change_body)) {
-      asked_[config_.self] = own->header;
-      view_changes_[config_.self] = own;
-    }
-    new_view_ = decode_optional<NewView>(in, decode_new_view_body);
-    view_record_ = ViewRecord::saved;
-    must_resign_ = !view_changing_ && is_primary() && !mutant(Mutant::leads_again);
-  } else if (kind == 'S') {
-    stable_certificate_ = read_stable_record(in.raw(in.remaining()));
-    if (stable_certificate_) stable_ = stable_certificate_->statement.sequence;
-    else in.fail();
-  } else if (kind == 'a') {
-    const SignedStatement pre_prepare = decode_signed_statement(in);
-    std::optional<SignedStatement> own;
-    if (in.u8() != 0) own = decode_signed_statement(in);
-    if (!in.failed() && n > stable_ && pre_prepare.statement.view == view_ && !view_changing_) {
-      Slot& slot = log_[n];
-      slot.pre_prepare = slot.claimed = pre_prepare;
-      if (own) {
-        slot.is_unchecked = !is_repeated(pre_prepare);
-        slot.own_prepare = std::make_shared<Prepare>(*own, pre_prepare.statement.signer, pre_prepare.signature);
-        slot.prepares[config_.self] = *own;
-      }
-    }
-  } else if (kind == 'b') {
-    const BatchPtr batch = decode_batch(in.raw(in.remaining()));
-    if (batch == nullptr) in.fail();
-    if (batch != nullptr && n > stable_) {
-      Slot& slot = log_[n];
-      slot.bodies.push_back(batch);
-      if (slot.pre_prepare && slot.pre_prepare->statement.digest == batch->digest) slot.batch = batch;
-    }
-  } else if (kind == 'c') {
-    const PreparedCertificate prepared = decode_prepared_certificate(in);
-    const SignedStatement own = decode_signed_statement(in);
-    if (!in.failed() && n > stable_) {
-      Slot& slot = log_[n];
-      slot.prepared = prepared;
-      slot.commits[config_.self] = own;
-      if (own.statement.view == view_ && !view_changing_) slot.own_commit = std::make_shared<Commit>(own);
-      slot.prepared_batch = slot.find_body(prepared.digest());
-    }
-  } else if (kind == 'k') {
-    own_checkpoints_[n] = decode_signed_statement(in);
-    if (n > stable_ && is_signed(own_checkpoints_[n])) checkpoint_votes_[n][config_.self] = own_checkpoints_[n];
-  } else {
-    in.fail();
+void PbftEngine::restore(const journal::View& entry) {
+  view_ = entry.view;
+  view_changing_ = entry.is_changing;
+  if (entry.own_view_change != nullptr) {
+    asked_[config_.self] = entry.own_view_change->header;
+    view_changes_[config_.self] = entry.own_view_change;
   }
-  if (!in.finished()) return fmt::format("the journal's record '{}' does not decode", to_hex(key));
-  return std::nullopt;
+  new_view_ = entry.new_view;
+  view_record_ = ViewRecord::saved;
+  must_resign_ = !view_changing_ && is_primary() && !mutant(Mutant::leads_again);
+}
+
+void PbftEngine::restore(const journal::Stable& entry) {
+  stable_certificate_ = entry.votes;
+  stable_ = entry.votes.statement.sequence;
+}
+
+void PbftEngine::restore(const journal::Accepted& entry) {
+  const auto& [pre_prepare, own] = entry;
+  const Statement& proposal = pre_prepare.statement;
+  if (proposal.sequence <= stable_ || proposal.view != view_ || view_changing_) return;
+  Slot& slot = log_[proposal.sequence];
+  slot.pre_prepare = slot.claimed = pre_prepare;
+  if (!own) return;
+  slot.is_unchecked = !is_repeated(pre_prepare);
+  slot.own_prepare = std::make_shared<Prepare>(*own, proposal.signer, pre_prepare.signature);
+  slot.prepares[config_.self] = *own;
+}
+
+void PbftEngine::restore(const journal::Body& entry) {
+  if (entry.sequence <= stable_) return;
+  Slot& slot = log_[entry.sequence];
+  slot.bodies.push_back(entry.batch);
+  if (slot.pre_prepare && slot.pre_prepare->statement.digest == entry.batch->digest) slot.batch = entry.batch;
+}
+
+void PbftEngine::restore(const journal::Prepared& entry) {
+  const auto& [prepared, own] = entry;
+  if (prepared.sequence() <= stable_) return;
+  Slot& slot = log_[prepared.sequence()];
+  slot.prepared = prepared;
+  slot.commits[config_.self] = own;
+  if (own.statement.view == view_ && !view_changing_) slot.own_commit = std::make_shared<Commit>(own);
+  slot.prepared_batch = slot.find_body(prepared.digest());
+}
+
+void PbftEngine::restore(const journal::OwnCheckpoint& entry) {
+  const SequenceNumber n = entry.vote.statement.sequence;
+  own_checkpoints_[n] = entry.vote;
+  if (n > stable_ && is_signed(entry.vote)) checkpoint_votes_[n][config_.self] = entry.vote;
 }
 
 }  // namespace breakwater::pbft

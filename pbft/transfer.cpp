@@ -83,7 +83,7 @@ void PbftEngine::fetched(SequenceNumber sequence, bool whole) {
   // replica that went back from a wrong state may have signed another root for this slot.
   if (sequence >= stable_ && !quarantined_ && own_checkpoints_.lower_bound(sequence) == own_checkpoints_.end()) {
     installing_->own_vote = own_vote_on(sequence, checkpoint.digest);
-    install.records.push_back(checkpoint_record(*installing_->own_vote));
+    install.records.push_back(journal::record_of(journal::OwnCheckpoint{*installing_->own_vote}));
   }
   outbox_.ready().install = std::move(install);
 }

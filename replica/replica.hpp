@@ -16,6 +16,7 @@
 #include "replica/application.hpp"
 #include "replica/archive_quota.hpp"
 #include "replica/reconfig/messages.hpp"
+#include "replica/step_observer.hpp"
 #include "replica/transfer/state_transfer.hpp"
 #include "store/store.hpp"
 
@@ -131,6 +132,8 @@ class Replica final : private EffectHandler {
     return application_.last_position(client, session);
   }
   const ReplicaCounters& counters() const { return counters_; }
+  // From now on, `observer` sees every step. The caller guarantees that the replica has a configuration.
+  void observe_steps(std::unique_ptr<StepObserver> observer);
   // For traces. admit() calls the first with its verdict, if it knows the channel. The second is called when the
   // authenticator or the engine rejects a message that was admitted.
   std::function<void(ReplicaId from, const Message&, std::optional<RejectReason>)> on_arrival;
@@ -220,6 +223,7 @@ class Replica final : private EffectHandler {
   MessagePtr to_verify_;          // for the next verify_deferred()
   std::optional<StoreError> failure_;
   ReplicaCounters counters_;
+  std::unique_ptr<StepObserver> steps_;  // usually null
 };
 
 }  // namespace breakwater

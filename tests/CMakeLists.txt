@@ -69,6 +69,14 @@ set_tests_properties(live_testbed PROPERTIES TIMEOUT 600 ENVIRONMENT "BREAKWATER
 add_test(NAME sim_save COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/sim/save_test.py)
 set_tests_properties(sim_save PROPERTIES TIMEOUT 900 ENVIRONMENT "BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater>")
 
+# Recorded steps, against the specification.
+add_test(NAME steps COMMAND Python3::Interpreter -B -m unittest -v steps_test.Quick
+         WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/spec)
+add_test(NAME steps_long COMMAND Python3::Interpreter -B -m unittest -v steps_test.Long
+         WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/spec)
+set_tests_properties(steps steps_long PROPERTIES TIMEOUT 3600 ENVIRONMENT "BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater>")
+set_tests_properties(steps_long PROPERTIES LABELS long)
+
 # Changes of running groups, through the command line alone.
 add_executable(next_program reconfig/next_program.cpp)
 target_link_libraries(next_program PRIVATE bw_internal breakwater::server)
@@ -182,7 +190,7 @@ endif()
 if(CMAKE_BINARY_DIR STREQUAL "${CMAKE_SOURCE_DIR}/build/release")
   add_test(NAME mutants
            COMMAND sh -c "scripts/build mutants breakwater test_mutants && tests/mutants/run.py build/mutants && \
-                          tests/mutants/shrink.py build/mutants"
+                          tests/mutants/shrink.py build/mutants && tests/mutants/steps.py build/mutants"
            WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
   set_tests_properties(mutants PROPERTIES TIMEOUT 2400 RUN_SERIAL TRUE)
 endif()

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "app/events/step_recorder.hpp"
 #include "app/node/engines/engine_config.hpp"
 #include "app/node/monitoring/systemd.hpp"
 #include "app/node/old_copy.hpp"
@@ -107,6 +108,9 @@ void Node::enter_configuration() {
 
 void Node::watch_replica() {
   trace_buffer_.tracer().watch(replica_);
+  const std::filesystem::path steps = data_dir_of(parts_) / events::kStepsFileName;
+  if (std::error_code missing; parts_.cluster.fault_injection && std::filesystem::exists(steps, missing))
+    replica_.observe_steps(std::make_unique<events::StepRecorder>(steps, parts_.self));
   replica_.on_execute = [this](const Committed& slot, const std::vector<Application::Answer>& answers) {
     admission_queue_.executed(slot.batch, quorums_);
     for (const Application::Answer& a : answers) {

@@ -11,6 +11,7 @@
 #include "app/admin/temporary_directory.hpp"
 #include "app/gateway/dashboard/event_buffer.hpp"
 #include "app/scenario/report.hpp"
+#include "app/scenario/steps.hpp"
 #include "booking/fields.hpp"
 #include "core/plural.hpp"
 
@@ -35,8 +36,10 @@ bool has_archived_all(const ClusterDir& cluster, const StatusReport& report) {
 
 }  // namespace
 
-LiveTestbed::LiveTestbed(const Scenario& scenario, const std::filesystem::path& dir, bool traces)
+LiveTestbed::LiveTestbed(const Scenario& scenario, const std::filesystem::path& dir, bool traces,
+                         const std::filesystem::path& steps)
     : scenario_(scenario), group_(scenario, dir, traces) {
+  if (!steps.empty()) record_steps(group_.cluster(), scenario.byzantine, steps);
   group_.start_stopped();
   clients_.add_dir(group_.cluster().dir);
   start_ = std::chrono::steady_clock::now();
@@ -177,7 +180,7 @@ LiveRun play_live(const Scenario& scenario, const LiveOptions& options,
   std::optional<TemporaryDirectory> temporary;
   if (options.keep.empty()) temporary.emplace(make_temporary_directory("scenario"));
   LiveTestbed testbed(scenario, temporary ? temporary->path() / "cluster" : directory_to_keep(options.keep),
-                      options.with_events);
+                      options.with_events, options.steps);
   LiveRun run;
   if (options.with_events)
     testbed.on_crash = [&](ReplicaId id) { run.events.push_back({"down", gateway::wall_ms(), id}); };

@@ -14,7 +14,9 @@ namespace breakwater::scenario {
 class LiveTestbed : public Testbed {
  public:
   // Creates the cluster in `dir`, and starts it. With `traces`, the replicas write the files that read_trace() reads.
-  LiveTestbed(const Scenario& scenario, const std::filesystem::path& dir, bool traces);
+  // Unless `steps` is empty, the correct ones record their steps in that file.
+  LiveTestbed(const Scenario& scenario, const std::filesystem::path& dir, bool traces,
+              const std::filesystem::path& steps = {});
 
   std::uint64_t now_ms() const override;
   bool advance(std::uint64_t until_ms) override;
@@ -55,7 +57,8 @@ std::filesystem::path directory_to_keep(const std::filesystem::path& keep);
 struct LiveOptions {
   // A new or empty directory, in which the stopped cluster stays. If the path is empty, a temporary one is used.
   std::filesystem::path keep = {};
-  bool with_events = false;  // for html_report()
+  bool with_events = false;          // for html_report()
+  std::filesystem::path steps = {};  // see LiveTestbed
 };
 
 struct LiveRun {

@@ -16,8 +16,7 @@ constexpr std::uint64_t kChunk = 16;  // seeds given to a process at a time
 
 constexpr std::size_t kMaxReportBytes = std::size_t{1} << 30;
 
-Bytes report_of(std::uint64_t seed, const PlanOptions& options) {
-  const Outcome outcome = run(make_plan(seed, options));
+Bytes report_of(const Outcome& outcome) {
   Writer out;
   out.u64(outcome.commands).u64(outcome.slots).u64(outcome.simulated_ms).u64(outcome.trace_hash);
   out.u64(outcome.faults.size());
@@ -48,10 +47,10 @@ struct Worker {
   Bytes pending;
 };
 
-[[noreturn]] void work(int out, std::uint64_t seed, std::uint64_t left, const PlanOptions& options) noexcept {
+[[noreturn]] void work(int out, std::uint64_t seed, std::uint64_t left, const RunSeed& run_seed) noexcept {
   ::signal(SIGPIPE, SIG_DFL);  // without a reader there is nothing to do
   for (; left > 0; ++seed, --left) {
-    const Bytes report = report_of(seed, options);
+    const Bytes report = report_of(run_seed(seed));
     for (std::size_t done = 0; done < report.size();) {
       const ssize_t n = ::write(out, report.data() + done, report.size() - done);
       if (n <= 0) ::_exit(1);
@@ -63,8 +62,8 @@ struct Worker {
 
 class Seeds {
  public:
-  Seeds(std::uint64_t first, std::uint64_t last, const PlanOptions& options, bool stop_at_first)
-      : next_(first), left_(last - first + 1), options_(options), stop_at_first_(stop_at_first) {}
+  Seeds(std::uint64_t first, std::uint64_t last, const RunSeed& run_seed, bool stop_at_first)
+      : next_(first), left_(last - first + 1), run_seed_(run_seed), stop_at_first_(stop_at_first) {}
   ~Seeds() {
     for (const Worker& worker : workers_) {
       ::kill(worker.pid, SIGKILL);
@@ -111,7 +110,7 @@ class Seeds {
       ::close(ends[0]);
       for (const Worker& other : workers_)
         ::close(other.fd);  // or the other workers would not notice when this command exits
-      work(ends[1], first, seeds, options_);
+      work(ends[1], first, seeds, run_seed_);
     }
     ::close(ends[1]);
     workers_.push_back({pid, ends[0], first, seeds, {}});
@@ -159,7 +158,7 @@ class Seeds {
   bool exhausted_by_failure() const { return stop_at_first_ && !totals_.failures.empty(); }
 
   std::uint64_t next_, left_;
-  PlanOptions options_;
+  const RunSeed& run_seed_;
   bool stop_at_first_;
   std::vector<Worker> workers_;
   Totals totals_;
@@ -168,10 +167,10 @@ class Seeds {
 
 }  // namespace
 
-std::expected<Totals, std::string> run_seeds(std::uint64_t first, std::uint64_t last, const PlanOptions& options,
+std::expected<Totals, std::string> run_seeds(std::uint64_t first, std::uint64_t last, const RunSeed& run_seed,
                                              std::uint32_t jobs, bool stop_at_first,
                                              const std::function<void(const Totals&)>& progress) {
-  return Seeds(first, last, options, stop_at_first).run(jobs, progress);
+  return Seeds(first, last, run_seed, stop_at_first).run(jobs, progress);
 }
 
 }  // namespace breakwater::sim

@@ -120,15 +120,15 @@ class StoreInspector {
 StoreReport read_store(const AuditedGroup& group, const Store& store) { return StoreInspector(group, store).run(); }
 
 std::expected<std::optional<Certificate>, StoreError> stable_certificate(const Store& store) {
-  const auto value = store.get(Table::journal, pbft::stable_record_key());
+  const auto value = store.get(Table::journal, pbft::journal::stable_key());
   if (!value) return std::unexpected(value.error());
   if (!*value) return std::optional<Certificate>{};
-  std::optional<Certificate> certificate = pbft::read_stable_record(**value);
-  if (!certificate) {
+  const std::optional<pbft::journal::Entry> entry = pbft::journal::read(pbft::journal::stable_key(), **value);
+  if (!entry) {
     return std::unexpected(
         StoreError{fmt::format("{}: the stable checkpoint's certificate does not decode", store.where())});
   }
-  return certificate;
+  return std::get<pbft::journal::Stable>(*entry).votes;
 }
 
 std::optional<Certificate> verified_stable_certificate(const Store& store, const SignedGroup& group) {

@@ -1,11 +1,15 @@
 #include "tests/mutants/fixture.hpp"
 
 #include <boost/test/unit_test.hpp>
+#include <cstdlib>
+
+#include "app/scenario/steps.hpp"
 
 namespace breakwater::testing {
 
 Fixture::Fixture(ClusterOptions options)
     : cluster(options), replicas_(options.replicas), log_window_(options.log_window) {
+  if (const char* const file = std::getenv("BREAKWATER_STEPS")) scenario::record_steps(cluster, file);
   cluster.filter([this](ReplicaId from, ReplicaId to, const Message& message) {
     note(from, message);
     return !filter_ || filter_(from, to, message);

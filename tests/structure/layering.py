@@ -32,7 +32,7 @@ ALLOWED = {
     "faults": set(),
     "faults/adversary": BASE | REPLICA | ENGINES,
     "faults/sim": BASE | REPLICA | ENGINES | {"booking", "replica/audit", "faults/adversary", "sdk/verify"},
-    "app/events": BASE | REPLICA | ENGINES | {"booking", "faults/adversary"},
+    "app/events": BASE | REPLICA | ENGINES | {"booking", "store/files", "faults/adversary"},
 }
 ALLOWED["faults/scenario"] = ALLOWED["faults/sim"] | {"faults/sim"}
 RUNTIME = BASE | REPLICA | ENGINES | NET | {"booking", "store/files", "store/lmdb", "sdk/config", "sdk/verify"}

@@ -12,6 +12,7 @@
 #include "app/scenario/live_testbed.hpp"
 #include "app/scenario/report.hpp"
 #include "app/scenario/sim_tracer.hpp"
+#include "app/scenario/steps.hpp"
 #include "core/named_replicas.hpp"
 #include "core/plural.hpp"
 #include "faults/scenario/simulate.hpp"
@@ -21,7 +22,7 @@ namespace breakwater::cli {
 namespace {
 
 struct ScenarioArguments {
-  std::string file, report, keep, out;
+  std::string file, report, steps, keep, out;
   std::optional<std::uint64_t> seed;
   bool live = false;
 
@@ -59,12 +60,16 @@ void print_scenario_heading(const scenario::Scenario& played, const ScenarioArgu
   std::cout.flush();
 }
 
-scenario::Verdict play_simulated(const scenario::Scenario& played, std::vector<events::Event>* events, Json& more) {
-  scenario::SimTracer tracer([&](const events::Event& event) { events->push_back(event); });
-  scenario::Simulation simulation = events == nullptr ? scenario::simulate(played)
-                                                      : scenario::simulate(
-                                                            played, [&](sim::Cluster& world) { tracer.watch(world); },
-                                                            [&](const std::string& line) { tracer.note(line); });
+scenario::Verdict play_simulated(const scenario::Scenario& played, const ScenarioArguments& a,
+                                 std::vector<events::Event>& events, Json& more) {
+  scenario::SimTracer tracer([&](const events::Event& event) { events.push_back(event); });
+  const auto prepare = [&](sim::Cluster& world) {
+    if (!a.report.empty()) tracer.watch(world);
+    if (!a.steps.empty()) scenario::record_steps(world, a.steps);
+  };
+  scenario::Simulation simulation = scenario::simulate(played, prepare, [&](const std::string& line) {
+    if (!a.report.empty()) tracer.note(line);
+  });
   more["seed"] = played.options.seed;
   more["trace_hash"] = fmt::format("{:016x}", simulation.outcome.trace_hash);
   return std::move(simulation.verdict);
@@ -77,6 +82,8 @@ int run_scenario(const GlobalOptions& options, const ScenarioArguments& a) {
   const bool has_report = !a.report.empty();
   if (std::error_code missing; std::filesystem::equivalent(a.file, a.report, missing))
     throw UserError("--report would overwrite the scenario; name another file, such as report.html");
+  if (std::error_code missing; std::filesystem::equivalent(a.file, a.steps, missing))
+    throw UserError("--steps would overwrite the scenario; name another file, such as steps.jsonl");
   if (std::filesystem::path(a.report).extension() == ".svg")
     throw UserError(
         "--report writes an HTML page; name a file such as report.html, open it, and press \"Save as SVG\"");
@@ -85,10 +92,10 @@ int run_scenario(const GlobalOptions& options, const ScenarioArguments& a) {
   scenario::LiveRun run;
   Json more = Json::object();
   if (a.live) {
-    run = scenario::play_live(played, {a.keep, has_report},
+    run = scenario::play_live(played, {a.keep, has_report, a.steps},
                               [](const std::string& line) { std::cerr << "  ... " << line << "\n"; });
   } else {
-    run.verdict = play_simulated(played, has_report ? &run.events : nullptr, more);
+    run.verdict = play_simulated(played, a, run.events, more);
   }
   if (has_report) write_whole_file(a.report, scenario::html_report(played, run.verdict, a.target(), run.events));
   if (options.json) {
@@ -160,6 +167,8 @@ void add_scenario_command(Subcommand app, const GlobalOptions& options) {
   }
   run.add_flag("--live", a->live, "play it on real processes instead");
   run.add_option("--report", a->report, "write an HTML page with the message diagrams to this file")
+      .not_empty("must name a file");
+  run.add_option("--steps", a->steps, "write the steps of the correct replicas to this file, for scripts/check-steps")
       .not_empty("must name a file");
   run.add_option("--keep", a->keep, "with --live: keep the cluster in this new directory")
       .not_empty("must name a directory");

@@ -13,6 +13,7 @@
 #include "app/cli/output/output.hpp"
 #include "app/cli/output/scenario_output.hpp"
 #include "app/cli/output/sim_trace.hpp"
+#include "app/scenario/steps.hpp"
 #include "core/plural.hpp"
 #include "core/whole_number.hpp"
 #include "faults/scenario/simulate.hpp"
@@ -26,7 +27,7 @@ struct SimArguments {
   std::string engine = "pbft", replicas, seeds = "1..200", profile = "mixed";
   std::uint32_t commands = 100, jobs = 0;
   std::optional<std::uint64_t> seed;
-  std::string trace, save;
+  std::string trace, save, steps;
   std::vector<std::string> byzantine;
   bool first = false;
   bool can_save = true;  // a scenario file holds only booking commands
@@ -144,6 +145,19 @@ void show_faults(const sim::FaultCounts& faults) {
   std::cout << "\n";
 }
 
+void make_steps_directory(const std::string& dir) {
+  std::error_code failure;
+  std::filesystem::create_directories(dir, failure);
+  if (!failure && ::access(dir.c_str(), W_OK) != 0) failure.assign(errno, std::generic_category());
+  if (failure) throw UserError(fmt::format("--steps {}: {}; name another directory", dir, failure.message()));
+}
+
+sim::Outcome simulate_seed(const SimArguments& a, std::uint64_t seed, const sim::Plan& plan) {
+  return sim::run(plan, [&](sim::Cluster& world) {
+    if (!a.steps.empty()) scenario::record_steps(world, fmt::format("{}/seed-{}.jsonl", a.steps, seed));
+  });
+}
+
 // Runs one seed. Shrinks its schedule if it fails, unless the user saves it. Writes its trace if the user asks for one.
 int run_one(const GlobalOptions& options, const SimArguments& a, std::uint64_t seed) {
   constexpr std::size_t kShrinkRuns = 400;
@@ -152,7 +166,7 @@ int run_one(const GlobalOptions& options, const SimArguments& a, std::uint64_t s
   scenario::Scenario whole = scenario::scenario_of(plan);
   whole.source = rerun_command(a, seed);
   if (!a.save.empty()) write_scenario(a.save, whole);  // before the run, which may abort
-  const sim::Outcome outcome = sim::run(plan);
+  const sim::Outcome outcome = simulate_seed(a, seed, plan);
   const auto shrunk = outcome.violation && a.save.empty() ? shrink_with_progress(whole, kShrinkRuns) : std::nullopt;
   const std::vector<std::string> schedule = scenario::summary(shrunk ? shrunk->scenario : whole);
   if (!a.trace.empty()) write_sim_trace(a.trace, seed, plan);
@@ -208,9 +222,11 @@ int run_many(const GlobalOptions& options, const SimArguments& a) {
   const auto started = std::chrono::steady_clock::now();
   const std::uint32_t jobs = a.jobs > 0 ? a.jobs : std::max(1u, std::thread::hardware_concurrency());
   std::optional<ProgressLine> progress(std::in_place, "seeds", last - first + 1);
-  const auto ran = sim::run_seeds(
-      first, last, plan_options(a, options.program), jobs, a.first,
-      [&](const sim::Totals& now) { progress->show(now.seeds, plural(now.failures.size(), "violation")); });
+  const sim::PlanOptions planned = plan_options(a, options.program);
+  const auto run_seed = [&](std::uint64_t seed) { return simulate_seed(a, seed, sim::make_plan(seed, planned)); };
+  const auto ran = sim::run_seeds(first, last, run_seed, jobs, a.first, [&](const sim::Totals& now) {
+    progress->show(now.seeds, plural(now.failures.size(), "violation"));
+  });
   progress.reset();
   if (!ran) throw UserError(ran.error());
   const sim::Totals& totals = *ran;
@@ -275,6 +291,8 @@ void add_sim_command(Subcommand app, const GlobalOptions& options) {
   command.add_option("--trace", a->trace, "with --seed: write its events to this file, for 'gateway --play'");
   command.add_option("--save", a->save, "with --seed: write its run to this file, for 'scenario run' and 'shrink'")
       .not_empty("must name a file");
+  command.add_option("--steps", a->steps, "write each seed's steps to this directory, for scripts/check-steps")
+      .not_empty("must name a directory");
   a->can_save = options.program.books();
   command.add_flag("--first", a->first, "stop at the first violation");
   command.runs([&options, a] {
@@ -282,6 +300,7 @@ void add_sim_command(Subcommand app, const GlobalOptions& options) {
     if (!a->save.empty() && !a->seed) throw UserError("--save needs --seed N");
     if (!a->save.empty() && !a->can_save)
       throw UserError("--save: a scenario file holds only booking commands; repeat this run with --seed instead");
+    if (!a->steps.empty()) make_steps_directory(a->steps);
     return a->seed ? run_one(options, *a, *a->seed) : run_many(options, *a);
   });
 }

@@ -220,6 +220,7 @@ bool Cluster::start(Node& node) {
   }
   node.reconfigurator = std::move(*reconfigurator);
   node.replica = &node.reconfigurator->replica();
+  attach_step_observer(node);
   start_observing(node);
   return true;
 }
@@ -254,6 +255,16 @@ void Cluster::observe(Observer& observer) {
     }
     start_observing(node);
   }
+}
+
+void Cluster::observe_steps(MakeStepObserver make) {
+  make_step_observer_ = std::move(make);
+  for (Node& node : nodes_) attach_step_observer(node);
+}
+
+void Cluster::attach_step_observer(Node& node) {
+  if (make_step_observer_ && node.replica != nullptr && !is_byzantine(node.id.value))
+    node.replica->observe_steps(make_step_observer_(node.id));
 }
 
 void Cluster::start_observing(Node& node) {

@@ -214,6 +214,9 @@ class Cluster {
   std::function<void(std::uint32_t from, std::uint32_t to, const Message&, const char* why)> on_loss;
   // Called when the replica in this place starts, also a liar, after observe(). It may add to the replica's callbacks.
   std::function<void(std::uint32_t place, Replica&)> on_start;
+  // Each correct replica gets an observer from `make`: now, and whenever it starts again.
+  using MakeStepObserver = std::function<std::unique_ptr<StepObserver>(ReplicaId)>;
+  void observe_steps(MakeStepObserver make);
   std::function<void()> on_tick;  // after all replicas have had theirs
   std::uint32_t places() const { return static_cast<std::uint32_t>(nodes_.size()); }
   ReplicaId id_at(std::uint32_t place) const { return nodes_[place].id; }  // a twin has the id of another place
@@ -326,6 +329,7 @@ class Cluster {
   bool start(Node& node);   // false: its store is damaged
   void revive(Node& node);  // starts it if it is down, unless it is lost or switched off
   void start_observing(Node& node);
+  void attach_step_observer(Node& node);
   void attach_observer(Node& node);
   // reconfiguration.cpp
   Chain make_genesis_chain();
@@ -418,6 +422,7 @@ class Cluster {
   Network network_;
   std::uint64_t work_ns_ = 0;  // of all replicas so far, without signatures
   Observer* observer_ = nullptr;
+  MakeStepObserver make_step_observer_;
   std::uint64_t trace_hash_ = 0xcbf29ce484222325ull;
   std::vector<Sent> old_;  // some messages of the past, for replays
   std::uint64_t sent_ = 0;

@@ -117,7 +117,7 @@ BOOST_AUTO_TEST_CASE(a_later_checkpoint_becomes_the_store_of_a_learner) {
   group.decide_up_to(8);
   const Certificate stable =
       certified_in(group.chain_entry(3), StatementKind::checkpoint, group.last, group[0].application.root());
-  ChangingGroup::write(group[0], pbft::stable_record(stable));
+  ChangingGroup::write(group[0], pbft::journal::record_of(pbft::journal::Stable{stable}));
   const CheckpointFile file = read_checkpoint(group[0].store, group.first).value();
   BOOST_TEST(refusal(file, group.first) == "");
   MemoryDisk disk;

@@ -1,0 +1,41 @@
+// Records the steps of a PBFT replica, so that they can be checked against the specification. docs/spec/README.md has
+// the format.
+#pragma once
+
+#include <filesystem>
+#include <set>
+#include <string>
+
+#include "replica/step_observer.hpp"
+#include "store/files/descriptor.hpp"
+
+namespace breakwater::events {
+
+// A replica with fault injection records its steps if its data directory has this file.
+inline constexpr const char* kStepsFileName = "steps.jsonl";
+
+// Replaces `file` with the first line of a run. Returns false, and sets errno, if it cannot be written.
+bool begin_steps(const std::filesystem::path& file, const std::set<ReplicaId>& liars);
+
+// All correct replicas of a run append to one file, with one system call for each line. So a step comes before every
+// step that it causes, and a killed process loses none. Lines that cannot be written are lost. One thread.
+class StepRecorder final : public StepObserver {
+ public:
+  StepRecorder(const std::filesystem::path& file, ReplicaId self);
+
+  void starts(const ChainEntry& chain_entry, std::uint64_t transactions) override;
+  void writes(std::span<const Record> records, std::uint64_t transaction) override;
+  void has_written() override;
+  void sends(const Message& message) override;
+  void executes(const Committed& slot) override;
+
+ private:
+  void add(std::string_view step, std::string_view fields) const;
+
+  Descriptor file_;
+  ReplicaId self_;
+  bool runs_pbft_ = false;
+  bool is_writing_ = false;  // the latest line is a write
+};
+
+}  // namespace breakwater::events

@@ -1,0 +1,77 @@
+#!/usr/bin/env python3
+"""Checks that the specification rejects each mutant of PBFT's safety, by the guard that the mutant breaks.
+
+    tests/mutants/steps.py BUILD_DIR [MUTANT]...
+
+The checker stops at the first step with a false guard. A mutant's directed scenario runs first, and then seeds.
+"""
+import concurrent.futures
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "spec"))
+import steps  # noqa: E402
+
+SEEDS = 60
+# The action that is rejected, and its guard. The other mutants of the view change only delay it: they take no wrong step.
+MUTANTS = {
+    "commit-at-2f": ("decide", "the voters are a quorum"),
+    "prepared-early": ("commit", "the voters are a quorum"),
+    "primary-prepare-counted": ("commit", "the voters are a quorum"),
+    "quorum-2f-plus-1": ("commit", "the voters are a quorum"),
+    "duplicate-signers": ("commit", "the voters are a quorum"),
+    "match-ignores-view": ("commit", "all of them voted for it"),
+    "match-ignores-digest": ("commit", "all of them voted for it"),
+    "pre-prepare-unsigned": ("prepare", "the primary has signed it"),
+    "view-change-unsigned": ("enter_view", "all of V asked for this view"),
+    "no-domain-tag": ("decide", "all of them committed it"),
+    "fresh-in-new-view": ("prepare", "its new-view allows the batch"),
+    "new-view-skips-certificates": ("enter_view", "the certificates in V hold"),
+    "o-unchecked": ("enter_view", "O repeats the certificate of the highest view"),
+    "lowest-view-wins": ("enter_view", "O repeats the certificate of the highest view"),
+    "drop-p": ("ask_for_view", "it hides no commit"),
+    "min-s-unproven": ("enter_view", "min-s is stable"),
+    "gaps-not-filled": ("enter_view", "O has no gap"),
+    "votes-after-asking": ("commit", "it has not left the view"),
+    "stable-at-f-plus-1": ("ask_for_view", "its low watermark is stable"),
+    "send-before-sync": ("send", "it is on disk"),
+    "leads-again": ("propose", "it has not restarted since"),
+    "lead-unsaved": ("propose", "its store says that it leads"),
+    "forget-view": ("ask_for_view", "it hides no commit"),
+    "forget-votes": ("prepare", "it has accepted no other batch"),
+}
+
+
+def first_rejection(build, mutant):
+    """Returns where the mutant is first rejected, and how; or two empty texts. The program may crash: its steps stay."""
+    with tempfile.TemporaryDirectory() as folder:
+        directed = pathlib.Path(folder, "directed")
+        runs = [(directed, [build / "tests/test_mutants", "--run_test=directed/" + mutant.replace("-", "_")])]
+        runs += [(pathlib.Path(folder, f"seed-{seed}.jsonl"),
+                  [build / "breakwater", "sim", "--replicas", "mixed", "--seeds", f"{seed}..{seed}", "--steps", folder])
+                 for seed in range(1, SEEDS + 1)]
+        for file, command in runs:
+            subprocess.run(command, env={**os.environ, "BW_MUTANT": mutant, "BREAKWATER_STEPS": directed}, capture_output=True)
+            if file.exists() and (rejection := steps.check(file).rejection):
+                return file.stem, rejection.split(": ", 1)[1]
+    return "", ""
+
+
+def main(build, *chosen):
+    mutants = chosen or MUTANTS
+    wrong = []
+    with concurrent.futures.ProcessPoolExecutor() as pool:
+        found = pool.map(first_rejection, [pathlib.Path(build)] * len(mutants), mutants)
+        for mutant, (where, rejection) in zip(mutants, found):
+            print(f"{mutant:<28} {where:<9} {rejection or 'NOT REJECTED'}", flush=True)
+            action, guard = MUTANTS[mutant]
+            if f", {action} " not in rejection or not rejection.endswith(guard):
+                wrong.append(f"mutants: {mutant} must be rejected in {action}, because it is not true that {guard}")
+    return "\n".join(wrong) or 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(*sys.argv[1:]) if sys.argv[1:] else __doc__)

@@ -1,0 +1,239 @@
+"""Checks recorded steps of PBFT replicas against docs/spec/pbft.py.
+
+Each step calls the action of the specification that it stands for, so the guards are those of the proof. This file adds one
+rule, which the specification states in words: a replica sends a statement only when it is on disk, except for a fresh pre-prepare.
+
+`breakwater sim --steps DIR` and `breakwater scenario run FILE --steps FILE` record the steps. The exit code is 1 if a step is
+rejected, and 2 if a file cannot be read.
+"""
+import argparse
+import collections
+import concurrent.futures
+import dataclasses
+import json
+import pathlib
+import sys
+import types
+
+SPEC = pathlib.Path(__file__).resolve().parents[2] / "docs/spec"
+sys.path.insert(0, str(SPEC))
+from language import Refused  # noqa: E402
+
+SPECIFICATION = compile((SPEC / "pbft.py").read_text(), SPEC / "pbft.py", "exec")
+NULL_DIGEST = "0" * 12
+
+
+class Rejected(Exception):
+    """The argument names the step, and the guard that is false."""
+
+
+class Model:
+    """The specification for one PBFT configuration. Slots count from its base. A body is known by its sender and digest."""
+
+    def __init__(self, start, liars, actions):
+        self.spec = spec = types.ModuleType("pbft")
+        exec(SPECIFICATION, spec.__dict__)
+        self.members, self.base, self.actions = start["members"], start["base"], actions
+        self.first = self.members.index(start["first"])
+        n = len(self.members)
+        self.quorum = (n + (n - 1) // 3 + 2) // 2
+        for liar in liars:
+            spec.lies.add(liar)
+        spec.null_request.values[()] = NULL_DIGEST
+
+    def take(self, action, r, *arguments, about):
+        """`about` has the view, slot and digest that the user knows the step by."""
+        try:
+            getattr(self.spec, action)(r, *arguments)
+        except Refused as refused:
+            raise Rejected(f"{describe(r, action, about)}: it is not true that {refused}") from None
+        self.actions[action] += 1
+
+    # --- The constants of the specification, as far as the steps mention them
+
+    def view(self, v):
+        self.spec.primary.values[v,] = self.members[(self.first + v) % len(self.members)]
+        return v
+
+    def slot(self, statement):
+        return statement["slot"] - self.base
+
+    def vote(self, statement):
+        return self.view(statement["view"]), self.slot(statement), statement["digest"]
+
+    def signers(self, replicas):
+        signers = frozenset(replicas).intersection(self.members)
+        if not self.spec.members(signers):
+            for r in signers:
+                self.spec.members.add(signers, r)
+            if len(signers) >= self.quorum:
+                self.spec.is_quorum.add(signers)
+        return signers
+
+    def view_change(self, message):
+        spec, body = self.spec, body_of(message["sender"], message)
+        stable = message["stable"] or {"digest": NULL_DIGEST, "signers": []}
+        spec.low_watermark.values[body,] = self.slot(message)
+        spec.stable_root.values[body,] = stable["digest"]
+        spec.stable_signers.values[body,] = self.signers(stable["signers"])
+        for certificate in message["prepared"]:
+            v, n, d = self.vote(certificate)
+            spec.carries.add(body, n, v, d)
+            spec.prepared_signers.values[body, n] = self.signers(certificate["signers"])
+        return body
+
+    def new_view(self, message):
+        spec, m = self.spec, body_of(message["sender"], message)
+        spec.senders.values[m,] = self.signers(each["sender"] for each in message["view_changes"])
+        for each in message["view_changes"]:
+            spec.view_change_of.values[m, each["sender"]] = self.view_change(each)
+        spec.min_s.values[m,] = self.slot(message)
+        spec.max_s.values[m,] = max(map(self.slot, [message, *message["pre_prepares"]]))
+        for proposal in message["pre_prepares"]:
+            spec.repeats.add(m, self.slot(proposal), proposal["digest"])
+        return m
+
+    # --- The steps
+
+    def make_durable(self, r, record):
+        kind = record["record"]
+        if kind == "view":
+            return self.save_view(r, record)
+        v, n, d = self.vote(record)
+        if kind == "accepted":
+            self.take("prepare", r, v, n, d, about=record)
+        elif kind == "checkpoint":
+            self.take("checkpoint", r, n, d, about=record)
+        else:
+            self.take({"prepared": "commit", "decided": "decide"}[kind], r, v, n, d, self.signers(record["signers"]), about=record)
+
+    def save_view(self, r, record):
+        """The record repeats the replica's latest view-change for as long as that is the latest."""
+        spec, v, asked, entered = self.spec, self.view(record["view"]), record["view_change"], record["new_view"]
+        if asked and not spec.view_changes(r, asked["view"], body_of(r, asked)):
+            self.take("ask_for_view", r, self.view(asked["view"]), self.view_change(asked), about=asked)
+        if entered:
+            m = self.new_view(entered)
+            self.take("enter_view", r, v, m, about=entered)
+            if entered["sender"] == r:
+                self.take("send_new_view", r, v, m, about=entered)
+        if not record["is_changing"] and spec.primary(v) == r:
+            self.take("lead", r, v, about=None)
+
+    def send(self, r, message):
+        spec, kind, (v, n, d) = self.spec, message["kind"], self.vote(message)
+        if kind == "pre-prepare":
+            if not spec.pre_prepares(r, v, n, d):
+                self.take("propose", r, v, n, d, about=message)
+            return
+        body = body_of(r, message)
+        relation, *row = {"prepare": (spec.prepares, v, n, d), "commit": (spec.commits, v, n, d), "checkpoint": (spec.checkpoints, n, d),
+                          "view-change": (spec.view_changes, v, body), "new-view": (spec.new_views, v, body)}[kind]
+        if not relation(r, *row):
+            raise Rejected(f"{describe(r, 'send ' + kind, message)}: it is not true that it is on disk")
+
+    def execute(self, r, slot):
+        """The certificate reaches the disk later. Until then, any quorum that can have signed will do."""
+        v, n, d = self.vote(slot)
+        voters = self.signers(other for other in self.members if self.spec.lies(other) or self.spec.commits(other, v, n, d))
+        self.take("decide", r, v, n, d, voters, about=slot)
+
+
+def body_of(sender, message):
+    return "{} {view} {slot} {digest}".format(sender, **message)
+
+
+def describe(r, action, about):
+    return f"replica {r}, {action} (view {about['view']}, slot {about['slot']}, digest {about['digest']})"
+
+
+class Run:
+    """Follows the replicas from configuration to configuration, and decides which writes have become durable."""
+
+    def __init__(self, liars):
+        self.liars, self.actions = liars, collections.Counter()
+        self.models = {}  # by the name of a configuration
+        self.model_of = {}  # by replica; None under Raft
+        self.writing = {}  # by replica: the write that may or may not be durable
+
+    def step(self, line):
+        r, step = line["replica"], line["step"]
+        if step == "start":
+            self.start(r, line)
+        elif step == "write":
+            self.writing[r] = line
+        elif step == "durable":
+            self.make_durable(r, self.writing.pop(r))
+        else:
+            {"send": self.model_of[r].send, "execute": self.model_of[r].execute}[step](r, line)
+
+    def make_durable(self, r, write):
+        for record in write["records"]:
+            self.model_of[r].make_durable(r, record)
+
+    def start(self, r, line):
+        write = self.writing.pop(r, None)
+        if write and write["transaction"] <= line["transactions"]:
+            self.make_durable(r, write)
+        if self.model_of.get(r):
+            self.model_of[r].take("restart", r, about=None)
+        if line["engine"] == "pbft" and line["configuration"] not in self.models:
+            self.models[line["configuration"]] = Model(line, self.liars, self.actions)
+        self.model_of[r] = self.models.get(line["configuration"])
+
+
+@dataclasses.dataclass
+class Verdict:
+    actions: collections.Counter  # how often each was taken
+    rejection: str = ""  # of the first wrong step, after its file and line
+
+
+def check(file):
+    """Raises ValueError, with one line, unless the file holds recorded steps."""
+    number = 1
+    try:
+        with open(file, encoding="ascii") as lines:
+            run = Run(json.loads(lines.readline())["liars"])
+            for number, line in enumerate(lines, 2):  # noqa: B007
+                run.step(json.loads(line))
+    except Rejected as rejected:
+        return Verdict(run.actions, f"{file}:{number}: {rejected}")
+    except OSError as error:
+        raise ValueError(f"cannot read {file}: {error.strerror}; name what --steps wrote") from None
+    except (ValueError, LookupError, TypeError, AttributeError):
+        raise ValueError(f"{file}:{number} is no recorded step; name what --steps wrote") from None
+    return Verdict(run.actions)
+
+
+def files_in(paths):
+    return [file for path in paths
+            for file in (sorted(path.glob("*.jsonl"), key=lambda f: (len(f.name), f.name)) if path.is_dir() else [path])]
+
+
+def main():
+    parser = argparse.ArgumentParser("scripts/check-steps", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("path", nargs="+", type=pathlib.Path, help="a file of steps, or a directory of such files")
+    files = files_in(parser.parse_args().path)
+    actions, rejected = collections.Counter(), 0
+    try:
+        with concurrent.futures.ProcessPoolExecutor() as pool:
+            for done, verdict in enumerate(pool.map(check, files), 1):
+                actions += verdict.actions
+                if verdict.rejection:
+                    rejected += 1
+                    print("REJECTED " + verdict.rejection, flush=True)
+                if done % 500 == 0:
+                    print(f"  ... {done:,} of {len(files):,} runs", file=sys.stderr)
+    except ValueError as error:
+        print(f"scripts/check-steps: {error}", file=sys.stderr)
+        return 2
+    if not actions and not rejected:
+        print("scripts/check-steps: there is no step of a correct PBFT replica; record a run of PBFT with --steps", file=sys.stderr)
+        return 2
+    print(f"runs: {len(files) - rejected:,} accepted, {rejected:,} rejected")
+    print("actions: " + ", ".join(f"{name} {count:,}" for name, count in actions.most_common()))
+    return 1 if rejected else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
