@@ -152,6 +152,7 @@ BOOST_AUTO_TEST_CASE(fresh_in_new_view) {
   }
   rig.perform();
   BOOST_REQUIRE(rig.executed.size() == 32u);
+  record_journal(ReplicaId(2), rig.disk[Table::journal]);
   for (const auto& vote : rig.sent_of<Prepare>()) {
     if (vote->digest() == fresh->digest) BOOST_ERROR("violated: a backup voted against the new-view that it follows");
   }

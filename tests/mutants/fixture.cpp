@@ -3,9 +3,25 @@
 #include <boost/test/unit_test.hpp>
 #include <cstdlib>
 
+#include "app/events/step_recorder.hpp"
 #include "app/scenario/steps.hpp"
+#include "faults/sim/cluster/rosters.hpp"
 
 namespace breakwater::testing {
+
+void record_journal(ReplicaId self, const std::map<Bytes, Bytes>& journal) {
+  const char* const file = std::getenv("BREAKWATER_STEPS");
+  if (file == nullptr) return;
+  std::set<ReplicaId> peers{ReplicaId(0), ReplicaId(1), ReplicaId(2), ReplicaId(3)};
+  peers.erase(self);
+  BOOST_REQUIRE(events::begin_steps(file, peers));
+  std::vector<Record> records;
+  for (const auto& [key, value] : journal) records.push_back({Table::journal, key, value});  // the view comes first
+  events::StepRecorder recorder(file, self);
+  recorder.starts({sim::first_configuration({}), {}, SequenceNumber(0)}, 0);
+  recorder.writes(records, 1);
+  recorder.has_written();
+}
 
 Fixture::Fixture(ClusterOptions options)
     : cluster(options), replicas_(options.replicas), log_window_(options.log_window) {

@@ -16,6 +16,10 @@ using namespace pbft;
 using sim::Cluster;
 using sim::ClusterOptions;
 
+// With BREAKWATER_STEPS, a Fixture records its steps in that file. This does the same for the journal of a single
+// engine in a group of four. The test plays its peers, so they all count as liars.
+void record_journal(ReplicaId self, const std::map<Bytes, Bytes>& journal);
+
 class Fixture {
  public:
   // A liar with the strategy kScripted sends nothing by itself. The test speaks for it.

@@ -24,7 +24,7 @@ MUTANTS = {
     "quorum-2f-plus-1": ("commit", "the voters are a quorum"),
     "duplicate-signers": ("commit", "the voters are a quorum"),
     "match-ignores-view": ("commit", "all of them voted for it"),
-    "match-ignores-digest": ("commit", "all of them voted for it"),
+    "match-ignores-digest": ("decide", "the voters are a quorum"),
     "pre-prepare-unsigned": ("prepare", "the primary has signed it"),
     "view-change-unsigned": ("enter_view", "all of V asked for this view"),
     "no-domain-tag": ("decide", "all of them committed it"),
@@ -40,7 +40,7 @@ MUTANTS = {
     "send-before-sync": ("send", "it is on disk"),
     "leads-again": ("propose", "it has not restarted since"),
     "lead-unsaved": ("propose", "its store says that it leads"),
-    "forget-view": ("ask_for_view", "it hides no commit"),
+    "forget-view": ("propose", "it has not restarted since"),
     "forget-votes": ("prepare", "it has accepted no other batch"),
 }
 

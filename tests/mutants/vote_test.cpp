@@ -55,26 +55,48 @@ BOOST_AUTO_TEST_CASE(pre_prepare_unsigned) {
   fixture.check_safe_and_live();
 }
 
-// A liar forges view-changes in the others' names. Their real view-changes then seem to contradict the forged ones.
+// Replica 1 has one batch from the lying primary, and sees a quorum commit another.
+BOOST_AUTO_TEST_CASE(match_ignores_digest) {
+  Fixture fixture(options({{0, Fixture::kScripted}}));
+  fixture.cluster.run_for(50);
+  fixture.set_filter([](ReplicaId from, ReplicaId to, const Message& m) {
+    return (from.value != 1 && to.value != 1) || m.name() == "commit";
+  });
+  const auto propose = [&](const BatchPtr& batch, const std::vector<std::uint32_t>& to) {
+    const SignedStatement proposal = fixture.sign(StatementKind::pre_prepare, 0, 0, 1, batch->digest);
+    fixture.send_as(0, to, std::make_shared<PrePrepare>(proposal, batch));
+  };
+  const BatchPtr chosen = fixture.batch(1, 8841);
+  propose(fixture.batch(2, 8842), {1});
+  propose(chosen, {2, 3});
+  fixture.send_as(0, {1, 2, 3}, std::make_shared<Commit>(fixture.sign(StatementKind::commit, 0, 0, 1, chosen->digest)));
+  fixture.cluster.run_for(200);
+  fixture.check_safe_and_live();
+}
+
+// A liar forges view-changes in the others' names. Their real view-changes then seem to contradict the forged ones, and
+// the next primary builds a view on them. It reads their bodies only the second time, once it has joined.
 BOOST_AUTO_TEST_CASE(view_change_unsigned) {
   Fixture fixture(options({{3, Fixture::kScripted}}));
   fixture.open_voyage();
   fixture.settles();
-  for (const std::uint32_t victim : {1u, 2u}) {
+  for (const std::uint32_t victim : {0u, 2u, 0u, 2u}) {
     const auto honest = fixture.view_change(3, 1, 0, {});
     SignedStatement forged = honest->header;
     forged.statement.signer.id = victim;
-    fixture.send_as(3, {0}, std::make_shared<ViewChange>(forged, honest->body, honest->encoded_body));
+    fixture.send_as(3, {1}, std::make_shared<ViewChange>(forged, honest->body, honest->encoded_body));
   }
   fixture.cluster.run_for(100);
   fixture.reserve(1, 8841);
   fixture.check_safe_and_live();
 }
 
-// Prepares are passed on as their signers' commits, while real commits are lost.
+// A prepare is passed on as its signer's commit. That signer has not prepared, and real commits are lost.
 BOOST_AUTO_TEST_CASE(no_domain_tag) {
   Fixture fixture(options({{3, Fixture::kScripted}}));
-  fixture.set_filter([](ReplicaId, ReplicaId, const Message& m) { return m.name() != "commit"; });
+  fixture.set_filter([](ReplicaId, ReplicaId to, const Message& m) {
+    return m.name() != "commit" && (to.value != 1 || m.name() != "prepare");
+  });
   fixture.open_voyage();
   fixture.cluster.run_for(200);
   const auto prepare = fixture.last_sent<Prepare>(1, 0);

@@ -12,6 +12,7 @@ import concurrent.futures
 import dataclasses
 import json
 import pathlib
+import signal
 import sys
 import types
 
@@ -194,7 +195,7 @@ def check(file):
     try:
         with open(file, encoding="ascii") as lines:
             run = Run(json.loads(lines.readline())["liars"])
-            for number, line in enumerate(lines, 2):  # noqa: B007
+            for number, line in enumerate(lines, 2):
                 run.step(json.loads(line))
     except Rejected as rejected:
         return Verdict(run.actions, f"{file}:{number}: {rejected}")
@@ -236,4 +237,5 @@ def main():
 
 
 if __name__ == "__main__":
+    signal.signal(signal.SIGPIPE, signal.SIG_DFL)
     sys.exit(main())
