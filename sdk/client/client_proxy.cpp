@@ -189,7 +189,7 @@ void ClientProxy::on_reply(ReplicaId from, Reply reply, Clock::time_point now) {
                             previous->second.signed_reply && !reply.signed_reply;
   if (adds_nothing) return;
   const Reply last = pending.replies.insert_or_assign(from, std::move(reply)).first->second;
-  if (is_complete(pending, last, now)) finish(pending, *pending.outcome, last.results, now);
+  if (is_complete(pending, last, now)) finish(pending, std::move(*pending.outcome), last.results, now);
 }
 
 void ClientProxy::on_execution(const OwnExecution& execution, Clock::time_point now) {
@@ -203,11 +203,10 @@ void ClientProxy::on_execution(const OwnExecution& execution, Clock::time_point 
 }
 
 // Reports the outcome, and forgets the request.
-void ClientProxy::finish(const Pending& pending, const Outcome& outcome, const Results& results,
-                         Clock::time_point now) {
+void ClientProxy::finish(const Pending& pending, Outcome outcome, const Results& results, Clock::time_point now) {
   const RequestNumber number = outcome.number;
   if (SessionTable::are_long(results)) to_acknowledge_.insert(number);
-  pending.done(outcome);
+  pending.done(std::move(outcome));
   const bool was_oldest = number == pending_.begin()->first;
   pending_.erase(number);
   if (was_oldest) timer_ = pending_.empty() ? std::nullopt : std::optional(Timer{now, kFirstTimeout});

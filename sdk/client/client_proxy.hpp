@@ -46,7 +46,7 @@ struct ClientIdentity {
 class ClientProxy {
  public:
   using Clock = std::chrono::steady_clock;
-  using Done = std::function<void(const Outcome&)>;
+  using Done = std::function<void(Outcome)>;
 
   // `routing_policy` must match the group's engine and size.
   ClientProxy(ClientIdentity identity, std::unique_ptr<RoutingPolicy> routing_policy, ClientTransport& transport,
@@ -125,7 +125,7 @@ class ClientProxy {
   void sign_and_encode(Pending& pending);
   void on_reply(ReplicaId from, Reply reply, Clock::time_point now);
   bool is_complete(Pending& pending, const Reply& last, Clock::time_point now);
-  void finish(const Pending& pending, const Outcome& outcome, const Results& results, Clock::time_point now);
+  void finish(const Pending& pending, Outcome outcome, const Results& results, Clock::time_point now);
   bool is_agreed(Pending& pending, const Reply& last, Clock::time_point now);
   void try_make_receipt(Pending& pending) const;
   void give_up_late_requests(Clock::time_point now);

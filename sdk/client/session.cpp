@@ -81,7 +81,7 @@ void ClientSession::send(RequestNumber number, Waiting waiting, Clock::time_poin
                    }
                    if (is_reused) return waiting_.push_front(*request);
                    --outstanding_;
-                   request->done(outcome);
+                   request->done(std::move(outcome));
                  });
 }
 
