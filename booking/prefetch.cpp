@@ -45,7 +45,7 @@ void BookingMachine::prefetch(std::span<const ByteView> commands) const {
   for (Sale& sale : sales)
     sale.suite = prefetched(&sale.suite_class->suites[sale.suite_class->free.lowest_from(0).value_or(0)]);
   for (const Sale& sale : sales) prefetched(&sale.voyage().suite(*sale.suite));
-  for (const Sale& sale : sales) prefetched(sale.voyage().suite_name(*sale.suite).data());
+  for (const Sale& sale : sales) prefetched(&sale.voyage().suite_name(*sale.suite).front());
 }
 
 }  // namespace breakwater::booking
