@@ -136,6 +136,27 @@ BOOST_AUTO_TEST_CASE(the_machine_and_the_model_agree_after_every_random_command)
   }
 }
 
+// A closed voyage leaves its entry in the hash table, and its number goes to another name.
+BOOST_AUTO_TEST_CASE(voyages_are_found_while_others_open_and_close) {
+  constexpr int kVoyages = 300;
+  const auto name = [](int number) { return "V" + std::to_string(number); };
+  Site site;
+  std::vector<Bytes> sales;
+  for (int i = 0; i < kVoyages; ++i)
+    sales.push_back(encode(Reserve{{{name(i)}, std::nullopt, i % 2 ? "A" : "B"}, "1"}));
+  const std::vector<ByteView> commands(sales.begin(), sales.end());
+  for (int i = 0; i < kVoyages; ++i) {
+    site.machine.prefetch(commands);  // for unknown, closed and sold-out voyages, and unknown classes
+    BOOST_REQUIRE(site.execute(Open{name(i), "A", 1, {}}, 0).accepted);
+    if (i % 5 == 0) BOOST_REQUIRE(site.execute(Reserve{{{name(i)}, std::nullopt, "A"}, name(i)}).accepted);
+    if (i % 3 == 2) BOOST_REQUIRE(site.execute(CloseVoyage{name(i - 1)}, 0).accepted);
+  }
+  for (int i = 0; i < kVoyages; ++i) {
+    const Voyage* const voyage = site.machine.inventory().find_voyage(name(i));
+    BOOST_TEST((voyage != nullptr ? voyage->name() : "closed") == (i % 3 == 1 ? "closed" : name(i)));
+  }
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
