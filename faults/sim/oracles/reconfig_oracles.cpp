@@ -150,9 +150,10 @@ void ReconfigOracles::note_slot(ReplicaId id, const Committed& slot, const std::
                                            adversary::name_of_client(client), text_of(slot.sequence)));
     }
     const std::vector<ByteView> commands = decode_commands(a.request->body).value();
+    const std::vector<ByteView> results = a.results.views();
     for (std::size_t i = 0; i < commands.size(); ++i) {
       const auto command = decode_group_command(commands[i]);
-      const auto result = decode_group_result(a.results.views()[i]);
+      const auto result = decode_group_result(results[i]);
       if (command && result)
         note_command(states_.at(positions_.at(id).chain_entry), client, slot.sequence, *command, result->reason);
     }
