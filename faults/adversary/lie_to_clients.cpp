@@ -32,7 +32,7 @@ class FalseReplySender final : public MessageSender {
     for (Bytes& result : flipped) {
       if (!result.empty()) result[place(result)] ^= 1;
     }
-    results = std::move(flipped);
+    results = flipped;
   }
 
   MessageSender& honest_;
