@@ -59,7 +59,8 @@ TraceReplay::TraceReplay(const ClusterDir& cluster, std::chrono::milliseconds ti
       io_(make_client_io()),
       operator_(cluster, "operator", io_) {
   for (std::uint32_t d = 0; d < arguments.desks; ++d) {
-    desks_.push_back(std::make_unique<ClusterClient>(cluster, fmt::format("desk-{}", d + 1), io_));
+    desks_.push_back(
+        std::make_unique<ClusterClient>(cluster, fmt::format("desk-{}", d + 1), io_, ClusterClient::kPrivate));
     clients_.push_back(desks_.back().get());
   }
 }
