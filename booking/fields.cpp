@@ -29,7 +29,12 @@ std::vector<std::string> get_names(Reader& in, std::size_t max) {
   return names;
 }
 
-std::string_view view_name(Reader& in) { return as_text(in.raw(in.varint(kMaxNameBytes))); }
+std::string_view view_name(Reader& in) {
+  static_assert(kMaxNameBytes < 0x80, "the varint has one byte");
+  const std::size_t size = in.u8();
+  if (size > kMaxNameBytes) in.fail();
+  return as_text(in.raw(size));
+}
 
 std::string get_name(Reader& in) {
   const std::string_view name = view_name(in);

@@ -125,16 +125,16 @@ Result BookingMachine::take(const NewBookings& asked, const CommandContext& cont
 
 // `suites` has the legs of each booking.
 Result BookingMachine::make_bookings(const NewBookings& asked, std::span<Legs> suites, const CommandContext& context) {
-  Result result{true, Reason::none, PartyView()};
+  PartyView party;
   for (std::size_t i = 0; i < suites.size(); ++i) {
     Booking booking = create(asked.ids[i], std::move(suites[i]), context.client);
     if (asked.hold_seconds) hold(booking, *asked.hold_seconds, context.now);
     save_and_occupy(booking);
     emit(asked.hold_seconds ? Event::Type::held : Event::Type::reserved, booking);
-    if (asked.is_party) std::get<PartyView>(result.view).bookings.push_back(view_of(std::move(booking)));
-    else result.view = view_of(std::move(booking));
+    if (!asked.is_party) return {true, Reason::none, view_of(std::move(booking))};
+    party.bookings.push_back(view_of(std::move(booking)));
   }
-  return result;
+  return {true, Reason::none, std::move(party)};
 }
 
 // The refusal shows the bookings only if the command repeats what made them.

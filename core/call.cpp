@@ -2,8 +2,6 @@
 
 #include <array>
 
-#include "core/request.hpp"
-
 namespace breakwater {
 
 namespace {
@@ -35,9 +33,7 @@ Bytes encode(const CallResult& result) {
   Writer out;
   out.u8(static_cast<std::uint8_t>(result.status));
   if (result.status != CallStatus::repeated) return out.take();
-  out.u64(result.slot.value).u32(static_cast<std::uint32_t>(result.results.size()));
-  for (const Bytes& one : result.results) out.blob(one);
-  return out.take();
+  return out.u64(result.slot.value).raw(Results(result.results).encoded()).take();
 }
 
 std::optional<CallResult> decode_call_result(ByteView bytes) {
@@ -47,8 +43,9 @@ std::optional<CallResult> decode_call_result(ByteView bytes) {
   CallResult result{static_cast<CallStatus>(status)};
   if (result.status == CallStatus::repeated) {
     result.slot = SequenceNumber(in.u64());
-    result.results.resize(in.count(kMaxCommandsPerRequest, 4));
-    for (Bytes& one : result.results) one = to_bytes(as_text(in.blob(in.remaining())));
+    const std::optional<Results> results = Results::decode(in.raw(in.remaining()));
+    if (!results) return std::nullopt;
+    result.results = results->list();
   }
   if (!in.finished()) return std::nullopt;
   return result;
@@ -61,22 +58,22 @@ std::optional<CallHeader> call_at(std::span<const ByteView> commands) {
 }
 
 std::vector<CommandOutcome> outcomes_of(std::span<const ByteView> commands, const Results& all) {
-  const std::vector<ByteView> results = all.views();
+  std::vector<Bytes> results = all.list();
   if (commands.size() != results.size()) return {};
   std::vector<CommandOutcome> outcomes;
   outcomes.reserve(commands.size());
   for (std::size_t i = 0; i < commands.size(); ++i) {
     const std::optional<CallHeader> header = call_at(commands.subspan(i));
     if (!header) {
-      outcomes.push_back({commands[i], std::nullopt, CallStatus::executed, to_bytes(as_text(results[i]))});
+      outcomes.push_back({commands[i], std::nullopt, CallStatus::executed, std::move(results[i])});
       continue;
     }
-    const std::optional<CallResult> call = decode_call_result(results[i]);
+    std::optional<CallResult> call = decode_call_result(results[i]);
     const bool is_repeat = call && call->status == CallStatus::repeated;
     if (!call || (is_repeat && call->results.size() != header->commands)) return {};
     for (std::size_t k = 0; k < header->commands; ++k) {
       ++i;
-      Bytes result = is_repeat ? call->results[k] : to_bytes(as_text(results[i]));
+      Bytes& result = is_repeat ? call->results[k] : results[i];
       outcomes.push_back({commands[i], header, call->status, std::move(result), call->slot});
     }
   }

@@ -259,7 +259,7 @@ std::optional<Bytes> SessionTable::leaf(ByteView key) const {
   if (key.size() == kLongKeyBytes) {
     const Cached* const cached = held(client, RequestNumber(at.ordered_u64()));
     if (cached == nullptr || !is_long(cached->bytes)) return std::nullopt;
-    return to_bytes(as_text(cached->results.encoded()));
+    return Bytes(cached->results.encoded().begin(), cached->results.encoded().end());
   }
   if (evicted_.contains(client) && std::ranges::equal(key, evicted_key_of(client)))
     return Writer().u64(evicted_.at(client)).take();

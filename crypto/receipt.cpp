@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include "core/quorum.hpp"
+#include "core/results.hpp"
 #include "crypto/batch.hpp"
 
 namespace breakwater {
@@ -21,8 +22,7 @@ Digest leaf_of(const Receipt& receipt) {
 Bytes encode(const Receipt& receipt) {
   Writer out;
   out.raw(as_bytes(kMagic)).u32(receipt.client.value).u64(receipt.number.value).blob(receipt.body);
-  out.u32(static_cast<std::uint32_t>(receipt.results.size()));
-  for (const Bytes& result : receipt.results) out.blob(result);
+  out.raw(Results(receipt.results).encoded());
   out.u32(receipt.path.index).u32(receipt.path.leaves);
   out.u32(static_cast<std::uint32_t>(receipt.path.siblings.size()));
   for (const Digest& sibling : receipt.path.siblings) out.fixed(sibling);
