@@ -10,7 +10,9 @@ KINDS = ("replicas", "gateways", "links", "changes")
 
 
 class FaultInjector:
-    def __init__(self, cluster, seed, kinds, longest_fault_s):
+    def __init__(self, cluster, seed, kinds, longest_fault_s, spared=()):
+        """The `spared` processes may be paused, but are never ended."""
+        self.spared = spared
         self.cluster, self.random, self.longest_fault_s = cluster, random.Random(seed), longest_fault_s
         replicas, gateways = cluster.replicas, cluster.gateways
         faults = {
@@ -56,12 +58,12 @@ class FaultInjector:
         delay_s = 0.1 * (self.longest_fault_s / 0.1) ** self.random.random()
         self.due.append((time.monotonic() + delay_s, action))
 
-    def victims(self, processes, count):
-        up = [one for one in processes if one.is_up()]
+    def victims(self, processes, count, spared=()):
+        up = [one for one in processes if one.is_up() and one not in spared]
         return self.random.sample(up, min(count, len(up)))
 
     def kill(self, processes, count):
-        victims = self.victims(processes, count)
+        victims = self.victims(processes, count, self.spared)
         for victim in victims:
             victim.expect_alive()
             victim.pause()  # all stop at once, although each takes a while to end
@@ -71,7 +73,7 @@ class FaultInjector:
         return victims
 
     def stop(self, processes, count):
-        for victim in (victims := self.victims(processes, count)):
+        for victim in (victims := self.victims(processes, count, self.spared)):
             victim.expect_alive()
             victim.end(signal.SIGTERM)
             self.later(victim.start)

@@ -41,8 +41,19 @@ class Round:
         self.read_all()
         return self
 
+    def run_and_close(self):
+        """Leaves no booking behind, and so nothing to read again."""
+        self.run()
+        for voyage in self.voyages:
+            self.operate("POST", f"/v1/voyages/{voyage}/close")
+        return self
+
     def open(self, voyage, suite_class):
-        call = Call("operator", "PUT", f"/v1/voyages/{voyage}/classes/{suite_class}", {"suites": CLASSES[suite_class]})
+        self.operate("PUT", f"/v1/voyages/{voyage}/classes/{suite_class}", {"suites": CLASSES[suite_class]})
+
+    def operate(self, method, path, body=None):
+        """Makes a call that is no part of the history, and must succeed."""
+        call = Call("operator", method, path, body)
         answer, _ = self.callers.make(call, self.random)
         if answer.status >= 300:
             raise Failure(f"{call.method} {call.path} got {answer.status} {answer.body}")
