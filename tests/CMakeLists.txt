@@ -94,7 +94,8 @@ add_test(NAME cli COMMAND Python3::Interpreter -B -m unittest -v cli_test WORKIN
 add_test(NAME process COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/cli/process_test.py -v)
 set_tests_properties(process PROPERTIES TIMEOUT 600 ENVIRONMENT "BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater>")
 add_test(NAME results COMMAND Python3::Interpreter -B -m unittest -v results_test WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/cli)
-set_tests_properties(cli results PROPERTIES TIMEOUT 600 ENVIRONMENT "BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater>")
+add_test(NAME formats COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/formats/formats_test.py -v)
+set_tests_properties(cli results formats PROPERTIES TIMEOUT 600 ENVIRONMENT "BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater>")
 
 # What is fuzzed. It links only the parts that it needs, so that a fuzzing build stays small.
 file(GLOB fuzz_targets CONFIGURE_DEPENDS codec/fuzz/*target*.cpp)

@@ -1,0 +1,68 @@
+"""The program reads the stores, the receipt and the evidence in kept/, which keep.py wrote with an earlier build.
+
+The kept groups have signed their ports. So where it may, the suite runs in a network namespace of its own.
+"""
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+import unittest
+
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path.append(str(HERE.parent / "reconfig"))
+from rig import ClusterTest  # noqa: E402
+
+OWN_NETWORK = ("unshare", "--map-root-user", "--net", "sh", "-ec", 'ip link set lo up; exec "$@"', "sh")
+
+
+@unittest.skipUnless(shutil.which("mdb_load"), "skipped: mdb_load is not installed (Debian: lmdb-utils)")
+class Raft(ClusterTest):
+    engine = "raft"
+
+    def setUp(self):
+        super().setUp()
+        shutil.copytree(HERE / "kept" / self.engine, self.dir)
+        for key in self.dir.rglob("key"):
+            key.chmod(0o600)
+        for dump in self.dir.glob("*/store.dump"):
+            (store := dump.parent / "store").mkdir()
+            subprocess.run(["mdb_load", "-f", dump, store], check=True, capture_output=True)
+            (store / "lock.mdb").unlink()
+
+    def test_the_history_executes_to_the_kept_state(self):
+        self.run_words("store", "check", "--replica", 1)
+        audit = self.ask("audit")
+        self.assertEqual((audit["verdict"], audit["state_digests_equal"]), ("safe", True), audit)
+
+    @unittest.skipUnless("BREAKWATER_OWN_NETWORK" in os.environ, "skipped: this user may not make a network namespace")
+    def test_the_group_goes_on(self):
+        self.run_words("start", "--detach")
+        self.assertIn("suite A-1", self.book("show", "--booking", "long"))
+        self.assertIn("voyage_closed", self.book("reserve", "--voyage", "V3", "--class", "A", "--booking", "late", expect=1))
+        self.book("cancel", "--booking", "two")
+        self.assertIn("suite A-3", self.book("show", "--booking", "waiting"))
+
+    def book(self, *words, **more):
+        return "".join(self.run_words("book", *words, "--timeout", 120, **more))
+
+
+class Pbft(Raft):
+    engine = "pbft"
+
+    def verify(self, kind):
+        (file := self.tmp / kind).write_bytes(bytes.fromhex((self.dir / f"{kind}.hex").read_text()))
+        return self.run_words(kind, "verify", file)[0]
+
+    def test_the_receipt_still_proves_its_booking(self):
+        self.assertRegex(self.verify("receipt"), r"accepted.*booking long.*suite A-1")
+
+    def test_the_evidence_still_convicts(self):
+        self.assertIn("convicts replica 0", self.verify("evidence"))
+
+
+if __name__ == "__main__":
+    may_isolate = shutil.which("unshare") and subprocess.run([*OWN_NETWORK, "true"], capture_output=True).returncode == 0
+    if may_isolate and "BREAKWATER_OWN_NETWORK" not in os.environ:
+        os.execvpe("unshare", [*OWN_NETWORK, sys.executable, "-B", *sys.argv], os.environ | {"BREAKWATER_OWN_NETWORK": "1"})
+    unittest.main()

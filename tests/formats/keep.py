@@ -1,0 +1,74 @@
+#!/usr/bin/env python3
+"""Keeps what a program writes, as text, so that formats_test.py can show that later programs still read it.
+
+    tests/formats/keep.py PROGRAM DIRECTORY
+
+For each engine, DIRECTORY gets a stopped group with its keys; PBFT also has a receipt and evidence.
+The keys are for this test only.
+"""
+import json
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+
+# Together they put each kind of record into the state. The hold and the lease may be over when the test runs.
+COMMANDS = """--as operator open --voyage V1 --class A --suites 4
+--as operator open --voyage V2 --class A --suites 4
+--as operator open --voyage V3 --class A --suites 1
+--as operator close-voyage --voyage V3
+--as operator close-suite --voyage V1 --suite A-4
+reserve --voyage V1,V2 --suite A-1 --booking long
+party --voyage V1 --class A --bookings one,two
+wait --voyage V1 --class A --booking waiting
+hold --voyage V2 --class A --booking held --ttl 600
+acquire --job nightly --candidate worker --ttl 600
+confirm --booking one""".splitlines()
+
+
+def fill(run, cluster, engine):
+    run("init", "--engine", engine, "--desks", 1, "--fault-injection")
+    config = cluster / "cluster.toml"
+    config.write_text(re.sub(r"(?m)^checkpoint_interval = \d+", "checkpoint_interval = 8", config.read_text()))
+    run("start", "--detach", *["--byzantine", "0=equivocate:from=2"] * (engine == "pbft"))
+    run("status", "--wait")
+    for number, command in enumerate(COMMANDS):
+        if number == 3:
+            run("group", "change", "--set", "max_holds_per_client=7")
+        run("book", *command.split())
+    if engine == "pbft":
+        run("book", "--receipt", cluster / "receipt", "confirm", "--booking", "long")
+    run("status", "--wait")
+
+
+def keep(run, cluster, out):
+    audit = json.loads(run("audit", "--json"))
+    for file in [cluster / "cluster.toml", *cluster.rglob("key")]:
+        (copy := out / file.relative_to(cluster)).parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(file, copy)
+    for store in cluster.glob("replica-*/store"):
+        subprocess.run(["mdb_dump", "-a", "-f", out / store.parent.name / "store.dump", store], check=True)
+    if audit["accused"]:
+        (out / "receipt.hex").write_text((cluster / "receipt").read_bytes().hex("\n", -50) + "\n")
+        (out / "evidence.hex").write_text(min(cluster.glob("evidence/*.bwe")).read_bytes().hex("\n", -50) + "\n")
+
+
+def main(program, directory):
+    for engine in ("pbft", "raft"):
+        with tempfile.TemporaryDirectory() as scratch:
+            cluster = pathlib.Path(scratch) / "cluster"
+
+            def run(*words):
+                return subprocess.check_output([program, *map(str, words), "--dir", cluster], text=True)
+
+            try:
+                fill(run, cluster, engine)
+            finally:
+                run("stop")
+            keep(run, cluster, pathlib.Path(directory) / engine)
+
+
+if __name__ == "__main__":
+    sys.exit(__doc__ if len(sys.argv) != 3 else main(*sys.argv[1:]))
