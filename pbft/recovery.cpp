@@ -94,8 +94,11 @@ std::optional<std::string> PbftEngine::recover(const Recovered& recovered) {
     if (survives_restart(*entry)) entries.push_back(std::move(*entry));
   }
   // The view comes first, to tell which records of slots belong to it.
-  std::ranges::stable_sort(entries, {}, [](const journal::Entry& entry) { return entry.index(); });
-  for (const journal::Entry& entry : entries) std::visit([this](const auto& e) { restore(e); }, entry);
+  for (std::size_t kind = 0; kind < std::variant_size_v<journal::Entry>; ++kind) {
+    for (const journal::Entry& entry : entries) {
+      if (entry.index() == kind) std::visit([this](const auto& e) { restore(e); }, entry);
+    }
+  }
   for (const Bytes& bytes : recovered.evidence) {
     const std::optional<Evidence> evidence = decode_evidence(bytes);
     if (evidence && evidence->first.statement.cluster != config_.cluster) continue;  // of an earlier configuration
