@@ -57,7 +57,7 @@ std::uint64_t highest_executed(const Json& status) {
 
 int accepted_in_log(const ClusterRig& rig, int replica) {
   const Json log = rig.ask({"log", "--replica", std::to_string(replica)});
-  std::set<std::pair<std::string, std::uint64_t>> seen;
+  std::set<std::pair<std::string, std::string>> seen;
   std::uint64_t expected_sequence = 0;
   int accepted = 0;
   for (const Json& slot : log["slots"]) {
@@ -65,7 +65,8 @@ int accepted_in_log(const ClusterRig& rig, int replica) {
     BOOST_TEST_REQUIRE(slot["results"].size() == slot["commands"].size());
     for (std::size_t i = 0; i < slot["commands"].size(); ++i) {
       const Json& command = slot["commands"][i];
-      if (command["client"] == "operator" || !seen.emplace(command["client"], command["request"]).second) continue;
+      const bool is_new = seen.emplace(command["client"], command["request"].dump()).second;
+      if (command["client"] == "operator" || !is_new) continue;
       accepted += slot["results"][i]["outcome"] == "accepted";
     }
   }
