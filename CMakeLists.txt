@@ -107,6 +107,9 @@ breakwater_part(server lab -O0 app/scenario)
 breakwater_part(server report -O0 bench/report)
 breakwater_part(server cli -O0 app/cli app/cli/commands app/cli/output)
 breakwater_part(server parser -O0 app/cli/parser)
+# Every replica executes every command, in many small functions. GCC's default limits stop inlining them too early.
+set(more_inlining --param=inline-unit-growth=200 --param=max-inline-insns-single=200 --param=max-inline-insns-auto=60)
+target_compile_options(bw_booking PRIVATE "$<$<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:RelWithDebInfo>>:${more_inlining}>")
 target_compile_definitions(bw_http PRIVATE BOOST_DISABLE_ASSERTS)  # no build may assert on what a caller has sent
 target_compile_definitions(bw_feed PRIVATE BREAKWATER_HAS_LIBPQ=${has_libpq})
 # The codecs use the same names for different schemas.
