@@ -14,7 +14,7 @@ import subprocess
 import sys
 import tempfile
 
-# Together they put each kind of record into the state. The hold and the lease may be over when the test runs.
+# The state gets voyages, bookings, a waitlist and a lease. The hold and the lease may be over when the test runs.
 COMMANDS = """--as operator open --voyage V1 --class A --suites 4
 --as operator open --voyage V2 --class A --suites 4
 --as operator open --voyage V3 --class A --suites 1
