@@ -18,14 +18,15 @@ HERE = pathlib.Path(__file__).resolve().parent
 
 
 class StagedRound(Round):
-    """One desk makes the calls that a test names."""
+    """One desk makes the calls that a test names. It repeats a call that is slow, so calls have a key by default."""
 
-    def __init__(self, cluster, number, sends_keys=True):
-        super().__init__(Callers(cluster, sends_keys, proxy_faults=()), 0, number, basic=True)
+    def __init__(self, cluster, number):
+        super().__init__(Callers(cluster, proxy_faults=()), 0, number, basic=True)
         for suite_class in self.history.classes:
             self.open(self.voyages[0], suite_class)
 
-    def call(self, method, path, body=None):
+    def call(self, method, path, body=None, has_key=True):
+        self.callers.sends_keys = has_key
         self.make(call := Call("desk-1", method, f"/v1/bookings/{path}", body), self.random)
         return call
 
@@ -54,21 +55,21 @@ class Detection(unittest.TestCase):
     def test_a_late_change_is_illegal_unless_it_has_a_key(self):
         cluster = self.start("pbft")
 
-        def late_change(first, sends_keys):
-            one = StagedRound(cluster, first, sends_keys)
+        def late_change(first, has_key):
+            one = StagedRound(cluster, first)
             one.reserve(first, "A-1")
             one.reserve(first + 1, "A-2")
-            refused = one.call("POST", f"{first}/change", {"suite": "A-2"})
+            refused = one.call("POST", f"{first}/change", {"suite": "A-2"}, has_key)
             one.call("POST", f"{first}/confirm")
             one.call("DELETE", first + 1)
             one.deliver_late(refused)
             one.reserve(first + 2, "A-1")
             return one.history
 
-        without_keys = late_change(10, sends_keys=False)
-        self.assertEqual(search(without_keys).verdict, "illegal")
-        self.assertIs(search(without_keys).blocked.call, without_keys.calls[-1])
-        report = check(late_change(20, sends_keys=True))
+        without_key = late_change(10, has_key=False)
+        self.assertEqual(search(without_key).verdict, "illegal")
+        self.assertIs(search(without_key).blocked.call, without_key.calls[-1])
+        report = check(late_change(20, has_key=True))
         self.assertEqual(report.verdict, "legal", report.text)
 
     def test_raft_with_a_liar_is_illegal(self):
