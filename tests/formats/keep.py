@@ -13,8 +13,9 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import urllib.request
 
-# The state gets voyages, bookings, a waitlist and a lease. The hold and the lease may be over when the test runs.
+# The state gets voyages, bookings, a waitlist, a lease, a shard and an epoch. Holds and leases may be over when the test runs.
 COMMANDS = """--as operator open --voyage V1 --class A --suites 4
 --as operator open --voyage V2 --class A --suites 4
 --as operator open --voyage V3 --class A --suites 1
@@ -25,19 +26,38 @@ party --voyage V1 --class A --bookings one,two
 wait --voyage V1 --class A --booking waiting
 hold --voyage V2 --class A --booking held --ttl 600
 acquire --job nightly --candidate worker --ttl 600
-confirm --booking one""".splitlines()
+assign-shard --shard north --owner worker --expect-epoch 0
+bump-epoch --expect 0""".splitlines()
+CHECKPOINT_INTERVAL = 4
 
 
-def fill(run, cluster, engine):
+def call_over_http(program, cluster):
+    """Leaves an idempotency key and a tombstone in the state."""
+    words = [program, "gateway", "--dir", cluster, "--listen", "127.0.0.1:0", "--no-auth", "--json"]
+    with subprocess.Popen(words, stdout=subprocess.PIPE) as gateway:
+        try:
+            url = json.loads(gateway.stdout.readline())["url"] + "/v1/bookings/cancelled"
+            send = urllib.request.build_opener(urllib.request.ProxyHandler({})).open
+            headers = {"Content-Type": "application/json", "Idempotency-Key": "kept"}
+            send(urllib.request.Request(url, b'{"voyage": "V2", "class": "A"}', headers, method="PUT"))
+            send(urllib.request.Request(url, method="DELETE"))
+        finally:
+            gateway.terminate()
+
+
+def fill(program, run, cluster, engine):
     run("init", "--engine", engine, "--desks", 1, "--fault-injection")
     config = cluster / "cluster.toml"
-    config.write_text(re.sub(r"(?m)^checkpoint_interval = \d+", "checkpoint_interval = 8", config.read_text()))
+    config.write_text(re.sub(r"(?m)^checkpoint_interval = \d+", f"checkpoint_interval = {CHECKPOINT_INTERVAL}", config.read_text()))
     run("start", "--detach", *["--byzantine", "0=equivocate:from=2"] * (engine == "pbft"))
     run("status", "--wait")
     for number, command in enumerate(COMMANDS):
         if number == 3:
             run("group", "change", "--set", "max_holds_per_client=7")
+            call_over_http(program, cluster)
         run("book", *command.split())
+    for _ in range(CHECKPOINT_INTERVAL):  # so that a checkpoint has all of that
+        run("book", "confirm", "--booking", "one")
     if engine == "pbft":
         run("book", "--receipt", cluster / "receipt", "confirm", "--booking", "long")
     run("status", "--wait")
@@ -64,7 +84,7 @@ def main(program, directory):
                 return subprocess.check_output([program, *map(str, words), "--dir", cluster], text=True)
 
             try:
-                fill(run, cluster, engine)
+                fill(program, run, cluster, engine)
             finally:
                 run("stop")
             keep(run, cluster, pathlib.Path(directory) / engine)
