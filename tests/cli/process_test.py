@@ -21,13 +21,15 @@ import unittest
 import urllib.error
 import urllib.request
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "reconfig"))
+sys.path += [str(pathlib.Path(__file__).resolve().parents[1] / folder) for folder in ("reconfig", "support")]
+from namespaces import enter_namespaces  # noqa: E402
 from rig import PROGRAM, wait_until  # noqa: E402
 
 CONTAINER = ("unshare", "--pid", "--fork", "--mount-proc", "--kill-child")
 NO_PROXY = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 BOOKINGS = itertools.count(1)
-needs_namespaces = unittest.skipUnless("BREAKWATER_MAY_MOUNT" in os.environ, "skipped: this user may not make namespaces")
+needs_namespaces = unittest.skipUnless(__name__ == "__main__" and enter_namespaces("--mount"),
+                                       "skipped: this user may not make namespaces")
 # The address sanitizer cannot start under a limit on memory. For open files, see findings/ubsan-vptr-check-needs-descriptors.sh.
 lowers_limits = unittest.skipIf("BREAKWATER_SANITIZED" in os.environ, "skipped: the sanitizers do not work under low limits")
 
@@ -381,7 +383,4 @@ class Pbft(BothEngines, Group):
 
 
 if __name__ == "__main__":
-    alone = ["unshare", "--mount", "--propagation", "private"]
-    if "BREAKWATER_MAY_MOUNT" not in os.environ and subprocess.run([*CONTAINER, "true"], capture_output=True).returncode == 0:
-        os.execvpe(alone[0], [*alone, sys.executable, "-B", *sys.argv], {**os.environ, "BREAKWATER_MAY_MOUNT": "1"})
     unittest.main()

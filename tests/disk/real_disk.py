@@ -18,6 +18,9 @@ import sys
 import tempfile
 import time
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+from namespaces import enter_namespaces  # noqa: E402
+
 TIMEOUT_S = 120
 SKIPPED = 77
 VICTIM = 3
@@ -220,15 +223,9 @@ def dying_reader(cluster, shim):
 
 def main():
     case, program, *more = sys.argv[1:]
-    mounts = case in ("full", "inodes")
-    if mounts and "BREAKWATER_MAY_MOUNT" not in os.environ:
-        # Use a private mount namespace: its mounts disappear with its last process.
-        alone = ["unshare", "--mount", "--propagation", "private"]
-        if shutil.which("unshare") is None or subprocess.run(alone + ["true"], capture_output=True).returncode != 0:
-            print("skipped: this user may not mount anything")
-            return SKIPPED
-        os.environ["BREAKWATER_MAY_MOUNT"] = "1"
-        os.execvp(alone[0], alone + [sys.executable, "-B", *sys.argv])
+    if case in ("full", "inodes") and not enter_namespaces("--mount"):
+        print("skipped: this user may not mount anything")
+        return SKIPPED
     scratch = pathlib.Path(tempfile.mkdtemp(prefix="breakwater-disk-"))
     cluster = None
     try:

@@ -2,7 +2,6 @@
 
 The kept groups have signed their ports. So where it may, the suite runs in a network namespace of its own.
 """
-import os
 import pathlib
 import shutil
 import subprocess
@@ -10,10 +9,11 @@ import sys
 import unittest
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.append(str(HERE.parent / "reconfig"))
+sys.path += [str(HERE.parent / "reconfig"), str(HERE.parent / "support")]
+from namespaces import enter_namespaces  # noqa: E402
 from rig import ClusterTest  # noqa: E402
 
-OWN_NETWORK = ("unshare", "--map-root-user", "--net", "sh", "-ec", 'ip link set lo up; exec "$@"', "sh")
+HAS_OWN_NETWORK = __name__ == "__main__" and shutil.which("ip") and enter_namespaces("--map-root-user", "--net")
 
 
 @unittest.skipUnless(shutil.which("mdb_load"), "skipped: mdb_load is not installed (Debian: lmdb-utils)")
@@ -35,13 +35,16 @@ class Raft(ClusterTest):
         audit = self.ask("audit")
         self.assertEqual((audit["verdict"], audit["state_digests_equal"]), ("safe", True), audit)
 
-    @unittest.skipUnless("BREAKWATER_OWN_NETWORK" in os.environ, "skipped: this user may not make a network namespace")
+    @unittest.skipUnless(HAS_OWN_NETWORK, "skipped: it needs the program ip, and the right to make a network namespace")
     def test_the_group_goes_on(self):
+        subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
         self.run_words("start", "--detach")
         self.assertIn("suite A-1", self.book("show", "--booking", "long"))
         self.assertIn("voyage_closed", self.book("reserve", "--voyage", "V3", "--class", "A", "--booking", "late", expect=1))
         self.book("cancel", "--booking", "two")
         self.assertIn("suite A-3", self.book("show", "--booking", "waiting"))
+        self.assertIn("worker", self.book("show", "--shard", "north"))
+        self.assertIn("stale_epoch", self.book("--as", "operator", "bump-epoch", "--expect", 0, expect=1))
 
     def book(self, *words, **more):
         return "".join(self.run_words("book", *words, "--timeout", 120, **more))
@@ -62,7 +65,4 @@ class Pbft(Raft):
 
 
 if __name__ == "__main__":
-    may_isolate = shutil.which("unshare") and subprocess.run([*OWN_NETWORK, "true"], capture_output=True).returncode == 0
-    if may_isolate and "BREAKWATER_OWN_NETWORK" not in os.environ:
-        os.execvpe("unshare", [*OWN_NETWORK, sys.executable, "-B", *sys.argv], os.environ | {"BREAKWATER_OWN_NETWORK": "1"})
     unittest.main()

@@ -19,7 +19,9 @@ import sys
 import threading
 import time
 
-ENTERED = "BREAKWATER_OWN_NAMESPACES"
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+from namespaces import enter_namespaces  # noqa: E402
+
 TUN = pathlib.Path("/dev/net/tun")
 TOOLS = {"ip": "iproute2", "tc": "iproute2", "unshare": "util-linux", "nsenter": "util-linux", "setpriv": "util-linux"}
 # These apply at each end of a link, in each direction. So they count twice on the way from host to host.
@@ -46,11 +48,8 @@ def enter_own_namespaces():
     for tool, package in TOOLS.items():
         if shutil.which(tool) is None:
             raise Unavailable(f"there is no '{tool}' (Debian: {package})")
-    if ENTERED not in os.environ:
-        alone = ["unshare", "--mount", "--propagation", "private", "--net"]
-        run(*alone, "true")
-        os.environ[ENTERED] = "1"
-        os.execvp(alone[0], alone + [sys.executable, "-B", *sys.argv])
+    if not enter_namespaces("--mount", "--net"):
+        raise Unavailable("this machine allows no namespaces")
     run("mount", "-t", "tmpfs", "none", "/run")  # `ip netns` keeps its names there
     run("ip", "link", "set", "lo", "up")
 

@@ -1,0 +1,17 @@
+"""Linux namespaces for a test program. What it mounts or binds there disappears with its last process."""
+import os
+import shutil
+import subprocess
+import sys
+
+ENTERED = "BREAKWATER_IN_NAMESPACES"
+
+
+def enter_namespaces(*options):
+    """Runs this program again under `unshare OPTIONS`, and returns True there. Returns False if the user may not."""
+    if ENTERED in os.environ:
+        return True
+    unshare = ["unshare", *options]
+    if not shutil.which("unshare") or subprocess.run([*unshare, "true"], capture_output=True).returncode != 0:
+        return False
+    os.execvpe("unshare", [*unshare, sys.executable, "-B", *sys.argv], os.environ | {ENTERED: "1"})
