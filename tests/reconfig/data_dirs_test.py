@@ -16,6 +16,12 @@ class DataDirs(ClusterTest):
         wait_until(lambda: not key.exists(), "the leaver has seen the next configuration begin")
         self.expect_sound()
 
+    def test_start_tells_how_to_run_a_replica_that_is_not_admitted_yet(self):
+        self.run_words("init")
+        for number, how in ((2, ["--lost"]), (4, ["--host", "127.0.0.1"])):
+            self.run_words("group", "request", self.tmp / f"request-{number}", "--id", number, *how)
+            self.assertIn(f"breakwater replica --id {number}", self.run_words("start", "--detach", "--id", number, expect=2)[1])
+
     def test_a_host_that_lost_its_store_is_told_to_ask(self):
         self.start("--engine", "raft")
         self.change("--rotate", 1)

@@ -16,6 +16,7 @@
 #include "app/node/engines/engine_adapter.hpp"
 #include "core/named_replicas.hpp"
 #include "sdk/client/client_proxy.hpp"
+#include "sdk/config/key_files.hpp"
 
 namespace breakwater::cli {
 
@@ -28,8 +29,19 @@ struct StartArguments {
   std::vector<std::string> byzantine;
 };
 
+// After `group request`, a replica has only spare keys. It answers nobody until a configuration names them.
+bool awaits_admission(const ClusterDir& cluster, ReplicaId id) {
+  const KeyFiles keys(cluster.replica_dir(id));
+  const Member* const member = cluster.config.member(id);
+  return !keys.current() && !keys.spares().empty() && (member == nullptr || !keys.has_spare(member->keys()));
+}
+
 // `option` is what named the replica, for the error.
 ReplicaId startable_member(const ClusterDir& cluster, std::uint32_t id, const std::string& option) {
+  if (awaits_admission(cluster, ReplicaId(id))) {
+    throw UserError(fmt::format("{}: the group has not admitted the keys of replica {} yet; run it with: {}", option,
+                                id, command_for(cluster.dir, fmt::format("replica --id {}", id))));
+  }
   const Member* const member = cluster.config.member(ReplicaId(id));
   if (member == nullptr)
     throw UserError(fmt::format("{}: this cluster has replicas {}", option, ids_of(cluster.config)));
