@@ -292,7 +292,7 @@ std::expected<SequenceNumber, PersistError> Replica::persist(std::span<const Rec
   std::ranges::copy(*expired, std::back_inserter(with_next_transaction_));
   std::ranges::transform(records, std::back_inserter(with_next_transaction_), sealed);
   parts_->message_sender.flush();  // messages that are ready must not wait for the disk
-  if (steps_) steps_->writes(records, parts_->store.head().transactions + 1);
+  if (steps_) steps_->on_write(records, parts_->store.head().transactions + 1);
   const std::expected<void, StoreError> done = parts_->store.commit_sealed(with_next_transaction_);
   if (!done && done.error().no_space) {
     out_of_space_ = done.error();  // the same records are retried, and counted only once
@@ -302,7 +302,7 @@ std::expected<SequenceNumber, PersistError> Replica::persist(std::span<const Rec
     failure_ = done.error();
     return std::unexpected(PersistError::failed);
   }
-  if (steps_) steps_->has_written();
+  if (steps_) steps_->on_durable();
   out_of_space_.reset();
   ++counters_.transactions;
   counters_.records += with_next_transaction_.size();
@@ -318,14 +318,14 @@ std::expected<SequenceNumber, PersistError> Replica::persist(std::span<const Rec
 
 void Replica::send(const Outbound& outbound) {
   ++counters_.messages_sent;
-  if (steps_) steps_->sends(*outbound.message);
+  if (steps_) steps_->on_send(*outbound.message);
   parts_->message_sender.send(outbound.to, outbound.message);
   if (!outbound.to) push_to_subscribers(outbound.message);
 }
 
 Execution Replica::execute(const Committed& slot) {
   BW_ASSERT(slot.sequence == executed_.next() || !executes_in_order());
-  if (steps_) steps_->executes(slot);
+  if (steps_) steps_->on_execute(slot);
   parts_->message_sender.flush();  // votes must not wait while the slot executes
   const std::vector<Application::Answer> answers =
       keeps_order_of_batch() ? application_.apply(slot) : application_.apply(shuffled(slot, parts_->self));

@@ -191,7 +191,7 @@ endif()
 if(CMAKE_BINARY_DIR STREQUAL "${CMAKE_SOURCE_DIR}/build/release")
   add_test(NAME mutants
            COMMAND sh -c "scripts/build mutants breakwater test_mutants && tests/mutants/run.py build/mutants && \
-                          tests/mutants/shrink.py build/mutants && tests/mutants/steps.py build/mutants"
+                          tests/mutants/shrink.py build/mutants && tests/mutants/rejections.py build/mutants"
            WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
   set_tests_properties(mutants PROPERTIES TIMEOUT 2400 RUN_SERIAL TRUE)
 endif()

@@ -75,14 +75,17 @@ std::string record_fields(const Record& record) {
     return R"("record":"prepared",)" + certificate_fields(e->certificate);
   if (const auto* e = std::get_if<pbft::journal::OwnCheckpoint>(&*entry); e != nullptr && !e->vote.signature.is_zero())
     return R"("record":"checkpoint",)" + slot_fields(e->vote.statement);
+  if (const auto* e = std::get_if<pbft::journal::Stable>(&*entry))
+    return R"("record":"stable",)" + certificate_fields(e->votes);
   return "";
 }
 
 }  // namespace
 
-bool begin_steps(const std::filesystem::path& file, const std::set<ReplicaId>& liars) {
+bool create_steps_file(const std::filesystem::path& file, const std::set<ReplicaId>& byzantine) {
   const Descriptor out(::open(file.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666));
-  return out.is_open() && append_line(out, fmt::format(R"({{"liars":[{}]}})", fmt::join(numbers_of(liars), ",")));
+  return out.is_open() &&
+         append_line(out, fmt::format(R"({{"byzantine":[{}]}})", fmt::join(numbers_of(byzantine), ",")));
 }
 
 StepRecorder::StepRecorder(const std::filesystem::path& file, ReplicaId self)
@@ -93,16 +96,18 @@ void StepRecorder::add(std::string_view step, std::string_view fields) const {
               fmt::format(R"({{"replica":{},"step":"{}"{}{}}})", self_.value, step, fields.empty() ? "" : ",", fields));
 }
 
-void StepRecorder::starts(const ChainEntry& chain_entry, std::uint64_t transactions) {
+void StepRecorder::on_start(const ChainEntry& chain_entry, std::uint64_t transactions) {
   const Configuration& configuration = chain_entry.configuration;
   runs_pbft_ = configuration.engine == "pbft";
   add("start",
-      fmt::format(R"("transactions":{},"configuration":"{}","engine":"{}","base":{},"members":[{}],"first":{})",
+      fmt::format(R"("transactions":{},"configuration":"{}","engine":"{}","base":{},"members":[{}],"first":{},)"
+                  R"("log_window":{})",
                   transactions, short_hex(chain_entry.name), configuration.engine, chain_entry.base.value,
-                  fmt::join(numbers_of(configuration.quorums().ids()), ","), configuration.first.value));
+                  fmt::join(numbers_of(configuration.quorums().ids()), ","), configuration.first.value,
+                  configuration.protocol.log_window));
 }
 
-void StepRecorder::writes(std::span<const Record> records, std::uint64_t transaction) {
+void StepRecorder::on_write(std::span<const Record> records, std::uint64_t transaction) {
   Texts objects;
   for (const Record& record : runs_pbft_ ? records : std::span<const Record>()) {
     if (const std::string fields = record_fields(record); !fields.empty()) objects.push_back('{' + fields + '}');
@@ -112,18 +117,18 @@ void StepRecorder::writes(std::span<const Record> records, std::uint64_t transac
     add("write", fmt::format(R"("transaction":{},"records":[{}])", transaction, fmt::join(objects, ",")));
 }
 
-void StepRecorder::has_written() {
+void StepRecorder::on_durable() {
   if (is_writing_) add("durable", "");
 }
 
-// What a replica only passes on is no step of its own.
-void StepRecorder::sends(const Message& message) {
+// A forwarded message is not a step of this replica.
+void StepRecorder::on_send(const Message& message) {
   const auto* const m = dynamic_cast<const pbft::StatementMessage*>(&message);
   if (m == nullptr || m->sender() != self_) return;
   add("send", fmt::format(R"("kind":"{}",{})", name_of(m->header.statement.kind), slot_fields(m->header.statement)));
 }
 
-void StepRecorder::executes(const Committed& slot) {
+void StepRecorder::on_execute(const Committed& slot) {
   if (runs_pbft_) add("execute", slot_fields(slot.view, slot.sequence, slot.batch ? slot.batch->digest : kNullDigest));
 }
 

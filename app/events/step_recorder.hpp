@@ -15,7 +15,7 @@ namespace breakwater::events {
 inline constexpr const char* kStepsFileName = "steps.jsonl";
 
 // Replaces `file` with the first line of a run. Returns false, and sets errno, if it cannot be written.
-bool begin_steps(const std::filesystem::path& file, const std::set<ReplicaId>& liars);
+bool create_steps_file(const std::filesystem::path& file, const std::set<ReplicaId>& byzantine);
 
 // All correct replicas of a run append to one file, with one system call for each line. So a step comes before every
 // step that it causes, and a killed process loses none. Lines that cannot be written are lost. One thread.
@@ -23,11 +23,11 @@ class StepRecorder final : public StepObserver {
  public:
   StepRecorder(const std::filesystem::path& file, ReplicaId self);
 
-  void starts(const ChainEntry& chain_entry, std::uint64_t transactions) override;
-  void writes(std::span<const Record> records, std::uint64_t transaction) override;
-  void has_written() override;
-  void sends(const Message& message) override;
-  void executes(const Committed& slot) override;
+  void on_start(const ChainEntry& chain_entry, std::uint64_t transactions) override;
+  void on_write(std::span<const Record> records, std::uint64_t transaction) override;
+  void on_durable() override;
+  void on_send(const Message& message) override;
+  void on_execute(const Committed& slot) override;
 
  private:
   void add(std::string_view step, std::string_view fields) const;

@@ -11,6 +11,6 @@ namespace breakwater::scenario {
 // Both replace the file, and throw UserError if it cannot be written. Call them before the replicas have any input.
 void record_steps(sim::Cluster& world, const std::filesystem::path& file);
 // The cluster must have fault injection, and must not run yet.
-void record_steps(const ClusterDir& cluster, const std::set<ReplicaId>& liars, const std::filesystem::path& file);
+void record_steps(const ClusterDir& cluster, const std::set<ReplicaId>& byzantine, const std::filesystem::path& file);
 
 }  // namespace breakwater::scenario

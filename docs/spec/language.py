@@ -1,4 +1,4 @@
-"""The few words in which pbft.py is written.
+"""The language of the specification: sorts, relations and actions.
 
 A specification is plain Python, so it can run. tests/spec/formulas.py also reads its source as first-order logic. That works for
 `and`, `or`, `not`, comparisons, `all(... for ...)`, `any(... for ...)`, and calls of relations and of functions that return
@@ -24,11 +24,11 @@ class Relation:
         self.columns, self.rows = columns, {}
 
     def __call__(self, *row):
-        return self._below(row) is not None
+        return self._subtree(row) is not None
 
     def __getitem__(self, prefix):
         prefix = prefix if isinstance(prefix, tuple) else (prefix,)
-        level = [((), self._below(prefix) or {})]
+        level = [((), self._subtree(prefix) or {})]
         for _ in self.columns[len(prefix):]:
             level = [(row + (value,), below) for row, node in level for value, below in node.items()]
         return [row if len(row) > 1 else row[0] for row, _ in level]
@@ -42,7 +42,7 @@ class Relation:
         """Removes the rows that begin with `first`."""
         self.rows.pop(first, None)
 
-    def _below(self, prefix):
+    def _subtree(self, prefix):
         node = self.rows
         for value in prefix:
             if (node := node.get(value)) is None:
@@ -64,13 +64,13 @@ class Function:
         return self.values[arguments]
 
 
-class Refused(Exception):
+class FalseGuard(Exception):
     """An action was tried while one of its guards was false. The argument is the guard's name."""
 
 
 def require(guard, holds, needed_for="agreement"):
     if not holds:
-        raise Refused(guard)
+        raise FalseGuard(guard)
 
 
 def below(value):

@@ -1,6 +1,6 @@
 """One configuration of Breakwater's PBFT (Castro and Liskov, OSDI '99, sections 4.2 to 4.4), as far as safety needs it.
 
-Any correct replica may take any action whose guards hold, at any time. Timers, the log window, batching and retransmission only
+Any correct replica may take any action whose guards hold, at any time. Timers, batching and retransmission only
 choose among these actions, so they do not appear. A guard is here only if a theorem of theorems.py fails without it. That is
 `agreement`, unless the guard names another.
 
@@ -21,16 +21,17 @@ FIRST_VIEW = BASE = 0
 
 # --- The group
 
-lies = Relation(Replica)
+is_byzantine = Relation(Replica)
 members = Relation(Signers, Replica)
 is_quorum = Relation(Signers)
 primary = Function(View, Replica)
 null_request = Function(Digest)
+is_in_window = Relation(Slot, Slot)  # (h, n): n is at most h + L, for a log window of any length L
 
 
 def quorums_intersect(a: Signers, b: Signers):
     """The only assumption: two quorums share a correct replica."""
-    return not (is_quorum(a) and is_quorum(b)) or any(members(b, r) and not lies(r) for r in members[a])
+    return not (is_quorum(a) and is_quorum(b)) or any(members(b, r) and not is_byzantine(r) for r in members[a])
 
 
 # --- What the bodies of messages say. A liar may make up any body.
@@ -63,20 +64,25 @@ has_left = State(Replica, View)
 entered = State(Replica, View, NewView)
 leads = State(Replica, View)
 decided = State(Replica, Slot, Digest)
+stable = State(Replica, Slot, Digest)
 
 # --- What is only in its memory
 
 proposed = State(Replica, View, Slot)
-resigned = State(Replica, View)  # each restart finds this out again
+resigned = State(Replica, View)  # a restart derives this from `leads`
 
 
 def all_voted(signers, v, n, d):
     """With a quorum, this is a prepared certificate. The primary's pre-prepare stands for its prepare."""
-    return all(lies(r) or prepares(r, v, n, d) or pre_prepares(r, v, n, d) for r in members[signers])
+    return all(is_byzantine(r) or prepares(r, v, n, d) or pre_prepares(r, v, n, d) for r in members[signers])
 
 
 def all_committed(signers, v, n, d):
-    return all(lies(r) or commits(r, v, n, d) for r in members[signers])
+    return all(is_byzantine(r) or commits(r, v, n, d) for r in members[signers])
+
+
+def all_checkpointed(signers, n, root):
+    return all(is_byzantine(r) or checkpoints(r, n, root) for r in members[signers])
 
 
 # --- The normal case (section 4.2)
@@ -111,7 +117,7 @@ def restart(r: Replica):
 @action("PbftEngine::accept_pre_prepare")
 def prepare(r: Replica, v: View, n: Slot, d: Digest):
     """It accepts a pre-prepare. The model counts that as a prepare, also where the code sends none."""
-    require("the primary has signed it", lies(primary(v)) or pre_prepares(primary(v), v, n, d), "no_conflicting_votes")
+    require("the primary has signed it", is_byzantine(primary(v)) or pre_prepares(primary(v), v, n, d), "no_conflicting_votes")
     require("it has accepted no other batch", all(other == d for other in prepares[r, v, n]))
     require("its new-view allows the batch", v == FIRST_VIEW or any(repeats(m, n, d) or n > max_s(m) for m in entered[r, v]))
     prepares.add(r, v, n, d)
@@ -145,12 +151,19 @@ def checkpoint(r: Replica, n: Slot, root: Digest):
     checkpoints.add(r, n, root)
 
 
+@action("PbftEngine::make_stable")
+def make_stable(r: Replica, n: Slot, root: Digest, signers: Signers):
+    require("the voters are a quorum", is_quorum(signers), "checkpoint_agreement")
+    require("all of them signed that root", all_checkpointed(signers, n, root), "checkpoint_agreement")
+    stable.add(r, n, root)
+
+
 # --- The view change (section 4.4)
 
 
 def proves_low_watermark(body):
-    return low_watermark(body) == BASE or (is_quorum(stable_signers(body)) and all(
-        lies(r) or checkpoints(r, low_watermark(body), stable_root(body)) for r in members[stable_signers(body)]))
+    return low_watermark(body) == BASE or (
+        is_quorum(stable_signers(body)) and all_checkpointed(stable_signers(body), low_watermark(body), stable_root(body)))
 
 
 def proves_certificates(body):
@@ -158,22 +171,25 @@ def proves_certificates(body):
                for n, v, d in carries[body])
 
 
-def is_from_before(body, v):
-    return all(earlier < v for n, earlier, d in carries[body])
+def is_well_formed(body, v):
+    """P has at most one certificate for each slot. It is from an earlier view, and lies between the watermarks."""
+    return all(earlier < v and n > low_watermark(body) and is_in_window(low_watermark(body), n)
+               and all(other == earlier and batch == d for other, batch in carries[body, n]) for n, earlier, d in carries[body])
 
 
 def hides(body, v, n):
-    """A commit at (v, n) promises that every later view-change tells of it, or of a later one."""
+    """After a commit at (v, n), every later view-change must carry a certificate for n from view v or later, unless n <= h."""
     return n > low_watermark(body) and not any(carried >= v for carried, d in carries[body, n])
 
 
 @action("PbftEngine::ask_for_view")
 def ask_for_view(r: Replica, v: View, body: ViewChange):
+    require("the view is not the first", v > FIRST_VIEW, "no_bad_view_change")
     require("it has signed no other view-change", all(other == body for other in view_changes[r, v]), "no_conflicting_bodies")
     require("its low watermark is stable", proves_low_watermark(body), "no_bad_view_change")
     require("it carries only its own certificates",
             all(certificates(r, earlier, n, d, prepared_signers(body, n)) for n, earlier, d in carries[body]), "no_bad_view_change")
-    require("its certificates are from earlier views", is_from_before(body, v), "no_bad_view_change")
+    require("it is well formed", is_well_formed(body, v), "no_bad_view_change")
     require("it hides no commit", not any(earlier < v and hides(body, earlier, n) for earlier, n, d in commits[r]))
     view_changes.add(r, v, body)
     for earlier in below(v):
@@ -181,20 +197,27 @@ def ask_for_view(r: Replica, v: View, body: ViewChange):
 
 
 def all_asked(m, v):
-    return all(lies(r) or view_changes(r, v, view_change_of(m, r)) for r in members[senders(m)])
+    return all(is_byzantine(r) or view_changes(r, v, view_change_of(m, r)) for r in members[senders(m)])
 
 
-def proves_min_s(m):
-    return any(low_watermark(view_change_of(m, r)) == min_s(m) and proves_low_watermark(view_change_of(m, r))
-               for r in members[senders(m)])
+def all_watermarks_hold(m):
+    return all(proves_low_watermark(view_change_of(m, r)) for r in members[senders(m)])
 
 
 def all_certificates_hold(m):
     return all(proves_certificates(view_change_of(m, r)) for r in members[senders(m)])
 
 
-def all_are_from_before(m, v):
-    return all(is_from_before(view_change_of(m, r), v) for r in members[senders(m)])
+def all_are_well_formed(m, v):
+    return all(is_well_formed(view_change_of(m, r), v) for r in members[senders(m)])
+
+
+def begins_at_a_checkpoint(m):
+    return any(low_watermark(view_change_of(m, r)) == min_s(m) for r in members[senders(m)])
+
+
+def ends_at_a_certificate(m):
+    return max_s(m) == min_s(m) or any(True for r in members[senders(m)] for v, d in carries[view_change_of(m, r), max_s(m)])
 
 
 def begins_above_checkpoints(m):
@@ -223,12 +246,13 @@ def repeats_highest(m):
 @action("PbftEngine::enter_view")
 def enter_view(r: Replica, v: View, m: NewView):
     """It checks a new-view, its own or the primary's. A lying primary may give each backup another one."""
-    require("the view is not the first", v > FIRST_VIEW, "no_conflicting_votes")
     require("V has a quorum", is_quorum(senders(m)))
     require("all of V asked for this view", all_asked(m, v))
     require("the certificates in V hold", all_certificates_hold(m))
-    require("the certificates in V are from earlier views", all_are_from_before(m, v), "no_bad_new_view")
-    require("min-s is stable", proves_min_s(m), "no_bad_new_view")
+    require("the low watermarks in V are stable", all_watermarks_hold(m), "no_bad_new_view")
+    require("the view-changes in V are well formed", all_are_well_formed(m, v), "no_bad_new_view")
+    require("min-s is a low watermark in V", begins_at_a_checkpoint(m), "no_bad_new_view")
+    require("max-s is min-s or has a certificate in V", ends_at_a_certificate(m), "no_bad_new_view")
     require("O lies above every checkpoint in V", begins_above_checkpoints(m))
     require("O reaches every certificate in V", covers_certificates(m))
     require("O has no gap", has_no_gap(m), "no_bad_new_view")

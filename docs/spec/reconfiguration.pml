@@ -9,18 +9,21 @@
  *   one successor, nothing answered is lost, no void slot executes: the assertions in the steps;
  *   no dead end: whenever the faults stop, the correct replicas finish the change by themselves.
  *
- * To remove a rule, define WITHOUT as its number. */
+ * To remove a rule, define WITHOUT as its number. The property before its text then fails, and Spin shows how:
+ *
+ *   spin -DWITHOUT=5 -run reconfiguration.pml; spin -DWITHOUT=5 -t -p reconfiguration.pml
+ */
 
-#define CERTIFICATE 1 /* a member leaves c only with the end certificate */
-#define SYNC 2        /* the slots up to END are on disk before the end vote */
-#define NAME 3        /* the end vote names the successor */
-#define ERASURE 4     /* a member erases its key when it leaves c */
-#define STOP 5        /* nobody executes beyond END, although the next slot has a valid certificate */
-#define READINESS 6   /* every member of the successor is ready, not only n-f of them */
-#define STATE 7       /* a member votes in the successor only with the state at END */
-#define ASKING 8      /* a member that waits at END asks for the chain */
-#define LINGERING 9   /* a departing member serves its store until n-f members say that they vote */
-#define BUDGET 10     /* c's hosts stay within its f until the end voters have erased their keys, not only until they know */
+#define CERTIFICATE 1  /* no_dead_end: a member leaves c only with the end certificate */
+#define SYNC 2         /* no_dead_end: the slots up to END are on disk before the end vote */
+#define NAMING 3       /* one_successor: the end vote names the successor */
+#define ERASURE 4      /* one_successor: a member erases its key when it leaves c */
+#define STOP 5         /* no_void_slot_executes: nobody executes beyond END, although the next slot has a valid certificate */
+#define READINESS 6    /* no_dead_end: every member of the successor is ready, not only n-f of them */
+#define STATE 7        /* nothing_answered_is_lost: a member votes in the successor only with the state at END */
+#define DISCOVERY 8    /* no_dead_end: a member that waits at END asks for the chain */
+#define SERVING 9      /* no_dead_end: a departing member serves its store until n-f members say that they vote */
+#define FAULT_BOUND 10 /* one_successor: at most f of c's hosts fall until the end voters have erased their keys */
 #ifndef WITHOUT
 #define WITHOUT 0
 #endif
@@ -54,7 +57,7 @@ bool has_key[3] = true;
 byte executed[5];
 bool has_certificate[5];
 
-/* What the world has seen. */
+/* History variables, and the environment. */
 bool sent_end_vote[3];
 byte answered;      /* the last slot whose result a client may believe: one correct replica and the liar are enough */
 bool n_runs;        /* the operator may have forgotten to start N */
@@ -104,7 +107,7 @@ end:
   /* Reconfigurator::count_end_votes */
   :: d_step { WANTS_CERTIFICATE(r) && WAITS_AT_END(r) && (OLD_WITH(REPEATS_VOTE) == 3 || !RULE(CERTIFICATE)) -> has_certificate[r] = true }
   /* ChainService::run_discovery */
-  :: d_step { WANTS_CERTIFICATE(r) && ((WAITS_AT_END(r) && RULE(ASKING)) || MISSES_QUORUM) && ANY_WITH(HAS_MOVED) -> has_certificate[r] = true }
+  :: d_step { WANTS_CERTIFICATE(r) && ((WAITS_AT_END(r) && RULE(DISCOVERY)) || MISSES_QUORUM) && ANY_WITH(HAS_MOVED) -> has_certificate[r] = true }
   /* Reconfigurator::begin_transition: one transaction */
   :: d_step { IS_IN_C(r) && has_certificate[r] -> phase[r] = switched; saved[r] = executed[r]; has_certificate[r] = false }
   /* Reconfigurator::retire_keys */
@@ -114,12 +117,12 @@ end:
        phase[r] = votes;
        check(nothing_answered_is_lost, saved[r] >= answered) }
   /* Reconfigurator::release; the liar says at once that it votes */
-  :: d_step { !WILL_BE_MEMBER(r) && phase[r] == switched && (!has_key[r] || !RULE(ERASURE)) && (NEW_WITH(VOTES) >= 2 || !RULE(LINGERING)) ->
+  :: d_step { !WILL_BE_MEMBER(r) && phase[r] == switched && (!has_key[r] || !RULE(ERASURE)) && (NEW_WITH(VOTES) >= 2 || !RULE(SERVING)) ->
        phase[r] = gone }
   od
 }
 
-#define IS_PROTECTED(p) (sent_end_vote[p] && (RULE(BUDGET) && RULE(ERASURE) -> has_key[p] : IS_IN_C(p)))
+#define IS_PROTECTED(p) (sent_end_vote[p] && (RULE(FAULT_BOUND) && RULE(ERASURE) -> has_key[p] : IS_IN_C(p)))
 #define KEEPS_KEY(p) (has_key[p])
 
 inline fault_at(p) {
@@ -146,7 +149,7 @@ active proctype faults() {
   :: atomic { fault_at(M) }
   :: atomic { fault_at(N) }
   :: n_runs = true
-  :: d_step { !RULE(NAME) && OLD_WITH(EVER_VOTED) >= 2 -> is_forged = true }
+  :: d_step { !RULE(NAMING) && OLD_WITH(EVER_VOTED) >= 2 -> is_forged = true }
   /* Later, the attacker takes over every host of c, and finds the keys that are still there. */
   :: d_step { OLD_WITH(EVER_VOTED) >= 2 && OLD_WITH(IS_PROTECTED) == 0 && OLD_WITH(KEEPS_KEY) >= 2 -> is_forged = true }
   :: break

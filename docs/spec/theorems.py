@@ -9,6 +9,11 @@ def agreement(a: Replica, b: Replica, n: Slot):
     return all(first == second for first in decided[a, n] for second in decided[b, n])
 
 
+def checkpoint_agreement(a: Replica, b: Replica, n: Slot):
+    """No two correct replicas take different states for stable at one slot."""
+    return all(first == second for first in stable[a, n] for second in stable[b, n])
+
+
 def no_conflicting_votes(r: Replica, v: View, n: Slot):
     """No correct replica signs two pre-prepares, prepares or commits that differ, in any combination."""
     return all(a == b for a in Digest for b in Digest if has_signed(r, v, n, a) and has_signed(r, v, n, b))
@@ -23,26 +28,59 @@ def no_conflicting_bodies(r: Replica, v: View, n: Slot):
 
 def no_hidden_prepared(r: Replica):
     """No correct replica asks for a view without the certificate that its commit has promised."""
-    return not any(v < later and hides(body, v, n) for v, n, d in commits[r] for later, body in view_changes[r])
+    return all(later <= v or n <= low_watermark(body) or any(carried >= v for carried, batch in carries[body, n])
+               for v, n, d in commits[r] for later, body in view_changes[r])
 
 
 def no_bad_view_change(r: Replica):
-    """No correct replica signs a view-change whose certificates do not hold."""
-    return all(proves_low_watermark(body) and proves_certificates(body) and is_from_before(body, v) for v, body in view_changes[r])
+    """No correct replica signs an invalid view-change."""
+    return all(is_valid_view_change(body, v) for v, body in view_changes[r])
 
 
 def no_bad_new_view(r: Replica):
     """No correct replica signs a new-view that does not follow from its view-changes."""
-    return all(primary(v) == r and is_valid(m, v) for v, m in new_views[r])
+    return all(primary(v) == r and is_valid_new_view(m, v) for v, m in new_views[r])
 
 
 def has_signed(r, v, n, d):
     return pre_prepares(r, v, n, d) or prepares(r, v, n, d) or commits(r, v, n, d)
 
 
-def is_valid(m, v):
-    return (v > FIRST_VIEW and is_quorum(senders(m)) and all_asked(m, v) and all_certificates_hold(m) and all_are_from_before(m, v)
-            and proves_min_s(m) and begins_above_checkpoints(m) and covers_certificates(m) and has_no_gap(m) and repeats_highest(m))
+# What pbft/validation.cpp accepts. This uses no function of the guards, so a mistake in one of those cannot hide here.
+
+
+def is_valid_view_change(body, v):
+    return (v > FIRST_VIEW
+            and (low_watermark(body) == BASE or (is_quorum(stable_signers(body)) and all(
+                is_byzantine(r) or checkpoints(r, low_watermark(body), stable_root(body)) for r in members[stable_signers(body)])))
+            and all(low_watermark(body) < n and is_in_window(low_watermark(body), n) and earlier < v
+                    and not any(other != earlier or batch != d for other, batch in carries[body, n])
+                    and is_quorum(prepared_signers(body, n))
+                    and all(is_byzantine(r) or prepares(r, earlier, n, d) or pre_prepares(r, earlier, n, d)
+                            for r in members[prepared_signers(body, n)])
+                    for n, earlier, d in carries[body]))
+
+
+def is_carried(m, n, v, d):
+    return any(carries(view_change_of(m, r), n, v, d) for r in members[senders(m)])
+
+
+def is_valid_new_view(m, v):
+    return (is_quorum(senders(m))
+            and all((is_byzantine(r) or view_changes(r, v, view_change_of(m, r))) and is_valid_view_change(view_change_of(m, r), v)
+                    and low_watermark(view_change_of(m, r)) <= min_s(m) for r in members[senders(m)])
+            and any(low_watermark(view_change_of(m, r)) == min_s(m) for r in members[senders(m)])
+            # O has the slots above min-s, up to the last certificate.
+            and all(n <= max_s(m) for n in Slot for w in View for d in Digest if is_carried(m, n, w, d))
+            and (max_s(m) == min_s(m) or any(is_carried(m, max_s(m), w, d) for w in View for d in Digest))
+            and all(any(repeats(m, n, d) for d in Digest) for n in between(min_s(m), max_s(m)))
+            and all(min_s(m) < n and n <= max_s(m) and is_chosen(m, n, d) for n, d in repeats[m]))
+
+
+def is_chosen(m, n, d):
+    """The batch of the highest view with a certificate, or else the null request."""
+    return (any(is_carried(m, n, v, d) and not any(is_carried(m, n, w, other) for w in View for other in Digest if w > v) for v in View)
+            or (d == null_request() and not any(is_carried(m, n, v, other) for v in View for other in Digest)))
 
 
 # --- The lemmas that make the theorems inductive
@@ -50,6 +88,10 @@ def is_valid(m, v):
 
 def decisions_are_certified(r: Replica):
     return all(any(is_quorum(signers) and all_committed(signers, v, n, d) for v in View for signers in Signers) for n, d in decided[r])
+
+
+def stable_checkpoints_are_certified(r: Replica):
+    return all(any(is_quorum(signers) and all_checkpointed(signers, n, root) for signers in Signers) for n, root in stable[r])
 
 
 def commits_are_accepted(r: Replica):
@@ -65,18 +107,22 @@ def commits_are_prepared(r: Replica):
 
 
 def prepares_are_proposed(r: Replica):
-    return all(lies(primary(v)) or pre_prepares(primary(v), v, n, d) for v, n, d in prepares[r])
+    return all(is_byzantine(primary(v)) or pre_prepares(primary(v), v, n, d) for v, n, d in prepares[r])
 
 
 def proposals_are_remembered(r: Replica):
     """A primary knows each of its fresh proposals, or it will never propose in that view again."""
-    return all(primary(v) == r and not lies(r) and (any(repeats(m, n, d) for m in new_views[r, v]) or (
+    return all(primary(v) == r and not is_byzantine(r) and (any(repeats(m, n, d) for m in new_views[r, v]) or (
         leads(r, v) and (proposed(r, v, n) or resigned(r, v)) and (v == FIRST_VIEW or any(n > max_s(m) for m in new_views[r, v]))))
         for v, n, d in pre_prepares[r])
 
 
-def askers_have_left(r: Replica):
+def view_change_leaves_earlier_views(r: Replica):
     return all(has_left(r, earlier) for v, body in view_changes[r] for earlier in below(v))
+
+
+def nobody_asks_for_the_first_view(r: Replica):
+    return all(v > FIRST_VIEW for v, body in view_changes[r])
 
 
 def new_views_are_entered(r: Replica):
@@ -84,7 +130,7 @@ def new_views_are_entered(r: Replica):
 
 
 def entered_views_are_valid(r: Replica):
-    return all(is_valid(m, v) for v, m in entered[r])
+    return all(is_valid_new_view(m, v) for v, m in entered[r])
 
 
 def repeats_are_unique(r: Replica):
@@ -92,20 +138,20 @@ def repeats_are_unique(r: Replica):
 
 
 def senders_have_left(r: Replica, s: Replica):
-    return all(is_quorum(senders(m)) and all(has_left(s, earlier) for earlier in below(v) if members(senders(m), s) and not lies(s))
+    return all(is_quorum(senders(m)) and all(has_left(s, earlier) for earlier in below(v) if members(senders(m), s) and not is_byzantine(s))
                for v, m in entered[r])
 
 
 def new_views_follow_commits(r: Replica, s: Replica, n: Slot, d: Digest):
     """If a correct sender has committed in the slot, the new-view allows only that batch, or one that got a vote after it."""
     return all(other == d or any(later > earlier and (prepares(t, later, n, d) or pre_prepares(t, later, n, d)) for t in Replica for later in View)
-               for v, m in entered[r] if members(senders(m), s) and not lies(s) and (repeats(m, n, d) or n > max_s(m))
+               for v, m in entered[r] if members(senders(m), s) and not is_byzantine(s) and (repeats(m, n, d) or n > max_s(m))
                for earlier in below(v) for other in commits[s, earlier, n])
 
 
 def is_safe_at(v, n, d):
     """No earlier view has decided another batch, or ever will: each quorum has a correct replica that left without that commit."""
-    return all(any(not lies(r) and not commits(r, earlier, n, other) and has_left(r, earlier) for r in members[signers])
+    return all(any(not is_byzantine(r) and not commits(r, earlier, n, other) and has_left(r, earlier) for r in members[signers])
                for earlier in View for other in Digest for signers in Signers if earlier < v and other != d and is_quorum(signers))
 
 
@@ -117,29 +163,32 @@ def votes_are_safe(r: Replica):
     return all(is_safe_at(v, n, d) for v in View for n in Slot for d in Digest if prepares(r, v, n, d) or pre_prepares(r, v, n, d))
 
 
-THEOREMS = [agreement, no_conflicting_votes, no_conflicting_bodies, no_hidden_prepared, no_bad_view_change, no_bad_new_view]
+THEOREMS = [agreement, checkpoint_agreement, no_conflicting_votes, no_conflicting_bodies, no_hidden_prepared, no_bad_view_change, no_bad_new_view]
 
 # The induction proves all of these together. To show that an action keeps one true, z3 gets that one and those on its right. It
 # assumes them before the action, or after it if they stand higher in this table.
 INVARIANTS = {
     agreement: [decisions_are_certified, commits_are_prepared, commits_are_accepted, votes_are_safe, no_conflicting_votes],
+    checkpoint_agreement: [stable_checkpoints_are_certified, no_conflicting_bodies],
     no_conflicting_votes: [commits_are_accepted, prepares_are_proposed, proposals_are_remembered, no_conflicting_bodies,
                            new_views_are_entered, repeats_are_unique],
     no_conflicting_bodies: [],
-    no_hidden_prepared: [askers_have_left],
+    no_hidden_prepared: [view_change_leaves_earlier_views],
     no_bad_view_change: [certificates_hold],
     no_bad_new_view: [entered_views_are_valid],
     decisions_are_certified: [],
+    stable_checkpoints_are_certified: [],
     commits_are_accepted: [],
     certificates_hold: [],
     commits_are_prepared: [],
     prepares_are_proposed: [],
     proposals_are_remembered: [],
-    askers_have_left: [],
+    view_change_leaves_earlier_views: [],
+    nobody_asks_for_the_first_view: [],
     new_views_are_entered: [],
-    entered_views_are_valid: [],
-    repeats_are_unique: [no_conflicting_votes],
-    senders_have_left: [askers_have_left],
+    entered_views_are_valid: [no_bad_view_change],
+    repeats_are_unique: [no_conflicting_votes, nobody_asks_for_the_first_view],
+    senders_have_left: [view_change_leaves_earlier_views],
     new_views_follow_commits: [senders_have_left, no_hidden_prepared, commits_are_prepared, no_conflicting_votes],
     new_views_allow_only_safe_batches: [senders_have_left, new_views_follow_commits, votes_are_safe],
     votes_are_safe: [new_views_are_entered, new_views_allow_only_safe_batches],

@@ -14,13 +14,13 @@ void record_journal(ReplicaId self, const std::map<Bytes, Bytes>& journal) {
   if (file == nullptr) return;
   std::set<ReplicaId> peers{ReplicaId(0), ReplicaId(1), ReplicaId(2), ReplicaId(3)};
   peers.erase(self);
-  BOOST_REQUIRE(events::begin_steps(file, peers));
+  BOOST_REQUIRE(events::create_steps_file(file, peers));
   std::vector<Record> records;
   for (const auto& [key, value] : journal) records.push_back({Table::journal, key, value});  // the view comes first
   events::StepRecorder recorder(file, self);
-  recorder.starts({sim::first_configuration({}), {}, SequenceNumber(0)}, 0);
-  recorder.writes(records, 1);
-  recorder.has_written();
+  recorder.on_start({sim::first_configuration({}), {}, SequenceNumber(0)}, 0);
+  recorder.on_write(records, 1);
+  recorder.on_durable();
 }
 
 Fixture::Fixture(ClusterOptions options)

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Checks that the specification rejects each mutant of PBFT's safety, by the guard that the mutant breaks.
 
-    tests/mutants/steps.py BUILD_DIR [MUTANT]...
+    tests/mutants/rejections.py BUILD_DIR [MUTANT]...
 
 The checker stops at the first step with a false guard. A mutant's directed scenario runs first, and then seeds.
 """
@@ -33,10 +33,10 @@ MUTANTS = {
     "o-unchecked": ("enter_view", "O repeats the certificate of the highest view"),
     "lowest-view-wins": ("enter_view", "O repeats the certificate of the highest view"),
     "drop-p": ("ask_for_view", "it hides no commit"),
-    "min-s-unproven": ("enter_view", "min-s is stable"),
+    "min-s-unproven": ("enter_view", "the low watermarks in V are stable"),
     "gaps-not-filled": ("enter_view", "O has no gap"),
     "votes-after-asking": ("commit", "it has not left the view"),
-    "stable-at-f-plus-1": ("ask_for_view", "its low watermark is stable"),
+    "stable-at-f-plus-1": ("make_stable", "the voters are a quorum"),
     "send-before-sync": ("send", "it is on disk"),
     "leads-again": ("propose", "it has not restarted since"),
     "lead-unsaved": ("propose", "its store says that it leads"),
@@ -53,10 +53,14 @@ def first_rejection(build, mutant):
         runs += [(pathlib.Path(folder, f"seed-{seed}.jsonl"),
                   [build / "breakwater", "sim", "--replicas", "mixed", "--seeds", f"{seed}..{seed}", "--steps", folder])
                  for seed in range(1, SEEDS + 1)]
+
+        def rejection_of(file, command, **environment):
+            subprocess.run(command, env={**os.environ, **environment, "BREAKWATER_STEPS": directed}, capture_output=True)
+            return file.exists() and steps.check(file).rejection.partition(": ")[2]
+
         for file, command in runs:
-            subprocess.run(command, env={**os.environ, "BW_MUTANT": mutant, "BREAKWATER_STEPS": directed}, capture_output=True)
-            if file.exists() and (rejection := steps.check(file).rejection):
-                return file.stem, rejection.split(": ", 1)[1]
+            if rejection := rejection_of(file, command, BW_MUTANT=mutant):
+                return file.stem, "REJECTED EVEN WITHOUT THE MUTANT" if rejection_of(file, command) else rejection
     return "", ""
 
 

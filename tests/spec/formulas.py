@@ -25,16 +25,22 @@ ACTIONS = [x for x in vars(pbft).values() if hasattr(x, "code")]
 fresh_numbers = itertools.count()
 
 
+def symbol_named(name, symbols=NAMES):
+    if name not in symbols:
+        raise SyntaxError(f"the specification has no '{name}'")
+    return symbols[name]
+
+
 def call(name, arguments):
     arguments = list(arguments)
     return f"({name} {' '.join(arguments)})" if arguments else name
 
 
-def every(formulas):
+def conjunction(formulas):
     return call("and", ["true", *formulas])
 
 
-def some(formulas):
+def disjunction(formulas):
     return call("or", ["false", *formulas])
 
 
@@ -66,7 +72,7 @@ def parts_of(node):
     return node.elts if isinstance(node, ast.Tuple) else [node]
 
 
-class Reader:
+class Translator:
     """Translates in one state. `variables` maps the names in the source to pairs of an SMT term and its sort."""
 
     def __init__(self, logic, state):
@@ -89,20 +95,23 @@ class Reader:
         """Returns the definitions of the relations that `action` changes if `happens`, and the state after it."""
         variables = dict(zip(action.__annotations__, values, strict=True))
         definitions, state = [], dict(self.state)
-        for statement in statements_of(action):
+        for statement in itertools.dropwhile(is_guard, statements_of(action)):
             if is_guard(statement):
-                continue
+                raise SyntaxError(f"the guards of {action.__name__} must come before its changes")
             is_loop = isinstance(statement, ast.For)
             [change] = [s.value for s in statement.body] if is_loop else [statement.value]
             relation = NAMES[change.func.value.id]
             row = [(f"c{i}", sort) for i, sort in enumerate(relation.columns)]
-            # A loop's variables must be arguments of its change, so each stands for a column.
+            # Each variable of a loop stands for a column.
             own = {argument.id: column for argument, column in zip(change.args, row) if argument.id not in variables}
+            own_names = sorted(argument.id for argument in change.args if argument.id in own)
+            if own_names != sorted(x.id for x in (parts_of(statement.target) if is_loop else [])):
+                raise SyntaxError(f"a change takes parameters, and each variable of its loop once: {ast.unparse(change)}")
             conditions = [happens] + [f"(= {column} {variables[a.id][0]})" for a, (column, _) in zip(change.args, row) if a.id not in own]
             if is_loop:
                 conditions.append(self.source(statement.iter, variables)[1]([own[x.id] for x in parts_of(statement.target)]))
             before = call(state[relation], (column for column, _ in row))
-            after = {"add": some([before, every(conditions)]), "forget": every([before, f"(not {every(conditions)})"])}[change.func.attr]
+            after = {"add": disjunction([before, conjunction(conditions)]), "forget": conjunction([before, f"(not {conjunction(conditions)})"])}[change.func.attr]
             state[relation] = f"{SYMBOLS[relation]}_{next(fresh_numbers)}"
             columns = " ".join(f"({column} {sort.name})" for column, sort in row)
             definitions.append(f"(define-fun {state[relation]} ({columns}) Bool {after})")
@@ -115,16 +124,16 @@ class Reader:
 
     def term(self, node, variables):
         if isinstance(node, ast.Call):
-            function = NAMES[node.func.id]
+            function = symbol_named(node.func.id)
             return self.apply(function, [self.term(x, variables) for x in node.args]), function.result
-        return variables.get(node.id) or (node.id, next(sort for sort in SORTS if sort.least == node.id))
+        return variables.get(node.id) or (node.id, symbol_named(node.id, {sort.least: sort for sort in SORTS}))
 
     def formula(self, node, variables):
         match node:
             case ast.Constant(True):
                 return "true"
             case ast.BoolOp(operator, parts):
-                return (every if isinstance(operator, ast.And) else some)(self.formula(x, variables) for x in parts)
+                return (conjunction if isinstance(operator, ast.And) else disjunction)(self.formula(x, variables) for x in parts)
             case ast.UnaryOp(ast.Not(), part):
                 return f"(not {self.formula(part, variables)})"
             case ast.Compare(left, [operator], [right]):
@@ -133,7 +142,8 @@ class Reader:
                 return self.quantify(word == "all", loops, inner, variables)
             case ast.Call(ast.Name(name), arguments):
                 values = [self.term(x, variables) for x in arguments]
-                return self.apply(NAMES[name], values) if isinstance(NAMES[name], Relation) else self.result(NAMES[name], values)
+                symbol = symbol_named(name)
+                return self.apply(symbol, values) if isinstance(symbol, Relation) else self.result(symbol, values)
         raise SyntaxError(f"this is not in the language of specifications: {ast.unparse(node)}")
 
     def compare(self, left, operator, right):
@@ -157,7 +167,7 @@ class Reader:
                 return [high[1]], lambda values: self.compare(values[0], ast.Lt, high)
             case ast.Call(ast.Name("between"), bounds):
                 low, high = (self.term(x, variables) for x in bounds)
-                return [low[1]], lambda values: every([self.compare(low, ast.Lt, values[0]), self.compare(values[0], ast.LtE, high)])
+                return [low[1]], lambda values: conjunction([self.compare(low, ast.Lt, values[0]), self.compare(values[0], ast.LtE, high)])
         raise SyntaxError(f"a loop cannot run over {ast.unparse(node)}")
 
     def quantify(self, is_all, loops, inner, variables):
@@ -167,7 +177,7 @@ class Reader:
 
         def instance(values):
             bound = variables | dict(zip((x.id for x in parts_of(loops[0].target)), values, strict=True))
-            condition = every([contains(values), *(self.formula(x, bound) for x in loops[0].ifs)])
+            condition = conjunction([contains(values), *(self.formula(x, bound) for x in loops[0].ifs)])
             return call("=>" if is_all else "and", [condition, self.quantify(is_all, loops[1:], inner, bound)])
 
         return (self.logic.forall if is_all else self.logic.exists)(sorts, instance)

@@ -1,10 +1,11 @@
-"""Checks everything that docs/spec/README.md claims, and prints each result with its time. Exits with 1 if one fails."""
+"""Checks the models in docs/spec/, and prints each result with its time. Exits with 1 if one fails."""
 import argparse
 import concurrent.futures
 import functools
 import json
 import os
 import pathlib
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -30,11 +31,12 @@ class Failed(Exception):
     pass
 
 
-def count_steps(steps):
-    return f"{len(steps)} step" + "s" * (len(steps) > 1)
+def list_steps(steps):
+    """The first line counts them."""
+    return "\n".join([f"{len(steps)} step" + "s" * (len(steps) > 1), *map(scenarios.describe, steps)])
 
 
-def find(function, wanted, groups, without=None, describe=count_steps):
+def find(function, wanted, groups, without=None, describe=list_steps):
     for group in groups:
         if values := search_of(group).solve(function, wanted, without):
             with executing:
@@ -46,19 +48,19 @@ def witness(function):
     def describe(steps):
         if not all(pbft.quorums_intersect(a, b) for a in pbft.Signers for b in pbft.Signers):
             raise Failed("the group does not meet the assumption")
-        return count_steps(steps)
+        return list_steps(steps)
 
     return find(function, True, GROUPS, describe=describe)
 
 
-def prover_objects():
+def induction_can_fail():
     if not proof.refutes(theorems.agreement, pbft.decide, "the voters are a quorum"):
         raise Failed("z3 found no counterexample to the induction")
 
 
 def invariant_holds(invariant):
-    if parts := proof.unproved(invariant):
-        raise Failed("not proved for " + ", ".join(parts))
+    if gap := proof.gap(invariant):
+        raise Failed(f"not proved: {gap}")
 
 
 def quorums_fit(sizes):
@@ -77,14 +79,14 @@ def contrast(name, options):
     with tempfile.NamedTemporaryFile("w", suffix=".toml") as file:
         print(text, file=file, flush=True)
         played = subprocess.run([options.program, "scenario", "run", file.name, "--live", "--json"], capture_output=True, text=True)
-    if played.returncode != 0 or not json.loads(played.stdout)["double_sold"]:
+    if played.returncode != 0 or not json.loads(played.stdout or "{}").get("double_sold"):
         raise Failed(f"real replicas sell no suite twice:\n{text}{played.stdout}{played.stderr}")
     return "two batches are decided, and real replicas sell a suite twice"
 
 
-def spin(without, end=1):
+def spin(without, expected, end=1):
     violated, states = reconfiguration.search(without, end)
-    if bool(violated) != bool(without):
+    if violated != expected:
         raise Failed(f"'{violated}' fails" if violated else f"all {states:,} states are fine")
     return f"'{violated}' fails" if violated else f"{states:,} states"
 
@@ -99,15 +101,15 @@ def sections(options):
             + [(name, check(quorums_fit, sizes)) for name, sizes in proof.QUORUM_SIZES.items()],
         "The proof is not empty":
             [("four replicas with one liar reach " + x.__name__.replace("_", " "), check(witness, x)) for x in theorems.WITNESSES]
-            + [("the induction fails if a decision needs no quorum", prover_objects)],
+            + [("the induction fails if a decision needs no quorum", induction_can_fail)],
         "Without any one guard, a run of four replicas refutes a theorem":
             [(f"{action.__name__} without '{guard}' refutes {theorem.__name__}", check(find, theorem, False, GROUPS, (action, guard)))
              for action in ACTIONS for guard, theorem in guards_of(action)],
         "Without the assumption, agreement fails":
             [(title, check(contrast, name, options)) for name, (title, _, _) in CONTRASTS.items()],
         "A reconfiguration, in all states of one small model":
-            [("one successor, nothing answered is lost, no void slot executes, no dead end", check(spin, 0, options.slots))]
-            + [(f"without '{text}'", check(spin, number)) for number, text in reconfiguration.rules()],
+            [("one successor, nothing answered is lost, no void slot executes, no dead end", check(spin, 0, None, options.slots))]
+            + [(f"without '{text}'", check(spin, number, expected)) for number, expected, text in reconfiguration.rules()],
     }
 
 
@@ -120,29 +122,52 @@ def timed(check):
     return verdict, remark, time.monotonic() - begun
 
 
+def run(chosen, shows_runs):
+    """Prints the results in order, and returns the number of failures."""
+    failures = 0
+    pool = concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0)))
+    try:
+        results = pool.map(timed, [check for checks in chosen.values() for _, check in checks])
+        for heading, checks in chosen.items():
+            print(heading)
+            for (name, _), (verdict, remark, seconds) in zip(checks, results):
+                lines = (f"{name}: {remark}" if remark else name).splitlines()
+                shown = lines if shows_runs or verdict != "ok" else lines[:1]
+                print(f"  {verdict:6} {seconds:5.1f} s  " + f"\n{'':20}".join(shown), flush=True)
+                failures += verdict != "ok"
+    finally:
+        pool.shutdown(cancel_futures=True)
+    return failures
+
+
 def main():
     parser = argparse.ArgumentParser(prog="scripts/prove", description=__doc__)
     parser.add_argument("--only", default="", metavar="TEXT", help="only the checks whose name or heading contains this text")
+    parser.add_argument("--runs", action="store_true", help="print the steps of each run that z3 finds")
+    parser.add_argument("--smt", type=pathlib.Path, metavar="DIR", help="only write the proof as SMT-LIB files; each must be unsat")
     parser.add_argument("--program", metavar="FILE", help="a breakwater program, to play the counterexamples on real replicas")
-    parser.add_argument("--slots", type=int, choices=[1, 2], default=1, help="before the reconfiguration; 2 takes minutes and 3 GB")
+    parser.add_argument("--slots", type=int, choices=[1, 2], default=1, help="slots before the reconfiguration; 2 takes minutes and 3 GB")
     parser.add_argument("--rewrite", action="store_true", help="write the counterexamples to docs/spec/")
     options = parser.parse_args()
-    failures = count = 0
-    with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        for heading, checks in sections(options).items():
-            chosen = [(name, pool.submit(timed, check)) for name, check in checks if options.only.lower() in f"{heading} {name}".lower()]
-            if chosen:
-                print(heading)
-            for name, future in chosen:
-                verdict, remark, seconds = future.result()
-                print(f"  {verdict:6} {seconds:5.1f} s  {name}" + (f": {remark}" if remark else ""), flush=True)
-                failures += verdict != "ok"
-                count += 1
-    if count == 0:
+    if options.program and not shutil.which(options.program):
+        parser.error(f"{options.program} is no program; build one with 'scripts/build release breakwater'")
+    try:
+        proof.check_language()
+        if options.smt:
+            return proof.write_obligations(options.smt)
+    except (proof.SpecificationError, OSError) as error:
+        parser.exit(2, f"scripts/prove: {error}\n")
+    chosen = {heading: some for heading, checks in sections(options).items()
+              if (some := [(name, check) for name, check in checks if options.only.lower() in f"{heading} {name}".lower()])}
+    if not chosen:
         parser.error(f"no check has '{options.only}' in its name; leave --only out to see them all")
-    print(f"{failures} of {count} checks failed" if failures else f"All {count} checks passed")
+    failures, count = run(chosen, options.runs), sum(map(len, chosen.values()))
+    print(f"{failures} of {count} checks failed" if failures else f"{count} of {count} checks passed")
     return 1 if failures else 0
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    try:
+        sys.exit(main())
+    except KeyboardInterrupt:
+        sys.exit(130)

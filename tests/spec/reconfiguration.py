@@ -9,8 +9,11 @@ MODEL = pathlib.Path(__file__).resolve().parents[2] / "docs/spec/reconfiguration
 
 
 def rules():
-    """The number and the text of each rule that the model can do without."""
-    return [(int(number), text) for number, text in re.findall(r"(?m)^#define [A-Z]+ (\d+) +/\* (.*) \*/$", MODEL.read_text())]
+    """For each rule that the model can do without: its number, the property that then fails, and its text."""
+    model = MODEL.read_text()
+    names = set(re.findall(r"\bRULE\(([A-Z_]+)\)", model))
+    found = [re.search(rf"(?m)^#define {name} (\d+) +/\* (\w+): (.*) \*/$", model) for name in names]
+    return sorted((int(rule[1]), rule[2].replace("_", " "), rule[3]) for rule in found)
 
 
 def search(without, end):

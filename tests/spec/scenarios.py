@@ -20,8 +20,8 @@ def describe(step):
 
 
 def scenario(title, engine, group, steps):
-    """`steps` is a run that search.py has just executed. Its lies become rules, and so do the messages that it does without."""
-    liars = [r for r in range(group.replicas) if pbft.lies(r)]
+    """`steps` is a run that search.py has just executed. It decides who is Byzantine, and who hears which batch."""
+    byzantine = [r for r in range(group.replicas) if pbft.is_byzantine(r)]
     committers = {}  # the correct replicas on whose commits each batch was decided
     for action, (r, *rest) in steps:
         if action is pbft.commit:
@@ -30,12 +30,12 @@ def scenario(title, engine, group, steps):
     messages = '["pre-prepare", "prepare", "commit"]' if engine == "pbft" else '"append-entries"'
     # The two sides never hear each other. Raft's followers do not anyway.
     apart = f'\n[[rule]]\nfrom = {first + second}\nto = {first + second}\naction = "drop"\n' if engine == "pbft" else ""
-    heading = textwrap.wrap(f"Written by scripts/prove, from a run of pbft.py with {group.replicas} replicas and quorums of {group.quorum}:", 118)
-    return "".join(f"# {line}\n" for line in heading + [f"  {describe(step)}" for step in steps]) + textwrap.dedent(f"""\
+    heading = f"Written by scripts/prove, from a run of pbft.py with {group.replicas} replicas and quorums of {group.quorum}:"
+    return "".join(f"# {line}\n" for line in [heading, *(f"  {describe(step)}" for step in steps)]) + textwrap.dedent(f"""\
         title = "{title}"
         engine = "{engine}"
         replicas = {group.replicas}
-        byzantine = {liars}
+        byzantine = {byzantine}
         slots = {SLOT}
 
         [[rule]]
@@ -43,4 +43,4 @@ def scenario(title, engine, group, steps):
         message = {messages}
         slot = {SLOT}
         action = "equivocate"
-        """) + apart + f"\n[expect]\nsafe = false\nconvicted = {liars if engine == 'pbft' else []}\n"
+        """) + apart + f"\n[expect]\nsafe = false\nconvicted = {byzantine if engine == 'pbft' else []}\n"

@@ -7,20 +7,20 @@ import itertools
 import re
 from unittest import mock
 
-from formulas import SORTS, STATES, SYMBOLS, Reader, call, declaration, empty_state, every, pbft, some, z3
-from language import Function, Refused
-from pbft import ask_for_view, checkpoint, commit, decide, enter_view, lead, prepare, propose, restart, send_new_view
+from formulas import SORTS, STATES, SYMBOLS, Translator, call, conjunction, declaration, disjunction, empty_state, pbft, z3
+from language import Function, FalseGuard
+from pbft import ask_for_view, checkpoint, commit, decide, enter_view, lead, make_stable, prepare, propose, restart, send_new_view
 
 # The steps of a run are some of these, in this order. That is far faster than a free choice in each step.
 ROUND = [ask_for_view, ask_for_view, enter_view, enter_view, send_new_view, propose, lead, propose, restart, propose,
-         prepare, prepare, commit, commit, decide, decide, checkpoint, checkpoint]
+         prepare, prepare, commit, commit, decide, decide, checkpoint, checkpoint, make_stable, make_stable]
 
 
 @dataclasses.dataclass(frozen=True)
 class Group:
     replicas: int
     quorum: int
-    liars: int  # at most
+    byzantine: int  # at most
     views: int
     rounds: int
 
@@ -33,7 +33,7 @@ def number(value):
     return f"#x{value:x}"
 
 
-class SmallGroup:
+class Bounded:
     """Each sort is a few numbers, and a set of replicas has a bit for each. Quantifiers are written out."""
 
     def __init__(self, group):
@@ -46,10 +46,10 @@ class SmallGroup:
         return [body([(number(value), sort) for value, sort in zip(row, sorts)]) for row in self.rows(sorts)]
 
     def forall(self, sorts, body):
-        return every(self.instances(sorts, body))
+        return conjunction(self.instances(sorts, body))
 
     def exists(self, sorts, body):
-        return some(self.instances(sorts, body))
+        return disjunction(self.instances(sorts, body))
 
     def is_value(self, term, sort):
         return f"(bvule {term} {number(self.sizes[sort] - 1)})"
@@ -72,14 +72,14 @@ class SmallGroup:
                              f"(define-fun at_most_{sort.name} ((a {sort.name}) (b {sort.name})) Bool (bvule a b))")
         quorums = [bits for bits in range(2 ** n) if bits.bit_count() >= self.group.quorum]
         defined = {pbft.members: "((s Signers) (r Replica)) Bool (= #x1 (bvand #x1 (bvlshr s r)))",
-                   pbft.is_quorum: f"((s Signers)) Bool {some(f'(= s {number(bits)})' for bits in quorums)}",
+                   pbft.is_quorum: f"((s Signers)) Bool {disjunction(f'(= s {number(bits)})' for bits in quorums)}",
                    pbft.primary: f"((v View)) Replica (bvurem v {number(n)})",
                    pbft.null_request: "() Digest #x0"}
         lines += [f"(define-fun {name} {defined[symbol]})" if symbol in defined else declaration(symbol)
                   for symbol, name in SYMBOLS.items() if symbol not in STATES]
         lines += [f"(assert {self.is_value(term, symbol.result)})" for symbol, _, term in self.constants() if isinstance(symbol, Function)]
-        too_many = itertools.combinations(range(n), self.group.liars + 1)
-        return lines + [f"(assert (not {every(f'(lies {number(r)})' for r in replicas)}))" for replicas in too_many]
+        too_many = itertools.combinations(range(n), self.group.byzantine + 1)
+        return lines + [f"(assert (not {conjunction(f'(is_byzantine {number(r)})' for r in replicas)}))" for replicas in too_many]
 
 
 def execute(steps, without):
@@ -91,7 +91,7 @@ def execute(steps, without):
         with mock.patch.object(pbft, "require", lambda guard, holds, *_: (action, guard) == without or require(guard, holds)):
             try:
                 action(*arguments)
-            except Refused:
+            except FalseGuard:
                 return False
     return True
 
@@ -100,19 +100,19 @@ class Search:
     """Builds the formula of all runs once. Any thread may call solve(), but only one at a time check()."""
 
     def __init__(self, group):
-        self.logic = SmallGroup(group)
+        self.logic = Bounded(group)
         definitions, state = empty_state()
         self.lines, self.steps, self.guards = self.logic.preamble() + definitions, [], []
         for i, action in enumerate(ROUND * group.rounds):
             happens, values = f"step_{i}", [(f"{name}_{i}", sort) for name, sort in action.__annotations__.items()]
             self.steps.append((action, happens, [name for name, _ in values]))
             self.lines += map(self.logic.constant, values)
-            self.lines.append(f"(declare-const {happens} Bool) (assert (=> {happens} (not (lies {values[0][0]}))))")
-            reader = Reader(self.logic, state)
-            self.guards += [((action, name), f"(assert (=> {happens} {guard}))") for name, guard in reader.guards(action, values).items()]
-            definitions, state = reader.changes(action, values, happens)
+            self.lines.append(f"(declare-const {happens} Bool) (assert (=> {happens} (not (is_byzantine {values[0][0]}))))")
+            translator = Translator(self.logic, state)
+            self.guards += [((action, name), f"(assert (=> {happens} {guard}))") for name, guard in translator.guards(action, values).items()]
+            definitions, state = translator.changes(action, values, happens)
             self.lines += definitions
-        self.last = Reader(self.logic, state)
+        self.last = Translator(self.logic, state)
 
     def solve(self, function, wanted, without=None):
         """Finds a run after which `function` is `wanted` for some arguments. Returns the value of each term, or None."""

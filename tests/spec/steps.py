@@ -1,7 +1,8 @@
 """Checks recorded steps of PBFT replicas against docs/spec/pbft.py.
 
-Each step calls the action of the specification that it stands for, so the guards are those of the proof. This file adds one
-rule, which the specification states in words: a replica sends a statement only when it is on disk, except for a fresh pre-prepare.
+Each step calls the action of the specification that it stands for, so the guards are those of the proof. This file adds two
+rules. A replica sends a statement only when it is on disk, except for a fresh pre-prepare. And where the specification has a set,
+a message has a list in rising order, whose entries name the message's view.
 
 `breakwater sim --steps DIR` and `breakwater scenario run FILE --steps FILE` record the steps. The exit code is 1 if a step is
 rejected, and 2 if a file cannot be read.
@@ -16,11 +17,11 @@ import signal
 import sys
 import types
 
-SPEC = pathlib.Path(__file__).resolve().parents[2] / "docs/spec"
-sys.path.insert(0, str(SPEC))
-from language import Refused  # noqa: E402
+import proof
+from formulas import pbft
+from language import FalseGuard
 
-SPECIFICATION = compile((SPEC / "pbft.py").read_text(), SPEC / "pbft.py", "exec")
+SPECIFICATION = compile(pathlib.Path(pbft.__file__).read_text(), pbft.__file__, "exec")
 NULL_DIGEST = "0" * 12
 
 
@@ -31,23 +32,25 @@ class Rejected(Exception):
 class Model:
     """The specification for one PBFT configuration. Slots count from its base. A body is known by its sender and digest."""
 
-    def __init__(self, start, liars, actions):
+    def __init__(self, start, byzantine, actions):
         self.spec = spec = types.ModuleType("pbft")
         exec(SPECIFICATION, spec.__dict__)
         self.members, self.base, self.actions = start["members"], start["base"], actions
         self.first = self.members.index(start["first"])
         n = len(self.members)
-        self.quorum = (n + (n - 1) // 3 + 2) // 2
-        for liar in liars:
-            spec.lies.add(liar)
+        f = (n - 1) // 3
+        self.quorum, self.log_window = (n + f + 2) // 2, start["log_window"]
+        self.exceeds_f = len(set(byzantine) & set(self.members)) > f
+        for r in byzantine:
+            spec.is_byzantine.add(r)
         spec.null_request.values[()] = NULL_DIGEST
 
     def take(self, action, r, *arguments, about):
         """`about` has the view, slot and digest that the user knows the step by."""
         try:
             getattr(self.spec, action)(r, *arguments)
-        except Refused as refused:
-            raise Rejected(f"{describe(r, action, about)}: it is not true that {refused}") from None
+        except FalseGuard as guard:
+            raise Rejected(f"{describe(r, action, about)}: it is not true that {guard}") from None
         self.actions[action] += 1
 
     # --- The constants of the specification, as far as the steps mention them
@@ -77,14 +80,21 @@ class Model:
         spec.low_watermark.values[body,] = self.slot(message)
         spec.stable_root.values[body,] = stable["digest"]
         spec.stable_signers.values[body,] = self.signers(stable["signers"])
+        expect_rising(message, "P", [certificate["slot"] for certificate in message["prepared"]])
         for certificate in message["prepared"]:
             v, n, d = self.vote(certificate)
+            if n <= self.slot(message) + self.log_window:
+                spec.is_in_window.add(self.slot(message), n)
             spec.carries.add(body, n, v, d)
             spec.prepared_signers.values[body, n] = self.signers(certificate["signers"])
         return body
 
     def new_view(self, message):
         spec, m = self.spec, body_of(message["sender"], message)
+        expect_rising(message, "V", [each["sender"] for each in message["view_changes"]])
+        expect_rising(message, "O", [each["slot"] for each in message["pre_prepares"]])
+        if any(each["view"] != message["view"] for each in message["view_changes"] + message["pre_prepares"]):
+            raise Rejected(f"{describe(message['sender'], 'message', message)}: it is not true that V and O name its view")
         spec.senders.values[m,] = self.signers(each["sender"] for each in message["view_changes"])
         for each in message["view_changes"]:
             spec.view_change_of.values[m, each["sender"]] = self.view_change(each)
@@ -105,6 +115,8 @@ class Model:
             self.take("prepare", r, v, n, d, about=record)
         elif kind == "checkpoint":
             self.take("checkpoint", r, n, d, about=record)
+        elif kind == "stable":
+            self.take("make_stable", r, n, d, self.signers(record["signers"]), about=record)
         else:
             self.take({"prepared": "commit", "decided": "decide"}[kind], r, v, n, d, self.signers(record["signers"]), about=record)
 
@@ -136,12 +148,17 @@ class Model:
     def execute(self, r, slot):
         """The certificate reaches the disk later. Until then, any quorum that can have signed will do."""
         v, n, d = self.vote(slot)
-        voters = self.signers(other for other in self.members if self.spec.lies(other) or self.spec.commits(other, v, n, d))
+        voters = self.signers(other for other in self.members if self.spec.is_byzantine(other) or self.spec.commits(other, v, n, d))
         self.take("decide", r, v, n, d, voters, about=slot)
 
 
 def body_of(sender, message):
     return "{} {view} {slot} {digest}".format(sender, **message)
+
+
+def expect_rising(message, name, keys):
+    if keys != sorted(set(keys)):
+        raise Rejected(f"{describe(message['sender'], 'message', message)}: it is not true that {name} is in rising order")
 
 
 def describe(r, action, about):
@@ -151,8 +168,8 @@ def describe(r, action, about):
 class Run:
     """Follows the replicas from configuration to configuration, and decides which writes have become durable."""
 
-    def __init__(self, liars):
-        self.liars, self.actions = liars, collections.Counter()
+    def __init__(self, byzantine):
+        self.byzantine, self.actions = byzantine, collections.Counter()
         self.models = {}  # by the name of a configuration
         self.model_of = {}  # by replica; None under Raft
         self.writing = {}  # by replica: the write that may or may not be durable
@@ -179,7 +196,7 @@ class Run:
         if self.model_of.get(r):
             self.model_of[r].take("restart", r, about=None)
         if line["engine"] == "pbft" and line["configuration"] not in self.models:
-            self.models[line["configuration"]] = Model(line, self.liars, self.actions)
+            self.models[line["configuration"]] = Model(line, self.byzantine, self.actions)
         self.model_of[r] = self.models.get(line["configuration"])
 
 
@@ -187,6 +204,7 @@ class Run:
 class Verdict:
     actions: collections.Counter  # how often each was taken
     rejection: str = ""  # of the first wrong step, after its file and line
+    exceeds_f: bool = False  # then the theorems do not apply
 
 
 def check(file):
@@ -194,16 +212,16 @@ def check(file):
     number = 1
     try:
         with open(file, encoding="ascii") as lines:
-            run = Run(json.loads(lines.readline())["liars"])
+            run = Run(json.loads(lines.readline())["byzantine"])
             for number, line in enumerate(lines, 2):
                 run.step(json.loads(line))
     except Rejected as rejected:
         return Verdict(run.actions, f"{file}:{number}: {rejected}")
     except OSError as error:
         raise ValueError(f"cannot read {file}: {error.strerror}; name what --steps wrote") from None
-    except (ValueError, LookupError, TypeError, AttributeError):
-        raise ValueError(f"{file}:{number} is no recorded step; name what --steps wrote") from None
-    return Verdict(run.actions)
+    except (ValueError, LookupError, TypeError, AttributeError) as error:
+        raise ValueError(f"{file}:{number} is not a recorded step ({type(error).__name__}: {error}); name a whole file that --steps wrote") from None
+    return Verdict(run.actions, exceeds_f=any(model.exceeds_f for model in run.models.values()))
 
 
 def files_in(paths):
@@ -213,29 +231,35 @@ def files_in(paths):
 
 def main():
     parser = argparse.ArgumentParser("scripts/check-steps", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("path", nargs="+", type=pathlib.Path, help="a file of steps, or a directory of such files")
+    parser.add_argument("path", nargs="+", type=pathlib.Path, help="a file of steps, or a directory with such files, named *.jsonl")
     files = files_in(parser.parse_args().path)
-    actions, rejected = collections.Counter(), 0
+    actions, rejected, empty, exceed_f = collections.Counter(), 0, 0, 0
     try:
+        proof.check_language()
         with concurrent.futures.ProcessPoolExecutor() as pool:
             for done, verdict in enumerate(pool.map(check, files), 1):
                 actions += verdict.actions
+                empty += not verdict.actions and not verdict.rejection
+                exceed_f += verdict.exceeds_f
                 if verdict.rejection:
                     rejected += 1
                     print("REJECTED " + verdict.rejection, flush=True)
                 if done % 500 == 0:
                     print(f"  ... {done:,} of {len(files):,} runs", file=sys.stderr)
-    except ValueError as error:
+    except (ValueError, proof.SpecificationError) as error:
         print(f"scripts/check-steps: {error}", file=sys.stderr)
         return 2
     if not actions and not rejected:
         print("scripts/check-steps: there is no step of a correct PBFT replica; record a run of PBFT with --steps", file=sys.stderr)
         return 2
-    print(f"runs: {len(files) - rejected:,} accepted, {rejected:,} rejected")
+    print(f"runs: {len(files) - rejected - empty:,} accepted, {rejected:,} rejected" + f", {empty:,} without a step of PBFT" * bool(empty))
+    if exceed_f:
+        print(f"runs with more than f Byzantine replicas, which may fork although the others obey: {exceed_f:,}")
     print("actions: " + ", ".join(f"{name} {count:,}" for name, count in actions.most_common()))
     return 1 if rejected else 0
 
 
 if __name__ == "__main__":
     signal.signal(signal.SIGPIPE, signal.SIG_DFL)
+    signal.signal(signal.SIGINT, signal.SIG_DFL)
     sys.exit(main())

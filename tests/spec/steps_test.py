@@ -2,7 +2,9 @@
 import json
 import os
 import pathlib
+import shutil
 import subprocess
+import sys
 import tempfile
 import unittest
 
@@ -11,13 +13,28 @@ import steps
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PROGRAM = os.environ.get("BREAKWATER_PROGRAM", ROOT / "build/release/breakwater")
 ATTACKS = ROOT / "faults/scenario/attacks"
-ACTIONS = {"lead", "propose", "restart", "prepare", "commit", "decide", "checkpoint", "ask_for_view", "enter_view", "send_new_view"}
+ACTIONS = {"lead", "propose", "restart", "prepare", "commit", "decide", "checkpoint", "make_stable", "ask_for_view", "enter_view",
+           "send_new_view"}
 # Checkpoints, a killed backup, and a primary that restarts and so resigns.
 RESTARTS = """
 slots = 24
 step = [{at_slot = 3, action = "restart", replica = 2}, {at_slot = 10, action = "restart", replica = 0}]
 simulator = {checkpoint_interval = 4, log_window = 16}
 """
+START = {"replica": 1, "step": "start", "transactions": 1, "configuration": "c", "engine": "pbft", "base": 0, "members": [0, 1, 2, 3],
+         "first": 0, "log_window": 8}
+
+
+def statement(view, slot, digest="d"):
+    return {"view": view, "slot": slot, "digest": digest}
+
+
+def view_change(sender, *prepared):
+    return {"sender": sender, **statement(1, 0), "stable": None, "prepared": [{**statement(0, n), "signers": [0, 2, 3]} for n in prepared]}
+
+
+def write(record):
+    return {"replica": 1, "step": "write", "transaction": 2, "records": [record]}
 
 
 def pbft_attacks():
@@ -26,7 +43,7 @@ def pbft_attacks():
 
 class StepsTest(unittest.TestCase):
     def setUp(self):
-        self.place = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.dir = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
 
     def run_program(self, *words):
         done = subprocess.run([PROGRAM, *words], capture_output=True, text=True)
@@ -35,9 +52,9 @@ class StepsTest(unittest.TestCase):
     def play(self, scenario, *flags):
         """`scenario` is a file or its text. Returns the file of steps."""
         if isinstance(scenario, str):
-            (self.place / "scenario.toml").write_text(scenario)
-            scenario = self.place / "scenario.toml"
-        file = self.place / f"{scenario.stem}.jsonl"
+            (self.dir / "scenario.toml").write_text(scenario)
+            scenario = self.dir / "scenario.toml"
+        file = self.dir / f"{scenario.stem}.jsonl"
         self.run_program("scenario", "run", scenario, "--steps", file, *flags)
         return file
 
@@ -83,6 +100,11 @@ class Quick(StepsTest):
         file.write_text("".join(json.dumps(line) + "\n" for line in lines))
         return at + 1, steps.check(file).rejection
 
+    def rejection_of(self, *lines):
+        """Replica 1 starts among three Byzantine replicas, so any votes of those exist."""
+        (self.dir / "steps.jsonl").write_text("".join(json.dumps(line) + "\n" for line in [{"byzantine": [0, 2, 3]}, START, *lines]))
+        return steps.check(self.dir / "steps.jsonl").rejection
+
     def test_a_second_proposal_is_rejected(self):
         at, rejection = self.edited(lambda line: line.get("kind") == "pre-prepare", lambda line: [line, {**line, "digest": "other"}])
         self.assertRegex(rejection, rf":{at + 1}: replica 0, propose \(view 0, slot 1, digest other\): .* not proposed for this slot")
@@ -99,17 +121,53 @@ class Quick(StepsTest):
         self.assertRegex(rejection, "replica 1, send prepare .*it is on disk")
 
     def test_only_the_restart_tells_whether_a_write_has_survived_a_crash(self):
-        start = {"replica": 1, "step": "start", "configuration": "c", "engine": "pbft", "base": 0, "members": [0, 1, 2, 3], "first": 0}
-        vote = {"view": 0, "slot": 1, "digest": "d"}
+        vote = statement(0, 1)
         for transactions, survives in ((1, False), (2, True)):
-            lines = [{"liars": [0]}, {**start, "transactions": 1},
-                     {"replica": 1, "step": "write", "transaction": 2, "records": [{"record": "accepted", **vote}]},
-                     {**start, "transactions": transactions}, {"replica": 1, "step": "send", "kind": "prepare", **vote}]
-            (self.place / "steps.jsonl").write_text("".join(json.dumps(line) + "\n" for line in lines))
-            self.assertEqual(steps.check(self.place / "steps.jsonl").rejection == "", survives)
+            rejection = self.rejection_of(write({"record": "accepted", **vote}), {**START, "transactions": transactions},
+                                          {"replica": 1, "step": "send", "kind": "prepare", **vote})
+            self.assertEqual(rejection == "", survives)
+
+    def test_a_new_view_that_would_convict_its_sender_is_rejected(self):
+        def rejection(first, *slots, view=1):
+            asked = [first, view_change(2), view_change(3)]
+            proposals = [statement(view, slot, "d" if first["prepared"] else steps.NULL_DIGEST) for slot in slots]
+            new_view = {"sender": 1, **statement(1, 0), "view_changes": asked, "pre_prepares": proposals}
+            record = {"record": "view", "view": 1, "is_changing": False, "view_change": None, "new_view": new_view}
+            return self.rejection_of(write(record), {"replica": 1, "step": "durable"}).rpartition("true that ")[2]
+
+        self.assertEqual(rejection(view_change(0)), "")
+        self.assertEqual(rejection(view_change(0, 1), 1), "")
+        self.assertEqual(rejection(view_change(0, 1), 1, view=2), "V and O name its view")
+        self.assertEqual(rejection(view_change(0) | {"view": 7}), "V and O name its view")
+        self.assertEqual(rejection(view_change(0, 1, 1), 1), "P is in rising order")
+        self.assertEqual(rejection(view_change(0), 1), "max-s is min-s or has a certificate in V")
+        self.assertEqual(rejection(view_change(0) | {"slot": 4}), "the low watermarks in V are stable")
+        for slot in (0, START["log_window"] + 1):
+            self.assertEqual(rejection(view_change(0, slot)), "the view-changes in V are well formed")
+
+    def test_too_many_byzantine_replicas_are_named(self):
+        self.assertIn("more than f", self.check_steps(self.play(ROOT / "docs/spec/two_liars_among_four.toml")).stdout)
+        self.assertNotIn("more than f", self.check_steps(self.play(ATTACKS / "two_buyers.toml")).stdout)
+
+    def test_a_run_of_raft_does_not_count_as_accepted(self):
+        done = self.check_steps(self.play(ATTACKS / "raft_figure_8.toml"), self.play(RESTARTS))
+        self.assertIn("1 accepted, 0 rejected, 1 without a step of PBFT", done.stdout)
+
+    def test_a_mistake_in_the_specification_gets_one_line(self):
+        for folder in ("docs/spec", "tests/spec"):
+            shutil.copytree(ROOT / folder, self.dir / folder)
+        text = (ROOT / "docs/spec/pbft.py").read_text()
+        for right, wrong in [("proposed.add(r, v, n)", "proposed.add(r, FIRST_VIEW, n)"), ("not has_left(r, v)", "not has_lft(r, v)"),
+                             ("is_quorum(signers)", "is_quorum(signers, r)"), ("is_quorum(signers)", "is_quorum(sgners)"),
+                             ("    require(\"it has not left", "    commits.add(r, v, n, d)\n    require(\"it has not left")]:
+            (self.dir / "docs/spec/pbft.py").write_text(text.replace(right, wrong))
+            for program, *words in [("prove.py", "--only", "no check"), ("steps.py", self.dir)]:
+                done = subprocess.run([sys.executable, "-B", self.dir / "tests/spec" / program, *words], capture_output=True, text=True)
+                self.assertEqual(done.returncode, 2)
+                self.assertRegex(done.stderr, r"\Ascripts/[a-z-]+: docs/spec/pbft.py:\d+: .+\n\Z")
 
     def test_a_file_without_steps_gets_one_line(self):
-        for path in (self.place / "missing", ATTACKS / "twins.toml", self.play(ATTACKS / "raft_figure_8.toml"), ATTACKS):
+        for path in (self.dir / "missing", ATTACKS / "twins.toml", self.play(ATTACKS / "raft_figure_8.toml"), ATTACKS):
             with self.subTest(path.name):
                 done = self.check_steps(path)
                 self.assertEqual((done.returncode, done.stdout), (2, ""))

@@ -60,6 +60,13 @@ class Documents(unittest.TestCase):
         self.assertIn("reserve", names)
         self.assertEqual([name for name in names if f"`{name}" not in page], [])
 
+    def test_the_specification_names_functions_that_exist(self):
+        models = "".join((ROOT / "docs/spec" / name).read_text(encoding="utf-8") for name in ("pbft.py", "reconfiguration.pml"))
+        code = "".join(file.read_text(encoding="utf-8") for top in ("pbft", "replica", "app") for file in ROOT.glob(f"{top}/**/*.cpp"))
+        names = re.findall(r"\w+::\w+", models)
+        self.assertIn("PbftEngine::decide", names)
+        self.assertEqual([name for name in names if f" {name}(" not in code], [])
+
     def test_it_objects(self):
         for text in ["`pbft/nothing.cpp`", "[x](docs/nothing.md)", "`breakwater fly`", "`a_test_that_was_renamed`",
                      "    scripts/nothing --now\n"]:
