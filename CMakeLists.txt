@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(breakwater VERSION 0.1.0 LANGUAGES CXX)
+project(breakwater VERSION 1.0.0 LANGUAGES CXX)
 
 option(BUILD_TESTING "Build the tests and the micro-benchmarks; needs Boost.Test and Google Benchmark" ON)
 option(BREAKWATER_LIBPQ "Let `changes --to` write to PostgreSQL, if libpq is there" ON)

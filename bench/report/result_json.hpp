@@ -18,7 +18,7 @@ double number_at(const Json& json, std::string_view path);
 // empty.
 std::string text_at(const Json& json, std::string_view path);
 
-// "breakwater 0.1.0 (commit 1a2b3c4d), 2030-01-31T12:00:00Z", and "AMD EPYC 7B13, 2 cores, Linux 6.1".
+// "breakwater 1.0.0 (commit 1a2b3c4d), 2030-01-31T12:00:00Z", and "AMD EPYC 7B13, 2 cores, Linux 6.1".
 std::string origin_of(const Json& result);
 std::string machine_of(const Json& result);
 

@@ -1,6 +1,6 @@
-"""The program reads the stores, the receipt and the evidence in kept/, which keep.py wrote with an earlier build.
+"""The program reads the stores, the receipt and the evidence of version 1.0.0. write_fixtures.py has saved them.
 
-The kept groups have signed their ports. So where it may, the suite runs in a network namespace of its own.
+Those groups have signed their ports. So where it may, the suite runs in a network namespace of its own.
 """
 import pathlib
 import shutil
@@ -16,13 +16,12 @@ from rig import ClusterTest  # noqa: E402
 HAS_OWN_NETWORK = __name__ == "__main__" and shutil.which("ip") and enter_namespaces("--map-root-user", "--net")
 
 
-@unittest.skipUnless(shutil.which("mdb_load"), "skipped: mdb_load is not installed (Debian: lmdb-utils)")
-class Raft(ClusterTest):
-    engine = "raft"
-
+class BothEngines:
     def setUp(self):
+        if not shutil.which("mdb_load"):
+            self.skipTest("skipped: mdb_load is not installed (Debian: lmdb-utils)")
         super().setUp()
-        shutil.copytree(HERE / "kept" / self.engine, self.dir)
+        shutil.copytree(HERE / "1.0.0" / self.engine, self.dir)
         for key in self.dir.rglob("key"):
             key.chmod(0o600)
         for dump in self.dir.glob("*/store.dump"):
@@ -30,7 +29,7 @@ class Raft(ClusterTest):
             subprocess.run(["mdb_load", "-f", dump, store], check=True, capture_output=True)
             (store / "lock.mdb").unlink()
 
-    def test_the_history_executes_to_the_kept_state(self):
+    def test_the_history_executes_to_the_saved_state(self):
         self.run_words("store", "check", "--replica", 1)
         audit = self.ask("audit")
         self.assertEqual((audit["verdict"], audit["state_digests_equal"]), ("safe", True), audit)
@@ -50,7 +49,11 @@ class Raft(ClusterTest):
         return "".join(self.run_words("book", *words, "--timeout", 120, **more))
 
 
-class Pbft(Raft):
+class Raft(BothEngines, ClusterTest):
+    engine = "raft"
+
+
+class Pbft(BothEngines, ClusterTest):
     engine = "pbft"
 
     def verify(self, kind):

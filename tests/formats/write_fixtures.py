@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Keeps what a program writes, as text, so that formats_test.py can show that later programs still read it.
+"""Saves what a release writes, as text, so that formats_test.py can show that later programs still read it.
 
-    tests/formats/keep.py PROGRAM DIRECTORY
+    tests/formats/write_fixtures.py PROGRAM DIRECTORY
 
 For each engine, DIRECTORY gets a stopped group with its keys; PBFT also has a receipt and evidence.
 The keys are for this test only.
@@ -63,14 +63,14 @@ def fill(program, run, cluster, engine):
     run("status", "--wait")
 
 
-def keep(run, cluster, out):
-    audit = json.loads(run("audit", "--json"))
+def save(run, cluster, engine, out):
+    run("audit")  # it writes the evidence
     for file in [cluster / "cluster.toml", *cluster.rglob("key")]:
         (copy := out / file.relative_to(cluster)).parent.mkdir(parents=True, exist_ok=True)
         shutil.copy(file, copy)
     for store in cluster.glob("replica-*/store"):
         subprocess.run(["mdb_dump", "-a", "-f", out / store.parent.name / "store.dump", store], check=True)
-    if audit["accused"]:
+    if engine == "pbft":
         (out / "receipt.hex").write_text((cluster / "receipt").read_bytes().hex("\n", -50) + "\n")
         (out / "evidence.hex").write_text(min(cluster.glob("evidence/*.bwe")).read_bytes().hex("\n", -50) + "\n")
 
@@ -87,7 +87,7 @@ def main(program, directory):
                 fill(program, run, cluster, engine)
             finally:
                 run("stop")
-            keep(run, cluster, pathlib.Path(directory) / engine)
+            save(run, cluster, engine, pathlib.Path(directory) / engine)
 
 
 if __name__ == "__main__":

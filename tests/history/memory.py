@@ -8,7 +8,7 @@ MIB = 1 << 20
 ALLOWED_GROWTH, ALLOWED_GROWTH_MIB = 0.1, 4
 
 
-def heap_mib(pid):
+def anonymous_mib(pid):
     """Resident memory that no file backs. The kernel can drop the mapped pages of a store at any time."""
     status = pathlib.Path(f"/proc/{pid}/status").read_text()
     return int(re.search(r"RssAnon:\s*(\d+) kB", status)[1]) * 1024 / MIB

@@ -2,7 +2,7 @@
 import os
 import unittest
 
-from memory import MIB, heap_mib, is_flat
+from memory import MIB, anonymous_mib, is_flat
 
 
 class Memory(unittest.TestCase):
@@ -14,7 +14,7 @@ class Memory(unittest.TestCase):
     def test_a_slow_leak_is_not(self):
         self.assertFalse(is_flat([60 + minute / 2 for minute in range(60)]))
 
-    def test_the_heap_counts_what_a_process_holds(self):
-        before = heap_mib(os.getpid())
+    def test_it_counts_what_a_process_holds(self):
+        before = anonymous_mib(os.getpid())
         held = b"x" * (64 * MIB)
-        self.assertGreater(heap_mib(os.getpid()) - before, len(held) / MIB / 2)
+        self.assertGreater(anonymous_mib(os.getpid()) - before, len(held) / MIB / 2)
