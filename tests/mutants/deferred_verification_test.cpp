@@ -143,6 +143,7 @@ BOOST_AUTO_TEST_CASE(fresh_in_new_view) {
   rig.step(rig.honest_new_view(
       1, {rig.view_change(0, 1, 8, body), rig.view_change(1, 1, 8, body), rig.view_change(3, 1, 8, body)}));
   BOOST_REQUIRE(rig.engine->status().view == ViewNumber(1));
+  const auto in_view_1 = rig.disk[Table::journal];  // a correct backup convicts the primary below, and leaves the view
   const BatchPtr fresh = rig.batch(2);
   rig.step(rig.pre_prepare(1, 33, fresh));
   rig.one_round = true;
@@ -152,7 +153,7 @@ BOOST_AUTO_TEST_CASE(fresh_in_new_view) {
   }
   rig.perform();
   BOOST_REQUIRE(rig.executed.size() == 32u);
-  record_journal(ReplicaId(2), rig.disk[Table::journal]);
+  record_journals(ReplicaId(2), {in_view_1, rig.disk[Table::journal]});
   for (const auto& vote : rig.sent_of<Prepare>()) {
     if (vote->digest() == fresh->digest) BOOST_ERROR("violated: a backup voted against the new-view that it follows");
   }

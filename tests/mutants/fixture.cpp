@@ -9,14 +9,16 @@
 
 namespace breakwater::testing {
 
-void record_journal(ReplicaId self, const std::map<Bytes, Bytes>& journal) {
+void record_journals(ReplicaId self, const std::vector<std::map<Bytes, Bytes>>& journals) {
   const char* const file = std::getenv("BREAKWATER_STEPS");
   if (file == nullptr) return;
   std::set<ReplicaId> peers{ReplicaId(0), ReplicaId(1), ReplicaId(2), ReplicaId(3)};
   peers.erase(self);
   BOOST_REQUIRE(events::create_steps_file(file, peers));
   std::vector<Record> records;
-  for (const auto& [key, value] : journal) records.push_back({Table::journal, key, value});  // the view comes first
+  for (const auto& journal : journals) {
+    for (const auto& [key, value] : journal) records.push_back({Table::journal, key, value});  // votes follow the view
+  }
   events::StepRecorder recorder(file, self);
   recorder.on_start({sim::first_configuration({}), {}, SequenceNumber(0)}, 0);
   recorder.on_write(records, 1);

@@ -16,9 +16,9 @@ using namespace pbft;
 using sim::Cluster;
 using sim::ClusterOptions;
 
-// With BREAKWATER_STEPS, a Fixture records its steps in that file. This does the same for the journal of a single
-// engine in a group of four. The test plays its peers, so they all count as liars.
-void record_journal(ReplicaId self, const std::map<Bytes, Bytes>& journal);
+// With BREAKWATER_STEPS, a Fixture records its steps in that file. This does the same for copies of the journal of
+// a single engine in a group of four, oldest first. The test plays its peers, so they all count as liars.
+void record_journals(ReplicaId self, const std::vector<std::map<Bytes, Bytes>>& journals);
 
 class Fixture {
  public:

@@ -33,7 +33,7 @@ MUTANTS = {
     "o-unchecked": ("enter_view", "O repeats the certificate of the highest view"),
     "lowest-view-wins": ("enter_view", "O repeats the certificate of the highest view"),
     "drop-p": ("ask_for_view", "it hides no commit"),
-    "min-s-unproven": ("enter_view", "the low watermarks in V are stable"),
+    "min-s-unproven": ("make_stable", "the voters are a quorum"),
     "gaps-not-filled": ("enter_view", "O has no gap"),
     "votes-after-asking": ("commit", "it has not left the view"),
     "stable-at-f-plus-1": ("make_stable", "the voters are a quorum"),
