@@ -142,7 +142,7 @@ void MessageTracer::executed(const Committed& slot) {
        .kind = "committed",
        .view = slot.view.value,
        .topic = {Topic::Kind::slot, slot.sequence.value},
-       .digest = slot.batch != nullptr ? slot.batch->digest : kNullDigest});
+       .digest = slot.batch ? slot.batch->digest : kNullDigest});
 }
 
 // An engine sends a commit when it is prepared, a new-view when it has a quorum of view-changes, and an append when

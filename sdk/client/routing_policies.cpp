@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/assert.hpp"
+
 namespace breakwater {
 
 namespace {
@@ -37,9 +39,10 @@ class SigningOverride final : public RoutingPolicy {
 }  // namespace
 
 std::unique_ptr<RoutingPolicy> routing_policy_of(const Configuration& configuration, const BenchSettings& bench) {
-  auto routing_policy =
-      std::ranges::find(kRoutingPolicies, std::string_view(configuration.engine), &RoutingPolicyRow::engine)
-          ->make(configuration.quorums());
+  const auto* const row =
+      std::ranges::find(kRoutingPolicies, std::string_view(configuration.engine), &RoutingPolicyRow::engine);
+  BW_ASSERT(row != std::end(kRoutingPolicies));
+  auto routing_policy = row->make(configuration.quorums());
   if (!bench.insecure_unsigned_requests && !bench.signed_requests) return routing_policy;
   return std::make_unique<SigningOverride>(std::move(routing_policy), bench.signed_requests);
 }

@@ -42,7 +42,9 @@ void keep_store_in(const std::filesystem::path& place, const std::filesystem::pa
   if (!error) std::filesystem::create_hard_link(std::filesystem::canonical(data), place / "data.mdb", error);
   if (error) std::filesystem::copy_file(data, place / "data.mdb", error);
   const Descriptor kept(::open((place / "data.mdb").c_str(), O_RDONLY | O_CLOEXEC));
-  if (!error && ::fsync(kept.get()) == 0 && sync_directory(place) && sync_directory(place.parent_path())) return;
+  if (!error && kept.is_open() && ::fsync(kept.get()) == 0 && sync_directory(place) &&
+      sync_directory(place.parent_path()))
+    return;
   const std::string why = error ? error.message() : std::strerror(errno);
   std::filesystem::remove_all(place, error);
   throw UserError(fmt::format("{} cannot be kept as {}: {}; nothing was erased. Move it away, and run this again",

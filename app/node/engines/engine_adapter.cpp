@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "app/node/engines/engine_adapters.hpp"
+#include "core/assert.hpp"
 #include "net/codec/codec.hpp"
 
 namespace breakwater {
@@ -24,7 +25,9 @@ constexpr Row kRows[] = {
 static_assert(std::size(kRows) == std::size(kEngineKinds));
 
 const Row& row_of(const Configuration& configuration) {
-  return *std::ranges::find(kRows, std::string_view(configuration.engine), &Row::engine);
+  const Row* const row = std::ranges::find(kRows, std::string_view(configuration.engine), &Row::engine);
+  BW_ASSERT(row != std::end(kRows));
+  return *row;
 }
 
 }  // namespace

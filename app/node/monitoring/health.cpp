@@ -66,6 +66,7 @@ HealthListener::HealthListener(const std::filesystem::path& data_dir)
 
 // A predecessor may have the name for a moment longer than the lock.
 void HealthListener::listen() {
+  if (!listener_.is_open()) return;
   is_listening_ = is_listening_ || (::bind(listener_.get(), address_.get(), address_.size()) == 0 &&
                                     ::listen(listener_.get(), kMaxPendingQueries) == 0);
   spare_.emplace(::fcntl(listener_.get(), F_DUPFD_CLOEXEC, 0));

@@ -20,6 +20,7 @@ bool try_socket(int (*call)(int, const sockaddr*, socklen_t), const std::string&
   const bool is_v6 = ::inet_pton(AF_INET6, host.c_str(), &v6.sin6_addr) == 1;
   ::inet_pton(AF_INET, host.c_str(), &v4.sin_addr);
   const int fd = ::socket(is_v6 ? AF_INET6 : AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  if (fd < 0) return false;
   const int reuses = host.empty() ? 0 : 1;  // as a replica does
   ::setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &reuses, sizeof reuses);
   const bool has_succeeded = is_v6 ? call(fd, reinterpret_cast<sockaddr*>(&v6), sizeof v6) == 0
