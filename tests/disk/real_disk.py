@@ -223,7 +223,8 @@ def dying_reader(cluster, shim):
 
 def main():
     case, program, *more = sys.argv[1:]
-    if case in ("full", "inodes") and not enter_namespaces("--mount"):
+    mounts = case in ("full", "inodes")
+    if mounts and not enter_namespaces("--mount"):
         print("skipped: this user may not mount anything")
         return SKIPPED
     scratch = pathlib.Path(tempfile.mkdtemp(prefix="breakwater-disk-"))
