@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/assert.hpp"
 #include "core/quorum.hpp"
 #include "core/replica_role.hpp"
 
@@ -41,6 +42,15 @@ constexpr const EngineKind* engine_kind(std::string_view name) {
     if (kind.name == name) return &kind;
   }
   return nullptr;
+}
+
+// The row whose member `engine` is `name`, in a table with one row for each engine, in the order of kEngineKinds. The
+// caller guarantees that an engine has this name.
+template <class Row>
+const Row& row_of_engine(const Row (&rows)[std::size(kEngineKinds)], std::string_view name) {
+  const EngineKind* const kind = engine_kind(name);
+  BW_ASSERT(kind != nullptr && rows[kind - kEngineKinds].engine == name);
+  return rows[kind - kEngineKinds];
 }
 
 // "pbft or raft", each in quotes: for error messages.

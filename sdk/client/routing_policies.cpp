@@ -1,9 +1,5 @@
 #include "sdk/client/routing_policies.hpp"
 
-#include <algorithm>
-
-#include "core/assert.hpp"
-
 namespace breakwater {
 
 namespace {
@@ -13,7 +9,6 @@ struct RoutingPolicyRow {
   std::unique_ptr<RoutingPolicy> (*make)(const Quorums& quorums);
 };
 constexpr RoutingPolicyRow kRoutingPolicies[] = {{"pbft", pbft_routing_policy}, {"raft", raft_routing_policy}};
-static_assert(std::size(kRoutingPolicies) == std::size(kEngineKinds));
 
 // Wraps the engine's routing policy and overrides only whether requests are signed.
 class SigningOverride final : public RoutingPolicy {
@@ -39,10 +34,7 @@ class SigningOverride final : public RoutingPolicy {
 }  // namespace
 
 std::unique_ptr<RoutingPolicy> routing_policy_of(const Configuration& configuration, const BenchSettings& bench) {
-  const auto* const row =
-      std::ranges::find(kRoutingPolicies, std::string_view(configuration.engine), &RoutingPolicyRow::engine);
-  BW_ASSERT(row != std::end(kRoutingPolicies));
-  auto routing_policy = row->make(configuration.quorums());
+  auto routing_policy = row_of_engine(kRoutingPolicies, configuration.engine).make(configuration.quorums());
   if (!bench.insecure_unsigned_requests && !bench.signed_requests) return routing_policy;
   return std::make_unique<SigningOverride>(std::move(routing_policy), bench.signed_requests);
 }

@@ -1,9 +1,6 @@
 #include "app/node/engines/engine_adapter.hpp"
 
-#include <algorithm>
-
 #include "app/node/engines/engine_adapters.hpp"
-#include "core/assert.hpp"
 #include "net/codec/codec.hpp"
 
 namespace breakwater {
@@ -22,13 +19,6 @@ constexpr Row kRows[] = {
     {"pbft", make_pbft_adapter, adversary::ProtocolKind::pbft},
     {"raft", make_raft_adapter, adversary::ProtocolKind::raft},
 };
-static_assert(std::size(kRows) == std::size(kEngineKinds));
-
-const Row& row_of(const Configuration& configuration) {
-  const Row* const row = std::ranges::find(kRows, std::string_view(configuration.engine), &Row::engine);
-  BW_ASSERT(row != std::end(kRows));
-  return *row;
-}
 
 }  // namespace
 
@@ -56,12 +46,12 @@ std::expected<MessagePtr, RejectReason> EngineAdapter::decode(ByteView frame, Re
 
 std::unique_ptr<EngineAdapter> make_engine_adapter(const ClusterConfig& cluster, const ChainEntry& chain_entry,
                                                    ReplicaId self, const Seed& seed, const Roster& roster) {
-  return row_of(chain_entry.configuration).make(cluster, chain_entry, self, seed, roster);
+  return row_of_engine(kRows, chain_entry.configuration.engine).make(cluster, chain_entry, self, seed, roster);
 }
 
 std::expected<adversary::Strategy, std::string> parse_strategy(const Configuration& configuration,
                                                                const std::string& text) {
-  auto strategy = adversary::parse_strategy(text, row_of(configuration).group);
+  auto strategy = adversary::parse_strategy(text, row_of_engine(kRows, configuration.engine).group);
   if (strategy) strategy->tick_ms = configuration.protocol.tick_ms;
   return strategy;
 }
