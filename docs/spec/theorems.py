@@ -194,6 +194,10 @@ INVARIANTS = {
     votes_are_safe: [new_views_are_entered, new_views_allow_only_safe_batches],
 }
 
+# z3 gets lost among guards that an invariant does not need, and a proof with fewer guards holds all the more. So it gets the guards
+# that this action has for this theorem only with the invariants on the right.
+GUARDS_ONLY_FOR = {(enter_view, no_bad_new_view): [entered_views_are_valid]}
+
 # --- Runs that must exist. Without them, the theorems might hold only because nothing can happen.
 
 

@@ -50,11 +50,6 @@ def check_language():
             raise SpecificationError(f"{where}: {function.__name__} or a function that it uses is wrong: {error}") from None
 
 
-def is_given(action, theorem, invariant):
-    """z3 gets lost among the checks of a new-view that only the evidence needs. A proof with fewer guards holds all the more."""
-    return action is not pbft.enter_view or theorem is not theorems.no_bad_new_view or invariant in theorems.INVARIANTS[theorem]
-
-
 def obligations(invariant, without=None):
     """Yields a name and a script for each part of the invariant's proof. Each script must be unsatisfiable."""
     logic = Unbounded()
@@ -76,7 +71,7 @@ def obligations(invariant, without=None):
             *(f"(assert {Translator(logic, after).holds_always(known)})" for known in proved_earlier),
             f"(assert (not (is_byzantine {values[0][0]})))",
             *(f"(assert {guards[name]})" for name, theorem in guards_of(action)
-              if (action, name) != without and is_given(action, theorem, invariant)),
+              if (action, name) != without and invariant in theorems.GUARDS_ONLY_FOR.get((action, theorem), [invariant])),
             f"(assert (not {goal}))"]
 
 

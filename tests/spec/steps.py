@@ -26,7 +26,10 @@ NULL_DIGEST = "0" * 12
 
 
 class Rejected(Exception):
-    """The argument names the step, and the guard that is false."""
+    """Replica `r` took `action` although `guard` is false. `about` has the view, slot and digest that the user knows the step by."""
+
+    def __init__(self, r, action, about, guard):
+        super().__init__(f"replica {r}, {action} (view {about['view']}, slot {about['slot']}, digest {about['digest']}): it is not true that {guard}")
 
 
 class Model:
@@ -46,11 +49,10 @@ class Model:
         spec.null_request.values[()] = NULL_DIGEST
 
     def take(self, action, r, *arguments, about):
-        """`about` has the view, slot and digest that the user knows the step by."""
         try:
             getattr(self.spec, action)(r, *arguments)
         except FalseGuard as guard:
-            raise Rejected(f"{describe(r, action, about)}: it is not true that {guard}") from None
+            raise Rejected(r, action, about, guard) from None
         self.actions[action] += 1
 
     # --- The constants of the specification, as far as the steps mention them
@@ -94,7 +96,7 @@ class Model:
         expect_rising(message, "V", [each["sender"] for each in message["view_changes"]])
         expect_rising(message, "O", [each["slot"] for each in message["pre_prepares"]])
         if any(each["view"] != message["view"] for each in message["view_changes"] + message["pre_prepares"]):
-            raise Rejected(f"{describe(message['sender'], 'message', message)}: it is not true that V and O name its view")
+            raise Rejected(message["sender"], "message", message, "V and O name its view")
         spec.senders.values[m,] = self.signers(each["sender"] for each in message["view_changes"])
         for each in message["view_changes"]:
             spec.view_change_of.values[m, each["sender"]] = self.view_change(each)
@@ -143,7 +145,7 @@ class Model:
         relation, *row = {"prepare": (spec.prepares, v, n, d), "commit": (spec.commits, v, n, d), "checkpoint": (spec.checkpoints, n, d),
                           "view-change": (spec.view_changes, v, body), "new-view": (spec.new_views, v, body)}[kind]
         if not relation(r, *row):
-            raise Rejected(f"{describe(r, 'send ' + kind, message)}: it is not true that it is on disk")
+            raise Rejected(r, f"send {kind}", message, "it is on disk")
 
     def execute(self, r, slot):
         """The certificate reaches the disk later. Until then, any quorum that can have signed will do."""
@@ -158,11 +160,7 @@ def body_of(sender, message):
 
 def expect_rising(message, name, keys):
     if keys != sorted(set(keys)):
-        raise Rejected(f"{describe(message['sender'], 'message', message)}: it is not true that {name} is in rising order")
-
-
-def describe(r, action, about):
-    return f"replica {r}, {action} (view {about['view']}, slot {about['slot']}, digest {about['digest']})"
+        raise Rejected(message["sender"], "message", message, f"{name} is in rising order")
 
 
 class Run:
