@@ -93,8 +93,8 @@ class Network(ClusterTest):
         server.stdin.write(b"welcome\n")
         read_until(server, has_frame)
 
-    def forward(self, port):
-        """Forwards a port of 127.0.0.5 to 127.0.0.6."""
+    def forward(self, port, delay_s=0):
+        """Forwards a port of 127.0.0.5 to 127.0.0.6. After the handshake, each answer takes `delay_s`."""
         listener = socket.create_server(("127.0.0.5", port))
         self.addCleanup(listener.close)
         self.addCleanup(listener.shutdown, socket.SHUT_RDWR)
@@ -102,10 +102,14 @@ class Network(ClusterTest):
         def relay(outer):
             try:
                 with outer, socket.create_connection(("127.0.0.6", port)) as inner:
+                    turns = 0  # of the client; it has two in the handshake, and the third is a question
                     while True:
                         for source in select.select([outer, inner], [], [])[0]:
                             if not (data := source.recv(65536)):
                                 return
+                            turns += source is outer
+                            if source is inner and turns > 2:
+                                time.sleep(delay_s)
                             (inner if source is outer else outer).sendall(data)
             except OSError:
                 pass  # the replica is down
@@ -134,3 +138,14 @@ class Network(ClusterTest):
         with mock.patch.dict(os.environ, BREAKWATER_LISTEN="127.0.0.6"):
             self.begin_replica("--id", 2)
         self.run_words("status", "--wait", "--timeout", 120)
+
+    def test_a_change_waits_for_the_keys_of_a_member_on_a_slow_link(self):
+        """The operator repeats its first question, and gets the second answer while it asks for keys."""
+        self.run_words("init", "--desks", 1, "--hosts", "127.0.0.1,127.0.0.1,127.0.0.5,127.0.0.1")
+        self.forward(self.members()[2]["replica_port"])
+        self.forward(self.members()[2]["client_port"], delay_s=0.7)
+        for number in range(4):
+            self.begin_replica("--id", number, *["--listen", "127.0.0.6"] * (number == 2))
+        self.run_words("status", "--wait", "--timeout", 120)
+        operator = shutil.copytree(self.dir, self.tmp / "operator", ignore=shutil.ignore_patterns("replica-*"))
+        self.assertRegex(self.run_words("group", "change", "--rotate", 0, "--dry-run", cluster=operator)[0], r"127\.0\.0\.5.* stays")

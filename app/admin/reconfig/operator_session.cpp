@@ -25,6 +25,14 @@ std::string reason_text(GroupReason reason) {
   }
 }
 
+// A question is repeated until it is answered. So on a slow link, further answers to it arrive during the next
+// question, and lack what that one asks for. A member also offers no keys while it saves a reconfiguration.
+bool answers(const GroupReport& report, const GroupQuery& question) {
+  const bool is_about_keys = report.next_keys ? report.possession.has_value() == question.challenge.has_value()
+                                              : !report.why_not_ready.empty();
+  return (!question.with_next_keys || is_about_keys) && (!question.with_clients || !report.clients.empty());
+}
+
 }  // namespace
 
 std::string short_name(const Proposal& proposal) { return to_hex(digest_of(proposal).view().first(16)); }
@@ -93,7 +101,9 @@ void OperatorSession::send(ReplicaId to, const GroupQuery& question) {
 GroupReports OperatorSession::ask(const GroupQuery& question, std::chrono::milliseconds timeout) {
   constexpr std::chrono::milliseconds kGraceAfterQuorum{1500}, kQueryInterval{500};
   GroupReports reports;
-  on_report = [&](ReplicaId from, const GroupReport& report) { reports[from] = report; };
+  on_report = [&](ReplicaId from, const GroupReport& report) {
+    if (answers(report, question)) reports[from] = report;
+  };
   std::set<ReplicaId> awaited;
   std::uint32_t asked_in = 0;
   Clock::time_point deadline = Clock::now() + timeout, next_question;

@@ -45,7 +45,7 @@ class OperatorSession {
   bool approve_unless_ended(const Proposal& proposal);
 
   // Asks the members of the latest configuration. Returns when all that may be running have answered, or shortly after
-  // a quorum has, or after `timeout`.
+  // a quorum has, or after `timeout`. Only an operator gets an answer about next keys.
   GroupReports ask(const GroupQuery& question, std::chrono::milliseconds timeout);
   // Returns the clients and the pending changes that a weak quorum reports, and keeps the clients. Nothing if none
   // agree.
