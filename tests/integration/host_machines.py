@@ -141,6 +141,9 @@ class Booted(Machine):
         assert done.returncode == 0 or not check, f"{words} on {self.name}: {done.stdout}{done.stderr}"
         return done.stdout
 
+    def can_connect(self, address, port):
+        return bool(self.as_root("timeout", "2", "bash", "-c", f"echo connected 3<>/dev/tcp/{address}/{port}", check=False))
+
     @property
     def unit(self):
         return f"breakwater-replica@{self.id}.service"

@@ -135,16 +135,13 @@ class Site:
         return {int(suite["booking"]) for suite in suites if suite["state"] != "free"}
 
     def audit(self):
-        """Stops all replicas, and audits copies of their stores on the operator's machine."""
+        """Audits copies of the running replicas' stores, on a machine without keys."""
         auditor = self.machines.new("audit")
-        auditor.take(self.operator, CLUSTER)
-        for host in self.hosts.values():
-            host.stop()
         for number, host in self.hosts.items():
-            copy = f"copy/replica-{number}"
-            shutil.copytree(host.files / f"replica-{number}", host.files / copy, ignore=shutil.ignore_patterns("key*"))
-            auditor.take(host, copy, move=True)
-            (auditor.files / copy).rename(auditor.files / f"replica-{number}")
+            self.do(host, "store", "copy", "--replica", number, host.dir / "stores")
+            for path in list((host.files / "stores").iterdir()):
+                auditor.take(host, f"stores/{path.name}", move=True)
+        auditor.dir /= "stores"
         verdict = self.do(auditor, "audit")
         assert verdict.startswith("safe"), verdict
 
@@ -325,6 +322,14 @@ def upgrade(site):
     assert "has begun" in said or "too few programs know later ones" in said, said
 
 
+def compaction(site):
+    host = site.hosts[1]
+    host.stop()
+    site.do(host, "store", "compact", "--replica", 1)
+    site.do(host, "store", "check", "--replica", 1)
+    host.start(1)
+
+
 def interrupted_change(site):
     number, request = site.newcomer(start=False)
     command = site.operator.begin("group", "change", *request, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE)
@@ -378,6 +383,8 @@ def restore(site):
     wait_until_learned(watcher, checkpoint + 1)
     watcher.stop()
     site.audit()
+    for host in site.hosts.values():
+        host.stop()
     for number in sorted(site.hosts)[1:]:
         shutil.rmtree(site.hosts[number].files / f"replica-{number}")
     site.hosts, site.unused_id = dict(enumerate(site.hosts.values())), len(site.hosts)
@@ -413,20 +420,20 @@ def restore(site):
 
 RECIPES = {recipe.__name__: recipe for recipe in (
     lost_disk, keys_from_the_operator, new_keys, another_port, another_host, one_more_and_one_less, settings, lead,
-    to_seven, engine, clients, several_operators, learner, upgrade, interrupted_change, absent_member, restore)}
+    to_seven, engine, clients, several_operators, learner, upgrade, compaction, interrupted_change, absent_member, restore)}
 
 
-def run_recipes(machines, engine_name, names, older, verbose):
+def run_recipes(machines, engine_name, recipes, older, verbose):
     site = Site(machines, engine_name, older, verbose)
     try:
-        for name in names:
+        for recipe in recipes:
             begun = time.monotonic()
-            RECIPES[name](site)
+            recipe(site)
             status = site.all_vote()
             site.desk.books_again()
             assert all(host.exit_code() is None for host in site.hosts.values())
             took = time.monotonic() - begun
-            say(f"  {name}: configuration {status['configuration']}, {status['n']} vote; {took:.0f} s")
+            say(f"  {recipe.__name__}: configuration {status['configuration']}, {status['n']} vote; {took:.0f} s")
         site.desk.finish()
     finally:
         site.desk.enough.set()

@@ -20,6 +20,7 @@ import time
 import host_network
 from host_machines import TIMEOUT_S, Machines, Place, say, wait_until
 from host_recipes import RECIPES, run_recipes
+from package_recipes import PACKAGE_RECIPES
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 SKIPPED = 77
@@ -255,12 +256,16 @@ def main():
     parser.add_argument("program")
     parser.add_argument("--engine", choices=["pbft", "raft"], default="pbft")
     parser.add_argument("--network", choices=["netem", "switch"], help="by default netem, where the kernel has it")
-    parser.add_argument("--recipes", nargs="*", metavar="NAME", help=f"by default all: {' '.join(RECIPES)}")
+    parser.add_argument("--recipes", nargs="*", metavar="NAME",
+                        help=f"by default all: {' '.join(RECIPES)}; with --package also: {' '.join(PACKAGE_RECIPES)}")
     parser.add_argument("--package", type=pathlib.Path, help="from scripts/package; needs systemd-nspawn")
     parser.add_argument("--older", help="the group begins with this program; name the recipe 'upgrade' first")
     parser.add_argument("--verbose", action="store_true", help="print the recipes' commands and their output")
     parser.add_argument("--keep", action="store_true", help="keep the files")
     options = parser.parse_args()
+    recipes = PACKAGE_RECIPES | RECIPES if options.package else RECIPES
+    if not set(options.recipes or []) <= set(recipes):
+        parser.error(f"--recipes takes any of: {' '.join(recipes)}")
     program = str(pathlib.Path(options.program).resolve())
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     work_dir, group = None, None
@@ -275,7 +280,7 @@ def main():
         group = Machines(program, options.package, work_dir, network)
         say(f"recipes ({options.engine}) on {'booted hosts' if options.package else 'network namespaces'}; "
             f"{host_network.CONDITIONS}")
-        run_recipes(group, options.engine, options.recipes or RECIPES, options.older, options.verbose)
+        run_recipes(group, options.engine, [recipes[name] for name in options.recipes or recipes], options.older, options.verbose)
         say("passed")
         return 0
     except host_network.Unavailable as reason:
