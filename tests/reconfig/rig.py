@@ -1,4 +1,5 @@
 """A cluster of real processes, with bookings that go on while a test changes it."""
+import contextlib
 import json
 import os
 import pathlib
@@ -84,8 +85,8 @@ class ClusterTest(unittest.TestCase):
     def kill(self, number):
         pid = int((self.dir / f"replica-{number}" / "pid").read_text())
         os.kill(pid, signal.SIGKILL)
-        stat = pathlib.Path(f"/proc/{pid}/stat")
-        wait_until(lambda: not stat.exists() or " Z " in stat.read_text(), "the replica is gone")
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # its parent may collect it at any moment
+            wait_until(lambda: " Z " in pathlib.Path(f"/proc/{pid}/stat").read_text(), "the replica is gone")
 
     def replicas(self):
         return {replica["id"]: replica for replica in self.ask("status", expect=None)["replicas"]}
