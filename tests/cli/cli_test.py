@@ -41,6 +41,7 @@ class CommandLine(ClusterTest):
             self.assertEqual(done.returncode, 0, path)
             self.assertIn(" ".join(["Usage: breakwater", *path]), done.stdout)
             self.assertNotRegex(done.stdout, PARSER_NOISE)
+            self.assertEqual("\n  --json " in done.stdout, path == (), path)  # a command lists only its own options
             if re.search(r"COMMAND]? \[OPTIONS", done.stdout):
                 paths += [(*path, name) for names in commands_under(*path).values() for name in names]
         self.assertIn(("group", "change"), paths)

@@ -69,10 +69,19 @@ const CLI::Option* find_option(const CLI::App* app, const std::string& name) {
   return nullptr;
 }
 
+// Some versions of CLI11 list the parents' options too (findings/cli11-lists-options-of-parents.sh).
+std::vector<const CLI::Option*> own_options(const CLI::App* app) {
+  std::vector<const CLI::Option*> options = app->get_options();
+  if (const CLI::App* parent = app->get_parent()) {
+    for (const CLI::Option* inherited : parent->get_options()) std::erase(options, inherited);
+  }
+  return options;
+}
+
 std::vector<std::string> options_of(const CLI::App* app) {
   std::vector<std::string> names;
   for (; app != nullptr; app = app->get_parent()) {
-    for (const CLI::Option* option : app->get_options()) {
+    for (const CLI::Option* option : own_options(app)) {
       for (const std::string& name : option->get_lnames()) names.push_back("--" + name);
     }
   }
@@ -213,7 +222,7 @@ void Subcommand::has_version(const std::string& text) const {
 CommandNode Subcommand::tree() const {
   CommandNode node{app_->get_name(), app_->get_description(), app_->get_group(), {}, {}};
   node.runs_alone = app_->get_parent() != nullptr && app_->get_require_subcommand_min() == 0;
-  for (const CLI::Option* option : app_->get_options()) {
+  for (const CLI::Option* option : own_options(app_)) {
     const bool is_inherited = option == app_->get_help_ptr() && app_->get_parent() != nullptr;
     if (!option->get_group().empty() && !is_inherited) node.options.push_back(node_of(*option));
   }
@@ -228,7 +237,7 @@ void Subcommand::runs(std::function<int()> action) const {
       *chosen = run;
       return;
     }
-    for (const CLI::Option* option : app->get_options()) {
+    for (const CLI::Option* option : own_options(app)) {
       if (option->count() == 0) continue;
       throw UserError(fmt::format("'{}' does not take {}; leave it out", full_name(app->get_subcommands().front()),
                                   option->get_name()));
