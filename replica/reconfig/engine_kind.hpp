@@ -2,6 +2,7 @@
 // differently for each is in app/node/engines/engine_adapter.hpp.
 #pragma once
 
+#include <algorithm>
 #include <string>
 #include <string_view>
 
@@ -44,13 +45,13 @@ constexpr const EngineKind* engine_kind(std::string_view name) {
   return nullptr;
 }
 
-// The row whose member `engine` is `name`, in a table with one row for each engine, in the order of kEngineKinds. The
-// caller guarantees that an engine has this name.
+// The row whose member `engine` is `name`, in a table with one row for each engine. The caller guarantees that an
+// engine has this name.
 template <class Row>
 const Row& row_of_engine(const Row (&rows)[std::size(kEngineKinds)], std::string_view name) {
-  const EngineKind* const kind = engine_kind(name);
-  BW_ASSERT(kind != nullptr && rows[kind - kEngineKinds].engine == name);
-  return rows[kind - kEngineKinds];
+  const Row* const row = std::ranges::find(rows, name, &Row::engine);
+  BW_ASSERT(row != std::end(rows));
+  return *row;
 }
 
 // "pbft or raft", each in quotes: for error messages.

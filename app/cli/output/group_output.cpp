@@ -32,11 +32,12 @@ bool is_operator(const OperatorSession& session) {
 
 // Returns the plan's members that do not confirm their keys. Only operators can ask; others get the new members.
 std::set<ReplicaId> unconfirmed_in(OperatorSession& session, const PlannedChange& plan) {
-  const GroupReports reports = session.ask({.with_next_keys = is_operator(session)}, session.timeout());
+  const bool may_ask = is_operator(session);
+  const GroupReports reports = may_ask ? session.ask({.with_next_keys = true}, session.timeout()) : GroupReports{};
   std::set<ReplicaId> unconfirmed;
   for (const auto& [id, member] : plan.next.replicas) {
-    const bool confirms = is_operator(session) ? reports.contains(id) && reports.at(id).next_keys == member.keys()
-                                               : session.cluster().config.member(id) != nullptr;
+    const bool confirms = may_ask ? reports.contains(id) && reports.at(id).next_keys == member.keys()
+                                  : session.cluster().config.member(id) != nullptr;
     if (!confirms) unconfirmed.insert(id);
   }
   return unconfirmed;
