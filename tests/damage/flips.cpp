@@ -16,6 +16,7 @@ namespace breakwater::damage {
 namespace {
 
 constexpr std::size_t kComplaints = 64;
+constexpr std::size_t kFlipsPerProgressLine = 20000;
 
 // Memory that the processes share. Process i of n handles the offsets whose index is i modulo n.
 struct Shared {
@@ -72,6 +73,8 @@ Verdict try_one(Restart& restart, const Bytes& flipped, const Restart::Outcome& 
   Bytes flipped(task.file.begin(), task.file.end());
   Shared::Worker& worker = shared.workers[self];
   for (; worker.next < task.offsets.size(); worker.next += task.jobs) {
+    if (worker.next > 0 && worker.next % kFlipsPerProgressLine == 0)
+      std::fprintf(stderr, "flipping byte %zu of %zu\n", worker.next, task.offsets.size());
     const std::size_t offset = task.offsets[worker.next];
     const std::uint8_t mask = mask_at(offset, task.seed);
     std::string complaint;
