@@ -2,6 +2,8 @@
 // declaration.
 #include "booking/results.hpp"
 
+#include <algorithm>
+
 #include "booking/fields.hpp"
 #include "breakwater/booking.hpp"
 

@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <system_error>
 #include <thread>
+#include <utility>
 
 #include "core/assert.hpp"
 #include "net/transport/resolver.hpp"

@@ -6,6 +6,7 @@
 #include <openssl/x509v3.h>
 
 #include <fstream>
+#include <utility>
 
 #include "core/assert.hpp"
 #include "sdk/config/user_error.hpp"
