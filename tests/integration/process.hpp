@@ -16,7 +16,11 @@ using Json = nlohmann::json;
 using Words = std::vector<std::string>;
 
 // Far longer than any test needs, so that a loaded machine makes a test slow but does not fail it.
+#ifdef __SANITIZE_ADDRESS__
+constexpr std::chrono::seconds kTimeout{300};
+#else
 constexpr std::chrono::seconds kTimeout{60};
+#endif
 
 // True as soon as `condition` holds; false when it does not within `timeout`. Asks every 20 ms.
 bool wait_until(const std::function<bool()>& condition, std::chrono::seconds timeout = kTimeout);
