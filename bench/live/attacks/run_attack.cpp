@@ -22,7 +22,10 @@ namespace {
 using Clock = ClientProxy::Clock;
 using std::chrono::milliseconds;
 
-constexpr auto kAttackerTimeout = std::chrono::seconds(15);  // until it is ready, or a replica has answered
+constexpr auto kReplicaAnswerTimeout = std::chrono::seconds(15);
+// `far-behind` first sends 64 large requests in turn, and waits up to 10 s for each. An attacker that fails is noticed
+// at once.
+constexpr auto kPreparationTimeout = std::chrono::minutes(11);
 
 // A replica's limit on open files. It is lower than the number that the attacker tries to use up.
 constexpr std::size_t kFewFiles = 640;
@@ -60,7 +63,8 @@ class LoadRun {
   StatusSampler::Reports ask() {
     reports_.clear();
     const auto has_answered = [this](ReplicaId id) { return id == liar || reports_.contains(id); };
-    run_until([&] { return std::ranges::all_of(group_.cluster().quorums().ids(), has_answered); }, kAttackerTimeout);
+    run_until([&] { return std::ranges::all_of(group_.cluster().quorums().ids(), has_answered); },
+              kReplicaAnswerTimeout);
     if (liar) reports_.erase(*liar);
     return reports_;
   }
@@ -135,8 +139,7 @@ ViewNumber warm_up(LoadRun& run, const bench::AttackResult& result, const BenchT
   return run.view();
 }
 
-void attack_under_load(bench::AttackResult& result, LoadRun& run, const BenchTiming& timing, milliseconds round_trip) {
-  constexpr int kRoundTripsToPrepare = 64 * 5;  // `far-behind` first sends 64 requests, one after the other
+void attack_under_load(bench::AttackResult& result, LoadRun& run, const BenchTiming& timing) {
   const bench::Attack& attack = result.attack;
   const ClusterDir& cluster = run.group().cluster();
   const Quorums quorums = cluster.quorums();
@@ -145,14 +148,14 @@ void attack_under_load(bench::AttackResult& result, LoadRun& run, const BenchTim
   std::optional<AttackerProcess> attacker;
   if (attack.has_process()) {
     attacker.emplace(cluster, attack);
-    if (!run.run_until([&] { return attacker->is_ready(); }, kAttackerTimeout + kRoundTripsToPrepare * round_trip))
+    if (!run.run_until([&] { return attacker->is_ready(); }, kPreparationTimeout))
       throw ExperimentFailed("the attacker was not ready in time");
   }
   const ViewNumber first = warm_up(run, result, timing);
   if (attack.attacker == bench::Attacker::primary) run.liar = quorums.in_turn(first.value);
   if (attack.uses_strategy()) {
     result.strategy = strategy_text(attack, cluster.config);
-    if (!set_strategy(cluster, *run.liar, result.strategy, kAttackerTimeout))
+    if (!set_strategy(cluster, *run.liar, result.strategy, kReplicaAnswerTimeout))
       throw ExperimentFailed("the replica did not take its strategy in time");
   }
   if (attacker) attacker->attack();
@@ -194,7 +197,7 @@ bench::AttackResult measure_attack(const bench::Attack& attack, const bench::Ben
     if (result.fault_free.window.commands == 0) throw ExperimentFailed("the fault-free group did not answer");
     LoadRun run(make_bench_cluster(bench_case, needs, dir / "attacked"), bench_case, timing,
                 attack.floods_connections ? kFewFiles : 0);
-    attack_under_load(result, run, timing, round_trip);
+    attack_under_load(result, run, timing);
   } catch (const ExperimentFailed& failed) {
     if (was_interrupted()) throw;
     result.failure = failed.what();
