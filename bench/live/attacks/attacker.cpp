@@ -20,6 +20,7 @@ namespace {
 // The protocol between the two processes: the attacker sends kReady once. The parent sends kGo, and later ends the
 // attacker's input. The attacker then sends its figures.
 constexpr char kReady = 'r', kGo = 'g';
+constexpr auto kStartTimeout = std::chrono::seconds(15);
 constexpr auto kExitTimeout = std::chrono::seconds(5);  // how long the attacker may take to exit
 
 bool has_input(int fd, std::chrono::milliseconds wait) {
@@ -117,6 +118,10 @@ std::unique_ptr<LiveAttack> make_attack(const ClusterDir& cluster, const bench::
 }
 
 }  // namespace
+
+std::chrono::seconds preparation_timeout(const bench::Attack& attack) {
+  return kStartTimeout + (attack.name == "far-behind" ? kLargeRequests : 0) * kLargeRequestTimeout;
+}
 
 void run_attacker(const ClusterDir& cluster, const std::string& name) {
   const bench::Attack* attack = bench::find_attack(name);

@@ -33,6 +33,9 @@ class AttackerProcess {
   pid_t pid_ = -1;
 };
 
+// How long the attacker may take to become ready, even if the group is slow.
+std::chrono::seconds preparation_timeout(const bench::Attack& attack);
+
 // Runs in the child process: attacks the cluster until stdin ends. Throws UserError.
 void run_attacker(const ClusterDir& cluster, const std::string& attack);
 

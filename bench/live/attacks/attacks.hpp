@@ -89,6 +89,9 @@ std::unique_ptr<LiveAttack> make_handshakes(const ClusterDir&);
 // These attackers take the place of the last replica, which does not run.
 std::unique_ptr<LiveAttack> make_far_behind(const ClusterDir&, const DeskNames&);
 std::unique_ptr<LiveAttack> make_stuffed_view_changes(const ClusterDir&);
+// make_far_behind() first fills slots with this many large requests, one after another.
+constexpr std::uint32_t kLargeRequests = 64;
+constexpr auto kLargeRequestTimeout = std::chrono::seconds(10);
 
 // A client that signs and numbers its requests by itself, and uses only the connections of `client`.
 struct HostileClient {

@@ -89,7 +89,6 @@ class FarBehind final : public Impersonator {
   }
 
  private:
-  static constexpr std::uint64_t kLarge = 64;  // requests
   static constexpr std::uint32_t kCommandBytes = 3000;
   static constexpr std::size_t kCommands = 80;
 
@@ -99,8 +98,8 @@ class FarBehind final : public Impersonator {
     desk.client().announce();
     const std::vector<Bytes> commands(kCommands, bench::Workload{kCommandBytes}.command(0));
     SequenceNumber first(UINT64_MAX);
-    for (std::uint64_t i = 1; i <= kLarge; ++i) {
-      desk.client().submit(RequestNumber(i), commands, ClientProxy::Clock::now(), std::chrono::seconds(10),
+    for (std::uint64_t i = 1; i <= kLargeRequests; ++i) {
+      desk.client().submit(RequestNumber(i), commands, ClientProxy::Clock::now(), kLargeRequestTimeout,
                            [&](const Outcome& outcome) {
                              if (outcome.status) first = std::min(first, outcome.sequence);
                            });

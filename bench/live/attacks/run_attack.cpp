@@ -23,9 +23,6 @@ using Clock = ClientProxy::Clock;
 using std::chrono::milliseconds;
 
 constexpr auto kReplicaAnswerTimeout = std::chrono::seconds(15);
-// `far-behind` first sends 64 large requests in turn, and waits up to 10 s for each. An attacker that fails is noticed
-// at once.
-constexpr auto kPreparationTimeout = std::chrono::minutes(11);
 
 // A replica's limit on open files. It is lower than the number that the attacker tries to use up.
 constexpr std::size_t kFewFiles = 640;
@@ -148,7 +145,7 @@ void attack_under_load(bench::AttackResult& result, LoadRun& run, const BenchTim
   std::optional<AttackerProcess> attacker;
   if (attack.has_process()) {
     attacker.emplace(cluster, attack);
-    if (!run.run_until([&] { return attacker->is_ready(); }, kPreparationTimeout))
+    if (!run.run_until([&] { return attacker->is_ready(); }, preparation_timeout(attack)))
       throw ExperimentFailed("the attacker was not ready in time");
   }
   const ViewNumber first = warm_up(run, result, timing);
