@@ -181,14 +181,18 @@ if(CMAKE_BINARY_DIR STREQUAL "${CMAKE_SOURCE_DIR}/build/release")
     "BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater>")
 endif()
 
-# Instructions per command, against the committed figure: one compiler and one set of flags has one.
+# Other presets do not repeat these either.
 if(CMAKE_BINARY_DIR STREQUAL "${CMAKE_SOURCE_DIR}/build/release")
+  # A seed gives the same steps in every build.
+  add_test(NAME steps_seeds COMMAND Python3::Interpreter -B -m unittest -v steps_test.ManySeeds
+           WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/spec)
+  set_tests_properties(steps_seeds PROPERTIES LABELS long TIMEOUT 3600 ENVIRONMENT "BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater>")
+
+  # Instructions per command, against the committed figure, which holds for one compiler and one set of flags.
   add_test(NAME instructions COMMAND Python3::Interpreter -B ${CMAKE_SOURCE_DIR}/scripts/bench-smoke)
   set_tests_properties(instructions PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77)
-endif()
 
-# Every mutant, in a build of its own (docs/testing.md). Once is enough: other presets do not repeat it.
-if(CMAKE_BINARY_DIR STREQUAL "${CMAKE_SOURCE_DIR}/build/release")
+  # Every mutant, in a build of its own (docs/testing.md).
   add_test(NAME mutants
            COMMAND sh -c "scripts/build mutants breakwater test_mutants && tests/mutants/run.py build/mutants && \
                           tests/mutants/shrink.py build/mutants && tests/mutants/rejections.py build/mutants"

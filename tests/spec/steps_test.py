@@ -174,10 +174,12 @@ class Quick(StepsTest):
                 self.assertRegex(done.stderr, r"\Ascripts/check-steps: .+; .+\n\Z")
 
 
-class Long(StepsTest):
+class ManySeeds(StepsTest):
     def test_seeds(self):
         for first in range(1, 2001, 250):  # a seed takes about a megabyte
             self.assert_seeds_are_accepted(first, first + 249)
 
+
+class Long(StepsTest):
     def test_attacks_on_real_processes(self):
         self.assert_attacks_are_accepted(pbft_attacks(), "--live")
