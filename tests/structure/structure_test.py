@@ -96,6 +96,13 @@ class Sources(unittest.TestCase):
                 for i, line in enumerate(f.read_text(encoding="utf-8").splitlines(), 1) if len(line) > 125]
         self.assertEqual(wide, [])
 
+    def test_a_source_file_includes_its_own_header_first(self):
+        # That shows that the header compiles alone. CMakeLists.txt relies on it.
+        for header in (f.relative_to(ROOT) for f in self.files() if f.suffix == ".hpp"):
+            source = ROOT / header.with_suffix(".cpp")
+            if source.exists() and header.parts[0] != "tests":
+                self.assertEqual(re.findall(r"#include (\S+)", source.read_text(encoding="utf-8"))[:1], [f'"{header}"'])
+
     def test_nothing_that_only_one_of_the_compilers_takes(self):
         # clang refuses these parts of libstdc++ 12, because they use deprecated code inside.
         found = [f"{f.relative_to(ROOT)}" for f in self.files()
