@@ -67,7 +67,7 @@ std::vector<pbft::Evidence> evidence_in(const Certificate& one, const Certificat
 std::optional<ProvenConflict> conflict_in(CertificatesBySlot certificates, const audit::SignedGroup& signatures) {
   std::optional<ProvenConflict> conflict;
   for (auto& [slot, held] : certificates) {
-    const auto differs = [&held = held](const auto& c) {
+    const auto differs = [&](const auto& c) {
       return c.second.statement.digest != held.begin()->second.statement.digest;
     };
     if (std::ranges::none_of(held, differs)) continue;
