@@ -12,6 +12,8 @@
 #include "booking/limits.hpp"
 #include "core/plural.hpp"
 #include "core/whole_number.hpp"
+#include "crypto/transport_key.hpp"
+#include "sdk/client/private_numbers.hpp"
 
 namespace breakwater {
 
@@ -59,8 +61,8 @@ TraceReplay::TraceReplay(const ClusterDir& cluster, std::chrono::milliseconds ti
       io_(make_client_io()),
       operator_(cluster, "operator", io_) {
   for (std::uint32_t d = 0; d < arguments.desks; ++d) {
-    desks_.push_back(
-        std::make_unique<ClusterClient>(cluster, fmt::format("desk-{}", d + 1), io_, ClusterClient::kPrivate));
+    desks_.push_back(std::make_unique<ClusterClient>(cluster, fmt::format("desk-{}", d + 1), io_,
+                                                     std::make_shared<PrivateNumbers>(random_u64)));
     clients_.push_back(desks_.back().get());
   }
 }

@@ -15,6 +15,7 @@
 #include "net/transport/client_io.hpp"
 #include "replica/reconfig/proof_envelope.hpp"
 #include "sdk/client/cluster_client.hpp"
+#include "sdk/client/private_numbers.hpp"
 
 namespace breakwater {
 
@@ -204,7 +205,7 @@ class Client::Inner {
   void connect() {
     const ClusterDir& cluster = current_cluster();
     keys_ = keys_of_client(cluster, options_.client);
-    client_.emplace(cluster, options_.client, new_io(), ClusterClient::kPrivate);
+    client_.emplace(cluster, options_.client, new_io(), numbers_);
     if (options_.wants_receipts) client_->want_receipts(std::chrono::seconds(3));
     had_quorum_at_ = Clock::now();
   }
@@ -297,6 +298,7 @@ class Client::Inner {
 
   void disconnect(ErrorCode why) {
     client_.reset();
+    numbers_->release_all();
     take_executions();
     for (const Bundle& bundle : std::exchange(in_flight_, {})) complete_all(bundle, {Status::unknown, why});
   }
@@ -318,6 +320,8 @@ class Client::Inner {
   std::shared_ptr<ClientIo> io_;  // of `client_`
   std::condition_variable wake_;
   std::list<Bundle> in_flight_;
+  // The session outlives `client_`. Otherwise each outage would leave one more session in the state of every replica.
+  const std::shared_ptr<PrivateNumbers> numbers_ = std::make_shared<PrivateNumbers>(random_u64);
   std::optional<ClusterClient> client_;
   std::string last_error_;  // the last message for `on_error`
   SecretKeys keys_;         // the keys that `client_` uses

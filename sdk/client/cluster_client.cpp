@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "crypto/transport_key.hpp"
 #include "sdk/client/private_numbers.hpp"
 #include "sdk/client/request_numbers.hpp"
 #include "sdk/client/routing_policies.hpp"
@@ -11,11 +12,19 @@
 namespace breakwater {
 
 namespace {
-std::uint64_t secure_random() { return Reader(SigningKey::random_seed().view()).u64(); }
+std::shared_ptr<NumberSource> numbers_from(const std::filesystem::path& client_dir, std::uint64_t at_a_time) {
+  // A directory that is mounted as a secret cannot hold a counter.
+  if (::access(client_dir.c_str(), W_OK) != 0) return std::make_shared<PrivateNumbers>(random_u64);
+  return std::make_shared<RequestNumbers>(client_dir, at_a_time);
+}
 }  // namespace
 
 ClusterClient::ClusterClient(const ClusterDir& cluster, const std::string& name, const std::shared_ptr<ClientIo>& io,
                              std::uint64_t numbers)
+    : ClusterClient(cluster, name, io, numbers_from(cluster.client_dir(name), numbers)) {}
+
+ClusterClient::ClusterClient(const ClusterDir& cluster, const std::string& name, const std::shared_ptr<ClientIo>& io,
+                             std::shared_ptr<NumberSource> numbers)
     : name_(name),
       cluster_file_(cluster.cluster_file()),
       io_(io),
@@ -23,7 +32,8 @@ ClusterClient::ClusterClient(const ClusterDir& cluster, const std::string& name,
       limits_(cluster.config.limits),
       chain_(cluster.config.chain()),
       group_(cluster.config.roster()),
-      followed_(cluster.config.number) {
+      followed_(cluster.config.number),
+      numbers_(std::move(numbers)) {
   const SecretKeys keys = keys_of_client(cluster, name);
   const auto& [id, entry] = *cluster.config.client_named(name);
   signer_ = std::make_unique<Ed25519Signer>(SigningKey::from_seed(keys.seed),
@@ -31,17 +41,13 @@ ClusterClient::ClusterClient(const ClusterDir& cluster, const std::string& name,
   auto transport = ClientTransport::open({io, keys.channel(), servers_of(cluster.config), limits_});
   if (!transport) throw UserError(transport.error().message).passing_if(transport.error().is_transient);
   transport_ = std::move(*transport);
-  const ClientIdentity identity{id, cluster.config.cluster, secure_random(), {entry.version, entry.key}};
+  const ClientIdentity identity{id, cluster.config.cluster, random_u64(), {entry.version, entry.key}};
   client_ = std::make_unique<ClientProxy>(identity, routing_policy_of(cluster.config, bench_), *transport_, *signer_);
   client_->send_hints();
   client_->on_reconfigurations = [this](const ChainResponse& answer) {
     std::ignore = chain_.follow(answer.reconfigurations);  // a false reconfiguration changes nothing
     must_save_chain_ |= chain_.latest().configuration.number != followed_;
   };
-  // A directory that is mounted as a secret cannot hold a counter.
-  const bool is_read_only = ::access(cluster.client_dir(name).c_str(), W_OK) != 0;
-  if (numbers == kPrivate || is_read_only) numbers_ = std::make_unique<PrivateNumbers>(secure_random);
-  else numbers_ = std::make_unique<RequestNumbers>(cluster.client_dir(name), numbers);
   session_ = std::make_unique<ClientSession>(*client_, *numbers_);
 }
 

@@ -16,11 +16,13 @@ namespace breakwater {
 class ClusterClient {
  public:
   // `numbers`: how many request numbers it takes from the client's directory at a time; kOne for commands that send one
-  // request. With kPrivate it takes none, and has a session of its own. Throws UserError for an unknown client or an
-  // unreadable key.
-  static constexpr std::uint64_t kPrivate = 0, kOne = 1, kMany = 64;
+  // request. Throws UserError for an unknown client or an unreadable key.
+  static constexpr std::uint64_t kOne = 1, kMany = 64;
   ClusterClient(const ClusterDir& cluster, const std::string& name, const std::shared_ptr<ClientIo>& io = nullptr,
                 std::uint64_t numbers = kMany);
+  // Takes its request numbers from `numbers`, which no other client may use at the same time.
+  ClusterClient(const ClusterDir& cluster, const std::string& name, const std::shared_ptr<ClientIo>& io,
+                std::shared_ptr<NumberSource> numbers);
   ~ClusterClient();
   ClusterClient(const ClusterClient&) = delete;
   ClusterClient& operator=(const ClusterClient&) = delete;
@@ -69,7 +71,7 @@ class ClusterClient {
   std::unique_ptr<Ed25519Signer> signer_;
   std::unique_ptr<ClientTransport> transport_;
   std::unique_ptr<ClientProxy> client_;
-  std::unique_ptr<NumberSource> numbers_;
+  std::shared_ptr<NumberSource> numbers_;
   std::unique_ptr<ClientSession> session_;
 };
 

@@ -10,6 +10,8 @@ from observability_rig import PROGRAM, GatewayTest, free_port, wait_until  # noq
 
 import breakwater  # noqa: E402
 
+SESSION_WINDOW = 256  # request numbers; core/sessions.hpp
+
 
 class Books:
     """Who has which suite. It fails on any event that cannot follow from the earlier ones."""

@@ -11,7 +11,7 @@ import socket
 import sqlite3
 import subprocess
 
-from api_rig import ROOT, Books, ApiTest, wait_until
+from api_rig import ROOT, SESSION_WINDOW, Books, ApiTest, wait_until
 
 from browser import Browser
 
@@ -146,6 +146,8 @@ class Bookings(ApiTest):
             rotated.result()
         wait_until(lambda: self.exchange("GET", "/readyz")[0] == 200, "it is ready")
         self.put(201, 2)
+        for _ in range(SESSION_WINDOW):  # the requests under the old key do not hold back the window
+            self.put(200, 2)
 
     def test_the_description_is_valid_and_names_the_routes(self):
         self.run_words("init", "--desks", 1)

@@ -7,9 +7,7 @@ import shutil
 import signal
 import threading
 
-from api_rig import ApiTest, wait_until
-
-WINDOW = 256  # request numbers; core/sessions.hpp
+from api_rig import SESSION_WINDOW, ApiTest, wait_until
 
 
 class Hosts(ApiTest):
@@ -48,7 +46,7 @@ class Hosts(ApiTest):
                 more_answers(paused_url, 50)
                 paused.send_signal(signal.SIGSTOP)
                 book(quiet_url, quiet)
-                more_answers(busy_url, WINDOW + 50)
+                more_answers(busy_url, SESSION_WINDOW + 50)
                 book(quiet_url, quiet)
                 paused.send_signal(signal.SIGCONT)
                 more_answers(paused_url, 50)
@@ -62,3 +60,22 @@ class Hosts(ApiTest):
             book(quiet_url, quiet)
         counts = collections.Counter(itertools.chain(*statuses.values()))
         self.assertEqual(counts, {201: 1, 409: next(ids) - 1})
+
+    def test_a_gateway_keeps_its_session_over_an_outage(self):
+        """Every further session would stay in the memory of all replicas."""
+        self.start()
+        self.start_gateway("--timeout", 5)  # longer than kReconnect in sdk/client/client.cpp
+
+        def book():
+            return self.exchange("PUT", "/v1/bookings/1", {"voyage": "V", "class": "C"})[0]
+        wait_until(lambda: book() < 300, "it books")
+        self.run_words("stop")
+        wait_until(lambda: book() == 503, "it has waited for a quorum in vain")
+        self.run_words("start", "--detach")
+        wait_until(lambda: book() < 300, "it books again")
+
+        def requests():
+            commands = [command for slot in self.ask("log", "--replica", 0)["slots"] for command in slot["commands"]]
+            return {command["request"] for command in commands if command["client"] == "desk-1" and "call" in command}
+        wait_until(lambda: len(requests()) >= 2, "replica 0 has both")
+        self.assertEqual(len({request.partition(":")[0] for request in requests()}), 1, requests())
