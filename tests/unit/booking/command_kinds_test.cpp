@@ -1,6 +1,7 @@
 // What must hold for every kind of booking command. A new kind is tested without a change here.
 #include <boost/test/unit_test.hpp>
 #include <set>
+#include <utility>
 
 #include "faults/sim/plan/plan.hpp"
 #include "tests/support/sample_commands.hpp"
@@ -13,7 +14,9 @@ template <class C>
 struct AnyMember {
   template <class T>
     requires(!std::is_same_v<T, C> && !requires(T t) { t.has_value(); })
-  operator T() const;
+  operator T() const {
+    std::unreachable();
+  }
 };
 
 // A struct takes as many initializers as it has members.

@@ -3,6 +3,8 @@
 
 #include <boost/test/unit_test.hpp>
 
+#include "crypto/batch.hpp"
+
 namespace breakwater::audit::calls_test {
 namespace {
 
