@@ -127,8 +127,9 @@ if(BREAKWATER_FUZZERS)
   add_custom_target(fuzzers DEPENDS ${fuzzers})
 endif()
 
-# Real processes on bad disks. Once is enough, and a sanitizer does not bear another library before it.
+# Other presets do not repeat the following suites.
 if(CMAKE_BINARY_DIR STREQUAL "${CMAKE_SOURCE_DIR}/build/release")
+  # Real processes on bad disks. A sanitizer would refuse the preloaded libraries.
   add_library(bw_failing_sync MODULE disk/preload/failing_sync.cpp)
   target_link_libraries(bw_failing_sync PRIVATE ${CMAKE_DL_LIBS})
   set(real_disk Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/disk/real_disk.py)
@@ -179,10 +180,7 @@ if(CMAKE_BINARY_DIR STREQUAL "${CMAKE_SOURCE_DIR}/build/release")
            WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/history)
   set_tests_properties(torture_pbft torture_raft history PROPERTIES TIMEOUT 600 ENVIRONMENT
     "BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater>")
-endif()
 
-# Other presets do not repeat these either.
-if(CMAKE_BINARY_DIR STREQUAL "${CMAKE_SOURCE_DIR}/build/release")
   # A seed gives the same steps in every build.
   add_test(NAME steps_seeds COMMAND Python3::Interpreter -B -m unittest -v steps_test.ManySeeds
            WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/spec)
