@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "crypto/digest.hpp"
-#include "crypto/keys.hpp"
+#include "crypto/transport_key.hpp"
 #include "sdk/verify/verification_config.hpp"
 
 namespace breakwater {
@@ -12,7 +12,7 @@ pbft::Config pbft_config(const Digest& group, const ChainEntry& chain_entry, Rep
   const ProtocolSettings& p = chain_entry.configuration.protocol;
   pbft::Config config = audit::verification_config(group, chain_entry);
   config.self = self;
-  config.secret = Reader(SigningKey::random_seed().view()).u64();
+  config.secret = random_u64();
   config.archive_retention = p.archive_retention;
   config.pipeline = p.pipeline;
   config.max_clock_skew_us = std::uint64_t{p.max_clock_skew_ms} * 1000;
