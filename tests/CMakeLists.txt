@@ -176,7 +176,7 @@ if(CMAKE_BINARY_DIR STREQUAL "${CMAKE_SOURCE_DIR}/build/release")
   set(torture ${CMAKE_SOURCE_DIR}/scripts/torture --minutes 0.1 --parallel 3)
   add_test(NAME torture_pbft COMMAND ${torture} --seed 212 --byzantine 0=equivocate:from=30)
   add_test(NAME torture_raft COMMAND ${torture} --seed 2 --engine raft)
-  add_test(NAME history COMMAND Python3::Interpreter -B -m unittest -v checker_test detection_test memory_test
+  add_test(NAME history COMMAND Python3::Interpreter -B -m unittest -v checker_test detection_test faults_test memory_test
            WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/history)
   set_tests_properties(torture_pbft torture_raft history PROPERTIES TIMEOUT 600 ENVIRONMENT
     "BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater>")

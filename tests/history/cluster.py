@@ -11,7 +11,7 @@ import time
 TIMEOUT_S = 120
 # Short windows make replicas fall behind a checkpoint. Rounds leave their long holds behind.
 SETTINGS = {"checkpoint_interval": 16, "log_window": 64, "view_change_timeout_ms": 1000, "max_clock_skew_ms": 5000,
-            "primary_term_ms": 3000, "max_holds_per_client": 1_000_000}
+            "election_timeout_ms": 1000, "primary_term_ms": 3000, "max_holds_per_client": 1_000_000}
 # For each client, the options of its gateways.
 GATEWAYS = {"desk-1": [["--as", "desk-1", "--reader", "reader"]] * 2,
             "desk-2": [["--as", "desk-2", "--reader", "reader"]] * 2,
@@ -89,7 +89,7 @@ class Gateway(Process):
 class Cluster:
     def __init__(self, program, work_dir, engine, replicas=0, byzantine=None):
         """`byzantine` is ID=STRATEGY. Raises ValueError if the program refuses the arguments."""
-        self.dir = work_dir / "cluster"
+        self.dir, self.engine = work_dir / "cluster", engine
         self.program = shutil.copy2(program, work_dir / "breakwater")  # a copy, so that a rebuild does not affect it
         size = ["--replicas", replicas] if replicas else []
         if error := self.ask("init", "--desks", 3, "--engine", engine, "--fault-injection", *size).get("error"):

@@ -110,8 +110,9 @@ class FaultInjector:
         """The change goes on beside the next faults, and may fail because of them."""
         if not self.has_change_ended():
             return False
-        timeout_ms = SETTINGS["view_change_timeout_ms"] + self.random.randrange(1, 100)
-        self.change.words = self.cluster.words("group", "change", "--set", f"view_change_timeout_ms={timeout_ms}",
+        setting = "election_timeout_ms" if self.cluster.engine == "raft" else "view_change_timeout_ms"
+        timeout_ms = SETTINGS[setting] + self.random.randrange(1, 100)
+        self.change.words = self.cluster.words("group", "change", "--set", f"{setting}={timeout_ms}",
                                                "--rotate", self.random.randrange(len(self.cluster.replicas)))
         self.change.start()
         return True
