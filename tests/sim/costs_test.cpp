@@ -11,12 +11,14 @@
 #include "crypto/batch.hpp"
 #include "crypto/keys.hpp"
 #include "net/codec/codec.hpp"
+#include "net/transport/channel.hpp"
 #include "pbft/messages.hpp"
 
 namespace breakwater::sim::costs_test {
 namespace {
 
 constexpr double kTolerance = 3;  // a factor either way; tight enough to detect an outdated cost
+constexpr int kRounds = 100;
 
 // Nanoseconds of processor time that `work` takes, at best.
 template <class Work>
@@ -27,7 +29,7 @@ double cost_of(int repetitions, const Work& work) {
     return static_cast<double>(t.tv_sec) * 1e9 + static_cast<double>(t.tv_nsec);
   };
   double best = 1e18;
-  for (int round = 0; round < 100; ++round) {
+  for (int round = 0; round < kRounds; ++round) {
     const double begin = now();
     for (int i = 0; i < repetitions; ++i) work();
     best = std::min(best, (now() - begin) / repetitions);
@@ -36,8 +38,8 @@ double cost_of(int repetitions, const Work& work) {
 }
 
 void check_price(const char* what, double measured, double price) {
-  BOOST_TEST_MESSAGE(what << ": " << measured << " verifications, priced at " << price);
-  BOOST_TEST((measured < price * kTolerance && measured > price / kTolerance), what);
+  BOOST_TEST((measured < price * kTolerance && measured > price / kTolerance),
+             what << " takes " << measured << " verifications, and is priced at " << price);
 }
 
 BOOST_AUTO_TEST_CASE(prices_are_those_of_the_real_program) {
@@ -52,7 +54,7 @@ BOOST_AUTO_TEST_CASE(prices_are_those_of_the_real_program) {
   check_price("a signature", in_verifications(cost_of(10, [&] { (void)key.sign(statement); })), costs::kSign / price);
 
 #ifndef __SANITIZE_ADDRESS__  // it slows our decoder, but not libsodium
-  // The cost of receiving a large proposal: decoding it and recomputing its digest.
+  // The cost of receiving a large proposal: decrypting it, decoding it and recomputing its digest.
   std::vector<RequestPtr> requests;
   for (std::uint64_t n = 1; n <= 64; ++n) {
     const Bytes body = encode_commands({Bytes(4096, 1)});
@@ -61,9 +63,30 @@ BOOST_AUTO_TEST_CASE(prices_are_those_of_the_real_program) {
   const BatchPtr batch = make_batch(AgreedTime(1), std::move(requests));
   const Statement s{StatementKind::pre_prepare, {},           {SignerRole::replica, 0}, ViewNumber(0),
                     SequenceNumber(1),          batch->digest};
-  const Bytes frame = encode_frame(pbft::PrePrepare({s, {}}, batch));
-  const double decode = cost_of(1, [&] { BW_ASSERT(decode_pbft_frame(frame)); });
-  check_price("a byte", in_verifications(decode / static_cast<double>(frame.size())), costs::kByte / price);
+  Bytes frame;
+  append_frame(frame, encode_frame(pbft::PrePrepare({s, {}}, batch)));
+
+  const TlsIdentity identity(TransportSecretKey{});
+  const auto anyone = [](const TransportPublicKey&) { return true; };
+  Channel sender(Channel::Role::client, identity, anyone, frame.size());
+  Channel receiver(Channel::Role::server, identity, anyone, frame.size());
+  while (sender.has_output()) {
+    receiver.arrived(sender.take_output());
+    sender.arrived(receiver.take_output());
+  }
+  BOOST_REQUIRE(sender.is_open());
+  std::vector<Bytes> encrypted(kRounds);
+  for (Bytes& one : encrypted) {
+    sender.write(frame);
+    one = sender.take_output();
+  }
+  auto next = encrypted.begin();
+  const double receive = cost_of(1, [&] {
+    receiver.arrived(*next++);
+    BW_ASSERT(decode_pbft_frame(receiver.next_frame().value().bytes));
+    BW_ASSERT(!receiver.next_frame());
+  });
+  check_price("a byte", in_verifications(receive / static_cast<double>(frame.size())), costs::kByte / price);
 #endif
 }
 
