@@ -80,12 +80,17 @@ BOOST_AUTO_TEST_CASE(prices_are_those_of_the_real_program) {
     sender.write(frame);
     one = sender.take_output();
   }
+  int decoded = 0;
   auto next = encrypted.begin();
   const double receive = cost_of(1, [&] {
-    receiver.arrived(*next++);
-    BW_ASSERT(decode_pbft_frame(receiver.next_frame().value().bytes));
-    BW_ASSERT(!receiver.next_frame());
+    constexpr std::size_t kPieceBytes = 8192;  // as ZeroMQ delivers them
+    const ByteView bytes = *next++;
+    for (std::size_t at = 0; at < bytes.size(); at += kPieceBytes) {
+      receiver.arrived(bytes.subspan(at, std::min(kPieceBytes, bytes.size() - at)));
+      while (const auto whole = receiver.next_frame()) decoded += decode_pbft_frame(whole->bytes).has_value();
+    }
   });
+  BOOST_REQUIRE(decoded == kRounds);
   check_price("a byte", in_verifications(receive / static_cast<double>(frame.size())), costs::kByte / price);
 #endif
 }
