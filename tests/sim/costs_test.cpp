@@ -11,8 +11,8 @@
 #include "crypto/batch.hpp"
 #include "crypto/keys.hpp"
 #include "net/codec/codec.hpp"
-#include "net/transport/channel.hpp"
 #include "pbft/messages.hpp"
+#include "tests/support/channel_pair.hpp"
 
 namespace breakwater::sim::costs_test {
 namespace {
@@ -66,28 +66,18 @@ BOOST_AUTO_TEST_CASE(prices_are_those_of_the_real_program) {
   Bytes frame;
   append_frame(frame, encode_frame(pbft::PrePrepare({s, {}}, batch)));
 
-  const TlsIdentity identity(TransportSecretKey{});
-  const auto anyone = [](const TransportPublicKey&) { return true; };
-  Channel sender(Channel::Role::client, identity, anyone, frame.size());
-  Channel receiver(Channel::Role::server, identity, anyone, frame.size());
-  while (sender.has_output()) {
-    receiver.arrived(sender.take_output());
-    sender.arrived(receiver.take_output());
-  }
-  BOOST_REQUIRE(sender.is_open());
+  breakwater::testing::ChannelPair pair;
+  BOOST_REQUIRE(pair.client.is_open());
   std::vector<Bytes> encrypted(kRounds);
   for (Bytes& one : encrypted) {
-    sender.write(frame);
-    one = sender.take_output();
+    pair.client.write(frame);
+    one = pair.client.take_output();
   }
   int decoded = 0;
   auto next = encrypted.begin();
   const double receive = cost_of(1, [&] {
-    constexpr std::size_t kPieceBytes = 8192;  // as ZeroMQ delivers them
-    const ByteView bytes = *next++;
-    for (std::size_t at = 0; at < bytes.size(); at += kPieceBytes) {
-      receiver.arrived(bytes.subspan(at, std::min(kPieceBytes, bytes.size() - at)));
-      while (const auto whole = receiver.next_frame()) decoded += decode_pbft_frame(whole->bytes).has_value();
+    for (const std::string& whole : breakwater::testing::deliver(pair.server, *next++)) {
+      decoded += decode_pbft_frame(as_bytes(whole)).has_value();
     }
   });
   BOOST_REQUIRE(decoded == kRounds);
