@@ -80,8 +80,8 @@ Bytes store_of(const testing::ClusterRig& rig) {
   return content;
 }
 
-// Chooses the fields of both meta pages, page headers, and random other offsets. Most random offsets point at stored
-// data, because nine tenths of such a file are free pages. The result is sorted and has no duplicates.
+// Chooses the fields of both meta pages, page headers, and random other offsets. Few of them are in free pages, which
+// hold no stored data. The result is sorted and has no duplicates.
 std::vector<std::size_t> sample(const Bytes& file, const std::vector<Area>& areas, const Arguments& a) {
   std::mt19937_64 random(a.seed);
   std::set<std::size_t> chosen;

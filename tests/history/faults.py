@@ -31,6 +31,7 @@ class FaultInjector:
         self.counts, self.due = collections.Counter(), []  # `due` has pairs of a time and an action
         self.next_fault = time.monotonic() + 1
         self.change = Process("group change", [], cluster.dir.parent / "changes.log")
+        self.completed_changes = 0
 
     def step(self):
         """Does what is due. Call it often."""
@@ -119,5 +120,5 @@ class FaultInjector:
 
     def has_change_ended(self):
         if self.change.child and self.change.child.poll() is not None and self.change.end() == 0:
-            self.counts["group change completed"] += 1
+            self.completed_changes += 1
         return self.change.child is None

@@ -20,4 +20,4 @@ class Faults(unittest.TestCase):
                     injector.heal()
                 finally:
                     cluster.kill()
-                self.assertEqual(injector.counts["group change completed"], 1, injector.change.log.read_text())
+                self.assertEqual(injector.completed_changes, 1, injector.change.log.read_text())
