@@ -110,8 +110,10 @@ void Cluster::announce_reconfiguration(const Node& node, const Chain& chain, con
   }
   for (const auto& [id, client] : clients_) {
     if (!connects(id, node) || random_.percent(network_.options().drop_percent)) continue;
+    // This draws random numbers, as the delay does. Compilers evaluate the arguments of one call in different orders.
+    const ChainResponse answer = falsify(node, announcement);
     at(now_ms_ + random_.between(options_.min_delay_ms, options_.max_delay_ms),
-       [this, to = id, answer = falsify(node, announcement)] { deliver_chain_to_client(to, answer); });
+       [this, to = id, answer] { deliver_chain_to_client(to, answer); });
   }
 }
 
