@@ -58,11 +58,11 @@ def engine_of(mutant):
     return "raft" if mutant.startswith("raft-") else "pbft"
 
 
-def seeds_of_command(build, engine, mutant, first, last):
+def simulate(build, engine, mutant, first, last):
     """`breakwater sim`: the lowest seed of the range whose world violates a property."""
     done = execute([build / "breakwater", "sim", "--engine", engine, "--replicas", "mixed", "--jobs", "1",
                     "--seeds", f"{first}..{last}", "--first", "--json"], mutant,
-                   timeout_for(first, last))
+                   timeout=60 + 0.5 * (last - first + 1))
     if done.returncode == 0:
         return Outcome()
     try:
@@ -74,30 +74,14 @@ def seeds_of_command(build, engine, mutant, first, last):
         return Outcome(crash=last_line(done.stderr) or f"exit code {done.returncode}")
 
 
-def seeds_of_suite(build, engine, mutant, first, last):
-    """Runs the seeds through the suite `sim` (PBFT only), for a build without the `sim` command."""
-    done = execute([build / "tests/test_sim", "--color_output=no", "--run_test=swarm", "--", "--seeds",
-                    f"{first}..{last}"], mutant, timeout_for(first, last))
-    found = re.search(r"seed (\d+): (.*)", done.stdout + done.stderr)
-    if found:
-        return Outcome(caught_by=found[2], seed=int(found[1]))
-    return Outcome(crash=last_line(done.stderr)) if done.returncode != 0 else Outcome()
-
-
-def timeout_for(first, last):
-    return 60 + 0.5 * (last - first + 1)
-
-
 def seeds(build, engine, mutant, first, last):
     """The lowest violating seed. A crash hides later seeds, so the search then passes it in small steps."""
-    knows_sim = "--first" in execute([build / "breakwater", "sim", "--help"], "").stdout
-    run = seeds_of_command if knows_sim else seeds_of_suite
-    outcome = run(build, engine, mutant, first, last) if knows_sim else Outcome(crash="?")
+    outcome = simulate(build, engine, mutant, first, last)
     if not outcome.crash:
         return outcome
     crash = ""
     for low in range(first, last + 1, STEP):
-        outcome = run(build, engine, mutant, low, min(low + STEP - 1, last))
+        outcome = simulate(build, engine, mutant, low, min(low + STEP - 1, last))
         if outcome.caught_by:
             return outcome
         crash = crash or outcome.crash
