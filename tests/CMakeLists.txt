@@ -28,7 +28,9 @@ breakwater_suite(unit)
 file(GLOB_RECURSE unit_tests CONFIGURE_DEPENDS unit/*_test.cpp)  # its subfolders mirror the product
 target_sources(test_unit PRIVATE ${unit_tests})
 breakwater_suite(paper)
-breakwater_suite(sim OPTIMIZED)
+breakwater_suite(sim OPTIMIZED ARGUMENTS --run_test=!swarm/every_seed_*)
+add_test(NAME sim_long COMMAND test_sim --color_output=no --run_test=swarm/every_seed_*)
+set_tests_properties(sim_long PROPERTIES LABELS long)  # only scripts/test --full runs this label
 target_link_libraries(test_sim PRIVATE ${allocator})  # it measures what the program's own code costs
 breakwater_suite(hazards)
 breakwater_suite(disk)
@@ -50,7 +52,7 @@ add_dependencies(test_damage breakwater)
 breakwater_suite(mutants TEST mutants_clean)  # without a mutant, each directed scenario passes
 add_dependencies(test_integration breakwater)
 set_tests_properties(integration integration_liars integration_faults integration_long PROPERTIES TIMEOUT 1200)
-set_tests_properties(integration_long PROPERTIES LABELS long)  # only scripts/test --full runs this label
+set_tests_properties(integration_long PROPERTIES LABELS long)
 
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME structure COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/structure/structure_test.py)
@@ -161,12 +163,15 @@ if(CMAKE_BINARY_DIR STREQUAL "${CMAKE_SOURCE_DIR}/build/release")
   set_tests_properties(package ansible_pbft ansible_raft PROPERTIES RESOURCE_LOCK cpack)
   add_library(bw_bad_host MODULE observability/bad_host.cpp)
   target_link_libraries(bw_bad_host PRIVATE ${CMAKE_DL_LIBS})
-  foreach(part dashboard doctor gateway host verdict)
-    add_test(NAME observability_${part} COMMAND Python3::Interpreter -B -m unittest -v ${part}_test
+  set(only_dashboard -k Routes -k starts_an_attack -k exported_log)  # a browser is slow; dashboard_long runs every case
+  foreach(part dashboard dashboard_long doctor gateway host verdict)
+    string(REPLACE _long "" module ${part}_test)
+    add_test(NAME observability_${part} COMMAND Python3::Interpreter -B -m unittest -v ${module} ${only_${part}}
              WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/observability)
     set_tests_properties(observability_${part} PROPERTIES TIMEOUT 900 ENVIRONMENT
       "BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater>;BREAKWATER_BAD_HOST=$<TARGET_FILE:bw_bad_host>")
   endforeach()
+  set_tests_properties(observability_dashboard_long PROPERTIES LABELS long)
   foreach(part api calls own_execution feed sql readiness hosts http https proxy libraries python)
     add_test(NAME api_${part} COMMAND Python3::Interpreter -B -m unittest -v ${part}_test
              WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/api)
@@ -199,7 +204,7 @@ if(CMAKE_BINARY_DIR STREQUAL "${CMAKE_SOURCE_DIR}/build/release")
 endif()
 
 # A new build directory knows no durations. The longest suites must start first all the same.
-set_tests_properties(sim integration PROPERTIES COST 400)
+set_tests_properties(sim sim_long integration PROPERTIES COST 400)
 set_tests_properties(hazards reconfig unit integration_faults integration_liars PROPERTIES COST 200)
 if(TEST api_feed)
   set_tests_properties(api_feed api_api api_libraries api_sql observability_dashboard observability_doctor
