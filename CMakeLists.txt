@@ -3,8 +3,9 @@ project(breakwater VERSION 1.0.0 LANGUAGES CXX)
 
 option(BUILD_TESTING "Build the tests and the micro-benchmarks; needs Boost.Test and Google Benchmark" ON)
 option(BREAKWATER_LIBPQ "Let `changes --to` write to PostgreSQL, if libpq is there" ON)
+option(BREAKWATER_MUTANTS "Compile in the bugs that the simulator and fault injection can switch on" ON)
 option(BREAKWATER_WERROR "Warnings are errors" OFF)
-option(BREAKWATER_FUZZERS "Build the libFuzzer programs: clang only, preset fuzz" OFF)
+option(BREAKWATER_FUZZERS "Build the libFuzzer programs: clang only, preset sanitize" OFF)
 list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/scripts/cmake)
 include(compiler)
 
@@ -59,24 +60,18 @@ target_include_directories(bw_internal INTERFACE ${PROJECT_SOURCE_DIR} sdk/inclu
 target_include_directories(bw_internal SYSTEM INTERFACE ${generated})
 target_link_libraries(bw_internal INTERFACE ${verify_needs} ${client_needs} ${server_needs} CLI11::CLI11 Boost::headers
                       nlohmann_json::nlohmann_json)
+if(NOT BREAKWATER_MUTANTS)
+  target_compile_definitions(bw_internal INTERFACE BREAKWATER_NO_MUTANTS)
+endif()
 
 # A part is compiled as one unit. It has the files of the given folders, without subfolders.
 function(breakwater_part library name optimization)
   list(TRANSFORM ARGN APPEND /*.cpp OUTPUT_VARIABLE patterns)
   file(GLOB sources CONFIGURE_DEPENDS ${patterns})
-  list(TRANSFORM ARGN APPEND /*.hpp OUTPUT_VARIABLE patterns)
-  file(GLOB headers CONFIGURE_DEPENDS ${patterns})
   list(FILTER sources EXCLUDE REGEX "/main.cpp$")
-  # Only a header without a source file needs to be compiled alone: a source file includes its own header first.
-  list(TRANSFORM sources REPLACE "cpp$" hpp OUTPUT_VARIABLE included_first)
-  list(REMOVE_ITEM headers ${included_first})
   add_library(bw_${name} OBJECT ${sources})
-  target_sources(bw_${name} PUBLIC FILE_SET HEADERS FILES ${headers})
   target_link_libraries(bw_${name} PUBLIC bw_internal)
-  target_compile_options(bw_${name} PRIVATE $<$<CONFIG:RelWithDebInfo>:${optimization}>)
-  if(sanitized AND optimization STREQUAL "-O2")  # or replicas would miss their timeouts
-    target_compile_options(bw_${name} PRIVATE $<$<CONFIG:Debug>:-O1>)
-  endif()
+  breakwater_optimize(bw_${name} ${optimization})
   target_sources(breakwater_${library} PRIVATE $<TARGET_OBJECTS:bw_${name}>)
 endfunction()
 
@@ -94,9 +89,9 @@ breakwater_part(server store -O2 store store/lmdb)
 breakwater_part(server replica -O2 replica replica/membership replica/transfer)
 breakwater_part(server node -O2 app/node app/node/engines app/node/monitoring app/node/os)
 breakwater_part(server sim -O2 faults/sim faults/sim/cluster faults/sim/crypto faults/sim/oracles faults/sim/plan)
-breakwater_part(server audit -O2 replica/audit replica/audit/models)
-breakwater_part(server bench -O2 bench bench/live)
-breakwater_part(server http -O2 app/gateway/http)
+breakwater_part(server audit -O1 replica/audit replica/audit/models)
+breakwater_part(server bench -O1 bench bench/live)
+breakwater_part(server http -O1 app/gateway/http)
 breakwater_part(server adversary -O1 faults/adversary faults/adversary/pbft)
 breakwater_part(server raft_adversary -O1 faults/adversary/raft)
 breakwater_part(server attacks -O1 bench/live/attacks)
@@ -113,6 +108,7 @@ breakwater_part(server parser -O0 app/cli/parser)
 # Every replica executes every command, in many small functions. GCC's default limits stop inlining them too early.
 set(more_inlining --param=inline-unit-growth=200 --param=max-inline-insns-single=200 --param=max-inline-insns-auto=60)
 target_compile_options(bw_booking PRIVATE "$<$<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:RelWithDebInfo>>:${more_inlining}>")
+set_target_properties(bw_booking PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)  # or GCC would ignore these limits
 target_compile_definitions(bw_http PRIVATE BOOST_DISABLE_ASSERTS)  # no build may assert on what a caller has sent
 target_compile_definitions(bw_feed PRIVATE BREAKWATER_HAS_LIBPQ=${has_libpq})
 # The codecs use the same names for different schemas.
@@ -155,14 +151,16 @@ include(allocator)
 
 add_executable(breakwater app/cli/main.cpp)
 target_link_libraries(breakwater PRIVATE bw_internal breakwater::server ${allocator})
+breakwater_optimize(breakwater -O0)
 
 if(BUILD_TESTING)
   find_package(benchmark REQUIRED)
   file(GLOB micro CONFIGURE_DEPENDS bench/micro/*.cpp)
-  add_executable(bench_micro ${micro})
+  add_executable(bench_micro EXCLUDE_FROM_ALL ${micro})
   target_link_libraries(bench_micro PRIVATE bw_internal breakwater::server benchmark::benchmark_main ${allocator})
   add_executable(bench_smoke bench/smoke/main.cpp)
   target_link_libraries(bench_smoke PRIVATE bw_internal breakwater::server)
+  breakwater_optimize(bench_smoke -O0)
   enable_testing()
   add_subdirectory(tests)
 endif()

@@ -1,53 +1,47 @@
 #include "core/mutant.hpp"
 
-#ifdef BREAKWATER_MUTANTS
-
+#include <fmt/format.h>
 #include <algorithm>
-#include <cstdio>
 #include <cstdlib>
-#include <string>
 
 namespace breakwater {
 
-namespace {
+std::string_view requested_mutant() {
+  const char* const name = std::getenv("BW_MUTANT");
+  return name == nullptr ? "" : name;
+}
 
-struct Entry {
-  const char* name;
-  const char* what;
-};
-constexpr Entry kEntries[] = {{"none", "a correct replica"},
-#define BREAKWATER_X(name, what) {#name, what},
-                              BREAKWATER_MUTANT_LIST(BREAKWATER_X)
+#ifdef BREAKWATER_NO_MUTANTS
+
+std::expected<std::string, std::string> activate_mutant(std::string_view name) {
+  if (name.empty()) return "";
+  return std::unexpected("this program has no mutants; unset BW_MUTANT, or build it with -DBREAKWATER_MUTANTS=ON");
+}
+
+#else
+
+Mutant active_mutant = Mutant::none;
+
+std::expected<std::string, std::string> activate_mutant(std::string_view name) {
+  if (name.empty()) return "";
+  struct Entry {
+    Mutant mutant;
+    std::string_view identifier, bug;
+  };
+  static constexpr Entry kEntries[] = {
+#define BREAKWATER_X(name, what) {Mutant::name, #name, what},
+      BREAKWATER_MUTANT_LIST(BREAKWATER_X)
 #undef BREAKWATER_X
-};
-
-std::string spelled(const Entry& entry) {
-  std::string name = entry.name;
-  std::ranges::replace(name, '_', '-');
-  return name;
+  };
+  std::string identifier(name);
+  std::ranges::replace(identifier, '-', '_');
+  const Entry* const found = std::ranges::find(kEntries, identifier, &Entry::identifier);
+  if (found == std::end(kEntries))
+    return std::unexpected(fmt::format("BW_MUTANT: there is no mutant '{}'; faults/mutant_list.hpp names them", name));
+  active_mutant = found->mutant;
+  return fmt::format("the mutant '{}' is on: {}", name, found->bug);
 }
-
-Mutant from_environment() {
-  const char* chosen = std::getenv("BW_MUTANT");
-  if (chosen == nullptr || *chosen == '\0') return Mutant::none;
-  if (std::string(chosen) == "list") {
-    for (const Entry& entry : kEntries) {
-      if (&entry != kEntries) std::printf("%s\t%s\n", spelled(entry).c_str(), entry.what);
-    }
-    std::exit(0);
-  }
-  const auto found = std::ranges::find(kEntries, std::string(chosen), spelled);
-  if (found == std::end(kEntries)) {
-    std::fprintf(stderr, "breakwater: BW_MUTANT names no mutant '%s'; BW_MUTANT=list lists them\n", chosen);
-    std::exit(2);
-  }
-  return static_cast<Mutant>(found - kEntries);
-}
-
-}  // namespace
-
-const Mutant active_mutant = from_environment();
-
-}  // namespace breakwater
 
 #endif
+
+}  // namespace breakwater

@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "core/engine.hpp"
+#include "core/ready.hpp"
 
 namespace breakwater {
 

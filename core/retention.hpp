@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "core/engine.hpp"
+#include "core/ids.hpp"
 
 namespace breakwater {
 

@@ -1,7 +1,9 @@
 // How a learner knows a slot as early as the members do (docs/adr/0027-learners-count-commits.md).
 #pragma once
 
-#include "core/engine.hpp"
+#include "core/engine_status.hpp"
+#include "core/message.hpp"
+#include "core/reject_reason.hpp"
 
 namespace breakwater {
 

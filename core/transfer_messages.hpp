@@ -4,7 +4,7 @@
 #pragma once
 
 #include "core/bytes.hpp"
-#include "core/engine.hpp"
+#include "core/message.hpp"
 #include "core/pull.hpp"
 
 namespace breakwater {

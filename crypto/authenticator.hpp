@@ -4,6 +4,7 @@
 #include <expected>
 #include <functional>
 
+#include "core/reject_reason.hpp"
 #include "core/verified.hpp"
 #include "crypto/signed_message.hpp"
 #include "crypto/signer.hpp"

@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "core/engine.hpp"
+#include "core/message.hpp"
 #include "crypto/signer.hpp"
 
 namespace breakwater {

@@ -1,7 +1,7 @@
 #include "net/discovery.hpp"
 
 #include "crypto/digest.hpp"
-#include "net/codec/codec.hpp"
+#include "net/codec/reconfig.hpp"
 
 namespace breakwater {
 

@@ -1,5 +1,7 @@
 #include "pbft/journal_records.hpp"
 
+#include "pbft/limits.hpp"
+
 namespace breakwater::pbft::journal {
 
 namespace {

@@ -8,6 +8,8 @@ namespace breakwater::pbft {
 
 inline constexpr std::size_t kMaxLogWindow = 1024;  // slots; bounds the configured window and the lists in a status
 inline constexpr std::size_t kMaxViewChangeBodyBytes = 4 * 1024 * 1024;
+// Nearly the largest frame (net/codec/frame.hpp): what arrives can be kept as evidence, read back and passed on.
+inline constexpr std::size_t kMaxProofBodyBytes = 15 * 1024 * 1024;
 // The largest bodies of view-changes and new-views that a correct replica sends, in bytes.
 struct BodyLimits {
   std::size_t view_change, new_view;

@@ -14,9 +14,6 @@ namespace breakwater::pbft {
 using breakwater::MessageKind;
 inline constexpr auto kMessageKinds = static_cast<std::size_t>(MessageKind::stable_checkpoint);  // the last one
 
-// Nearly the largest frame (net/codec/frame.hpp): what arrives can be kept as evidence, read back and passed on.
-inline constexpr std::size_t kMaxProofBodyBytes = 15 * 1024 * 1024;
-
 class PbftMessage : public SignedMessage {};
 
 // A message whose outer part is one statement signed by its sender.

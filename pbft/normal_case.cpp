@@ -6,6 +6,7 @@
 #include "core/mutant.hpp"
 #include "pbft/engine.hpp"
 #include "pbft/limits.hpp"
+#include "pbft/validation.hpp"
 
 namespace breakwater::pbft {
 

@@ -136,6 +136,14 @@ bool is_valid(const NewView& new_view, const Config& config) {
   return std::ranges::equal(expected, new_view.body.pre_prepares, {}, {}, &SignedStatement::statement);
 }
 
+bool is_free_to_propose(const NewView& new_view, const Statement& proposal) {
+  const Statement& header = new_view.header.statement;
+  const auto& repeated = new_view.body.pre_prepares;
+  const SequenceNumber last = repeated.empty() ? header.sequence : repeated.back().statement.sequence;
+  return header.kind == StatementKind::new_view && header.cluster == proposal.cluster &&
+         header.signer == proposal.signer && header.view == proposal.view && proposal.sequence > last;
+}
+
 bool is_sound(const Message& message, const Config& config) {
   if (const auto* view_change = dynamic_cast<const ViewChange*>(&message)) return is_valid(*view_change, config);
   if (const auto* new_view = dynamic_cast<const NewView*>(&message)) return is_valid(*new_view, config);

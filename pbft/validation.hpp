@@ -39,6 +39,9 @@ std::vector<Statement> pre_prepares_of(const NewViewPlan& plan, ViewNumber view,
 // min-s follow from V.
 bool is_valid(const NewView& new_view, const Config& config);
 
+// Whether `proposal` is the own choice of the signer of `new_view`, in a slot that the new-view does not repeat.
+bool is_free_to_propose(const NewView& new_view, const Statement& proposal);
+
 // Whether a correct replica could have signed this body. It ignores signatures, so an authenticator can call it before
 // checking them. True for messages without a body to check.
 bool is_sound(const Message& message, const Config& config);

@@ -4,7 +4,7 @@
 
 #include <memory>
 
-#include "core/engine.hpp"
+#include "core/message.hpp"
 #include "raft/entry.hpp"
 
 namespace breakwater::raft {

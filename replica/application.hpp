@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "breakwater/state_machine.hpp"
-#include "core/engine.hpp"
+#include "core/ready.hpp"
 #include "core/reply.hpp"
 #include "core/sessions.hpp"
 #include "crypto/merkle.hpp"

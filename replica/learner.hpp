@@ -6,6 +6,7 @@
 #include <deque>
 #include <functional>
 
+#include "core/engine.hpp"
 #include "core/outbox.hpp"
 #include "core/pull.hpp"
 #include "core/slot_assembler.hpp"

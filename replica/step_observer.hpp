@@ -3,7 +3,7 @@
 
 #include <span>
 
-#include "core/engine.hpp"
+#include "core/ready.hpp"
 #include "replica/reconfig/chain.hpp"
 
 namespace breakwater {

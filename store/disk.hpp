@@ -9,7 +9,7 @@
 #include <span>
 #include <string>
 
-#include "core/engine.hpp"
+#include "core/record.hpp"
 
 namespace breakwater {
 

@@ -3,7 +3,7 @@
 
 #include <array>
 
-#include "core/engine.hpp"
+#include "core/record.hpp"
 
 namespace breakwater {
 

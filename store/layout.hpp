@@ -4,7 +4,7 @@
 
 #include <optional>
 
-#include "core/engine.hpp"
+#include "core/record.hpp"
 
 namespace breakwater {
 

@@ -6,6 +6,7 @@
 
 #include "booking/command_kind.hpp"
 #include "pbft/evidence/evidence.hpp"
+#include "pbft/messages.hpp"
 #include "raft/messages.hpp"
 
 namespace breakwater::events {

@@ -2,6 +2,9 @@
 #include <algorithm>
 
 #include "app/node/node.hpp"
+#include "net/codec/hint.hpp"
+#include "net/codec/reconfig.hpp"
+#include "net/codec/transfer.hpp"
 
 namespace breakwater {
 

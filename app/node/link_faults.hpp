@@ -8,7 +8,7 @@
 #include <set>
 
 #include "core/random.hpp"
-#include "net/codec/codec.hpp"
+#include "net/codec/client.hpp"
 
 namespace breakwater {
 

@@ -1,8 +1,8 @@
 #include "app/node/net_sender.hpp"
 
-#include <algorithm>
+#include "net/codec/client.hpp"
 
-#include "net/codec/codec.hpp"
+#include <algorithm>
 
 namespace breakwater {
 

@@ -17,6 +17,7 @@
 #include "app/node/timing_estimator.hpp"
 #include "app/node/verification_pool.hpp"
 #include "core/admission/admission_queue.hpp"
+#include "net/codec/reconfig.hpp"
 
 namespace breakwater {
 

@@ -4,7 +4,7 @@
 
 #include "app/node/engines/engine_config.hpp"
 #include "app/node/os/ports.hpp"
-#include "net/codec/codec.hpp"
+#include "net/codec/reconfig.hpp"
 #include "net/discovery.hpp"
 
 namespace breakwater {

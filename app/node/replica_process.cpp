@@ -16,6 +16,7 @@
 #include "app/node/os/scheduling.hpp"
 #include "app/node/os/signals.hpp"
 #include "breakwater/version.hpp"
+#include "core/mutant.hpp"
 #include "sdk/config/key_files.hpp"
 #include "sdk/config/suggested_commands.hpp"
 #include "store/files/system_errors.hpp"
@@ -48,6 +49,7 @@ struct Inputs {
   const ReplicaOptions& options;
   ClusterConfig cluster;
   std::filesystem::path data_dir;  // replica-N/
+  std::string mutant;              // the line that announces it, or empty
 
   // The cluster directory is opened once, as the working directory. So the replica keeps its files if that is moved.
   std::filesystem::path lasting_data_dir() const { return data_dir.filename(); }
@@ -62,11 +64,12 @@ struct HostParts {
 };
 
 std::optional<ConfigError> check_faults(const ReplicaOptions& options, const ClusterConfig& cluster) {
-  if ((options.byzantine || options.is_controlled) && !cluster.fault_injection) {
+  if (!cluster.fault_injection && (options.byzantine || options.is_controlled || !requested_mutant().empty())) {
+    const char* const asked = options.byzantine ? "--byzantine" : options.is_controlled ? "--controlled" : "BW_MUTANT";
     return ConfigError{
-        fmt::format("{} needs fault_injection = true in {}; make a new cluster that has it: "
+        fmt::format("{} needs fault_injection = true in {}; leave it out, or make a new cluster that has it: "
                     "breakwater init --dir NEW_DIR --fault-injection",
-                    options.byzantine ? "--byzantine" : "--controlled", (options.cluster / "cluster.toml").string())};
+                    asked, (options.cluster / "cluster.toml").string())};
   }
   if (!options.byzantine) return std::nullopt;
   const auto strategy = parse_strategy(cluster, *options.byzantine);
@@ -98,7 +101,9 @@ std::expected<Inputs, ConfigError> read_inputs(const ReplicaOptions& options) {
   if (auto lack = std::filesystem::exists(data_dir) ? std::nullopt : check_keys(options, *cluster, data_dir))
     return std::unexpected(std::move(*lack));
   if (auto mistake = check_faults(options, *cluster)) return std::unexpected(std::move(*mistake));
-  return Inputs{options, std::move(*cluster), data_dir};
+  const auto mutant = activate_mutant(requested_mutant());
+  if (!mutant) return std::unexpected(ConfigError{mutant.error()});
+  return Inputs{options, std::move(*cluster), data_dir, *mutant};
 }
 
 void announce(spdlog::logger& log, const Inputs& in, const ProcessHost& host, const Replica& replica) {
@@ -114,6 +119,7 @@ void announce(spdlog::logger& log, const Inputs& in, const ProcessHost& host, co
   if (!host.byzantine().empty()) {
     log.warn("*** FAULT INJECTION: this replica is Byzantine and plays '{}' ***", host.byzantine());
   }
+  if (!in.mutant.empty()) log.warn("*** FAULT INJECTION: {} ***", in.mutant);
   if (const std::string warning = in.cluster.bench.warning(); !warning.empty()) log.warn("*** {} ***", warning);
 }
 

@@ -1,4 +1,5 @@
 #include "app/node/timing_estimator.hpp"
+#include "net/codec/hint.hpp"
 
 namespace breakwater {
 

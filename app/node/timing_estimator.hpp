@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "core/round_trip_estimator.hpp"
-#include "net/codec/codec.hpp"
+#include "net/codec/hint.hpp"
 
 namespace breakwater {
 

@@ -3,7 +3,7 @@
 
 #include "bench/micro/samples.hpp"
 #include "core/assert.hpp"
-#include "net/codec/codec.hpp"
+#include "net/codec/pbft.hpp"
 
 namespace breakwater::bench {
 namespace {

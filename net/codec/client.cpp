@@ -1,7 +1,8 @@
 // Frames between a client and a replica. Either side may lie to the other.
+#include "net/codec/client.hpp"
+
 #include <algorithm>
 
-#include "net/codec/codec.hpp"
 #include "net/codec/frame.hpp"
 #include "net/codec/schema/client_generated.h"
 

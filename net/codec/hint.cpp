@@ -1,5 +1,6 @@
 // Echoes and request authenticators. Anybody may send them.
-#include "net/codec/codec.hpp"
+#include "net/codec/hint.hpp"
+
 #include "net/codec/frame.hpp"
 #include "net/codec/schema/hint_generated.h"
 

@@ -1,7 +1,7 @@
 // Reads frames between replicas. The verifier runs before any field is read. Each function checks sizes before it
 // copies, and kinds before it decodes a body.
-#include "net/codec/codec.hpp"
 #include "net/codec/frame.hpp"
+#include "net/codec/pbft.hpp"
 #include "net/codec/schema/pbft_generated.h"
 #include "pbft/limits.hpp"
 

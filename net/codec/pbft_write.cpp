@@ -1,8 +1,8 @@
 // Writes frames between replicas. Each offset is created in its own statement. Otherwise the bytes would depend on the
 // order in which arguments are evaluated.
 #include "core/assert.hpp"
-#include "net/codec/codec.hpp"
 #include "net/codec/frame.hpp"
+#include "net/codec/pbft.hpp"
 #include "net/codec/schema/pbft_generated.h"
 
 namespace breakwater {

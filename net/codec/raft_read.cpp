@@ -1,7 +1,7 @@
 // Reads frames between Raft replicas. The verifier runs before any field is read, and each function checks sizes before
 // it copies or decodes. Members are trusted to follow the protocol, but their input is still bounded.
-#include "net/codec/codec.hpp"
 #include "net/codec/frame.hpp"
+#include "net/codec/raft.hpp"
 #include "net/codec/schema/raft_generated.h"
 
 namespace breakwater {

@@ -1,5 +1,6 @@
 // Frames about configurations. Anybody may send them.
-#include "net/codec/codec.hpp"
+#include "net/codec/reconfig.hpp"
+
 #include "net/codec/frame.hpp"
 #include "net/codec/schema/reconfig_generated.h"
 

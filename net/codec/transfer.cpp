@@ -1,6 +1,7 @@
 // State transfer frames. The verifier runs before any field is read, and sizes are checked before anything is copied.
+#include "net/codec/transfer.hpp"
+
 #include "core/assert.hpp"
-#include "net/codec/codec.hpp"
 #include "net/codec/frame.hpp"
 #include "net/codec/schema/transfer_generated.h"
 

@@ -1,6 +1,6 @@
 // The transport contract: authenticated, encrypted connections among replicas, and between clients and replicas.
 //
-// A frame is a non-empty string of bytes that the transport does not interpret (net/codec/codec.hpp does). A frame
+// A frame is a non-empty string of bytes that the transport does not interpret (net/codec/ does). A frame
 // arrives whole and unchanged, or not at all. The frames of one connection keep their order. Any frame may be lost, so
 // the protocols resend. Queues and frame sizes are bounded. Remote input never throws or asserts.
 //

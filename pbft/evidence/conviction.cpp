@@ -4,6 +4,7 @@
 #include "core/mutant.hpp"
 #include "pbft/engine.hpp"
 #include "pbft/limits.hpp"
+#include "pbft/validation.hpp"
 
 namespace breakwater::pbft {
 

@@ -169,14 +169,6 @@ std::optional<std::string> why_no_member(const Signatory& signer, const Config& 
 
 std::string_view name_of(EvidenceKind kind) { return kNames[static_cast<std::size_t>(kind)]; }
 
-bool is_free_to_propose(const NewView& new_view, const Statement& proposal) {
-  const Statement& header = new_view.header.statement;
-  const auto& repeated = new_view.body.pre_prepares;
-  const SequenceNumber last = repeated.empty() ? header.sequence : repeated.back().statement.sequence;
-  return header.kind == StatementKind::new_view && header.cluster == proposal.cluster &&
-         header.signer == proposal.signer && header.view == proposal.view && proposal.sequence > last;
-}
-
 std::optional<Evidence> contradiction(const SignedStatement& a, const SignedStatement& b, ByteView view_change_body) {
   // Sort by kind, then by bytes, so that each contradiction has one encoding.
   const bool in_order = a <= b;

@@ -7,7 +7,6 @@
 
 #include "crypto/signer.hpp"
 #include "pbft/config.hpp"
-#include "pbft/messages.hpp"
 
 namespace breakwater::pbft {
 
@@ -28,9 +27,6 @@ enum class EvidenceKind : std::uint8_t {
   conflicting_pre_prepare_commit = 13,  // a primary's proposal and its commit of one (view, sequence) that differ
 };
 std::string_view name_of(EvidenceKind kind);
-
-// Whether `proposal` is the own choice of the signer of `new_view`, in a slot that the new-view does not repeat.
-bool is_free_to_propose(const NewView& new_view, const Statement& proposal);
 
 // `second` is absent for the kinds that `body` alone proves (10 to 12). `body` is the canonical body that a digest
 // names: a batch, a view-change body (also for `second` in hidden_prepared) or a new-view body. Otherwise it is empty.

@@ -9,12 +9,15 @@
 
 namespace breakwater::audit {
 
-bool certifies(const SignedGroup& group, const DecidedSlot& slot) {
-  return slot.commits && slot.digest == slot.batch_digest() &&
-         pbft::is_commit_certificate(*slot.commits, group.config) &&
-         std::ranges::all_of(slot.commits->entries, [&](const Certificate::Entry& entry) {
-           return group.checker.verifies(slot.commits->signed_by(entry));
+bool is_valid_commit(const SignedGroup& group, const Certificate& commits) {
+  return pbft::is_commit_certificate(commits, group.config) &&
+         std::ranges::all_of(commits.entries, [&](const Certificate::Entry& entry) {
+           return group.checker.verifies(commits.signed_by(entry));
          });
+}
+
+bool certifies(const SignedGroup& group, const DecidedSlot& slot) {
+  return slot.commits && slot.digest == slot.batch_digest() && is_valid_commit(group, *slot.commits);
 }
 
 SlotValidity Signatures::verify(const SignedGroup& group, const DecidedSlot& slot) {

@@ -46,6 +46,8 @@ class Signatures {
   std::map<Bytes, pbft::Evidence> evidence_;  // by canonical bytes
 };
 
+// True if a quorum of the group has validly signed these commits.
+bool is_valid_commit(const SignedGroup& group, const Certificate& commits);
 // True if the slot's batch has valid signatures from a quorum of the group.
 bool certifies(const SignedGroup& group, const DecidedSlot& slot);
 

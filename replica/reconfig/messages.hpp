@@ -4,7 +4,7 @@
 
 #include <variant>
 
-#include "core/engine.hpp"
+#include "core/ready.hpp"
 #include "replica/reconfig/group_state.hpp"
 
 namespace breakwater {

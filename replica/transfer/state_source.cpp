@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/assert.hpp"
+#include "core/engine_status.hpp"
 #include "replica/leaf_keys.hpp"
 
 namespace breakwater {

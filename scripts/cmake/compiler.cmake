@@ -4,7 +4,6 @@ set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
-set(CMAKE_VERIFY_INTERFACE_HEADER_SETS ON)  # the target all_verify_interface_header_sets compiles each header alone
 
 if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE RelWithDebInfo CACHE STRING "" FORCE)
@@ -17,8 +16,11 @@ if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")
 endif()
 
 find_program(CCACHE ccache)
-if(CCACHE)  # With relative paths, a second checkout and the build of the mutants find their objects in the cache.
-  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${CCACHE})
+if(CCACHE)
+  # With relative paths, a second checkout finds its objects in the cache. The rest lets it cache precompiled headers.
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1
+      CCACHE_DEPEND=1 CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE})
+  add_compile_options("$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
 endif()
 add_compile_options(-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=)  # or assertions would name the checkout, and miss the cache
 
@@ -34,7 +36,7 @@ endif()
 # A unity build compiles all files of a part as one, so that headers are read and templates are compiled only once.
 # Two files of one part must therefore not define the same name, even in unnamed namespaces.
 option(CMAKE_UNITY_BUILD "Compile the files of each part together" ON)
-set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
+set(CMAKE_UNITY_BUILD_BATCH_SIZE 0 CACHE STRING "The most files in one unit; 0 means a whole part")
 if(CMAKE_UNITY_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   add_compile_options(-Wno-subobject-linkage)  # it mistakes the grouped files for headers
 endif()
@@ -43,3 +45,38 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # allows for a job.
   add_compile_options(--param=ggc-min-heapsize=524288)
 endif()
+
+include(CheckLinkerFlag)
+check_linker_flag(CXX -fuse-ld=mold BREAKWATER_HAS_MOLD)
+if(BREAKWATER_HAS_MOLD)  # it links a program in a tenth of the time
+  add_link_options(-fuse-ld=mold)
+endif()
+
+# Makes a target whose precompiled header others can reuse. It has the standard headers that most files need, and ARGN.
+function(breakwater_precompile name)
+  file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/empty.cpp CONTENT "")
+  add_library(${name} OBJECT ${PROJECT_BINARY_DIR}/empty.cpp)
+  target_link_libraries(${name} PRIVATE bw_internal)
+  target_precompile_headers(${name} PRIVATE <algorithm> <array> <chrono> <deque> <expected> <filesystem> <functional> <map>
+                            <memory> <optional> <set> <span> <string> <variant> <vector> <fmt/format.h> ${ARGN})
+endfunction()
+
+# Sets a target's optimization in the release build, and gives it the precompiled header of that level. Each level needs
+# its own, because GCC takes the options of optimization from that header.
+function(breakwater_optimize target level)
+  if(sanitized AND NOT level STREQUAL "-O0")
+    set(level -O1)  # or replicas would miss their timeouts
+  elseif(NOT CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
+    set(level "")
+  endif()
+  if(NOT TARGET bw_precompiled${level})
+    if(level MATCHES "-O[12]")
+      breakwater_precompile(bw_precompiled${level})
+    else()
+      breakwater_precompile(bw_precompiled${level} <nlohmann/json.hpp>)
+    endif()
+    target_compile_options(bw_precompiled${level} PRIVATE ${level})
+  endif()
+  target_compile_options(${target} PRIVATE ${level})
+  target_precompile_headers(${target} REUSE_FROM bw_precompiled${level})
+endfunction()

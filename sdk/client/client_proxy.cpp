@@ -4,6 +4,8 @@
 
 #include "core/sessions.hpp"
 #include "crypto/batch.hpp"
+#include "net/codec/hint.hpp"
+#include "net/codec/reconfig.hpp"
 #include "sdk/client/receipts.hpp"
 
 namespace breakwater {

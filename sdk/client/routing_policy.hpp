@@ -6,7 +6,7 @@
 
 #include "core/quorum.hpp"
 #include "core/reply.hpp"
-#include "net/codec/codec.hpp"
+#include "net/codec/client.hpp"
 
 namespace breakwater {
 

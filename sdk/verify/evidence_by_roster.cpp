@@ -4,6 +4,7 @@
 
 #include "crypto/batch.hpp"
 #include "crypto/keys.hpp"
+#include "crypto/signed_message.hpp"
 #include "pbft/limits.hpp"
 
 namespace breakwater::audit {

@@ -4,6 +4,7 @@
 #include "breakwater/error.hpp"
 #include "crypto/receipt.hpp"
 #include "pbft/evidence/evidence.hpp"
+#include "pbft/limits.hpp"
 #include "replica/reconfig/proof_envelope.hpp"
 #include "sdk/config/cluster_config.hpp"
 

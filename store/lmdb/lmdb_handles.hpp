@@ -8,7 +8,7 @@
 #include <memory>
 #include <optional>
 
-#include "core/engine.hpp"
+#include "core/record.hpp"
 
 namespace breakwater {
 

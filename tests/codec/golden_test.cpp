@@ -8,6 +8,8 @@
 #include <fstream>
 #include <set>
 
+#include "net/codec/pbft.hpp"
+#include "net/codec/reconfig.hpp"
 #include "tests/codec/samples.hpp"
 #include "tests/support/chain_samples.hpp"
 

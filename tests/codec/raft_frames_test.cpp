@@ -4,6 +4,8 @@
 #include <set>
 
 #include "net/codec/frame.hpp"
+#include "net/codec/pbft.hpp"
+#include "net/codec/raft.hpp"
 #include "net/codec/schema/raft_generated.h"
 #include "tests/codec/samples.hpp"
 

@@ -5,6 +5,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "net/codec/frame.hpp"
+#include "net/codec/pbft.hpp"
 #include "net/codec/schema/client_generated.h"
 #include "net/codec/schema/pbft_generated.h"
 #include "pbft/limits.hpp"

@@ -6,7 +6,10 @@
 
 #include "crypto/authenticator.hpp"
 #include "crypto/keys.hpp"
-#include "net/codec/codec.hpp"
+#include "net/codec/client.hpp"
+#include "net/codec/pbft.hpp"
+#include "net/codec/raft.hpp"
+#include "net/codec/transfer.hpp"
 
 namespace breakwater::samples {
 

@@ -3,6 +3,7 @@
 
 #include "net/codec/frame.hpp"
 #include "net/codec/schema/transfer_generated.h"
+#include "net/codec/transfer.hpp"
 #include "tests/codec/samples.hpp"
 
 namespace breakwater::transfer_frames_test {

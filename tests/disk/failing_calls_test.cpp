@@ -9,6 +9,7 @@
 #include "core/random.hpp"
 #include "tests/disk/calls.hpp"
 #include "tests/disk/history.hpp"
+#include "tests/support/sample.hpp"
 
 namespace breakwater::disk_tests {
 namespace {
@@ -85,7 +86,7 @@ BOOST_DATA_TEST_CASE(hazard_23_io_error_at_every_call, boost::unit_test::data::m
   const std::size_t calls = live(scratch, SIZE_MAX, 0).calls;
   BOOST_REQUIRE(calls > 2 * history().transactions.size());
   std::size_t stopped = 0;
-  for (std::size_t k = 0; k < calls; k += stride(error == EIO ? 29 : 131)) {
+  for (const std::size_t k : testing::sampled_below(calls, error == EIO ? 29 : 131)) {
     const RunOutcome life = live(scratch, k, error);
     BOOST_TEST(life.failed.has_value());
     BOOST_TEST(!life.paused);
@@ -111,7 +112,7 @@ BOOST_AUTO_TEST_CASE(hazard_23_io_error_at_a_meta_page) {
     for (const auto& transaction : history().transactions) BOOST_REQUIRE(disk->commit(transaction).has_value());
   }
   BOOST_REQUIRE(places.size() >= history().transactions.size());
-  for (std::size_t i = 0; i < places.size(); i += stride(17)) {
+  for (const std::size_t i : testing::sampled_below(places.size(), 17)) {
     const RunOutcome life = live(scratch, places[i], EIO);
     BOOST_TEST((life.stopped || life.at_opening));
   }
@@ -123,7 +124,7 @@ BOOST_DATA_TEST_CASE(hazard_25_no_space_at_every_call, boost::unit_test::data::m
   Scratch scratch;
   const std::size_t calls = live(scratch, SIZE_MAX, 0).calls;
   std::size_t paused = 0, stopped = 0;
-  for (std::size_t k = 0; k < calls; k += stride(error == ENOSPC ? 29 : 131)) {
+  for (const std::size_t k : testing::sampled_below(calls, error == ENOSPC ? 29 : 131)) {
     const RunOutcome life = live(scratch, k, error);
     BOOST_REQUIRE(life.failed.has_value());
     paused += life.paused;

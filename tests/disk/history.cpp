@@ -114,9 +114,4 @@ void Scratch::clear() {
   std::filesystem::create_directory(path_);
 }
 
-std::size_t stride(std::size_t in_ci) {
-  const char* chosen = std::getenv("BREAKWATER_EVERY_K");
-  return chosen == nullptr ? in_ci : std::max<std::size_t>(1, std::strtoull(chosen, nullptr, 10));
-}
-
 }  // namespace breakwater::disk_tests

@@ -42,7 +42,4 @@ class Scratch {
   std::filesystem::path path_;
 };
 
-// A run tries every n-th case. Returns n: `in_ci`, unless BREAKWATER_EVERY_K overrides it.
-std::size_t stride(std::size_t in_ci);
-
 }  // namespace breakwater::disk_tests

@@ -9,6 +9,7 @@
 #include "core/random.hpp"
 #include "tests/disk/calls.hpp"
 #include "tests/disk/history.hpp"
+#include "tests/support/sample.hpp"
 
 namespace breakwater::disk_tests {
 namespace {
@@ -106,8 +107,6 @@ Image created() {
 BOOST_AUTO_TEST_SUITE(power_loss)
 
 BOOST_AUTO_TEST_CASE(hazard_22_any_subset_of_unsynced_writes_vanishes) {
-  const char* chosen = std::getenv("BREAKWATER_SEEDS");
-  const std::uint64_t seeds = chosen == nullptr ? 200 : std::strtoull(chosen, nullptr, 10);
   const Recording life = record();
   const Image start = created();
   BOOST_REQUIRE(!start.empty());
@@ -115,7 +114,7 @@ BOOST_AUTO_TEST_CASE(hazard_22_any_subset_of_unsynced_writes_vanishes) {
   const History& all = history();
   Scratch scratch;
   std::uint64_t lost = 0, kept = 0;
-  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+  for (const std::uint64_t seed : testing::sampled_seeds(200)) {
     Random random(seed);
     const std::size_t moment = random.below(life.calls.size() + 1);
     const Image image = after_power_loss(life, start, moment, random);
@@ -137,7 +136,7 @@ BOOST_AUTO_TEST_CASE(hazard_22_any_subset_of_unsynced_writes_vanishes) {
     BOOST_TEST((*disk)->commit(all.transactions[next]).has_value());
     BOOST_TEST((content_of(**disk) == all.contents[next + 1]));
   }
-  BOOST_TEST_MESSAGE(life.calls.size() << " calls, " << all.transactions.size() << " commits; of " << seeds
+  BOOST_TEST_MESSAGE(life.calls.size() << " calls, " << all.transactions.size() << " commits; of " << kept + lost
                                        << " seeds the commit under way was kept by " << kept);
   BOOST_TEST(lost > 0u);
   BOOST_TEST(kept > 0u);

@@ -6,10 +6,10 @@
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
-#include <cstdlib>
 #include <tuple>
 
 #include "faults/sim/run.hpp"
+#include "tests/support/sample.hpp"
 
 using namespace breakwater;
 using sim::Engines;
@@ -33,11 +33,6 @@ std::ostream& operator<<(std::ostream& out, const Victim& victim) {
 const Victim kGroups[] = {{Engines::pbft, 0}, {Engines::raft, 0}};
 const Victim kVictims[] = {
     {Engines::pbft, 0}, {Engines::pbft, 2}, {Engines::pbft, 3}, {Engines::raft, 0}, {Engines::raft, 2}};
-
-std::uint64_t stride(std::uint64_t in_ci) {
-  const char* chosen = std::getenv("BREAKWATER_EVERY_K");
-  return chosen == nullptr ? in_ci : std::max<std::uint64_t>(1, std::strtoull(chosen, nullptr, 10));
-}
 
 void in_order(std::vector<sim::FaultEvent>& faults) {
   std::ranges::sort(faults, {}, [](const sim::FaultEvent& f) { return std::tuple(f.at_ms, f.kind, f.place); });
@@ -138,11 +133,9 @@ bool holds_with(const Victim& victim, FaultKind kind, std::uint64_t k) {
   return outcome.faults.contains(sim::kFaultNames[static_cast<std::size_t>(kind)]);
 }
 
-void at_every(const Victim& victim, FaultKind kind, std::uint64_t count, std::uint64_t step) {
-  std::uint64_t took_effect = 0, tried = 0;
-  for (std::uint64_t k = victim.id % step; k < count; k += step, ++tried) took_effect += holds_with(victim, kind, k);
-  BOOST_TEST_MESSAGE(victim << ": " << tried << " of " << count);
-  BOOST_TEST(took_effect == tried);
+void at_every(const Victim& victim, FaultKind kind, std::uint64_t count, std::uint64_t stride) {
+  for (const std::uint64_t k : testing::sampled_below(count, stride, victim.id))
+    BOOST_TEST(holds_with(victim, kind, k), victim << ", k = " << k << ": the fault did not happen");
 }
 
 }  // namespace
@@ -151,17 +144,16 @@ BOOST_AUTO_TEST_SUITE(every_k)
 
 // A kill before the k-th send also covers a kill after the previous send, or after the transaction between the two.
 BOOST_DATA_TEST_CASE(hazard_21_kill_before_every_send_of_a_script, kVictims, victim) {
-  at_every(victim, FaultKind::crash_at_send, calls_of(victim).sends, stride(97));
+  at_every(victim, FaultKind::crash_at_send, calls_of(victim).sends, 97);
 }
 
 BOOST_DATA_TEST_CASE(hazard_21_kill_at_every_transaction_of_a_script, kVictims, victim) {
-  at_every(victim, FaultKind::crash_at_commit, calls_of(victim).commits, stride(61));
+  at_every(victim, FaultKind::crash_at_commit, calls_of(victim).commits, 61);
 }
 
 // Each replica dies during a transaction, which some lose and others keep. Then all replicas die at once.
 BOOST_DATA_TEST_CASE(hazard_22_power_loss, kGroups, group) {
-  const std::uint64_t worlds = 400 / stride(20);
-  for (std::uint64_t seed = 1; seed <= worlds; ++seed) {
+  for (const std::uint64_t seed : testing::sampled_seeds(20)) {
     sim::Random random(seed);
     sim::Plan plan = script(group.engine);
     plan.options.seed = seed;
@@ -185,17 +177,17 @@ BOOST_DATA_TEST_CASE(hazard_22_power_loss, kGroups, group) {
 // Two cases: nothing is written, or everything is written but the sync reports a failure.
 BOOST_DATA_TEST_CASE(hazard_23_io_error_at_every_transaction_of_a_script, kVictims, victim) {
   const std::uint64_t count = calls_of(victim).commits;
-  at_every(victim, FaultKind::commit_error, count, stride(83));
-  at_every(victim, FaultKind::sync_error, count, stride(61));
+  at_every(victim, FaultKind::commit_error, count, 83);
+  at_every(victim, FaultKind::sync_error, count, 61);
 }
 
 BOOST_DATA_TEST_CASE(hazard_25_full_disk_at_every_transaction_of_a_script, kVictims, victim) {
-  at_every(victim, FaultKind::disk_full, calls_of(victim).commits, stride(61));
+  at_every(victim, FaultKind::disk_full, calls_of(victim).commits, 61);
 }
 
 // All disks are full. Every replica pauses, none dies, and all continue later.
 BOOST_DATA_TEST_CASE(hazard_25_all_disks_full_at_once, kGroups, group) {
-  for (std::uint64_t k = 0; k < 100; k += stride(40)) {
+  for (const std::uint64_t k : testing::sampled_below(100, 40)) {
     sim::Plan plan = script(group.engine);
     for (std::uint32_t id = 0; id < plan.options.replicas; ++id) {
       plan.faults.insert(plan.faults.begin(), {0, FaultKind::disk_full, id, 0, k});
@@ -210,8 +202,7 @@ BOOST_DATA_TEST_CASE(hazard_25_all_disks_full_at_once, kGroups, group) {
 
 BOOST_DATA_TEST_CASE(hazard_27_crash_in_mid_checkpoint, kVictims, victim) {
   const std::vector<std::uint64_t> checkpoints = calls_of(victim).checkpoints;
-  const std::uint64_t step = stride(5);
-  for (std::size_t i = 0; i < checkpoints.size(); i += step) {
+  for (const std::uint64_t i : testing::sampled_below(checkpoints.size(), 5)) {
     for (const FaultKind kind : {FaultKind::crash_at_commit, FaultKind::sync_error, FaultKind::disk_full}) {
       BOOST_TEST(holds_with(victim, kind, checkpoints[i]));
     }

@@ -5,7 +5,7 @@
 #include <boost/test/unit_test.hpp>
 #include <set>
 
-#include "net/codec/codec.hpp"
+#include "net/codec/client.hpp"
 #include "sdk/client/cluster_client.hpp"
 #include "tests/integration/cluster_rig.hpp"
 

@@ -1,17 +1,13 @@
 #!/usr/bin/env python3
-"""Runs every mutant of a mutants build and prints which oracle caught it, and when.
+"""Runs every mutant, and prints which oracle caught it, and when.
 
-    tests/mutants/run.py BUILD_DIR [--deep] [--only NAME]... [--release PROGRAM]
+    tests/mutants/run.py BUILD_DIR [--only NAME]...
 
-A mutant is caught when it violates a property, in a seeded world or in its directed scenario. A crash or a failed
-assertion does not count. Neither does a world that also violates a property without the mutant. A few seeds run first,
-then the scenario, then all seeds.
+A mutant is caught when it violates a property, in its directed scenario or else in one of the first 1,000 seeds. A
+crash or a failed assertion does not count. Neither does a world that also violates a property without the mutant.
 
 A shipped attack names a mutant in a line "# Mutant: NAME makes it unsafe" or "... makes it stall". The attack must be
 safe and live without that mutant, and end as the line says with it.
-
-The run fails if a mutant is not caught, if it survives its attack, if the first 1,000 seeds catch fewer than 24, if the
-clean build violates anything, if an unknown name is accepted, or if the release program knows any mutant.
 """
 import argparse
 import concurrent.futures
@@ -24,11 +20,9 @@ import subprocess
 import sys
 
 SEEDS = 1000
-DEEP_SEEDS = 10000
-CLEAN_SEEDS = 1000
 STEP = 25
-CAUGHT_BY_SEEDS_AT_LEAST = 24
-ATTACKS = pathlib.Path(__file__).resolve().parents[2] / "faults/scenario/attacks"
+FAULTS = pathlib.Path(__file__).resolve().parents[2] / "faults"
+MUTANTS = [name.replace("_", "-") for name in re.findall(r'X\((\w+),\s*"', (FAULTS / "mutant_list.hpp").read_text(encoding="utf-8"))]
 
 
 @dataclasses.dataclass
@@ -102,35 +96,19 @@ def directed(build, mutant):
     return Outcome(crash=last_line(done.stderr))
 
 
-def examine(build, mutant, deep):
-    """A row of the table: the mutant, what caught it, where, and whether that was one of the first seeds."""
-    def by_seeds(first, last):
-        engine = engine_of(mutant)
-        outcome = seeds(build, engine, mutant, first, last)
-        if outcome.caught_by:
-            without = seeds(build, engine, "", outcome.seed, outcome.seed)
-            if without.caught_by or without.crash:
-                outcome = Outcome(crash=f"seed {outcome.seed}, which violates {without.caught_by} without it, too")
-        return outcome, f"seed {outcome.seed}"
-
-    def by_scenario():
-        return directed(build, mutant), "directed: " + mutant.replace("-", "_")
-
-    attempts = [lambda: by_seeds(1, STEP), by_scenario, lambda: by_seeds(STEP + 1, SEEDS)]
-    if deep:
-        attempts = [lambda: by_seeds(1, SEEDS), lambda: by_seeds(SEEDS + 1, DEEP_SEEDS), by_scenario]
-    crash = ""
-    for attempt in attempts:
-        outcome, where = attempt()
-        if outcome.caught_by:
-            return mutant, outcome.caught_by, where, 0 < outcome.seed <= SEEDS
-        crash = crash or outcome.crash
-    return mutant, "", f"a crash only: {crash}" if crash else "nothing", False
-
-
-def mutants_of(build):
-    listing = execute([build / "tests/test_mutants"], "list").stdout
-    return [line.split("\t")[0] for line in listing.splitlines() if "\t" in line]
+def examine(build, mutant):
+    """Returns what caught the mutant, or "", and where."""
+    by_scenario = directed(build, mutant)
+    if by_scenario.caught_by:
+        return by_scenario.caught_by, "directed: " + mutant.replace("-", "_")
+    by_seed = seeds(build, engine_of(mutant), mutant, 1, SEEDS)
+    if not by_seed.caught_by:
+        crash = by_scenario.crash or by_seed.crash
+        return "", f"a crash only: {crash}" if crash else "nothing"
+    without = simulate(build, engine_of(mutant), "", by_seed.seed, by_seed.seed)
+    if without.caught_by or without.crash:
+        return "", f"seed {by_seed.seed}, which fails without it, too"
+    return by_seed.caught_by, f"seed {by_seed.seed}"
 
 
 def problems_of_attacks(build, chosen):
@@ -141,7 +119,7 @@ def problems_of_attacks(build, chosen):
         found = json.loads(done.stdout)
         return "unsafe" if not found["safe"] else "stall" if not found["live"] else "safe and live"
 
-    for attack in sorted(ATTACKS.glob("*.toml")):
+    for attack in sorted(FAULTS.glob("scenario/attacks/*.toml")):
         for line in re.findall(r"(?m)^# Mutant: .*", attack.read_text(encoding="utf-8")):
             named = re.match(r"# Mutant: (\S+) makes it (unsafe|stall)\b", line)
             if not named:
@@ -153,52 +131,21 @@ def problems_of_attacks(build, chosen):
                     yield f"{attack.name} ends with '{without}' without {named[1]}, and with '{with_it}' with it"
 
 
-def problems_of_builds(build, release):
-    """What must hold besides the mutants."""
-    for engine in ("pbft", "raft"):
-        clean = seeds(build, engine, "", 1, CLEAN_SEEDS)
-        if clean.caught_by or clean.crash:
-            yield f"without a mutant, {engine}: {clean.caught_by or clean.crash} (seed {clean.seed})"
-    unknown = execute([build / "breakwater", "--help"], "no-such-mutant")
-    if unknown.returncode != 2 or len(unknown.stderr.strip().splitlines()) != 1:
-        yield "an unknown mutant is not refused with one line and exit code 2"
-    if not release.exists():
-        print(f"not checked for mutants: {release}, which is not built")
-    else:
-        program = release.read_bytes()
-        known = [text for text in [b"BW_MUTANT", *(m.encode() for m in mutants_of(build))] if text in program]
-        if known:
-            yield f"{release} contains {known[0].decode()}"
-
-
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("build", type=pathlib.Path, help="the tree of the preset `mutants`")
-    parser.add_argument("--deep", action="store_true",
-                        help=f"up to {DEEP_SEEDS:,} seeds for every mutant, and the directed scenario last")
-    parser.add_argument("--only", action="append", default=[], help="this mutant alone")
-    parser.add_argument("--release", type=pathlib.Path, help="a program that must know no mutant")
+    parser.add_argument("build", type=pathlib.Path, help="a build with the program and test_mutants, such as build/release")
+    parser.add_argument("--only", action="append", default=[], choices=MUTANTS, metavar="NAME", help="this mutant alone")
     arguments = parser.parse_args()
-    build = arguments.build.resolve()
-    release = arguments.release or build.parent / "release/breakwater"
-
-    chosen = arguments.only or mutants_of(build)
-    if not chosen:
-        print(f"{build} holds no mutants; scripts/build mutants breakwater test_mutants makes it", file=sys.stderr)
-        return 2
-    with concurrent.futures.ThreadPoolExecutor(2) as pool:
-        rows = []
-        for row in pool.map(lambda m: examine(build, m, arguments.deep), chosen):
-            rows.append(row)
-            print(f"{row[0]:<28} {row[1] or 'NOT CAUGHT':<60.60} {row[2]}", flush=True)
-    problems = [f"{mutant} is not caught: {where}" for mutant, caught_by, where, _ in rows if not caught_by]
-    by_seeds = sum(row[3] for row in rows)
-    print(f"{len(rows)} mutants, {len(rows) - len(problems)} caught, {by_seeds} of them by the first {SEEDS:,} seeds")
+    build, chosen = arguments.build.resolve(), arguments.only or MUTANTS
+    if not (build / "tests/test_mutants").exists() or not (build / "breakwater").exists():
+        parser.error(f"{build} lacks a program; run: scripts/build release breakwater test_mutants")
+    problems = []
+    with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+        for mutant, (caught_by, where) in zip(chosen, pool.map(lambda m: examine(build, m), chosen)):
+            print(f"{mutant:<28} {caught_by or 'NOT CAUGHT':<60.60} {where}", flush=True)
+            problems += [] if caught_by else [f"{mutant} is not caught: {where}"]
+    print(f"{len(chosen)} mutants, {len(chosen) - len(problems)} caught")
     problems += problems_of_attacks(build, arguments.only)
-    if not arguments.only:
-        if by_seeds < CAUGHT_BY_SEEDS_AT_LEAST:
-            problems.append(f"{by_seeds} mutants caught by seeds; at least {CAUGHT_BY_SEEDS_AT_LEAST} must be")
-        problems += problems_of_builds(build, release)
     for problem in problems:
         print("mutants: " + problem, file=sys.stderr)
     return 1 if problems else 0

@@ -10,7 +10,7 @@
 #include "core/assert.hpp"
 #include "crypto/batch.hpp"
 #include "crypto/keys.hpp"
-#include "net/codec/codec.hpp"
+#include "net/codec/pbft.hpp"
 #include "pbft/messages.hpp"
 #include "tests/support/channel_pair.hpp"
 

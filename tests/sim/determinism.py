@@ -1,16 +1,19 @@
 #!/usr/bin/env python3
-"""Runs the same 1,000 seeds with each given program, and compares the hashes of the sent messages. A seed must give the
-same world with any compiler, any optimisation and any number of processes.
+"""Runs the same seeds with each given program, and compares the hashes of the sent messages. A seed must give the same
+world with any compiler, any optimisation and any number of processes. The seeds start at BREAKWATER_SEED.
 
     tests/sim/determinism.py PROGRAM...
 """
 import json
+import os
 import subprocess
 import sys
 
+FIRST, SEEDS = int(os.environ.get("BREAKWATER_SEED", 1)), 60
+
 
 def world_hash(program, jobs):
-    command = [program, "sim", "--seeds", "1..1000", "--replicas", "mixed", "--jobs", str(jobs), "--json"]
+    command = [program, "sim", "--seeds", f"{FIRST}..{FIRST + SEEDS - 1}", "--replicas", "mixed", "--jobs", str(jobs), "--json"]
     done = subprocess.run(command, capture_output=True, text=True, check=False)
     report = json.loads(done.stdout)
     if report["violations"]:

@@ -36,8 +36,7 @@ def missing(root):
     known = subcommands(root)
     sources = [file for folder in TOP_FOLDERS
                for file in sorted([*root.glob(f"{folder}/**/*.hpp"), *root.glob(f"{folder}/**/*.cpp")])]
-    code_files = [*sources, *root.glob("scripts/check"), *root.glob("tests/reconfig/*.py"), *root.glob("tests/observability/*.py"),
-                  *root.glob("tests/api/*.py")]
+    code_files = [*sources, *root.glob("tests/*/*.py")]
     words = {word for file in code_files for word in re.findall(r"\w+", file.read_text(encoding="utf-8"))}
     for document in documents(root):
         text = document.read_text(encoding="utf-8")

@@ -10,6 +10,7 @@
 #include "booking/booking_machine.hpp"
 #include "crypto/batch.hpp"
 #include "crypto/keys.hpp"
+#include "pbft/messages.hpp"
 #include "replica/application.hpp"
 #include "replica/audit/audit.hpp"
 #include "store/memory_disk.hpp"

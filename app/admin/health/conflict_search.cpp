@@ -5,8 +5,8 @@
 
 #include "app/admin/interrupts.hpp"
 #include "core/pull.hpp"
-#include "pbft/validation.hpp"
-#include "replica/audit/audited_group.hpp"
+#include "net/codec/reconfig.hpp"
+#include "replica/audit/signatures.hpp"
 #include "sdk/client/cluster_client.hpp"
 #include "sdk/config/key_files.hpp"
 
@@ -45,13 +45,6 @@ CertificatesBySlot fetch_certificates(ClusterClient& client, const std::vector<R
   return certificates;
 }
 
-bool is_valid_commit(const Certificate& commits, const audit::SignedGroup& group) {
-  return pbft::is_commit_certificate(commits, group.config) &&
-         std::ranges::all_of(commits.entries, [&](const Certificate::Entry& entry) {
-           return group.checker.verifies(commits.signed_by(entry));
-         });
-}
-
 // Certificates of different views convict nobody by themselves. An audit also reads the view changes between them.
 std::vector<pbft::Evidence> evidence_in(const Certificate& one, const Certificate& other) {
   std::vector<pbft::Evidence> evidence;
@@ -71,7 +64,7 @@ std::optional<ProvenConflict> conflict_in(CertificatesBySlot certificates, const
       return c.second.statement.digest != held.begin()->second.statement.digest;
     };
     if (std::ranges::none_of(held, differs)) continue;
-    std::erase_if(held, [&](const auto& c) { return !is_valid_commit(c.second, signatures); });
+    std::erase_if(held, [&](const auto& c) { return !audit::is_valid_commit(signatures, c.second); });
     const auto other = std::ranges::find_if(held, differs);
     if (other == held.end()) continue;
     if (!conflict) conflict = ProvenConflict{slot, {}};

@@ -11,6 +11,7 @@
 #include "app/admin/process/process.hpp"
 #include "app/node/os/ports.hpp"
 #include "app/node/os/replica_lock.hpp"
+#include "net/codec/reconfig.hpp"
 #include "net/transport/resolver.hpp"
 #include "sdk/client/cluster_client.hpp"
 #include "sdk/config/key_files.hpp"

@@ -6,7 +6,7 @@
 #include <set>
 #include <string_view>
 
-#include "net/codec/codec.hpp"
+#include "net/codec/client.hpp"
 #include "pbft/evidence/evidence.hpp"
 #include "sdk/config/cluster_dir.hpp"
 

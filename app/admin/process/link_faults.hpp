@@ -3,7 +3,7 @@
 
 #include <set>
 
-#include "net/codec/codec.hpp"
+#include "net/codec/client.hpp"
 #include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater {

@@ -9,6 +9,7 @@
 #include "app/admin/reconfig/group_change.hpp"
 #include "app/admin/reconfig/newcomer_progress.hpp"
 #include "core/printable.hpp"
+#include "net/codec/reconfig.hpp"
 #include "sdk/config/key_files.hpp"
 
 namespace breakwater {

@@ -15,7 +15,7 @@
 #include "bench/live/run_plan.hpp"
 #include "bench/live/run_regions.hpp"
 #include "bench/workload.hpp"
-#include "net/codec/codec.hpp"
+#include "net/codec/client.hpp"
 
 namespace breakwater::cli {
 

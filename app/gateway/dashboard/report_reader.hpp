@@ -2,7 +2,7 @@
 #pragma once
 
 #include "app/events/event.hpp"
-#include "net/codec/codec.hpp"
+#include "net/codec/client.hpp"
 
 namespace breakwater::gateway {
 

@@ -11,6 +11,7 @@
 #include "app/gateway/dashboard/audit_runner.hpp"
 #include "app/gateway/dashboard/report_reader.hpp"
 #include "core/printable.hpp"
+#include "net/codec/reconfig.hpp"
 #include "sdk/client/cluster_client.hpp"
 #include "sdk/client/routing_policies.hpp"
 

@@ -1,7 +1,8 @@
 #include "app/node/engines/engine_adapter.hpp"
 
 #include "app/node/engines/engine_adapters.hpp"
-#include "net/codec/codec.hpp"
+#include "net/codec/reconfig.hpp"
+#include "net/codec/transfer.hpp"
 
 namespace breakwater {
 

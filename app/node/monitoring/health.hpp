@@ -7,7 +7,7 @@
 #include <filesystem>
 
 #include "app/node/os/unix_address.hpp"
-#include "net/codec/codec.hpp"
+#include "net/codec/client.hpp"
 #include "store/files/descriptor.hpp"
 
 namespace breakwater {

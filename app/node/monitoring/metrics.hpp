@@ -6,7 +6,9 @@
 #include <map>
 
 #include "app/node/os/clocks.hpp"
-#include "core/engine.hpp"
+#include "core/engine_status.hpp"
+#include "core/message.hpp"
+#include "core/reject_reason.hpp"
 #include "core/slow_disk_detector.hpp"
 
 namespace breakwater {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "crypto/digest.hpp"
+#include "net/codec/hint.hpp"
 
 namespace breakwater {
 

@@ -11,8 +11,9 @@
 #include <functional>
 #include <map>
 
-#include "core/engine.hpp"
-#include "net/codec/codec.hpp"
+#include "core/ready.hpp"
+#include "net/codec/client.hpp"
+#include "net/codec/hint.hpp"
 #include "replica/reconfig/chain.hpp"
 #include "store/store.hpp"
 

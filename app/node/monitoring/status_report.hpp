@@ -7,7 +7,7 @@
 #include "app/node/monitoring/metrics.hpp"
 #include "app/node/os/clocks.hpp"
 #include "app/node/process_host.hpp"
-#include "net/codec/codec.hpp"
+#include "net/codec/client.hpp"
 #include "replica/replica.hpp"
 
 namespace breakwater {

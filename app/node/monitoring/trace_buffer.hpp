@@ -7,7 +7,7 @@
 #include "app/events/ring_buffer.hpp"
 #include "app/events/tracer.hpp"
 #include "app/node/os/clocks.hpp"
-#include "net/codec/codec.hpp"
+#include "net/codec/client.hpp"
 
 namespace breakwater {
 

@@ -6,7 +6,7 @@
 #include "bench/workload.hpp"
 #include "core/pull.hpp"
 #include "crypto/randomized_signature.hpp"
-#include "net/codec/codec.hpp"
+#include "net/codec/pbft.hpp"
 
 namespace breakwater {
 

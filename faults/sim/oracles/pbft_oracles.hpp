@@ -1,6 +1,7 @@
 // The additional invariants of PBFT: certificates are valid, and no correct replica contradicts itself.
 #pragma once
 
+#include "crypto/certificate.hpp"
 #include "crypto/signer.hpp"
 #include "faults/sim/oracles/oracles.hpp"
 

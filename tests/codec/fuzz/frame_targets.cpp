@@ -2,7 +2,12 @@
 #include <algorithm>
 
 #include "core/assert.hpp"
-#include "net/codec/codec.hpp"
+#include "net/codec/client.hpp"
+#include "net/codec/hint.hpp"
+#include "net/codec/pbft.hpp"
+#include "net/codec/raft.hpp"
+#include "net/codec/reconfig.hpp"
+#include "net/codec/transfer.hpp"
 #include "tests/codec/fuzz/targets.hpp"
 #include "tests/support/chain_samples.hpp"
 

@@ -1,4 +1,6 @@
-// libFuzzer's entry, once per target: BREAKWATER_FUZZ_TARGET names it.
+// libFuzzer's entry. The environment variable BREAKWATER_FUZZ_TARGET names the target.
+#include <cstdlib>
+
 #include "core/assert.hpp"
 #include "crypto/keys.hpp"
 #include "tests/codec/fuzz/targets.hpp"
@@ -7,7 +9,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   using namespace breakwater;  // NOLINT: a stand-alone program
   static const fuzz::Target* const kTarget = [] {
     BW_ASSERT(!crypto_init());
-    return fuzz::find_target(BREAKWATER_FUZZ_TARGET);
+    const char* const name = std::getenv("BREAKWATER_FUZZ_TARGET");
+    return name == nullptr ? nullptr : fuzz::find_target(name);
   }();
   BW_ASSERT(kTarget != nullptr);
   kTarget->run(ByteView(data, size));

@@ -1,5 +1,5 @@
 // What is fuzzed: every decoder of hostile or damaged bytes, and a replica fed with them. The same functions run under
-// libFuzzer (preset `fuzz`) and over the committed corpus in every build (the suite `corpus`).
+// libFuzzer (preset `sanitize`) and over the committed corpus in every build (the suite `corpus`).
 #pragma once
 
 #include <span>

@@ -9,6 +9,7 @@
 #include "app/gateway/metrics.hpp"
 #include "app/node/monitoring/metrics.hpp"
 #include "app/node/monitoring/state_comparison.hpp"
+#include "crypto/batch.hpp"
 
 namespace breakwater::monitoring_test {
 

@@ -1,5 +1,6 @@
 // When a replica sends echoes, and what it learns from them.
 #include "app/node/timing_estimator.hpp"
+#include "net/codec/hint.hpp"
 
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>

@@ -8,6 +8,7 @@
 #include "faults/adversary/replica_faults.hpp"
 #include "faults/sim/crypto/fake_crypto.hpp"
 #include "pbft/evidence/evidence.hpp"
+#include "pbft/messages.hpp"
 #include "tests/support/idle_engine.hpp"
 
 namespace breakwater::byzantine_rig {

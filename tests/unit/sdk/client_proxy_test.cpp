@@ -7,6 +7,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "crypto/keys.hpp"
+#include "net/codec/hint.hpp"
 #include "tests/support/client_rig.hpp"
 
 namespace breakwater::client_test {

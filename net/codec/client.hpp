@@ -1,67 +1,23 @@
-// Converts between messages and FlatBuffers frames (net/codec/schema/). The verifier runs at this gate, before any
-// field is read. Pure functions; any thread.
+// The frames between a client and a replica. Pure functions; any thread.
 #pragma once
 
 #include <expected>
 #include <functional>
-#include <memory>
+#include <map>
 #include <set>
 #include <string>
 #include <variant>
 #include <vector>
 
+#include "core/engine_status.hpp"
+#include "core/quorum.hpp"
 #include "core/reject_reason.hpp"
 #include "core/reply.hpp"
+#include "core/request.hpp"
 #include "core/request_number.hpp"
-#include "core/transfer_messages.hpp"
-#include "net/transport/transport.hpp"
-#include "pbft/limits.hpp"
-#include "pbft/messages.hpp"
-#include "raft/messages.hpp"
-#include "replica/reconfig/messages.hpp"
 
 namespace breakwater {
 
-// Between replicas (PBFT). Digests are recomputed on decoding; nothing is authenticated yet. Refusals: `malformed`,
-// `oversized`, `wrong_kind` (a statement of another kind than its message), `sender_mismatch` (a replica's message
-// signed as a client), `unexpected_message` (another protocol number, an unknown message).
-Bytes encode_frame(const pbft::PbftMessage& message);
-// `limits` are the group's limits. A longer body is refused before it is read.
-std::expected<pbft::PbftMessagePtr, RejectReason> decode_pbft_frame(
-    ByteView frame, const pbft::BodyLimits& limits = pbft::kMaxBodyLimits);
-
-// Between replicas (Raft). Refusals: `malformed`, `oversized`, `unexpected_message`, as above.
-Bytes encode_frame(const raft::RaftMessage& message);
-std::expected<raft::RaftMessagePtr, RejectReason> decode_raft_frame(ByteView frame);
-
-// Between replicas (state transfer, for any engine), with the same refusals. All other frames belong to the engine.
-Bytes encode_frame(const TransferMessage& message);
-bool is_transfer_frame(ByteView frame);
-std::expected<std::shared_ptr<const TransferMessage>, RejectReason> decode_transfer_frame(ByteView frame);
-
-// About configurations, on any connection.
-Bytes encode_chain_frame(const ChainMessage::Body& body);
-bool is_chain_frame(ByteView frame);
-std::expected<ChainMessage::Body, RejectReason> decode_chain_frame(ByteView frame);
-
-// Hints, on any connection. Losing them costs only time.
-struct StateRoot {
-  SequenceNumber slot;
-  Digest root;  // of the state and the log after that slot
-};
-struct Echo {
-  std::uint64_t sent = 0;  // microseconds on the steady clock of the side that asks
-  bool is_answer = false;
-  std::optional<StateRoot> state = {};  // a recent state of the replica that sends it; only monitoring uses it
-  std::uint64_t sync_us = 0;            // how long the last sync of that replica took; 0 if there was none
-};
-using Hint = std::variant<Echo, RequestAuth>;
-Bytes encode_frame(const Echo& echo);
-Bytes encode_frame(const RequestAuth& request_auth);
-// Returns nothing for any other frame. That check is cheap.
-std::optional<Hint> decode_hint_frame(ByteView frame);
-
-// Between a client and a replica.
 struct EventQuery {
   std::uint64_t after = 0;  // the number of the last event that the client has
   bool with_suites = false;
@@ -122,8 +78,8 @@ struct StatusReport {
 using ClientFrame = std::variant<RequestPtr, StatusQuery, SetLinkFaults, SetFaults>;  // client to replica
 using ReplicaAnswer = std::variant<Reply, StatusReport>;                              // replica to client
 // A reply carries its proof only with `signed_reply`, and its leader only when redirected. A report's texts and lists
-// are truncated to the reader's limits. The decoders refuse as above; a message for the opposite direction is
-// `unexpected_message`.
+// are truncated to the reader's limits. Refusals: `malformed`, `oversized`, `unexpected_message` (also for a message of
+// the opposite direction).
 Bytes encode_frame(const Request& request);
 Bytes encode_frame(const StatusQuery& query);
 Bytes encode_frame(const SetLinkFaults& faults);

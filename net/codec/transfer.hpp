@@ -1,0 +1,17 @@
+// The messages of a state transfer as frames, for any engine. Pure functions; any thread.
+#pragma once
+
+#include <expected>
+#include <memory>
+
+#include "core/reject_reason.hpp"
+#include "core/transfer_messages.hpp"
+
+namespace breakwater {
+
+// Refusals: `malformed`, `oversized`, `unexpected_message` (another protocol number, an unknown message).
+Bytes encode_frame(const TransferMessage& message);
+bool is_transfer_frame(ByteView frame);
+std::expected<std::shared_ptr<const TransferMessage>, RejectReason> decode_transfer_frame(ByteView frame);
+
+}  // namespace breakwater

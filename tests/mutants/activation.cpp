@@ -1,0 +1,12 @@
+// Switches on the mutant that BW_MUTANT names, before any case runs.
+#include <boost/test/unit_test.hpp>
+
+#include "core/mutant.hpp"
+
+struct RequestedMutant {
+  void setup() {
+    const auto activated = breakwater::activate_mutant(breakwater::requested_mutant());
+    if (!activated) BOOST_FAIL(activated.error());
+  }
+};
+BOOST_TEST_GLOBAL_FIXTURE(RequestedMutant);
