@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "crypto/certificate.hpp"
 #include "net/codec/frame.hpp"
 #include "net/codec/schema/client_generated.h"
 
