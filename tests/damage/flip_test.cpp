@@ -1,47 +1,28 @@
-// Flips each byte of a replica's store, one at a time. The flip must have no effect, be repaired, or keep the replica
-// from starting. CI runs a sample. To run all flips:
-//   build/release/tests/test_damage -- --all [--seed S] [--jobs N]
+// Flips bytes of a replica's store, one at a time. The flip must have no effect, be repaired, or keep the replica from
+// starting. flips_test.py makes the store, runs this program, and explains the variables of its environment.
 #include <algorithm>
 #include <array>
 #include <boost/test/unit_test.hpp>
 #include <chrono>
 #include <cstdio>
-#include <fstream>
+#include <numeric>
 #include <random>
+#include <thread>
 
 #include "store/lmdb/lmdb_check.hpp"
 #include "tests/damage/file_map.hpp"
 #include "tests/damage/flips.hpp"
-#include "tests/integration/cluster_rig.hpp"
 #include "tests/support/scratch.hpp"
 
 namespace breakwater::damage {
 namespace {
 
 constexpr std::size_t kPage = 4096;
-constexpr std::size_t kWanted = std::size_t{1} << 20;  // reached in small steps: the whole file takes hours
-constexpr int kReplica = 1;
 
-struct Arguments {
-  bool all = false;
-  std::uint64_t seed = 1;
-  std::uint32_t jobs = 2;
-  std::size_t flips = 400;  // used without --all
-};
-
-Arguments arguments() {
-  const auto& suite = boost::unit_test::framework::master_test_suite();
-  Arguments out;
-  for (int i = 1; i < suite.argc; ++i) {
-    const std::string word = suite.argv[i];
-    const auto number = [&] { return i + 1 < suite.argc ? std::stoull(suite.argv[++i]) : 0; };
-    if (word == "--all") out.all = true;
-    else if (word == "--seed") out.seed = number();
-    else if (word == "--jobs") out.jobs = static_cast<std::uint32_t>(number());
-    else if (word == "--flips") out.flips = number();
-    else BOOST_FAIL("unknown argument " + word);
-  }
-  return out;
+std::string variable(const char* name) {
+  const char* const value = std::getenv(name);
+  BOOST_REQUIRE_MESSAGE(value != nullptr, name << " is not set; run tests/damage/flips_test.py");
+  return value;
 }
 
 // A directory in memory, if the machine has one, so that syncs cost nothing.
@@ -59,39 +40,35 @@ class FastScratch {
   std::filesystem::path path;
 };
 
-// Runs enough bookings on a real group, stops it, and returns one replica's store. The bytes after LMDB's last page are
-// cut off: they are zeros that nobody reads.
-Bytes store_of(const testing::ClusterRig& rig) {
-  rig.start();
-  const auto file = rig.replica_dir(kReplica) / "store" / "data.mdb";
-  Bytes content;
-  for (int round = 0; round < 60 && content.size() < kWanted; ++round) {
-    const int commands = round == 0 ? 100 : 60;
-    const auto replay = rig.run({"replay", rig.trace(40 + round, commands).string(), "--desks", "8", "--json"});
-    BOOST_REQUIRE_MESSAGE(replay.exit_code == 0, replay);
-    rig.stop();
-    content = breakwater::testing::content_of_file(file);
-    const FileCheck check = check_file(content);
-    if (!check.sound()) BOOST_FAIL(check.problems().front());
-    content.resize(check.pages * kPage);
-    if (content.size() < kWanted) rig.start();
-  }
-  BOOST_REQUIRE(content.size() >= kWanted);
+// Cuts off the bytes after LMDB's last page: they are zeros that nobody reads.
+Bytes pages_of(const std::filesystem::path& file) {
+  Bytes content = testing::content_of_file(file);
+  const FileCheck check = check_file(content);
+  if (!check.sound()) BOOST_FAIL(check.problems().front());
+  content.resize(check.pages * kPage);
   return content;
 }
 
-// Chooses the fields of both meta pages, page headers, and random other offsets. Few of them are in free pages, which
-// hold no stored data. The result is sorted and has no duplicates.
-std::vector<std::size_t> sample(const Bytes& file, const std::vector<Area>& areas, const Arguments& a) {
-  std::mt19937_64 random(a.seed);
+// Chooses `count` offsets, or all if the file has no more. First come the fields of both meta pages. Half of the others
+// come from each area in turn, so that small areas get their share. The other half come from anywhere but free pages,
+// which hold no stored data. The result is sorted and has no duplicates.
+std::vector<std::size_t> sample(const std::vector<Area>& areas, std::size_t count, std::uint64_t seed) {
+  std::vector<std::size_t> all(areas.size());
+  std::iota(all.begin(), all.end(), 0);
+  if (count >= all.size()) return all;
+  std::array<std::vector<std::size_t>, kAreas> by_area;
+  for (const std::size_t offset : all) by_area[static_cast<std::size_t>(areas[offset])].push_back(offset);
+
+  std::mt19937_64 random(seed);
   std::set<std::size_t> chosen;
   for (const std::size_t page : {std::size_t{0}, std::size_t{1}}) {
     for (std::size_t byte = 0; byte < 152; byte += 2) chosen.insert(page * kPage + byte + random() % 2);
   }
-  for (int i = 0; i < 60; ++i) chosen.insert(random() % (file.size() / kPage) * kPage + random() % 24);
-  while (chosen.size() < a.flips) {
-    const std::size_t offset = random() % file.size();
-    if (areas[offset] != Area::free_page || random() % 32 == 0) chosen.insert(offset);
+  for (std::size_t turn = 0; chosen.size() < count; ++turn) {
+    const std::vector<std::size_t>& from = turn % 2 == 0 ? by_area[turn / 2 % kAreas] : all;
+    if (from.empty()) continue;
+    const std::size_t offset = from[random() % from.size()];
+    if (&from != &all || areas[offset] != Area::free_page) chosen.insert(offset);
   }
   return {chosen.begin(), chosen.end()};
 }
@@ -118,21 +95,18 @@ void print(const Tally& table) {
 BOOST_AUTO_TEST_SUITE(damage)
 
 BOOST_AUTO_TEST_CASE(a_flipped_byte_is_without_effect_or_repaired_or_a_clean_stop) {
-  const Arguments a = arguments();
-  const testing::ClusterRig rig;
-  const Bytes file = store_of(rig);
+  const std::filesystem::path cluster = variable("BREAKWATER_DIR");
+  const std::string count = variable("BREAKWATER_FLIPS");
+  const std::uint64_t seed = std::stoull(variable("BREAKWATER_SEED"));
+  const Bytes file = pages_of(cluster / "replica-1/store/data.mdb");
   const std::vector<Area> areas = map_of(file);
-  std::vector<std::size_t> offsets;
-  if (a.all) {
-    for (std::size_t i = 0; i < file.size(); ++i) offsets.push_back(i);
-  } else {
-    offsets = sample(file, areas, a);
-  }
-  std::printf("a store of %zu bytes; %zu flips, seed %lu\n", file.size(), offsets.size(), a.seed);
+  const std::vector<std::size_t> offsets = sample(areas, count == "all" ? file.size() : std::stoull(count), seed);
+  const std::uint32_t jobs = std::clamp(std::thread::hardware_concurrency(), 1u, kMaxJobs);
+  std::printf("a store of %zu bytes; %zu flips, seed %lu\n", file.size(), offsets.size(), seed);
   std::fflush(stdout);
   const FastScratch scratch;
   const auto from = std::chrono::steady_clock::now();
-  const Flips flips = flip_each(rig.dir(), ReplicaId(kReplica), scratch.path, file, offsets, a.seed, a.jobs);
+  const Flips flips = flip_each(cluster, ReplicaId(1), scratch.path, file, offsets, seed, jobs);
   Tally table{};
   for (std::size_t i = 0; i < offsets.size(); ++i) {
     ++table[static_cast<std::size_t>(areas[offsets[i]])][static_cast<std::size_t>(flips.verdicts[i])];

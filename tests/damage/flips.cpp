@@ -24,7 +24,7 @@ struct Shared {
     std::size_t next;  // index of the current offset
     bool checking;     // not yet past the check
   };
-  Worker workers[16];
+  Worker workers[kMaxJobs];
   char complaints[kComplaints][200];
   std::size_t complained;
 };
@@ -103,7 +103,7 @@ std::uint8_t mask_at(std::size_t offset, std::uint64_t seed) {
 
 Flips flip_each(const std::filesystem::path& cluster, ReplicaId id, const std::filesystem::path& scratch, ByteView file,
                 const std::vector<std::size_t>& offsets, std::uint64_t seed, std::uint32_t jobs) {
-  BW_ASSERT(jobs >= 1 && jobs <= std::size(Shared{}.workers));
+  BW_ASSERT(jobs >= 1 && jobs <= kMaxJobs);
   const Task task{cluster, id, scratch, file, offsets, seed, jobs};
   auto* const shared = share<Shared>(1);
   auto* const verdicts = share<Verdict>(offsets.size());

@@ -15,6 +15,8 @@ enum class Verdict : std::uint8_t {
 };
 inline constexpr std::size_t kVerdicts = 6;
 
+inline constexpr std::uint32_t kMaxJobs = 16;
+
 struct Flips {
   std::vector<Verdict> verdicts;        // one for each offset, in the same order
   std::vector<std::string> complaints;  // explanations of the `wrong` verdicts

@@ -1,4 +1,4 @@
-// The public client, while no replica runs. tests/integration/calls_test.cpp uses it with a running cluster.
+// The public client, while no replica runs. live_client_test.cpp uses it with a running cluster.
 #include "breakwater/client.hpp"
 
 #include <boost/test/unit_test.hpp>

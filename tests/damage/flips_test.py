@@ -1,0 +1,27 @@
+"""Makes a real store, and has the program test_damage (flip_test.cpp) flip its bytes.
+
+BREAKWATER_FLIPS is the number of bytes (400 or more), or "all", which takes hours. BREAKWATER_SEED chooses the bytes and their bits.
+"""
+import itertools
+import os
+import pathlib
+
+from rig import FREQUENT_CHECKPOINTS, IS_FULL_TIER, PROGRAM, ClusterTest
+from rig.replay import Replay
+
+FLIPS = 20_000 if IS_FULL_TIER and "BREAKWATER_SANITIZED" not in os.environ else 400
+PAGES = 256  # reached in small steps, because each flip reads the whole file
+
+
+class Flips(ClusterTest):
+    def test_a_flipped_byte_is_without_effect_or_repaired_or_a_clean_stop(self):
+        self.cluster.init("--desks", 8, settings=FREQUENT_CHECKPOINTS)
+        for seed in itertools.count(40):
+            self.cluster.start()
+            Replay(self.cluster, seed, 500 if seed == 40 else 100, "--desks", 8).expect_all_answered()
+            self.cluster.stop()
+            if self.cluster.ask("store", "check", "--replica", 1)["pages"] >= PAGES:
+                break
+        environment = {"BREAKWATER_FLIPS": str(FLIPS), "BREAKWATER_SEED": "1", **os.environ, "BREAKWATER_DIR": str(self.cluster.dir)}
+        program = pathlib.Path(PROGRAM).parent / "tests/test_damage"
+        self.assertEqual(self.cluster.spawn(program, "--color_output=no", env=environment, stdout=None, stderr=None).wait(), 0)

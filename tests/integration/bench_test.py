@@ -1,0 +1,165 @@
+"""`bench` and `load` must measure real groups, report in the contract's format, and leave nothing behind.
+
+These tests check that the figures exist, not how good they are.
+"""
+import json
+import os
+import re
+import signal
+
+from integration.refusal import expect_refusal
+from rig import PROGRAM, ClusterTest, wait_until
+from rig.replay import executed
+
+SHORT_WINDOWS = ("--windows", 2, "--window-ms", 90, "--warm-up-ms", 0)
+MISTAKES = {
+    "--only paxos": "paxos",
+    "--replicas 2": "--replicas 2",
+    "--engine paxos": "--engine",
+    "--bundle 64 --outstanding 16": "--outstanding",
+    "--payload 14": "--payload",
+    "--payload 3000 --bundle 128 --outstanding 256": "--payload",
+    "--full --engine raft": "--full",
+    "--open-loop 0": "--open-loop",
+    "--open-loop 100 --outstanding 4": "--outstanding",
+    "--dir /nowhere": "/nowhere",
+    "--dir /nowhere --engine raft": "--engine",
+    "--dir /nowhere --suite": "--suite",
+    "--report /nowhere/report.html": "/nowhere/report.html",
+}
+
+
+class OwnGroups(ClusterTest):
+    def begin(self, *words):
+        """The bench makes its groups in `tmp`. It must not use the cluster that the environment names."""
+        environment = {**os.environ, "TMPDIR": str(self.cluster.tmp), "BREAKWATER_DIR": "/nowhere"}
+        return self.cluster.spawn(PROGRAM, "bench", *words, env=environment)
+
+    def ask(self, *words):
+        return json.loads(self.cluster.finish(self.begin("--json", *words)).stdout)
+
+    def expect_nothing_left(self):
+        self.assertEqual((os.listdir(self.cluster.tmp), self.cluster.processes()), ([], []))
+
+    def expect_positive(self, figures, *names):
+        for name in names:
+            self.assertGreater(figures[name] or 0, 0, (name, figures))
+
+    def expect_shape(self, case):
+        self.expect_positive(case, "throughput_per_s", "cpu_us_per_command")
+        self.expect_positive(case["latency_us"], "p50", "p95", "p99", "max")
+        is_signed = case["signed_requests"] or case["signed_votes"]
+        self.assertEqual((case["signature_floor_us_per_command"] or 0) > 0, is_signed, case)
+        self.assertEqual((case["latency_floor_us"] or 0) > 0, is_signed or case["durable"], case)
+        self.assertIs(case["valid"], case["invalid_reason"] is None, case)
+        self.assertIs(case["insecure"], case["engine"] == "pbft" and not case["signed_requests"], case)
+        # A command that fails would be refused.
+        self.assertEqual(["refused" in str(window["invalid_reason"]) for window in case["windows"]], [False] * 2, case)
+
+    def test_the_headline(self):
+        page = self.cluster.tmp / "report.html"
+        output = self.ask(*SHORT_WINDOWS, "--report", page)
+        for text in ("version", "commit", "date"):
+            self.assertIsInstance(output[text], str)
+        self.expect_positive(output["machine"], "cores", "ed25519_verify_us", "ed25519_sign_us", "commit_us", "commit_us_all_writing")
+        headline = output["headline"]
+        self.assertEqual(headline["pairs"] + headline["rounds_left_out"], 2)
+        self.assertTrue(headline["ratio_low"] <= headline["ratio"] <= headline["ratio_high"], headline)
+        self.assertAlmostEqual(headline["raft_per_s"] / headline["pbft_per_s"] / headline["ratio"], 1, delta=0.05)
+        self.assertEqual([len(output[part]) for part in ("costs", "curve", "cases")], [4, 8, 14])
+        for case in output["cases"]:
+            self.expect_shape(case)
+        last = output["cases"][-1]
+        for same in (last["throughput_per_s"], output["curve"][-1]["throughput_per_s"]["value"]):
+            self.assertAlmostEqual(same, headline["pbft_per_s"], delta=0.01)
+        expected = {"name": "pbft-4 durable b1 o256 16B", "engine": "pbft", "n": 4, "f": 1, "signed_requests": True,
+                    "signed_votes": True, "durable": True, "bundle": 1, "outstanding": 256, "payload_bytes": 16}
+        self.assertEqual({name: last[name] for name in expected}, expected)
+        self.assertRegex(page.read_text(), r"(?s)bench --only unbundled.*</html>\n\Z")
+        page.unlink()
+        self.expect_nothing_left()
+
+    def test_the_other_kinds_of_case_answer(self):
+        """What the headline leaves out: Raft with signed requests, stores in memory, bundles and large commands."""
+        output = self.ask("--only", "signed memory b16 o64 1024B", "--windows", 2, "--window-ms", 200, "--warm-up-ms", 100)
+        self.assertEqual((output["headline"], len(output["cases"])), (None, 2))
+        for case in output["cases"]:
+            self.expect_shape(case)
+        self.expect_nothing_left()
+
+    def test_an_interruption_leaves_nothing(self):
+        for words, number, replicas in (([], signal.SIGINT, 0), ([], signal.SIGTERM, 2), (["--suite"], signal.SIGINT, 2)):
+            bench = self.begin(*words, *SHORT_WINDOWS)
+            # The bench creates its directory once it handles signals. Its replicas name that directory.
+            wait_until(lambda: os.listdir(self.cluster.tmp) and len(self.cluster.processes()) >= replicas, "it has begun")
+            bench.send_signal(number)
+            self.assertIn("interrupted", self.cluster.finish(bench, expect=3).stderr)
+            self.expect_nothing_left()
+
+    def test_a_mistake_gets_a_line(self):
+        for words, named in MISTAKES.items():
+            with self.subTest(words):
+                expect_refusal(self.cluster.finish(self.begin(*words.split(), *SHORT_WINDOWS), expect=None), named)
+        self.expect_nothing_left()
+
+
+class RunningGroup(ClusterTest):
+    def expect_closed(self, output):
+        voyage = re.search(r"\S+-V1", output["left_behind"])[0]
+        self.assertEqual(self.cluster.ask("book", "show", "--voyage", voyage, expect=1)["reason"], "voyage_closed")
+
+    def test_bench_and_load_measure_it_and_leave_its_bookings_alone(self):
+        cluster = self.cluster
+        cluster.init(settings={"idempotency_table_bytes": 65536})  # the load would fill it, if it used keys
+        self.assertIn("no replica runs", cluster.run("load", expect=3).stderr)
+        cluster.start()
+        cluster.open("V1", "C", 3)
+        cluster.ask("book", "reserve", "--voyage", "V1", "--class", "C", "--booking", 1)
+
+        measured = cluster.ask("bench", "--outstanding", "1,8", "--windows", 2, "--window-ms", 50, "--warm-up-ms", 0)
+        self.assertEqual((len(measured["cases"]), len(measured["curve"]), measured["cases"][1]["engine"]), (2, 2, "pbft"))
+        self.assertGreater(measured["cases"][1]["throughput_per_s"], 0)
+        self.expect_closed(measured)
+        open_loop = cluster.ask("bench", "--open-loop", 100, "--windows", 1, "--window-ms", 50, "--warm-up-ms", 0)
+        self.assertEqual(open_loop["cases"][0]["open_loop_per_s"], 100)
+
+        loaded = cluster.ask("load", "--rate", 1000, "--seconds", 0.3)
+        self.assertTrue(0 < loaded["accepted"] == loaded["commands"] <= 310, loaded)
+        self.expect_closed(loaded)
+        self.assertEqual(cluster.ask("book", "show", "--booking", 1)["result"]["suite"], "C-1")
+
+        before = executed(cluster)
+        endless = cluster.begin("load", "--json")
+        wait_until(lambda: executed(cluster) > before + 10, "the load books")
+        endless.send_signal(signal.SIGINT)
+        self.assertGreater(json.loads(cluster.finish(endless, expect=None).stdout)["accepted"], 0)
+
+
+class InsecureCluster(ClusterTest):
+    """Normally only `bench` makes such a cluster. Nobody may mistake it for one that gives proofs."""
+
+    def launch(self, settings):
+        self.cluster.init()
+        with open(self.cluster.dir / "cluster.toml", "a") as file:
+            file.write("\n[bench]\n" + settings)
+        self.cluster.start()
+        self.cluster.open("V", "C", 3)
+
+    def test_it_is_labelled_insecure_and_gives_no_proofs(self):
+        self.launch("insecure_unsigned_votes = true\ninsecure_unsigned_requests = true\n")
+        self.cluster.reserve(1)
+        self.assertIn("replicas sign nothing", self.cluster.ask("status", expect=None)["insecure"])
+        for text in (self.cluster.run("status", expect=None).stdout, self.cluster.log(0)):
+            self.assertIn("INSECURE, for measurement only", text)
+        file = self.cluster.tmp / "receipt"
+        for words in (["audit"], ["book", "--receipt", file, "reserve", "--voyage", "V", "--class", "C", "--booking", 2]):
+            self.assertIn("INSECURE", self.cluster.run(*words, expect=2).stderr)
+        self.assertFalse(file.exists())
+
+    def test_in_memory_leaves_no_store(self):
+        """Even in the bench, a replica that forgot everything must not vote again."""
+        self.launch("in_memory = true\n")
+        self.cluster.run("log", "--replica", 0, expect=2)
+        self.assertIn("stores end with their processes", self.cluster.ask("status", expect=None)["insecure"])
+        self.cluster.kill(2)
+        self.assertIn("must not vote again", self.cluster.run("replica", "--id", 2, expect=2).stderr)

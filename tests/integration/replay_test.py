@@ -1,0 +1,76 @@
+"""`replay` with a bad trace, without a group, and when it is interrupted."""
+import json
+import signal
+
+from integration.refusal import expect_refusal
+from rig import Cluster, ClusterTest, wait_until
+from rig.replay import Replay, executed, slots_of
+
+HEADER = "date,action,voyage,class,booking\n"
+LINE = "2030-01-01,reserve,V,C,12\n"
+# Each trace, and the place that its refusal names.
+BAD_TRACES = {
+    "cut within a field": (HEADER + LINE + "2030-01-01,rese", ":3"),
+    "cut within the last number": (HEADER + LINE + "2030-01-01,confirm,V,C,1", ":3"),
+    "no header": (LINE + LINE, ":1"),
+    "an unknown action": (HEADER + LINE + "2030-01-01,steal,V,C,12\n" + LINE, ":3"),
+    "a booking that is not an id": (HEADER + "2030-01-01,reserve,V,C,12/b\n", ":2"),
+    "a stay that is too long": ("booked,arrival,nights,class\n2030-01-01,2030-02-01,129,C\n", ":2"),
+    "a field too many": (HEADER + LINE + LINE + "2030-01-01,reserve,V,C,12,13\n", ":4"),
+    "a nameless voyage": (HEADER + "2030-01-01,reserve,,C,12\n", ":2"),
+    "empty": ("", ""),
+}
+
+
+class Replays(ClusterTest):
+    def setUp(self):
+        super().setUp()
+        self.cluster.init()
+        self.trace = self.cluster.tmp / "trace.csv"
+
+    def write_many_voyages(self):
+        """Opening them takes 400 requests."""
+        self.trace.write_text(HEADER + "".join(f"2030-01-01,reserve,V{i},C,{i}\n" for i in range(400 * 64)))
+
+    def test_a_bad_trace_is_refused_by_line(self):
+        for name, (content, place) in BAD_TRACES.items():
+            with self.subTest(name):
+                self.trace.write_text(content)
+                expect_refusal(self.cluster.run("replay", self.trace, expect=None), f"{self.trace}{place}")
+
+    def test_without_a_group_it_ends_after_one_timeout(self):
+        """If it waited a second for each request, the rig would give up first."""
+        self.write_many_voyages()
+        self.assertEqual(self.cluster.ask("replay", self.trace, "--timeout", 1, expect=3)["commands"], 0)
+
+    def test_it_can_be_interrupted_while_it_opens_voyages(self):
+        self.write_many_voyages()
+        self.cluster.start()
+        counter = self.cluster.dir / "clients/operator/counter"
+        before = counter.read_text() if counter.exists() else None
+        replay = self.cluster.begin("replay", self.trace, "--timeout", 3600, "--json")
+        wait_until(lambda: counter.exists() and counter.read_text() != before, "it sends")
+        for number in range(4):
+            self.cluster.kill(number)
+        replay.send_signal(signal.SIGINT)
+        self.assertEqual(json.loads(self.cluster.finish(replay, expect=3).stdout)["commands"], 0)
+
+    def test_an_interrupted_replay_counts_what_is_under_way(self):
+        """It reports every command that it sent, because unanswered commands may have run."""
+        def count_unknown(number):
+            with Cluster() as cluster:
+                cluster.init()
+                cluster.start()
+                replay = Replay(cluster, 3, 20000, "--desks", 4, "--outstanding", 8).child
+                wait_until(lambda: executed(cluster) >= 10, "the desks book")
+                replay.send_signal(number)
+                summary = json.loads(cluster.finish(replay, expect=3).stdout)
+                cluster.stop()
+                slots = max((slots_of(cluster, replica) for replica in (0, 1)), key=len)
+                ran = sum(command["command"]["kind"] != "open" for slot in slots for command in slot["commands"])
+                self.assertTrue(0 < ran <= summary["commands"], (ran, summary))
+                return summary["unknown"]
+
+        for number in (signal.SIGINT, signal.SIGTERM):
+            # One slot may answer everything in flight just when the signal comes. Then the test tries again.
+            self.assertTrue(any(count_unknown(number) for _ in range(10)), "no command is ever reported as unknown")
