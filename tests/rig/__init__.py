@@ -1,6 +1,7 @@
 """The rig of all tests on real processes. docs/testing.md says how to use it."""
 from .case import ClusterTest, SharedClusterTest, for_each_engine, full_tier, needs
 from .cluster import DEFAULT_TIMERS, FREQUENT_CHECKPOINTS, LONG_TIMERS, Cluster
+from .gateway import NO_PROXY, Gateway, get
 from .load import Load
 from .ports import free_port
 from .program import IS_FULL_TIER, PROGRAM, ROOT, TIMEOUT_S, run_program, tool, wait_until
