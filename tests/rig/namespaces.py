@@ -8,10 +8,13 @@ ENTERED = "BREAKWATER_IN_NAMESPACES"
 
 
 def enter_namespaces(*options):
-    """Runs this program again under `unshare OPTIONS`, and returns True there. Returns False if the user may not."""
+    """Runs this program again under `unshare OPTIONS`, and returns True there. Returns False if the user may not.
+
+    A test module calls it while it is imported, before any case has run.
+    """
     if ENTERED in os.environ:
         return True
     unshare = ["unshare", *options]
     if not shutil.which("unshare") or subprocess.run([*unshare, "true"], capture_output=True).returncode != 0:
         return False
-    os.execvpe("unshare", [*unshare, sys.executable, "-B", *sys.argv], os.environ | {ENTERED: "1"})
+    os.execvpe("unshare", [*unshare, sys.executable, *sys.orig_argv[1:]], os.environ | {ENTERED: "1"})
