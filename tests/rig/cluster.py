@@ -135,6 +135,17 @@ class Cluster:
     def change(self, *words, **how):
         return self.ask("group", "change", *words, **how)
 
+    def restore(self, snapshot, *words, old=None):
+        """Stops the group, and makes a new one in `dir` from a snapshot. Returns where the old directory is now.
+
+        `words` are options of `group restore plan`. `old` is the snapshot's cluster directory, if that is an earlier one.
+        """
+        self.stop()
+        aside = self.dir.rename(self.tmp / f"old-{len(list(self.tmp.glob('old-*')))}")
+        for step, *more in (("plan", "--into", self.dir, *words), ("sign",), ("apply", "--into", self.dir)):
+            self.run("group", "restore", step, snapshot, aside.with_suffix(".manifest"), *more, dir=old or aside)
+        return aside
+
     def replicas(self):
         """Returns the status of each replica by its id, also while some are down."""
         return {replica["id"]: replica for replica in self.ask("status", expect=None)["replicas"]}
@@ -168,6 +179,17 @@ class Cluster:
 
     def kill(self, number):
         kill_process(self.pid(number))
+
+    @contextlib.contextmanager
+    def paused(self, *numbers):
+        pids = list(map(self.pid, numbers))
+        for pid in pids:
+            os.kill(pid, signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            for pid in pids:
+                os.kill(pid, signal.SIGCONT)
 
     def begin_replica(self, number, *words, **how):
         """Runs `breakwater replica` as a child of the test. It logs where `breakwater start` would have it log."""
