@@ -8,6 +8,7 @@ import time
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PROGRAM = os.environ.get("BREAKWATER_PROGRAM", str(ROOT / "build/release/breakwater"))
 IS_FULL_TIER = "BREAKWATER_FULL" in os.environ
+SEED = int(os.environ.get("BREAKWATER_SEED", 1))  # where a sample begins
 TIMEOUT_S = 120  # only a test that fails waits so long
 
 
