@@ -57,8 +57,8 @@ class Cluster:
     def spawn(self, *words, **how):
         """Starts any program, which ends with the cluster at the latest. `how` is for subprocess.Popen."""
         pipes = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.PIPE, "text": True}
-        self.children.append(subprocess.Popen(list(map(str, words)), **{**pipes, **how}))
-        return self.children[-1]
+        self.children.append(child := subprocess.Popen(list(map(str, words)), **{**pipes, **how}))
+        return child
 
     def begin(self, *words, dir=None, program=PROGRAM, prefix=(), env=None, **how):
         """Starts `PREFIX breakwater WORDS --dir DIR`, with `env` added to its environment. Returns the Popen."""
