@@ -12,9 +12,10 @@ def enter_namespaces(*options):
 
     A test module calls it while it is imported, before any case has run.
     """
-    if ENTERED in os.environ:
+    entered = os.environ.get(ENTERED, "").split()  # by this module, or by another one of the same run
+    if set(options) <= set(entered):
         return True
     unshare = ["unshare", *options]
     if not shutil.which("unshare") or subprocess.run([*unshare, "true"], capture_output=True).returncode != 0:
         return False
-    os.execvpe("unshare", [*unshare, sys.executable, *sys.orig_argv[1:]], os.environ | {ENTERED: "1"})
+    os.execvpe("unshare", [*unshare, sys.executable, *sys.orig_argv[1:]], os.environ | {ENTERED: " ".join([*entered, *options])})
