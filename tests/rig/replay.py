@@ -1,9 +1,12 @@
 """Replays of generated traces, and what must hold after each, no matter which replicas lied or died."""
+import itertools
 import json
 import subprocess
 import sys
 
-from .program import ROOT
+from .program import ROOT, TIMEOUT_S
+
+BOOKINGS = itertools.count(1_000_000)
 
 
 def make_trace(cluster, seed, commands):
@@ -62,3 +65,13 @@ def count_accepted(slots):
             if command["client"] != "operator":
                 outcomes.setdefault((command["client"], str(command["request"])), result["outcome"])
     return list(outcomes.values()).count("accepted")
+
+
+def reserve_many(cluster, count, *words, **how):
+    """Replays `count` reservations on a new voyage with a suite for each. Returns their ids and the summary."""
+    bookings = [str(next(BOOKINGS)) for _ in range(count)]
+    file = cluster.tmp / "reservations.csv"
+    file.write_text("date,action,voyage,class,booking\n" + "".join(f"2030-01-01,reserve,R{bookings[0]},A,{one}\n" for one in bookings))
+    summary = cluster.ask("replay", file, "--capacity", f"A={count}", "--timeout", TIMEOUT_S, *words, **how)
+    assert (summary["commands"], summary["accepted"]) == (count, count), summary
+    return bookings, summary
