@@ -32,7 +32,7 @@ class Cluster:
     """`dir` is the cluster directory. `tmp` holds it, and has room for a test's own files. close() removes both."""
 
     def __init__(self, engine="pbft"):
-        self.engine = engine
+        self.engine, self.program = engine, PROGRAM
         self.tmp = pathlib.Path(tempfile.mkdtemp(prefix="breakwater-test-"))
         self.dir = self.tmp / "cluster"
         self.first_port, self.port_lock = reserve_ports()
@@ -60,9 +60,10 @@ class Cluster:
         self.children.append(child := subprocess.Popen(list(map(str, words)), **{**pipes, **how}))
         return child
 
-    def begin(self, *words, dir=None, program=PROGRAM, prefix=(), env=None, **how):
+    def begin(self, *words, dir=None, program=None, prefix=(), env=None, **how):
         """Starts `PREFIX breakwater WORDS --dir DIR`, with `env` added to its environment. Returns the Popen."""
-        return self.spawn(*prefix, program, *words, "--dir", dir or self.dir, env={**os.environ, **(env or {})}, **how)
+        return self.spawn(*prefix, program or self.program, *words, "--dir", dir or self.dir,
+                          env={**os.environ, **(env or {})}, **how)
 
     def finish(self, child, expect=0):
         """Returns the CompletedProcess. `expect` is its exit code, or None for any."""
