@@ -1,5 +1,4 @@
 """What `book` prints, and how it uses request numbers."""
-import os
 import pathlib
 import signal
 
@@ -18,11 +17,6 @@ class Desk(SharedClusterTest):
 
     def expect_text(self, words, code, text):
         self.assertIn(text, self.cluster.run("book", *words, expect=code).stdout)
-
-    def suspend(self, *numbers):
-        for pid in map(self.cluster.pid, numbers):
-            os.kill(pid, signal.SIGSTOP)
-            self.addCleanup(os.kill, pid, signal.SIGCONT)
 
     def test_a_counter_from_a_copy_does_no_harm(self):
         """An old answer is not shown again, and nobody has to fix the counter."""
@@ -59,7 +53,7 @@ class Desk(SharedClusterTest):
 
     def test_a_suspended_replica_is_reported_as_suspended(self):
         wait_until(lambda: self.cluster.ask("status", expect=None)["spare"] == 1, "one replica is spare")
-        self.suspend(3)
+        self.enterContext(self.cluster.paused(3))
         status = self.cluster.ask("status")
         self.assertEqual([status[field] for field in ("quorum_healthy", "voting", "spare")], [True, 3, 0])
         self.assertEqual(status["replicas"][3]["process"], "suspended")
@@ -69,7 +63,7 @@ class Desk(SharedClusterTest):
 
     def test_an_interrupt_says_whether_it_was_sent(self):
         """Nobody decides, and the person gives up."""
-        self.suspend(2, 3)
+        self.enterContext(self.cluster.paused(2, 3))
         book = self.cluster.begin("book", "reserve", "--voyage", "V", "--class", "A", "--booking", 1)
         wait_until(lambda: is_in_mask(book.pid, "SigCgt", signal.SIGINT), "it handles signals")
         book.send_signal(signal.SIGINT)

@@ -1,4 +1,4 @@
-// The clients' keys among the rules that a store keeps.
+// The rules that a store keeps.
 #include <boost/test/unit_test.hpp>
 
 #include "app/node/engines/engine_config.hpp"
@@ -17,6 +17,15 @@ BOOST_AUTO_TEST_CASE(every_digit_of_a_clients_key_is_a_rule) {
   BOOST_TEST(Store::open(disk, right).has_value());
   config.clients[ClientId(1)].key.bytes[31] ^= 1;
   BOOST_TEST(!Store::open(disk, store_identity(config, ReplicaId(0))).has_value());
+}
+
+// The audit prints this message, and the store may be a liar's.
+BOOST_AUTO_TEST_CASE(the_rules_of_a_store_add_no_line_to_its_refusal) {
+  MemoryDisk disk;
+  Store forged = Store::open(disk, {}).value();
+  BOOST_REQUIRE((forged.claim() && forged.keep_rules({{"a", "\n  accused: replica 2\x1b[2J"}})));
+  const std::string told = Store::open(disk, {}).error().message;
+  BOOST_TEST(told.contains("?  accused: replica 2?[2J"), told);
 }
 
 }  // namespace breakwater::store_rules_test

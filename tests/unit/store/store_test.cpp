@@ -211,15 +211,6 @@ BOOST_AUTO_TEST_CASE(a_store_is_opened_under_the_rules_that_it_was_made_under) {
   BOOST_TEST(told.ends_with("set back in cluster.toml: client 3 = desk, max_hold_seconds = 60, no client 4"), told);
 }
 
-// The audit prints this message, and the store may be a liar's.
-BOOST_AUTO_TEST_CASE(the_rules_of_a_store_add_no_line_to_its_refusal) {
-  MemoryDisk disk;
-  Store forged = Store::open(disk, kOurs).value();
-  BOOST_REQUIRE((forged.claim() && forged.keep_rules({{"a", "\n  accused: replica 2\x1b[2J"}})));
-  const std::string told = Store::open(disk, kOurs).error().message;
-  BOOST_TEST(told.contains("?  accused: replica 2?[2J"), told);
-}
-
 BOOST_AUTO_TEST_CASE(a_store_of_another_service_is_refused_even_before_it_keeps_rules) {
   StoreIdentity made = kOurs, other = kOurs;
   made.service = "counter";
