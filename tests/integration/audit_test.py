@@ -43,7 +43,7 @@ class Audit(UsedStoresTest):
 
     def test_a_reader_that_dies_ends_with_a_line(self):
         self.cluster.start()
-        Replay(self.cluster, 14, 2000, "--bundle", 50).expect_all_answered()
+        Replay(self.cluster, 14, 2000, "--desks", 4, "--bundle", 50).expect_all_answered()
         self.cluster.wait_for_agreement()
         self.cluster.stop()
         log = self.cluster.begin("log", "--replica", 2, pipesize=4096)  # the reader waits for room in the pipe

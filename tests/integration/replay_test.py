@@ -36,19 +36,19 @@ class Replays(ClusterTest):
         for name, (content, place) in BAD_TRACES.items():
             with self.subTest(name):
                 self.trace.write_text(content)
-                expect_refusal(self.cluster.run("replay", self.trace, expect=None), f"{self.trace}{place}")
+                expect_refusal(self.cluster.run("replay", self.trace, "--desks", 1, expect=None), f"{self.trace}{place}")
 
     def test_without_a_group_it_ends_after_one_timeout(self):
         """If it waited a second for each request, the rig would give up first."""
         self.write_many_voyages()
-        self.assertEqual(self.cluster.ask("replay", self.trace, "--timeout", 1, expect=3)["commands"], 0)
+        self.assertEqual(self.cluster.ask("replay", self.trace, "--desks", 1, "--timeout", 1, expect=3)["commands"], 0)
 
     def test_it_can_be_interrupted_while_it_opens_voyages(self):
         self.write_many_voyages()
         self.cluster.start()
         counter = self.cluster.dir / "clients/operator/counter"
         before = counter.read_text() if counter.exists() else None
-        replay = self.cluster.begin("replay", self.trace, "--timeout", 3600, "--json")
+        replay = self.cluster.begin("replay", self.trace, "--desks", 1, "--timeout", 3600, "--json")
         wait_until(lambda: counter.exists() and counter.read_text() != before, "it sends")
         for number in range(4):
             self.cluster.kill(number)
