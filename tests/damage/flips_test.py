@@ -18,7 +18,7 @@ class Flips(ClusterTest):
         self.cluster.init("--desks", 8, settings=FREQUENT_CHECKPOINTS)
         for seed in itertools.count(40):
             self.cluster.start()
-            Replay(self.cluster, seed, 500 if seed == 40 else 100, "--desks", 8).expect_all_answered()
+            Replay(self.cluster, seed, 1600 if seed == 40 else 300, "--desks", 8).expect_all_answered()
             self.cluster.stop()
             if self.cluster.ask("store", "check", "--replica", 1)["pages"] >= PAGES:
                 break

@@ -8,7 +8,7 @@ import re
 import signal
 
 from integration.refusal import expect_refusal
-from rig import PROGRAM, ClusterTest, wait_until
+from rig import PROGRAM, ClusterTest, full_tier, wait_until
 from rig.replay import executed
 
 SHORT_WINDOWS = ("--windows", 2, "--window-ms", 90, "--warm-up-ms", 0)
@@ -56,6 +56,7 @@ class OwnGroups(ClusterTest):
         # A command that fails would be refused.
         self.assertEqual(["refused" in str(window["invalid_reason"]) for window in case["windows"]], [False] * 2, case)
 
+    @full_tier
     def test_the_headline(self):
         page = self.cluster.tmp / "report.html"
         output = self.ask(*SHORT_WINDOWS, "--report", page)

@@ -4,7 +4,7 @@ import os
 import signal
 
 from integration.refusal import expect_refusal
-from rig import PROGRAM, ClusterTest, run_program, wait_until
+from rig import PROGRAM, ClusterTest, full_tier, run_program, wait_until
 
 ENGINES = "raft", "pbft"
 
@@ -50,6 +50,7 @@ class Contrast(ClusterTest):
         for findings in ("conflicts", "double_sold"):
             self.assertLessEqual(max(finding["sequence"] for finding in report[findings]), reconfiguration)
 
+    @full_tier
     def test_every_row_is_as_its_fault_model_says(self):
         rows = self.rows("--over-budget", "--keep", self.kept)
         self.assertEqual(len(rows), 6)
