@@ -1,6 +1,7 @@
 """Makes a real store, and has the program test_damage (flip_test.cpp) flip its bytes.
 
-BREAKWATER_FLIPS is the number of bytes (400 or more), or "all", which takes hours. BREAKWATER_SEED chooses the bytes and their bits.
+BREAKWATER_FLIPS is the number of bytes (with fewer than 700, a sample may miss an outcome), or "all", which takes hours.
+BREAKWATER_SEED chooses the bytes and their bits.
 """
 import itertools
 import os
@@ -9,7 +10,7 @@ import pathlib
 from rig import FREQUENT_CHECKPOINTS, IS_FULL_TIER, PROGRAM, ClusterTest
 from rig.replay import Replay
 
-FLIPS = 20_000 if IS_FULL_TIER and "BREAKWATER_SANITIZED" not in os.environ else 400
+FLIPS = 20_000 if IS_FULL_TIER and "BREAKWATER_SANITIZED" not in os.environ else 700
 PAGES = 256  # reached in small steps, because each flip reads the whole file
 
 
