@@ -32,7 +32,7 @@ class Cluster:
     """`dir` is the cluster directory. `tmp` holds it, and has room for a test's own files. close() removes both."""
 
     def __init__(self, engine="pbft"):
-        self.engine = engine
+        self.engine, self.program = engine, PROGRAM
         self.tmp = pathlib.Path(tempfile.mkdtemp(prefix="breakwater-test-"))
         self.dir = self.tmp / "cluster"
         self.first_port, self.port_lock = reserve_ports()
@@ -57,12 +57,13 @@ class Cluster:
     def spawn(self, *words, **how):
         """Starts any program, which ends with the cluster at the latest. `how` is for subprocess.Popen."""
         pipes = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.PIPE, "text": True}
-        self.children.append(subprocess.Popen(list(map(str, words)), **{**pipes, **how}))
-        return self.children[-1]
+        self.children.append(child := subprocess.Popen(list(map(str, words)), **{**pipes, **how}))
+        return child
 
-    def begin(self, *words, dir=None, program=PROGRAM, prefix=(), env=None, **how):
+    def begin(self, *words, dir=None, program=None, prefix=(), env=None, **how):
         """Starts `PREFIX breakwater WORDS --dir DIR`, with `env` added to its environment. Returns the Popen."""
-        return self.spawn(*prefix, program, *words, "--dir", dir or self.dir, env={**os.environ, **(env or {})}, **how)
+        return self.spawn(*prefix, program or self.program, *words, "--dir", dir or self.dir,
+                          env={**os.environ, **(env or {})}, **how)
 
     def finish(self, child, expect=0):
         """Returns the CompletedProcess. `expect` is its exit code, or None for any."""
@@ -135,6 +136,17 @@ class Cluster:
     def change(self, *words, **how):
         return self.ask("group", "change", *words, **how)
 
+    def restore(self, snapshot, *words, old=None):
+        """Stops the group, and makes a new one in `dir` from a snapshot. Returns where the old directory is now.
+
+        `words` are options of `group restore plan`. `old` is the snapshot's cluster directory, if that is an earlier one.
+        """
+        self.stop()
+        aside = self.dir.rename(self.tmp / f"old-{len(list(self.tmp.glob('old-*')))}")
+        for step, *more in (("plan", "--into", self.dir, *words), ("sign",), ("apply", "--into", self.dir)):
+            self.run("group", "restore", step, snapshot, aside.with_suffix(".manifest"), *more, dir=old or aside)
+        return aside
+
     def replicas(self):
         """Returns the status of each replica by its id, also while some are down."""
         return {replica["id"]: replica for replica in self.ask("status", expect=None)["replicas"]}
@@ -168,6 +180,17 @@ class Cluster:
 
     def kill(self, number):
         kill_process(self.pid(number))
+
+    @contextlib.contextmanager
+    def paused(self, *numbers):
+        pids = list(map(self.pid, numbers))
+        for pid in pids:
+            os.kill(pid, signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            for pid in pids:
+                os.kill(pid, signal.SIGCONT)
 
     def begin_replica(self, number, *words, **how):
         """Runs `breakwater replica` as a child of the test. It logs where `breakwater start` would have it log."""
