@@ -207,10 +207,6 @@ std::vector<BenchCase> all_cases() {
   return cases;
 }
 
-bool matches_pattern(std::string_view pattern, std::string_view name) {
-  return glob_matches(fmt::format("*{}*", pattern), name);
-}
-
 bool Choice::is_custom() const {
   return protocol || !replicas.empty() || !bundles.empty() || !outstanding.empty() || !payloads.empty() || in_memory ||
          !round_trips_ms.empty() || loss_ppm > 0 || !terms_ms.empty() || slow_primary_ms > 0 || !standing.empty();
@@ -220,8 +216,8 @@ std::vector<BenchCase> choose(const Choice& choice) {
   std::vector<BenchCase> cases = choice.is_custom()                       ? custom_cases(choice)
                                  : choice.full || !choice.pattern.empty() ? all_cases()
                                                                           : default_cases();
-  std::erase_if(cases,
-                [&](const BenchCase& bench_case) { return !matches_pattern(choice.pattern, bench_case.name()); });
+  const std::string pattern = fmt::format("*{}*", choice.pattern);
+  std::erase_if(cases, [&](const BenchCase& bench_case) { return !glob_matches(pattern, bench_case.name()); });
   return cases;
 }
 

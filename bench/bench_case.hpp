@@ -59,14 +59,11 @@ inline constexpr std::uint32_t kOutstanding[] = {1, 16, 64, 256, 1600};
 const std::vector<Kind>& kinds();
 const BenchCase& product();  // n = 4, durable, bundle 1, 256 outstanding, 16 bytes
 
-// These cases take a few minutes, and cover each step of the benchmark suite.
+// These cases take a few minutes, and show what each safeguard costs.
 std::vector<BenchCase> default_cases();
 // Every combination, except those with fewer outstanding commands than one bundle holds. Then the unbundled cases,
 // and those over 40 ms.
 std::vector<BenchCase> all_cases();
-
-// Whether `pattern` matches a part of `name`. A * matches any text. An empty pattern matches every name.
-bool matches_pattern(std::string_view pattern, std::string_view name);
 
 // The user's choice of cases.
 struct Choice {

@@ -1,7 +1,7 @@
 // What `bench` finds: the figures of each case, the comparison of the two engines, and where they come from.
 #pragma once
 
-#include "bench/attack.hpp"
+#include "bench/bench_case.hpp"
 #include "bench/calibration.hpp"
 #include "bench/estimate.hpp"
 #include "bench/regions.hpp"
@@ -129,7 +129,6 @@ struct Result {
   std::vector<CostPart> costs;       // only with a headline
   std::vector<CurvePoint> curve;     // by engine, then by rising `outstanding`; with a headline or a running group
   std::vector<CaseResult> cases;     // with a headline, each window of a case comes from another group
-  std::optional<AttackReport> attacks;
   std::string dir;          // of the running group that was measured; empty if the benchmark made its own groups
   std::string left_behind;  // what stays in that group, in whole sentences
   std::string ended_early;  // why, in one line; empty if the run was finished

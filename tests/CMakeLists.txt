@@ -33,6 +33,14 @@ add_test(NAME sim COMMAND test_sim --color_output=no --run_test=!swarm/every_see
 add_test(NAME sim_long COMMAND test_sim --color_output=no --run_test=swarm/every_seed_*)
 set_tests_properties(sim_long PROPERTIES LABELS long)  # only scripts/test --full runs this label
 
+# Floods and liars against real processes. Only the full tier builds it.
+file(GLOB overload CONFIGURE_DEPENDS overload/*.cpp)
+add_executable(test_overload EXCLUDE_FROM_ALL ${overload})
+target_link_libraries(test_overload PRIVATE bw_internal breakwater::server ${allocator})
+target_compile_options(test_overload PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)  # or the attackers would be too slow
+add_test(NAME overload COMMAND test_overload)
+set_tests_properties(overload PROPERTIES LABELS long)
+
 # The Python modules: tests/FOLDER/NAME_test.py is the test FOLDER_NAME.
 set(environment BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater> BREAKWATER_HAS_LIBPQ=${has_libpq}
                 BREAKWATER_CMAKE=${CMAKE_COMMAND} PYTHONPATH=${PROJECT_SOURCE_DIR}/sdk/python)

@@ -15,7 +15,6 @@ ClusterDir make_bench_cluster(const bench::BenchCase& bench_case, const BenchClu
   init.fault_injection = needs.fault_injection || bench_case.has_slow_links() || bench_case.slow_primary_ms > 0;
   ClusterDir cluster = make_cluster(dir, init);
   const bool is_pbft = bench_case.kind.protocol == bench::Protocol::pbft;
-  cluster.config.protocol.primary_term_ms = needs.primary_term_ms;
   cluster.config.protocol.service.set(booking::kMaxSuites, 1'000'000'000);
   BenchSettings& settings = cluster.config.bench;
   settings.insecure_unsigned_votes = is_pbft && !bench_case.kind.signed_votes;
@@ -25,10 +24,8 @@ ClusterDir make_bench_cluster(const bench::BenchCase& bench_case, const BenchClu
   if (is_pbft && bench_case.term_ms)
     cluster.config.protocol.primary_term_ms = *bench_case.term_ms == 0 ? 24 * 3600 * 1000 : *bench_case.term_ms;
   // Only an operator may send the large commands (bench/workload.hpp).
-  const std::size_t others = cluster.config.clients.size() - needs.attackers;
   for (auto& [id, client] : cluster.config.clients) {
-    if (id.value < others && !bench::Workload{bench_case.payload_bytes}.makes_bookings())
-      client.role = ClientRole::operator_role;
+    if (!bench::Workload{bench_case.payload_bytes}.makes_bookings()) client.role = ClientRole::operator_role;
   }
   const auto saved = save_cluster_config(cluster.cluster_file(), cluster.config);
   if (!saved) throw UserError(saved.error().message);

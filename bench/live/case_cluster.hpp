@@ -9,11 +9,9 @@ namespace breakwater {
 struct BenchClusterNeeds {
   std::uint32_t desks = 1;
   bool fault_injection = false;
-  std::uint32_t attackers = 0;  // how many of the last desks attack; they have only an ordinary desk's rights
-  std::uint32_t primary_term_ms = ProtocolSettings{}.primary_term_ms;
 };
-// Creates a cluster directory with the product's settings, except for what the case turns off. All clients except the
-// attackers may send the commands for the case's payload. Throws UserError.
+// Creates a cluster directory with the product's settings, except for what the case turns off. All clients may
+// send the commands for the case's payload. Throws UserError.
 ClusterDir make_bench_cluster(const bench::BenchCase& bench_case, const BenchClusterNeeds& needs,
                               const std::filesystem::path& dir);
 // Gives the case's round trip and loss to the links of all running replicas. Throws ExperimentFailed.

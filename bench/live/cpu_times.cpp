@@ -34,15 +34,6 @@ CpuTime cpu_time_of(pid_t pid) {
   return sum;
 }
 
-std::uint64_t peak_memory_of(pid_t pid) {
-  std::ifstream status(fmt::format("/proc/{}/status", pid));
-  for (std::string word; status >> word;) {
-    std::uint64_t kilobytes = 0;
-    if (word == "VmHWM:" && status >> kilobytes) return kilobytes * 1024;
-  }
-  return 0;
-}
-
 // user, nice, system, idle, iowait, irq, softirq, steal.
 MachineTime machine_time() {
   std::ifstream stat("/proc/stat");

@@ -1,4 +1,4 @@
-// Processor time and memory, as the kernel counts them.
+// Processor time, as the kernel counts it.
 #pragma once
 
 #include <sys/types.h>
@@ -16,9 +16,6 @@ struct CpuTime {
   CpuTime operator-(const CpuTime& other) const { return {all_us - other.all_us, io_us - other.io_us}; }
 };
 CpuTime cpu_time_of(pid_t pid);
-
-// The peak resident memory of the process, in bytes; 0 if the process is gone.
-std::uint64_t peak_memory_of(pid_t pid);
 
 // The time of all the machine's processors together, in kernel ticks since boot.
 struct MachineTime {

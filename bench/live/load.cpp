@@ -182,13 +182,11 @@ void BenchLoad::count(const Client::Answer& answer, Clock::time_point due) {
     else totals_.not_sent[std::string(name_of(answer.error))] += commands;
     return;
   }
-  const Clock::time_point now = Clock::now();
-  const std::chrono::microseconds latency = time_between(due, now);
+  const std::chrono::microseconds latency = time_between(due, Clock::now());
   window_.commands += commands;
   totals_.commands += commands;
   for (bench::Histogram* latencies : {&window_.latency_us, &totals_.latency_us})
     latencies->add(static_cast<std::uint64_t>(latency.count()), commands);
-  if (observer_) observer_({now, latency, commands, answer.slot});
   for (std::size_t i = 0; i < commands; ++i) {
     const std::optional<booking::Result> result = answer.result(i);
     if (!result || !options_.workload.is_expected(*result)) ++window_.refused;

@@ -60,16 +60,6 @@ class BenchLoad {
   // ended by then count as unknown. It does not throw.
   std::string clean_up(std::chrono::milliseconds timeout);
 
-  // A call that was answered.
-  struct Answer {
-    Clock::time_point at;
-    std::chrono::microseconds latency;
-    std::uint64_t commands;
-    SequenceNumber slot;
-  };
-  // From now on, `observer` is called with each answer.
-  void observe(std::function<void(const Answer&)> observer) { observer_ = std::move(observer); }
-
   // How long the commands that are not answered yet have waited, one value per command.
   bench::Histogram waiting_us(Clock::time_point now) const;
   // Returns the clients' part of a window: the commands and latencies since the last call.
@@ -108,7 +98,6 @@ class BenchLoad {
   bool is_opening_ = false;
   std::set<std::uint64_t> unclosed_;  // the voyages that may be open
   std::optional<UserError> failure_;
-  std::function<void(const Answer&)> observer_;
   bench::Window window_;
   Clock::time_point window_begun_ = Clock::now();
   LoadTotals totals_;

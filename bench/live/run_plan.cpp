@@ -18,22 +18,6 @@ std::filesystem::path make_bench_directory() {
   return make_temporary_directory("bench");
 }
 
-void measure_attacks(bench::Result& result, const BenchPlan& plan, const BenchTiming& timing, const BenchSite& site,
-                     const BenchProgress& progress) {
-  result.attacks = bench::AttackReport{plan.attacked, timing.open_loop_per_s.value_or(0), {}};
-  const auto begun = std::chrono::steady_clock::now();
-  for (std::size_t i = 0; i < plan.attacks.size() && !was_interrupted(); ++i) {
-    const bench::Attack& attack = plan.attacks[i];
-    const bench::BenchCase group = bench::group_under(attack, plan.attacked);
-    const std::string name(attack.name);
-    const std::string unit = plan.attacks.size() == 1 ? "attack" : "attacks";
-    progress(fmt::format("{}; {} ...",
-                         progress_text(i, plan.attacks.size(), unit, std::chrono::steady_clock::now() - begun), name));
-    result.attacks->results.push_back(
-        bench::decisive_result([&] { return measure_attack(attack, group, timing.at(group), site.dir() / name); }));
-  }
-}
-
 }  // namespace
 
 BenchSite::BenchSite(std::vector<std::uint32_t> group_sizes, const BenchProgress& progress)
@@ -57,30 +41,27 @@ bench::Result BenchSite::new_result() const {
   return result;
 }
 
-bench::Result measure_plan(const BenchPlan& plan, const BenchTiming& timing, const BenchProgress& progress) {
+bench::Result measure_cases(const std::vector<bench::BenchCase>& cases, const BenchTiming& timing,
+                            const BenchProgress& progress) {
   std::vector<std::uint32_t> sizes;
-  sizes.reserve(plan.cases.size() + 1);
-  for (const bench::BenchCase& bench_case : plan.cases) sizes.push_back(bench_case.kind.replicas);
-  if (!plan.attacks.empty()) sizes.push_back(plan.attacked.kind.replicas);
+  sizes.reserve(cases.size());
+  for (const bench::BenchCase& bench_case : cases) sizes.push_back(bench_case.kind.replicas);
   const BenchSite site(std::move(sizes), progress);
   bench::Result result = site.new_result();
   std::vector<bench::Measurement> measured;
   try {
     const auto begun = std::chrono::steady_clock::now();
-    const std::string unit = plan.cases.size() == 1 ? "case" : "cases";
-    for (std::size_t i = 0; i < plan.cases.size() && !was_interrupted(); ++i) {
-      progress(fmt::format("{}; {} ...",
-                           progress_text(i, plan.cases.size(), unit, std::chrono::steady_clock::now() - begun),
-                           plan.cases[i].name(timing.open_loop_per_s.value_or(0))));
-      measured.push_back(measure_case(plan.cases[i], timing, site.dir() / std::to_string(i)));
+    const std::string unit = cases.size() == 1 ? "case" : "cases";
+    for (std::size_t i = 0; i < cases.size() && !was_interrupted(); ++i) {
+      progress(fmt::format("{}; {} ...", progress_text(i, cases.size(), unit, std::chrono::steady_clock::now() - begun),
+                           cases[i].name(timing.open_loop_per_s.value_or(0))));
+      measured.push_back(measure_case(cases[i], timing, site.dir() / std::to_string(i)));
     }
-    if (!plan.attacks.empty() && !was_interrupted()) measure_attacks(result, plan, timing, site, progress);
   } catch (const ExperimentFailed& failed) {
     result.ended_early = failed.what();
   }
   if (was_interrupted()) result.ended_early = "interrupted";
-  // Attacks have no floors, so they do not need a second calibration.
-  if (result.ended_early.empty() && !plan.cases.empty()) result.calibration.improve(site.calibrate());
+  if (result.ended_early.empty()) result.calibration.improve(site.calibrate());
   for (bench::Measurement& m : measured) result.cases.push_back(summarize(std::move(m), result.calibration));
   return result;
 }

@@ -1,4 +1,4 @@
-// The runs of `bench`: the comparison of the engines, a plan of cases and attacks, or a running group.
+// The runs of `bench`: the comparison of the engines, a list of cases, or a running group.
 //
 // Each tells `progress` of its steps. It stops on an interrupt or a failure, and keeps the results so far. Each throws
 // UserError.
@@ -7,7 +7,6 @@
 #include <functional>
 
 #include "app/admin/temporary_directory.hpp"
-#include "bench/live/attacks/run_attack.hpp"
 #include "bench/live/run_case.hpp"
 
 namespace breakwater {
@@ -18,13 +17,9 @@ using BenchProgress = std::function<void(const std::string&)>;
 // shorter than `timing.window`. It begins no round that would probably end after the deadline.
 bench::Result measure_headline(const BenchTiming& timing, const BenchProgress& progress);
 
-struct BenchPlan {
-  std::vector<bench::BenchCase> cases;
-  std::vector<bench::Attack> attacks;
-  bench::BenchCase attacked;  // the group that every attack runs against
-};
-// Measures the cases, and then the attacks, each on a fresh group.
-bench::Result measure_plan(const BenchPlan& plan, const BenchTiming& timing, const BenchProgress& progress);
+// Measures each case on a fresh group.
+bench::Result measure_cases(const std::vector<bench::BenchCase>& cases, const BenchTiming& timing,
+                            const BenchProgress& progress);
 
 // The case that describes an existing group, with the default load.
 bench::BenchCase case_of_group(const ClusterConfig& config);

@@ -147,24 +147,4 @@ Svg curve_chart(const std::string& title, const std::string& x_axis, const std::
   return svg;
 }
 
-Svg timeline_chart(const std::string& title, const TimelineChart& chart) {
-  constexpr double kTop = kTextLine + 4, kHeight = 100, kBottom = kTop + kHeight, kMaxTicks = 8;
-  const double limit = std::max(chart.level, std::ranges::max(chart.values));
-  const double step = 1 / static_cast<double>(chart.values.size());
-  const auto y_at = [&](double value) { return limit > 0 ? kBottom - value / limit * kHeight : kBottom; };
-  Svg svg(title, kAxisMargin, kEndMargin);
-  for (std::size_t i = 0; i < chart.values.size(); ++i) {
-    const double y = std::min(y_at(chart.values[i]), kBottom - 2), steps = static_cast<double>(i);
-    svg.rect(steps * step, y, step, kBottom - y, chart.values[i] < chart.level / 2 ? "c1" : "c0",
-             fmt::format("{:.1f} s: {}/s", steps * chart.step_s, whole(chart.values[i])));
-  }
-  svg.line(0, kBottom, 1, kBottom, "grid");
-  svg.line(0, y_at(chart.level), 1, y_at(chart.level), "thick");
-  svg.text(0, y_at(chart.level) + 4, whole(chart.level), Anchor::end, "note", -4);
-  const double seconds = chart.step_s / step, between = std::ceil(seconds / kMaxTicks);
-  for (int tick = 0; tick * between <= seconds; ++tick)
-    svg.text(tick * between / seconds, kBottom + kTextLine, whole(tick * between) + " s", Anchor::middle, "note");
-  return svg;
-}
-
 }  // namespace breakwater::bench

@@ -44,13 +44,4 @@ inline constexpr std::size_t kCurveColours = 8;
 Svg curve_chart(const std::string& title, const std::string& x_axis, const std::string& y_axis,
                 const std::vector<Curve>& curves);
 
-// A figure over time, a bar for each step.
-struct TimelineChart {
-  std::vector<double> values;
-  double step_s = 1;
-  double level = 0;  // a horizontal line; bars below half of it have another colour
-};
-// The caller guarantees at least one value.
-Svg timeline_chart(const std::string& title, const TimelineChart& chart);
-
 }  // namespace breakwater::bench

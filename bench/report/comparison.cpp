@@ -51,11 +51,6 @@ std::vector<ComparedFigure> figures_of(const Json& result) {
         {name, "throughput_per_s", number_at(c, "throughput_per_s"), noise_of(windows, "throughput_per_s")});
     figures.push_back({name, "p50_us", number_at(c, "latency_us/p50"), noise_of(windows, "p50_us")});
   }
-  for (const Json& attack : field_at(result, "attacks")) {
-    figures.push_back({fmt::format("attack {} on {}", text_at(attack, "name"), text_at(attack, "group")),
-                       "throughput_per_s", number_at(attack, "throughput_per_s"),
-                       noise_of(field_at(attack, "windows_per_s"), "")});
-  }
   std::erase_if(figures, [](const ComparedFigure& f) { return f.value <= 0; });
   return figures;
 }

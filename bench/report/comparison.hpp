@@ -10,7 +10,7 @@ namespace breakwater::bench {
 
 // One figure that both results have.
 struct Difference {
-  std::string name;    // "headline", a case's name, or "attack" and an attack's name
+  std::string name;    // "headline", or a case's name
   std::string figure;  // its name in the JSON, such as "throughput_per_s"
   double before = 0, after = 0;
   // Whether the two 95 % intervals do not overlap. Empty if a result has no interval, because it has only one window.
@@ -22,7 +22,7 @@ struct Comparison {
   std::vector<std::string> warnings;  // why the results may differ for other reasons than the program; clauses
 };
 
-// Takes two documents of `bench --json`. Cases and attacks are matched by their names.
+// Takes two documents of `bench --json`. Cases are matched by their names.
 Comparison compare_results(const Json& before, const Json& after);
 
 }  // namespace breakwater::bench

@@ -4,11 +4,10 @@ namespace breakwater::bench {
 
 namespace {
 
-// Where a column's value is, in the result, in a case, or in an attack. Without a path, it has the column's name.
+// Where a column's value is, in the result or in a case. Without a path, it has the column's name.
 struct CsvColumn {
   const char* name;
   const char* path = nullptr;
-  const char* path_in_attack = nullptr;
 };
 constexpr CsvColumn kRunColumns[] = {{"version"},
                                      {"commit"},
@@ -22,8 +21,7 @@ constexpr CsvColumn kRunColumns[] = {{"version"},
                                      {"headline_ratio_low", "headline/ratio_low"},
                                      {"headline_ratio_high", "headline/ratio_high"},
                                      {"headline_too_noisy", "headline/too_noisy"}};
-constexpr CsvColumn kRowColumns[] = {{"name", "name", "group"},
-                                     {"attack", "attack", "name"},
+constexpr CsvColumn kRowColumns[] = {{"name"},
                                      {"engine"},
                                      {"n"},
                                      {"signed_requests"},
@@ -43,23 +41,18 @@ constexpr CsvColumn kRowColumns[] = {{"name", "name", "group"},
                                      {"throughput_max_per_s", "throughput_spread_per_s/high"},
                                      {"p50_us", "latency_us/p50"},
                                      {"p95_us", "latency_us/p95"},
-                                     {"p99_us", "latency_us/p99", "p99_us"},
-                                     {"max_us", "latency_us/max", "max_us"},
+                                     {"p99_us", "latency_us/p99"},
+                                     {"max_us", "latency_us/max"},
                                      {"lower_bound_us"},
                                      {"latency_floor_us"},
                                      {"cpu_us_per_command"},
                                      {"machine_others_share"},
                                      {"valid_windows"},
                                      {"valid"},
-                                     {"invalid_reason", "invalid_reason", "failure"},
-                                     {"fault_free_per_s", "fault_free/throughput_per_s"},
-                                     {"kept_share"},
-                                     {"required_share"},
-                                     {"holds"}};
+                                     {"invalid_reason"}};
 
-std::string csv_cell(const Json& json, const CsvColumn& column, bool is_attack) {
-  const char* const path = is_attack && column.path_in_attack != nullptr ? column.path_in_attack : column.path;
-  std::string text = text_at(json, path != nullptr ? path : column.name);
+std::string csv_cell(const Json& json, const CsvColumn& column) {
+  std::string text = text_at(json, column.path != nullptr ? column.path : column.name);
   if (text.find_first_of(",\"") == std::string::npos) return text;
   std::string quoted = "\"";
   for (const char c : text) quoted.append(c == '"' ? 2 : 1, c);
@@ -72,16 +65,14 @@ std::string result_csv(const Json& result) {
   std::string csv, run;
   for (const CsvColumn& column : kRunColumns) {
     csv += column.name + std::string(",");
-    run += csv_cell(result, column, false) + ",";
+    run += csv_cell(result, column) + ",";
   }
   for (const CsvColumn& column : kRowColumns) csv += column.name + std::string(",");
   csv.back() = '\n';
-  for (const bool is_attack : {false, true}) {
-    for (const Json& row : field_at(result, is_attack ? "attacks" : "cases")) {
-      csv += run;
-      for (const CsvColumn& column : kRowColumns) csv += csv_cell(row, column, is_attack) + ",";
-      csv.back() = '\n';
-    }
+  for (const Json& row : field_at(result, "cases")) {
+    csv += run;
+    for (const CsvColumn& column : kRowColumns) csv += csv_cell(row, column) + ",";
+    csv.back() = '\n';
   }
   return csv;
 }

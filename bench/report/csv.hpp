@@ -5,8 +5,8 @@
 
 namespace breakwater::bench {
 
-// Takes the document of `bench --json`. Returns CSV with a header, quoted as in RFC 4180, and a row for each case and
-// each attack. Every kind of run has the same columns. A cell is empty if its figure was not measured.
+// Takes the document of `bench --json`. Returns CSV with a header, quoted as in RFC 4180, and a row for each case.
+// Every kind of run has the same columns. A cell is empty if its figure was not measured.
 std::string result_csv(const Json& result);
 
 }  // namespace breakwater::bench

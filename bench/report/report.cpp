@@ -43,11 +43,9 @@ ReportSection provenance_section(const Json& result) {
 }
 
 std::vector<ReportSection> sections_of(const Json& result) {
-  std::vector<ReportSection> sections = {curve_section(result, false), cost_section(result), region_section(result),
-                                         suite_section(result),        step_section(result), processor_section(result),
-                                         curve_section(result, true),  case_section(result)};
-  std::ranges::move(attack_sections(result), std::back_inserter(sections));
-  sections.push_back(provenance_section(result));
+  std::vector<ReportSection> sections = {
+      curve_section(result, false), cost_section(result),        region_section(result), suite_section(result),
+      processor_section(result),    curve_section(result, true), case_section(result),   provenance_section(result)};
   std::erase_if(sections, [](const ReportSection& s) { return s.charts.empty() && s.html.empty(); });
   return sections;
 }

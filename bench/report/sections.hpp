@@ -8,15 +8,12 @@ namespace breakwater::bench {
 
 // Latency against throughput, on loopback or with an added round trip.
 ReportSection curve_section(const Json& result, bool is_far);
-// The headline's parts, and the steps of the suite.
+// The headline's parts.
 ReportSection cost_section(const Json& result);
-ReportSection step_section(const Json& result);
 ReportSection region_section(const Json& result);
 // The cases that differ only in the kind of group.
 ReportSection suite_section(const Json& result);
 ReportSection processor_section(const Json& result);
 ReportSection case_section(const Json& result);
-// One table, and then a section for each attack.
-std::vector<ReportSection> attack_sections(const Json& result);
 
 }  // namespace breakwater::bench

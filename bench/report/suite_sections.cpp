@@ -57,20 +57,6 @@ ReportSection suite_section(const Json& result) {
       {bar_chart("Commands a second of each case", bars)}};
 }
 
-ReportSection step_section(const Json& result) {
-  const auto added = [](double value) { return (value < 0 ? "" : "+") + figure(value); };
-  std::vector<Cells> rows;
-  for (const Json& step : field_at(result, "steps")) {
-    rows.push_back({fmt::format("{}\nto {}", text_at(step, "what"), text_at(step, "to")),
-                    "÷ " + factor(1 / number_at(step, "throughput_ratio")), added(number_at(step, "added_cpu_us")),
-                    added(number_at(step, "added_p50_us") / 1000)});
-  }
-  return {"What each step costs",
-          "Each row compares two cases that differ in one thing. The step divides the throughput by the factor.",
-          {},
-          table({"step", "throughput", "CPU µs", "p50 ms"}, rows)};
-}
-
 ReportSection processor_section(const Json& result) {
   std::vector<Series> parts;
   for (const char* part : {"verify", "sign", "hash", "store", "network", "client", "rest"})

@@ -37,9 +37,8 @@ void wait_for(const std::function<bool()>& condition, std::chrono::milliseconds 
 }
 
 // This constructor delegates, so that the destructor runs and stops the started replicas if the body throws.
-LiveGroup::LiveGroup(const ClusterDir& cluster, const std::map<ReplicaId, std::string>& byzantine,
-                     std::size_t max_files)
-    : LiveGroup(cluster, max_files, Idle{}) {
+LiveGroup::LiveGroup(const ClusterDir& cluster, const std::map<ReplicaId, std::string>& byzantine)
+    : LiveGroup(cluster, Idle{}) {
   for (const auto& [id, replica] : cluster_.config.replicas) {
     const auto strategy = byzantine.find(id);
     start(id, strategy == byzantine.end() ? "" : strategy->second);
@@ -74,7 +73,7 @@ void LiveGroup::kill(ReplicaId id) {
 }
 
 void LiveGroup::start(ReplicaId id, const std::string& byzantine) {
-  pids_[id] = spawn_replica(cluster_, id, byzantine, max_files_);
+  pids_[id] = spawn_replica(cluster_, id, byzantine);
 }
 
 void LiveGroup::stop_all() {

@@ -17,10 +17,9 @@ ClusterDir make_cluster(const std::filesystem::path& dir, const InitArguments& i
 // Owns the processes: none outlives it. One thread.
 class LiveGroup {
  public:
-  // Starts all replicas of a fresh cluster, and waits until each has joined and a quorum works. `max_files` is each
-  // replica's open-file limit; 0 keeps this process's limit. Throws UserError, ExperimentFailed.
-  explicit LiveGroup(const ClusterDir& cluster, const std::map<ReplicaId, std::string>& byzantine = {},
-                     std::size_t max_files = 0);
+  // Starts all replicas of a fresh cluster, and waits until each has joined and a quorum works. Throws UserError,
+  // ExperimentFailed.
+  explicit LiveGroup(const ClusterDir& cluster, const std::map<ReplicaId, std::string>& byzantine = {});
   ~LiveGroup();
   LiveGroup(const LiveGroup&) = delete;
   LiveGroup& operator=(const LiveGroup&) = delete;
@@ -38,10 +37,9 @@ class LiveGroup {
 
  private:
   struct Idle {};
-  LiveGroup(ClusterDir cluster, std::size_t max_files, Idle) : cluster_(std::move(cluster)), max_files_(max_files) {}
+  LiveGroup(ClusterDir cluster, Idle) : cluster_(std::move(cluster)) {}
 
   ClusterDir cluster_;
-  const std::size_t max_files_;
   std::map<ReplicaId, pid_t> pids_;
 };
 

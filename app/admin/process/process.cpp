@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 #include <poll.h>
 #include <signal.h>
-#include <sys/resource.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -21,12 +20,9 @@ namespace breakwater {
 
 namespace {
 
-[[noreturn]] void exec_child(const std::vector<std::string>& words, const std::string& log, int input,
-                             std::size_t max_files) noexcept {
+[[noreturn]] void exec_child(const std::vector<std::string>& words, const std::string& log) noexcept {
   ::setsid();
-  const rlimit files{max_files, max_files};
-  if (max_files != 0 && ::setrlimit(RLIMIT_NOFILE, &files) != 0) ::_exit(127);
-  const int in = input >= 0 ? input : ::open("/dev/null", O_RDONLY);
+  const int in = ::open("/dev/null", O_RDONLY);
   const int out = ::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0600);
   if (in < 0 || out < 0) ::_exit(127);
   ::dup2(in, 0);
@@ -91,8 +87,7 @@ std::optional<std::string> host_problem_of(const ClusterDir& cluster, ReplicaId 
   return report && has_host_problem(*report) ? std::optional(printable(report->waiting_for)) : std::nullopt;
 }
 
-pid_t spawn_program(std::vector<std::string> words, const std::filesystem::path& log, int input,
-                    std::size_t max_files) {
+pid_t spawn_program(std::vector<std::string> words, const std::filesystem::path& log) {
   constexpr std::string_view kReplaced = " (deleted)";  // by an upgrade, while this process runs
   std::string program = std::filesystem::read_symlink("/proc/self/exe").string();
   if (program.ends_with(kReplaced)) program.resize(program.size() - kReplaced.size());
@@ -104,15 +99,15 @@ pid_t spawn_program(std::vector<std::string> words, const std::filesystem::path&
   const pid_t pid = ::fork();
   if (pid != 0) ::sigprocmask(SIG_SETMASK, &before, nullptr);
   if (pid < 0) throw UserError("cannot start another process; raise this user's process limit (ulimit -u)");
-  if (pid == 0) exec_child(words, log.string(), input, max_files);
+  if (pid == 0) exec_child(words, log.string());
   return pid;
 }
 
-pid_t spawn_replica(const ClusterDir& cluster, ReplicaId id, const std::string& byzantine, std::size_t max_files) {
+pid_t spawn_replica(const ClusterDir& cluster, ReplicaId id, const std::string& byzantine) {
   std::vector<std::string> words = {"replica", "--dir", cluster.dir.string(), "--id", std::to_string(id.value)};
   if (!byzantine.empty()) words.insert(words.end(), {"--byzantine", byzantine});
   std::filesystem::create_directories(cluster.replica_dir(id));
-  const pid_t pid = spawn_program(std::move(words), cluster.replica_dir(id) / "log", -1, max_files);
+  const pid_t pid = spawn_program(std::move(words), cluster.replica_dir(id) / "log");
   for (int tries = 1000; tries > 0 && !is_running(cluster, id); --tries) {
     if (wait_for_end(pid, std::chrono::milliseconds(5))) break;
   }

@@ -9,11 +9,9 @@
 
 namespace breakwater {
 
-// Runs this program in a new session with the arguments `words`. Appends its output to `log` and uses `input` as its
-// stdin (-1 for none). The child inherits no other descriptor. `max_files` is its hard open-file limit; 0 keeps this
-// process's limit. Throws UserError.
-pid_t spawn_program(std::vector<std::string> words, const std::filesystem::path& log, int input = -1,
-                    std::size_t max_files = 0);
+// Runs this program in a new session with the arguments `words`. Appends its output to `log`. The child inherits
+// no descriptor. Throws UserError.
+pid_t spawn_program(std::vector<std::string> words, const std::filesystem::path& log);
 
 // Whether a process holds the lock of that replica's directory, in whichever container, and however it was started.
 bool is_running(const ClusterDir& cluster, ReplicaId id);
@@ -26,7 +24,7 @@ std::optional<std::string> host_problem_of(const ClusterDir& cluster, ReplicaId 
 
 // Runs `replica --dir D --id N ...`, logging to replica-N/log. Returns when is_running() sees it, or it has ended.
 // Throws UserError.
-pid_t spawn_replica(const ClusterDir& cluster, ReplicaId id, const std::string& byzantine, std::size_t max_files = 0);
+pid_t spawn_replica(const ClusterDir& cluster, ReplicaId id, const std::string& byzantine);
 
 // True when the process has ended (a child is reaped).
 bool has_ended(pid_t pid);

@@ -1,4 +1,4 @@
-// bench: measures what Byzantine tolerance costs, what each safeguard and attack costs, or a running group.
+// bench: measures what Byzantine tolerance costs, what each safeguard costs, or a running group.
 #include <fmt/format.h>
 #include <chrono>
 #include <iostream>
@@ -11,7 +11,6 @@
 #include "app/cli/output/result_files.hpp"
 #include "app/cli/region_options.hpp"
 #include "bench/headline.hpp"
-#include "bench/live/attacks/attacker.hpp"
 #include "bench/live/run_plan.hpp"
 #include "bench/live/run_regions.hpp"
 #include "bench/workload.hpp"
@@ -25,19 +24,18 @@ constexpr std::uint32_t kMaxOutstanding = 4096;
 
 struct BenchArguments {
   bench::Choice choice;
-  std::string engine, attacker, loss;
+  std::string engine, loss;
   ResultFiles files;
   RegionOptions regions;
   std::optional<std::uint32_t> windows, window_ms, warm_up_ms;
   double open_loop = 0;
-  bool suite = false, attack = false;
+  bool suite = false;
 
   std::uint32_t loss_ppm() const { return loss.empty() ? 0 : parse_loss(loss); }
   // Returns the first given option that describes the groups to start, or nothing.
   std::optional<std::string_view> group_option() const {
     const std::pair<std::string_view, bool> options[] = {{"--suite", suite},
                                                          {"--full", choice.full},
-                                                         {"--attack", attack},
                                                          {"--only", !choice.pattern.empty()},
                                                          {"--engine", !engine.empty()},
                                                          {"--replicas", !choice.replicas.empty()},
@@ -95,50 +93,6 @@ std::vector<bench::BenchCase> chosen_cases(const BenchArguments& a) {
   if (cases.empty()) throw UserError("--outstanding counts commands: it must not be less than --bundle");
   for (const bench::BenchCase& bench_case : cases) check(bench_case);
   return cases;
-}
-
-// Returns the product's case, changed by the options that the user gave. Each option may have only one value.
-bench::BenchCase attacked_group(const BenchArguments& a) {
-  const bench::Choice& choice = a.choice;
-  if (a.engine == "raft") throw UserError("--attack needs a group that survives a liar; leave out --engine raft");
-  if (!choice.terms_ms.empty() || choice.slow_primary_ms > 0)
-    throw UserError("--attack has its own term and slow primary; leave out --term-ms and --slow-primary-ms");
-  if (!choice.standing.empty()) throw UserError("--attack measures empty groups; leave out --standing");
-  bench::BenchCase bench_case = bench::product();
-  const auto take = [](const std::vector<std::uint32_t>& given, std::uint32_t& figure, const std::string& option) {
-    if (given.size() > 1) throw UserError(fmt::format("--attack measures one group: give {} one value", option));
-    if (!given.empty()) figure = given.front();
-  };
-  take(choice.replicas, bench_case.kind.replicas, "--replicas");
-  take(choice.bundles, bench_case.bundle, "--bundle");
-  take(choice.outstanding, bench_case.outstanding, "--outstanding");
-  take(choice.payloads, bench_case.payload_bytes, "--payload");
-  take(choice.round_trips_ms, bench_case.round_trip_ms, "--round-trip-ms");
-  bench_case.loss_ppm = a.loss_ppm();
-  bench_case.durable = !choice.in_memory;
-  if (bench_case.outstanding < bench_case.bundle) {
-    throw UserError("--outstanding counts commands: it must not be less than --bundle");
-  }
-  check(bench_case);
-  return bench_case;
-}
-
-BenchPlan planned(const BenchArguments& a) {
-  BenchPlan plan;
-  if (a.attack) {
-    if (a.choice.full) throw UserError("--full includes the attacks; leave out --attack, or --full");
-    if (a.suite) throw UserError("--attack measures only the attacks; leave out --suite, or use --full for both");
-    plan.attacked = attacked_group(a);
-    plan.attacks = bench::choose_attacks(a.choice.pattern);
-    if (plan.attacks.empty()) {
-      throw UserError(
-          fmt::format("--only {}: no attack has that in its name; an example of a name is 'silent'", a.choice.pattern));
-    }
-    return plan;
-  }
-  plan.cases = chosen_cases(a);
-  if (a.choice.full && a.choice.pattern.empty()) plan.attacks = bench::attacks();
-  return plan;
 }
 
 void show_progress(const std::string& text) {
@@ -244,36 +198,22 @@ BenchRun chosen_run(const GlobalOptions& options, const BenchArguments& a) {
   if (!options.dir.empty()) return running_group_run(options, a);
   options.limit_duration();
   if (a.wants_headline()) return headline_run(a);
-  const BenchTiming timing = timing_of(a, a.attack ? BenchTiming{.windows = 4} : BenchTiming{});
-  return [plan = planned(a), timing] { return measure_plan(plan, timing, show_progress); };
+  return [cases = chosen_cases(a), timing = timing_of(a)] { return measure_cases(cases, timing, show_progress); };
 }
 
-int exit_code_of(const std::vector<bench::CaseResult>& cases, const std::optional<bench::AttackReport>& attacks) {
-  const auto is_measured = [](const bench::CaseResult& bench_case) { return bench_case.throughput_per_s.median > 0; };
-  if (!std::ranges::all_of(cases, is_measured)) return kUnknown;
-  if (!attacks) return kDone;
-  const auto has_failed = [](const bench::AttackResult& attack) { return attack.failure.has_value(); };
-  const auto holds = [](const bench::AttackResult& attack) { return violated_guarantees(attack).empty(); };
-  if (std::ranges::any_of(attacks->results, has_failed)) return kUnknown;
-  return std::ranges::all_of(attacks->results, holds) ? kDone : kRefused;
-}
+bool is_measured(const bench::CaseResult& result) { return result.throughput_per_s.median > 0; }
 
 int bench_command(const GlobalOptions& options, const BenchArguments& a) {
-  if (!a.attacker.empty()) {
-    run_attacker(open_cluster(options.cluster()), a.attacker);
-    return kDone;
-  }
   const BenchRun measure = chosen_run(options, a);
   a.files.check();
   catch_interrupts();
 
   const bench::Result result = measure();
   show_progress("");
-  const bool is_empty = result.cases.empty() && (!result.attacks || result.attacks->results.empty());
   if (options.json) print_json(bench_json(result));
   else print_bench(result);
-  if (!is_empty) a.files.write(bench_json(result));
-  if (result.ended_early.empty()) return exit_code_of(result.cases, result.attacks);
+  if (!result.cases.empty()) a.files.write(bench_json(result));
+  if (result.ended_early.empty()) return std::ranges::all_of(result.cases, is_measured) ? kDone : kUnknown;
   std::cerr << "breakwater: bench ended early: " << result.ended_early
             << (result.dir.empty() ? "; nothing is left running" : "") << "\n";
   return kUnknown;
@@ -288,15 +228,9 @@ void add_bench_command(Subcommand app, const GlobalOptions& options) {
   bench::Choice& choice = a->choice;
   command.add_flag("--suite", a->suite,
                    "measure what each safeguard costs, from Raft to PBFT with ten replicas; takes a few minutes");
-  command.add_flag("--full", choice.full, "measure every case and the attacks; takes about an hour");
-  command.add_flag(
-      "--attack", a->attack,
-      "measure only the throughput under attacks by replicas and clients, beside that without a fault; --only chooses "
-      "the attacks, and --replicas, --bundle, --outstanding, --payload, --round-trip-ms and --loss change the group");
-  command.add_option("--attacker", a->attacker, "act as the attacker; --attack uses this internally").hidden();
+  command.add_flag("--full", choice.full, "measure every case; takes about an hour");
   add_result_file_options(command, a->files);
-  command.add_option("--only", choice.pattern,
-                     "run only the cases or attacks whose names contain this; * matches any text");
+  command.add_option("--only", choice.pattern, "run only the cases whose names contain this; * matches any text");
   command.add_option("--engine", a->engine, "custom cases: the engine").one_of({"pbft", "raft"});
   command.add_option("--replicas", choice.replicas, "custom cases: the numbers of replicas").comma_separated();
   command.add_option("--bundle", choice.bundles, "custom cases and --dir: commands in a call")

@@ -4,11 +4,9 @@
 #include <cmath>
 #include <iostream>
 
-#include "app/cli/output/bench_attack_output.hpp"
 #include "app/cli/output/bench_region_output.hpp"
 #include "bench/headline.hpp"
 #include "bench/report/figure.hpp"
-#include "bench/steps.hpp"
 #include "core/plural.hpp"
 
 namespace breakwater::cli {
@@ -65,15 +63,6 @@ Json cost_json(const bench::CostPart& cost) {
   Json json = {{"what", cost.what}};
   json.update(ratios_json(cost.ratio, cost.latency_ratio));
   return json;
-}
-
-Json step_json(const bench::Step& step) {
-  return {{"what", step.what},
-          {"from", step.from->name()},
-          {"to", step.to->name()},
-          {"throughput_ratio", rounded(step.throughput_ratio())},
-          {"added_cpu_us", rounded(step.added_cpu_us())},
-          {"added_p50_us", rounded(step.added_p50_us())}};
 }
 
 Json curve_point_json(const bench::CurvePoint& point) {
@@ -256,25 +245,10 @@ void print_disturbance(const std::vector<CaseResult>& results) {
             << " of this machine, so it can do better (--json shows the share per case).\n";
 }
 
-void print_steps(const std::vector<CaseResult>& results) {
-  const std::vector<bench::Step> steps = bench::steps_of(results);
-  if (steps.empty()) return;
-  std::cout << "\nWhat each step costs                                      commands per second   throughput   CPU us  "
-               "p50 ms\n";
-  for (const bench::Step& step : steps) {
-    const auto added = [](double value) { return (value < 0 ? "" : "+") + figure(value); };
-    std::cout << fmt::format(
-        "{:<56}{:>9} -> {:>6}{:>15}{:>9}{:>8}  {}\n", step.what, std::llround(step.from->throughput_per_s.median),
-        std::llround(step.to->throughput_per_s.median), "÷ " + bench::factor(1 / step.throughput_ratio()),
-        added(step.added_cpu_us()), added(step.added_p50_us() / 1000), step.to->name());
-  }
-}
-
 void print_suite(const std::vector<CaseResult>& results) {
   std::cout << fmt::format("{:<{}}", "case", kNameWidth)
             << "   cmd/s       (spread)  p50 ms  p99 ms  min ms  CPU us  sig us  of max  batch windows\n";
   for (const CaseResult& result : results) print_case(result);
-  print_steps(results);
   std::cout << R"(
 b: commands in a call, o: commands outstanding. Values are medians of the valid windows.
 Clients sign waiting calls together. In an unbundled case, each command is a request with a signature of its own.
@@ -367,8 +341,6 @@ Json bench_json(const bench::Result& result) {
           {"costs", all(result.costs, cost_json)},
           {"curve", all(result.curve, curve_point_json)},
           {"cases", all(result.cases, [&](const CaseResult& r) { return case_json(r, average); })},
-          {"steps", result.headline ? Json::array() : all(steps_of(result.cases), step_json)},
-          {"attacks", result.attacks ? attacks_json(*result.attacks) : Json::array()},
           {"dir", or_null(result.dir)},
           {"left_behind", or_null(result.left_behind)},
           {"ended_early", or_null(result.ended_early)}};
@@ -391,8 +363,6 @@ void print_bench(const bench::Result& result) {
     print_machine(result.calibration);
     print_suite(result.cases);
   }
-  if (!result.cases.empty() && result.attacks) std::cout << "\n";
-  if (result.attacks) print_attacks(*result.attacks);
   const bench::Provenance& made = result.provenance;
   std::cout << fmt::format("\nbreakwater {} (commit {}), {}\n{}: {}, {}, {}\n", made.version, made.commit, made.date,
                            made.host, made.processor, plural(result.calibration.cores, "core"), made.system);

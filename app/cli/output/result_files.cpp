@@ -47,7 +47,7 @@ void ResultFiles::write(const Json& result) const {
 void add_result_file_options(Subcommand command, ResultFiles& files) {
   command.add_option("--report", files.report,
                      "write a page with charts to this file; FILE.svg gets only the first chart");
-  command.add_option("--csv", files.csv, "write a table to this file, with a row for each case and each attack");
+  command.add_option("--csv", files.csv, "write a table to this file, with a row for each case");
 }
 
 Json read_result(const std::string& file) {

@@ -1,11 +1,10 @@
-// Which cases exist and which are chosen, their commands, and the steps between them.
+// Which cases exist and which are chosen, and their commands.
 #include "bench/bench_case.hpp"
 
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
 #include <set>
 
-#include "bench/steps.hpp"
 #include "bench/workload.hpp"
 #include "booking/booking_machine.hpp"
 
@@ -138,41 +137,6 @@ BOOST_AUTO_TEST_CASE(bookings_stay_and_two_runs_do_not_collide) {
     const auto again = booking::decode_result(machine.apply(workload.command(0), context).result);
     BOOST_TEST((again->reason == booking::Reason::booking_exists));
   }
-}
-
-BOOST_AUTO_TEST_SUITE_END()
-
-BOOST_AUTO_TEST_SUITE(bench_steps)
-
-CaseResult result_of(const BenchCase& bench_case, double throughput) {
-  CaseResult result;
-  result.bench_case = bench_case;
-  result.windows.resize(1);
-  result.throughput_per_s = {throughput, throughput, throughput};
-  result.p50_us = {1e7 / throughput, 0, 0};
-  result.cpu_us_per_command = {2e6 / throughput, 0, 0};
-  return result;
-}
-
-std::vector<CaseResult> results_of(const std::vector<BenchCase>& cases) {
-  std::vector<CaseResult> results;
-  double throughput = 20000;
-  for (const BenchCase& bench_case : cases) results.push_back(result_of(bench_case, throughput *= 0.9));
-  return results;
-}
-
-BOOST_AUTO_TEST_CASE(each_step_differs_in_one_thing_and_the_products_come_first) {
-  const std::vector<CaseResult> results = results_of(default_cases());
-  const std::vector<Step> steps = steps_of(results);
-  BOOST_TEST_REQUIRE(steps.size() >= 10u);
-  for (const Step& step : steps) {
-    const BenchCase &from = step.from->bench_case, &to = step.to->bench_case;
-    const int differences = (from.kind != to.kind) + (from.durable != to.durable) + (from.bundle != to.bundle) +
-                            (from.outstanding != to.outstanding) + (from.payload_bytes != to.payload_bytes);
-    BOOST_TEST(differences == 1, step.what);
-  }
-  BOOST_TEST(steps[0].to->bench_case.outstanding == product().outstanding);
-  BOOST_TEST(steps_of({}).empty());
 }
 
 BOOST_AUTO_TEST_SUITE_END()

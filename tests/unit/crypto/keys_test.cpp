@@ -6,7 +6,6 @@
 #include "crypto/digest.hpp"
 #include "crypto/digest_cache.hpp"
 #include "crypto/keys.hpp"
-#include "crypto/randomized_signature.hpp"
 
 namespace breakwater::crypto_keys_test {
 namespace {
@@ -40,18 +39,6 @@ struct Cluster {
 };
 
 BOOST_AUTO_TEST_SUITE(crypto_keys)
-
-// A cache of verified signatures must allow for this.
-BOOST_AUTO_TEST_CASE(a_signer_can_mint_many_signatures_that_hold) {
-  const Seed seed = seed_of(7);
-  const PublicKey key = SigningKey::from_seed(seed).public_key();
-  const Bytes message = to_bytes("one message");
-  const Signature one = randomized_signature(seed, message, 1), another = randomized_signature(seed, message, 2);
-  BOOST_TEST((one != another));
-  BOOST_TEST(verify_ed25519(key, message, one));
-  BOOST_TEST(verify_ed25519(key, message, another));
-  BOOST_TEST(!verify_ed25519(key, to_bytes("another one"), one));
-}
 
 BOOST_AUTO_TEST_CASE(the_known_answer_tests_pass_here) {
   const std::optional<std::string> failure = crypto_init();

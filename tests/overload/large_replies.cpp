@@ -1,9 +1,8 @@
 // Desks whose requests are small and whose answers are large.
-#include "app/admin/process/live_group.hpp"
-#include "bench/live/attacks/attacks.hpp"
 #include "breakwater/booking.hpp"
+#include "tests/overload/attacker.hpp"
 
-namespace breakwater {
+namespace breakwater::overload {
 
 namespace {
 
@@ -15,7 +14,7 @@ void open_large_voyage(const ClusterDir& cluster) {
   client.client().announce();
   const booking::Open open{kListedVoyage, std::string(58, 'C'), booking::kSuitesPerPage, {}};
   bool is_open = false;
-  client.submit({booking::encode(open)}, std::chrono::seconds(10),
+  client.submit({booking::encode(open)}, kPatience,
                 [&](const Outcome& outcome) { is_open = outcome.status == ReplyStatus::executed; });
   while (client.outstanding() > 0) pump({&client});
   if (!is_open) throw UserError("the group did not open a voyage for the attacker");
@@ -29,10 +28,10 @@ Bytes show_commands(std::size_t how_many) {
 Bytes max_show_commands() { return show_commands(kMaxCommandsPerRequest); }
 
 // Sends 64 requests full of listings at once, and then kPerS per second. Reads no answer.
-class HeavyRequests final : public LiveAttack {
+class HeavyRequests final : public Attacker {
  public:
   HeavyRequests(const ClusterDir& cluster, const std::string& desk)
-      : LiveAttack(cluster),
+      : Attacker(cluster),
         identity_(identity_of(cluster, desk)),
         signer_(signer_of(cluster, desk)),
         desk_(with_tiny_buffers(cluster), desk) {
@@ -61,10 +60,10 @@ class HeavyRequests final : public LiveAttack {
 };
 
 // Repeats one request again and again. The request executes once, and its cached answer has 260 KB.
-class RepeatedRequest final : public LiveAttack {
+class RepeatedRequest final : public Attacker {
  public:
   RepeatedRequest(const ClusterDir& cluster, const std::string& desk, bool reads)
-      : LiveAttack(cluster),
+      : Attacker(cluster),
         desk_(reads ? cluster : with_tiny_buffers(cluster), desk),
         reads_(reads),
         rate_(reads ? 1000 : 100) {
@@ -91,17 +90,17 @@ class RepeatedRequest final : public LiveAttack {
 
 }  // namespace
 
-std::unique_ptr<LiveAttack> make_listings(const ClusterDir& cluster, const DeskNames& desks) {
+std::unique_ptr<Attacker> make_listings(const ClusterDir& cluster, const DeskNames& desks) {
   open_large_voyage(cluster);
   return make_full_windows(cluster, desks, {.body = show_commands(1), .requests = 8, .broadcasts = true});
 }
 
-std::unique_ptr<LiveAttack> make_heavy_requests(const ClusterDir& cluster, const DeskNames& desks) {
+std::unique_ptr<Attacker> make_heavy_requests(const ClusterDir& cluster, const DeskNames& desks) {
   return std::make_unique<HeavyRequests>(cluster, desks.front());
 }
 
-std::unique_ptr<LiveAttack> make_repeated_request(const ClusterDir& cluster, const DeskNames& desks, bool reads) {
+std::unique_ptr<Attacker> make_repeated_request(const ClusterDir& cluster, const DeskNames& desks, bool reads) {
   return std::make_unique<RepeatedRequest>(cluster, desks.front(), reads);
 }
 
-}  // namespace breakwater
+}  // namespace breakwater::overload

@@ -1,11 +1,11 @@
 // Desks that send requests as fast as the replicas take them, and ignore the results.
 #include <algorithm>
 
-#include "bench/live/attacks/attacks.hpp"
 #include "breakwater/booking.hpp"
 #include "crypto/batch.hpp"
+#include "tests/overload/attacker.hpp"
 
-namespace breakwater {
+namespace breakwater::overload {
 
 namespace {
 
@@ -18,11 +18,11 @@ constexpr std::uint32_t kMaxOwed = 16;
 // takes a full verification to reject. To limit its rate, a desk asks every replica for its status after each round
 // of requests. A replica may owe answers for at most kMaxOwed rounds, which is enough to keep it busy. So, except for
 // these rounds, even the slowest replica has read every request that is counted as sent.
-class Flood final : public LiveAttack {
+class Flood final : public Attacker {
  public:
   // The command is ordered and executed like any other, and refused: it leaves the honest load's suites alone.
   Flood(const ClusterDir& cluster, const DeskNames& names, bool well_signed)
-      : LiveAttack(cluster), well_signed_(well_signed) {
+      : Attacker(cluster), well_signed_(well_signed) {
     for (const std::string& name : names) {
       desks_.push_back(std::make_unique<Desk>(cluster, name, io_));
       transports_.push_back(&desks_.back()->client.transport());
@@ -84,8 +84,8 @@ class Flood final : public LiveAttack {
 
 }  // namespace
 
-std::unique_ptr<LiveAttack> make_flood(const ClusterDir& cluster, const DeskNames& desks, bool well_signed) {
+std::unique_ptr<Attacker> make_flood(const ClusterDir& cluster, const DeskNames& desks, bool well_signed) {
   return std::make_unique<Flood>(cluster, desks, well_signed);
 }
 
-}  // namespace breakwater
+}  // namespace breakwater::overload

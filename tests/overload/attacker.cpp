@@ -1,4 +1,4 @@
-#include "bench/live/attacks/attacks.hpp"
+#include "tests/overload/attacker.hpp"
 
 #include <fmt/format.h>
 
@@ -7,28 +7,28 @@
 #include "breakwater/booking.hpp"
 #include "crypto/batch.hpp"
 
-namespace breakwater {
+namespace breakwater::overload {
 
 namespace {
 constexpr const char* kUnusedBooking = "unused";  // the ids of a workload are numbers
 }
 
-LiveAttack::LiveAttack(const ClusterDir& cluster) {
+Attacker::Attacker(const ClusterDir& cluster) {
   for (const auto& [id, replica] : cluster.config.replicas) replicas_.push_back(id);
 }
 
-void LiveAttack::wait_for_start() { std::this_thread::sleep_for(std::chrono::milliseconds(5)); }
+void Attacker::wait_for_start() { std::this_thread::sleep_for(std::chrono::milliseconds(5)); }
 
-void LiveAttack::send(ClusterClient& desk, ReplicaId to, ByteView frame) {
+void Attacker::send(ClusterClient& desk, ReplicaId to, ByteView frame) {
   bytes_ += frame.size();
   desk.transport().send(to, frame);
 }
 
-void LiveAttack::send_to_all(ClusterClient& desk, ByteView frame) {
+void Attacker::send_to_all(ClusterClient& desk, ByteView frame) {
   for (const ReplicaId id : replicas_) send(desk, id, frame);
 }
 
-void LiveAttack::flush(ClusterClient& desk) {
+void Attacker::flush(ClusterClient& desk) {
   ClientTransport::wait_any({&desk.transport()}, std::chrono::milliseconds(0));
 }
 
@@ -69,4 +69,4 @@ ClusterDir with_tiny_buffers(ClusterDir cluster) {
   return cluster;
 }
 
-}  // namespace breakwater
+}  // namespace breakwater::overload

@@ -6,19 +6,19 @@
 #include <array>
 #include <deque>
 
-#include "bench/live/attacks/attacks.hpp"
 #include "net/transport/channel.hpp"
+#include "tests/overload/attacker.hpp"
 
-namespace breakwater {
+namespace breakwater::overload {
 
 namespace {
 
 // Keeps opening connections to each replica, and closes none. If a replica closes a connection, the desk waits a while
 // before it reconnects, because another attack measures the cost of many handshakes.
-class ConnectionFlood final : public LiveAttack {
+class ConnectionFlood final : public Attacker {
  public:
   ConnectionFlood(const ClusterDir& cluster, const std::string& desk)
-      : LiveAttack(cluster), cluster_(cluster), name_(desk) {
+      : Attacker(cluster), cluster_(cluster), name_(desk) {
     cluster_.config.limits.reconnect_ms = kReconnectMs;
   }
 
@@ -43,7 +43,7 @@ class ConnectionFlood final : public LiveAttack {
   static constexpr double kPerS = 500;  // to each replica
   static constexpr std::uint64_t kTurnsPerRound = 10;
   static constexpr int kReconnectMs = 10000;
-  static constexpr std::size_t kLimit = 600;      // more than the replicas may open (bench/live/attacks/run_attack.cpp)
+  static constexpr std::size_t kLimit = 600;      // more than the replicas may open (tests/overload/main.cpp)
   static constexpr std::size_t kPerThread = 200;  // ZeroMQ allows at most 1023 sockets per context
 
   ClusterDir cluster_;
@@ -57,9 +57,9 @@ class ConnectionFlood final : public LiveAttack {
 
 // Connects to both ports of every replica. Each connection sends a valid ClientHello and nothing more, which
 // costs the replica a key exchange and a signature. The latest connections stay open and silent.
-class Handshakes final : public LiveAttack {
+class Handshakes final : public Attacker {
  public:
-  explicit Handshakes(const ClusterDir& cluster) : LiveAttack(cluster) {
+  explicit Handshakes(const ClusterDir& cluster) : Attacker(cluster) {
     for (const auto& [id, replica] : cluster.config.replicas) {
       for (const std::uint16_t port : {replica.replica_port, replica.client_port}) {
         sockaddr_in place{};
@@ -106,10 +106,12 @@ class Handshakes final : public LiveAttack {
 
 }  // namespace
 
-std::unique_ptr<LiveAttack> make_connections(const ClusterDir& cluster, const DeskNames& desks) {
+std::unique_ptr<Attacker> make_connections(const ClusterDir& cluster, const DeskNames& desks) {
   return std::make_unique<ConnectionFlood>(cluster, desks.front());
 }
 
-std::unique_ptr<LiveAttack> make_handshakes(const ClusterDir& cluster) { return std::make_unique<Handshakes>(cluster); }
+std::unique_ptr<Attacker> make_handshakes(const ClusterDir& cluster, const DeskNames&) {
+  return std::make_unique<Handshakes>(cluster);
+}
 
-}  // namespace breakwater
+}  // namespace breakwater::overload

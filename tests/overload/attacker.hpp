@@ -1,20 +1,22 @@
-// The attacks that an attacker process can run against a group.
+// The attackers that talk to a group over its sockets, and what they share.
 #pragma once
 
 #include <memory>
 #include <optional>
 
-#include "bench/attack.hpp"
 #include "core/sessions.hpp"
 #include "sdk/client/cluster_client.hpp"
 
-namespace breakwater {
+namespace breakwater::overload {
+
+// How long anything may take. Only a group that starves its clients needs so long, even on a busy machine.
+inline constexpr std::chrono::seconds kPatience{60};
 
 // One thread.
-class LiveAttack {
+class Attacker {
  public:
-  explicit LiveAttack(const ClusterDir& cluster);
-  virtual ~LiveAttack() = default;
+  explicit Attacker(const ClusterDir& cluster);
+  virtual ~Attacker() = default;
   // Called repeatedly until the attack starts. Takes a few milliseconds.
   virtual void wait_for_start();
   // Attacks for a few milliseconds. Called repeatedly.
@@ -68,8 +70,8 @@ ClusterDir with_tiny_buffers(ClusterDir cluster);
 // The factories below take the names of the attacking desks. They may use the operator to prepare the state. They throw
 // UserError.
 using DeskNames = std::vector<std::string>;
-std::unique_ptr<LiveAttack> make_flood(const ClusterDir&, const DeskNames&, bool well_signed);
-std::unique_ptr<LiveAttack> make_status_flood(const ClusterDir&, const DeskNames&);
+std::unique_ptr<Attacker> make_flood(const ClusterDir&, const DeskNames&, bool well_signed);
+std::unique_ptr<Attacker> make_status_flood(const ClusterDir&, const DeskNames&);
 // Desks that always have a fixed number of requests in flight, all with the same body.
 struct FullWindow {
   Bytes body = refused_commands();
@@ -79,19 +81,16 @@ struct FullWindow {
   bool broadcasts = false;                     // send to all replicas, not only to the primary
   std::chrono::milliseconds gap{0};            // between two requests
 };
-std::unique_ptr<LiveAttack> make_full_windows(const ClusterDir&, const DeskNames&, const FullWindow&);
-std::unique_ptr<LiveAttack> make_heavy_requests(const ClusterDir&, const DeskNames&);
+std::unique_ptr<Attacker> make_full_windows(const ClusterDir&, const DeskNames&, const FullWindow&);
+std::unique_ptr<Attacker> make_heavy_requests(const ClusterDir&, const DeskNames&);
 // A desk that reads its answers, and keeps asking for a few more listings.
-std::unique_ptr<LiveAttack> make_listings(const ClusterDir&, const DeskNames&);
-std::unique_ptr<LiveAttack> make_repeated_request(const ClusterDir&, const DeskNames&, bool reads);
-std::unique_ptr<LiveAttack> make_connections(const ClusterDir&, const DeskNames&);
-std::unique_ptr<LiveAttack> make_handshakes(const ClusterDir&);
+std::unique_ptr<Attacker> make_listings(const ClusterDir&, const DeskNames&);
+std::unique_ptr<Attacker> make_repeated_request(const ClusterDir&, const DeskNames&, bool reads);
+std::unique_ptr<Attacker> make_connections(const ClusterDir&, const DeskNames&);
+std::unique_ptr<Attacker> make_handshakes(const ClusterDir&, const DeskNames&);
 // These attackers take the place of the last replica, which does not run.
-std::unique_ptr<LiveAttack> make_far_behind(const ClusterDir&, const DeskNames&);
-std::unique_ptr<LiveAttack> make_stuffed_view_changes(const ClusterDir&);
-// make_far_behind() first fills slots with this many large requests, one after another.
-constexpr std::uint32_t kLargeRequests = 64;
-constexpr auto kLargeRequestTimeout = std::chrono::seconds(10);
+std::unique_ptr<Attacker> make_far_behind(const ClusterDir&, const DeskNames&);
+std::unique_ptr<Attacker> make_stuffed_view_changes(const ClusterDir&, const DeskNames&);
 
 // A client that signs and numbers its requests by itself, and uses only the connections of `client`.
 struct HostileClient {
@@ -103,4 +102,4 @@ struct HostileClient {
   RequestNumber next{1};
 };
 
-}  // namespace breakwater
+}  // namespace breakwater::overload

@@ -1,17 +1,17 @@
 // Desks that overload a replica's sockets and queues.
 #include <deque>
 
-#include "bench/live/attacks/attacks.hpp"
+#include "tests/overload/attacker.hpp"
 
-namespace breakwater {
+namespace breakwater::overload {
 
 namespace {
 
 // Sends so many unsigned questions that a replica always has another to read (docs/threat-model.md).
-class StatusFlood final : public LiveAttack {
+class StatusFlood final : public Attacker {
  public:
   StatusFlood(const ClusterDir& cluster, const std::string& desk)
-      : LiveAttack(cluster), desk_(with_tiny_buffers(cluster), desk) {}
+      : Attacker(cluster), desk_(with_tiny_buffers(cluster), desk) {}
 
   void attack_step() override {
     for (std::uint64_t due = rate_.await(); due > 0; --due) {
@@ -30,10 +30,10 @@ class StatusFlood final : public LiveAttack {
 };
 
 // Each desk has as many requests in flight as its window holds.
-class FullWindows final : public LiveAttack {
+class FullWindows final : public Attacker {
  public:
   FullWindows(const ClusterDir& cluster, const DeskNames& names, const FullWindow& window)
-      : LiveAttack(cluster), window_(window), io_(make_client_io()) {
+      : Attacker(cluster), window_(window), io_(make_client_io()) {
     for (const std::string& name : names) {
       desks_.push_back(std::make_unique<Desk>(cluster, name, io_));
       transports_.push_back(&desks_.back()->client.transport());
@@ -119,13 +119,13 @@ class FullWindows final : public LiveAttack {
 
 }  // namespace
 
-std::unique_ptr<LiveAttack> make_status_flood(const ClusterDir& cluster, const DeskNames& desks) {
+std::unique_ptr<Attacker> make_status_flood(const ClusterDir& cluster, const DeskNames& desks) {
   return std::make_unique<StatusFlood>(cluster, desks.front());
 }
 
-std::unique_ptr<LiveAttack> make_full_windows(const ClusterDir& cluster, const DeskNames& desks,
-                                              const FullWindow& window) {
+std::unique_ptr<Attacker> make_full_windows(const ClusterDir& cluster, const DeskNames& desks,
+                                            const FullWindow& window) {
   return std::make_unique<FullWindows>(cluster, desks, window);
 }
 
-}  // namespace breakwater
+}  // namespace breakwater::overload

@@ -1,4 +1,4 @@
-#include "crypto/randomized_signature.hpp"
+#include "tests/overload/randomized_signature.hpp"
 
 #include <sodium.h>
 
@@ -7,7 +7,7 @@
 
 #include "core/assert.hpp"
 
-namespace breakwater {
+namespace breakwater::overload {
 
 namespace {
 
@@ -50,7 +50,8 @@ Signature randomized_signature(const Seed& seed, ByteView message, std::uint64_t
   crypto_core_ed25519_scalar_add(sum.data(), nonce.data(), product.data());
   std::ranges::copy(point, signature.bytes.begin());
   std::ranges::copy(sum, signature.bytes.begin() + 32);
+  BW_ASSERT(verify_ed25519(key, message, signature));
   return signature;
 }
 
-}  // namespace breakwater
+}  // namespace breakwater::overload

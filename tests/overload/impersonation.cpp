@@ -2,21 +2,21 @@
 #include <set>
 
 #include "app/node/engines/engine_config.hpp"
-#include "bench/live/attacks/attacks.hpp"
 #include "bench/workload.hpp"
 #include "core/pull.hpp"
-#include "crypto/randomized_signature.hpp"
 #include "net/codec/pbft.hpp"
+#include "tests/overload/attacker.hpp"
+#include "tests/overload/randomized_signature.hpp"
 
-namespace breakwater {
+namespace breakwater::overload {
 
 namespace {
 
 // The base of both attackers. It holds the connections of the last replica.
-class Impersonator : public LiveAttack {
+class Impersonator : public Attacker {
  public:
   explicit Impersonator(const ClusterDir& cluster)
-      : LiveAttack(cluster), self_(cluster.config.replicas.rbegin()->second), keys_(keys_of(cluster)) {
+      : Attacker(cluster), self_(cluster.config.replicas.rbegin()->second), keys_(keys_of(cluster)) {
     ReplicaTransportConfig config;
     config.self = self_.id;
     config.keys = {self_.transport_key, keys_.transport};
@@ -57,8 +57,7 @@ class Impersonator : public LiveAttack {
     return *keys;
   }
   void let_peers_in() {
-    constexpr auto kTimeout = std::chrono::seconds(5);
-    const auto deadline = ClientProxy::Clock::now() + kTimeout;
+    const auto deadline = ClientProxy::Clock::now() + kPatience;
     std::set<ReplicaId> connected;
     while (connected.size() < peers_.size() && ClientProxy::Clock::now() < deadline) {
       listen(std::chrono::milliseconds(10), 1, [&](FromReplica from, ByteView) { connected.insert(from.replica); });
@@ -91,6 +90,7 @@ class FarBehind final : public Impersonator {
  private:
   static constexpr std::uint32_t kCommandBytes = 3000;
   static constexpr std::size_t kCommands = 80;
+  static constexpr std::uint32_t kLargeRequests = 64;
 
   // Each request has the maximum size and changes nothing. Returns the slot of the first request.
   static SequenceNumber fill_slots(const ClusterDir& cluster, const std::string& name) {
@@ -99,7 +99,7 @@ class FarBehind final : public Impersonator {
     const std::vector<Bytes> commands(kCommands, bench::Workload{kCommandBytes}.command(0));
     SequenceNumber first(UINT64_MAX);
     for (std::uint64_t i = 1; i <= kLargeRequests; ++i) {
-      desk.client().submit(RequestNumber(i), commands, ClientProxy::Clock::now(), kLargeRequestTimeout,
+      desk.client().submit(RequestNumber(i), commands, ClientProxy::Clock::now(), kPatience,
                            [&](const Outcome& outcome) {
                              if (outcome.status) first = std::min(first, outcome.sequence);
                            });
@@ -195,12 +195,12 @@ class StuffedViewChanges final : public Impersonator {
 
 }  // namespace
 
-std::unique_ptr<LiveAttack> make_far_behind(const ClusterDir& cluster, const DeskNames& desks) {
+std::unique_ptr<Attacker> make_far_behind(const ClusterDir& cluster, const DeskNames& desks) {
   return std::make_unique<FarBehind>(cluster, desks.front());
 }
 
-std::unique_ptr<LiveAttack> make_stuffed_view_changes(const ClusterDir& cluster) {
+std::unique_ptr<Attacker> make_stuffed_view_changes(const ClusterDir& cluster, const DeskNames&) {
   return std::make_unique<StuffedViewChanges>(cluster);
 }
 
-}  // namespace breakwater
+}  // namespace breakwater::overload

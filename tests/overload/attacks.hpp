@@ -1,0 +1,30 @@
+// The list of attacks.
+#pragma once
+
+#include <functional>
+#include <string_view>
+
+#include "tests/overload/attacker.hpp"
+
+namespace breakwater::overload {
+
+enum class Byzantine {
+  none,          // clients or unauthenticated peers attack
+  primary,       // a replica begins to lie when its term begins
+  backup,        // the last replica lies, and leads when its turn comes
+  impersonated,  // the attacker takes the last replica's place
+};
+
+inline constexpr std::uint32_t kHonestDesks = 4;  // the hostile desks follow them
+
+struct Attack {
+  std::string_view name;
+  std::string_view what;
+  Byzantine byzantine = Byzantine::none;
+  std::string strategy = {};  // of a Byzantine primary or backup
+  std::uint32_t desks = 0;    // hostile ones
+  std::function<std::unique_ptr<Attacker>(const ClusterDir&, const DeskNames&)> make_attacker = {};
+};
+std::vector<Attack> all_attacks();
+
+}  // namespace breakwater::overload
