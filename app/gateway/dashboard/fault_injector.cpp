@@ -3,14 +3,10 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <csignal>
 #include <iostream>
 #include <nlohmann/json.hpp>
 
-#include "app/admin/process/link_faults.hpp"
-#include "app/admin/process/process.hpp"
-#include "app/admin/process/stop.hpp"
-#include "app/gateway/dashboard/demo_load.hpp"
+#include "app/admin/health/group_status.hpp"
 #include "app/gateway/dashboard/job.hpp"
 #include "app/node/engines/engine_adapter.hpp"
 
@@ -21,38 +17,54 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::size_t kMaxRequests = 8;
-constexpr LinkFault kSlow{.delay_ms = 100, .jitter_ms = 20};
 const std::set<std::string> kReplicaActions = {"lie", "restart", "kill", "cut", "slow", "remove", "replace"};
 const std::set<std::string> kGroupActions = {"heal", "book", "rush", "add", "engine"};
 
+using Words = std::vector<std::string>;
+
+// The value of `links --between` that names all links of one replica to the others.
+std::string links_of(const ClusterDir& cluster, ReplicaId replica) {
+  std::vector<std::uint32_t> others;
+  for (const ReplicaId id : cluster.quorums().ids()) {
+    if (id != replica) others.push_back(id.value);
+  }
+  return fmt::format("{}:{}", replica.value, fmt::join(others, ","));
+}
+
+// Turns each action into commands of this program. A load and a change of the group run in the background.
 class ActionRunner {
  public:
   ActionRunner(ClusterDir known, EventBuffer& event_buffer) : known_(std::move(known)), event_buffer_(event_buffer) {}
 
   void run(const FaultRequest& request) {
     const ClusterDir cluster = open_again(known_);
-    const std::string& action = request.action;
+    const std::string &action = request.action, id = std::to_string(request.replica.value);
     if (!cluster.config.fault_injection) throw UserError("this cluster no longer allows fault injection");
     if (kReplicaActions.contains(action) && !cluster.config.replicas.contains(request.replica))
       throw UserError("the group has replicas " + ids_of(cluster.config));
+    const std::string links = links_of(cluster, request.replica);
     if (action == "lie") start_lie(cluster, request);
-    else if (action == "restart" || action == "kill") inject_process_fault(cluster, request);
-    else if (action == "cut" || action == "slow" || action == "heal") inject_link_fault(cluster, request);
-    else if (action == "book" || action == "rush") start_load(cluster, action == "rush");
+    else if (action == "kill") run_to_end({"stop", "--id", id});
+    else if (action == "restart") restart(id);
+    else if (action == "cut") run_to_end({"links", "--loss", "1", "--between", links});
+    else if (action == "slow") run_to_end({"links", "--delay-ms", "100", "--jitter-ms", "20", "--between", links});
+    else if (action == "heal") run_to_end({"links"});
+    else if (action == "book") start_steady_load();
+    else if (action == "rush") start(load_, {"load", "--rate", "2000", "--seconds", "5"});
     else change(cluster, request);
   }
 
   // Takes some milliseconds.
   void step() {
-    std::erase_if(children_, has_ended);
     if (const auto end = change_ ? change_->end() : std::nullopt) {
       change_.reset();
       event_buffer_.note(end->code == 0 ? "The change of the group is done." : end->last_line);
     }
-    if (!load_) return std::this_thread::sleep_for(20ms);
-    std::unique_ptr<DemoLoad> load = std::move(load_);  // an error ends it
-    if (const auto result = load->step()) event_buffer_.note(*result);
-    else load_ = std::move(load);
+    if (const auto end = load_ ? load_->end() : std::nullopt) {
+      load_.reset();
+      event_buffer_.note(end->last_line);
+    }
+    std::this_thread::sleep_for(20ms);
   }
 
   // The gateway stops. A change should not stay half made.
@@ -67,73 +79,64 @@ class ActionRunner {
   }
 
  private:
+  // Interrupts the command that `job` still runs.
+  void start(std::optional<Job>& job, Words words) {
+    event_buffer_.note(fmt::format("Running: breakwater {}", fmt::join(words, " ")));
+    words.insert(words.end(), {"--dir", known_.dir.string()});
+    job.emplace(std::move(words));
+  }
+
+  // Throws UserError if the command fails.
+  void run_to_end(Words words) {
+    std::optional<Job> job;
+    start(job, std::move(words));
+    std::optional<Job::End> end;
+    while (!(end = job->end())) step();
+    if (end->code != 0) throw UserError(end->last_line);
+    event_buffer_.note(end->last_line);
+  }
+
+  void restart(const std::string& id) {
+    run_to_end({"stop", "--id", id});
+    run_to_end({"start", "--id", id, "--detach"});
+  }
+
+  // An equivocating primary waits a quarter of its timeout for a second booking. At this rate, one comes in time.
+  void start_steady_load() { start(load_, {"load", "--rate", "5", "--seconds", "300"}); }
+
   void start_lie(const ClusterDir& cluster, const FaultRequest& request) {
     if (const auto parsed = parse_strategy(cluster.config, request.strategy); !parsed) throw UserError(parsed.error());
-    if (!load_ || !load_->can_race()) start_load(cluster, false);  // in an idle group, there is nothing to lie about
-    load_->wait_for_answers(10s);
-    const bool is_confirmed = set_strategy(cluster, request.replica, request.strategy, 5s);
-    event_buffer_.note(fmt::format("Replica {} was told to lie (fault set {} {}){}", request.replica.value,
-                                   request.replica.value, request.strategy,
-                                   is_confirmed ? "." : ", but did not confirm that."));
-    load_->race_next();
+    if (!load_) start_load_and_await_bookings(cluster);  // in an idle group, there is nothing to lie about
+    run_to_end({"fault", "set", std::to_string(request.replica.value), request.strategy});
   }
 
-  void inject_process_fault(const ClusterDir& cluster, const FaultRequest& request) {
-    const std::string name = fmt::format("Replica {}", request.replica.value);
-    if (!cluster.has_store(request.replica)) throw UserError(name + " has no store on this machine");
-    const std::optional<pid_t> pid = replica_pid(cluster, request.replica);
-    if (request.action == "kill") {
-      if (!pid || ::kill(*pid, SIGKILL) != 0) throw UserError(name + " does not run, or is another user's");
-      return event_buffer_.note(name + " was killed (kill -9).");
-    }
-    stop_replica(cluster, request.replica);
-    children_.push_back(spawn_replica(cluster, request.replica, ""));
-    event_buffer_.note(name + " was started again, and follows the protocol.");
-  }
-
-  void inject_link_fault(const ClusterDir& cluster, const FaultRequest& request) {
-    const std::vector<ReplicaId> ids = cluster.quorums().ids();
-    const bool is_cut = request.action == "cut";
-    const std::set<ReplicaId> unconfirmed =
-        request.action == "heal"
-            ? set_links(cluster, {}, 2s)
-            : set_links(cluster, {request.replica}, {ids.begin(), ids.end()}, is_cut ? kCut : kSlow, 2s);
-    const std::string links = fmt::format("The links of replica {}", request.replica.value);
-    event_buffer_.note(
-        (request.action == "heal" ? "All links are normal again."
-                                  : links + (is_cut ? " are cut." : " now take 100 ms in each direction.")) +
-        (unconfirmed.empty() ? "" : fmt::format(" Replica {} did not confirm that.", listed(unconfirmed))));
-  }
-
-  void start_load(const ClusterDir& cluster, bool is_rush) {
-    if (load_)
-      event_buffer_.note(
-          fmt::format("The sale of voyage {} ends here; its last outcomes are unknown.", load_->voyage()));
-    load_.reset();
-    load_ = std::make_unique<DemoLoad>(cluster, is_rush ? 4000 : 48, is_rush ? 0ms : 1000ms);
-    event_buffer_.note(fmt::format("The desks sell the suites of voyage {}.", load_->voyage()));
+  // The lie should be about bookings, and not about the requests with which the load begins.
+  void start_load_and_await_bookings(const ClusterDir& cluster) {
+    constexpr std::uint64_t kSlotsBeforeBookings = 6;  // one for each client, and one that opens the voyage
+    const auto executed = [&] {
+      return ask_group(cluster, 1s, false).reached(cluster.quorums(), &StatusReport::executed);
+    };
+    const SequenceNumber last = executed().plus(kSlotsBeforeBookings);
+    start_steady_load();
+    const auto deadline = std::chrono::steady_clock::now() + 10s;
+    while (executed() <= last && std::chrono::steady_clock::now() < deadline) std::this_thread::sleep_for(100ms);
   }
 
   void change(const ClusterDir& cluster, const FaultRequest& request) {
     if (change_) throw UserError("a change of the group is under way; wait for it");
-    std::vector<std::string> words = {"group", "change"};
+    Words words = {"group", "change"};
     const bool to_pbft = request.action == "engine" && !cluster.config.kind().signs;
     if (request.action == "engine") words.insert(words.end(), {"--engine", to_pbft ? "pbft" : "raft"});
     if (request.action == "add" || (to_pbft && cluster.quorums().n < engine_kind("pbft")->min_replicas))
       words.insert(words.end(), {"--add", cluster.config.replicas.begin()->second.host});
     if (kReplicaActions.contains(request.action))
       words.insert(words.end(), {"--" + request.action, std::to_string(request.replica.value)});
-    const std::string line = fmt::format("Running: breakwater {}", fmt::join(words, " "));
-    words.insert(words.end(), {"--dir", cluster.dir.string()});
-    change_.emplace(std::move(words));
-    event_buffer_.note(line);
+    start(change_, std::move(words));
   }
 
   const ClusterDir known_;
   EventBuffer& event_buffer_;
-  std::vector<pid_t> children_;  // replicas; they outlive the gateway
-  std::optional<Job> change_;
-  std::unique_ptr<DemoLoad> load_;
+  std::optional<Job> change_, load_;
 };
 
 }  // namespace
