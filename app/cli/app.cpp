@@ -77,10 +77,10 @@ void occupy_standard_descriptors() {
 constexpr std::string_view kWithoutCluster[] = {"scenario",     "contrast",   "sim",   "bench compare",
                                                 "bench export", "completion", "manual"};
 constexpr std::string_view kWaitingForGroup[] = {
-    "start",      "stop",          "replica",       "status",        "doctor",       "health",      "gateway",
-    "group show", "group change",  "group lead",    "group approve", "group cancel", "rejoin",      "client list",
-    "client add", "client rotate", "client revoke", "book",          "send",         "changes",     "replay",
-    "load",       "bench",         "fault set",     "fault clear",   "links",        "store export"};
+    "start",         "stop",          "replica",     "status",        "doctor",       "health",      "gateway",
+    "group show",    "group change",  "group lead",  "group approve", "group cancel", "client list", "client add",
+    "client rotate", "client revoke", "book",        "send",          "changes",      "replay",      "load",
+    "bench",         "fault set",     "fault clear", "links",         "store export"};
 
 // A replica decides by its cluster.toml whether it takes a mutant. No other command ever does.
 void activate_mutant_in_simulator() {

@@ -1,4 +1,4 @@
-// app/events/ records what replicas do, in one format for live groups, the simulator and stored logs
+// app/events/ records what replicas do, in one format for live groups and the simulator
 // (docs/dashboard.md). Nothing in the protocol depends on it. This file: one event, and its line of JSON.
 #pragma once
 

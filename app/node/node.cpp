@@ -41,7 +41,7 @@ std::filesystem::path trace_file_of(const NodeParts& parts) {
 }
 
 std::string lost_store_advice(const NodeParts& parts) {
-  return "run: " + rejoin_command(parts.store.where(), parts.self);
+  return "run: " + lost_store_command(parts.store.where(), parts.self);
 }
 
 }  // namespace

@@ -24,7 +24,7 @@ std::expected<void, std::string> refuse_old_copy(const std::filesystem::path& st
   return std::unexpected(
       fmt::format("{} is an old copy, as other replicas have shown: a replica that forgot what it promised must not "
                   "vote again; run: {}",
-                  store.where(), rejoin_command(store_directory, store.identity().replica)));
+                  store.where(), lost_store_command(store_directory, store.identity().replica)));
 }
 
 void clear_old_copy_mark(const std::filesystem::path& store_directory) {
@@ -53,7 +53,7 @@ std::expected<void, std::string> refuse_replaced_store(const std::filesystem::pa
   return std::unexpected(
       fmt::format("{} is an old copy, as an earlier run has found: a replica that forgot what it promised must not "
                   "vote again; run: {}",
-                  store.where(), rejoin_command(store.where(), store.identity().replica)));
+                  store.where(), lost_store_command(store.where(), store.identity().replica)));
 }
 
 void clear_lost_store_mark(const std::filesystem::path& data_dir) {

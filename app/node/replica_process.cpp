@@ -91,7 +91,7 @@ std::optional<ConfigError> check_keys(const ReplicaOptions& options, const Clust
                                    (options.cluster / "cluster.toml").string(), ids_of(cluster))};
   }
   return ConfigError{fmt::format("{}: the key is missing; restore it, or run: {}", (data_dir / "key").string(),
-                                 rejoin_command(data_dir / "store", options.id))};
+                                 lost_store_command(data_dir / "store", options.id))};
 }
 
 std::expected<Inputs, ConfigError> read_inputs(const ReplicaOptions& options) {
@@ -137,7 +137,7 @@ RunResult run_with_store(const Inputs& in, const HostParts& parts, Store& store,
   notify_systemd("STATUS=loading its state");
   const auto reconfigurator =
       Reconfigurator::recover({options.id, store, *machine, host.replica_sender(), keys, host, options.reader,
-                               "run: " + rejoin_command(in.data_dir / "store", options.id)},
+                               "run: " + lost_store_command(in.data_dir / "store", options.id)},
                               in.cluster.chain());
   if (!reconfigurator && host.transport_error()) return fault(host.transport_error()->message, true);
   if (!reconfigurator) return fault(reconfigurator.error());
@@ -172,7 +172,7 @@ std::unexpected<RunFailure> lost_store(const Inputs& in) {
   return fault(
       fmt::format("{} is missing or empty: a replica that lost its store must not vote again. Mount its disk, or "
                   "replace the replica ('group change --replace'); for that, run: {}",
-                  store.string(), rejoin_command(store, in.options.id)));
+                  store.string(), lost_store_command(store, in.options.id)));
 }
 
 // Runs from the store on disk, after checking it.
@@ -198,7 +198,7 @@ RunResult run_on_disk(const Inputs& in, const HostParts& parts) {
     log.error("{} takes no mark of the lost store; never start this replica on a copy of it", in.data_dir.string());
   if (!code && !code.error().is_transient)
     code.error().message +=
-        "; unless you can put that very file back, run: " + rejoin_command(in.data_dir / "store", options.id);
+        "; unless you can put that very file back, run: " + lost_store_command(in.data_dir / "store", options.id);
   return code;
 }
 

@@ -26,11 +26,11 @@ std::string lost_store_request(ReplicaId id) {
 }
 
 // The store is in the replica's directory, which is in the cluster directory.
-std::string rejoin_command(const std::filesystem::path& store_directory, ReplicaId id) {
+std::string lost_store_command(const std::filesystem::path& store_directory, ReplicaId id) {
   const std::filesystem::path dir = store_directory.parent_path().parent_path();
   const auto config = load_cluster_config(dir / "cluster.toml");
   const bool must_ask = config && !local_client_name(dir, config->clients, ClientRole::operator_role);
-  return command_for(dir, must_ask ? lost_store_request(id) : fmt::format("rejoin --id {}", id.value));
+  return command_for(dir, must_ask ? lost_store_request(id) : fmt::format("group change --replace {}", id.value));
 }
 
 }  // namespace breakwater

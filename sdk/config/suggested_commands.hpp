@@ -16,6 +16,6 @@ std::string command_for(const std::filesystem::path& dir, const std::string& com
 std::string lost_store_request(ReplicaId id);
 // Returns the command for a replica whose store at `store_directory` is lost or must not be used. It reads the cluster
 // directory: without an operator's key there, the command is a request to an operator.
-std::string rejoin_command(const std::filesystem::path& store_directory, ReplicaId id);
+std::string lost_store_command(const std::filesystem::path& store_directory, ReplicaId id);
 
 }  // namespace breakwater

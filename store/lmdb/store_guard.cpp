@@ -176,9 +176,9 @@ std::expected<GuardVerdict, StoreError> read_as_a_reader(const std::filesystem::
 }
 
 constexpr const char* kMayNotVote =
-    "; this replica must not vote on it: 'breakwater store check' lists the damage. 'breakwater rejoin' brings it "
-    "back, or 'breakwater group request --lost' on a host without an operator's key; see docs/operations.md, A lost "
-    "disk";
+    "; this replica must not vote on it: 'breakwater store check' lists the damage. 'breakwater group change --replace "
+    "ID' brings it back, or 'breakwater group request --lost' on a host without an operator's key; see "
+    "docs/operations.md, A lost disk";
 
 std::string damage_report(const std::filesystem::path& directory, const FileCheck& check) {
   const std::vector<std::string> problems = check.problems();

@@ -13,7 +13,6 @@
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/output.hpp"
 #include "app/gateway/api/booking_api.hpp"
-#include "app/gateway/dashboard/job.hpp"
 #include "app/gateway/dashboard/page.hpp"
 #include "app/gateway/dashboard/status_poller.hpp"
 #include "app/gateway/monitoring.hpp"
@@ -144,34 +143,6 @@ int serve_group(const GlobalOptions& options, GatewayArguments& a) {
                     booking_api ? &*booking_api : nullptr, token_file);
 }
 
-// Returns the options that name the replica, if the path is its directory, its store, or the store's file.
-std::optional<std::vector<std::string>> owner_of_store(const std::string& given) {
-  std::error_code none;
-  std::filesystem::path path = std::filesystem::canonical(given, none);
-  for (const char* inner : {"data.mdb", "store"}) {
-    if (path.filename() == inner) path = path.parent_path();
-  }
-  constexpr std::string_view kDataDirPrefix = "replica-";
-  const std::string name = path.filename().string();
-  if (!name.starts_with(kDataDirPrefix) || !std::filesystem::is_directory(path, none)) return std::nullopt;
-  return {{"--replica", name.substr(kDataDirPrefix.size()), "--dir", path.parent_path().string()}};
-}
-
-// Another process reads the store, because a damaged one can crash its reader.
-std::unique_ptr<gateway::EventBuffer> read_recording(const std::string& given) {
-  auto words = owner_of_store(given);
-  if (!words) return std::make_unique<gateway::EventBuffer>(given);
-  const TemporaryDirectory scratch(make_temporary_directory("play"));
-  const std::filesystem::path trace = scratch.path() / "log";
-  words->insert(words->begin(), {"log", "--trace", trace.string()});
-  gateway::Job job(std::move(*words));
-  std::optional<gateway::Job::End> end;
-  while (!(end = job.end()) && !was_interrupted()) std::this_thread::sleep_for(std::chrono::milliseconds(20));
-  if (!end || end->code != 0)
-    throw UserError(fmt::format("--play {}: {}", given, end ? end->last_line : "interrupted"));
-  return std::make_unique<gateway::EventBuffer>(trace);
-}
-
 int export_page(const GlobalOptions& options, const GatewayArguments& a, const gateway::EventBuffer& event_buffer) {
   std::error_code none;
   if (std::filesystem::equivalent(a.play, a.page, none))
@@ -189,7 +160,7 @@ int export_page(const GlobalOptions& options, const GatewayArguments& a, const g
 
 int run_gateway(const GlobalOptions& options, GatewayArguments& a) {
   if (a.play.empty() && !a.page.empty())
-    throw UserError("--export needs --play FILE; for a group that runs, give the directory of one of its replicas");
+    throw UserError("--export needs --play FILE; 'sim --seed N --trace FILE' writes such a file");
   if (!a.tls_cert.empty()) a.certificate.emplace(a.tls_cert, a.tls_key);
   if (a.play.empty()) {
     queue_stdout();
@@ -197,12 +168,12 @@ int run_gateway(const GlobalOptions& options, GatewayArguments& a) {
   }
   catch_interrupts();
   if (!a.page.empty()) options.limit_duration();
-  const std::unique_ptr<gateway::EventBuffer> event_buffer = read_recording(a.play);
+  gateway::EventBuffer event_buffer(a.play);
   options.note_unused_dir("--play names the recording");
-  if (!a.page.empty()) return export_page(options, a, *event_buffer);
+  if (!a.page.empty()) return export_page(options, a, event_buffer);
   queue_stderr();
   gateway::HttpServer server(a.listen);
-  return serve_site(options, a, server, {*event_buffer, false, nullptr, {a.names.begin(), a.names.end()}, "", {}});
+  return serve_site(options, a, server, {event_buffer, false, nullptr, {a.names.begin(), a.names.end()}, "", {}});
 }
 
 }  // namespace
@@ -226,8 +197,8 @@ void add_gateway_command(Subcommand app, const GlobalOptions& options) {
           .not_empty("give a PEM file");
   const Option tls_key = command.add_option("--tls-key", a->tls_key, "the certificate's PEM key").needs(tls_cert);
   tls_cert.needs(tls_key);
-  const Option play = command.add_option(
-      "--play", a->play, "show a recording instead: a file written by --trace, or a replica's directory");
+  const Option play =
+      command.add_option("--play", a->play, "show a recording instead: a file written by 'sim --trace'");
   command.add_option("--export", a->page, "with --play: write the recording as one self-contained HTML page, and exit")
       .excludes(listen)
       .excludes(name)

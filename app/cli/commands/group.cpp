@@ -1,4 +1,4 @@
-// group, rejoin: change the group's configuration.
+// group: changes the group's configuration.
 #include <fmt/format.h>
 #include <iostream>
 #include <memory>
@@ -227,15 +227,6 @@ void add_group_commands(Subcommand app, const GlobalOptions& options) {
   command.runs([&options, a] { return request(options, *a); });
 
   add_restore_commands(group, options);
-
-  command = app.add_subcommand("rejoin", "another name for 'group change --replace'");
-  command.add_option("--as", a->as, "the operator (default: one whose key is here)");
-  command.add_option("--id", a->id, "the replica whose store is lost").required();
-  add_absent(command);
-  command.runs([&options, a] {
-    a->change_options.replace = {a->id};
-    return change(options, *a);
-  });
 }
 
 }  // namespace breakwater::cli

@@ -8,7 +8,6 @@
 #include "app/admin/stores/offline_store.hpp"
 #include "app/admin/stores/store_files.hpp"
 #include "app/cli/commands/commands.hpp"
-#include "app/cli/output/log_trace.hpp"
 #include "app/cli/output/output.hpp"
 #include "app/cli/output/request_name.hpp"
 #include "replica/audit/history.hpp"
@@ -23,7 +22,6 @@ struct LogArguments {
   std::uint32_t replica = 0;
   std::uint64_t from = 1;
   std::optional<std::uint64_t> to;
-  std::string trace;
 };
 
 using Answers = std::optional<std::vector<Application::Answer>>;
@@ -166,13 +164,6 @@ int log(const GlobalOptions& options, const LogArguments& arguments) {
   audit::AuditedGroup group = audit_group(cluster.config, file->store(), options.program);
   if (!cluster.config.bench.warning().empty()) group.ignore_signatures();  // made without signatures
   bool first = true;
-  if (!arguments.trace.empty()) {
-    write_log_trace(arguments.trace, id, file->store(), group, {arguments.from, arguments.to.value_or(UINT64_MAX)},
-                    problems);
-    if (options.json) print_json({{"trace", arguments.trace}});
-    else std::cout << "see it in a browser: breakwater gateway --play " << arguments.trace << "\n";
-    return kDone;
-  }
   if (options.json) {
     // A log may not fit into memory, so the document stays open and the slots follow one by one.
     const std::string& engine = group.latest().chain_entry->configuration.engine;
@@ -226,7 +217,6 @@ void add_log_command(Subcommand app, const GlobalOptions& options) {
   command.add_option("--replica", a->replica, "the replica whose store to read").required();
   command.add_option("--from", a->from, "the first slot to show").show_default();
   command.add_option("--to", a->to, "the last slot to show");
-  command.add_option("--trace", a->trace, "write the slots as events to this file, for 'gateway --play'");
   command.runs([&options, a] {
     continue_in_child_process(options.cluster());
     return log(options, *a);

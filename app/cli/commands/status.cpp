@@ -9,7 +9,6 @@
 #include <thread>
 
 #include "app/cli/commands/commands.hpp"
-#include "app/cli/output/status_history.hpp"
 #include "app/cli/output/status_output.hpp"
 #include "sdk/client/client_proxy.hpp"
 
@@ -87,7 +86,6 @@ void redraw(const std::string& frame, const winsize& window) {
 }
 
 int watch_group(const GlobalOptions& options) {
-  StatusHistory history;
   HealthChecker checker;
   for (;; std::this_thread::sleep_for(std::chrono::seconds(1))) {
     const HealthCheck snapshot = poll_group(options, checker, options.timeout_or(1));
@@ -95,11 +93,9 @@ int watch_group(const GlobalOptions& options) {
     if (options.json) {
       print_snapshot(options, snapshot, diagnosis);
     } else {
-      history.add(snapshot.cluster, snapshot.group, ClientProxy::Clock::now(), time_of_day());
       std::ostringstream frame;
       frame << time_of_day() << "  " << snapshot.cluster.dir.string() << "\n";
       print_status(frame, snapshot, diagnosis);
-      history.print(frame);
       winsize window{};
       if (::ioctl(STDOUT_FILENO, TIOCGWINSZ, &window) == 0) redraw(frame.str(), window);
       else std::cout << frame.str() << "\n";
@@ -113,7 +109,7 @@ int watch_group(const GlobalOptions& options) {
 void add_status_command(Subcommand app, const GlobalOptions& options) {
   Subcommand command = app.add_subcommand("status", "show the state of the group, as the replicas report it");
   const auto a = std::make_shared<StatusArguments>();
-  command.add_flag("--watch", a->watch, "refresh every second, with the rate of commands and what has changed");
+  command.add_flag("--watch", a->watch, "refresh every second");
   command.add_flag("--wait", a->wait,
                    "first wait until all members vote and have caught up (at most --timeout, by default 60 s)");
   command.runs([&options, a]() -> int {

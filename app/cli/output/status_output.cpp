@@ -68,7 +68,7 @@ std::string silent_replica_text(const ClusterDir& cluster, const Member& replica
     return "has no keys of this configuration; on its host: breakwater " + lost_store_request(replica.id);
   if (replica.is_vacant())
     return "has no keys of this configuration: " +
-           rejoin_command(cluster.replica_dir(replica.id) / "store", replica.id);
+           lost_store_command(cluster.replica_dir(replica.id) / "store", replica.id);
   switch (process_of(cluster, replica)) {
     case ReplicaProcess::runs:
       if (const auto problem = host_problem_of(cluster, replica.id)) return "waits for " + *problem;

@@ -11,8 +11,7 @@ namespace breakwater::gateway {
 namespace {
 constexpr std::chrono::seconds kWatchedFor{10};
 constexpr std::size_t kMaxRecordedBytes = std::size_t{128} << 20;  // a browser holds all of it
-constexpr const char* kRecordingHint =
-    "; 'sim --seed N --trace FILE' and 'log --replica N --trace FILE' write such a file";
+constexpr const char* kRecordingHint = "; 'sim --seed N --trace FILE' writes such a file";
 }  // namespace
 
 std::uint64_t wall_ms() {

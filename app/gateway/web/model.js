@@ -39,8 +39,7 @@ export class Model {
   get members() { return this.group.members.map((id) => this.reporter(id)); }
   get up() { return this.members.filter((member) => member.status && !member.isDown); }
   // How many must say a thing, so that one of them is honest.
-  get witnesses() { return this.isSigned && !this.logOwner ? this.group.faults + 1 : 1; }
-  get logOwner() { return [...this.reporters.values()].find((reporter) => !this.isLive && reporter.status?.role === "stored log"); }
+  get witnesses() { return this.isSigned ? this.group.faults + 1 : 1; }
   believed(field) {
     const present = field === "view" ? this.up : this.members.filter((member) => member.status);
     return present.map((member) => member.status[field]).sort((a, b) => b - a)[this.witnesses - 1] ?? 0;
@@ -49,7 +48,7 @@ export class Model {
     const { quorum } = this.group, view = this.believed("view");
     const working = this.up.filter((member) => member.status.view === view && WORKING.includes(member.status.role));
     if (!this.isSigned) return working.find((member) => member.status.role === "leader")?.id ?? null;
-    return working.length >= quorum || this.logOwner ? primaryOf(this.group, view) : null;
+    return working.length >= quorum ? primaryOf(this.group, view) : null;
   }
   // The lies of the latest configuration come first.
   get convictions() {

@@ -49,7 +49,7 @@ function drawSlot(model, [slot, reporters]) {
   const primary = primaryOf(group, view);
   const content = executed ?? votes.find((v) => v.type === "proposed" && v.digest === digest && (group.engine === "raft" || v.replica === primary));
   const isDecided = slot <= model.believed("executed") || reporters.filter((reporter) => reporter.isDecided).length >= witnesses;
-  const phases = group.engine === "raft" ? ["store"] : model.logOwner ? ["commit"] : ["prepare", "commit"];
+  const phases = group.engine === "raft" ? ["store"] : ["prepare", "commit"];
   const inPhase = (name) => votes.filter((vote) => vote.phase === name || (vote.phase === "proposal" && name !== "commit"));
   const what = content?.commands === 0 ? "nothing" : content?.what[0]?.slice(0, 90);
   return html("li", { class: "slot", style: `--quorum: ${group.quorum}; --cell: ${Math.max(22, Math.round(120 / n))}px; --turn: ${phases.length * n}` },

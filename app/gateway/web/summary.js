@@ -39,7 +39,6 @@ function aboutReports({ reportedLiars, auditedLiars }) {
 
 function aboutFaults(model) {
   const { members, up, leader, group: { quorum } } = model, n = members.length;
-  if (model.logOwner) return "";
   if (members.some((member) => !member.status && !member.isDown)) return model.isLive ? "Asking the replicas …" : "The replicas start.";
   if (up.length === 0) return "No replica answers.";
   if (up.length < quorum) return `Only ${up.length} of ${n} replicas ${up.length === 1 ? "answers" : "answer"}, but ${quorum} must agree.`;
@@ -69,8 +68,6 @@ function drawVerdict({ verdict }, isStale) {
 }
 
 function aboutHealthyGroup(model) {
-  const owner = model.logOwner;
-  if (owner) return `The log of replica ${owner.id} has reached slot ${number(owner.status.executed)}.`;
   if (model.isLive && !model.verdict) return "Asking the replicas …";
   if (model.isLive && !["healthy", "degraded"].includes(model.verdict.verdict)) return capital(model.verdict.summary) + ".";
   return `All ${model.members.length} replicas are up, and replica ${model.leader} leads.`;

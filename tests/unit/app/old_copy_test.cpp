@@ -21,7 +21,7 @@ BOOST_AUTO_TEST_CASE(a_store_that_was_refused_stays_refused) {
   mark_old_copy(scratch.path());
   const auto begun = refuse_old_copy(scratch.path(), store);
   BOOST_REQUIRE(!begun.has_value());
-  BOOST_TEST(begun.error().contains("run: breakwater rejoin --id 2 --dir /"), begun.error());
+  BOOST_TEST(begun.error().contains("run: breakwater group change --replace 2 --dir /"), begun.error());
 }
 
 BOOST_AUTO_TEST_CASE(clearing_the_mark_leaves_no_file) {
