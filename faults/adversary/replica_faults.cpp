@@ -120,7 +120,7 @@ bool ReplicaFaults::must_lead() const {
   const MessageType& append = message_types(ProtocolKind::raft).front();
   return byzantine_.contains(self_) && std::ranges::any_of(rules_, [&](const Rule& rule) {
            if (rule.from.empty() ? !rule.is_lie() : !rule.from.contains(self_)) return false;
-           if (rule.messages.empty()) return rule.action == Action::equivocate || append.field(rule.field).has_value();
+           if (rule.messages.empty()) return rule.action == Action::equivocate || append.has_field(rule.field);
            return rule.messages.contains(append.kind) || rule.messages.contains(MessageKind::install_snapshot);
          });
 }

@@ -120,24 +120,6 @@ std::span<const MessageType> message_types(ProtocolKind protocol) {
   return raft_types;
 }
 
-std::optional<std::string_view> MessageType::field(std::string_view spelled) const {
-  // Each row has the names of one field: ours, those of the other protocol, and those of the papers.
-  static const std::set<std::string_view> synonyms[] = {
-      {"view", "term"},
-      {"slot", "index", "sequence", "sequence_number"},
-      {"digest", "batch"},
-      {"requests", "batch"},
-      {"previous_index", "prev_log_index"},
-      {"previous_term", "prev_log_term"},
-      {"commit_index", "leader_commit"},
-  };
-  std::string wanted(spelled);
-  std::ranges::replace(wanted, '-', '_');
-  for (const std::string_view known : mutable_fields) {
-    const auto has_both = [&](const auto& row) { return row.contains(known) && row.contains(wanted); };
-    if (known == wanted || std::ranges::any_of(synonyms, has_both)) return known;
-  }
-  return std::nullopt;
-}
+bool MessageType::has_field(std::string_view name) const { return std::ranges::count(mutable_fields, name) > 0; }
 
 }  // namespace breakwater::adversary

@@ -51,8 +51,7 @@ struct MessageType {
   // A list counts as its length, a flag as 0 or 1, and `time` is in microseconds. A digest of 0 is the null request.
   std::vector<std::string_view> mutable_fields;
 
-  // Returns the mutable field with this name or a synonym of it, such as "slot" for "sequence".
-  std::optional<std::string_view> field(std::string_view spelled) const;
+  bool has_field(std::string_view name) const;
 };
 // Every kind of message between the replicas of such a group.
 std::span<const MessageType> message_types(ProtocolKind protocol);

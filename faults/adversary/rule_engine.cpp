@@ -66,9 +66,8 @@ std::vector<MessagePtr> RuleEngine::messages_for(ReplicaId to, const MessagePtr&
     return true;
   });
   for_each_rule(Action::mutate, [&](const Rule& rule) {
-    const std::optional<std::string_view> field = type->field(rule.field);
-    if (!field) return false;
-    Mutation mutation(rule, *field);
+    if (!type->has_field(rule.field)) return false;
+    Mutation mutation(rule, rule.field);
     for (MessagePtr& message : told) {
       MessagePtr changed = mutate(message, mutation);
       if (mutation.has_changed()) message = std::move(changed);

@@ -40,7 +40,7 @@ Expectation read_expectation(TableReader table, const Scenario& scenario) {
 Scenario read_scenario(TableReader top, Target target) {
   Scenario scenario;
   sim::ClusterOptions& options = scenario.options;
-  if (const auto title = top.find("title", "name")) scenario.title = printable(title->text());
+  if (const auto title = top.find("title")) scenario.title = printable(title->text());
   if (const auto source = top.find("source")) scenario.source = printable(source->text());
   if (const auto engine = top.find("engine"))
     options.engine = static_cast<sim::Engines>(engine->choice({"pbft", "raft"}, "an engine"));

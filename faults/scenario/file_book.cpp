@@ -105,7 +105,6 @@ std::string command_words(booking::Command command) {
   return std::holds_alternative<booking::ShowEpoch>(command) ? text + " --epoch" : text;
 }
 
-// A flag comes from the key `command`, or is a key of the step itself.
 class CommandReader {
  public:
   CommandReader(TableReader& table, std::size_t step_number) : table_(table), command_(table.find("command")) {
@@ -124,6 +123,7 @@ class CommandReader {
   }
 
   booking::Command read() {
+    table_.finish();
     booking::Command command = empty_command();
     std::visit([&](auto& kind) { fill(kind); }, command);
     if (!flags_.empty()) {
@@ -131,7 +131,6 @@ class CommandReader {
       fail(
           fmt::format("'{}' has no flag {}; {}", name_, flag, known_.empty() ? "remove it" : suggestion(flag, known_)));
     }
-    table_.finish();
     if (booking::decode_command(booking::encode(command)) != command)
       fail(fmt::format("'{}' is malformed; see 'breakwater book {} --help'", command_words(command), name_));
     return command;
@@ -171,21 +170,11 @@ class CommandReader {
     });
   }
 
-  bool has(const std::string& flag) { return flags_.contains(flag) || table_.find(flag); }
+  bool has(const std::string& flag) const { return flags_.contains(flag); }
 
   std::optional<std::string> take(const std::string& flag, bool is_required) {
     known_.push_back("--" + flag);
-    const auto given = flags_.extract(flag);
-    if (const auto key = table_.find(flag)) {
-      if (given) key->fail(fmt::format("the command has --{} too; remove one", flag));
-      std::vector<std::string> items;
-      for (const FileValue& item : key->items()) {
-        if (item.node->is_boolean()) items.emplace_back(item.flag() ? "true" : "false");
-        else items.push_back(item.node->is_integer() ? std::to_string(item.number(0, UINT64_MAX)) : item.text());
-      }
-      return to_word(items);
-    }
-    if (given) return given.mapped();
+    if (const auto given = flags_.extract(flag)) return given.mapped();
     if (!is_required) return std::nullopt;
     if (!defaults_.contains(flag)) fail(fmt::format("'{0}' needs --{1}; add it to the command", name_, flag));
     return defaults_[flag];
@@ -200,18 +189,17 @@ class CommandReader {
 
 ClientId read_client(const FileValue& value) {
   constexpr std::uint32_t kDesks = sim::Cluster::kDesks;
-  if (!value.node->is_string()) return ClientId(static_cast<std::uint32_t>(value.number(0, kDesks)));
   const std::string name = value.text();
-  const auto number = adversary::parse_client(name);
-  if (!number || *number > kDesks || name == "desk-0")
-    value.fail(fmt::format(R"(there is no client '{}'; use "operator", or "desk-1" to "desk-{}")", name, kDesks));
-  return ClientId(static_cast<std::uint32_t>(*number));
+  for (ClientId id(0); id.value <= kDesks; ++id.value) {
+    if (adversary::name_of_client(id) == name) return id;
+  }
+  value.fail(fmt::format(R"(there is no client '{}'; use "operator", or "desk-1" to "desk-{}")", name, kDesks));
 }
 
 }  // namespace
 
 Book read_book(TableReader& table, std::size_t step_number) {
-  const auto client = table.find("client", "as");
+  const auto client = table.find("client");
   return {client ? read_client(*client) : ClientId(1), CommandReader(table, step_number).read()};
 }
 

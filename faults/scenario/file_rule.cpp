@@ -94,27 +94,27 @@ std::vector<MessageType> read_messages(const std::optional<FileValue>& value, co
 
 // Each message that the rule names must have the field. If it names none, one message is enough.
 std::string read_field(const FileValue& value, const std::vector<MessageType>& types, bool are_named) {
-  const std::string word = value.text();
-  std::optional<std::string_view> found;
+  std::string word = value.text();
+  bool is_found = false;
   for (const MessageType& type : types) {
-    if (!found) found = type.field(word);
-    if (are_named && !type.field(word))
+    is_found |= type.has_field(word);
+    if (are_named && !type.has_field(word))
       value.fail(
           fmt::format("'{}' is not a field of '{}'; {}", word, name_of(type.kind), field_suggestion(word, {type})));
   }
-  if (!found) value.fail(fmt::format("no message has a field '{}'; {}", word, field_suggestion(word, types)));
-  return std::string(*found);
+  if (!is_found) value.fail(fmt::format("no message has a field '{}'; {}", word, field_suggestion(word, types)));
+  return word;
 }
 
 }  // namespace
 
 Rule read_rule(TableReader table, const Scenario& scenario) {
   Rule rule;
-  const auto from = table.find("from"), to = table.find("to"), message = table.find("message", "messages");
+  const auto from = table.find("from"), to = table.find("to"), message = table.find("message");
   if (from) rule.from = read_replicas(*from, scenario);
   if (to) rule.to = read_replicas(*to, scenario);
-  if (const auto view = table.find("view", "term")) rule.view = read_range(*view);
-  if (const auto slot = table.find("slot", "index")) rule.slot = read_range(*slot);
+  if (const auto view = table.find("view")) rule.view = read_range(*view);
+  if (const auto slot = table.find("slot")) rule.slot = read_range(*slot);
   const FileValue action = table.require("action", "\"drop\"");
   rule.action = static_cast<Action>(action.choice(kRuleActions, "an action of a rule"));
   const std::string& verb = kRuleActions[static_cast<std::size_t>(rule.action)];

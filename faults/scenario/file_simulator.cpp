@@ -171,7 +171,7 @@ std::uint64_t read_split(const FileValue& groups, const Scenario& scenario) {
 std::uint64_t read_fault_value(TableReader& table, const std::string& key, const Scenario& scenario) {
   constexpr std::int64_t kMaxSkewMs = 1'000'000'000;
   if (key == "groups") return read_split(table.require(key, "[[0, 1], [2, 3]]"), scenario);
-  if (key == "by_ms") return table.require(key, "-5000", "ms").signed_number(kMaxSkewMs) * 1000;
+  if (key == "by_ms") return table.require(key, "-5000").signed_number(kMaxSkewMs) * 1000;
   if (key == "ms" || key == "messages") return table.require(key, "100").number(1, kMaxScenarioMs);
   const auto value = table.find(key);
   return value ? value->number(0, UINT64_MAX) : 0;

@@ -52,7 +52,7 @@ class StepReader {
     std::optional<Trigger> when;
     for (std::size_t i = 0; i < kTriggerKeys.size(); ++i) {
       const auto kind = static_cast<Trigger::Kind>(i);
-      const auto value = table.find(kTriggerKeys[i], kind == Trigger::Kind::at_view ? "at_term" : "");
+      const auto value = table.find(kTriggerKeys[i]);
       if (!value) continue;
       if (when) value->fail(fmt::format("this step has two triggers; keep one of {}", listed(kTriggerKeys)));
       when = Trigger{kind, value->number(0, kMaxScenarioMs)};
@@ -79,7 +79,7 @@ class StepReader {
     if (name == "recover") return {Recover{}};
     if (name == "book") return {read_book(table, steps_.size() + 1)};
     if (name == "partition") return {read_partition(table.require("groups", "[[0, 1], [2, 3]]"))};
-    const FileValue replicas = table.require("replica", "1", "replicas");
+    const FileValue replicas = table.require("replica", "1");
     std::vector<StepAction> actions;
     for (const ReplicaId id : read_replicas(replicas, scenario_)) {
       if (name == "crash") actions.emplace_back(Crash{id});
@@ -98,7 +98,7 @@ class StepReader {
   }
 
   SetStrategy read_strategy(TableReader& table, const FileValue& replica, ReplicaId id) const {
-    const FileValue name = table.require("name", "\"silent\"", "strategy");
+    const FileValue name = table.require("name", "\"silent\"");
     const auto strategy = adversary::parse_strategy(name.text(), scenario_.options.protocol());
     if (!strategy && name.text() != "none") name.fail(strategy.error());
     require_byzantine(replica, id, scenario_, "play a strategy");

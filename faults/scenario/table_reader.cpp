@@ -3,21 +3,12 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <cctype>
 
 #include "core/spelling.hpp"
 
 namespace breakwater::scenario {
 
 namespace {
-
-std::string letters_of(std::string_view word) {
-  std::string letters;
-  for (const unsigned char c : word) {
-    if (c != '-' && c != '_' && c != ' ') letters += static_cast<char>(std::tolower(c));
-  }
-  return letters;
-}
 
 const toml::table& table_of(const FileValue& value) {
   if (!value.node->is_table()) value.fail(fmt::format("'{0}' is not a table; write [{0}] above its keys", value.key));
@@ -63,7 +54,7 @@ std::string FileValue::text() const {
 }
 
 std::size_t FileValue::choice(const std::vector<std::string>& known, std::string_view what) const {
-  const auto found = std::ranges::find(known, letters_of(text()), letters_of);
+  const auto found = std::ranges::find(known, text());
   if (found == known.end()) fail(fmt::format("'{}' is not {}; {}", text(), what, suggestion(text(), known)));
   return found - known.begin();
 }
@@ -86,18 +77,14 @@ ReplicaId FileValue::replica(std::uint32_t replicas) const {
 
 TableReader::TableReader(const FileValue& value) : TableReader(table_of(value), fmt::format("[{}]", value.key)) {}
 
-std::optional<FileValue> TableReader::find(const std::string& key, const std::string& synonym) {
+std::optional<FileValue> TableReader::find(const std::string& key) {
   if (!has_word(keys_, key)) keys_.push_back(key);
-  const toml::node *node = table_.get(key), *other = synonym.empty() ? nullptr : table_.get(synonym);
-  if (other == nullptr) return node == nullptr ? std::nullopt : std::optional(FileValue{key, node});
-  if (node != nullptr)
-    throw FileMistake(other->source(), fmt::format("'{}' and '{}' mean the same; remove one", key, synonym));
-  synonyms_.push_back(synonym);
-  return FileValue{synonym, other};
+  const toml::node* const node = table_.get(key);
+  return node == nullptr ? std::nullopt : std::optional(FileValue{key, node});
 }
 
-FileValue TableReader::require(const std::string& key, std::string_view example, const std::string& synonym) {
-  if (const auto value = find(key, synonym)) return *value;
+FileValue TableReader::require(const std::string& key, std::string_view example) {
+  if (const auto value = find(key)) return *value;
   for (const auto& [given, node] : table_) {
     if (!has_word(keys_, given.str()) && nearest(std::string(given.str()), {key}))
       throw FileMistake(given.source(), fmt::format("{} has no key '{}'; did you mean '{}'?", name_, given.str(), key));
@@ -107,7 +94,7 @@ FileValue TableReader::require(const std::string& key, std::string_view example,
 
 void TableReader::finish() const {
   for (const auto& [key, node] : table_) {
-    if (has_word(keys_, key.str()) || has_word(synonyms_, key.str())) continue;
+    if (has_word(keys_, key.str())) continue;
     const std::string word(key.str());
     const std::string fix = nearest(word, keys_) ? suggestion(word, keys_) : "remove it, or " + suggestion(word, keys_);
     throw FileMistake(key.source(), fmt::format("{} has no key '{}'; {}", name_, word, fix));

@@ -36,7 +36,7 @@ struct FileValue {
   std::int64_t signed_number(std::int64_t limit) const;  // from -limit to limit
   bool flag() const;
   std::string text() const;
-  // The index of the text in `known`. Case, '-' and '_' do not count. `what` names the kind of word in the error.
+  // The index of the text in `known`. `what` names the kind of word in the error.
   std::size_t choice(const std::vector<std::string>& known, std::string_view what) const;
   // The items of a list, or else the value itself.
   std::vector<FileValue> items(bool may_be_empty = false) const;
@@ -50,10 +50,9 @@ class TableReader {
   TableReader(const toml::table& table, std::string name) : table_(table), name_(std::move(name)) {}
   explicit TableReader(const FileValue& value);
 
-  // `synonym` is another name for the same key.
-  std::optional<FileValue> find(const std::string& key, const std::string& synonym = "");
+  std::optional<FileValue> find(const std::string& key);
   // `example` is a value for the error.
-  FileValue require(const std::string& key, std::string_view example, const std::string& synonym = "");
+  FileValue require(const std::string& key, std::string_view example);
   void rename(std::string name) { name_ = std::move(name); }
   // Throws if the table has a key that nobody has asked for.
   void finish() const;
@@ -62,7 +61,7 @@ class TableReader {
  private:
   const toml::table& table_;
   std::string name_;
-  std::vector<std::string> keys_, synonyms_;
+  std::vector<std::string> keys_;
 };
 
 // "did you mean 'X'?" if one of `known` is close to `word`, otherwise "use one of A, B, C".

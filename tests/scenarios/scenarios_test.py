@@ -46,7 +46,7 @@ BAD_FILES = [
     (RULE + "action = 'drop'\nslot = '7..3'", 3, 'write "3..7"'),
     (RULE + "action = 'drop'\nslot = '3-7'", 3, "not a range"),
     (RULE + "action = 'drop'\nslot = [3, 7]", 3, "neither a number nor a range"),
-    (RULE + "action = 'drop'\nview = 1\nterm = 2", 4, "mean the same"),
+    (RULE + "action = 'drop'\nterm = 2", 3, "has no key 'term'"),
     (RULE + "action = 'drop'\nslot = 1\nmessage = 'relayed-request'", 4, "has no slot"),
     (RULE + "action = 'equivocate'", 2, "add byzantine = [0]"),
     (LIAR + RULE + "action = 'equivocate'\nfrom = [0, 1]", 4, "replica 1 is correct"),
@@ -75,8 +75,8 @@ BAD_FILES = [
     (STEP + "action = 'book'\ncommand = 'reserve --suite'", 3, "--suite needs a value"),
     (STEP + "action = 'book'\ncommand = 'hold'", 3, "needs --ttl"),
     (STEP + "action = 'book'\ncommand = 'hold --ttl soon'", 3, "does not fit --ttl"),
-    (STEP + "action = 'book'\nsuite = 'S1'\nclass = 'S'", 1, "remove one"),
-    (STEP + "action = 'book'\nbooking = 'a b'", 1, "is malformed"),
+    (STEP + "action = 'book'\ncommand = 'reserve --suite S1 --class S'", 3, "remove one"),
+    (STEP + "action = 'book'\ncommand = \"reserve --booking 'a b'\"", 3, "is malformed"),
     ("[simulator]\ncheckpoint_interval = 0", 2, "from 1 to"),
     ("[simulator]\nlog_window = 12", 1, "multiple"),
     ("[simulator]\nmin_delay_ms = 50", 1, "raise max_delay_ms"),
@@ -88,8 +88,9 @@ BAD_WHEN_LIVE = [
 ]
 
 BOOKS = """slots = 2
-step = [{action = "heal"}, {at_slot = 2, action = "book", suite = "S1"}, {action = "book", suite = "S99"},
-        {after_ms = 500, action = "crash", replica = [2, 3]}, {action = "book", suite = "S2"}]
+step = [{action = "heal"}, {at_slot = 2, action = "book", command = "reserve --suite S1"},
+        {action = "book", command = "reserve --suite S99"},
+        {after_ms = 500, action = "crash", replica = [2, 3]}, {action = "book", command = "reserve --suite S2"}]
 """
 
 

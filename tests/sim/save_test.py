@@ -128,7 +128,7 @@ class Play(InFolder):
     def test_replica_0_leads_first_under_raft(self):
         for seed in (1, 2, 3):
             played = self.play("engine = 'raft'\nreplicas = 5\n[[rule]]\nfrom = 0\nmessage = 'append-entries'\n"
-                               "term = 1\naction = 'duplicate'", "--seed", seed)
+                               "view = 1\naction = 'duplicate'", "--seed", seed)
             self.assertEqual((played["as_expected"], played["view"]), (True, 1))
 
     def test_what_never_happens_is_not_as_expected(self):

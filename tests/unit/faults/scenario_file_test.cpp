@@ -22,20 +22,20 @@ struct Form {
   friend std::ostream& operator<<(std::ostream& out, const Form& form) { return out << form.typed; }
 };
 const std::vector<Form> kForms = {
-    {"rule = [{from = 0, to = 3, message = 'PrePrepare', view = 0, slot = 5, action = 'equivocate'}]",
+    {"rule = [{from = 0, to = 3, message = 'pre-prepare', view = 0, slot = 5, action = 'equivocate'}]",
      "[[rule]]\nfrom = [0]\nto = [3]\nmessage = \"pre-prepare\"\nview = 0\nslot = 5\naction = \"equivocate\"\n",
      "replica 0 sends a conflicting pre-prepare for slot 5 in view 0 to replica 3"},
-    {"rule = [{from = [2, 1], message = ['prepare', 'COMMIT'], term = '1..', index = '..7', action = 'delay', ms = 9}]",
+    {"rule = [{from = [2, 1], message = ['prepare', 'commit'], view = '1..', slot = '..7', action = 'delay', ms = 9}]",
      "[[rule]]\nfrom = [1, 2]\nmessage = [\"prepare\", \"commit\"]\nview = \"1..\"\nslot = \"0..7\"\n"
      "action = \"delay\"\nms = 9\n",
      "the network delays every prepare or commit for slots 0 to 7 in view 1 or later from replicas 1, 2 by 9 ms"},
-    {"rule = [{message = 'commit', action = 'mutate', field = 'term', by = -1}]",
+    {"rule = [{message = 'commit', action = 'mutate', field = 'view', by = -1}]",
      "[[rule]]\nmessage = \"commit\"\naction = \"mutate\"\nfield = \"view\"\nby = -1\n",
      "each Byzantine replica changes 'view' by -1 in every commit"},
     {"rule = [{from = [0, 1], action = 'mutate', field = 'view', value = 0}]",
      "[[rule]]\nfrom = [0, 1]\naction = \"mutate\"\nfield = \"view\"\nvalue = 0\n",
      "replicas 0, 1 set 'view' to 0 in every message"},
-    {"step = [{after_ms = 5, action = 'crash', replicas = [2, 3]}]",
+    {"step = [{after_ms = 5, action = 'crash', replica = [2, 3]}]",
      "[[step]]\nafter_ms = 5\naction = \"crash\"\nreplica = 2\n\n[[step]]\naction = \"crash\"\nreplica = 3\n",
      "5 ms later, replica 2 crashes"},
     {"step = [{at_slot = 9, action = 'heal'}, {at_slot = 4, action = 'restart', replica = 1, amnesia = true}]",
@@ -46,13 +46,13 @@ const std::vector<Form> kForms = {
      "[[step]]\nat_ms = 7\naction = \"partition\"\ngroups = [[0, 1], [0, 2, 3]]\n\n"
      "[[step]]\naction = \"twin\"\nreplica = 0\n",
      "at 7 ms, the network splits into [0, 1] and [0, 2, 3]"},
-    {"step = [{at_term = 2, action = 'strategy', replica = 0, strategy = 'slow:delay_ms=5'}]",
+    {"step = [{at_view = 2, action = 'strategy', replica = 0, name = 'slow:delay_ms=5'}]",
      "[[step]]\nat_view = 2\naction = \"strategy\"\nreplica = 0\nname = \"slow:delay_ms=5\"\n",
      "in view 2, replica 0 plays the strategy slow:delay_ms=5"},
     {"step = [{action = 'book'}]",
      "[[step]]\naction = \"book\"\nclient = \"desk-1\"\ncommand = \"reserve --voyage V1 --class S --booking step-1\"\n",
      "then desk-1 sends: reserve --voyage V1 --class S --booking step-1"},
-    {"step = [{action = 'book', as = 2, command = 'hold --ttl=5', suite = 'S12', booking = 8841}]",
+    {"step = [{action = 'book', client = 'desk-2', command = 'hold --ttl=5 --suite S12 --booking 8841'}]",
      "[[step]]\naction = \"book\"\nclient = \"desk-2\"\n"
      "command = \"hold --voyage V1 --suite S12 --booking 8841 --ttl 5\"\n",
      "then desk-2 sends: hold --voyage V1 --suite S12 --booking 8841 --ttl 5"},
