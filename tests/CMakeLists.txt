@@ -37,7 +37,7 @@ set_tests_properties(sim_long PROPERTIES LABELS long)  # only scripts/test --ful
 file(GLOB overload CONFIGURE_DEPENDS overload/*.cpp)
 add_executable(test_overload EXCLUDE_FROM_ALL ${overload})
 target_link_libraries(test_overload PRIVATE bw_internal breakwater::server ${allocator})
-target_compile_options(test_overload PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)  # or the attackers would be too slow
+breakwater_optimize(test_overload -O1)  # or the attackers would be too slow
 add_test(NAME overload COMMAND test_overload)
 set_tests_properties(overload PROPERTIES LABELS long)
 
