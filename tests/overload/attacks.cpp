@@ -73,14 +73,15 @@ std::vector<Attack> all_attacks() {
        .desks = 1, .make_attacker = full_windows(large)},
       {.name = "heavy-requests", .what = "a desk sends requests that each list a voyage 256 times",
        .desks = 1, .make_attacker = make_heavy_requests},
+      // All its answers together exceed the limit on memory.
       {.name = "unread-answers", .what = "a desk repeats a request with an answer of 260 KB, and reads none",
-       .desks = 1, .make_attacker = repeated_request(false)},
+       .desks = 1, .make_attacker = repeated_request(false), .min_requests = 1200},
       {.name = "long-answers", .what = "a desk repeats a request with an answer of 260 KB, and reads all",
        .desks = 1, .make_attacker = repeated_request(true)},
       {.name = "connections", .what = "a desk opens 600 connections to each replica, and closes none",
-       .desks = 1, .make_attacker = make_connections},
+       .desks = 1, .make_attacker = make_connections, .min_requests = 600},
       {.name = "handshakes", .what = "unauthenticated peers begin 4,000 connections a second, and finish none",
-       .make_attacker = make_handshakes},
+       .make_attacker = make_handshakes, .min_requests = 5000},
   };
   // clang-format on
 }

@@ -24,6 +24,7 @@ struct Attack {
   std::string strategy = {};  // of a Byzantine primary or backup
   std::uint32_t desks = 0;    // hostile ones
   std::function<std::unique_ptr<Attacker>(const ClusterDir&, const DeskNames&)> make_attacker = {};
+  std::uint64_t min_requests = 1;  // the attack lasts until the attacker has sent so many, however slow the machine is
 };
 std::vector<Attack> all_attacks();
 

@@ -44,6 +44,7 @@ class AttackerThread {
     return done_.get();
   }
   void begin() { phase_ = Phase::attacking; }
+  std::uint64_t requests() const { return requests_; }
 
  private:
   enum class Phase { waiting, attacking, ended };
@@ -54,12 +55,16 @@ class AttackerThread {
     const std::unique_ptr<Attacker> attacker = attack.make_attacker(cluster, desks);
     is_ready_ = true;
     while (phase_ == Phase::waiting) attacker->wait_for_start();
-    while (phase_ == Phase::attacking) attacker->attack_step();
+    while (phase_ == Phase::attacking) {
+      attacker->attack_step();
+      requests_ = attacker->requests();
+    }
     return {attacker->requests(), attacker->bytes()};
   }
 
   std::atomic<Phase> phase_ = Phase::waiting;
   std::atomic<bool> is_ready_ = false;
+  std::atomic<std::uint64_t> requests_ = 0;
   std::future<std::pair<std::uint64_t, std::uint64_t>> done_;  // its destructor waits for the thread
 };
 
@@ -142,8 +147,11 @@ class AttackRun {
   void attack_from(ViewNumber first) {
     if (!attack_.strategy.empty() && !set_strategy(cluster_, *byzantine_, attack_.strategy, kPatience))
       throw ExperimentFailed("the replica did not take its strategy");
-    if (attacker_) attacker_->begin();
     const Clock::time_point begun = Clock::now();
+    if (attacker_) {
+      attacker_->begin();
+      await_progress([&] { return attacker_->requests(); }, 0, attack_.min_requests, "the attacker is stuck");
+    }
     await_bookings();
     if (byzantine_) await_view(first.plus(cluster_.quorums().n));
     else load_.run_until(begun + kMinFloodTime);
@@ -161,13 +169,16 @@ class AttackRun {
       }
     }
   }
-  // A slow group gets more time for as long as it makes progress.
+  // Waits until `count` has grown from `before` by `amount`. A slow machine gets more time for as long as it makes
+  // progress.
+  void await_progress(const std::function<std::uint64_t()>& count, std::uint64_t before, std::uint64_t amount,
+                      const char* failure) {
+    for (std::uint64_t tenths = 1; tenths <= 10; ++tenths)
+      await([&] { return count() >= before + amount * tenths / 10; }, failure);
+  }
   void await_bookings() {
-    const std::uint64_t before = load_.totals().accepted;
-    for (std::uint64_t part = 1; part <= 10; ++part) {
-      await([&] { return load_.totals().accepted >= before + kHonestBookings * part / 10; },
-            "the honest clients starve");
-    }
+    await_progress([&] { return load_.totals().accepted; }, load_.totals().accepted, kHonestBookings,
+                   "the honest clients starve");
   }
   void await_view(ViewNumber wanted) {
     await([&] { return view() >= wanted; }, "the lead does not rotate");
