@@ -34,14 +34,12 @@ void for_each_option(auto& o, const auto& flag, const auto& number) {
   number("spare_hosts", o.spare_hosts, 0, 8);
   number("operators_needed", o.operators_needed, 1, 2);
   number("max_lag", o.max_lag, 1, kMaxSlots);
-  number("search_adversary", o.search_adversary, 0, o.replicas - 1);
   number("weakened_quorum", o.weakened_quorum, 2, o.replicas);
   number("reconfiguration_schedule", o.reconfiguration_schedule, 0, UINT32_MAX);
   flag("any_first_leader", o.any_first_leader);
   flag("always_checks_properties", o.always_checks_properties);
   flag("measures_distance", o.measures_distance);
   flag("whole_rounds", o.whole_rounds);
-  flag("has_processor", o.has_processor);
   flag("real_crypto", o.real_crypto);
   flag("checks_all_invariants", o.checks_all_invariants);
   flag("may_change", o.may_change);
@@ -99,8 +97,6 @@ void check_options(const TableReader& table, const sim::ClusterOptions& o, Targe
     table.fail("spare_hosts, falsifies_chain and operators_needed need a group that changes; add may_change = true");
   if (o.reconfiguration_schedule && (is_raft || o.replicas != 4 || o.spare_hosts == 0))
     table.fail("reconfiguration_schedule does not fit this group; use four PBFT replicas, and add spare_hosts = 1");
-  if (o.search_adversary && (is_raft || o.may_change || !o.has_processor))
-    table.fail("search_adversary needs a PBFT group with processors; add has_processor = true, and no may_change");
 }
 
 // How a fault of the simulator is written: the keys for its place, its other place and its value.

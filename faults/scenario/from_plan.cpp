@@ -119,8 +119,6 @@ std::vector<std::string> describe_options(const Scenario& scenario) {
   lines.push_back(network);
   if (o.quorum_delay_ms > 0)
     lines.push_back(fmt::format("each vote that completes a quorum comes {} ms later", o.quorum_delay_ms));
-  if (o.search_adversary)
-    lines.push_back(fmt::format("replica {} and a client search for the costliest attack", *o.search_adversary));
   for (const auto& [id, strategy] : o.byzantine) lines.push_back(fmt::format("host {} plays {}", id, strategy));
   if (o.reconfiguration_schedule) lines.push_back(describe(sim::reconfiguration_schedule(*o.reconfiguration_schedule)));
   return lines;

@@ -125,8 +125,7 @@ class Player {
         return fault != nullptr && fault->place == place &&
                (fault->kind == sim::FaultKind::flip_bit || fault->kind == sim::FaultKind::wipe_disk);
       };
-      const bool may_lie = scenario_.byzantine.contains(id) || options.byzantine.contains(id.value) ||
-                           options.search_adversary == id.value;
+      const bool may_lie = scenario_.byzantine.contains(id) || options.byzantine.contains(id.value);
       if (!may_lie && std::ranges::none_of(std::span(scenario_.steps).first(verdict_.steps_done), damages))
         return {{"stores", fmt::format("replica {} is correct, but its store is damaged: {}", id.value, what)}};
     }

@@ -13,9 +13,7 @@ constexpr std::uint64_t kEvidenceMs = 2000;  // before the audit, replicas get t
 // Strategies and twins that come before everything else are there from the start.
 sim::ClusterOptions world_options(const Scenario& scenario) {
   sim::ClusterOptions options = scenario.options;
-  for (const ReplicaId id : scenario.byzantine) {
-    if (options.search_adversary != id.value) options.byzantine.try_emplace(id.value);
-  }
+  for (const ReplicaId id : scenario.byzantine) options.byzantine.try_emplace(id.value);
   for (const Step& step : scenario.steps) {
     const auto* const strategy = std::get_if<SetStrategy>(&step.action);
     const auto* const twin = std::get_if<Twin>(&step.action);
@@ -74,7 +72,7 @@ class SimulatedTestbed final : public Testbed {
     }
     std::optional<std::string> missing = run_.await_answers();
     if (!run_.violation()) return missing;
-    return concerns_liveness(*run_.violation()) ? run_.violation()->detail : std::string(kEndedAtViolation);
+    return run_.violation()->property == "liveness" ? run_.violation()->detail : std::string(kEndedAtViolation);
   }
 
   audit::Report audit() override {
@@ -84,7 +82,7 @@ class SimulatedTestbed final : public Testbed {
   }
 
   std::optional<Violation> violation(const audit::Report& report) override {
-    if (const auto& found = run_.violation()) return {{found->property, found->detail, !concerns_liveness(*found)}};
+    if (const auto& found = run_.violation()) return {{found->property, found->detail, found->property != "liveness"}};
     if (!is_judged_at_end_) return std::nullopt;
     if (const auto answer = answer_without_log()) return {{std::string(kAnswerWithoutLog), *answer}};
     // No liar can cause a false alarm of this oracle, because it compares only correct replicas.
@@ -106,10 +104,6 @@ class SimulatedTestbed final : public Testbed {
   }
 
  private:
-  static bool concerns_liveness(const sim::Violation& violation) {
-    return violation.property == "liveness" || violation.property == "starvation";
-  }
-
   std::optional<std::string> answer_without_log() {
     const audit::AuditedGroup group = sim::audited_group(world_);
     LoggedResults logged;
@@ -184,7 +178,7 @@ class SimulatedTestbed final : public Testbed {
 bool has_too_many_liars(const sim::ClusterOptions& options) {
   std::uint32_t liars = 0;
   for (std::uint32_t id = 0; id < options.replicas; ++id)
-    liars += options.byzantine.contains(id) || options.twins.contains(id) || options.search_adversary == id;
+    liars += options.byzantine.contains(id) || options.twins.contains(id);
   return liars > (options.engine == sim::Engines::raft ? 0 : Quorums::byzantine(options.replicas).f);
 }
 

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cmath>
 
 #include "faults/sim/oracles/audit_oracle.hpp"
 #include "faults/sim/oracles/pbft_oracles.hpp"
@@ -19,7 +18,6 @@ constexpr std::uint64_t kTransferMs = 5000;  // time to catch up, in addition to
 constexpr std::uint64_t kAuditedEvery = 4;   // one world in this many is audited
 constexpr std::uint64_t kElections = 10;     // how many elections a healed Raft group may need
 constexpr std::uint32_t kLastAttempts = 4;
-constexpr std::uint64_t kServedWithinMs = 3000;
 
 }  // namespace
 
@@ -71,21 +69,8 @@ bool Run::advance(std::uint64_t until_ms) {
   while (world_.now_ms() < until_ms && !found_) {
     world_.run_for(std::min(Cluster::kTickMs, until_ms - world_.now_ms()));
     if (!is_beyond_budget_) found_ = oracles_->violation();
-    if (!found_ && world_.search_adversary() != nullptr) check_starvation();
   }
   return !found_;
-}
-
-// One liar and one client may take half of each correct replica's time. If the liar is the primary, they may also
-// cost the group one view.
-void Run::check_starvation() {
-  if (world_.longest_wait_ms() <= kServedWithinMs) return;
-  std::string detail = fmt::format("a request waits for {} ms\n{}", world_.longest_wait_ms(), describe_replicas());
-  for (const SearchAdversary::Finding& finding : world_.search_adversary()->findings()) {
-    detail +=
-        fmt::format("  {}: {} ns a byte, {} times\n", finding.what, std::lround(finding.ns_per_byte), finding.sent);
-  }
-  found_ = Violation{"starvation", detail};
 }
 
 void Run::end_faults() {

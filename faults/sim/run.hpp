@@ -44,7 +44,6 @@ class Run {
  private:
   std::unique_ptr<Oracles> make_oracles();
   std::uint64_t liveness_timeout_ms() const;
-  void check_starvation();
   void change_once_more();
   void check_liveness();
   bool converged();

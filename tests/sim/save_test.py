@@ -14,8 +14,6 @@ PROGRAM = os.path.abspath(os.environ.get("BREAKWATER_PROGRAM", ROOT / "build/rel
 SEEDS = int(os.environ.get("BREAKWATER_SEEDS", "2"))
 PROFILES = {"pbft": ("mixed", "calm", "brutal", "colluders", "twins", "changes", "reconfig", "retries"),
             "raft": ("mixed", "brutal", "changes", "retries")}
-if SEEDS > 2:
-    PROFILES["pbft"] += ("costly",)  # one such seed takes seconds
 SPLIT_BRAIN = """# A quorum of two is too small.
 slots = 12
 [simulator]

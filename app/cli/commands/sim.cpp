@@ -75,7 +75,7 @@ sim::PlanOptions plan_options(const SimArguments& a, const Program& program) {
   const auto profile = sim::profile_named(a.profile);
   if (!profile)
     throw UserError(fmt::format(
-        "--profile {}: choose mixed, calm, brutal, colluders, twins, costly, changes, reconfig or retries", a.profile));
+        "--profile {}: choose mixed, calm, brutal, colluders, twins, changes, reconfig or retries", a.profile));
   sim::PlanOptions options;
   options.profile = *profile;
   options.commands = a.commands;
@@ -87,9 +87,6 @@ sim::PlanOptions plan_options(const SimArguments& a, const Program& program) {
   }
   if (options.replicas == 0 && a.replicas != "mixed") {
     throw UserError(fmt::format("--replicas {}: choose {} or mixed", a.replicas, raft ? "3, 4, 5, 7" : "4, 5, 7, 10"));
-  }
-  if (*profile == sim::Profile::costly && (raft || !a.byzantine.empty())) {
-    throw UserError("--profile costly has its own liar, in a PBFT group; leave out --engine and --byzantine");
   }
   if (*profile == sim::Profile::reconfig && (raft || !a.byzantine.empty() || options.replicas != 4)) {
     throw UserError(
@@ -280,7 +277,7 @@ void add_sim_command(Subcommand app, const GlobalOptions& options) {
   command.add_option("--commands", a->commands, "commands per seed").range(1u, 100000u).show_default();
   command
       .add_option("--profile", a->profile,
-                  "the kind of faults: mixed, calm, brutal, colluders, twins, costly, changes, reconfig or retries")
+                  "the kind of faults: mixed, calm, brutal, colluders, twins, changes, reconfig or retries")
       .show_default();
   command.add_option("--byzantine", a->byzantine, "ID=STRATEGY: make this replica lie; the seed then picks no liars");
   command.add_option("--jobs", a->jobs, "how many processes to use; 0 means one per processor").show_default();

@@ -142,34 +142,27 @@ void Cluster::send_request_auth(const Request& request, ReplicaId to) {
      });
 }
 
-void Cluster::send_request(RequestPtr request, ReplicaId to, ClientId from, const OnCost& on_cost) {
+void Cluster::send_request(RequestPtr request, ReplicaId to, ClientId from) {
   for (const Node& node : nodes_) {
-    if (node.id == to) send_request_to_place(request, node.place, from, on_cost);
+    if (node.id == to) send_request_to_place(request, node.place, from);
   }
 }
 
-void Cluster::send_request_to_place(const RequestPtr& request, std::uint32_t place, ClientId from,
-                                    const OnCost& on_cost) {
+void Cluster::send_request_to_place(const RequestPtr& request, std::uint32_t place, ClientId from) {
   const auto process = [this, request, from, place] {
     Node& node = nodes_[place];
     if (node.replica == nullptr || !connects(from, node)) return;
-    charge(costs::kMessage + costs::kByte * request->body.size());
     if (from != request->client) return node.replica->count_rejected(RejectReason::sender_mismatch);
     if (const auto reason = node.replica->admit(*request)) return node.replica->count_rejected(*reason);
     auto verified = node.authenticator->authenticate(request);
     const bool is_accomplice = from.value > kDesks && options_.byzantine.contains(place);
     if (!verified && is_accomplice) verified = ChannelAuthenticator().authenticate(request);
-    if (node.processor) node.processor->checked(1, false);  // its tokens come back when it executes
     if (!verified) return node.replica->count_rejected(verified.error());
     node.replica->request(std::move(*verified));
     took_input(node);
   };
-  const auto input = [this, process, on_cost] {
-    const std::uint64_t cost = cost_of(process);
-    if (on_cost) on_cost(cost);
-  };
   at(now_ms_ + random_.between(options_.min_delay_ms, options_.max_delay_ms),
-     [this, input, from, bytes = request->body.size(), place] { arrive(place, Principal::of(from), bytes, input); });
+     [this, process, place] { arrive(place, process); });
 }
 
 void Cluster::drive_clients() {

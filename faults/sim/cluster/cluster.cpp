@@ -42,19 +42,15 @@ class Cluster::NodeSender final : public MessageSender {
     if (world_.trace) {
       world_.note(fmt::format("  {} -> {} {}", place_, to ? std::to_string(to->value) : "all", message->name()));
     }
-    if (node.processor) world_.charge(costs::kByte * message_bytes(*message));
     for (std::uint32_t other = 0; other < world_.nodes_.size(); ++other) {
       const ReplicaId receiver = world_.nodes_[other].id;
       if (receiver == node.id || (to ? *to != receiver : !node.protocol->quorums().has(receiver))) continue;
-      world_.charge(costs::kMessage);
       if (const MessagePtr outgoing = world_.falsify(node, message)) world_.transmit(place_, other, outgoing);
     }
   }
   void reply(const Reply& reply) override {
     const Node& node = world_.nodes_[place_];
     if (node.dying) return;
-    world_.charge(costs::kMessage);
-    world_.charge(costs::kByte * reply.results.encoded().size());
     if (world_.observer_ != nullptr && reply.signed_reply && !world_.is_byzantine(node.id.value)) {
       world_.observer_->has_signed(node.id, {StatementKind::reply,
                                              node.roster.cluster(),
@@ -78,7 +74,6 @@ class Cluster::NodeDisk final : public Disk {
   std::expected<void, StoreError> commit(std::span<const Record> records) override {
     Node& node = world_.nodes_[id_];
     ++node.commits;
-    world_.charge(costs::kTransaction + costs::kRecord * records.size());
     if (node.commits_left && (*node.commits_left)-- == 0) inject_commit_fault(node, records);
     if (node.dying) return std::unexpected(StoreError{"the process died"});
     auto done = node.disk->commit(records);
@@ -88,9 +83,7 @@ class Cluster::NodeDisk final : public Disk {
   }
   bool may_have_space() override { return world_.nodes_[id_].disk->may_have_space(); }
   std::expected<std::optional<Bytes>, StoreError> get(Table table, ByteView key) const override {
-    auto value = inner().get(table, key);
-    world_.charge(costs::kRecord + (value && *value ? costs::kStoredByte * (*value)->size() : 0));
-    return value;
+    return inner().get(table, key);
   }
   std::expected<void, StoreError> scan(Table table, ByteView from,
                                        const std::function<bool(ByteView, ByteView)>& visit) const override {
@@ -148,9 +141,6 @@ Cluster::Cluster(ClusterOptions options)
   for (std::uint32_t id = 0; id < options_.hosts(); ++id) add_node(ReplicaId(id));
   for (const std::uint32_t id : options_.twins) add_node(ReplicaId(id));
   for (Node& node : nodes_) revive(node);
-  if (options_.search_adversary) {
-    search_adversary_ = std::make_unique<SearchAdversary>(*this, ReplicaId(*options_.search_adversary), options_.seed);
-  }
   at(kTickMs, [this] { tick_all(); });
 }
 
@@ -163,10 +153,6 @@ Cluster::Node& Cluster::add_node(ReplicaId id) {
   node.place = place;
   node.disk = std::make_unique<MemoryDisk>();
   node.faulty_disk = std::make_unique<NodeDisk>(*this, place);
-  if (options_.has_processor) {
-    node.processor = std::make_unique<Processor>();
-    node.metered_checker = std::make_unique<MeteredChecker>(crypto_);
-  }
   node.host = make_host(node);
   node.protocol = protocol_;
   node.known = history_;
@@ -270,7 +256,6 @@ void Cluster::attach_step_observer(Node& node) {
 void Cluster::start_observing(Node& node) {
   if (node.replica == nullptr) return;
   if (observer_ != nullptr) attach_observer(node);
-  if (node.processor) attach_processor(node);
   if (observer_ != nullptr && on_start) on_start(node.place, *node.replica);
 }
 
@@ -311,7 +296,6 @@ void Cluster::run_effects(Node& node) {
 void Cluster::transmit(std::uint32_t from, std::uint32_t to, const MessagePtr& message) {
   if (on_send) on_send(now_ms_, from, to, *message);
   add_to_hash(*message, from, to);
-  if (search_adversary_ && is_byzantine(nodes_[to].id.value)) search_adversary_->observe_message(message);
   const Sent sent{from, to, message, nodes_[from].channel};
   if (sent_++ % 8 == 0) {
     // Half of the old messages are kept forever, so that they grow old.
@@ -351,15 +335,10 @@ void Cluster::add_to_hash(const Message& message, std::uint32_t from, std::uint3
   nodes_[from].protocol->add_to_hash(message, add);
 }
 
-void Cluster::schedule(const Sent& sent, std::uint64_t when_ms, const OnCost& on_cost) {
-  at(when_ms, [this, sent, on_cost] {
+void Cluster::schedule(const Sent& sent, std::uint64_t when_ms) {
+  at(when_ms, [this, sent] {
     if (nodes_[sent.to].replica == nullptr) report_loss(sent, "the receiver is down");
-    const std::size_t bytes = nodes_[sent.to].processor ? message_bytes(*sent.message) : 0;  // for the memory model
-    const auto input = [this, sent, on_cost] {
-      const std::uint64_t cost = cost_of([&] { deliver(sent); });
-      if (on_cost) on_cost(cost);
-    };
-    arrive(sent.to, Principal::of(nodes_[sent.from].id), bytes, input, sent.message);
+    arrive(sent.to, [this, sent] { deliver(sent); }, sent.message);
   });
 }
 
@@ -373,19 +352,16 @@ bool Cluster::completes_quorum(std::uint32_t to, const Message& message) {
   return is_new && senders.size() + 1 == protocol.quorums().quorum;
 }
 
-void Cluster::inject(ReplicaId from, ReplicaId to, MessagePtr message, std::uint64_t delay_ms, const OnCost& on_cost) {
-  schedule({from.value, to.value, message, nodes_[from.value].channel}, now_ms_ + delay_ms, on_cost);
+void Cluster::inject(ReplicaId from, ReplicaId to, MessagePtr message, std::uint64_t delay_ms) {
+  schedule({from.value, to.value, message, nodes_[from.value].channel}, now_ms_ + delay_ms);
 }
 
 // Delivers an input to a process now, or at the end of its pause.
-void Cluster::arrive(std::uint32_t place, const Principal& principal, std::size_t bytes, std::function<void()> input,
-                     MessagePtr message) {
+void Cluster::arrive(std::uint32_t place, std::function<void()> input, MessagePtr message) {
   Node& node = nodes_[place];
   if (node.replica == nullptr) return;
-  if (now_ms_ >= node.paused_until_ms) return enqueue_input(node, principal, bytes, std::move(input));
-  if (node.held.size() >= kHeldInputs) return;
-  node.held.push_back(
-      {[this, &node, principal, bytes, input] { enqueue_input(node, principal, bytes, input); }, std::move(message)});
+  if (now_ms_ >= node.paused_until_ms) return input();
+  if (node.held.size() < kHeldInputs) node.held.push_back({std::move(input), std::move(message)});
 }
 
 void Cluster::deliver(const Sent& sent) {
@@ -393,14 +369,10 @@ void Cluster::deliver(const Sent& sent) {
   if (node.replica == nullptr || !connects(sent)) return;
   const ReplicaId from = nodes_[sent.from].id;
   const MessagePtr& message = sent.message;
-  if (node.processor) charge(costs::kMessage + costs::kByte * message_bytes(*message));
   if (deliver_to_reconfigurator(sent)) return took_input(node);
   const std::expected<MessagePtr, RejectReason> admitted = node.replica->admit(message, from);
   if (!admitted) return node.replica->count_rejected(admitted.error());
-  Authenticated result = node.authenticator->authenticate(*admitted, from);
-  const std::size_t signatures = result.signatures;
-  const bool was_useful = node.replica->step(std::move(result));
-  if (node.processor) node.processor->checked(signatures, was_useful);
+  node.replica->step(node.authenticator->authenticate(*admitted, from));
   took_input(node);
 }
 
@@ -411,23 +383,31 @@ void Cluster::took_input(Node& node) {
 
 void Cluster::end_round() {
   for (Node& node : nodes_) {
-    if (!node.has_input) continue;
-    const std::uint64_t cost = cost_of([&] { run_effects(node); });
-    if (node.processor) node.processor->spend(now_ns(), cost);
+    if (node.has_input) run_effects(node);
+  }
+}
+
+void Cluster::tick(Node& node) {
+  const AgreedTime wall_clock(wall_clock_us(node));
+  if (observer_ != nullptr && !is_byzantine(node.id.value)) observer_->reads_clock(wall_clock);
+  node.replica->verify_deferred(*node.authenticator);
+  node.reconfigurator->tick(wall_clock);
+  if (options_.may_change) poll_for_chain(node);
+  run_effects(node);
+  if (node.replica != nullptr && !node.protocol->signs_replies() && node.replica->status().old_copy) {
+    ++counts_["old-copy-refused"];
+    node.lost = node.was_rolled_back;  // otherwise stopping is a violation
+    stop(node, "it takes its store for an old copy");
+  }
+  if (observer_ != nullptr && node.replica != nullptr && !is_byzantine(node.id.value)) {
+    observer_->ticked(node.id, *node.replica);
   }
 }
 
 void Cluster::tick_all() {
   for (Node& node : nodes_) {
-    if (node.replica == nullptr || now_ms_ < node.paused_until_ms) continue;
-    if (!node.processor) {
-      tick(node);
-    } else {
-      node.tick_is_due = true;  // missed ticks are merged into one
-      serve(node);
-    }
+    if (node.replica != nullptr && now_ms_ >= node.paused_until_ms) tick(node);
   }
-  if (search_adversary_) search_adversary_->act();
   for (const auto& active_operator : operators_) active_operator->act();
   for (const auto& caller : callers_) caller->act();
   drive_clients();
@@ -487,7 +467,6 @@ void Cluster::crash(std::uint32_t id) {
   node.machine = nullptr;
   node.held.clear();
   node.disk_detector.reset();
-  if (node.processor) node.processor = std::make_unique<Processor>();
   node.paused_until_ms = 0;
 }
 

@@ -22,13 +22,10 @@
 #include "faults/sim/cluster/observer.hpp"
 #include "faults/sim/cluster/operator.hpp"
 #include "faults/sim/cluster/options.hpp"
-#include "faults/sim/cluster/processor.hpp"
 #include "faults/sim/cluster/protocol.hpp"
-#include "faults/sim/cluster/search_adversary.hpp"
 #include "faults/sim/crypto/fake_crypto.hpp"
 #include "faults/sim/crypto/member_checker.hpp"
 #include "faults/sim/crypto/memory_key_ring.hpp"
-#include "faults/sim/crypto/metered_checker.hpp"
 #include "faults/sim/plan/faults.hpp"
 #include "faults/sim/random.hpp"
 #include "pbft/evidence/evidence.hpp"
@@ -84,11 +81,8 @@ class Cluster {
   std::size_t open_submissions() const { return open_submissions_.size(); }
   std::string unanswered() const;         // one line for each such submission
   std::uint64_t longest_wait_ms() const;  // among the unanswered submissions
-  // Called with the processor time that an input took at its receiver, in nanoseconds; only where processors are
-  // modelled.
-  using OnCost = std::function<void(std::uint64_t ns)>;
   // Sends any request as it is, to one replica and its twin, now, over the channel of `from`.
-  void send_request(RequestPtr request, ReplicaId to, ClientId from, const OnCost& on_cost = nullptr);
+  void send_request(RequestPtr request, ReplicaId to, ClientId from);
   void send_request(RequestPtr request, ReplicaId to) { send_request(request, to, request->client); }
   // Sends the request authenticator of any request, over its client's channel.
   void send_request_auth(const Request& request, ReplicaId to);
@@ -184,8 +178,7 @@ class Cluster {
   // Whether the replica stays down because its store is lost or damaged.
   bool is_lost(std::uint32_t place) const { return nodes_[place].lost; }
   // Injects a message as if `from` had sent it over its authenticated channel.
-  void inject(ReplicaId from, ReplicaId to, MessagePtr message, std::uint64_t delay_ms = 1,
-              const OnCost& on_cost = nullptr);
+  void inject(ReplicaId from, ReplicaId to, MessagePtr message, std::uint64_t delay_ms = 1);
 
   // --- inspection
   bool is_up(std::uint32_t replica) const { return nodes_[replica].replica != nullptr; }
@@ -232,11 +225,7 @@ class Cluster {
 
   // --- oracles: checks the invariants of the correct replicas, up or down. The result is empty if they all hold.
   std::string violation() const;
-  bool is_byzantine(std::uint32_t id) const {
-    return options_.byzantine.contains(id) || options_.twins.contains(id) || options_.search_adversary == id;
-  }
-  // Null in most worlds.
-  const SearchAdversary* search_adversary() const { return search_adversary_.get(); }
+  bool is_byzantine(std::uint32_t id) const { return options_.byzantine.contains(id) || options_.twins.contains(id); }
   std::uint32_t replicas() const { return options_.replicas; }  // the founders
   const ClusterOptions& options() const { return options_; }
 
@@ -289,9 +278,8 @@ class Cluster {
     std::unique_ptr<MemoryKeyRing> keys;
     std::optional<Chain> known;  // as in its cluster.toml
     std::uint32_t latest_rules = kOldestRules;
-    Roster roster;                                    // with the clients' keys that this process has learned
-    const Protocol* protocol = nullptr;               // of its configuration
-    std::unique_ptr<MeteredChecker> metered_checker;  // used if checks cost processor time
+    Roster roster;                       // with the clients' keys that this process has learned
+    const Protocol* protocol = nullptr;  // of its configuration
     std::unique_ptr<MemberChecker> checker;
     std::unique_ptr<GateAuthenticator> authenticator;
     std::unique_ptr<ReplicaHost> host;
@@ -305,10 +293,7 @@ class Cluster {
     FaultKind commit_fault = FaultKind::crash_at_commit;  // what happens when commits_left runs out
     std::uint64_t commits = 0, sends = 0;
     bool dying = false;
-    bool has_input = false;                // run_effects() is due
-    std::unique_ptr<Processor> processor;  // null: nothing takes time
-    bool is_serve_scheduled = false;       // input will be served when the processor is free
-    bool tick_is_due = false;              // the processor was busy
+    bool has_input = false;  // run_effects() is due
     std::int64_t clock_skew_us = 0;
     std::optional<std::uint64_t> frozen_at_us;
     std::uint64_t paused_until_ms = 0, sync_ms = 0;
@@ -357,33 +342,21 @@ class Cluster {
   void close(Submission& submission);
   RequestNumber take_number(ClientId client);
   void ask_again(Submission& submission, RequestNumber number);
-  void send_request_to_place(const RequestPtr& request, std::uint32_t place, ClientId from, const OnCost& on_cost);
+  void send_request_to_place(const RequestPtr& request, std::uint32_t place, ClientId from);
   void send_to_all(const Submission& submission);
 
   void took_input(Node& node);
   void end_round();
   void run_effects(Node& node);  // runs the replica's effects; removes the replica if it died meanwhile
   void wait_for_syncs(Node& node, std::uint64_t syncs);
-  void arrive(std::uint32_t place, const Principal& principal, std::size_t bytes, std::function<void()> input,
-              MessagePtr message = nullptr);
-  static void attach_processor(Node& node);
-  void enqueue_input(Node& node, const Principal& principal, std::size_t bytes, std::function<void()> input);
-  void serve(Node& node);
+  void arrive(std::uint32_t place, std::function<void()> input, MessagePtr message = nullptr);
   void tick(Node& node);
-  std::uint64_t now_ns() const { return now_ms_ * 1'000'000; }
-  template <class Work>
-  std::uint64_t cost_of(const Work& work) {
-    const std::uint64_t before = work_ns_ + crypto_.work_ns();
-    work();
-    return work_ns_ + crypto_.work_ns() - before;
-  }
-  void charge(std::uint64_t ns) { work_ns_ += ns; }
   void deliver(const Sent& sent);
   void transmit(std::uint32_t from, std::uint32_t to, const MessagePtr& message);
   void report_loss(const Sent& sent, const char* why);
   void add_to_hash(const Message& message, std::uint32_t from, std::uint32_t to);
   std::string check_archive(const Node& node, std::map<SequenceNumber, Digest>& decided) const;
-  void schedule(const Sent& sent, std::uint64_t when_ms, const OnCost& on_cost = nullptr);
+  void schedule(const Sent& sent, std::uint64_t when_ms);
   bool completes_quorum(std::uint32_t to, const Message& message);
   std::uint64_t wall_clock_us(const Node& node) const;
   void resume(Node& node);
@@ -420,7 +393,6 @@ class Cluster {
   std::vector<adversary::Rule> rules_;
   FaultCounts counts_;
   Network network_;
-  std::uint64_t work_ns_ = 0;  // of all replicas so far, without signatures
   Observer* observer_ = nullptr;
   MakeStepObserver make_step_observer_;
   std::uint64_t trace_hash_ = 0xcbf29ce484222325ull;
@@ -438,7 +410,6 @@ class Cluster {
   std::vector<PlannedChange> plans_;           // all that operators have made
   std::vector<std::unique_ptr<Operator>> operators_;
   std::vector<std::unique_ptr<Caller>> callers_;
-  std::unique_ptr<SearchAdversary> search_adversary_;
 };
 
 }  // namespace breakwater::sim

@@ -1,4 +1,4 @@
-// The approximate size of a message on the wire. Both the sender and the receiver pay for this size.
+// The approximate size of a message on the wire. It decides how long the message takes on a thin link.
 #pragma once
 
 #include "core/engine.hpp"

@@ -37,18 +37,12 @@ struct ClusterOptions {
   // If true, a replica takes all input of one millisecond before it performs any effect, as the production loop does
   // under load. If false, it performs the effects after each message.
   bool whole_rounds = false;
-  // Gives each replica one processor and bounded input memory. Every message costs processor time
-  // (faults/sim/cluster/costs.hpp).
-  bool has_processor = false;
   bool real_crypto = false;                        // Ed25519 instead of fake signatures
   bool checks_all_invariants = true;               // off for benchmarks, as in the real program
   std::map<std::uint32_t, std::string> byzantine;  // replica to strategy; it may be empty
   std::set<std::uint32_t> twins;                   // replicas that run twice, with one key and a store each
   ServiceSettings service;
   OwnService own_service;
-  // This replica, which is otherwise correct, and one client search for the costliest attack
-  // (faults/sim/cluster/search_adversary.hpp).
-  std::optional<std::uint32_t> search_adversary;
   // The scheduler sees all votes, and adds this delay to each vote that would complete a quorum. 0: no delay.
   std::uint64_t quorum_delay_ms = 0;
   std::uint64_t view_change_timeout_ticks = 200, view_change_timeout_cap_ticks = 3000;

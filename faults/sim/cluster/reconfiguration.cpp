@@ -83,9 +83,7 @@ EngineParts Cluster::make_parts(Node& node, const Assignment& assignment) {
   node.protocol = &protocol;
   node.roster = assignment.chain_entry.roster(node.roster);
   node.factory = protocol.factory(node.id, *node.signer);
-  const SignatureChecker& crypto =
-      node.metered_checker ? static_cast<const SignatureChecker&>(*node.metered_checker) : crypto_;
-  node.checker = std::make_unique<MemberChecker>(crypto, node.roster);
+  node.checker = std::make_unique<MemberChecker>(crypto_, node.roster);
   node.authenticator = protocol_of(latest).authenticator(node.id, *node.checker);
   EngineParts engine_parts{node.roster, *node.factory, nullptr, nullptr};
   if (protocol.signs_replies()) {

@@ -9,7 +9,6 @@
 #include "crypto/digest_cache.hpp"
 #include "crypto/keys.hpp"
 #include "crypto/roster.hpp"
-#include "faults/sim/cluster/costs.hpp"
 
 namespace breakwater::sim {
 
@@ -46,10 +45,6 @@ class FakeCrypto final : public SignatureChecker {
   void admit(const Digest& name) { later_names_.insert(name); }
   // The number of signature checks so far.
   std::uint64_t checks() const { return checks_; }
-  // Processor time of the checks and signatures that were charged for (faults/sim/crypto/metered_checker.hpp), in
-  // nanoseconds.
-  std::uint64_t work_ns() const { return work_ns_; }
-  void charge(std::uint64_t ns) const { work_ns_ += ns; }
 
  private:
   using Keys = std::pair<SigningKey, PublicKey>;
@@ -67,7 +62,6 @@ class FakeCrypto final : public SignatureChecker {
   std::set<Digest> later_names_;
   bool real_;
   mutable std::uint64_t checks_ = 0;
-  mutable std::uint64_t work_ns_ = 0;
   mutable std::map<Signatory, Keys> keys_;
   mutable DigestCache held_{4096};
 };
@@ -78,7 +72,6 @@ class FakeSigner final : public Signer {
   Signature sign(const Statement& statement) override {
     // An adversary cannot forge signatures. If it tries to sign as someone else, it has a bug.
     if (statement.signer != identity_) return Signature{};
-    crypto_.charge(costs::kSign);
     return crypto_.sign(statement);
   }
   Signatory identity() const override { return identity_; }

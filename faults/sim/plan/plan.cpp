@@ -18,7 +18,6 @@ namespace breakwater::sim {
 namespace {
 
 constexpr std::uint64_t kFaultPhaseMs = 16'000;
-constexpr std::uint64_t kCostlyPhaseMs = 5'000;  // such worlds are slow: they are full of messages
 constexpr std::uint64_t kTimeoutTicks = 50, kTimeoutCapTicks = 800;
 constexpr std::uint64_t kRollbackDetectionTicks = 30;  // in the same proportion as on real nodes
 constexpr std::uint64_t kColludersEvery = 16;          // one mixed seed in this many has colluders
@@ -77,8 +76,6 @@ class Planner {
     } else if (may_collude && (given_.profile == Profile::colluders ||
                                (given_.profile == Profile::mixed && plan_.options.seed % kColludersEvery == 9))) {
       collude();
-    } else if (given_.profile == Profile::costly) {
-      costly();
     } else if (given_.profile == Profile::reconfig) {
       plan_reconfiguration(plan_);
     } else if (!calm) {
@@ -253,14 +250,6 @@ class Planner {
       with({random_.below(kFaultPhaseMs), FaultKind::crash, any(), 0, 0}, FaultKind::restart, 100, 4000);
   }
 
-  // Such a world has no other faults. So if a client is not served in time, the liar starved it.
-  void costly() {
-    plan_.options.has_processor = true;
-    plan_.options.whole_rounds = true;  // as in the production loop: one transaction for all waiting input
-    plan_.options.search_adversary = any();
-    plan_.faults_end_ms = kCostlyPhaseMs;
-  }
-
   void twins() {
     ClusterOptions& o = plan_.options;
     o.rollback_detection_ticks = 0;  // otherwise each copy would notice what the other copy sent
@@ -407,7 +396,6 @@ std::optional<Profile> profile_named(std::string_view name) {
   if (name == "brutal") return Profile::brutal;
   if (name == "colluders") return Profile::colluders;
   if (name == "twins") return Profile::twins;
-  if (name == "costly") return Profile::costly;
   if (name == "changes") return Profile::changes;
   if (name == "reconfig") return Profile::reconfig;
   if (name == "retries") return Profile::retries;

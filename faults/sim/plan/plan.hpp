@@ -35,12 +35,11 @@ std::multimap<std::uint64_t, std::variant<FaultEvent, PlannedCommand>> timeline(
 // - colluders: f+1 liars work together, more than a PBFT group tolerates. One mixed seed in sixteen does this too.
 // - twins: one replica runs twice under one key (Twins, Bano et al. 2020). Seeds 1 to 16,384 enumerate all two-sided
 //   partitions of four views, for each of four replicas. Later seeds are random.
-// - costly: processor time and memory can run out, and a liar searches for the costliest attack.
 // - changes: like mixed, but operators change the configuration and the clients. One mixed seed in eight does this too.
 // - reconfig: one member of four is replaced. Seeds 1 to 16,384 enumerate all ReconfigurationSchedules. Later seeds
 //   repeat them with other delays.
 // - retries: like mixed, but callers repeat calls whose first attempt comes late. One mixed seed in five does this too.
-enum class Profile { mixed, calm, brutal, colluders, twins, costly, changes, reconfig, retries };
+enum class Profile { mixed, calm, brutal, colluders, twins, changes, reconfig, retries };
 std::optional<Profile> profile_named(std::string_view name);
 
 struct PlanOptions {
