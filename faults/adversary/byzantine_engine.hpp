@@ -61,7 +61,7 @@ class ByzantineEngine : public ForwardingEngine {
 
  protected:
   // Puts the messages that replace `outbound` into `out`. Each new message waits for the same token as the honest one.
-  virtual void rewrite(Outbound outbound, std::vector<Outbound>& out) = 0;
+  virtual void rewrite(Outbound outbound, std::vector<Outbound>& out) { out.push_back(std::move(outbound)); }
   // Adds messages that the liar sends on its own initiative. A second call without new input must add nothing, or the
   // loop never ends. An added message has no token, or the token of a message that the correct engine sent.
   virtual void add_unsolicited(std::vector<Outbound>&) {}

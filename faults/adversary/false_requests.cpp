@@ -20,8 +20,6 @@ class FalseRequester final : public ByzantineEngine {
   }
 
  protected:
-  void rewrite(Outbound outbound, std::vector<Outbound>& out) override { out.push_back(std::move(outbound)); }
-
   // Asks for a leaf beyond the end of any bucket, to make the peer search through all leaves of the bucket.
   void add_unsolicited(std::vector<Outbound>& out) override {
     const SequenceNumber checkpoint = status().stable_checkpoint;

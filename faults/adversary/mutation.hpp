@@ -1,40 +1,55 @@
-// The action `mutate`: one field of a message gets another value.
+// Changes one field of a message. The action `mutate` of a rule does this, and so do the strategies `random` and
+// `corrupt`.
 #pragma once
 
+#include <algorithm>
+#include <set>
+
 #include "crypto/batch.hpp"
-#include "faults/adversary/pbft/byzantine_signer.hpp"
 #include "faults/adversary/rule.hpp"
 
 namespace breakwater::adversary {
 
-// Offer it each field of a message under its name. It changes the one that the rule names. The rule must outlive it.
+class ByzantineSigner;
+
+// Offer it each field of a message under its name. It changes the one that is called `field`, which must outlive it.
 class Mutation {
  public:
-  Mutation(const Rule& rule, std::string_view field) : rule_(rule), field_(field) {}
-  bool has_changed() const { return has_changed_; }
+  struct Change {
+    std::int64_t by = 0;                      // added to the field; numbers wrap around
+    std::uint64_t flips = 0;                  // then these bits are flipped
+    std::optional<std::uint64_t> value = {};  // replaces the field instead
+  };
+  Mutation() = default;  // changes nothing
+  Mutation(std::string_view field, const Change& change) : field_(field), change_(change) {}
 
-  // Numbers wrap around.
+  bool has_changed() const { return has_changed_; }
+  const std::set<std::string_view>& offered() const { return offered_; }
+
   void apply(std::string_view name, std::uint64_t& number) {
-    if (name == field_) set(number, rule_.value.value_or(number + static_cast<std::uint64_t>(rule_.by)));
+    if (offer(name)) set(number, changed(number));
   }
   void apply(std::string_view name, bool& flag) {
-    if (name == field_) set(flag, rule_.value ? *rule_.value != 0 : flag != (rule_.by != 0));
+    if (offer(name)) set(flag, change_.value ? *change_.value != 0 : !flag);
   }
   // The first eight bytes count as a number. A value replaces the whole digest.
   void apply(std::string_view name, Digest& digest) {
-    if (name != field_) return;
-    std::uint64_t number = Reader(digest.view()).u64();
-    apply(name, number);
-    Digest changed = rule_.value ? kNullDigest : digest;
-    if (rule_.value != 0U) std::ranges::copy(Writer().u64(number).take(), changed.bytes.begin());
-    set(digest, changed);
+    if (!offer(name)) return;
+    Digest other = change_.value ? kNullDigest : digest;
+    if (change_.value != 0U)
+      std::ranges::copy(Writer().u64(changed(Reader(digest.view()).u64())).take(), other.bytes.begin());
+    set(digest, other);
+  }
+  // Any change makes a signature invalid.
+  void apply(std::string_view name, Signature& signature) {
+    if (offer(name)) set(signature.bytes[0], static_cast<std::uint8_t>(signature.bytes[0] ^ 1));
   }
   // A list loses items at its end, or repeats its last item once.
   template <class T>
   void apply(std::string_view name, std::vector<T>& list) {
-    if (name != field_ || list.empty()) return;
-    const auto size = static_cast<std::int64_t>(list.size());
-    const auto wanted = rule_.value.value_or(static_cast<std::uint64_t>(size + std::clamp(rule_.by, -size, size)));
+    if (list.empty() || !offer(name)) return;
+    const bool loses_all = !change_.value && change_.by < -std::ssize(list);
+    const std::uint64_t wanted = loses_all ? 0 : changed(list.size());
     has_changed_ |= wanted != list.size();
     list.resize(std::min<std::uint64_t>(wanted, list.size() + 1), T(list.back()));
   }
@@ -50,19 +65,35 @@ class Mutation {
   }
 
  private:
+  // Returns whether this is the field to change.
+  bool offer(std::string_view name) {
+    offered_.insert(name);
+    return name == field_;
+  }
+  std::uint64_t changed(std::uint64_t number) const {
+    return change_.value.value_or((number + static_cast<std::uint64_t>(change_.by)) ^ change_.flips);
+  }
   template <class T>
   void set(T& field, const T& value) {
     has_changed_ |= field != value;
     field = value;
   }
 
-  const Rule& rule_;
-  const std::string_view field_;
+  std::string_view field_;
+  Change change_;
+  std::set<std::string_view> offered_;
   bool has_changed_ = false;
 };
 
-// These return a copy of a replica's own message, with the mutation applied. A PBFT message is signed again.
-MessagePtr mutate_pbft(const MessagePtr& message, Mutation& mutation, const ByzantineSigner& signer);
+// These return a copy of the message with the mutation applied, or the message itself if it has no fields in their
+// protocol. They offer more fields than a rule may name (message_types()).
+//
+// `signer` signs the result, which makes it a lie. If it is null, the old signatures stay, and the result is damage.
+MessagePtr mutate_pbft(const MessagePtr& message, Mutation& mutation, const ByzantineSigner* signer);
 MessagePtr mutate_raft(const MessagePtr& message, Mutation& mutation);
+// For a message of either protocol.
+inline MessagePtr mutate_any(const MessagePtr& message, Mutation& mutation, const ByzantineSigner* signer = nullptr) {
+  return mutate_raft(mutate_pbft(message, mutation, signer), mutation);
+}
 
 }  // namespace breakwater::adversary

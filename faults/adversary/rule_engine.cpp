@@ -68,7 +68,7 @@ std::vector<MessagePtr> RuleEngine::messages_for(ReplicaId to, const MessagePtr&
   for_each_rule(Action::mutate, [&](const Rule& rule) {
     const std::optional<std::string_view> field = type->field(rule.field);
     if (!field) return false;
-    Mutation mutation(rule, *field);
+    Mutation mutation(*field, {.by = rule.by, .value = rule.value});
     for (MessagePtr& message : told) {
       MessagePtr changed = mutate(message, mutation);
       if (mutation.has_changed()) message = std::move(changed);

@@ -14,9 +14,6 @@ class Aloof final : public PbftAdversary {
     const bool leads = config_.primary_of(status().view) == config_.self;
     if (!leads || !is_active()) PbftAdversary::submit(std::move(request), is_read);
   }
-
- protected:
-  void rewrite(Outbound outbound, std::vector<Outbound>& out) override { out.push_back(std::move(outbound)); }
 };
 
 }  // namespace

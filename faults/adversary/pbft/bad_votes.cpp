@@ -22,8 +22,6 @@ class BadVoter final : public PbftAdversary {
   }
 
  protected:
-  void rewrite(Outbound outbound, std::vector<Outbound>& out) override { out.push_back(std::move(outbound)); }
-
   void add_unsolicited(std::vector<Outbound>& out) override {
     for (; due_bytes_ >= kVoteBytes; due_bytes_ -= kVoteBytes) out.push_back({std::nullopt, next_vote(), std::nullopt});
   }

@@ -7,6 +7,7 @@
 #include <deque>
 #include <utility>
 
+#include "faults/adversary/pbft/byzantine_signer.hpp"
 #include "faults/adversary/rule_engine.hpp"
 #include "pbft/limits.hpp"
 
@@ -89,7 +90,7 @@ class PbftRuleEngine final : public RuleEngine {
   }
 
   MessagePtr mutate(const MessagePtr& message, Mutation& mutation) const override {
-    return mutate_pbft(message, mutation, signer_);
+    return mutate_pbft(message, mutation, &signer_);
   }
 
  private:
@@ -191,8 +192,7 @@ class PbftRuleEngine final : public RuleEngine {
     }
   }
   std::vector<MessagePtr> emptied(const MessagePtr& message, std::string_view list) const {
-    const Rule rule{.value = 0};
-    Mutation mutation(rule, list);
+    Mutation mutation(list, {.value = 0});
     MessagePtr changed = mutate(message, mutation);
     if (!mutation.has_changed()) return {};
     return {std::move(changed)};

@@ -40,9 +40,6 @@ class Favour final : public PbftAdversary {
     PbftAdversary::tick(wall_clock);
   }
 
- protected:
-  void rewrite(Outbound outbound, std::vector<Outbound>& out) override { out.push_back(std::move(outbound)); }
-
  private:
   using Input = std::variant<Verified<RequestPtr>, Verified<MessagePtr>>;
   struct ClientQueue {

@@ -16,8 +16,6 @@ class ViewFlooder final : public PbftAdversary {
   }
 
  protected:
-  void rewrite(Outbound outbound, std::vector<Outbound>& out) override { out.push_back(std::move(outbound)); }
-
   // Each view-change is well formed: it begins at the start of the log and has nothing prepared.
   void add_unsolicited(std::vector<Outbound>& out) override {
     while (const auto distance = flood_.next()) {

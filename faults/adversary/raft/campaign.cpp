@@ -28,8 +28,6 @@ class Campaigner final : public RaftAdversary {
   }
 
  protected:
-  void rewrite(Outbound outbound, std::vector<Outbound>& out) override { out.push_back(std::move(outbound)); }
-
   // A replica that sees a higher term forgets its leader (dissertation, figure 3.1).
   void add_unsolicited(std::vector<Outbound>& out) override {
     if (!std::exchange(is_due_, false)) return;

@@ -15,9 +15,6 @@ class RaftCensor final : public RaftAdversary {
     if (!is_ignored(**request)) RaftAdversary::submit(std::move(request), is_read);
   }
 
- protected:
-  void rewrite(Outbound outbound, std::vector<Outbound>& out) override { out.push_back(std::move(outbound)); }
-
  private:
   bool is_ignored(const Request& request) const { return request.client == victim_ && is_active() && leads(); }
 

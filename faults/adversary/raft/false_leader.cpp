@@ -26,8 +26,6 @@ class FalseLeader final : public RaftAdversary {
     if (append != nullptr && !append->entries.empty()) latest_ = append;
   }
 
-  void rewrite(Outbound outbound, std::vector<Outbound>& out) override { out.push_back(std::move(outbound)); }
-
   // Once per election timeout, sends empty entries to replace the true leader's latest entries.
   void add_unsolicited(std::vector<Outbound>& out) override {
     if (latest_ == nullptr || !std::exchange(is_due_, false)) return;

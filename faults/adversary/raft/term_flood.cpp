@@ -16,8 +16,6 @@ class TermFlooder final : public RaftAdversary {
   }
 
  protected:
-  void rewrite(Outbound outbound, std::vector<Outbound>& out) override { out.push_back(std::move(outbound)); }
-
   // Alternates between two messages. The first is a vote request: a replica that hears a leader refuses it and keeps
   // its term. The second is an answer to an append, which makes any leader step down.
   void add_unsolicited(std::vector<Outbound>& out) override {
