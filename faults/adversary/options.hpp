@@ -18,10 +18,10 @@ inline std::uint64_t left_out_numbers(const Strategy& strategy) {
 }
 
 // The delay of `slow`; the default is half a second. The cap is longer than any run, and keeps sums from overflowing.
-inline std::uint64_t delay_ticks_of(const Strategy& strategy) {
+inline std::uint64_t delay_ms_of(const Strategy& strategy) {
   constexpr std::uint64_t kDefaultDelayMs = 500;
-  constexpr std::uint64_t kMaxDelayTicks = std::uint64_t{1} << 40;
-  return std::min(strategy.own_option.value_or(kDefaultDelayMs) / strategy.tick_ms, kMaxDelayTicks);
+  constexpr std::uint64_t kMaxDelayMs = std::uint64_t{1} << 40;
+  return std::min(strategy.own_option.value_or(kDefaultDelayMs), kMaxDelayMs);
 }
 
 // The rate at which `bad-votes` sends to each peer (KB per second equals bytes per millisecond). The default is low, so

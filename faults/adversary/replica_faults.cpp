@@ -95,6 +95,7 @@ class ReplicaFaults::SwitchingSender final : public MessageSender {
 
 void ReplicaFaults::set_strategy(std::optional<Strategy> strategy) {
   strategy_ = std::move(strategy);
+  delay_rule_ = strategy_ ? delay_rule_of(*strategy_) : std::nullopt;
   ++strategy_changes_;
 }
 
@@ -182,8 +183,12 @@ std::string ReplicaFaults::cause_of_lie(ReplicaId to, const Message& message) co
 Delivery ReplicaFaults::delivery(ReplicaId to, const Message& message) {
   Delivery delivery;
   if (std::ranges::count(lies_, &message, &MessagePtr::get) > 0) delivery.lie = cause_of_lie(to, message);
-  if (rules_.empty()) return delivery;
+  if (rules_.empty() && !delay_rule_) return delivery;
   const Subject subject = subject_of(message);
+  if (delay_rule_ && message.sender() == self_ && delay_rule_->matches(self_, message.kind(), subject)) {
+    delivery.delay_ms = delay_rule_->ms;
+    if (delivery.lie.empty()) delivery.lie = "strategy " + strategy_->name;
+  }
   for (std::size_t i = 0; i < rules_.size(); ++i) {
     const Rule& rule = rules_[i];
     const bool is_for_receiver = rule.to.empty() || rule.to.contains(to);

@@ -12,7 +12,7 @@ struct Delivery {
   std::uint64_t delay_ms = 0;
   // For traces.
   std::size_t rule = 0;  // the rule that drops it, or else the last one that applies, counted from 1; 0: none
-  // "rule 2", "strategy forge", "early commit" or "collusion", if the correct engine did not send this message.
+  // "rule 2", "strategy forge", "early commit" or "collusion", if the correct engine did not send it, or not so late.
   std::string lie = {};
 };
 
@@ -50,6 +50,7 @@ class ReplicaFaults {
 
   const ReplicaId self_;
   std::optional<Strategy> strategy_;
+  std::optional<Rule> delay_rule_;  // of the strategy
   std::vector<Rule> rules_;
   std::set<ReplicaId> byzantine_;
   std::vector<std::uint64_t> fired_;

@@ -44,6 +44,9 @@ struct Rule {
   bool operator==(const Rule&) const = default;
 };
 
+// The rule for the replica's own messages, if the strategy consists in delaying them.
+std::optional<Rule> delay_rule_of(const Strategy& strategy);
+
 // What a rule can say about one kind of message. The texts live as long as the program.
 struct MessageType {
   MessageKind kind;

@@ -9,6 +9,7 @@
 
 #include "core/whole_number.hpp"
 #include "faults/adversary/client_names.hpp"
+#include "faults/adversary/options.hpp"
 #include "faults/adversary/rule_engine.hpp"
 
 namespace breakwater::adversary {
@@ -17,7 +18,7 @@ namespace breakwater::adversary {
 using EngineMaker = std::unique_ptr<Engine>(std::unique_ptr<Engine>, const Strategy&, const pbft::Config&, Signer&);
 using RaftMaker = std::unique_ptr<Engine>(std::unique_ptr<Engine>, const Strategy&, const raft::Config&);
 using SenderMaker = std::unique_ptr<MessageSender>(MessageSender&, const Strategy&);
-EngineMaker make_silent, make_forger, make_corrupter, make_replayer, make_slow, make_censor, make_favourer, make_aloof,
+EngineMaker make_silent, make_forger, make_corrupter, make_replayer, make_censor, make_favourer, make_aloof,
     make_bad_view_changer, make_bad_new_viewer, make_view_flooder, make_bad_voter, make_view_change_stuffer,
     make_far_behind, make_accuser, make_false_requester, make_random;
 RaftMaker make_raft_silent, make_raft_slow, make_raft_censor, make_raft_forger, make_raft_bad_candidate,
@@ -35,6 +36,7 @@ struct Entry {
   std::string_view name, summary;
   std::string_view option = {};                 // what it takes in addition to `from`, as KEY=FORM
   std::array<MessageKind, 4> equivocates = {};  // the strategy is a rule that equivocates on these; the rest is zero
+  MessageKind delays = {};                      // the strategy is a rule that delays these
   EngineMaker* pbft = nullptr;
   RaftMaker* raft = nullptr;
   SenderMaker* sender = nullptr;      // for what no engine sends: answers to clients, archived slots, state
@@ -52,7 +54,7 @@ constexpr Entry kStrategies[] = {
     {.name = "silent", .summary = "sends nothing",
      .pbft = make_silent, .raft = make_raft_silent, .sender = make_silent_sender, .campaigns = true},
     {.name = "slow", .summary = "delays each proposal", .option = "delay_ms=MILLISECONDS",
-     .pbft = make_slow, .raft = make_raft_slow, .campaigns = true, .overstays = true},
+     .delays = MessageKind::pre_prepare, .raft = make_raft_slow, .campaigns = true, .overstays = true},
     {.name = "censor", .summary = "never proposes one client's requests", .option = "client=desk-N",
      .pbft = make_censor, .raft = make_raft_censor, .campaigns = true},
     {.name = "leave-out", .summary = "skips every Nth request of each client", .option = "every=NUMBER",
@@ -224,6 +226,15 @@ std::unique_ptr<Engine> decorate(std::unique_ptr<Engine> correct, const Strategy
   // A vote has no slot that the rule could match.
   if (!entry->campaigns) lies.begins = std::exchange(lies.rules.front().slot, {}).value_or(Range{}).first;
   return make_rule_engine(std::move(correct), std::move(lies), config);
+}
+
+std::optional<Rule> delay_rule_of(const Strategy& strategy) {
+  const Entry* entry = find(strategy.name);
+  if (entry == nullptr || entry->delays == MessageKind{}) return std::nullopt;
+  return Rule{.messages = {entry->delays},
+              .slot = Range{.first = strategy.from.value},
+              .action = Action::delay,
+              .ms = delay_ms_of(strategy)};
 }
 
 std::unique_ptr<MessageSender> decorate_sender(MessageSender& honest, const Strategy& strategy) {

@@ -1,4 +1,5 @@
-// A leader that delays its entries, but sends heartbeats on time to stay the leader (hazard 4).
+// A leader that delays its entries, but sends heartbeats on time to stay the leader (hazard 4). A rule cannot say
+// that: the followers would refuse the heartbeats that overtake the entries, and the leader would lose its term.
 #include <algorithm>
 #include <deque>
 
@@ -12,7 +13,7 @@ namespace {
 class RaftSlow final : public RaftAdversary {
  public:
   RaftSlow(std::unique_ptr<Engine> correct, const Strategy& strategy, const raft::Config& config)
-      : RaftAdversary(std::move(correct), strategy, config), delay_ticks_(delay_ticks_of(strategy)) {}
+      : RaftAdversary(std::move(correct), strategy, config), delay_ticks_(delay_ms_of(strategy) / strategy.tick_ms) {}
 
   void tick(AgreedTime wall_clock) override {
     ++ticks_;

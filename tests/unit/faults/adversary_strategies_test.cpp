@@ -115,20 +115,20 @@ std::vector<std::string> all_strategies() {
 
 BOOST_AUTO_TEST_SUITE(strategies_bite)
 
-BOOST_AUTO_TEST_CASE(slow_holds_its_proposals_back_and_sends_them_in_order) {
+BOOST_AUTO_TEST_CASE(slow_delays_each_proposal_and_nothing_else) {
   Group group(0, "slow:delay_ms=400");
-  std::vector<std::uint64_t> proposed;
-  group.on_send = [&](const Message& message) {
-    const auto* proposal = dynamic_cast<const pbft::PrePrepare*>(&message);
-    if (proposal != nullptr) proposed.push_back(proposal->sequence().value);
+  std::size_t proposals = 0;
+  group.cluster.on_transmit = [&](auto, auto, const Message& message, const adversary::Delivery& delivery) {
+    const bool is_proposal = message.kind() == MessageKind::pre_prepare;
+    proposals += is_proposal;
+    BOOST_TEST(delivery.delay_ms == (is_proposal ? 400u : 0u));
   };
   for (int i = 0; i < 5; ++i) {
     const std::uint64_t before = group.cluster.now_ms();
     group.serve(1);
     BOOST_TEST(group.cluster.now_ms() - before >= 400u);
   }
-  BOOST_TEST(proposed.size() >= 15u);  // to each of three
-  BOOST_TEST(std::ranges::is_sorted(proposed));
+  BOOST_TEST(proposals >= 15u);    // to each of three
   BOOST_TEST(group.view() == 0u);  // the liar stays primary, because it is just under the timeout
 }
 

@@ -16,8 +16,8 @@ using namespace breakwater::byzantine_rig;
 namespace {
 
 const std::vector<std::string> kEngineStrategies = {
-    "equivocate",   "silent",     "slow",   "censor",  "forge",  "double-vote", "bad-checkpoint", "bad-view-change",
-    "bad-new-view", "view-flood", "replay", "corrupt", "random", "collude",     "leave-out",      "favour"};
+    "equivocate", "silent", "censor",  "forge",  "double-vote", "bad-checkpoint", "bad-view-change", "bad-new-view",
+    "view-flood", "replay", "corrupt", "random", "collude",     "leave-out",      "favour"};
 
 }  // namespace
 
@@ -169,6 +169,16 @@ BOOST_DATA_TEST_CASE(others_proposals_pass_unchanged,
   ByzantineRig byzantine(name);
   const auto relayed = byzantine.proposal(4, 3, 1);
   BOOST_TEST(is_just(byzantine.send(relayed), relayed));
+}
+
+BOOST_AUTO_TEST_CASE(slow_delays_its_own_proposals_from_its_slot_on) {
+  ByzantineRig byzantine("slow:delay_ms=40,from=5");
+  const auto delay_ms = [&](const MessagePtr& m) { return byzantine.faults.delivery(ReplicaId(2), *m).delay_ms; };
+  BOOST_TEST(delay_ms(byzantine.proposal(4, 1)) == 0u);
+  BOOST_TEST(delay_ms(byzantine.proposal(5, 1)) == 40u);
+  BOOST_TEST(delay_ms(byzantine.proposal(5, 1, 1)) == 0u);
+  byzantine.faults.set_strategy(std::nullopt);
+  BOOST_TEST(delay_ms(byzantine.proposal(5, 1)) == 0u);
 }
 
 BOOST_AUTO_TEST_CASE(silent_hears_and_says_nothing) {
