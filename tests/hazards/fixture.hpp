@@ -9,6 +9,7 @@
 
 #include "crypto/batch.hpp"
 #include "faults/sim/cluster/cluster.hpp"
+#include "pbft/messages.hpp"
 
 namespace breakwater::hazards {
 

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "faults/sim/cluster/cluster.hpp"
+#include "pbft/messages.hpp"
 
 namespace breakwater::testing {
 

@@ -7,6 +7,7 @@
 #include "crypto/batch.hpp"
 #include "faults/sim/cluster/cluster.hpp"
 #include "faults/sim/cluster/rosters.hpp"
+#include "pbft/messages.hpp"
 #include "store/content_check.hpp"
 
 namespace breakwater::sim {

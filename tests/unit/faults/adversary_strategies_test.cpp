@@ -8,6 +8,7 @@
 
 #include "core/transfer_messages.hpp"
 #include "faults/sim/cluster/cluster.hpp"
+#include "pbft/messages.hpp"
 
 namespace adversary_strategies_test {
 

@@ -4,6 +4,7 @@
 #include "crypto/batch.hpp"
 #include "crypto/merkle.hpp"
 #include "faults/sim/cluster/cluster.hpp"
+#include "pbft/messages.hpp"
 #include "store/memory_disk.hpp"
 #include "tests/support/idle_engine.hpp"
 
