@@ -3,6 +3,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "tests/mutants/fixture.hpp"
+#include "tests/support/engine_rig.hpp"
 
 namespace breakwater::testing::vote_test {
 
@@ -115,6 +116,14 @@ BOOST_AUTO_TEST_CASE(client_unsigned) {
   fixture.reserve(1, 8841);
   fixture.reserve(2, 8842);
   fixture.check_safe_and_live();
+}
+
+// Few seeds have a primary that proposes a time far ahead of every correct clock.
+BOOST_AUTO_TEST_CASE(any_time) {
+  constexpr std::uint64_t kHourUs = 3'600'000'000;
+  EngineRig rig(1);
+  rig.step(rig.pre_prepare(0, 1, rig.batch(1, EngineRig::kNowUs + kHourUs)));
+  if (!rig.sent_of<Prepare>().empty()) BOOST_ERROR("violated: agreed-time: a backup prepares a batch of the next hour");
 }
 
 BOOST_AUTO_TEST_SUITE_END()
