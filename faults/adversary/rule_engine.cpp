@@ -67,7 +67,7 @@ std::vector<MessagePtr> RuleEngine::messages_for(ReplicaId to, const MessagePtr&
   });
   for_each_rule(Action::mutate, [&](const Rule& rule) {
     if (!type->has_field(rule.field)) return false;
-    Mutation mutation(rule, rule.field);
+    Mutation mutation(rule.field, {.by = rule.by, .value = rule.value});
     for (MessagePtr& message : told) {
       MessagePtr changed = mutate(message, mutation);
       if (mutation.has_changed()) message = std::move(changed);
