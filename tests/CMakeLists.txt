@@ -3,8 +3,8 @@ find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 if(CMAKE_UNITY_BUILD_BATCH_SIZE EQUAL 0)
   set(CMAKE_UNITY_BUILD_BATCH_SIZE 34)  # more would not fit the memory that scripts/jobs allows
 endif()
-# Without optimization and line numbers, the tests compile and link faster. The preset `debug` has line numbers.
-add_compile_options("$<$<CONFIG:RelWithDebInfo>:-O0;-g0>")
+# With little optimization and no line numbers, the tests compile and link faster. The preset `debug` has line numbers.
+add_compile_options("$<$<CONFIG:RelWithDebInfo>:-Og;-g0>")
 add_link_options($<$<CONFIG:RelWithDebInfo>:-Wl,--strip-debug>)
 
 breakwater_precompile(bw_precompiled_tests <boost/test/unit_test.hpp> <boost/test/data/test_case.hpp>
@@ -73,7 +73,7 @@ add_executable(test_corpus codec/fuzz/corpus_main.cpp)
 target_link_libraries(test_corpus PRIVATE bw_fuzz)
 target_compile_definitions(test_corpus PRIVATE BREAKWATER_CORPUS="${CMAKE_CURRENT_SOURCE_DIR}/codec/corpus")
 foreach(target bw_fuzz test_corpus next_program)
-  breakwater_optimize(${target} -O0)
+  breakwater_optimize(${target} -Og)
 endforeach()
 add_test(NAME corpus COMMAND test_corpus ${CMAKE_CURRENT_SOURCE_DIR}/codec/corpus)
 if(BREAKWATER_FUZZERS)  # scripts/fuzz builds and runs it

@@ -64,7 +64,7 @@ endfunction()
 # Sets a target's optimization in the release build, and gives it the precompiled header of that level. Each level needs
 # its own, because GCC takes the options of optimization from that header.
 function(breakwater_optimize target level)
-  if(sanitized AND NOT level STREQUAL "-O0")
+  if(sanitized AND NOT level STREQUAL "-Og")
     set(level -O1)  # or replicas would miss their timeouts
   elseif(NOT CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
     set(level "")

@@ -22,6 +22,7 @@ install(DIRECTORY docs DESTINATION share/doc/breakwater)
 install(DIRECTORY faults/scenario/attacks DESTINATION share/doc/breakwater)
 
 set(CPACK_GENERATOR DEB)
+string(REPLACE - ~ CPACK_DEBIAN_PACKAGE_VERSION ${version})  # Debian sorts this before the release
 set(CPACK_PACKAGE_CONTACT "Breakwater <root@localhost>")
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "Byzantine-fault-tolerant booking authority")
 string(CONCAT CPACK_DEBIAN_PACKAGE_DESCRIPTION
