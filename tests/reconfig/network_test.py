@@ -3,23 +3,21 @@ import os
 import pathlib
 import re
 import select
-import shutil
 import socket
 import struct
 import subprocess
 import threading
 import time
 import tomllib
-from unittest import mock
 
-from rig import ClusterTest, wait_until
+from reconfig.operators import copy_without_replicas
+from rig import ROOT, TIMEOUT_S, ClusterTest, needs, wait_until
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
 SHOW_KEY, CONVERT_KEY = re.findall(r"```sh\n(.*?)```", (ROOT / "docs/operations/network.md").read_text(), re.S)
 
 
 def read_until(child, is_enough):
-    output, deadline = b"", time.monotonic() + 120
+    output, deadline = b"", time.monotonic() + TIMEOUT_S
     while not is_enough(output):
         assert select.select([child.stdout], [], [], max(0, deadline - time.monotonic()))[0], output
         more = os.read(child.stdout.fileno(), 65536)
@@ -28,35 +26,35 @@ def read_until(child, is_enough):
     return output
 
 
+def frame(body, rules=0):
+    return struct.pack("<II", len(body), rules) + body + bytes(-len(body) % 8)
+
+
 def has_frame(output):
     return len(output) >= 8 and 0 < struct.unpack_from("<I", output)[0] <= len(output) - 8
 
 
 class Network(ClusterTest):
     def members(self):
-        return tomllib.loads((self.dir / "cluster.toml").read_text())["replica"]
+        return tomllib.loads((self.cluster.dir / "cluster.toml").read_text())["replica"]
 
     def shell(self, script, **variables):
-        return subprocess.run(["sh", "-ec", script], cwd=self.tmp, env={**os.environ, **variables}, check=True,
+        return subprocess.run(["sh", "-ec", script], cwd=self.cluster.tmp, env={**os.environ, **variables}, check=True,
                               capture_output=True, text=True).stdout
 
     def pem_of(self, owner):
-        self.shell(CONVERT_KEY, KEY=str(self.dir / owner / "key"))
-        return (self.tmp / "probe.pem").rename(self.tmp / f"{pathlib.Path(owner).name}.pem")
+        self.shell(CONVERT_KEY, KEY=str(self.cluster.dir / owner / "key"))
+        return (self.cluster.tmp / "probe.pem").rename(self.cluster.tmp / f"{pathlib.Path(owner).name}.pem")
 
     def openssl(self, *words, stderr=subprocess.STDOUT):
-        child = subprocess.Popen(["openssl", *map(str, words), "-quiet"], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                                 stderr=stderr, bufsize=0)
-        self.children.append(child)
-        return child
+        return self.cluster.spawn("openssl", *words, "-quiet", stdin=subprocess.PIPE, stderr=stderr, text=False, bufsize=0)
 
     def refused(self):
-        return self.replicas()[0]["counters"]["refused_handshakes"]
+        return self.cluster.replicas()[0]["counters"]["refused_handshakes"]
 
+    @needs("openssl")
     def test_openssl_as_client_and_as_server(self):
-        if not shutil.which("openssl"):
-            return print("skipped: the tests against openssl, because it is not installed")
-        self.start("--engine", "raft", "--replicas", 3)
+        self.cluster.launch("--engine", "raft", "--replicas", 3)
         zero, _, two = self.members()
         for_clients, for_replicas = (f"127.0.0.1:{zero[port]}" for port in ("client_port", "replica_port"))
         desk, member = self.pem_of("clients/desk-1"), self.pem_of("replica-2")
@@ -64,7 +62,7 @@ class Network(ClusterTest):
         client = self.openssl("s_client", "-connect", for_clients, "-cert", desk, stderr=subprocess.DEVNULL)
         self.assertEqual(read_until(client, lambda output: len(output) >= 8), b"welcome\n")
         query = (ROOT / "tests/codec/corpus/client_frame/status_query").read_bytes()
-        client.stdin.write(struct.pack("<II", len(query), 0) + query + bytes(-len(query) % 8))
+        client.stdin.write(frame(query))
         self.assertIn(b"refused_handshakes", read_until(client, has_frame))
 
         for alert, words in ((b"bad certificate", (for_replicas, "-cert", desk)),
@@ -79,7 +77,7 @@ class Network(ClusterTest):
         self.assertEqual(self.shell(SHOW_KEY, ADDRESS=for_clients).strip(), zero["transport_key"])
 
         # openssl takes the place of replica 2. The other two call it.
-        self.kill(2)
+        self.cluster.kill(2)
         serve = ("s_server", "-accept", f"127.0.0.1:{two['replica_port']}", "-Verify", 1, "-cert")
         for alert, words in ((b"alert bad certificate", (desk,)), (b"unsupported protocol", (member, "-tls1_2"))):
             with self.subTest(alert):
@@ -92,6 +90,28 @@ class Network(ClusterTest):
         server = self.openssl(*serve, member, stderr=subprocess.DEVNULL)
         server.stdin.write(b"welcome\n")
         read_until(server, has_frame)
+
+    @needs("openssl")
+    def test_departed_liars_cannot_stop_a_late_member_by_naming_other_rules(self):
+        """Members that have left are outside the fault budget, so all of them may lie."""
+        self.cluster.init("--engine", "raft", "--replicas", 5)
+        departed = [(self.members()[number]["client_port"], self.pem_of(f"replica-{number}")) for number in (3, 4)]
+        self.cluster.start()
+        self.cluster.kill(2)
+        self.cluster.change("--remove", 3, "--remove", 4, "--absent", 2)
+        self.cluster.stop()
+        liars = [self.openssl("s_server", "-accept", f"127.0.0.1:{port}", "-cert", key, stderr=subprocess.DEVNULL)
+                 for port, key in departed]
+        late = self.cluster.begin_replica(2)
+        for liar in liars:
+            liar.stdin.write(b"welcome\n" + frame(b"a lie", rules=7))
+
+        def has_heard_both():
+            self.assertIsNone(late.poll(), self.cluster.log(2))
+            return {"other_rules_at_3", "other_rules_at_4"} <= set(self.cluster.replicas()[2].get("counters") or ())
+
+        wait_until(has_heard_both, "the late member has heard both liars")
+        wait_until(has_heard_both, "it still answers")
 
     def forward(self, port, delay_s=0):
         """Forwards a port of 127.0.0.5 to 127.0.0.6. After the handshake, each answer takes `delay_s`."""
@@ -124,28 +144,27 @@ class Network(ClusterTest):
         threading.Thread(target=accept, daemon=True).start()
 
     def test_a_replica_listens_where_its_host_says_also_after_a_change(self):
-        self.run_words("init", "--desks", 1, "--hosts", "127.0.0.1,localhost,127.0.0.5,127.0.0.1")
-        self.assertIn("without a port", self.run_words("replica", "--id", 2, "--listen", "127.0.0.6:7400", expect=2)[1])
+        self.cluster.init("--desks", 1, "--hosts", "127.0.0.1,localhost,127.0.0.5,127.0.0.1")
+        self.assertIn("without a port", self.cluster.run("replica", "--id", 2, "--listen", "127.0.0.6:7400", expect=2).stderr)
         for port in ("replica_port", "client_port"):
             self.forward(self.members()[2][port])
-        self.begin_replica("--id", 2, "--listen", "127.0.0.6")
+        self.cluster.begin_replica(2, "--listen", "127.0.0.6")
         for number in (0, 1, 3):
-            self.begin_replica("--id", number)
-        self.run_words("status", "--wait", "--timeout", 120)
-        self.change("--rotate", 0, "--timeout", 120)
-        self.run_words("status", "--wait", "--timeout", 120)
-        self.kill(2)
-        with mock.patch.dict(os.environ, BREAKWATER_LISTEN="127.0.0.6"):
-            self.begin_replica("--id", 2)
-        self.run_words("status", "--wait", "--timeout", 120)
+            self.cluster.begin_replica(number)
+        self.cluster.run("status", "--wait", "--timeout", 120)
+        self.cluster.change("--rotate", 0, "--timeout", 120)
+        self.cluster.run("status", "--wait", "--timeout", 120)
+        self.cluster.kill(2)
+        self.cluster.begin_replica(2, env={"BREAKWATER_LISTEN": "127.0.0.6"})
+        self.cluster.run("status", "--wait", "--timeout", 120)
 
     def test_a_change_waits_for_the_keys_of_a_member_on_a_slow_link(self):
         """The operator repeats its first question, and gets the second answer while it asks for keys."""
-        self.run_words("init", "--desks", 1, "--hosts", "127.0.0.1,127.0.0.1,127.0.0.5,127.0.0.1")
+        self.cluster.init("--desks", 1, "--hosts", "127.0.0.1,127.0.0.1,127.0.0.5,127.0.0.1")
         self.forward(self.members()[2]["replica_port"])
         self.forward(self.members()[2]["client_port"], delay_s=0.7)
         for number in range(4):
-            self.begin_replica("--id", number, *["--listen", "127.0.0.6"] * (number == 2))
-        self.run_words("status", "--wait", "--timeout", 120)
-        operator = shutil.copytree(self.dir, self.tmp / "operator", ignore=shutil.ignore_patterns("replica-*"))
-        self.assertRegex(self.run_words("group", "change", "--rotate", 0, "--dry-run", cluster=operator)[0], r"127\.0\.0\.5.* stays")
+            self.cluster.begin_replica(number, *["--listen", "127.0.0.6"] * (number == 2))
+        self.cluster.run("status", "--wait", "--timeout", 120)
+        operator = copy_without_replicas(self.cluster, "operator")
+        self.assertRegex(self.cluster.run("group", "change", "--rotate", 0, "--dry-run", dir=operator).stdout, r"127\.0\.0\.5.* stays")
