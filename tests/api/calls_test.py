@@ -5,23 +5,21 @@ import json
 import signal
 import sys
 
-from api_rig import ApiTest, SharedCluster, wait_until
+from api.case import ApiTest, SharedApiTest
+from rig import Gateway, for_each_engine, wait_until
 
 PAST, FUTURE = "2001-01-01T00:00:00Z", "2201-01-01T00:00:00Z"
 ANY = {"voyage": "V", "class": "C"}
 
 
-class TwoGateways(SharedCluster):
+class TwoGateways(SharedApiTest):
     """The cases of a class share a cluster and two gateways of desk-1. Each case has voyages and ids of its own."""
 
-    engine = "pbft"
-
     @classmethod
-    def prepare(cls, shared):
-        shared.start("--engine", cls.engine)
-        shared.start_gateway("--operator", "operator", "--timeout", 60)
-        cls.other, cls.other_gateway = shared.url, shared.gateway
-        shared.start_gateway("--operator", "operator", "--timeout", 60)
+    def prepare(cls):
+        cls.launch()
+        cls.other_gateway, cls.gateway = (Gateway(cls.cluster, "--operator", "operator", "--timeout", 60) for _ in range(2))
+        cls.other = cls.other_gateway.url
 
     def offer(self, suites, *voyages):
         for voyage in voyages:
@@ -32,6 +30,7 @@ class TwoGateways(SharedCluster):
         return status, data, self.response.getheader("Idempotent-Replayed")
 
 
+@for_each_engine
 class LateAttempts(TwoGateways):
     def test_a_late_attempt_gets_the_outcome_of_its_retry_and_changes_nothing(self):
         self.offer(1, "cancelled", "sold-out", "no-key")
@@ -43,7 +42,7 @@ class LateAttempts(TwoGateways):
                  ("b", "PUT", "/v1/bookings/b", {"voyage": "sold-out", "class": "C"}),
                  ("c", "POST", "/v1/bookings/stays/change", {"suite": "C-2"}),
                  (None, "PUT", "/v1/bookings/d", {"voyage": "no-key", "class": "C"})]
-        self.other_gateway.send_signal(signal.SIGSTOP)
+        self.other_gateway.process.send_signal(signal.SIGSTOP)
         try:
             late = [self.connection(self.other) for _ in calls]
             for connection, (key, method, path, body) in zip(late, calls):
@@ -53,7 +52,7 @@ class LateAttempts(TwoGateways):
             for booking in ("a", "first", "leaves", "d"):
                 self.call(200, "DELETE", f"/v1/bookings/{booking}")
         finally:
-            self.other_gateway.send_signal(signal.SIGCONT)
+            self.other_gateway.process.send_signal(signal.SIGCONT)
         *with_key, (status, without_key) = [(response.status, response.read()) for response in (one.getresponse() for one in late)]
         self.assertEqual(with_key, told[:3])
         self.assertEqual((status, json.loads(without_key)["reason"]), (409, "booking_cancelled"))
@@ -61,10 +60,6 @@ class LateAttempts(TwoGateways):
         for booking in "abd":
             self.read(404, f"/v1/bookings/{booking}")
         self.put(201, "d", voyage="no-key", key="a-new-body")
-
-
-class RaftLateAttempts(LateAttempts):
-    engine = "raft"
 
 
 class Requests(TwoGateways):
@@ -91,9 +86,9 @@ class Requests(TwoGateways):
 
     def test_a_write_that_takes_several_calls_is_counted_once(self):
         executed = 'gateway_writes_total{outcome="executed"}'
-        before = self.metrics()[executed]
+        before = self.gateway.metrics()[executed]
         self.call(201, "PUT", "/v1/voyages/counted/classes/C", {"suites": 1}, Idempotency_Key="counted")
-        self.assertEqual(self.metrics()[executed], before + 1)
+        self.assertEqual(self.gateway.metrics()[executed], before + 1)
 
     def test_a_key_is_quoted_or_bare(self):
         confirm = "POST", "/v1/bookings/nobody/confirm"
@@ -139,7 +134,7 @@ class Requests(TwoGateways):
         big = str(2**53 + 1)
         self.assertEqual(self.put(201, big)["booking"], big)
         self.assertEqual(self.exchange("GET", f"/v1/bookings/{big}/receipt")[0], 200)
-        self.ask("client", "add", "newer", "--role", "desk")  # than the first gateways
+        self.cluster.ask("client", "add", "newer", "--role", "desk")  # than the first gateways
         self.start_gateway("--as", "newer")
         self.assertEqual(self.put(409, big), "booking_exists")
         self.assertEqual(self.read(200, f"/v1/bookings/{big}")["owner"], "desk-1")
@@ -150,11 +145,11 @@ class Requests(TwoGateways):
         status, data, _ = self.attempt("cancel-theirs", "DELETE", "/v1/bookings/theirs", url=self.other)
         self.assertEqual((status, json.loads(data)["owner"]), (200, "newer"))
         self.put(201, "theirs", key="again")
-        self.assertEqual(self.attempt("cancel-theirs", "DELETE", "/v1/bookings/theirs", url=self.shared.url), (status, data, "true"))
-        self.stop_gateway()
+        self.assertEqual(self.attempt("cancel-theirs", "DELETE", "/v1/bookings/theirs", url=type(self).gateway.url), (status, data, "true"))
+        self.gateway.stop()
         self.start_gateway("--as", "operator")
         self.assertEqual(self.call(200, "DELETE", "/v1/bookings/theirs")["owner"], "newer")
-        self.stop_gateway()
+        self.gateway.stop()
 
     def test_gateways_with_other_operators_or_desks_do_not_share_a_call(self):
         self.offer(2, "mixed")
@@ -165,14 +160,14 @@ class Requests(TwoGateways):
         self.call(200, "POST", suite + "/close", url=self.other, Idempotency_Key="1")
         self.call(200, "POST", suite + "/reopen", url=self.other)
         self.assertEqual(self.attempt("1", "POST", suite + "/close")[::2], (200, None))  # desk-2 has not used this key
-        self.stop_gateway()
+        self.gateway.stop()
 
         self.start_gateway()  # desk-1 without an operator
         for booking, first, status, second in (("refused", self.url, 403, self.other), ("cancelled", self.other, 200, self.url)):
             for url, expected in ((first, status), (second, 422), (first, status)):
                 self.call(expected, "DELETE", f"/v1/bookings/{booking}", url=url, Idempotency_Key=booking)
         self.read(200, "/v1/bookings/refused")
-        self.stop_gateway()
+        self.gateway.stop()
 
     def test_a_precondition_is_honoured_or_refused(self):
         for header in ("If-Match", "If-None-Match", "If-Unmodified-Since", "If-Modified-Since", "If-Range", "if"):
@@ -240,10 +235,7 @@ class Memory(ApiTest):
             wait_until(lambda: self.exchange("PUT", "/v1/bookings/1", ANY, Idempotency_Key="first")[0] < 500, "the group answers")
             self.assertEqual(self.put(201, 1, key="first"), first)
 
-        self.run_words("init", "--engine", "raft", "--desks", 2)
-        self.edit_cluster_file(r"idempotency_table_bytes = \d+", "idempotency_table_bytes = 65536")
-        self.run_words("start", "--detach")
-        self.open("V", "C", 1000)
+        self.cluster.launch("--engine", "raft", settings={"idempotency_table_bytes": 65536})
         self.start_gateway("--timeout", 60)
         first = self.put(201, 1, key="first")
         self.call(200, "DELETE", "/v1/bookings/1")
@@ -252,17 +244,17 @@ class Memory(ApiTest):
             if self.exchange("POST", "/v1/parties", party, Idempotency_Key=f"party-{number}")[0] != 201:
                 break
         self.assertEqual((self.put(503, 2, key="more"), self.response.getheader("Retry-After")), ("idempotency_table_full", "1"))
-        wait_until(lambda: self.metrics()["gateway_idempotency_table_usage"] >= 1, "the metrics say that it is full")
+        wait_until(lambda: self.gateway.metrics()["gateway_idempotency_table_usage"] >= 1, "the metrics say that it is full")
         self.put(201, 2)  # the attempt did nothing, and a call without a key needs no room
         expect_first_answer()
-        self.change("--engine", "pbft", "--add", "127.0.0.1", "--set", "idempotency_window=1")
+        self.cluster.change("--engine", "pbft", "--add", "127.0.0.1", "--set", "idempotency_window=1")
         expect_first_answer()
-        self.run_words("stop")
-        self.run_words("start", "--detach")
+        self.cluster.stop()
+        self.cluster.start()
         expect_first_answer()
         self.read(404, "/v1/bookings/1")
 
-        self.stop_gateway()
+        self.gateway.stop()
         self.start_gateway("--as", "desk-2")  # it has a share of its own, and its records get the new window
         made = self.put(201, 3, key="first")
         self.call(200, "DELETE", "/v1/bookings/3")

@@ -2,25 +2,25 @@
 import collections
 import concurrent.futures
 import itertools
-import json
 import shutil
 import signal
 import threading
 
-from api_rig import SESSION_WINDOW, ApiTest, wait_until
+from api.case import SESSION_WINDOW, ApiTest
+from rig import Gateway, wait_until
 
 
 class Hosts(ApiTest):
     def start_host(self, name):
-        host = self.tmp / name
-        shutil.copytree(self.dir / "clients", host / "clients")
-        shutil.copy(self.dir / "cluster.toml", host)
-        gateway = self.begin("gateway", "--json", "--no-auth", "--listen", "127.0.0.1:0", cluster=host)
-        return gateway, json.loads(gateway.stdout.readline())["url"]
+        host = self.cluster.tmp / name
+        shutil.copytree(self.cluster.dir / "clients", host / "clients")
+        shutil.copy(self.cluster.dir / "cluster.toml", host)
+        gateway = Gateway(self.cluster, "--no-auth", dir=host)
+        return gateway.process, gateway.url
 
     def test_a_busy_gateway_does_not_push_out_the_requests_of_the_others(self):
-        self.start()
-        self.open("W", "C", 1)
+        self.cluster.launch()
+        self.cluster.open("W", "C", 1)
         (paused, paused_url), (_, busy_url), (_, quiet_url) = map(self.start_host, ("paused", "busy", "quiet"))
         ids, statuses, done = itertools.count(), collections.defaultdict(list), threading.Event()
 
@@ -55,7 +55,7 @@ class Hosts(ApiTest):
                 done.set()
         for caller in callers:
             caller.result()
-        (self.tmp / "quiet/clients/desk-1/counter").write_text("damaged\n")  # only `book` reads it
+        (self.cluster.tmp / "quiet/clients/desk-1/counter").write_text("damaged\n")  # only `book` reads it
         for _ in range(20):
             book(quiet_url, quiet)
         counts = collections.Counter(itertools.chain(*statuses.values()))
@@ -63,19 +63,19 @@ class Hosts(ApiTest):
 
     def test_a_gateway_keeps_its_session_over_an_outage(self):
         """Every further session would stay in the memory of all replicas."""
-        self.start()
+        self.cluster.launch()
         self.start_gateway("--timeout", 5)  # longer than kReconnect in sdk/client/client.cpp
 
         def book():
             return self.exchange("PUT", "/v1/bookings/1", {"voyage": "V", "class": "C"})[0]
         wait_until(lambda: book() < 300, "it books")
-        self.run_words("stop")
+        self.cluster.stop()
         wait_until(lambda: book() == 503, "it has waited for a quorum in vain")
-        self.run_words("start", "--detach")
+        self.cluster.start()
         wait_until(lambda: book() < 300, "it books again")
 
         def requests():
-            commands = [command for slot in self.ask("log", "--replica", 0)["slots"] for command in slot["commands"]]
+            commands = [command for slot in self.cluster.ask("log", "--replica", 0)["slots"] for command in slot["commands"]]
             return {command["request"] for command in commands if command["client"] == "desk-1" and "call" in command}
         wait_until(lambda: len(requests()) >= 2, "replica 0 has both")
         self.assertEqual(len({request.partition(":")[0] for request in requests()}), 1, requests())

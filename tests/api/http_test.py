@@ -2,55 +2,20 @@
 import email.utils
 import http.client
 import io
-import itertools
 import json
 import os
 import re
 import signal
 import socket
-import unittest.mock
 
-from api_rig import SharedCluster, wait_until
+from api.one_gateway import BODY, IDS, OneGateway
+from rig import TIMEOUT_S, wait_until
 
-BODY = '{"voyage":"V","class":"C"}'
 GOOD = "GET /healthz HTTP/1.1\r\nHost: localhost\r\n"
-IDS = (f"http-{number}" for number in itertools.count())
 
 
 def chunked(*pieces, trailers=""):
     return "".join(f"{len(piece):X}\r\n{piece}\r\n" for piece in pieces) + f"0\r\n{trailers}\r\n"
-
-
-class OneGateway(SharedCluster):
-    @classmethod
-    def prepare(cls, shared):
-        cls.enterClassContext(unittest.mock.patch.dict(os.environ, BREAKWATER_NO_AUTH=""))
-        shared.start("--fault-injection")
-        shared.start_gateway("--name", "Site.Example", "--timeout", 60)
-
-    def connect(self, raw="", url=None):
-        caller = socket.create_connection(("127.0.0.1", int((url or self.url).rsplit(":", 1)[1])), timeout=120)
-        caller.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        self.addCleanup(caller.close)
-        caller.sendall(raw.encode())
-        return caller
-
-    def answer_on(self, caller):
-        response = http.client.HTTPResponse(caller)
-        self.addCleanup(response.close)
-        response.begin()
-        return response
-
-    def put_header(self, *fields, version="1.1"):
-        lines = f"PUT /v1/bookings/{next(IDS)} HTTP/{version}", "Host: localhost", f"Authorization: Bearer {self.token}", *fields
-        return "\r\n".join(lines) + "\r\n\r\n"
-
-    def is_listening(self, url=None):
-        try:
-            self.connect(url=url).close()
-        except (ConnectionRefusedError, ConnectionResetError):
-            return False
-        return True
 
 
 class Http(OneGateway):
@@ -170,36 +135,35 @@ class Http(OneGateway):
 
     def test_writes_and_faults_need_a_token_by_default(self):
         self.start_gateway()
-        self.assertEqual((self.dir / "gateway-token").stat().st_mode & 0o077, 0)
+        self.assertEqual((self.cluster.dir / "gateway-token").stat().st_mode & 0o077, 0)
         for wrong in (None, "", "Bearer", self.token, f"Bearer {self.token}0", f"Basic {self.token}", f"Bearer {self.token.upper()}"):
             self.assertEqual((self.book(Authorization=wrong), self.response.getheader("WWW-Authenticate")), (401, "Bearer"), wrong)
         self.assertEqual(self.book(Authorization=f"bEARER  {self.token}"), 201)
         self.assertFalse(self.page_has_fault_token())
 
     def test_no_auth_trusts_only_direct_calls_on_loopback(self):
-        for words, prefix in ((["--no-auth"], []), ([], ["env", "BREAKWATER_NO_AUTH=1"])):
-            self.start_gateway(*words, prefix=prefix)
+        for words, env in ((["--no-auth"], {}), ([], {"BREAKWATER_NO_AUTH": "1"})):
+            self.start_gateway(*words, env=env)
             self.assertEqual((self.book(), self.page_has_fault_token()), (201, True))
             for field in ("Forwarded", "X-Forwarded-For", "x-forwarded-proto", "X-Real-IP", "Via", "True-Client-IP"):
                 self.assertEqual((self.book(**{field: "a"}), self.page_has_fault_token(**{field: "a"})), (401, False), field)
             self.assertEqual(self.book(Via="1.1 a", Authorization=f"Bearer {self.token}"), 201)
-            self.stop_gateway()
-        for words in (["--listen", "0.0.0.0:0"], ["--token-file", self.tmp / "other-token"]):
-            self.start_gateway(*words, prefix=["env", "BREAKWATER_NO_AUTH=1"])
-            self.url = self.url.replace("0.0.0.0", "127.0.0.1")
+            self.gateway.stop()
+        for words in (["--listen", "0.0.0.0:0"], ["--token-file", self.cluster.tmp / "other-token"]):
+            self.start_gateway(*words, env={"BREAKWATER_NO_AUTH": "1"})
+            self.gateway.url = self.url.replace("0.0.0.0", "127.0.0.1")
             self.assertEqual(self.book(), 401)
-            self.stop_gateway()
-            self.assertIn("BREAKWATER_NO_AUTH", self.gateway.stderr.read())
-        self.assertRegex(self.run_words("gateway", "--no-auth", "--listen", "0.0.0.0:0", expect=2)[1], r"\A.*--no-auth.*\n\Z")
+            self.gateway.stop()
+            self.assertIn("BREAKWATER_NO_AUTH", self.gateway.process.stderr.read())
+        self.assertRegex(self.cluster.run("gateway", "--no-auth", "--listen", "0.0.0.0:0", expect=2).stderr, r"\A.*--no-auth.*\n\Z")
 
     def test_a_read_only_directory_gets_one_line(self):
-        cluster = self.tmp / "read-only"
-        self.run_words("init", "--desks", 1, cluster=cluster)
+        cluster = self.cluster.tmp / "read-only"
+        self.cluster.run("init", "--desks", 1, dir=cluster)
         cluster.chmod(0o500)
         self.addCleanup(cluster.chmod, 0o700)
         as_user = ["--bounding-set=-dac_override"] if os.geteuid() == 0 else []
-        _, error = self.run_words(*as_user, os.environ["BREAKWATER_PROGRAM"], "gateway", "--listen", "127.0.0.1:0",
-                                  program="setpriv", cluster=cluster, expect=2)
+        error = self.cluster.run("gateway", "--listen", "127.0.0.1:0", prefix=["setpriv", *as_user], dir=cluster, expect=2).stderr
         self.assertRegex(error, r"\A.*read-only, .*--token-file FILE\n\Z")
 
     def test_on_sigterm_it_answers_what_it_has_taken(self):
@@ -208,13 +172,13 @@ class Http(OneGateway):
         idle, silent = self.connect(GOOD + "\r\n"), self.connect()
         self.answer_on(idle).read()
         feed, long_list = (self.answer_on(self.connect(GOOD.replace("/healthz", path) + "\r\n")) for path in ("/v1/changes", "/v1/voyages/V"))
-        replicas = [self.pid(number) for number in range(4)]
+        replicas = [self.cluster.pid(number) for number in range(4)]
         try:
             for pid in replicas:
                 os.kill(pid, signal.SIGSTOP)
             writes = [self.connect(self.put_header(f"Content-Length: {len(BODY)}") + part) for part in (BODY, BODY[:5])]
             probe = self.connect(GOOD.replace("healthz", "readyz"))
-            self.gateway.send_signal(signal.SIGTERM)
+            self.gateway.process.send_signal(signal.SIGTERM)
             wait_until(lambda: not self.is_listening(), "it takes no more connections")
             probe.sendall(b"\r\n")
             self.assertEqual(json.load(self.answer_on(probe))["reason"], "stopping")
@@ -227,12 +191,12 @@ class Http(OneGateway):
         self.assertEqual(len(json.load(long_list)["suites"]), 5000)
         for response in map(self.answer_on, writes):
             self.assertEqual((response.status, response.getheader("Connection")), (201, "close"))
-        self.assertEqual(self.gateway.wait(120), 0)
+        self.assertEqual(self.gateway.process.wait(TIMEOUT_S), 0)
 
     def test_a_second_signal_ends_it_at_once(self):
         self.start_gateway("--timeout", 600)
         self.connect(GOOD.replace("/healthz", "/v1/voyages?after=1000000") + "\r\n")
-        self.gateway.send_signal(signal.SIGINT)
+        self.gateway.process.send_signal(signal.SIGINT)
         wait_until(lambda: not self.is_listening(), "it takes no more connections")
-        self.gateway.send_signal(signal.SIGTERM)
-        self.assertEqual(self.gateway.wait(120), 128 + signal.SIGTERM)
+        self.gateway.process.send_signal(signal.SIGTERM)
+        self.assertEqual(self.gateway.process.wait(TIMEOUT_S), 128 + signal.SIGTERM)

@@ -7,35 +7,33 @@ import ssl
 import subprocess
 from unittest import mock
 
-from api_rig import SharedCluster, wait_until
+from api.case import SharedApiTest
+from rig import TIMEOUT_S, Gateway, needs, tool, wait_until
 
 NAME = "booking.test"
 
 
-def make_certificate(test, stem):
-    chain, key = test.tmp / f"{stem}.crt", test.tmp / f"{stem}.key"
-    subprocess.run([test.need("openssl"), "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+def make_certificate(folder, stem):
+    chain, key = folder / f"{stem}.crt", folder / f"{stem}.key"
+    subprocess.run([tool("openssl"), "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
                     "-subj", f"/CN={stem}", "-addext", f"subjectAltName=DNS:{NAME},IP:127.0.0.1", "-out", chain, "-keyout", key],
                    check=True, capture_output=True)
     return chain, key
 
 
-class Https(SharedCluster):
-    def prepare(self):
-        chain, key = make_certificate(self, "served")
-        self.start()
-        self.open("L", "C", 5000)
-        self.start_gateway("--tls-cert", chain, "--tls-key", key)
-
-    @property
-    def port(self):
-        return int(self.url.rpartition(":")[2])
+@needs("openssl")
+class Https(SharedApiTest):
+    @classmethod
+    def prepare(cls):
+        chain, key = make_certificate(cls.cluster.tmp, "served")
+        cls.launch()
+        cls.gateway = Gateway(cls.cluster, "--tls-cert", chain, "--tls-key", key)
 
     def context(self):
-        return ssl.create_default_context(cafile=self.tmp / "served.crt")
+        return ssl.create_default_context(cafile=self.cluster.tmp / "served.crt")
 
     def connection(self, url=None, context=None):
-        connection = http.client.HTTPSConnection("127.0.0.1", self.port, timeout=120, context=context or self.context())
+        connection = http.client.HTTPSConnection("127.0.0.1", self.gateway.port, timeout=TIMEOUT_S, context=context or self.context())
         self.addCleanup(connection.close)
         return connection
 
@@ -48,9 +46,9 @@ class Https(SharedCluster):
     def test_bookings_long_answers_and_streams_pass(self):
         self.assertTrue(self.url.startswith("https://"))
         self.put(201, "a")
-        self.assertEqual(len(self.read(200, "/v1/voyages/L")["suites"]), 5000)
+        self.assertEqual(len(self.read(200, "/v1/voyages/V")["suites"]), 5000)
         self.assertIn("a", [event.get("booking") for event in self.events()])
-        with mock.patch.dict(os.environ, SSL_CERT_FILE=str(self.tmp / "served.crt")):
+        with mock.patch.dict(os.environ, SSL_CERT_FILE=str(self.cluster.tmp / "served.crt")):
             self.assertEqual(self.site().reserve("b", "V", suite="C-77").suite, "C-77")
 
     def test_both_versions_keep_a_connection_alive_and_end_it_with_close_notify(self):
@@ -58,7 +56,7 @@ class Https(SharedCluster):
             context = self.context()
             context.maximum_version = version
             context.options &= ~getattr(ssl, "OP_IGNORE_UNEXPECTED_EOF", 0)
-            with context.wrap_socket(socket.create_connection(("127.0.0.1", self.port), 120), server_hostname=NAME,
+            with context.wrap_socket(socket.create_connection(("127.0.0.1", self.gateway.port), TIMEOUT_S), server_hostname=NAME,
                                      suppress_ragged_eofs=False) as link:
                 request = "GET /healthz HTTP/1.1\r\nHost: localhost\r\n"
                 link.sendall(f"{request}\r\n{request}Connection: close\r\n\r\n".encode())
@@ -69,7 +67,7 @@ class Https(SharedCluster):
         self.assertEqual(self.status(self.connection(), "/v1/voyages", Host="other.test"), 403)
 
     def test_plain_http_is_told_the_fix(self):
-        plain = http.client.HTTPConnection("127.0.0.1", self.port, timeout=120)
+        plain = http.client.HTTPConnection("127.0.0.1", self.gateway.port, timeout=TIMEOUT_S)
         self.addCleanup(plain.close)
         plain.request("GET", "/v1/voyages")
         self.assertEqual(json.load(plain.getresponse())["reason"], "https_required")
@@ -82,10 +80,10 @@ class Https(SharedCluster):
     def test_a_renewal_needs_no_restart_and_spares_open_connections(self):
         earlier = self.connection()
         self.assertEqual(self.status(earlier), 200)
-        chain, key = make_certificate(self, "renewed")
-        key.replace(self.tmp / "served.key")
+        chain, key = make_certificate(self.cluster.tmp, "renewed")
+        key.replace(self.cluster.tmp / "served.key")
         self.assertEqual(self.status(self.connection()), 200)  # half of a renewal changes nothing
-        chain.replace(self.tmp / "served.crt")
+        chain.replace(self.cluster.tmp / "served.crt")
 
         def is_renewed():
             try:
@@ -97,9 +95,9 @@ class Https(SharedCluster):
         self.assertEqual(self.status(earlier), 200)
 
     def test_wrong_files_get_one_line(self):
-        chain, (_, other_key) = self.tmp / "served.crt", make_certificate(self, "other")
+        chain, (_, other_key) = self.cluster.tmp / "served.crt", make_certificate(self.cluster.tmp, "other")
         for words, text in ((("--tls-cert", chain), "give both"),
-                            (("--tls-cert", self.tmp / "none", "--tls-key", other_key), "cannot be read"),
+                            (("--tls-cert", self.cluster.tmp / "none", "--tls-key", other_key), "cannot be read"),
                             (("--tls-cert", chain, "--tls-key", other_key), "that certificate's key")):
-            error = self.run_words("gateway", "--listen", "127.0.0.1:0", *words, expect=2)[1]
+            error = self.cluster.run("gateway", "--listen", "127.0.0.1:0", *words, expect=2).stderr
             self.assertEqual((text in error, len(error.splitlines())), (True, 1), error)

@@ -2,17 +2,18 @@
 import re
 import shutil
 
-from api_rig import ApiTest, wait_until
+from api.case import ApiTest
+from rig import LONG_TIMERS, wait_until
 
 
 class OwnExecution(ApiTest):
     def test_it_needs_no_reply(self):
-        self.start("--fault-injection")
+        self.cluster.launch("--fault-injection", timers=LONG_TIMERS)  # the links will be slow
         self.start_gateway()
         wait_until(lambda: self.exchange("GET", "/readyz")[0] == 200, "it is ready")
-        self.run_words("links", "--delay-ms", 200)  # so the false replies come well after the commits
+        self.cluster.run("links", "--delay-ms", 200)  # so the false replies come well after the commits
         for replica in range(4):
-            self.run_words("fault", "set", replica, "lie-to-clients")
+            self.cluster.run("fault", "set", replica, "lie-to-clients")
         attempts = iter(range(1, 100))
 
         def is_right():
@@ -25,22 +26,21 @@ class OwnExecution(ApiTest):
         wait_until(lambda: all(is_right() for _ in range(4)), "four answers in a row are right")
 
     def test_a_gateway_with_other_rules_executes_nothing(self):
-        self.start()
-        elsewhere = self.tmp / "elsewhere"
-        shutil.copytree(self.dir / "clients", elsewhere / "clients")
-        right = (self.dir / "cluster.toml").read_text()
+        self.cluster.launch()
+        elsewhere = self.cluster.tmp / "elsewhere"
+        shutil.copytree(self.cluster.dir / "clients", elsewhere / "clients")
+        right = (self.cluster.dir / "cluster.toml").read_text()
         wrong, count = re.subn(r"(?m)^max_hold_seconds = \d+", "max_hold_seconds = 5", right)
         self.assertEqual(count, 1)
         (elsewhere / "cluster.toml").write_text(wrong)
-        self.dir, own = elsewhere, self.dir
-        self.start_gateway("--timeout", 2)
-        token, self.dir = self.token, own
+        self.start_gateway("--timeout", 2, dir=elsewhere)
+        token = (elsewhere / "gateway-token").read_text().strip()
         hold = {"voyage": "V", "class": "C", "hold_s": 60}
         self.call(201, "PUT", "/v1/bookings/1", hold, Authorization=f"Bearer {token}")
         self.assertEqual(self.read(503, "/v1/bookings/1"), "behind")
         (elsewhere / "cluster.toml").write_text(right)
         wait_until(lambda: self.exchange("GET", "/v1/bookings/1")[0] == 200, "it has read the corrected file")
-        self.stop_gateway()
-        log = self.gateway.stderr.read()
+        self.gateway.stop()
+        log = self.gateway.process.stderr.read()
         self.assertIn("cluster.toml has other rules", log)
         self.assertNotIn("another process", log)

@@ -5,9 +5,8 @@ import socket
 import subprocess
 import threading
 
-import http_test
-from api_rig import ROOT, free_port, wait_until
-from http_test import IDS, BODY
+from api.one_gateway import BODY, IDS, OneGateway
+from rig import ROOT, TIMEOUT_S, free_port, needs, tool, wait_until
 
 # The least that makes each proxy work, and HAProxy's default health check.
 DEFAULTS = {
@@ -22,10 +21,12 @@ DEFAULTS = {
 EXAMPLES = {"nginx": (ROOT / "docs/operations/nginx.conf").read_text(), "haproxy": (ROOT / "docs/operations/haproxy.cfg").read_text()}
 
 
-class Proxies(http_test.OneGateway):
+@needs("nginx")
+@needs("haproxy")
+class Proxies(OneGateway):
     def start_proxy(self, name, settings, *gateways):
         """Returns its URL. Only the addresses in `settings` change."""
-        url, home = f"http://127.0.0.1:{free_port()}", self.tmp / next(IDS)
+        url, home = f"http://127.0.0.1:{free_port()}", self.cluster.tmp / next(IDS)
         home.mkdir()
         for old, new in zip(("127.0.0.1:8000", "192.0.2.1:8080", "192.0.2.2:8080"), (url, *gateways), strict=True):
             self.assertIn(old, settings)
@@ -39,7 +40,7 @@ class Proxies(http_test.OneGateway):
             words = ["-db", "-f", home / "settings"]
         (home / "settings").write_text(settings)
         with (home / "log").open("a") as log:
-            self.children.append(proxy := subprocess.Popen([self.need(name), *words], stdout=log, stderr=log))
+            proxy = self.cluster.spawn(tool(name), *words, stdout=log, stderr=log)
         wait_until(lambda: proxy.poll() is not None or self.is_listening(url), name + " listens")
         self.assertIsNone(proxy.poll(), (home / "log").read_text())
         self.stats = str(home / "stats")
@@ -60,14 +61,16 @@ class Proxies(http_test.OneGateway):
 
     def expect_client_works(self, *command):
         urls = [self.url] + [self.start_proxy(name, kind[name], self.url, self.url) for kind in (DEFAULTS, EXAMPLES) for name in kind]
-        done = subprocess.run([*command, self.token, *urls], cwd=ROOT / "tests/api/clients", capture_output=True, text=True, timeout=120)
+        done = subprocess.run([*command, self.token, *urls], cwd=ROOT / "tests/api/clients", capture_output=True, text=True, timeout=TIMEOUT_S)
         self.assertEqual([line.split()[-1] for line in done.stdout.splitlines()], ["201", "201", "201", "true"] * len(urls), done)
 
+    @needs("node")
     def test_node(self):
-        self.expect_client_works(self.need("node"), "client.mjs")
+        self.expect_client_works(tool("node"), "client.mjs")
 
+    @needs("java")
     def test_java(self):
-        self.expect_client_works(self.need("java"), "-XX:TieredStopAtLevel=1", "Client.java")
+        self.expect_client_works(tool("java"), "-XX:TieredStopAtLevel=1", "Client.java")
 
     def test_the_health_checks_of_haproxy_pass(self):
         for kind, servers in ((DEFAULTS, 2), (EXAMPLES, 4)):
@@ -83,12 +86,12 @@ class Proxies(http_test.OneGateway):
 
     def test_with_the_examples_no_call_fails_when_a_gateway_stops(self):
         self.start_gateway("--timeout", 60)
-        urls = [self.start_proxy(name, settings, self.url, self.shared.url) for name, settings in EXAMPLES.items()]
+        urls = [self.start_proxy(name, settings, self.url, type(self).gateway.url) for name, settings in EXAMPLES.items()]
         self.assertEqual([self.book(url) for url in urls * 4], [201] * 8)
-        self.gateway.send_signal(signal.SIGTERM)
+        self.gateway.process.send_signal(signal.SIGTERM)
         while self.is_listening():
             self.assertEqual([self.book(url) for url in urls], [201, 201])
-        self.assertEqual(self.gateway.wait(120), 0)
+        self.assertEqual(self.gateway.process.wait(TIMEOUT_S), 0)
         self.assertEqual([self.book(url) for url in urls * 4], [201] * 8)
 
     def start_dying_gateway(self):

@@ -1,9 +1,10 @@
-"""The Python library against scripted gateways, and its types."""
+"""The Python library against scripted gateways and a real one, and its types."""
 import datetime
 import http.server
+import importlib.util
 import json
 import pathlib
-import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -12,9 +13,9 @@ import time
 import unittest
 import unittest.mock
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.append(str(ROOT / "sdk/python"))
-import breakwater  # noqa: E402
+import breakwater
+from api.case import ApiTest
+from rig import ROOT, free_port, needs
 
 BOOKING = {"booking": "1", "voyage": "V", "voyages": ["V"], "class": "C", "suite": "C-1", "state": "confirmed", "owner": "desk-1"}
 REASONS = {400: "malformed", 401: "no_token", 409: "sold_out", 412: "deadline_passed", 503: "no_quorum", 504: "unknown"}
@@ -109,8 +110,35 @@ class Python(unittest.TestCase):
         self.assertIsInstance(self.confirm([504, 412]), breakwater.Unknown)
 
 
+class Installed(ApiTest):
+    def python(self, *words):
+        return self.cluster.finish(self.cluster.spawn(sys.executable, "-E", *words)).stdout  # -E: without the PYTHONPATH of the tests
+
+    @unittest.skipUnless(importlib.util.find_spec("pip"), "pip is not installed")
+    def test_pip_installs_the_python_library(self):
+        self.python("-B", "-m", "pip", "install", "--no-index", "--target", self.cluster.tmp / "site", ROOT / "sdk/python")
+        self.assertTrue((self.cluster.tmp / "site/breakwater/py.typed").exists())
+        self.cluster.launch()
+        self.start_gateway()
+        script = (f"import sys; sys.path.insert(0, '{self.cluster.tmp / 'site'}'); import breakwater, json\n"
+                  f"site = breakwater.Client('http://127.0.0.1:{free_port()}', '{self.url}', token='{self.token}')\n"
+                  "site.reserve(1, 'V', suite_class='C', hold_s=600); site.prolong(1, 900)\n"
+                  "site.change(1, suite='C-9'); site.confirm(1); site.cancel(2)\n"
+                  "print(json.dumps([site.booking(1).suite, [event['type'] for event in site.changes(follow=False)]]))")
+        self.assertEqual(json.loads(self.python("-c", script)), ["C-9", ["opened", "held", "prolonged", "changed", "confirmed"]])
+        with self.assertRaises(breakwater.NotSent):
+            breakwater.Client(f"http://127.0.0.1:{free_port()}", timeout_s=0.2).confirm(1)
+        self.gateway.process.send_signal(signal.SIGSTOP)
+        with self.assertRaises(breakwater.Unknown):
+            self.site(timeout_s=0.2).cancel(1)
+        self.gateway.process.send_signal(signal.SIGCONT)
+        parties = [self.site().reserve_party(["a", 2], ["V"], suite_class="C", idempotency_key="party") for _ in range(2)]
+        self.assertEqual([[one.id for one in party] for party in parties], [["a", "2"]] * 2)
+        self.assertEqual(self.site().confirm(1).owner, "desk-1")  # the attempts that waited in the gateway came too late
+
+
 class Types(unittest.TestCase):
-    @unittest.skipUnless(shutil.which("mypy"), "mypy is not installed (Debian: scripts/setup --test-tools)")
+    @needs("mypy")
     def test_the_library_and_a_program_that_uses_it_pass_mypy_strict(self):
         with tempfile.TemporaryDirectory() as tmp:
             pathlib.Path(tmp, "user.py").write_text(USER_PROGRAM)

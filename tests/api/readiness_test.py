@@ -3,7 +3,8 @@ import os
 import shutil
 import signal
 
-from api_rig import ApiTest, wait_until
+from api.case import ApiTest
+from rig import wait_until
 
 WRITES, READS = 'gateway_ready{for="writes"}', 'gateway_ready{for="reads"}'
 
@@ -13,16 +14,16 @@ class Readiness(ApiTest):
         return self.exchange("GET", f"/readyz?for={purpose}")[0] == 200
 
     def outcomes(self):
-        metrics = self.metrics()
+        metrics = self.gateway.metrics()
         return [metrics[f'gateway_writes_total{{outcome="{name}"}}'] for name in ("executed", "rejected", "not_sent", "unknown")]
 
     def executed(self):
-        return self.ask("status", "--wait")["replicas"][0]["executed"]
+        return self.cluster.ask("status", "--wait")["replicas"][0]["executed"]
 
     def test_probes_share_their_proof_and_the_metrics_count_what_callers_get(self):
-        self.start()
+        self.cluster.launch()
         self.start_gateway()
-        wait_until(lambda: self.metrics()[WRITES], "it hears a quorum")
+        wait_until(lambda: self.gateway.metrics()[WRITES], "it hears a quorum")
         before = self.executed()
         self.put(201, 1)
         self.assertTrue(all(self.ready() for _ in range(10)))
@@ -38,8 +39,8 @@ class Readiness(ApiTest):
         stream.request("GET", "/v1/changes")
         events = stream.getresponse()
         self.addCleanup(events.close)
-        wait_until(lambda: self.metrics()["gateway_state_slot"] == self.executed(), "it has every slot")
-        metrics, put = self.metrics(), 'method="PUT",route="/v1/bookings/*"'
+        wait_until(lambda: self.gateway.metrics()["gateway_state_slot"] == self.executed(), "it has every slot")
+        metrics, put = self.gateway.metrics(), 'method="PUT",route="/v1/bookings/*"'
         self.assertEqual([metrics[f'gateway_answers_total{{{put},status="{status}"}}'] for status in (201, 409, 422)], [1, 1, 1])
         self.assertEqual([metrics[f"gateway_answer_seconds_count{{{put}}}"], metrics[f'gateway_answer_seconds_bucket{{{put},le="+Inf"}}']], [3, 3])
         self.assertEqual([name for name in metrics if "odd" in name.lower()], [])
@@ -47,51 +48,50 @@ class Readiness(ApiTest):
         self.assertEqual(self.outcomes(), [2, 1, 0, 0])
 
         # Its key is revoked on another machine, so its own cluster.toml does not change.
-        elsewhere = self.tmp / "elsewhere"
-        shutil.copytree(self.dir / "clients", elsewhere / "clients")
-        shutil.copy(self.dir / "cluster.toml", elsewhere)
-        self.run_words("client", "revoke", "desk-1", cluster=elsewhere)
+        elsewhere = self.cluster.tmp / "elsewhere"
+        shutil.copytree(self.cluster.dir / "clients", elsewhere / "clients")
+        shutil.copy(self.cluster.dir / "cluster.toml", elsewhere)
+        self.cluster.run("client", "revoke", "desk-1", dir=elsewhere)
         wait_until(lambda: not self.ready(), "it notices")
-        self.assertEqual([self.metrics()[name] for name in (WRITES, READS)], [0, 1])
+        self.assertEqual([self.gateway.metrics()[name] for name in (WRITES, READS)], [0, 1])
 
     def test_reads_are_ready_without_a_quorum_but_never_with_an_empty_state(self):
-        self.start()
+        self.cluster.launch()
         self.start_gateway("--timeout", 1)
         wait_until(self.ready, "it is ready")
-        self.reserve(1)
+        self.cluster.reserve(1)
         wait_until(lambda: self.exchange("GET", "/v1/bookings/1")[0] == 200, "it has the booking")
         for number in (0, 1):
-            os.kill(self.pid(number), signal.SIGSTOP)  # their connections stay open
-        wait_until(lambda: self.metrics()["gateway_state_age_seconds"] > 1, "it misses them")
+            os.kill(self.cluster.pid(number), signal.SIGSTOP)  # their connections stay open
+        wait_until(lambda: self.gateway.metrics()["gateway_state_age_seconds"] > 1, "it misses them")
         self.assertEqual([self.ready(), self.ready("reads")], [False, True])
         status = self.exchange("DELETE", "/v1/bookings/2")[0]
-        self.assertEqual((self.outcomes(), self.metrics()[WRITES]), ({503: [0, 0, 1, 0], 504: [0, 0, 0, 1]}[status], 0))
+        self.assertEqual((self.outcomes(), self.gateway.metrics()[WRITES]), ({503: [0, 0, 1, 0], 504: [0, 0, 0, 1]}[status], 0))
         for number in (0, 1):
-            os.kill(self.pid(number), signal.SIGCONT)
-        wait_until(lambda: self.metrics()[WRITES], "a scrape alone finds that it has recovered")
+            os.kill(self.cluster.pid(number), signal.SIGCONT)
+        wait_until(lambda: self.gateway.metrics()[WRITES], "a scrape alone finds that it has recovered")
 
         for stopped, has_own_state in (((0, 1), False), ((2, 3), True)):
             self.gateway.kill()
-            self.gateway.wait()
             for number in stopped:
-                self.kill(number)
+                self.cluster.kill(number)
             if not has_own_state:
-                shutil.rmtree(self.dir / "followers")
+                shutil.rmtree(self.cluster.dir / "followers")
             self.start_gateway("--timeout", 1)
             wait_until(lambda: self.ready("reads"), "it is ready for reads")
             self.assertEqual(self.call(200, "GET", "/v1/bookings/1")["suite"], "C-1")
         self.put(503, 3)
-        self.assertEqual((self.outcomes(), self.metrics()[WRITES], self.metrics()[READS]), ([0, 0, 1, 0], 0, 1))
+        self.assertEqual((self.outcomes(), self.gateway.metrics()[WRITES], self.gateway.metrics()[READS]), ([0, 0, 1, 0], 0, 1))
 
     def test_a_member_that_has_missed_everything_does_not_make_it_ready(self):
-        self.run_words("init", "--desks", 1)
-        self.run_words("start", "--detach")
-        self.run_words("status", "--wait")
-        self.kill(3)
-        self.open("V", "C", 1)
+        self.cluster.init()
+        self.cluster.start()
+        self.cluster.run("status", "--wait")
+        self.cluster.kill(3)
+        self.cluster.open("V", "C", 1)
         for number in (0, 1, 2):
-            self.kill(number)
-        self.run_replica(3)
+            self.cluster.kill(number)
+        self.cluster.begin_replica(3)
         self.start_gateway("--timeout", 3)
         self.assertEqual(self.call(503, "GET", "/v1/voyages"), "behind")
         self.assertFalse(self.ready("reads"))

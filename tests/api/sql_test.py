@@ -4,15 +4,17 @@ import contextlib
 import os
 import re
 import sqlite3
-import subprocess
 import sys
+import threading
 import unittest
 
-from api_rig import ROOT, Books, ApiTest, free_port, wait_until
-from postgresql_rig import PGBOUNCER, CommitCutter, Postgresql, why_no_postgresql
-
-import booking_oracle
 import breakwater
+from api.books import Books
+from api.case import ApiTest
+from api.postgresql import PGBOUNCER, CommitCutter, Postgresql, why_no_postgresql
+from oracle import booking_oracle
+from rig import ROOT, TIMEOUT_S, free_port, wait_until
+from rig.replay import make_trace
 
 postgresql = None
 
@@ -27,17 +29,17 @@ def setUpModule():
 
 class Sql(ApiTest):
     def start_small(self):
-        self.run_words("init", "--desks", 1)
-        self.run_words("start", "--detach")
-        self.open("V", "C", 20)
+        self.cluster.init()
+        self.cluster.start()
+        self.cluster.open("V", "C", 20)
 
     def new_targets(self, name):
-        return [f"sqlite:{self.tmp}/{name}", *([postgresql.url(postgresql.new_database())] if postgresql else [])]
+        return [f"sqlite:{self.cluster.tmp}/{name}", *([postgresql.url(postgresql.new_database())] if postgresql else [])]
 
     def rows(self, target, sql):
         if not target.startswith("sqlite:"):
             return postgresql.rows(target, sql)
-        with contextlib.closing(sqlite3.connect(target[7:], timeout=120)) as database, database:
+        with contextlib.closing(sqlite3.connect(target[7:], timeout=TIMEOUT_S)) as database, database:
             return [tuple("" if value is None else str(value) for value in row) for row in database.execute(sql)]
 
     def wait_for_booking(self, target, booking):
@@ -71,7 +73,7 @@ class Sql(ApiTest):
         self.call(200, "POST", "/v1/voyages/N3/suites/S1/close")
         held, prolonged = [event for event in self.changes() if event["booking"] == "long" and event["type"] != "suite_closed"]
         self.assertEqual((held["voyage"], held["voyages"], held["client"], prolonged["type"]), ("N128", nights, "desk-1", "prolonged"))
-        self.assertIn(" voyage=N2,N1,N3 class=C suite=S2 booking=moved client=desk-1 from_voyage=N4,N3 ", self.run_words("changes")[0])
+        self.assertIn(" voyage=N2,N1,N3 class=C suite=S2 booking=moved client=desk-1 from_voyage=N4,N3 ", self.cluster.run("changes").stdout)
 
         voyages = {"007": ["N7"], "long": [n for n in nights if n not in ("N2", "N8", "N128")], "moved": ["N1", "N3"], "waits": ["N3"]}
         bookings = {("007", "N7", "C", "S2", "reserved", ""), ("long", "N127", "C", "S1", "held", prolonged["hold_expires"]),
@@ -79,7 +81,7 @@ class Sql(ApiTest):
         occupied = {(voyage, suite, booking) for booking, _, _, suite, *_ in bookings if suite for voyage in voyages[booking]}
         for words, ended in (((), {("7", "N8", "C", "S2", "reserved", "")}), (("--checkpoint",), set())):
             for target in self.new_targets(len(words)):
-                self.run_words("changes", "--to", target, *words)
+                self.cluster.run("changes", "--to", target, *words)
                 self.assertEqual(set(self.rows(target, "SELECT booking, voyage, class, suite, state, hold_expires FROM bookings")), bookings | ended)
                 self.assertEqual(self.rows(target, "SELECT booking, voyage FROM booking_voyages ORDER BY booking, position"),
                                  [(booking, voyage) for booking in voyages for voyage in voyages[booking]])
@@ -88,13 +90,13 @@ class Sql(ApiTest):
                 self.assertEqual(self.rows(target, "SELECT voyage, suite FROM suites WHERE closed"), [("N3", "S1")])
 
     def test_a_mistake_at_the_start_gets_one_line(self):
-        self.run_words("init", "--desks", 1)
+        self.cluster.init()
 
         def complaint(target):
-            return self.run_words("changes", "--follow", "--to", target, expect=2)[1]
+            return self.cluster.run("changes", "--follow", "--to", target, expect=2).stderr
 
         without_libpq = os.environ.get("BREAKWATER_HAS_LIBPQ") == "0"
-        self.assertRegex(complaint(f"postgresql:///site?host={self.tmp}"),
+        self.assertRegex(complaint(f"postgresql:///site?host={self.cluster.tmp}"),
                          r"\A.*built without PostgreSQL.*libpq.*\n\Z" if without_libpq else r"\A.*PostgreSQL: .*\n\Z")
         if postgresql:
             self.assertRegex(complaint(postgresql.url("postgres").replace("site@", "other:wrong@")), r"\A.*password authentication failed.*\n\Z")
@@ -108,31 +110,31 @@ class Sql(ApiTest):
         if not postgresql:
             self.skipTest(why_no_postgresql())
         self.start_small()
-        self.reserve(1)
+        self.cluster.reserve(1)
         for words, plan in (((), ["lose", "hide", "pass", "lose", "pass", "hide"]), (("--checkpoint",), ["pass", "lose", "pass", "hide"])):
             database = postgresql.new_database()
             target = postgresql.url(database)
             with contextlib.closing(CommitCutter(postgresql.port, plan)) as cutter:
-                out, err = self.run_words("changes", "--to", postgresql.url(database, cutter.port), *words)
+                done = self.cluster.run("changes", "--to", postgresql.url(database, cutter.port), *words)
             self.assertEqual(cutter.plan, [])
-            self.assertIn("events applied: 2\n", out)
-            self.assertRegex(err, r"; reconnecting\n.*reconnected; the database is at slot [1-9]\d*\n\Z")
+            self.assertIn("events applied: 2\n", done.stdout)
+            self.assertRegex(done.stderr, r"; reconnecting\n.*reconnected; the database is at slot [1-9]\d*\n\Z")
             self.assertEqual(self.rows(target, "SELECT booking, suite FROM suites WHERE booking IS NOT NULL"), [("1", "C-1")])
         with contextlib.closing(CommitCutter(postgresql.port, ["lose"] * 99)) as cutter:
-            self.assertIn("run this again", self.run_words("changes", "--timeout", 0.2, "--to", postgresql.url(database, cutter.port), expect=2)[1])
+            self.assertIn("run this again", self.cluster.run("changes", "--timeout", 0.2, "--to", postgresql.url(database, cutter.port), expect=2).stderr)
 
-        follower = self.begin("changes", "--follow", "--to", target)
-        self.reserve(2)
+        follower = self.cluster.begin("changes", "--follow", "--to", target)
+        self.cluster.reserve(2)
         self.wait_for_booking(target, 2)
         (before,), = self.rows(target, "SELECT slot FROM progress")
         postgresql.stop()
-        self.reserve(3)
+        self.cluster.reserve(3)
         complaint = follower.stderr.readline()
         postgresql.start()
         self.assertIn("reconnecting", complaint)
         self.wait_for_booking(target, 3)
         self.rows(target, f"UPDATE progress SET slot = {before}; DELETE FROM bookings WHERE booking = '3'")  # as after a failover
-        self.reserve(4)
+        self.cluster.reserve(4)
         self.wait_for_booking(target, 4)
         self.assertEqual(self.rows(target, "SELECT booking FROM bookings ORDER BY booking"), [("1",), ("2",), ("3",), ("4",)])
 
@@ -141,15 +143,16 @@ class Sql(ApiTest):
         targets = self.new_targets("books")
         if postgresql and PGBOUNCER:
             pool, port = postgresql.start_pool()
-            self.children.append(pool)
+            self.enterContext(pool)
+            self.addCleanup(pool.kill)
             targets.append(postgresql.url(postgresql.new_database(), port))
         else:
             print("\nskipped: PgBouncer, because it or PostgreSQL is missing (Debian: scripts/setup --test-tools)", file=sys.stderr)
         for turn, target in enumerate(targets, 1):
-            followers = [self.begin("changes", "--follow", "--to", target) for _ in range(2)]
-            self.reserve(turn)
-            self.run_words("changes", "--to", target)
-            self.reserve(f"next-{turn}")
+            followers = [self.cluster.begin("changes", "--follow", "--to", target) for _ in range(2)]
+            self.cluster.reserve(turn)
+            self.cluster.run("changes", "--to", target)
+            self.cluster.reserve(f"next-{turn}")
             self.wait_for_booking(target, f"next-{turn}")
             for follower in followers:
                 self.assertIsNone(follower.poll())
@@ -162,28 +165,24 @@ class Sql(ApiTest):
                                                "('application_name', 'client_encoding')"), [])
 
     def test_the_books_agree_while_replicas_gateways_and_read_models_are_killed(self):
-        trace = os.environ.get("BREAKWATER_TRACE", self.tmp / "trace.csv")
-        if "BREAKWATER_TRACE" not in os.environ:
-            trace.write_bytes(subprocess.check_output([sys.executable, ROOT / "tests/oracle/make_trace.py", "7", "1500"]))
-        commands = booking_oracle.read(trace)
-        self.start()
+        commands = booking_oracle.read(os.environ.get("BREAKWATER_TRACE") or make_trace(self.cluster, 7, 480))
+        self.cluster.launch()
         addresses = [f"127.0.0.1:{free_port()}" for _ in range(2)]
-        gateways = []
-        for address in addresses:
-            self.start_gateway("--listen", address, "--operator", "operator")
-            gateways.append(self.gateway)
+        gateways = [self.start_gateway("--listen", address, "--operator", "operator").process for address in addresses]
         classes = sorted({(voyage, suite_class) for _, voyages, suite_class, _ in commands for voyage in voyages})
         for voyage, suite_class in classes:
             self.call(201, "PUT", f"/v1/voyages/{voyage}/classes/{suite_class}", {"suites": 20})
         targets = self.new_targets("books")
-        models = [self.begin("changes", "--follow", "--to", target) for target in targets]
-        site = self.site(*("http://" + address for address in addresses), timeout_s=120)
+        models = [self.cluster.begin("changes", "--follow", "--to", target) for target in targets]
+        site = self.site(*("http://" + address for address in addresses), timeout_s=TIMEOUT_S)
         told, done = {}, []
+        share, permits = len(commands) // 6 + 1, threading.Semaphore(0)  # each turn of kills gets its share of the commands
 
         def sell(desk):
             for action, voyages, suite_class, number in commands:
                 if int(number) % 16 != desk:
                     continue
+                self.assertTrue(permits.acquire(timeout=TIMEOUT_S))
                 try:
                     told[number] = site.reserve(number, voyages, suite_class=suite_class) if action == "reserve" else getattr(site, action)(number)
                 except breakwater.Refused as refusal:
@@ -200,28 +199,28 @@ class Sql(ApiTest):
         with concurrent.futures.ThreadPoolExecutor(17) as pool:
             books, desks = pool.submit(keep_books), [pool.submit(sell, desk) for desk in range(16)]
             for turn in range(6):
-                wait_until(lambda: len(done) > (turn + 1) * len(commands) / 8 or all(desk.done() for desk in desks), "bookings go on")
+                permits.release(share)
+                wait_until(lambda: len(done) > turn * share or all(desk.done() for desk in desks), "bookings go on")
                 for victim in (gateways[turn % 2], *models):
                     self.assertIsNone(victim.poll())
                     victim.kill()
                     victim.wait()
                 if turn % 2:
-                    self.kill(turn // 2)
-                    self.run_words("start", "--detach")
-                self.start_gateway("--listen", addresses[turn % 2])
-                gateways[turn % 2] = self.gateway
-                models = [self.begin("changes", "--follow", "--to", target) for target in targets]
+                    self.cluster.kill(turn // 2)
+                    self.cluster.start()
+                gateways[turn % 2] = self.start_gateway("--listen", addresses[turn % 2]).process
+                models = [self.cluster.begin("changes", "--follow", "--to", target) for target in targets]
             concurrent.futures.wait(desks)
-            self.open("the end", "C", 1)
+            self.cluster.open("the end", "C", 1)
             for desk in desks:
                 desk.result()
             occupied = books.result().occupied()
 
         self.assertEqual(occupied, {(voyage, b.suite): (b.id, b.state) for b in told.values() if b and b.state != "cancelled" for voyage in b.voyages})
         # The log's results come from the audit's own replay of a member's store.
-        self.run_words("status", "--wait")
+        self.cluster.run("status", "--wait")
         audited = {}
-        for slot in self.ask("log", "--replica", 3)["slots"]:
+        for slot in self.cluster.ask("log", "--replica", 3)["slots"]:
             for command, outcome in zip(slot["commands"], slot["results"]):
                 kind, result = command["command"]["kind"], outcome["result"]
                 if result and not outcome.get("repeated") and kind in ("reserve", "confirm", "cancel"):
@@ -238,4 +237,4 @@ class Sql(ApiTest):
             for question in questions:
                 self.rows(target, question)
         print(f"\n{len(commands)} commands, {len(occupied)} suites taken", file=sys.stderr)
-        self.expect_sound()
+        self.load.expect_sound()

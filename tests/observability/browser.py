@@ -1,38 +1,52 @@
 """Drives Debian's chromium through its driver, with the few calls of WebDriver that the tests need."""
 import base64
+import contextlib
 import json
 import os
 import signal
 import subprocess
+import tempfile
 import urllib.error
 import urllib.request
 
-from observability_rig import NO_PROXY, free_port, wait_until
+from rig import NO_PROXY, free_port, tool, wait_until
 
 TAB, ENTER = "\ue004", "\ue007"
 
 
 class Browser:
-    def __init__(self, driver, tmp):
-        self.url = f"http://127.0.0.1:{free_port()}"
-        self.driver = subprocess.Popen([driver, "--port=" + self.url.rsplit(":", 1)[1]], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
-                                       start_new_session=True, env={**os.environ, "HOME": str(tmp), "TMPDIR": str(tmp)})
+    """A context manager."""
 
-    def begin(self):
+    def __enter__(self):
+        with contextlib.ExitStack() as cleanups:
+            home, port = cleanups.enter_context(tempfile.TemporaryDirectory(prefix="breakwater-", ignore_cleanup_errors=True)), free_port()
+            driver = cleanups.enter_context(subprocess.Popen(
+                [tool("chromedriver"), f"--port={port}"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=True,
+                env={**os.environ, "HOME": home, "TMPDIR": home}))
+            cleanups.callback(os.killpg, driver.pid, signal.SIGKILL)
+            self.url = f"http://127.0.0.1:{port}"
+            self.begin_session()
+            cleanups.callback(self.call, "", method="DELETE")
+            self.look(1280, 1000)
+            self.cleanups = cleanups.pop_all()
+        return self
+
+    def __exit__(self, *error):
+        self.cleanups.close()
+
+    def begin_session(self):
         wait_until(self.is_listening, "the driver listens")
         words = ["--headless", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--hide-scrollbars",
                  "--proxy-server=127.0.0.1:9"]  # loopback needs no proxy, and nothing else can be reached
         capabilities = {"goog:chromeOptions": {"args": words}, "goog:loggingPrefs": {"browser": "WARNING", "performance": "ALL"}}
         self.url += "/session/" + self.call("/session", {"capabilities": {"alwaysMatch": capabilities}})["sessionId"]
-        self.look(1280, 1000)
 
-    def end(self):
-        try:
-            if "/session/" in self.url:
-                self.call("", method="DELETE")
-        finally:
-            os.killpg(self.driver.pid, signal.SIGKILL)
-            self.driver.wait()
+    def reset(self):
+        """Leaves the page, and drops what it has logged."""
+        self.call("/url", {"url": "about:blank"})
+        self.look(1280, 1000)
+        self.complaints()
+        self.addresses_called()
 
     def is_listening(self):
         try:

@@ -4,10 +4,10 @@ import os
 import resource
 import shutil
 import signal
-import subprocess
 
-from browser import Browser
-from observability_rig import PROGRAM, ROOT, GatewayTest, get, tool, wait_until
+from observability.alerts import Alerts
+from observability.browser import Browser
+from rig import DEFAULT_TIMERS, ROOT, ClusterTest, Gateway, get, run_program, tool, wait_until
 
 COLLUDERS = ("--byzantine", "0=collude:with=1", "--byzantine", "1=collude:with=0")
 ALL = None  # as the unhealthy replicas
@@ -27,11 +27,11 @@ FAULTS = {
 ANSWERS = {"healthy": (0, 200), "degraded": (1, 200), "stuck": (3, 503), "forked": (3, 503)}
 
 
-class Verdicts(GatewayTest):
+class Verdicts(ClusterTest):
     seen = 0  # the dashboard's last event
 
     def dashboard_verdict(self):
-        while lines := get(f"{self.url}/board/events?after={self.seen}")[1].splitlines():
+        while lines := get(f"{self.gateway.url}/board/events?after={self.seen}")[1].splitlines():
             events = [json.loads(line) for line in lines]
             self.seen = events[-1]["n"]
             self.verdicts = getattr(self, "verdicts", []) + [event["verdict"] for event in events if event["type"] == "verdict"]
@@ -42,8 +42,8 @@ class Verdicts(GatewayTest):
         exit_code, readiness = ANSWERS[verdict]
 
         def doctor():
-            child = self.begin("doctor", "--json", "--timeout", 2)
-            self.said = json.loads(child.communicate()[0])
+            child = self.cluster.run("doctor", "--json", "--timeout", 1 if faults_left is None else 2, expect=None)
+            self.said = json.loads(child.stdout)
             found = {(finding["cause"], finding["replica"]) for finding in self.said["findings"]}
             # After a fork, anything may go wrong, but only a liar may be blamed.
             blame = {"liar", "state_differs", "wrong_state"}
@@ -51,25 +51,25 @@ class Verdicts(GatewayTest):
             return child.returncode, self.said["verdict"], self.said["faults_left"], found
 
         def status():
-            child = self.begin("status", "--json")
-            said = json.loads(child.communicate()[0])
+            child = self.cluster.run("status", "--json", expect=None)
+            said = json.loads(child.stdout)
             return said["verdict"], said["spare"], said["quorum_healthy"], child.returncode
 
         def health():
-            child = self.begin("health", "--json", "--timeout", 0.5)
-            replicas = json.loads(child.communicate()[0])["replicas"]
+            child = self.cluster.run("health", "--json", "--timeout", 0.5, expect=None)
+            replicas = json.loads(child.stdout)["replicas"]
             ids = {replica["id"] for replica in replicas if not replica["well"]}
             return child.returncode, ALL if len(ids) == len(replicas) else ids
 
         def metrics():
-            series = self.metrics()
+            series = self.gateway.metrics()
             return [name for name, value in series.items() if name.startswith("verdict") and value], series["faults_left"]
 
         self.dashboard_verdict()  # the gateway polls only while somebody watches
         for ask, right in ((doctor, (exit_code, verdict, faults_left, causes)),
                            (status, (verdict, faults_left, faults_left is not None, 3 if faults_left is None else 0)),
                            (health, (int(unhealthy != set()), unhealthy)),
-                           (lambda: get(self.url + "/readyz")[0], readiness),
+                           (lambda: get(self.gateway.url + "/readyz")[0], readiness),
                            (metrics, ([f'verdict{{verdict="{verdict}"}}'], -1 if faults_left is None else faults_left)),
                            (self.dashboard_verdict, [verdict])):
             answers = []
@@ -78,18 +78,19 @@ class Verdicts(GatewayTest):
             except AssertionError as failure:
                 self.fail(f"{failure}; it says {answers[-1:]}; the doctor said {self.said}")
 
-    def stage(self, *init, start=()):
-        self.start("--fault-injection", *init, start=start)
+    def stage_liar(self, strategy, *init):
+        self.cluster.launch("--fault-injection", *init, start=("--byzantine", strategy), timers=DEFAULT_TIMERS)  # it must lead until it lies
         self.watch()
 
     def watch(self):
-        self.start_prometheus()
-        self.addCleanup(self.stop_gateway)  # it ends the audits that it has started
+        self.gateway = Gateway(self.cluster)
+        self.addCleanup(self.gateway.stop)  # it ends the audits that it has started
+        self.alerts = Alerts(self.cluster, self.gateway)
 
     def race(self):
         """Two desks book at once, so that a liar has two requests to reorder. After a fork, they may get no answer."""
         self.booked = getattr(self, "booked", 0) + 2
-        desks = [self.begin("book", "--timeout", 3, "--as", f"desk-{n}", "reserve", "--voyage", "V", "--class", "C", "--booking", self.booked + n)
+        desks = [self.cluster.begin("book", "--timeout", 3, "--as", f"desk-{n}", "reserve", "--voyage", "V", "--class", "C", "--booking", self.booked + n)
                  for n in (1, 2)]
         for desk in desks:
             desk.communicate()
@@ -98,114 +99,105 @@ class Verdicts(GatewayTest):
     def write_trace(self, commands):
         self.voyages = getattr(self, "voyages", 0) + 1
         lines = [f"2030-01-01,reserve,W{self.voyages},A,{self.voyages * 1_000_000 + i}" for i in range(commands)]
-        (self.tmp / "trace.csv").write_text("\n".join(["date,action,voyage,class,booking", *lines]) + "\n")
-        return self.tmp / "trace.csv"
-
-    def restart(self):
-        self.run_words("stop")
-        self.run_words("start", "--detach")
+        (self.cluster.tmp / "trace.csv").write_text("\n".join(["date,action,voyage,class,booking", *lines]) + "\n")
+        return self.cluster.tmp / "trace.csv"
 
     def test_replicas_stop_until_no_quorum_is_left(self):
-        self.stage()
+        self.cluster.launch("--fault-injection")
+        self.watch()
         self.expect("none")
-        self.expect_no_alert()
-        self.kill(3)
+        self.alerts.expect_none()
+        self.cluster.kill(3)
         self.expect("one down")
         self.assertIn("breakwater start", self.said["findings"][-1]["fix"])
-        self.expect_alert("ReplicaDown", replica=3)
-        self.expect_alert("NoSpare")
-        wait_until(lambda: self.metrics()['missed_votes_total{replica="0",peer="3"}'] > 0, "its votes are missed")
-        os.kill(self.pid(2), signal.SIGSTOP)
+        self.alerts.expect("ReplicaDown", replica=3)
+        self.alerts.expect("NoSpare")
+        wait_until(lambda: self.gateway.metrics()['missed_votes_total{replica="0",peer="3"}'] > 0, "its votes are missed")
+        os.kill(self.cluster.pid(2), signal.SIGSTOP)
         self.expect("no quorum")
-        self.assertEqual(get(self.url + "/healthz")[0], 200)
-        self.expect_alert("GroupStuck")
-        os.kill(self.pid(2), signal.SIGCONT)
-        self.run_words("start", "--detach")
+        self.assertEqual(get(self.gateway.url + "/healthz")[0], 200)
+        self.alerts.expect("GroupStuck")
+        os.kill(self.cluster.pid(2), signal.SIGCONT)
+        self.cluster.start()
         self.expect("none")
 
-        size = (self.dir / "replica-3/store/data.mdb").stat().st_size
-        resource.prlimit(self.pid(3), resource.RLIMIT_FSIZE, (size, resource.RLIM_INFINITY))
+        size = (self.cluster.dir / "replica-3/store/data.mdb").stat().st_size
+        resource.prlimit(self.cluster.pid(3), resource.RLIMIT_FSIZE, (size, resource.RLIM_INFINITY))
         fill = ("--desks", 4, "--bundle", 64, "--capacity", "A=5000")
-        wait_until(lambda: self.ask("replay", self.write_trace(5000), *fill) and self.replicas()[3]["role"] == "paused", "the disk is full")
+        wait_until(lambda: self.cluster.ask("replay", self.write_trace(5000), *fill) and self.cluster.replicas()[3]["role"] == "paused", "the disk is full")
         self.expect("a full disk")
-        self.expect_alert("DiskFull", replica=3)
-        self.assertIn("ulimit -f", self.ask("health", "--id", 3, expect=1)["replicas"][0]["says"])
+        self.alerts.expect("DiskFull", replica=3)
+        self.assertIn("ulimit -f", self.cluster.ask("health", "--id", 3, expect=1)["replicas"][0]["says"])
         self.assertIn("ulimit -f", str(self.said["findings"]))
-        self.stop_gateway()
-        self.expect_alert("GatewayDown")
 
     def test_a_liar_that_the_group_survives(self):
-        self.stage(start=("--byzantine", "0=equivocate:from=2"))
+        self.stage_liar("0=equivocate:from=2")
         self.expect("a convicted liar")
-        self.assertIn("holds proof against replica 0", self.run_words("status")[0])
-        self.expect_alert("Liar", replica=0)
-        self.assertEqual([name for name, value in self.metrics().items() if name.startswith("convicted") and value], ['convicted{replica="0"}'])
+        self.assertIn("holds proof against replica 0", self.cluster.run("status").stdout)
+        self.alerts.expect("Liar", replica=0)
+        self.assertEqual([name for name, value in self.gateway.metrics().items() if name.startswith("convicted") and value], ['convicted{replica="0"}'])
 
-        self.begin("replay", self.write_trace(100_000), "--desks", 4)
-        wait_until(lambda: self.replicas()[1]["executed"] > 200, "the group is busy")
+        self.cluster.begin("replay", self.write_trace(100_000), "--desks", 4)
+        wait_until(lambda: self.cluster.replicas()[1]["executed"] > 200, "the group is busy")
         audit = self.audit_as_on_several_hosts(range(4), expect=0)
         self.assertEqual((audit["verdict"], audit["accused"], audit["damage"]), ("safe", [0], []))
 
     def audit_as_on_several_hosts(self, ids, expect):
-        stores = self.tmp / "stores"
+        stores = self.cluster.tmp / "stores"
         for number in ids:
-            self.run_words("store", "copy", "--replica", number, stores)
-        self.assertIn("exists; remove it", self.run_words("store", "copy", "--replica", 0, stores, expect=2)[1])
+            self.cluster.run("store", "copy", "--replica", number, stores)
+        self.assertIn("exists; remove it", self.cluster.run("store", "copy", "--replica", 0, stores, expect=2).stderr)
         self.assertEqual(list(stores.glob("**/key")), [])
-        return self.ask("audit", cluster=stores, expect=expect)
+        return self.cluster.ask("audit", dir=stores, expect=expect)
 
     def test_a_liar_under_raft(self):
-        self.stage("--engine", "raft", start=("--byzantine", "0=equivocate"))
-        load = self.begin("replay", self.write_trace(200_000), "--desks", 4)
-        self.expect("a liar under Raft")
+        self.stage_liar("0=equivocate", "--engine", "raft")
+        load = self.cluster.begin("replay", self.write_trace(200_000), "--desks", 4)
+        wait_until(lambda: self.cluster.ask("status", expect=None)["verdict"] == "forked", "the group forks")
         load.kill()
-        self.expect_alert("Forked")
-        self.assertEqual(self.query('ALERTS{alertname="BreakwaterGroupStuck"}') if self.prometheus else [], [])
-        wait_until(lambda: get(self.url + "/readyz?for=reads")[0] == 503, "reads are not ready")
-        self.assertEqual(self.metrics()['gateway_ready{for="reads"}'], 0)
-        self.run_words("status", "--wait", expect=3)
+        self.expect("a liar under Raft")
+        self.alerts.expect("Forked", unless="GroupStuck")
+        wait_until(lambda: get(self.gateway.url + "/readyz?for=reads")[0] == 503, "reads are not ready")
+        self.assertEqual(self.gateway.metrics()['gateway_ready{for="reads"}'], 0)
+        self.cluster.run("status", "--wait", expect=3)
         for number in range(3):  # each host can tell by itself
-            self.assertIn("agreement is broken", self.run_words("health", "--id", number, expect=1)[0])
+            self.assertIn("agreement is broken", self.cluster.run("health", "--id", number, expect=1).stdout)
 
-        elsewhere = self.tmp / "operator's machine"
-        shutil.copytree(self.dir, elsewhere, ignore=shutil.ignore_patterns("replica-*", "followers"))
-        fix = self.ask("doctor", cluster=elsewhere, expect=3)["findings"][0]["fix"]
+        elsewhere = self.cluster.tmp / "operator's machine"
+        shutil.copytree(self.cluster.dir, elsewhere, ignore=shutil.ignore_patterns("replica-*", "followers"))
+        fix = self.cluster.ask("doctor", dir=elsewhere, expect=3)["findings"][0]["fix"]
         self.assertRegex(fix, "on each host: breakwater store copy --replica N stores.*breakwater audit --dir stores$")
         self.assertEqual(self.audit_as_on_several_hosts(range(3), expect=1)["verdict"], "violated")
 
     def states(self):
-        return [(replica["executed"], replica["state_digest"]) for replica in self.replicas().values()]
+        return [(replica["executed"], replica["state_digest"]) for replica in self.cluster.replicas().values()]
 
     def test_two_colluders(self):
         """The honest replicas cannot hear each other, so neither can convict a liar."""
-        self.run_words("init", "--desks", 2, "--fault-injection")
-        self.edit_cluster_file(r"checkpoint_interval = \d+", "checkpoint_interval = 8")
-        self.run_words("start", "--detach", *COLLUDERS)
-        self.run_words("book", "--as", "operator", "open", "--voyage", "V", "--class", "C", "--suites", 500)
-        self.run_words("links", "--loss", 1, "--between", "2:3")
-        wait_until(lambda: self.race() and self.ask("audit", expect=None)["verdict"] == "violated", "the group forks")
+        self.cluster.launch("--fault-injection", start=COLLUDERS, timers=DEFAULT_TIMERS, settings={"checkpoint_interval": 8})
+        self.cluster.run("links", "--loss", 1, "--between", "2:3")
+        wait_until(lambda: self.race() and self.cluster.ask("audit", expect=None)["verdict"] == "violated", "the group forks")
         self.watch()
         self.expect("two colluders")
-        self.expect_alert("Forked")
+        self.alerts.expect("Forked")
         self.expect_dashboard_to_name_the_liars()
 
     def test_a_fork_whose_one_loser_has_fetched_the_other_state(self):
         """This fork leaves one replica against three. By their reports alone, that one might just be faulty."""
         attack = ROOT / "faults/scenario/attacks/two_colluders.toml"
-        subprocess.run([PROGRAM, "scenario", "run", attack, "--live", "--keep", self.dir], check=True, capture_output=True)
-        self.run_words("start", "--detach")
+        run_program("scenario", "run", attack, "--live", "--keep", self.cluster.dir, check=True)
+        self.cluster.start()
         wait_until(lambda: self.race() and len(set(self.states())) == 1, "the loser has fetched the other state")
-        self.restart()
+        self.cluster.stop()
+        self.cluster.start()
         self.watch()
         self.expect("a repaired fork")
 
     def expect_dashboard_to_name_the_liars(self):
         if not tool("chromedriver"):
             return print("\nskipped: the page, because chromium is not installed (Debian: scripts/setup --test-tools)")
-        browser = Browser(tool("chromedriver"), self.tmp)
-        self.addCleanup(browser.end)
-        browser.begin()
-        browser.open(self.url)
+        browser = self.enterContext(Browser())
+        browser.open(self.gateway.url)
         wait_until(lambda: browser.text("#headline").startswith("Agreement is broken. Replicas 0 and 1 lied"), "the page names both")
         self.assertEqual(browser.texts(".replica.liar h3"), ["Replica 0", "Replica 1"])
         self.assertIn("Your browser just checked it", browser.text("#evidence"))

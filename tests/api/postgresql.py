@@ -12,8 +12,7 @@ import subprocess
 import tempfile
 import threading
 
-from api_rig import free_port, wait_until
-from observability_rig import tool
+from rig import free_port, tool, wait_until
 
 AS_USER = {"user": "nobody"} if os.getuid() == 0 else {}  # the servers refuse to run as root
 INITDB = next(iter(glob.glob("/usr/lib/postgresql/*/bin/initdb")), None) or shutil.which("initdb")
