@@ -2,9 +2,7 @@
 import concurrent.futures
 import contextlib
 import json
-import os
 import re
-import signal
 import sqlite3
 import subprocess
 
@@ -78,14 +76,8 @@ class Bookings(ApiTest):
         self.cluster.launch()
         self.start_gateway("--timeout", 1)
         wait_until(lambda: self.exchange("PUT", "/v1/bookings/1", {"voyage": "V", "class": "C"})[0] < 300, "it books")
-        paused = [self.cluster.pid(2), self.cluster.pid(3)]
-        for pid in paused:
-            os.kill(pid, signal.SIGSTOP)
-        try:
+        with self.cluster.paused(2, 3):
             self.assertEqual(self.put(504, 2), "unknown")
-        finally:
-            for pid in paused:
-                os.kill(pid, signal.SIGCONT)
         wait_until(lambda: self.exchange("GET", "/v1/bookings/2")[0] == 200, "it has happened")
         self.cluster.kill(2)
         self.cluster.kill(3)

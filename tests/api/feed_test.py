@@ -5,14 +5,13 @@ import shutil
 from api.books import Books
 from api.case import ApiTest
 from rig import TIMEOUT_S
+from rig.replay import reserve_many
 
 
 class Feed(ApiTest):
     def test_a_group_at_its_capacity_and_a_checkpoint_of_many_pages(self):
         self.cluster.launch(settings={"max_suites": 6000})
-        trace = self.cluster.tmp / "trace.csv"
-        trace.write_text("date,action,voyage,class,booking\n" + "".join(f"2030-01-01,reserve,T{n % 2},A,t{n}\n" for n in range(900)))
-        self.cluster.ask("replay", trace, "--capacity", "A=450", "--desks", 1, "--bundle", 64)
+        reserve_many(self.cluster, 900, "--desks", 1, "--bundle", 64)
         self.start_gateway("--operator", "operator")
         self.assertEqual(self.call(409, "PUT", "/v1/voyages/W/classes/C", {"suites": 5101}), "capacity_reached")
         self.call(201, "PUT", "/v1/voyages/W/classes/C", {"suites": 100})

@@ -172,10 +172,7 @@ class Http(OneGateway):
         idle, silent = self.connect(GOOD + "\r\n"), self.connect()
         self.answer_on(idle).read()
         feed, long_list = (self.answer_on(self.connect(GOOD.replace("/healthz", path) + "\r\n")) for path in ("/v1/changes", "/v1/voyages/V"))
-        replicas = [self.cluster.pid(number) for number in range(4)]
-        try:
-            for pid in replicas:
-                os.kill(pid, signal.SIGSTOP)
+        with self.cluster.paused(0, 1, 2, 3):
             writes = [self.connect(self.put_header(f"Content-Length: {len(BODY)}") + part) for part in (BODY, BODY[:5])]
             probe = self.connect(GOOD.replace("healthz", "readyz"))
             self.gateway.process.send_signal(signal.SIGTERM)
@@ -185,9 +182,6 @@ class Http(OneGateway):
             self.assertTrue(feed.read().endswith(b"}\n"))  # it would raise IncompleteRead without the last chunk
             self.assertEqual((idle.recv(1), silent.recv(1)), (b"", b""))
             writes[1].sendall(BODY[5:].encode())
-        finally:
-            for pid in replicas:
-                os.kill(pid, signal.SIGCONT)
         self.assertEqual(len(json.load(long_list)["suites"]), 5000)
         for response in map(self.answer_on, writes):
             self.assertEqual((response.status, response.getheader("Connection")), (201, "close"))

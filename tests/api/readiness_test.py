@@ -1,7 +1,5 @@
 """What the gateway says about itself: /readyz and its own metrics."""
-import os
 import shutil
-import signal
 
 from api.case import ApiTest
 from rig import wait_until
@@ -61,14 +59,11 @@ class Readiness(ApiTest):
         wait_until(self.ready, "it is ready")
         self.cluster.reserve(1)
         wait_until(lambda: self.exchange("GET", "/v1/bookings/1")[0] == 200, "it has the booking")
-        for number in (0, 1):
-            os.kill(self.cluster.pid(number), signal.SIGSTOP)  # their connections stay open
-        wait_until(lambda: self.gateway.metrics()["gateway_state_age_seconds"] > 1, "it misses them")
-        self.assertEqual([self.ready(), self.ready("reads")], [False, True])
-        status = self.exchange("DELETE", "/v1/bookings/2")[0]
-        self.assertEqual((self.outcomes(), self.gateway.metrics()[WRITES]), ({503: [0, 0, 1, 0], 504: [0, 0, 0, 1]}[status], 0))
-        for number in (0, 1):
-            os.kill(self.cluster.pid(number), signal.SIGCONT)
+        with self.cluster.paused(0, 1):  # their connections stay open
+            wait_until(lambda: self.gateway.metrics()["gateway_state_age_seconds"] > 1, "it misses them")
+            self.assertEqual([self.ready(), self.ready("reads")], [False, True])
+            status = self.exchange("DELETE", "/v1/bookings/2")[0]
+            self.assertEqual((self.outcomes(), self.gateway.metrics()[WRITES]), ({503: [0, 0, 1, 0], 504: [0, 0, 0, 1]}[status], 0))
         wait_until(lambda: self.gateway.metrics()[WRITES], "a scrape alone finds that it has recovered")
 
         for stopped, has_own_state in (((0, 1), False), ((2, 3), True)):

@@ -2,7 +2,6 @@
 import json
 import os
 import re
-import signal
 import socket
 
 from rig import TIMEOUT_S, ClusterTest
@@ -55,11 +54,10 @@ class Host(ClusterTest):
         self.assertEqual({replica["version"] for replica in self.cluster.ask("status", "--wait")["replicas"]}, {version})
         (self.cluster.dir / "clients").rename(self.cluster.tmp / "clients")
         self.assertTrue(self.cluster.ask("health")["well"])
-        os.kill(self.cluster.pid(1), signal.SIGSTOP)
-        self.assertIn("does not answer", self.cluster.run("health", "--id", 1, "--timeout", 0.3, expect=1).stdout)
-        (self.cluster.tmp / "clients").rename(self.cluster.dir / "clients")
-        self.cluster.run("status", "--wait", "--timeout", 0.5, expect=3)
-        slot = self.cluster.reserve(1)["sequence"]
-        waiting = self.cluster.begin("status", "--wait", "--json")
-        os.kill(self.cluster.pid(1), signal.SIGCONT)
+        with self.cluster.paused(1):
+            self.assertIn("does not answer", self.cluster.run("health", "--id", 1, "--timeout", 0.3, expect=1).stdout)
+            (self.cluster.tmp / "clients").rename(self.cluster.dir / "clients")
+            self.cluster.run("status", "--wait", "--timeout", 0.5, expect=3)
+            slot = self.cluster.reserve(1)["sequence"]
+            waiting = self.cluster.begin("status", "--wait", "--json")
         self.assertGreaterEqual(json.loads(waiting.communicate()[0])["replicas"][1]["executed"], slot)

@@ -1,13 +1,12 @@
 """Stages faults on real processes. `doctor`, `status`, `health`, /readyz, the metrics and the dashboard must all say the same."""
 import json
-import os
 import resource
 import shutil
-import signal
 
 from observability.alerts import Alerts
 from observability.browser import Browser
 from rig import DEFAULT_TIMERS, ROOT, ClusterTest, Gateway, get, run_program, tool, wait_until
+from rig.replay import reserve_many
 
 COLLUDERS = ("--byzantine", "0=collude:with=1", "--byzantine", "1=collude:with=0")
 ALL = None  # as the unhealthy replicas
@@ -96,11 +95,10 @@ class Verdicts(ClusterTest):
             desk.communicate()
         return True
 
-    def write_trace(self, commands):
-        self.voyages = getattr(self, "voyages", 0) + 1
-        lines = [f"2030-01-01,reserve,W{self.voyages},A,{self.voyages * 1_000_000 + i}" for i in range(commands)]
-        (self.cluster.tmp / "trace.csv").write_text("\n".join(["date,action,voyage,class,booking", *lines]) + "\n")
-        return self.cluster.tmp / "trace.csv"
+    def start_flood(self):
+        trace = self.cluster.tmp / "trace.csv"
+        trace.write_text("date,action,voyage,class,booking\n" + "".join(f"2030-01-01,reserve,W,A,{n}\n" for n in range(1, 100_000)))
+        return self.cluster.begin("replay", trace, "--desks", 4)
 
     def test_replicas_stop_until_no_quorum_is_left(self):
         self.cluster.launch("--fault-injection")
@@ -113,18 +111,17 @@ class Verdicts(ClusterTest):
         self.alerts.expect("ReplicaDown", replica=3)
         self.alerts.expect("NoSpare")
         wait_until(lambda: self.gateway.metrics()['missed_votes_total{replica="0",peer="3"}'] > 0, "its votes are missed")
-        os.kill(self.cluster.pid(2), signal.SIGSTOP)
-        self.expect("no quorum")
-        self.assertEqual(get(self.gateway.url + "/healthz")[0], 200)
-        self.alerts.expect("GroupStuck")
-        os.kill(self.cluster.pid(2), signal.SIGCONT)
+        with self.cluster.paused(2):
+            self.expect("no quorum")
+            self.assertEqual(get(self.gateway.url + "/healthz")[0], 200)
+            self.alerts.expect("GroupStuck")
         self.cluster.start()
         self.expect("none")
 
         size = (self.cluster.dir / "replica-3/store/data.mdb").stat().st_size
         resource.prlimit(self.cluster.pid(3), resource.RLIMIT_FSIZE, (size, resource.RLIM_INFINITY))
-        fill = ("--desks", 4, "--bundle", 64, "--capacity", "A=5000")
-        wait_until(lambda: self.cluster.ask("replay", self.write_trace(5000), *fill) and self.cluster.replicas()[3]["role"] == "paused", "the disk is full")
+        wait_until(lambda: reserve_many(self.cluster, 2000, "--desks", 4, "--bundle", 64) and self.cluster.replicas()[3]["role"] == "paused",
+                   "the disk is full")
         self.expect("a full disk")
         self.alerts.expect("DiskFull", replica=3)
         self.assertIn("ulimit -f", self.cluster.ask("health", "--id", 3, expect=1)["replicas"][0]["says"])
@@ -137,7 +134,7 @@ class Verdicts(ClusterTest):
         self.alerts.expect("Liar", replica=0)
         self.assertEqual([name for name, value in self.gateway.metrics().items() if name.startswith("convicted") and value], ['convicted{replica="0"}'])
 
-        self.cluster.begin("replay", self.write_trace(100_000), "--desks", 4)
+        self.start_flood()
         wait_until(lambda: self.cluster.replicas()[1]["executed"] > 200, "the group is busy")
         audit = self.audit_as_on_several_hosts(range(4), expect=0)
         self.assertEqual((audit["verdict"], audit["accused"], audit["damage"]), ("safe", [0], []))
@@ -152,7 +149,7 @@ class Verdicts(ClusterTest):
 
     def test_a_liar_under_raft(self):
         self.stage_liar("0=equivocate", "--engine", "raft")
-        load = self.cluster.begin("replay", self.write_trace(200_000), "--desks", 4)
+        load = self.start_flood()
         wait_until(lambda: self.cluster.ask("status", expect=None)["verdict"] == "forked", "the group forks")
         load.kill()
         self.expect("a liar under Raft")
