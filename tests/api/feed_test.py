@@ -88,7 +88,7 @@ class Feed(ApiTest):
         self.assertGreater(self.cluster.ask("log", "--replica", 3)["slots"][0]["sequence"], 1)
         for number in (0, 1, 2):
             self.cluster.kill(number)
-        self.cluster.run("changes", "--timeout", 10, expect=3)
+        self.cluster.run("changes", "--timeout", 5, expect=3)  # a learner that is stuck for 3 s looks for a checkpoint
         self.cluster.start()
         self.assertEqual([event["booking"] for event in self.changes()], [None, *map(str, range(1, 26))])
 
