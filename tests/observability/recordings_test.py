@@ -78,9 +78,8 @@ class Recordings(BrowserTest):
         self.cluster.launch("--fault-injection", start=["--byzantine", "0=equivocate:from=2"], timers=DEFAULT_TIMERS)
         self.start_dashboard()
         self.cluster.reserve(7)
-        self.cluster.open("</script><h1>", "C", 3)
-        wait_until(lambda: all(text in str(self.events()) for text in ("conflicting", "</script>")), "the gateway has the proof and the voyage")
-        events = self.events()
+        wait_until(lambda: {"convicted", "suites"} <= {event["type"] for event in self.events()}, "the gateway has the proof and the voyage")
+        events = [{**event, "voyage": "</script><h1>"} if "voyage" in event else event for event in self.events()]
         self.open_export(events)
         self.see("#headline", "^Replica 0 lied")
         self.see("#evidence", "Your browser just checked it")

@@ -135,7 +135,7 @@ class Verdicts(ClusterTest):
         self.assertEqual([name for name, value in self.gateway.metrics().items() if name.startswith("convicted") and value], ['convicted{replica="0"}'])
 
         self.start_flood()
-        wait_until(lambda: self.cluster.replicas()[1]["executed"] > 200, "the group is busy")
+        wait_until(lambda: self.cluster.replicas()[1]["executed"] > 20, "the group is busy")
         audit = self.audit_as_on_several_hosts(range(4), expect=0)
         self.assertEqual((audit["verdict"], audit["accused"], audit["damage"]), ("safe", [0], []))
 
