@@ -34,7 +34,7 @@ class InTerminal(ClusterTest):
         terminal = Terminal(self, PROGRAM, "status", "--watch", "--dir", self.cluster.dir)
         terminal.shows("healthy")
         self.cluster.kill(3)
-        terminal.shows("degraded")
+        terminal.shows("DEGRADED")
 
     def test_long_work_shows_its_rate_and_the_time_left(self):
         Terminal(self, PROGRAM, "sim", "--seeds", "1..1000000", "--commands", 5, "--jobs", 1).shows(r"of 1000000 seeds, .*(a second|each), \d+ \w+ left")
