@@ -92,7 +92,8 @@ class Recordings(BrowserTest):
                      {**proof, "kind": "x", "statements": [one, one], "signatures": [signed, signed]},
                      {**proof, "statements": [one, one], "signatures": [signed, signed]},
                      {**proof, "statements": [one, other[:-2] + format(int(other[-2:], 16) ^ 1, "02x")]}]
-        honest = [event for event in events if event["type"] != "convicted"]
+        honest = [{**event, "suspects": []} if event["type"] == "status" else event
+                  for event in events if event["type"] not in ("convicted", "verdict", "audited")]
         forgeries.append({"n": 1, "t": 1, "type": "voted", "replica": 0, "slot": 99, "view": 0, "digest": "ab", "phase": "proposal"})
         self.open_export(honest + forgeries)
         self.see("#evidence", "^Nobody has been caught")
