@@ -2,22 +2,15 @@
 import json
 import pathlib
 import re
-import subprocess
-import sys
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "reconfig"))
-from rig import PROGRAM, ClusterTest  # noqa: E402
+from rig import ClusterTest, run_program
 
 PARSER_NOISE = r"\b(?:FLOAT|UINT|TEXT|INT|BOOLEAN)\b|\de\+\d|At Most|not in range|not in \{"
 
 
-def run(*words):
-    return subprocess.run([PROGRAM, *map(str, words)], capture_output=True, text=True)
-
-
 def commands_under(*path):
     """The help has a heading line, and then its commands."""
-    sections = re.findall(r"^(\w[^\n]*):\n((?:  .*\n)+)", run(*path, "--help").stdout, re.MULTILINE)
+    sections = re.findall(r"^(\w[^\n]*):\n((?:  .*\n)+)", run_program(*path, "--help").stdout, re.MULTILINE)
     return {heading: re.findall(r"^  ([a-z-]+)", lines, re.MULTILINE) for heading, lines in sections if heading != "Options"}
 
 
@@ -30,14 +23,14 @@ class CommandLine(ClusterTest):
     def test_the_help_groups_every_command_by_use(self):
         groups = commands_under()
         self.assertNotIn("Commands", groups)  # the heading of commands that have no group
-        offered = [line.split("\t")[0] for line in run("--complete", "").stdout.splitlines()]
+        offered = [line.split("\t")[0] for line in run_program("--complete", "").stdout.splitlines()]
         self.assertEqual(sum(groups.values(), []), offered)
         self.assertLessEqual({"scenario", "fault", "bench"}, set(groups["Attack and measure"]))
 
     def test_no_help_shows_the_parser(self):
         paths = [()]
         for path in paths:
-            done = run(*path, "--help")
+            done = run_program(*path, "--help")
             self.assertEqual(done.returncode, 0, path)
             self.assertIn(" ".join(["Usage: breakwater", *path]), done.stdout)
             self.assertNotRegex(done.stdout, PARSER_NOISE)
@@ -64,26 +57,26 @@ class CommandLine(ClusterTest):
             "group request f --id 0 --new": "--new requires --host",
         }.items():
             with self.subTest(line):
-                self.expect_refusal(run(*line.split()), named)
-        self.expect_refusal(run("init", "--dir", self.dir, "--engine", ""), "--engine: its value is empty")
+                self.expect_refusal(run_program(*line.split()), named)
+        self.expect_refusal(run_program("init", "--dir", self.cluster.dir, "--engine", ""), "--engine: its value is empty")
 
     def test_a_command_without_a_cluster_says_that_it_does_not_use_dir(self):
-        done = run("sim", "--seed", 1, "--commands", 1, "--dir", self.dir)
+        done = run_program("sim", "--seed", 1, "--commands", 1, "--dir", self.cluster.dir)
         self.assertEqual((done.returncode, "--dir is not used" in done.stderr), (0, True), done)
 
     def test_the_timeout_limits_a_command_that_needs_no_group(self):
-        done = run("sim", "--seeds", "1..100000000", "--jobs", 1, "--timeout", 0.1)
+        done = run_program("sim", "--seeds", "1..100000000", "--jobs", 1, "--timeout", 0.1)
         self.assertEqual(done.returncode, 3, done)
         self.assertIn("stopping after --timeout 0.1 s", done.stderr)
-        self.assertEqual(run("--timeout", 600, "--json", "--dir", self.dir, "init", "--desks", 1).returncode, 0)
+        self.assertEqual(run_program("--timeout", 600, "--json", "--dir", self.cluster.dir, "init", "--desks", 1).returncode, 0)
 
     def test_a_group_begins_from_keys_that_its_hosts_made(self):
         def request(number, port):
-            return self.ask("group", "request", self.tmp / f"{number}-{port}", "--new", "--id", number, "--host",
-                            f"192.0.2.1:{port}", cluster=self.tmp / f"host{number}")
+            return self.cluster.ask("group", "request", self.cluster.tmp / f"{number}-{port}", "--new", "--id", number, "--host",
+                                    f"192.0.2.1:{port}", dir=self.cluster.tmp / f"host{number}")
 
         def init(*requests):
-            return run("init", "--dir", self.dir, "--engine", "raft", "--request", *(made["file"] for made in requests))
+            return run_program("init", "--dir", self.cluster.dir, "--engine", "raft", "--request", *(made["file"] for made in requests))
 
         made = [request(number, 7400 + 2 * number) for number in range(3)]
         clash = request(2, 7400)
@@ -92,37 +85,37 @@ class CommandLine(ClusterTest):
         self.expect_refusal(init(*made[:2], clash), "cannot have port 7400")
         self.expect_refusal(init(*made[1:]), "give one request for each")
         done = init(*made)
-        self.assertEqual(sorted(path.name for path in self.dir.iterdir()), ["clients", "cluster.toml"], done)
+        self.assertEqual(sorted(path.name for path in self.cluster.dir.iterdir()), ["clients", "cluster.toml"], done)
         for one in made:
             self.assertIn(one["fingerprint"], done.stdout)
-        again = run("group", "request", self.tmp / "again", "--new", "--id", 0, "--host", "192.0.2.1:7400", "--dir", self.dir)
+        again = self.cluster.run("group", "request", self.cluster.tmp / "again", "--new", "--id", 0, "--host", "192.0.2.1:7400", expect=2)
         self.expect_refusal(again, "belongs to a group already")
-        self.expect_refusal(run("start", "--id", 1, "--dir", self.dir), "lives on 192.0.2.1")
-        self.expect_refusal(run("stop", "--id", 1, "--dir", self.dir), "lives on 192.0.2.1")
+        self.expect_refusal(self.cluster.run("start", "--id", 1, expect=2), "lives on 192.0.2.1")
+        self.expect_refusal(self.cluster.run("stop", "--id", 1, expect=2), "lives on 192.0.2.1")
 
     def test_start_and_stop_act_on_the_named_replicas(self):
         def running():
-            return [number for number in range(4) if (self.dir / f"replica-{number}/pid").exists()]
+            return [number for number in range(4) if (self.cluster.dir / f"replica-{number}/pid").exists()]
 
-        self.start("--fault-injection")
-        said = self.run_words("book", "--as", "operator", "open", "--voyage", "W", "--class", "C", "--suites", 1)[0]
+        self.cluster.launch("--fault-injection")
+        said = self.cluster.run("book", "--as", "operator", "open", "--voyage", "W", "--class", "C", "--suites", 1).stdout
         self.assertIn("1 suite of", said)
         for words, named in ((["stop", "--id", 4], "0 to 3"), (["start", "--id", 4], "0 to 3"),
                              (["start", "--id", 1, "--byzantine", "2=silent"], "add --id 2"),
                              (["start", "--id", 1, "--byzantine", "silent"], "running already")):
-            self.expect_refusal(run(*words, "--dir", self.dir), named)
-        self.assertEqual(self.run_words("stop", "--id", 3)[0], "stopped replica 3\n")
-        self.assertEqual(self.run_words("stop", "--id", 3)[0], "replica 3 was not running\n")
-        self.assertIn("start --detach --id 3", json.dumps(self.ask("doctor", "--timeout", 120, expect=1)))
-        self.assertEqual(self.ask("stop", "--id", 1, "--id", 2)["stopped"], 2)
+            self.expect_refusal(self.cluster.run(*words, expect=2), named)
+        self.assertEqual(self.cluster.run("stop", "--id", 3).stdout, "stopped replica 3\n")
+        self.assertEqual(self.cluster.run("stop", "--id", 3).stdout, "replica 3 was not running\n")
+        self.assertIn("start --detach --id 3", json.dumps(self.cluster.ask("doctor", "--timeout", 120, expect=1)))
+        self.assertEqual(self.cluster.ask("stop", "--id", 1, "--id", 2)["stopped"], 2)
         self.assertEqual(running(), [0])
 
-        alone = self.ask("start", "--detach", "--id", 1)
+        alone = self.cluster.ask("start", "--detach", "--id", 1)
         self.assertEqual((alone["ready"], alone["started"], running()), (False, 1, [0, 1]))
-        foreground = self.begin("start", "--id", 2, "--byzantine", "equivocate:from=1000")
+        foreground = self.cluster.begin("start", "--id", 2, "--byzantine", "equivocate:from=1000")
         self.assertRegex(foreground.stdout.readline(), "^(ready|running)")
-        self.assertEqual(self.reserve(1, "--timeout", 120)["outcome"], "accepted")
-        self.assertIn(b"equivocate:from=1000", pathlib.Path(f"/proc/{int((self.dir / 'replica-2/pid').read_text())}/cmdline").read_bytes())
-        self.assertIn("replica 1 was running already", self.run_words("start", "--detach", "--id", "1,3")[1])
+        self.assertEqual(self.cluster.reserve(1, "--timeout", 120)["outcome"], "accepted")
+        self.assertIn(b"equivocate:from=1000", pathlib.Path(f"/proc/{self.cluster.pid(2)}/cmdline").read_bytes())
+        self.assertIn("replica 1 was running already", self.cluster.run("start", "--detach", "--id", "1,3").stderr)
         foreground.terminate()
         self.assertEqual((foreground.wait(), running()), (0, [0, 1, 3]))

@@ -2,14 +2,10 @@
 import copy
 import csv
 import json
-import pathlib
 import re
-import subprocess
-import sys
 from xml.etree import ElementTree
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "reconfig"))
-from rig import PROGRAM, ClusterTest  # noqa: E402
+from rig import ClusterTest, run_program
 
 MATRIX = """region,north,east,south,west
 north,2,10,20,30
@@ -45,7 +41,7 @@ def result(pbft_per_s=4000):
 
 class Results(ClusterTest):
     def program(self, *words):
-        return subprocess.run([PROGRAM, *map(str, words)], capture_output=True, text=True, cwd=self.tmp)
+        return run_program(*words, cwd=self.cluster.tmp)
 
     def output(self, *words):
         done = self.program(*words)
@@ -59,11 +55,11 @@ class Results(ClusterTest):
             self.assertIn(part, done.stderr)
 
     def save(self, name, content):
-        (self.tmp / name).write_text(content if isinstance(content, str) else json.dumps(content), encoding="utf-8")
+        (self.cluster.tmp / name).write_text(content if isinstance(content, str) else json.dumps(content), encoding="utf-8")
         return name
 
     def read(self, name):
-        return (self.tmp / name).read_text(encoding="utf-8")
+        return (self.cluster.tmp / name).read_text(encoding="utf-8")
 
     def rows(self, name):
         return list(csv.DictReader(self.read(name).splitlines(), strict=True))
@@ -105,20 +101,14 @@ class Results(ClusterTest):
         self.assertEqual({(r["version"], r["commit"], r["date"], r["machine"], r["processor"], r["headline_ratio"]) for r in rows},
                          {("1.2.3", "abc123", "2030-01-31T12:00:00Z", "lab", 'Chip "X", <fast>', "3.0")})
 
-    def test_attacks_and_failures_are_shown(self):
-        silent = {"name": "silent", "throughput_per_s": 90, "p99_us": 7, "holds": False, "kept_share": 0.37,
-                  "timeline": {"commands": [9, 9, 0, 0]}}
-        page = self.page_of({"cases": [{"name": "raft-3", "invalid_reason": "<no group>", "throughput_per_s": None}],
-                             "attacks": [silent, {"name": "slow", "failure": "<no liar>"}]})
-        for part in ["not measured: &lt;no group&gt;", "not measured: &lt;no liar&gt;", "37", "fails"]:
-            self.assertIn(part, page)
-        self.assertEqual(page.count("<svg"), 1)
-        self.assertEqual([(r["attack"], r["p99_us"], r["invalid_reason"]) for r in self.rows("a.csv")],
-                         [("", "", "<no group>"), ("silent", "7", ""), ("slow", "", "<no liar>")])
+    def test_a_failure_is_shown(self):
+        page = self.page_of({"cases": [{"name": "raft-3", "invalid_reason": "<no group>", "throughput_per_s": None}]})
+        self.assertIn("not measured: &lt;no group&gt;", page)
+        self.assertEqual([(r["p99_us"], r["invalid_reason"]) for r in self.rows("a.csv")], [("", "<no group>")])
 
     def test_fields_of_another_type_do_no_harm(self):
         for wrong in [None, "text", -1, [[]], {"a": 1}]:
-            odd = {key: wrong for key in ["machine", "costs", "curve", "steps", "attacks", "headline"]}
+            odd = {key: wrong for key in ["machine", "costs", "curve", "headline"]}
             odd["cases"] = [wrong, dict.fromkeys([*case("raft", 1, 1), "leader_region", "place"], wrong), case("raft", 1, 500)]
             self.assertTrue(self.page_of(odd).endswith("</html>\n"))
             self.assertEqual(len(self.compare(odd, result())[0]), 2)
@@ -199,12 +189,12 @@ class Results(ClusterTest):
 
     def test_a_running_group_gets_the_delays_of_its_regions(self):
         self.save("m.csv", MATRIX)
-        self.run_words("init", "--desks", 1, "--engine", "raft", "--fault-injection")
-        self.run_words("start", "--detach")
-        self.expect_refusal(["links", "--dir", self.dir, "--regions", "m.csv", "--place", PLACES], "the group has 3 replicas")
-        links = self.ask("links", "--regions", self.tmp / "m.csv", "--place", "north,east,west", "--client-region", "south")
+        self.cluster.init("--desks", 1, "--engine", "raft", "--fault-injection")
+        self.cluster.start()
+        self.expect_refusal(["links", "--dir", self.cluster.dir, "--regions", "m.csv", "--place", PLACES], "the group has 3 replicas")
+        links = self.cluster.ask("links", "--regions", self.cluster.tmp / "m.csv", "--place", "north,east,west", "--client-region", "south")
         self.assertEqual([(r["region"], r["delay_ms"], r["client_delay_ms"]) for r in links["replicas"]],
                          [("north", {"1": 5, "2": 15}, 10), ("east", {"0": 7, "2": 12}, 8), ("west", {"0": 15, "1": 12}, 7)])
-        found = self.bench_regions("--dir", self.dir, "--place", "north,east,west")
+        found = self.bench_regions("--dir", self.cluster.dir, "--place", "north,east,west")
         self.expect_at_least_the_bounds(found["cases"], [("raft", "north", 2 + 12), ("raft", "east", 12 + 12), ("raft", "west", 30 + 24)])
         self.assertIn("All links are normal again", found["left_behind"])

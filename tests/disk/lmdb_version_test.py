@@ -5,43 +5,23 @@ import subprocess
 import tempfile
 import unittest
 
-SOURCE = pathlib.Path(__file__).resolve().parents[2]
+from rig import PROGRAM, ROOT, ClusterTest
+
+OTHER_LMDB = {"LD_PRELOAD": str(pathlib.Path(PROGRAM).parent / "tests/libbw_other_lmdb.so")}
 REFUSAL = ("breakwater: this program has loaded LMDB 1.0.2, whose files it cannot read back; "
            "install LMDB 0.9, or name its directory in LD_LIBRARY_PATH\n")
 
 
-def run(*words, **environment):
-    return subprocess.run(words, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60,
-                          env={**os.environ, **environment})
-
-
-class InScratchDirectory(unittest.TestCase):
-    def setUp(self):
-        scratch = tempfile.TemporaryDirectory(prefix="breakwater-lmdb-")
-        self.addCleanup(scratch.cleanup)
-        self.scratch = pathlib.Path(scratch.name)
-
-
-class AtRunTime(InScratchDirectory):
-    def breakwater(self, *words, **environment):
-        return run(os.environ["BREAKWATER_PROGRAM"], *words, "--dir", self.scratch / "cluster", **environment)
-
-    def with_other_lmdb(self, *words):
-        return self.breakwater(*words, LD_PRELOAD=os.environ["BREAKWATER_OTHER_LMDB"])
-
+class AtRunTime(ClusterTest):
     def files(self):
-        return {path: path.is_file() and path.read_bytes() for path in self.scratch.rglob("*")}
+        return {path: path.is_file() and path.read_bytes() for path in self.cluster.tmp.rglob("*")}
 
     def expect_refused(self, *words):
         with self.subTest(words):
             before = self.files()
-            done = self.with_other_lmdb(*words)
-            self.assertEqual((done.returncode, done.stdout, done.stderr), (2, "", REFUSAL))
+            done = self.cluster.run(*words, env=OTHER_LMDB, expect=2)
+            self.assertEqual((done.stdout, done.stderr), ("", REFUSAL))
             self.assertEqual(self.files(), before)
-
-    def setUp(self):
-        super().setUp()
-        self.addCleanup(self.breakwater, "stop")  # in case a command was not refused
 
     def test_no_cluster_is_made(self):
         self.expect_refused("init")
@@ -49,7 +29,7 @@ class AtRunTime(InScratchDirectory):
         self.assertEqual(self.files(), {})
 
     def test_an_existing_cluster_gets_no_store_and_no_key(self):
-        self.assertEqual(self.breakwater("init").returncode, 0)
+        self.cluster.init()
         self.expect_refused("start", "--detach")
         self.expect_refused("replica", "--id", "0")
         self.expect_refused("replica", "--learn")
@@ -57,19 +37,23 @@ class AtRunTime(InScratchDirectory):
         self.expect_refused("audit")
 
     def test_a_running_group_can_be_stopped_but_its_stores_are_not_opened(self):
-        self.assertEqual(self.breakwater("start", "--detach").returncode, 0)
-        self.assertEqual(self.with_other_lmdb("stop").returncode, 0)
+        self.cluster.init()
+        self.cluster.start()
+        self.cluster.stop(env=OTHER_LMDB)
         self.expect_refused("store", "check", "--replica", "0")
 
 
-class AtBuildTime(InScratchDirectory):
+class AtBuildTime(unittest.TestCase):
+    def setUp(self):
+        self.scratch = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
     def configure(self, major, minor):
         (self.scratch / "lmdb.h").write_text(f"#define MDB_VERSION_MAJOR\t{major}\n#define MDB_VERSION_MINOR\t{minor}\n")
         (self.scratch / "CMakeLists.txt").write_text(
             "cmake_minimum_required(VERSION 3.25)\nproject(probe NONE)\nfind_package(LMDB REQUIRED)\n")
-        return run(os.environ["BREAKWATER_CMAKE"], "-S", self.scratch, "-B", self.scratch / "build", "-G", "Ninja",
-                   f"-DCMAKE_MODULE_PATH={SOURCE}/scripts/cmake", f"-DLMDB_INCLUDE_DIR={self.scratch}",
-                   f"-DLMDB_LIBRARY={self.scratch}/liblmdb.so")
+        return subprocess.run([os.environ.get("BREAKWATER_CMAKE", "cmake"), "-S", self.scratch, "-B", self.scratch / "build",
+                               "-G", "Ninja", f"-DCMAKE_MODULE_PATH={ROOT}/scripts/cmake", f"-DLMDB_INCLUDE_DIR={self.scratch}",
+                               f"-DLMDB_LIBRARY={self.scratch}/liblmdb.so"], capture_output=True, text=True)
 
     def test_headers_of_version_1_0_are_refused(self):
         done = self.configure(1, 0)
@@ -80,7 +64,3 @@ class AtBuildTime(InScratchDirectory):
     def test_headers_of_version_0_9_are_accepted(self):
         done = self.configure(0, 9)
         self.assertEqual(done.returncode, 0, done.stderr)
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -8,7 +8,7 @@ import threading
 import uuid
 
 from cluster import TIMEOUT_S
-from history import SECOND, Answer, Attempt, now
+from history.history import SECOND, Answer, Attempt, now
 
 FIRST_TIMEOUT_S, MAX_TIMEOUT_S = 0.5, 8
 LATE_SHARE, LOST_SHARE = 0.15, 0.05  # of the first attempts of writes

@@ -8,9 +8,11 @@ import pathlib
 import sys
 import typing
 
-from history import SECOND, History
-from linearizability import MAX_CONFIGURATIONS, search
-from model import State, View, outcome_of
+if __name__ == "__main__":
+    sys.path[0] = str(pathlib.Path(__file__).resolve().parents[1])
+from history.history import SECOND, History
+from history.linearizability import MAX_CONFIGURATIONS, search
+from history.model import State, View, outcome_of
 
 CALLS_SHOWN = 4
 

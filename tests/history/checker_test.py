@@ -4,8 +4,8 @@ import pathlib
 import tempfile
 import unittest
 
-from check import check
-from history import SECOND, Answer, Attempt, Call, History
+from history.check import check
+from history.history import SECOND, Answer, Attempt, Call, History
 
 ORIGIN = 1_900_000_000
 

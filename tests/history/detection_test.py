@@ -7,12 +7,12 @@ import sys
 import tempfile
 import unittest
 
-from callers import Callers
-from check import check
+from history.callers import Callers
+from history.check import check
 from cluster import Cluster, wait_until
-from history import Call
-from linearizability import search
-from workload import Round
+from history.history import Call
+from history.linearizability import search
+from history.workload import Round
 
 HERE = pathlib.Path(__file__).resolve().parent
 

@@ -5,7 +5,7 @@ import tempfile
 import unittest
 
 from cluster import Cluster
-from faults import FaultInjector
+from history.faults import FaultInjector
 
 
 class Faults(unittest.TestCase):

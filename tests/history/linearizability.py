@@ -7,7 +7,7 @@ start, or never. The slots in the answers only decide which order is tried first
 import math
 import typing
 
-from model import Operation, State
+from history.model import Operation, State
 
 MAX_CONFIGURATIONS = 1_000_000
 

@@ -2,7 +2,7 @@
 import os
 import unittest
 
-from memory import MIB, anonymous_mib, is_flat
+from history.memory import MIB, anonymous_mib, is_flat
 
 
 class Memory(unittest.TestCase):

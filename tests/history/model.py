@@ -8,7 +8,7 @@ import datetime
 import math
 import typing
 
-from history import SECOND
+from history.history import SECOND
 
 
 class Booking(typing.NamedTuple):

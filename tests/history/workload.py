@@ -3,9 +3,9 @@ import dataclasses
 import random
 import threading
 
-from callers import in_thread
+from history.callers import in_thread
 from cluster import SETTINGS, Failure
-from history import SECOND, Call, History, now
+from history.history import SECOND, Call, History, now
 
 CLASSES = {"A": 2, "B": 1}
 SUITES = ["A-1", "A-2", "B-1"]
