@@ -7,8 +7,8 @@ import json
 import threading
 import uuid
 
-from cluster import TIMEOUT_S
 from history.history import SECOND, Answer, Attempt, now
+from rig import TIMEOUT_S
 
 FIRST_TIMEOUT_S, MAX_TIMEOUT_S = 0.5, 8
 LATE_SHARE, LOST_SHARE = 0.15, 0.05  # of the first attempts of writes
@@ -33,10 +33,10 @@ def in_thread(function, *arguments):
 
 
 class Callers:
-    """Makes calls through the gateways of a cluster. Any thread may use it."""
+    """Makes calls through the gateways of a service. Any thread may use it."""
 
-    def __init__(self, cluster, sends_keys=True, proxy_faults=("late", "lost")):
-        self.cluster, self.sends_keys, self.proxy_faults = cluster, sends_keys, proxy_faults
+    def __init__(self, service, sends_keys=True, proxy_faults=("late", "lost")):
+        self.service, self.sends_keys, self.proxy_faults = service, sends_keys, proxy_faults
         self.stopped = threading.Event()
         self.counts, self.lock = collections.Counter(), threading.Lock()
 
@@ -54,7 +54,7 @@ class Callers:
         Returns the answer or None, and a Future for each attempt: those that the caller stopped waiting for go on.
         """
         call.key = str(uuid.uuid4()) if self.sends_keys and not call.is_read() else None
-        gateways = self.cluster.gateways_of[call.client]
+        gateways = self.service.gateways_of[call.client]
         turn, timeout_s, attempts = random.randrange(len(gateways)), FIRST_TIMEOUT_S, []
         chance = 1 if call.is_read() else random.random() * (LATE_SHARE + LOST_SHARE if gives_up else 1)
         fault = "late" if chance < LATE_SHARE else "lost" if chance < LATE_SHARE + LOST_SHARE else None
@@ -76,7 +76,7 @@ class Callers:
         return None, attempts
 
     def headers(self, call):
-        headers = {"Authorization": f"Bearer {self.cluster.token}", "Content-Type": "application/json"}
+        headers = {"Authorization": f"Bearer {self.service.token}", "Content-Type": "application/json"}
         if call.key:
             headers["Idempotency-Key"] = f'"{call.key}"'
         if call.deadline:
@@ -87,12 +87,10 @@ class Callers:
     def attempt(self, call, gateway, delay_s=0):
         """Sends the call once, and records that in it. Returns the answer, or None."""
         self.sleep(delay_s)
-        if (address := gateway.address) is None:
-            return None
-        attempt = Attempt(gateway.name, now())
-        call.attempts.append(attempt)
-        connection = http.client.HTTPConnection(address, timeout=TIMEOUT_S)
+        attempt, connection = Attempt(gateway.name, now()), http.client.HTTPConnection(gateway.address, timeout=TIMEOUT_S)
         try:
+            connection.connect()
+            call.attempts.append(attempt)
             connection.request(call.method, call.path, call.body and json.dumps(call.body), self.headers(call))
             response = connection.getresponse()
             body = json.loads(response.read())

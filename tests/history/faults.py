@@ -1,20 +1,22 @@
-"""Injects faults into the processes and links of a cluster, chosen by a seed."""
+"""Injects faults into the processes and links of a service, chosen by a seed."""
 import collections
+import json
 import random
 import signal
 import time
 
-from cluster import SETTINGS, Process, wait_until
+from history.service import TIMERS, Process
+from rig import wait_until
 
 KINDS = ("replicas", "gateways", "links", "changes")
 
 
 class FaultInjector:
-    def __init__(self, cluster, seed, kinds, longest_fault_s, spared=()):
+    def __init__(self, service, seed, kinds, longest_fault_s, spared=()):
         """The `spared` processes may be paused, but are never ended."""
         self.spared = spared
-        self.cluster, self.random, self.longest_fault_s = cluster, random.Random(seed), longest_fault_s
-        replicas, gateways = cluster.replicas, cluster.gateways
+        self.service, self.random, self.longest_fault_s = service, random.Random(seed), longest_fault_s
+        replicas, gateways = service.replicas, service.gateways
         faults = {
             "replicas": [*[("kill -9 of a replica", self.kill, replicas, 1)] * 3,
                          *[("pause of a replica", self.pause, replicas, 1)] * 3,
@@ -30,7 +32,7 @@ class FaultInjector:
         self.faults, self.planned = [fault for kind in KINDS if kind in kinds for fault in faults[kind]], []
         self.counts, self.due = collections.Counter(), []  # `due` has pairs of a time and an action
         self.next_fault = time.monotonic() + 1
-        self.change = Process("group change", [], cluster.dir.parent / "changes.log")
+        self.change = Process(service.cluster, "group change", [], service.cluster.tmp / "changes.log")
         self.completed_changes = 0
 
     def step(self):
@@ -51,8 +53,8 @@ class FaultInjector:
         """Ends all faults."""
         while self.due:
             self.due.pop()[1]()
-        wait_until(self.heal_links, "the replicas do not confirm that their links are healed")
-        wait_until(self.has_change_ended, "a group change does not end")
+        wait_until(self.heal_links, "the replicas confirm that their links are healed")
+        wait_until(self.has_change_ended, "the group change ends")
 
     def later(self, action):
         """Most faults are short, because the group should serve for much of the time."""
@@ -87,7 +89,7 @@ class FaultInjector:
         return victims
 
     def partition(self):
-        ids = self.random.sample(list(map(str, range(len(self.cluster.replicas)))), len(self.cluster.replicas))
+        ids = self.random.sample(list(map(str, range(len(self.service.replicas)))), len(self.service.replicas))
         cut = self.random.randint(1, len(ids) // 2)
         return self.set_links("--loss", 1, "--between", f"{','.join(ids[:cut])}:{','.join(ids[cut:])}")
 
@@ -100,21 +102,22 @@ class FaultInjector:
 
     def heal_links(self):
         """A paused replica may miss this, and then keeps its faults until the next time."""
-        self.cluster.expect_alive()
-        return self.confirmed_by() | {self.cluster.liar} >= set(range(len(self.cluster.replicas)))
+        self.service.expect_alive()
+        return self.confirmed_by() | {self.service.liar} >= set(range(len(self.service.replicas)))
 
     def confirmed_by(self, *words):
-        ids = set(range(len(self.cluster.replicas)))
-        return ids - set(self.cluster.ask("links", *words, "--timeout", 0.5).get("not_told", ids))
+        ids = set(range(len(self.service.replicas)))
+        said = self.service.cluster.run("links", *words, "--timeout", 0.5, "--json", expect=None).stdout
+        return ids - set(json.loads(said or "{}").get("not_told", ids))
 
     def change_group(self):
         """The change goes on beside the next faults, and may fail because of them."""
         if not self.has_change_ended():
             return False
-        setting = "election_timeout_ms" if self.cluster.engine == "raft" else "view_change_timeout_ms"
-        timeout_ms = SETTINGS[setting] + self.random.randrange(1, 100)
-        self.change.words = self.cluster.words("group", "change", "--set", f"{setting}={timeout_ms}",
-                                               "--rotate", self.random.randrange(len(self.cluster.replicas)))
+        setting = "election_timeout_ms" if self.service.cluster.engine == "raft" else "view_change_timeout_ms"
+        timeout_ms = TIMERS[setting] + self.random.randrange(1, 100)
+        self.change.words = ["group", "change", "--set", f"{setting}={timeout_ms}",
+                             "--rotate", self.random.randrange(len(self.service.replicas))]
         self.change.start()
         return True
 

@@ -2,7 +2,7 @@
 import secrets
 import signal
 
-from rig import FREQUENT_CHECKPOINTS, PROGRAM, TIMEOUT_S, wait_until
+from rig import FREQUENT_CHECKPOINTS, TIMEOUT_S, wait_until
 
 TIMERS = {"view_change_timeout_ms": 1000, "election_timeout_ms": 1000, "primary_term_ms": 3000}
 # A short window makes replicas fall behind a checkpoint. Rounds leave their long holds behind.
@@ -16,14 +16,13 @@ FIRST_GATEWAY_PORT = 100  # within the cluster's block of ports
 class Process:
     """`words` are a command of the program. `child` is None while the process is meant to be down."""
 
-    def __init__(self, service, name, words, log):
-        self.service, self.name, self.words, self.log = service, name, words, log
+    def __init__(self, cluster, name, words, log):
+        self.cluster, self.name, self.words, self.log = cluster, name, words, log
         self.child, self.is_paused = None, False
 
     def start(self):
-        with open(self.log, "ab") as log:  # in a session of its own, which Ctrl-C does not reach
-            self.child = self.service.cluster.begin(*self.words, program=self.service.program, stdout=log, stderr=log,
-                                                    start_new_session=True)
+        with open(self.log, "ab") as log:
+            self.child = self.cluster.begin(*self.words, stdout=log, stderr=log)
 
     def is_up(self):
         return self.child is not None and not self.is_paused
@@ -46,18 +45,24 @@ class Process:
         """Returns the exit code."""
         self.child.send_signal(how)
         wait_until(lambda: self.child.poll() is not None, f"{self.name} stops")
-        code = self.service.cluster.finish(self.child, expect=None).returncode
+        code = self.cluster.finish(self.child, expect=None).returncode
         self.child, self.is_paused = None, False
         return code
+
+
+class GatewayProcess(Process):
+    def __init__(self, cluster, name, port, words):
+        self.address = f"127.0.0.1:{port}"
+        super().__init__(cluster, name, ["gateway", "--listen", self.address, *words], cluster.tmp / f"gateway-{port}.log")
 
 
 class Service:
     """Makes a group in `cluster`, which is the rig's. `byzantine` is ID=STRATEGY."""
 
-    def __init__(self, cluster, replicas=0, byzantine=None, program=PROGRAM):
-        self.cluster, self.program = cluster, program
+    def __init__(self, cluster, replicas=0, byzantine=None):
+        self.cluster = cluster
         cluster.init("--desks", 3, "--fault-injection", *["--replicas", replicas] * bool(replicas), timers=TIMERS, settings=SETTINGS)
-        self.replicas = [Process(self, f"replica {n}", ["replica", "--id", n], cluster.replica_dir(n) / "log")
+        self.replicas = [Process(cluster, f"replica {n}", ["replica", "--id", n], cluster.replica_dir(n) / "log")
                          for n in range(len(list(cluster.dir.glob("replica-*"))))]
         self.liar = None
         if byzantine:
@@ -71,16 +76,11 @@ class Service:
         token_file.write_text(self.token)
         self.gateways, self.gateways_of = [], {}
         for n, (client, options) in enumerate(GATEWAYS):
-            address = f"127.0.0.1:{cluster.first_port + FIRST_GATEWAY_PORT + n}"
-            words = ["gateway", *options, "--listen", address, "--token-file", token_file, "--timeout", GATEWAY_TIMEOUT_S]
-            gateway = Process(self, f"gateway {n} of {client}", words, cluster.tmp / f"gateway-{n}.log")
-            gateway.address = address
+            gateway = GatewayProcess(cluster, f"gateway {n} of {client}", cluster.first_port + FIRST_GATEWAY_PORT + n,
+                                     [*options, "--token-file", token_file, "--timeout", GATEWAY_TIMEOUT_S])
             self.gateways.append(gateway)
             self.gateways_of.setdefault(client, []).append(gateway)
         self.processes = self.replicas + self.gateways
-
-    def run(self, *words, **how):
-        return self.cluster.run(*words, program=self.program, start_new_session=True, **how)
 
     def start_replicas(self):
         for replica in self.replicas:
@@ -89,10 +89,16 @@ class Service:
 
     def start(self):
         self.start_replicas()
-        self.run("client", "add", "reader", "--role", "reader", "--timeout", TIMEOUT_S)
+        self.cluster.run("client", "add", "reader", "--role", "reader", "--timeout", TIMEOUT_S)
         for gateway in self.gateways:
             gateway.start()
 
     def expect_alive(self):
         for process in self.processes:
             process.expect_alive()
+
+    def wait_for_agreement(self):
+        try:
+            self.cluster.wait_for_agreement(without=[self.liar])
+        finally:
+            self.expect_alive()

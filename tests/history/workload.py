@@ -4,8 +4,8 @@ import random
 import threading
 
 from history.callers import in_thread
-from cluster import SETTINGS, Failure
 from history.history import SECOND, Call, History, now
+from history.service import SETTINGS
 
 CLASSES = {"A": 2, "B": 1}
 SUITES = ["A-1", "A-2", "B-1"]
@@ -55,8 +55,7 @@ class Round:
         """Makes a call that is no part of the history, and must succeed."""
         call = Call("operator", method, path, body)
         answer, _ = self.callers.make(call, self.random)
-        if answer.status >= 300:
-            raise Failure(f"{call.method} {call.path} got {answer.status} {answer.body}")
+        assert answer.status < 300, f"{call.method} {call.path} got {answer.status} {answer.body}"
         self.slot = max(self.slot, answer.slot)
 
     def read_all(self):

@@ -1,62 +1,51 @@
 #!/usr/bin/env python3
 """Compares the distance that `breakwater links` imitates with that between network namespaces (docs/performance.md).
 
-    distance_figures.py PROGRAM [ROUND_TRIP_MS...]
+    distance_figures.py [ROUND_TRIP_MS...]
 
 The same desks book over both. Needs root. Exits with code 1 if a median latency differs by more than a tenth.
 """
-import itertools
 import pathlib
 import sys
-import tempfile
+import unittest
 
-import host_network
-from host_machines import Place
-from hosts_test import DESKS, SKIPPED, Group, answered
+sys.path[0] = str(pathlib.Path(__file__).resolve().parents[1])
+from integration.host_machines import Machines  # noqa: E402
+from integration.host_network import enter_own_network  # noqa: E402
+from rig import DEFAULT_TIMERS, Cluster  # noqa: E402
+from rig.replay import reserve_many  # noqa: E402
 
 LOADS = [(1, 1), (4, 16)]  # desks, and requests that each has in flight
 TURNS = 24  # how often each place in flight is used
-NUMBERS = itertools.count(1)
 
 
-def measure(place, work_dir, name, desks, outstanding):
-    count = TURNS * desks * outstanding
-    trace = work_dir / "trace.csv"
-    trace.write_text("date,action,voyage,class,booking\n" + "".join(f"2030-01-01,reserve,{name},A,{next(NUMBERS)}\n" for _ in range(count)))
-    summary = answered(place, trace, "--desks", desks, "--outstanding", outstanding, "--capacity", f"A={count}")
-    assert summary["accepted"] == count, summary
+def median_ms(cluster, desks, outstanding, **how):
+    _, summary = reserve_many(cluster, TURNS * desks * outstanding, "--desks", desks, "--outstanding", outstanding, **how)
     return summary["latency_us"]["p50"] / 1000
 
 
-def compare(program, work_dir, round_trips):
-    hosts = Group(program, work_dir, host_network.Network(), "pbft", is_lossy=False)
-    near = Place(program, work_dir / "loopback")
-    try:
-        hosts.start()
-        near.run("start", "--detach", "--desks", 8, "--fault-injection")
-        print("round trip  in flight  p50 over namespaces  p50 with links  ratio")
-        agree = True
-        for ms in round_trips:
-            near.run("links", "--delay-ms", ms // 2)
-            for host in [*hosts.hosts, DESKS]:
-                hosts.network.links.shape(host, ms / 4, 0, 0)  # a frame passes two ends on each way
-            for desks, outstanding in LOADS:
-                far, imitated = (measure(place, work_dir, f"V-{ms}-{desks}", desks, outstanding) for place in (hosts.client, near))
-                print(f"{ms:7} ms  {desks * outstanding:9}  {far:16.1f} ms  {imitated:11.1f} ms  {imitated / far:5.2f}", flush=True)
-                agree &= abs(imitated / far - 1) <= 0.1
-        return agree
-    finally:
-        hosts.end()
-        near.run("stop", expect=(0, 2))
+def compare(machines, near, round_trips):
+    hosts, client = machines.start_group(timers=DEFAULT_TIMERS)
+    near.init("--desks", 8, "--fault-injection", timers=DEFAULT_TIMERS)
+    near.start()
+    print("round trip  in flight  p50 over namespaces  p50 with links  ratio")
+    agree = True
+    for ms in round_trips:
+        near.run("links", "--delay-ms", ms // 2)
+        for machine in [*hosts, client]:
+            machines.network.links.shape(machine.name, ms / 4, 0, 0)  # a frame passes two ends on each way
+        for desks, outstanding in LOADS:
+            far = median_ms(machines.cluster, desks, outstanding, dir=client.dir, prefix=client.prefix)
+            imitated = median_ms(near, desks, outstanding)
+            print(f"{ms:7} ms  {desks * outstanding:9}  {far:16.1f} ms  {imitated:11.1f} ms  {imitated / far:5.2f}", flush=True)
+            agree &= abs(imitated / far - 1) <= 0.1
+    return agree
 
 
 if __name__ == "__main__":
-    if len(sys.argv) < 2:
-        sys.exit(__doc__)
     try:
-        host_network.enter_own_namespaces()
-        with tempfile.TemporaryDirectory() as directory:
-            sys.exit(0 if compare(pathlib.Path(sys.argv[1]).resolve(), pathlib.Path(directory), [*map(int, sys.argv[2:])] or [40, 100, 200]) else 1)
-    except host_network.Unavailable as reason:
-        print(f"skipped: {reason}")
-        sys.exit(SKIPPED)
+        enter_own_network()
+        with Cluster() as spread, Cluster() as near, Machines(spread) as machines:
+            sys.exit(0 if compare(machines, near, [*map(int, sys.argv[1:])] or [40, 100, 200]) else 1)
+    except unittest.SkipTest as reason:
+        sys.exit(f"distance_figures.py: {reason}")

@@ -10,59 +10,46 @@ import os
 import pathlib
 import shutil
 import subprocess
-import time
+import unittest
 
-import host_network
+from integration import host_network
+from rig import TIMEOUT_S, wait_until
+from rig.cluster import kill_process
 
-TIMEOUT_S = 120
+GROUP_SIZE = {"pbft": 4, "raft": 3}
 CGROUPS = pathlib.Path("/sys/fs/cgroup")
 
 
-def say(text):
-    print(f"hosts: {text}", flush=True)
-
-
-def wait_until(condition, what):
-    deadline = time.monotonic() + TIMEOUT_S
-    while time.monotonic() < deadline:
-        if found := condition():
-            return found
-        time.sleep(0.2)
-    raise AssertionError(f"waited {TIMEOUT_S} s in vain for this: {what}")
-
-
 class Place:
-    """Where commands run: a cluster directory, and the words that go before each command."""
+    """Where commands of the rig's `cluster` run. `prefix` goes before each command.
 
-    def __init__(self, program, directory, before=lambda words: words):
-        self.program, self.dir, self.before = program, directory, before
+    `dir` is the cluster directory as the command sees it, and `files` is the same as this program sees it.
+    """
 
-    def begin(self, *words, **more):
-        return subprocess.Popen(self.before([self.program, *map(str, words), "--dir", self.dir]),
-                                stdin=subprocess.DEVNULL, text=True, **more)
+    def __init__(self, cluster, files, dir=None, prefix=(), program=None):
+        self.cluster, self.files, self.dir, self.prefix, self.program = cluster, files, dir or files, prefix, program
+
+    def below(self, name):
+        return Place(self.cluster, self.files / name, self.dir / name, self.prefix, self.program)
+
+    def begin(self, *words, **how):
+        return self.cluster.begin(*words, dir=self.dir, prefix=self.prefix, program=self.program, **how)
 
     def run(self, *words, expect=(0,)):
-        process = self.begin(*words, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
-        try:
-            out, self.err = process.communicate(timeout=2 * TIMEOUT_S)
-        finally:
-            process.kill()
-        assert process.returncode in expect, f"{words}: exit code {process.returncode}\n{out}\n{self.err}"
-        return out
+        """Returns the CompletedProcess. `expect` has the exit codes that may come."""
+        done = self.cluster.finish(self.begin(*words), expect=None)
+        assert done.returncode in expect, done
+        return done
 
-    def ask(self, *words, expect=(0,)):
-        return json.loads(self.run(*words, "--json", expect=expect))
+    def do(self, *words, **how):
+        done = self.run(*words, **how)
+        return done.stdout + done.stderr
 
-
-class Machine(Place):
-    """`dir` is the cluster directory as the machine sees it, and `files` is the same as this program sees it."""
-
-    def __init__(self, program, directory, before, files, address):
-        super().__init__(program, directory, before)
-        self.files, self.address, self.name, self.id = files, address, files.name, None
+    def ask(self, *words, **how):
+        return json.loads(self.run(*words, "--json", **how).stdout)
 
     def take(self, source, name, move=False):
-        """Copies a file or directory from another machine's cluster directory, and returns its path here."""
+        """Copies a file or directory from another cluster directory, and returns its path here."""
         there, here, owner = source.files / name, self.files / name, self.files.stat()
         here.parent.mkdir(exist_ok=True)
         (shutil.move if move else shutil.copy)(there, here)
@@ -71,13 +58,12 @@ class Machine(Place):
         return self.dir / name
 
 
-class Plain(Machine):
-    def __init__(self, program, files, network, address):
-        super().__init__(program, files, lambda words: network.on(files.name, words), files, address)
-        self.process, self.output, self.present_program = None, files.with_suffix(".log"), program
+class Plain(Place):
+    def __init__(self, cluster, files, address, network):
+        super().__init__(cluster, files, prefix=network.prefix(files.name))
+        self.name, self.address, self.process, self.output = files.name, address, None, files.with_suffix(".log")
 
     def start(self, number, learn=False):
-        self.id = number
         with open(self.output, "ab") as log:
             self.process = self.begin("replica", "--id", number, *["--learn"] * learn, stdout=log, stderr=log)
 
@@ -95,38 +81,33 @@ class Plain(Machine):
         command.kill()
         command.wait()
 
-    def install(self, older=None):
-        self.program = older or self.present_program
-
-    def end(self):
-        if self.process is not None:
-            self.process.kill()
-            self.process.wait()
+    def install(self):
+        """It runs the program of the build."""
 
 
-class Booted(Machine):
+class Booted(Place):
     CLUSTER_DIR = pathlib.Path("/var/lib/breakwater")
     LEARNER = f"[Service]\nExecStart=\nExecStart=/usr/bin/breakwater replica --dir {CLUSTER_DIR} --id %i --learn\n"
 
-    def __init__(self, package, files, cgroup, address):
+    def __init__(self, cluster, files, address, cgroup, package):
         """Without a package, nothing is installed."""
-        super().__init__("breakwater", self.CLUSTER_DIR,
-                         lambda words: self.inside("runuser", "-u", "breakwater", "--", *words), files, address)
+        super().__init__(cluster, files, self.CLUSTER_DIR, program="breakwater")
         name = files.name
+        self.name, self.address, self.id = name, address, None
         self.written, work, self.root = parts = [pathlib.Path("/run/machines", name, p) for p in ("upper", "work", "root")]
         for directory in [*parts, cgroup / name]:
             directory.mkdir(parents=True)
         layers = f"lowerdir=/,upperdir={self.written},workdir={work}"
         host_network.run("mount", "-t", "overlay", "none", "-o", layers, self.root)
         (self.root / "etc/machine-id").write_text("")
-        self.process = subprocess.Popen(host_network.bound_to_this_process(
-            ["sh", "-c", f'echo $$ > {cgroup / name}/cgroup.procs && exec "$@"', "-", "systemd-nspawn", "--quiet",
-             f"--directory={self.root}", f"--machine={name}", "--register=no", "--keep-unit", "--link-journal=no",
-             f"--network-namespace-path=/run/netns/{name}", f"--bind={files}:{self.CLUSTER_DIR}", "--console=passive",
-             "--boot", "--", "--unit=basic.target", "systemd.mask=timers.target"]),
-            stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        cluster.spawn(*host_network.DIES_WITH_THIS_PROCESS, "sh", "-c", f'echo $$ > {cgroup / name}/cgroup.procs && exec "$@"', "-",
+                      "systemd-nspawn", "--quiet", f"--directory={self.root}", f"--machine={name}", "--register=no", "--keep-unit",
+                      "--link-journal=no", f"--network-namespace-path=/run/netns/{name}", f"--bind={files}:{self.CLUSTER_DIR}",
+                      "--console=passive", "--boot", "--", "--unit=basic.target", "systemd.mask=timers.target",
+                      stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         init = cgroup / name / "payload/init.scope/cgroup.procs"
         self.pid = wait_until(lambda: init.exists() and init.read_text().split(), f"{name} boots")[0]
+        self.prefix = self.inside("runuser", "-u", "breakwater", "--")
         booted = ("running\n", "degraded\n")
         wait_until(lambda: self.as_root("systemctl", "is-system-running", check=False) in booted, f"{name} has booted")
         if package is not None:
@@ -173,54 +154,60 @@ class Booted(Machine):
         pid = command.pid
         while children := pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_text().split():
             pid = int(children[0])
-        os.kill(pid, 9)
+        kill_process(pid)
         command.wait()
 
-    def install(self, older=None):
-        if older is None:
-            self.as_root("dpkg", "--install", "/breakwater.deb")
-        else:
-            shutil.copy(older, self.root / "usr/bin/breakwater")
-
-    def end(self):
-        with contextlib.suppress(ProcessLookupError):
-            os.kill(int(self.pid), 9)
-        self.process.wait()
+    def install(self):
+        self.as_root("dpkg", "--install", "/breakwater.deb")
 
 
 class Machines:
-    """Makes machines, and ends them. With a package they are booted."""
+    """Makes machines for a `with` block, in the directory of the rig's `cluster`. With a package they are booted.
 
-    def __init__(self, program, package, work_dir, network):
-        self.program, self.package, self.work_dir, self.network, self.all = program, package, work_dir, network, []
-        self.cgroup = None
+    Bare machines have perfect links, and do not have the package yet.
+    """
+
+    def __init__(self, cluster, package=None, is_bare=False):
+        self.cluster, self.package, self.is_bare, self.all = cluster, package, is_bare, []
+        self.network, self.cgroup = host_network.the_network(is_bare), CGROUPS / cluster.tmp.name
         if package is not None:
             if shutil.which("systemd-nspawn") is None:
-                raise host_network.Unavailable("there is no 'systemd-nspawn' (Debian: systemd-container)")
+                raise unittest.SkipTest("there is no 'systemd-nspawn' (Debian: scripts/setup --host-tools)")
             if not (CGROUPS / "cgroup.procs").exists():
                 host_network.run("mount", "-t", "cgroup2", "none", CGROUPS)
-            self.cgroup = CGROUPS / work_dir.name
 
-    def new(self, kind, is_bare=False):
-        """A bare machine has a perfect link, and does not have the package yet."""
-        number = len(self.all) + 1
-        files, address = self.work_dir / f"{kind}{number}", f"10.77.0.{110 + number}"
-        files.mkdir()
-        self.network.add(files.name, address)
-        if not is_bare:
-            self.network.make_lossy(files.name)
-        self.all.append(Plain(self.program, files, self.network, address) if self.package is None
-                        else Booted(None if is_bare else self.package, files, self.cgroup, address))
+    def new(self, kind):
+        name, address = self.network.add(kind)
+        (files := self.cluster.tmp / name).mkdir()
+        if not self.is_bare:
+            self.network.make_lossy(name)
+        self.all.append(Plain(self.cluster, files, address, self.network) if self.package is None
+                        else Booted(self.cluster, files, address, self.cgroup, None if self.is_bare else self.package))
         return self.all[-1]
 
-    def print_log_tails(self):
-        for machine in self.all:
-            for line in machine.log().splitlines()[-5:]:
-                say(f"  {machine.name}: {line}")
+    def start_group(self, **how):
+        """Returns a host for each replica, and one for the clients. Each has only the files that it needs."""
+        hosts, client = [self.new("host") for _ in range(GROUP_SIZE[self.cluster.engine])], self.new("desks")
+        self.cluster.init("--hosts", ",".join(host.address for host in hosts), "--base-port", 7400, "--desks", 8, **how)
+        made = Place(self.cluster, self.cluster.dir)
+        for machine, part in [*((host, f"replica-{number}") for number, host in enumerate(hosts)), (client, "clients")]:
+            machine.take(made, "cluster.toml")
+            machine.take(made, part, move=True)
+        for number, host in enumerate(hosts):
+            host.start(number)
+        client.run("status", "--wait", "--timeout", TIMEOUT_S)
+        return hosts, client
 
-    def end(self):
-        for machine in self.all:
-            machine.end()
-        for directory, _, _ in os.walk(self.cgroup, topdown=False) if self.cgroup else []:
-            with contextlib.suppress(OSError):
-                os.rmdir(directory)
+    def __enter__(self):
+        return self
+
+    def __exit__(self, kind, error, traceback):
+        for machine in self.all if isinstance(error, AssertionError) else []:
+            error.add_note("\n".join(f"{machine.name}: {line}" for line in machine.log().splitlines()[-5:]))
+        if self.package is not None:
+            for machine in self.all:
+                kill_process(int(machine.pid))  # the container's other processes end with its first
+            self.cluster.end_children()
+            for directory, _, _ in os.walk(self.cgroup, topdown=False):
+                with contextlib.suppress(OSError):
+                    os.rmdir(directory)

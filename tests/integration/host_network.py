@@ -7,7 +7,9 @@ Everything lives in private mount and network namespaces, which end with their l
 nothing is visible from outside, and nothing is left to remove, however this program ends.
 """
 import fcntl
+import functools
 import heapq
+import itertools
 import os
 import pathlib
 import random
@@ -15,43 +17,48 @@ import selectors
 import shutil
 import struct
 import subprocess
-import sys
 import threading
 import time
+import unittest
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from namespaces import enter_namespaces  # noqa: E402
+from rig.namespaces import enter_namespaces
 
 TUN = pathlib.Path("/dev/net/tun")
 TOOLS = {"ip": "iproute2", "tc": "iproute2", "unshare": "util-linux", "nsenter": "util-linux", "setpriv": "util-linux"}
+DIES_WITH_THIS_PROCESS = ["setpriv", "--pdeathsig", "KILL"]
 # These apply at each end of a link, in each direction. So they count twice on the way from host to host.
 DELAY_MS, JITTER_MS, LOSS = 10, 3, 0.01
 MIN_DELAY_S = 2 * (DELAY_MS - JITTER_MS) / 1000
-CONDITIONS = f"{2 * DELAY_MS} ms (+-{2 * JITTER_MS}) each way between hosts, {2 * LOSS:.0%} of the packets lost"
-
-
-class Unavailable(Exception):
-    """This machine does not allow the network. The message gives the reason."""
 
 
 def run(*words):
+    """For commands that some kernels or containers refuse."""
     done = subprocess.run(words, capture_output=True, text=True)
     if done.returncode != 0:
-        raise Unavailable(f"'{' '.join(map(str, words))}' failed: {done.stderr.strip()}")
+        raise unittest.SkipTest(f"'{' '.join(map(str, words))}' failed: {done.stderr.strip()}")
     return done.stdout
 
 
-def enter_own_namespaces():
-    """Runs this program again in private mount and network namespaces, and returns there. Raises Unavailable."""
+def enter_own_network():
+    """Runs this program again in private mount and network namespaces, and returns there. Raises SkipTest."""
     if os.geteuid() != 0:
-        raise Unavailable("network namespaces need root")
+        raise unittest.SkipTest("network namespaces need root")
     for tool, package in TOOLS.items():
         if shutil.which(tool) is None:
-            raise Unavailable(f"there is no '{tool}' (Debian: {package})")
+            raise unittest.SkipTest(f"there is no '{tool}' (Debian: {package})")
     if not enter_namespaces("--mount", "--net"):
-        raise Unavailable("this machine allows no namespaces")
+        raise unittest.SkipTest("this machine allows no namespaces")
     run("mount", "-t", "tmpfs", "none", "/run")  # `ip netns` keeps its names there
     run("ip", "link", "set", "lo", "up")
+
+
+def needs_own_network(cases):
+    """Calls enter_own_network() while the module of a class is imported, or skips the class."""
+    try:
+        enter_own_network()
+    except unittest.SkipTest as reason:
+        return unittest.skip(str(reason))(cases)
+    return cases
 
 
 def kernel_has_netem():
@@ -64,33 +71,30 @@ def kernel_has_netem():
 class BridgeAndNetem:
     """Links in the kernel: a bridge in this namespace, and a veth pair to each host with netem on both ends."""
 
-    name = "netem"
-
     def __init__(self):
         run("ip", "link", "add", "bridge0", "type", "bridge")
         run("ip", "link", "set", "bridge0", "up")
 
     def connect(self, host):
-        run("ip", "link", "add", f"port-{host}", "type", "veth", "peer", "name", "eth0", "netns", host)
-        run("ip", "link", "set", f"port-{host}", "master", "bridge0", "up")
+        run("ip", "link", "add", f"to-{host}", "type", "veth", "peer", "name", "eth0", "netns", host)
+        run("ip", "link", "set", f"to-{host}", "master", "bridge0", "up")
 
     def shape(self, host, delay_ms, jitter_ms, loss):
         rules = ["root", "netem", "limit", "100000", "delay", f"{delay_ms}ms", f"{jitter_ms}ms", "loss", f"{loss:.1%}"]
-        run("tc", "qdisc", "replace", "dev", f"port-{host}", *rules)
+        run("tc", "qdisc", "replace", "dev", f"to-{host}", *rules)
         run("tc", "-n", host, "qdisc", "replace", "dev", "eth0", *rules)
 
 
 class OwnSwitch:
     """A thread that moves Ethernet frames between TAP devices."""
 
-    name = "a switch of its own"
     TUNSETIFF, IFF_TAP, IFF_NO_PI = 0x400454CA, 0x0002, 0x1000
     BROADCAST = 1  # the address bit that marks multicast and broadcast
     LARGEST_FRAME = 65536
 
     def __init__(self):
         if not TUN.exists():
-            raise Unavailable(f"this kernel has neither netem nor {TUN}")
+            raise unittest.SkipTest(f"this kernel has neither netem nor {TUN}")
         self.taps, self.host_by_address, self.links = {}, {}, {}  # by host; by Ethernet address; by host
         self.due = []  # (when, count, host, frame): frames under way
         self.random, self.count = random.Random(1), 0
@@ -144,23 +148,23 @@ class OwnSwitch:
             heapq.heappush(self.due, (time.monotonic() + delay, self.count, receiver, frame))
 
 
-def bound_to_this_process(words):
-    """The command line that runs `words` in a process that dies with this one."""
-    return ["setpriv", "--pdeathsig", "KILL", *words]
-
-
 class Network:
     """Hosts by name, each with an address. `links` is BridgeAndNetem or OwnSwitch."""
 
-    def __init__(self, kind=None):
-        self.links = (BridgeAndNetem if kind == "netem" or kind is None and kernel_has_netem() else OwnSwitch)()
+    def __init__(self, has_perfect_links):
+        self.links = (BridgeAndNetem if has_perfect_links or kernel_has_netem() else OwnSwitch)()
+        self.numbers = itertools.count(1)
 
-    def add(self, host, address):
+    def add(self, kind):
+        """Returns the name and the address of a new host."""
+        number = next(self.numbers)
+        host, address = f"{kind}{number}", f"10.77.0.{number}"
         run("ip", "netns", "add", host)
         self.links.connect(host)
         for words in (["addr", "add", f"{address}/24", "dev", "eth0"], ["link", "set", "eth0", "up"],
                       ["link", "set", "lo", "up"]):
             run("ip", "-n", host, *words)
+        return host, address
 
     def make_lossy(self, host):
         self.links.shape(host, DELAY_MS, JITTER_MS, LOSS)
@@ -168,6 +172,9 @@ class Network:
     def cut(self, host):
         self.links.shape(host, DELAY_MS, JITTER_MS, 1)
 
-    def on(self, host, words):
-        """Like bound_to_this_process(), but the command runs on `host`."""
-        return bound_to_this_process(["nsenter", f"--net=/run/netns/{host}", "--", *words])
+    def prefix(self, host):
+        """The words that make a command run on `host`."""
+        return [*DIES_WITH_THIS_PROCESS, "nsenter", f"--net=/run/netns/{host}", "--"]
+
+
+the_network = functools.cache(Network)  # the cases of a module share it, because its devices last until the process ends

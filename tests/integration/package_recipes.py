@@ -1,12 +1,11 @@
 """The recipes that need the Debian package, and so booted hosts. Their commands are read from the documents."""
 import json
-import pathlib
 import re
 import textwrap
 
-from host_machines import wait_until
+from rig import ROOT, wait_until
 
-DOCS = pathlib.Path(__file__).resolve().parents[2] / "docs"
+DOCS = ROOT / "docs"
 INSTALLED_DOCS = "usr/share/doc/breakwater/docs"
 GATEWAY_DIR = "/var/lib/breakwater-gateway"
 GATEWAY_URL = "https://gateway.example.com:8443"
@@ -71,4 +70,4 @@ def firewall(site):
     host.as_root("nft", "delete", "table", "inet", "breakwater")  # later recipes add members
 
 
-PACKAGE_RECIPES = {recipe.__name__: recipe for recipe in (gateway, listen, firewall)}
+PACKAGE_RECIPES = [gateway, listen, firewall]

@@ -1,26 +1,17 @@
-#!/usr/bin/env python3
 """Runs scripts/ansible/cluster.yml against containers that each have their own systemd, sshd and network address.
 
-    ansible_test.py BUILD_DIRECTORY CPACK [--engine raft] [--package FILE]
-
-It needs root. Where it cannot run, it prints the reason on stdout and exits with code 77.
+BREAKWATER_SEED chooses the engine.
 """
-import argparse
 import json
 import os
-import pathlib
 import re
 import shutil
-import signal
 import subprocess
-import sys
-import tempfile
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests/integration"))
-import host_network
-from host_machines import Machines, say
-from package_test import SKIPPED, make_package, why_no_package
+from integration.host_machines import GROUP_SIZE, Machines
+from integration.host_network import needs_own_network
+from package.debian import make_package, run
+from rig import ROOT, SEED, ClusterTest, full_tier
 
 UNPACKED = ROOT / "build/tools"  # scripts/setup does not install sshd, because that would start it
 SSHD_FILES = ["usr/sbin/sshd", "usr/lib/openssh"]
@@ -48,8 +39,8 @@ class Controller:
     def __init__(self, files, network, package, engine, operator, replicas):
         self.files, self.network = files, network
         files.mkdir()
-        network.add("control", "10.77.0.2")
-        host_network.run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", files / "ssh-key")
+        self.name, _ = network.add("control")
+        run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", files / "ssh-key")
         public_key = (files / "ssh-key.pub").read_text()
         (files / "known_hosts").write_text("".join(admit_ssh_key(host, public_key) for host in [operator, *replicas]))
         # The example inventory, with this test's hosts.
@@ -68,7 +59,7 @@ class Controller:
         environment = {"PATH": "/usr/sbin:/usr/bin", "HOME": str(self.files), "LC_ALL": "C.UTF-8"}
         # In a process namespace of its own, so that the shared SSH connections end with it.
         alone = ["unshare", "--pid", "--kill-child", "--mount-proc"]
-        done = subprocess.run(self.network.on("control", alone + words), cwd=self.files, env=environment, text=True,
+        done = subprocess.run([*self.network.prefix(self.name), *alone, *words], cwd=self.files, env=environment, text=True,
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         assert (done.returncode == 0) == (refusal is None) and (refusal or "") in done.stdout, done.stdout
         assert "WARNING" not in done.stdout, done.stdout
@@ -94,7 +85,7 @@ def check(controller, operator, replicas, engine):
         return [host.as_root("systemctl", "show", "--value", "-p", "MainPID", f"breakwater-replica@{number}")
                 for number, host in enumerate(replicas)]
 
-    say("the first run installs the package, forms the group and measures it")
+    # The first run installs the package, forms the group and measures it.
     assert all(not (host.root / "usr/bin/breakwater").exists() for host in [operator, *replicas])
     assert controller.play() > 0
     status = ask("status")
@@ -105,56 +96,31 @@ def check(controller, operator, replicas, engine):
     expect_keys_only_on_their_hosts(replicas, [operator], controller)
     assert all(not (host.files / "clients").exists() for host in replicas)
 
-    say("the second run changes nothing")
+    # The second run changes nothing.
     ask("book", "--as", "operator", "open", "--voyage", "V", "--class", "C", "--suites", "1")
     ask("book", "reserve", "--voyage", "V", "--class", "C", "--booking", "8841")
     before = processes()
     assert controller.play() == 0
     assert (controller.files / "bench.json").read_text() == result
 
-    say("a run that contradicts the group is refused")
+    # A run that contradicts the group is refused.
     assert controller.play("never changes a group", breakwater_engine={"pbft": "raft", "raft": "pbft"}[engine]) == 0
     assert controller.play("This host belongs to a group", breakwater_operator_dir="~/lost") == 0
     assert processes() == before and "0\n" not in before
     assert ask("book", "show", "--booking", "8841")["outcome"] == "accepted"
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("build", type=pathlib.Path)
-    parser.add_argument("cpack")
-    parser.add_argument("--engine", choices=["pbft", "raft"], default="pbft")
-    parser.add_argument("--package", type=pathlib.Path, help="by default it is made from the build")
-    options = parser.parse_args()
-    signal.signal(signal.SIGTERM, signal.default_int_handler)
-    try:
+@full_tier
+@needs_own_network
+class Ansible(ClusterTest):
+    engine = ("pbft", "raft")[SEED // 2 % 2]
+
+    def test_the_playbook_forms_a_group_and_never_changes_it(self):
         for tool in ("ansible-playbook", "ssh", "sshd"):
             if shutil.which(tool, path=f"/usr/bin:/usr/sbin:{UNPACKED}/usr/sbin") is None:
-                raise host_network.Unavailable(f"there is no '{tool}' (Debian: scripts/setup --host-tools)")
-        if reason := why_no_package(options.build):
-            raise host_network.Unavailable(reason)
-        host_network.enter_own_namespaces()
-        network = host_network.Network("netem")  # a bridge; no link is shaped here
-        with tempfile.TemporaryDirectory(prefix="breakwater-ansible-") as name:
-            work_dir = pathlib.Path(name)
-            package = options.package or make_package(options.build, options.cpack, work_dir / "package")
-            machines = Machines(None, package, work_dir, network)
-            try:
-                operator = machines.new("operator", is_bare=True)
-                replicas = [machines.new("host", is_bare=True) for _ in range({"pbft": 4, "raft": 3}[options.engine])]
-                controller = Controller(work_dir / "control", network, package, options.engine, operator, replicas)
-                check(controller, operator, replicas, options.engine)
-            except AssertionError:
-                machines.print_log_tails()
-                raise
-            finally:
-                machines.end()
-    except host_network.Unavailable as reason:
-        print(f"skipped: {reason}")
-        return SKIPPED
-    say("passed")
-    return 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+                self.skipTest(f"there is no '{tool}' (Debian: scripts/setup --host-tools)")
+        package = make_package(self.cluster.tmp / "package")
+        with Machines(self.cluster, package, is_bare=True) as machines:
+            operator, replicas = machines.new("operator"), [machines.new("host") for _ in range(GROUP_SIZE[self.engine])]
+            controller = Controller(self.cluster.tmp / "control", machines.network, package, self.engine, operator, replicas)
+            check(controller, operator, replicas, self.engine)

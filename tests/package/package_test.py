@@ -1,21 +1,14 @@
-#!/usr/bin/env python3
-"""Unpacks and tests the Debian package of an existing build. Nothing is built or installed.
-
-    package_test.py BUILD_DIRECTORY CPACK
-
-If the tools are missing, or the build does not use Debian's libraries, prints the reason on stdout and exits with code 77.
-"""
+"""Unpacks and tests the Debian package."""
 import pathlib
 import re
 import shutil
 import subprocess
-import sys
 import tempfile
 import unittest
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-SKIPPED = 77
-TOOLS = {"dpkg-deb": "dpkg", "dpkg-shlibdeps": "dpkg-dev", "file": "file"}
+from package.debian import make_package, run
+from rig import ROOT
+
 # Exit code 2 needs the operator, so a restart would not help. SIGTERM is a clean stop.
 COMMON = {"Type": "notify", "Restart": "on-failure", "RestartPreventExitStatus": "2", "KillSignal": "SIGTERM",
           "NoNewPrivileges": "yes", "ProtectSystem": "strict", "CapabilityBoundingSet": ""}
@@ -29,28 +22,6 @@ UNITS = {
 BOUNDS = ("MemoryMax", "LimitNOFILE", "TimeoutStopSec", "RestartSec", "StartLimitBurst")
 
 
-def run(*words):
-    done = subprocess.run(words, capture_output=True, text=True)
-    if done.returncode != 0:
-        raise AssertionError(f"{' '.join(map(str, words))}: exit code {done.returncode}\n{done.stdout}\n{done.stderr}")
-    return done.stdout
-
-
-def why_no_package(build):
-    for tool, package in TOOLS.items():
-        if shutil.which(tool) is None:
-            return f"there is no '{tool}' (Debian: {package})"
-    if re.search(r"=> /(?!lib|usr/lib)", run("ldd", build / "breakwater")) or not pathlib.Path("/etc/debian_version").exists():
-        return "the package needs a build with Debian's libraries"
-    return None
-
-
-def make_package(build, cpack, directory):
-    run(cpack, "-G", "DEB", "-B", directory, "--config", build.resolve() / "CPackConfig.cmake")
-    file, = directory.glob("breakwater_*.deb")
-    return file
-
-
 def unit_faults(text, wanted):
     """The wanted settings and the bounds that a unit file lacks."""
     settings = dict(line.split("=", 1) for line in text.splitlines() if "=" in line and not line.startswith("#"))
@@ -61,16 +32,11 @@ def unit_faults(text, wanted):
 class Package(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.scratch = tempfile.TemporaryDirectory(prefix="breakwater-package-")
-        work_dir = pathlib.Path(cls.scratch.name)
-        cls.file = make_package(BUILD, CPACK, work_dir / "made")
-        cls.root, cls.control = work_dir / "root", work_dir / "control"
+        cls.scratch = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="breakwater-package-")))
+        cls.file = make_package(cls.scratch / "made")
+        cls.root, cls.control = cls.scratch / "root", cls.scratch / "control"
         run("dpkg-deb", "-x", cls.file, cls.root)
         run("dpkg-deb", "-e", cls.file, cls.control)
-
-    @classmethod
-    def tearDownClass(cls):
-        cls.scratch.cleanup()
 
     def field(self, name):
         return run("dpkg-deb", "-f", self.file, name).strip()
@@ -104,7 +70,7 @@ class Package(unittest.TestCase):
     def test_the_program(self):
         program = self.root / "usr/bin/breakwater"
         self.assertIn(", stripped", run("file", "-b", program))
-        cluster = pathlib.Path(self.scratch.name) / "cluster"
+        cluster = self.scratch / "cluster"
         run(program, "init", "--dir", cluster, "--desks", "1")
         self.assertTrue((cluster / "cluster.toml").exists())
         # Run each unit's command line. Its options must be known, and a missing cluster must give exit code 2.
@@ -130,7 +96,7 @@ class Package(unittest.TestCase):
     def test_the_units_as_systemd_reads_them(self):
         if shutil.which("systemd-analyze") is None:
             self.skipTest("there is no systemd-analyze")
-        copies = [pathlib.Path(self.scratch.name) / pathlib.Path(unit.replace("@", "@0")).name for unit in UNITS]
+        copies = [self.scratch / pathlib.Path(unit.replace("@", "@0")).name for unit in UNITS]
         for unit, copy in zip(UNITS, copies):
             copy.write_text((self.root / unit).read_text().replace("/usr/bin/breakwater", f"{self.root}/usr/bin/breakwater"))
         said = subprocess.run(["systemd-analyze", "verify", "--man=no", *copies], capture_output=True, text=True)
@@ -143,11 +109,3 @@ class Package(unittest.TestCase):
         for name in scripts:
             run("sh", "-n", self.control / name)
             self.assertNotRegex((self.control / name).read_text(), r"rm -r|rm .*/var/lib")  # keys and stores stay
-
-
-if __name__ == "__main__":
-    BUILD, CPACK = pathlib.Path(sys.argv[1]), sys.argv[2]
-    if reason := why_no_package(BUILD):
-        print(f"skipped: {reason}")
-        sys.exit(SKIPPED)
-    sys.exit(unittest.main(argv=sys.argv[:1], verbosity=2))

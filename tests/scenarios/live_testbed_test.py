@@ -1,15 +1,9 @@
 """What `scenario run --live` must do beyond the verdicts of the shipped attacks."""
 import json
 import os
-import pathlib
 import signal
-import subprocess
-import sys
-import tempfile
-import unittest
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "reconfig"))
-from rig import PROGRAM, wait_until  # noqa: E402
+from rig import PROGRAM, ClusterTest, wait_until
 
 # Each rule can fire in only one of the two processes of replica 3. Without replica 2, no slot is decided without them.
 ACROSS_A_RESTART = """
@@ -39,46 +33,31 @@ step = [{at_slot = 0, action = "twin", replica = 3}, {at_ms = 600000, action = "
 """
 
 
-class LiveTestbed(unittest.TestCase):
+class LiveTestbed(ClusterTest):
+    """The command makes its own cluster. It does so inside the rig's directory, where the rig finds what is left."""
+
     def setUp(self):
-        self.place = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.temporary = self.place / "tmp"
+        super().setUp()
+        self.temporary = self.cluster.tmp / "tmp"
         self.temporary.mkdir()
 
     def begin(self, scenario, *more):
-        file = self.place / "scenario.toml"
-        file.write_text(scenario)
-        process = self.enterContext(subprocess.Popen(
-            [PROGRAM, "scenario", "run", file, "--live", "--json", *more], text=True, stdout=subprocess.PIPE,
-            stderr=subprocess.PIPE, env={**os.environ, "TMPDIR": str(self.temporary)}))
-        self.addCleanup(process.kill)
-        return process
+        (file := self.cluster.tmp / "scenario.toml").write_text(scenario)
+        return self.cluster.spawn(PROGRAM, "scenario", "run", file, "--live", "--json", *more,
+                                  env=os.environ | {"TMPDIR": str(self.temporary)})
+
+    def expect_nothing_left(self):
+        self.assertEqual((self.cluster.processes(), list(self.temporary.iterdir())), ([], []))
 
     def play(self, scenario, *more):
-        process = self.begin(scenario, *more)
-        out, err = process.communicate()
-        self.assertEqual(process.returncode, 0, out + err)
-        self.assertEqual((self.replicas(), list(self.temporary.iterdir())), ([], []))
-        return json.loads(out)
-
-    def replicas(self):
-        found = []
-        for file in pathlib.Path("/proc").glob("[0-9]*/cmdline"):
-            try:
-                words = file.read_bytes()
-            except OSError:
-                continue
-            if b"\0replica\0" in words and bytes(self.place) in words:
-                found.append(file.parent.name)
-        return found
+        done = self.cluster.finish(self.begin(scenario, *more))
+        self.expect_nothing_left()
+        return json.loads(done.stdout)
 
     def test_rules_and_counts_outlive_a_kill_and_the_kept_cluster_starts(self):
-        kept = self.place / "kept"
-        self.assertTrue(all(rule["fired"] > 0 for rule in self.play(ACROSS_A_RESTART, "--keep", kept)["rules"]))
-        self.addCleanup(subprocess.run, [PROGRAM, "stop", "--dir", kept], capture_output=True)
-        for words in (["start", "--detach"], ["book", "show", "--booking", "last-buyer"]):
-            done = subprocess.run([PROGRAM, *words, "--dir", kept], capture_output=True)
-            self.assertEqual(done.returncode, 0, done)
+        self.assertTrue(all(rule["fired"] > 0 for rule in self.play(ACROSS_A_RESTART, "--keep", self.cluster.dir)["rules"]))
+        self.cluster.run("start", "--detach")
+        self.cluster.run("book", "show", "--booking", "last-buyer")
 
     def test_an_answer_that_no_log_has_is_reported(self):
         verdict = self.play(FALSE_ANSWERS)
@@ -103,9 +82,5 @@ class LiveTestbed(unittest.TestCase):
             process.send_signal(number)
             self.assertEqual(process.wait(), code)
             if number == signal.SIGINT:
-                self.assertEqual((self.replicas(), list(self.temporary.iterdir())), ([], []))
-            wait_until(lambda: not self.replicas(), "no replica runs")
-
-
-if __name__ == "__main__":
-    unittest.main()
+                self.expect_nothing_left()
+            wait_until(lambda: not self.cluster.processes(), "no replica runs")

@@ -1,17 +1,16 @@
 """Plays the shipped attacks and the files of this folder with `breakwater scenario run`, and tries bad files."""
-import concurrent.futures
 import json
 import os
 import pathlib
-import subprocess
 import tempfile
 import unittest
 
+from rig import IS_FULL_TIER, ROOT, full_tier, run_program
+
 HERE = pathlib.Path(__file__).resolve().parent
-PROGRAM = os.environ.get("BREAKWATER_PROGRAM", HERE.parents[1] / "build/release/breakwater")
-ATTACKS = sorted((HERE.parents[1] / "faults/scenario/attacks").glob("*.toml"))
-COUNTEREXAMPLES = sorted((HERE.parents[1] / "docs/spec").glob("*.toml"))
-SEEDS = int(os.environ.get("BREAKWATER_SEEDS", "3"))
+ATTACKS = sorted((ROOT / "faults/scenario/attacks").glob("*.toml"))
+COUNTEREXAMPLES = sorted((ROOT / "docs/spec").glob("*.toml"))
+SEEDS = int(os.environ.get("BREAKWATER_SEEDS", 3 if IS_FULL_TIER else 1))
 QUICK_LIVE = ("two_buyers", "two_colluders", "raft_equivocation")
 
 LIAR = "byzantine = [0]\n"
@@ -96,8 +95,7 @@ step = [{action = "heal"}, {at_slot = 2, action = "book", suite = "S1"}, {action
 def play(text, *flags):
     with tempfile.TemporaryDirectory() as folder:
         pathlib.Path(folder, "x.toml").write_text(text, encoding="utf-8")
-        return subprocess.run([os.path.abspath(PROGRAM), "scenario", "run", "x.toml", *flags], cwd=folder,
-                              capture_output=True, text=True, timeout=600)
+        return run_program("scenario", "run", "x.toml", *flags, cwd=folder)
 
 
 def judge(text, *keys):
@@ -118,15 +116,13 @@ class ScenarioTest(unittest.TestCase):
 
 class Simulated(ScenarioTest):
     def test_every_file_is_as_expected_with_each_seed(self):
-        runs = [(file, seed) for file in ATTACKS + sorted(HERE.glob("*.toml")) for seed in range(1, SEEDS + 1)]
-        with concurrent.futures.ThreadPoolExecutor(2) as pool:
-            results = pool.map(lambda run: play(run[0].read_text(encoding="utf-8"), "--json", f"--seed={run[1]}"), runs)
-            for (file, seed), done in zip(runs, results):
+        for file in ATTACKS + sorted(HERE.glob("*.toml")):
+            for seed in range(1, SEEDS + 1):
                 with self.subTest(file.name, seed=seed):
-                    self.assert_as_expected(done)
+                    self.assert_as_expected(play(file.read_text(encoding="utf-8"), "--json", f"--seed={seed}"))
 
     def test_every_attack_has_a_source_an_expectation_and_a_row_in_the_document(self):
-        document = (HERE.parents[1] / "docs/scenarios.md").read_text(encoding="utf-8")
+        document = (ROOT / "docs/scenarios.md").read_text(encoding="utf-8")
         self.assertGreaterEqual(len(ATTACKS), 12)
         for file in ATTACKS:
             with self.subTest(file.name):
@@ -206,7 +202,6 @@ class Live(ScenarioTest):
         # A Raft leader must stay in office if the machine stalls it for a second. PBFT waits 2 s anyway.
         self.play_live((ATTACKS[0].with_name(name + ".toml") for name in QUICK_LIVE), "[simulator]\nelection_timeout_ticks = 500\n")
 
-
-class AllLive(ScenarioTest):
+    @full_tier
     def test_the_other_attacks_on_real_processes(self):
         self.play_live(file for file in ATTACKS + COUNTEREXAMPLES if file.stem not in QUICK_LIVE)

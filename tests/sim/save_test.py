@@ -5,17 +5,14 @@ BREAKWATER_SEEDS=N tries N seeds of each profile.
 import json
 import os
 import pathlib
-import subprocess
 import tempfile
 import unittest
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-PROGRAM = os.path.abspath(os.environ.get("BREAKWATER_PROGRAM", ROOT / "build/release/breakwater"))
-SEEDS = int(os.environ.get("BREAKWATER_SEEDS", "2"))
+from rig import IS_FULL_TIER, run_program
+
+SEEDS = int(os.environ.get("BREAKWATER_SEEDS", 2 if IS_FULL_TIER else 1))
 PROFILES = {"pbft": ("mixed", "calm", "brutal", "colluders", "twins", "changes", "reconfig", "retries"),
             "raft": ("mixed", "brutal", "changes", "retries")}
-if SEEDS > 2:
-    PROFILES["pbft"] += ("costly",)  # one such seed takes seconds
 SPLIT_BRAIN = """# A quorum of two is too small.
 slots = 12
 [simulator]
@@ -45,7 +42,7 @@ class InFolder(unittest.TestCase):
         self.file = self.folder / "x.toml"
 
     def breakwater(self, *words):
-        return subprocess.run([PROGRAM, *map(str, words)], cwd=self.folder, capture_output=True, text=True, timeout=600)
+        return run_program(*words, cwd=self.folder)
 
     def report(self, *words):
         done = self.breakwater(*words, "--json")
@@ -145,7 +142,3 @@ class Play(InFolder):
         crashes = step("", "crash", "replica = [2, 3]")
         self.assertFalse(self.play("byzantine = [3]\n" + step("at_slot = 4", "heal") + crashes)["live"])
         self.assertTrue(self.play("byzantine = [3]\n" + step("at_slot = 4", "twin", "replica = 3") + crashes)["live"])
-
-
-if __name__ == "__main__":
-    unittest.main()

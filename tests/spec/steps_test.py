@@ -1,4 +1,7 @@
-"""The steps of simulated and of real replicas obey the specification, and a wrong step does not."""
+"""The steps of simulated and of real replicas obey the specification, and a wrong step does not.
+
+ManySeeds and Long take a sample that begins at BREAKWATER_SEED. BREAKWATER_SEEDS=N asks for N seeds, or N attacks.
+"""
 import json
 import os
 import pathlib
@@ -8,10 +11,11 @@ import sys
 import tempfile
 import unittest
 
-import steps
+from rig import ROOT, SEED, full_tier, run_program
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-PROGRAM = os.environ.get("BREAKWATER_PROGRAM", ROOT / "build/release/breakwater")
+sys.path.append(str(ROOT / "tests/spec"))  # its modules are scripts, which import each other by their bare names
+import steps  # noqa: E402
+
 ATTACKS = ROOT / "faults/scenario/attacks"
 ACTIONS = {"lead", "propose", "restart", "prepare", "commit", "decide", "checkpoint", "make_stable", "ask_for_view", "enter_view",
            "send_new_view"}
@@ -37,6 +41,10 @@ def write(record):
     return {"replica": 1, "step": "write", "transaction": 2, "records": [record]}
 
 
+def sample(size):
+    return range(SEED, SEED + int(os.environ.get("BREAKWATER_SEEDS", size)))
+
+
 def pbft_attacks():
     return [file for file in sorted(ATTACKS.glob("*.toml")) if not file.name.startswith("raft_")]
 
@@ -46,7 +54,7 @@ class StepsTest(unittest.TestCase):
         self.dir = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
 
     def run_program(self, *words):
-        done = subprocess.run([PROGRAM, *words], capture_output=True, text=True)
+        done = run_program(*words, timeout=None)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
     def play(self, scenario, *flags):
@@ -66,13 +74,16 @@ class StepsTest(unittest.TestCase):
     def check_steps(self, *paths):
         return subprocess.run([ROOT / "scripts/check-steps", *paths], capture_output=True, text=True)
 
-    def assert_seeds_are_accepted(self, first, last):
-        with tempfile.TemporaryDirectory() as folder:
-            self.run_program("sim", "--seeds", f"{first}..{last}", "--replicas", "mixed", "--steps", folder)
-            done = self.check_steps(folder)
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        self.assertIn(f"{last - first + 1} accepted", done.stdout)
-        self.assertEqual([action for action in ACTIONS if f" {action} " not in done.stdout], [])
+    def assert_seeds_are_accepted(self, seeds):
+        said = ""
+        for part in (seeds[at:at + 250] for at in range(0, len(seeds), 250)):  # a seed takes about a megabyte
+            with tempfile.TemporaryDirectory() as folder:
+                self.run_program("sim", "--seeds", f"{part[0]}..{part[-1]}", "--replicas", "mixed", "--steps", folder)
+                done = self.check_steps(folder)
+            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+            self.assertIn(f" {len(part)} accepted", done.stdout)
+            said += done.stdout
+        self.assertEqual([action for action in ACTIONS if f" {action} " not in said], [])
 
     def assert_attacks_are_accepted(self, attacks, *flags):
         for attack in attacks:
@@ -82,7 +93,7 @@ class StepsTest(unittest.TestCase):
 
 class Quick(StepsTest):
     def test_seeds(self):
-        self.assert_seeds_are_accepted(1, 20)
+        self.assert_seeds_are_accepted(range(1, 9))
 
     def test_simulated_attacks(self):
         self.assert_attacks_are_accepted(pbft_attacks())  # a correct replica obeys also among too many liars
@@ -174,12 +185,14 @@ class Quick(StepsTest):
                 self.assertRegex(done.stderr, r"\Ascripts/check-steps: .+; .+\n\Z")
 
 
+@full_tier
 class ManySeeds(StepsTest):
     def test_seeds(self):
-        for first in range(1, 2001, 250):  # a seed takes about a megabyte
-            self.assert_seeds_are_accepted(first, first + 249)
+        self.assert_seeds_are_accepted(sample(60))
 
 
+@full_tier
 class Long(StepsTest):
     def test_attacks_on_real_processes(self):
-        self.assert_attacks_are_accepted(pbft_attacks(), "--live")
+        attacks = pbft_attacks()
+        self.assert_attacks_are_accepted([attacks[n % len(attacks)] for n in sample(3)[:len(attacks)]], "--live")

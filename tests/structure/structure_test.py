@@ -6,8 +6,9 @@ import sys
 import tempfile
 import unittest
 
-import documents
-import layering
+if __name__ == "__main__":
+    sys.path[0] = str(pathlib.Path(__file__).resolve().parents[1])
+from structure import documents, layering
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 

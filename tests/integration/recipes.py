@@ -1,149 +1,13 @@
-"""The recipes of docs/operations.md, one after the other on one group, while a desk books.
-
-The operator, the desk and each replica have a machine of their own. Only the files that a recipe names travel.
-"""
+"""The recipes of docs/operations.md, one after the other on one group, while a desk books."""
 import re
 import shutil
 import subprocess
-import threading
 import time
 
-from host_machines import TIMEOUT_S, Place, say, wait_until
+from integration.recipe_site import CLUSTER, Desk, Site
+from rig import wait_until
 
-CLUSTER = "cluster.toml"
-SUITES = 2000
 LEARNER = 60
-
-
-class Desk(threading.Thread):
-    """Books until it is told to stop. Every booking must be accepted."""
-
-    def __init__(self, machine, first):
-        super().__init__(daemon=True)
-        self.machine, self.next, self.booked, self.failure, self.enough = machine, first, set(), None, threading.Event()
-        self.start()
-
-    def run(self):
-        try:
-            while not self.enough.wait(0.5):
-                self.machine.run("book", "reserve", "--voyage", "V", "--class", "A", "--booking", self.next,
-                                 "--timeout", TIMEOUT_S)
-                self.booked.add(self.next)
-                self.next += 1
-        except AssertionError as failure:
-            self.failure = failure
-
-    def books_again(self):
-        before = len(self.booked)
-        wait_until(lambda: self.failure or len(self.booked) > before, "the desk books")
-        assert not self.failure, f"the desk: {self.failure}"
-
-    def finish(self):
-        self.enough.set()
-        self.join()
-        assert not self.failure, f"the desk: {self.failure}"
-
-
-class Site:
-    """The group and its machines. `hosts` has the members, by id."""
-
-    def __init__(self, machines, engine, older, verbose):
-        self.machines, self.engine, self.verbose = machines, engine, verbose
-        self.operator, self.counter = machines.new("operator"), machines.new("desk")
-        self.hosts = {number: machines.new("host") for number in range({"pbft": 4, "raft": 3}[engine])}
-        self.unused_id, self.second_operator_machine = len(self.hosts), None
-        for machine in machines.all if older else []:
-            machine.install(older)
-        made = Place(self.operator.program, self.operator.dir / "new", self.operator.before)
-        made.run("init", "--engine", engine, "--base-port", 7400, "--desks", 2,
-                 "--hosts", ",".join(host.address for host in self.hosts.values()))
-        for path in list((self.operator.files / "new").iterdir()):
-            path.rename(self.operator.files / path.name)
-        for number, host in self.hosts.items():
-            host.take(self.operator, CLUSTER)
-            host.take(self.operator, f"replica-{number}", move=True)
-        self.counter.take(self.operator, CLUSTER)
-        self.counter.take(self.operator, "clients/desk-1", move=True)
-        for number, host in self.hosts.items():
-            host.start(number)
-        self.all_vote()
-        self.do(self.operator, "book", "--as", "operator", "open", "--voyage", "V", "--class", "A", "--suites", SUITES)
-        self.desk = Desk(self.counter, 1)
-
-    def do(self, machine, *words, expect=(0,)):
-        said = machine.run(*words, expect=expect) + machine.err
-        if self.verbose:
-            print(f"{machine.name}$ breakwater {' '.join(map(str, words))}\n{said}", end="", flush=True)
-        return said
-
-    def change(self, *words, expect=(0,)):
-        return self.do(self.operator, "group", "change", *words, expect=expect)
-
-    def status(self):
-        return self.operator.ask("status", expect=(0, 3))
-
-    def all_vote(self):
-        def report():
-            status = self.status()
-            voting = {r["id"] for r in status["replicas"] if r["votes"]}
-            return status["quorum_healthy"] and voting == set(self.hosts) and status
-        return wait_until(report, f"replicas {sorted(self.hosts)} vote")
-
-    def request(self, host, number, *words):
-        """The host makes keys. Returns the options that hand its request to the operator's command."""
-        name = f"replica-{number}.request"
-        self.do(host, "group", "request", host.dir / name, "--id", number, *words)
-        return ["--request", self.operator.take(host, name, move=True)]
-
-    def newcomer(self, number=None, start=True):
-        """A new host requests a replica's id, by default a new one."""
-        if number is None:
-            number, self.unused_id = self.unused_id, self.unused_id + 1
-        host = self.hosts[number] = self.machines.new("host")
-        host.take(self.operator, CLUSTER)
-        request = self.request(host, number, "--host", f"{host.address}:7400")
-        if start:
-            host.start(number)
-        return number, request
-
-    def new_client(self, machine, name, role):
-        machine.take(self.operator, CLUSTER)
-        self.client_keys(machine, name, "add", "--role", role)
-
-    def second_operator(self):
-        """From now on, two operators must agree."""
-        if self.second_operator_machine is None:
-            self.second_operator_machine = self.machines.new("operator")
-            self.new_client(self.second_operator_machine, "bob", "operator")
-        self.change("--set", "operators_needed=2")
-        return self.second_operator_machine
-
-    def client_keys(self, machine, name, verb, *words):
-        file = f"{name}.request"
-        self.do(machine, "client", "request", name, machine.dir / file)
-        self.do(self.operator, "client", verb, name, *words, "--request", self.operator.take(machine, file, move=True))
-        machine.take(self.operator, CLUSTER)
-
-    def snapshot(self, name):
-        """Exports from a running replica, and takes the file to the operator."""
-        number, host = next(iter(self.hosts.items()))
-        self.do(host, "store", "export", "--replica", number, host.dir / name)
-        return self.operator.ask("store", "verify", self.operator.take(host, name, move=True))
-
-    def bookings(self):
-        suites = self.counter.ask("book", "show", "--voyage", "V")["result"]["suites"]
-        return {int(suite["booking"]) for suite in suites if suite["state"] != "free"}
-
-    def audit(self):
-        """Audits copies of the running replicas' stores, on a machine without keys."""
-        auditor = self.machines.new("audit")
-        for number, host in self.hosts.items():
-            self.do(host, "store", "copy", "--replica", number, host.dir / "stores")
-            for path in list((host.files / "stores").iterdir()):
-                auditor.take(host, f"stores/{path.name}", move=True)
-        auditor.dir /= "stores"
-        verdict = self.do(auditor, "audit")
-        assert verdict.startswith("safe"), verdict
 
 
 def has_ended(host, code):
@@ -172,16 +36,16 @@ def keys_from_the_operator(site):
     """Without requests: the whole disk is gone, a replica moves to another host, and one more comes."""
     def install(number, *command):
         host = site.hosts[number]
-        assert "not ready" in site.do(site.operator, *command, "--timeout", 5, expect=(1,))
+        assert "not ready" in site.operator.do(*command, "--timeout", 5, expect=(1,))
         host.take(site.operator, CLUSTER)
         host.take(site.operator, f"replica-{number}", move=True)
         host.start(number)
-        site.do(site.operator, *command)
+        site.operator.do(*command)
         site.all_vote()
 
     site.hosts[1].stop()
     shutil.rmtree(site.hosts[1].files / "replica-1")
-    install(1, "rejoin", "--id", 1)
+    install(1, "group", "change", "--replace", 1)
     old, site.hosts[2] = site.hosts[2], site.machines.new("host")
     install(2, "group", "change", "--move", f"2={site.hosts[2].address}:7400")
     has_left(old)
@@ -227,7 +91,7 @@ def lead(site):
     def leaders():
         return [r["id"] for r in site.all_vote()["replicas"] if r["role"] in ("primary", "leader")]
     number = max(set(site.hosts) - set(leaders()))
-    site.do(site.operator, "group", "lead", number)
+    site.operator.do("group", "lead", number)
     assert leaders() == [number]
 
 
@@ -252,23 +116,23 @@ def clients(site):
     night = site.machines.new("desk")
     show = ("book", "--as", "night-desk", "show", "--booking", 1)
     site.new_client(night, "night-desk", "desk")
-    site.do(night, *show)
+    night.do(*show)
     site.client_keys(night, "night-desk", "rotate")
-    site.do(night, *show)
-    site.do(site.operator, "client", "revoke", "night-desk")
-    site.do(night, *show, "--timeout", 3, expect=(1, 2, 3))
-    site.do(site.operator, "client", "rotate", "operator")
-    assert re.search(r"night-desk +desk, revoked", site.do(site.operator, "client", "list"))
+    night.do(*show)
+    site.operator.do("client", "revoke", "night-desk")
+    night.do(*show, "--timeout", 3, expect=(1, 2, 3))
+    site.operator.do("client", "rotate", "operator")
+    assert re.search(r"night-desk +desk, revoked", site.operator.do("client", "list"))
 
 
 def several_operators(site):
     second = site.second_operator()
 
     def with_both(*words, expect=(0,), replaces=False):
-        proposal = re.search(r"group approve (\w+)", site.do(site.operator, *words, expect=(1,))).group(1)
-        shown = site.do(second, "group", "show")
+        proposal = re.search(r"group approve (\w+)", site.operator.do(*words, expect=(1,))).group(1)
+        shown = second.do("group", "show")
         assert proposal in shown and ("is replaced" in shown) == replaces, shown
-        site.do(second, "group", "approve", proposal, *["--timeout", 5] * (0 not in expect), expect=expect)
+        second.do("group", "approve", proposal, *["--timeout", 5] * (0 not in expect), expect=expect)
 
     with_both("group", "change", "--rotate", 1)
     request = site.request(site.hosts[1], 1, "--lost")
@@ -284,13 +148,13 @@ def several_operators(site):
     del site.hosts[number]
     first = site.operator.begin("group", "change", *request, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE)
     assert any("waiting for" in line for line in first.stderr)
-    site.do(second, "group", "change", "--rotate", 0)
+    second.do("group", "change", "--rotate", 0)
     assert "another operator's change came first" in first.stderr.read() and first.wait() == 1
 
 
 def wait_until_learned(host, slot):
-    wait_until(lambda: '"sequence"' in host.run("log", "--replica", LEARNER, "--from", slot, "--json",
-                                                 expect=(0, 1, 2)), "the learner follows")
+    wait_until(lambda: '"sequence"' in host.run("log", "--replica", LEARNER, "--from", slot, "--json", expect=(0, 1, 2)).stdout,
+               "the learner follows")
 
 
 def learner(site):
@@ -300,7 +164,7 @@ def learner(site):
         if from_snapshot:
             shutil.rmtree(host.files / f"replica-{LEARNER}")
             site.snapshot("learner.bwc")
-            site.do(host, "store", "import", "--replica", LEARNER, host.take(site.operator, "learner.bwc"))
+            host.do("store", "import", "--replica", LEARNER, host.take(site.operator, "learner.bwc"))
         host.start(LEARNER, learn=True)
         site.change("--rotate", 1)
         slot = max(r["executed"] for r in site.all_vote()["replicas"])
@@ -309,7 +173,7 @@ def learner(site):
 
 
 def upgrade(site):
-    """The switch at the end is refused, unless the program has later rules than the older one."""
+    """The program stays the same, so the switch at the end may be refused."""
     for number, host in site.hosts.items():
         host.install()
         host.stop()
@@ -325,8 +189,8 @@ def upgrade(site):
 def compaction(site):
     host = site.hosts[1]
     host.stop()
-    site.do(host, "store", "compact", "--replica", 1)
-    site.do(host, "store", "check", "--replica", 1)
+    host.do("store", "compact", "--replica", 1)
+    host.do("store", "check", "--replica", 1)
     host.start(1)
 
 
@@ -335,7 +199,7 @@ def interrupted_change(site):
     command = site.operator.begin("group", "change", *request, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE)
     assert any("waiting for" in line for line in command.stderr)
     site.operator.interrupt(command)
-    assert "approved, but not made" in site.do(site.operator, "group", "show")
+    assert "approved, but not made" in site.operator.do("group", "show")
     host = site.hosts[number]
     request = site.request(host, number, "--host", f"{host.address}:7400", "--lost")  # other keys, under the same name
     assert "not ready" in site.change(*request, "--timeout", 5, expect=(1,))
@@ -363,9 +227,7 @@ def put_aside(machine):
     (machine.files / "old").mkdir()
     for path in (machine.files / CLUSTER, *machine.files.glob("clients"), *machine.files.glob("replica-*")):
         path.rename(machine.files / "old" / path.name)
-    place = Place(machine.program, machine.dir / "old", machine.before)
-    place.name = machine.name
-    return place
+    return machine.below("old")
 
 
 def restore(site):
@@ -391,7 +253,7 @@ def restore(site):
     old = {machine: put_aside(machine) for machine in (*site.hosts.values(), site.operator, second)}
 
     def step(machine, name, *words):
-        return site.do(old[machine], "group", "restore", name, machine.dir / "backup.bwc", machine.dir / "manifest", *words)
+        return old[machine].do("group", "restore", name, machine.dir / "backup.bwc", machine.dir / "manifest", *words)
 
     requests = [word for number, host in site.hosts.items()
                 for word in site.request(host, number, "--new", "--host", f"{host.address}:7400")]
@@ -418,26 +280,23 @@ def restore(site):
     site.desk.booked |= kept
 
 
-RECIPES = {recipe.__name__: recipe for recipe in (
-    lost_disk, keys_from_the_operator, new_keys, another_port, another_host, one_more_and_one_less, settings, lead,
-    to_seven, engine, clients, several_operators, learner, upgrade, compaction, interrupted_change, absent_member, restore)}
+RECIPES = [lost_disk, keys_from_the_operator, new_keys, another_port, another_host, one_more_and_one_less, settings, lead,
+           to_seven, engine, clients, several_operators, learner, upgrade, compaction, interrupted_change, absent_member, restore]
 
 
-def run_recipes(machines, engine_name, recipes, older, verbose):
-    site = Site(machines, engine_name, older, verbose)
+def run_recipes(machines, recipes):
+    site = Site(machines)
     try:
         for recipe in recipes:
             begun = time.monotonic()
             recipe(site)
-            status = site.all_vote()
+            site.all_vote()
             site.desk.books_again()
             assert all(host.exit_code() is None for host in site.hosts.values())
-            took = time.monotonic() - begun
-            say(f"  {recipe.__name__}: configuration {status['configuration']}, {status['n']} vote; {took:.0f} s")
+            print(f"{recipe.__name__} under {site.engine}: {time.monotonic() - begun:.0f} s", flush=True)
         site.desk.finish()
     finally:
         site.desk.enough.set()
     assert site.desk.booked <= site.bookings(), "acknowledged bookings are lost"
     assert not any((host.files / "clients").exists() for host in site.hosts.values()), "a host has a client's key"
     site.audit()
-    say(f"  all {len(site.desk.booked)} acknowledged bookings are there; the audit says safe")
