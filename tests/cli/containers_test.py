@@ -57,7 +57,7 @@ class Containers(ProcessTest):
         self.cli("start", "--detach")
         self.book("--as", "desk-2")
         self.assertIn("is a mount point", self.try_to_erase())
-        self.assertEqual((self.cluster.replicas()[2]["up"], list(self.home.glob("store.former*"))), (True, []))
+        self.assertEqual((self.status()["up"], list(self.home.glob("store.former*"))), (True, []))
         remote = self.copy_for_clients("operator")
         self.assertIn("it runs, so read its log", self.cli("group", "change", "--rotate", 1, dir=remote, expect=1))
         wait_until(lambda: re.search("gives no keys .* is a mount point", self.cluster.log(2)), "it logs why")

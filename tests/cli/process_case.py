@@ -30,7 +30,7 @@ class ProcessTest(SharedClusterTest):
         return self.begin("replica", "--id", 2, **how)
 
     def status(self):
-        return self.cluster.ask("status", "--timeout", 0.3, expect=None)["replicas"][2]
+        return self.cluster.replicas()[2]
 
     def book(self, *words):
         booking = str(next(BOOKINGS))
@@ -41,6 +41,6 @@ class ProcessTest(SharedClusterTest):
         wait_until(lambda: text in self.log.read_text(), f"the log says '{text}'")
 
     def expect_to_work(self):
-        wait_until(lambda: self.status()["votes"], "it votes")
+        self.cluster.wait_for_votes(2)
         self.book()
         self.cli("status", "--wait", "--timeout", TIMEOUT_S)

@@ -50,7 +50,8 @@ class BothEngines:
         old.rename(data)
         self.assertEqual(replica.wait(TIMEOUT_S), 2)
         self.expect_log("run: breakwater group change --replace 2")
-        self.assertRegex(self.cli("doctor", expect=None), "replica 2 has stopped: .* was replaced .*\n.*fix: .*group change --replace 2")
+        self.assertRegex(self.cli("doctor", expect=None),
+                         "replica 2 has stopped: .* was replaced .*\n.*fix: .*group change --replace 2")
         self.cli("stop")  # no peer can expose the copy now
         self.assertEqual(self.begin("replica", "--id", 2).wait(TIMEOUT_S), 2)
         self.assertRegex(self.cli("health", "--id", 2, expect=1), "is an old copy.*group change --replace 2")
@@ -136,7 +137,7 @@ class Raft(BothEngines, ProcessTest):
         self.assertRegex(self.cli("replica", "--id", 2, expect=2), r"^breakwater: .*replica 2 runs already.*\n$")
         pid = self.cluster.pid(2)
         os.kill(pid, signal.SIGSTOP)
-        self.assertEqual(self.status()["process"], "suspended")
+        self.assertEqual(self.cluster.ask("status", "--timeout", 0.3, expect=None)["replicas"][2]["process"], "suspended")
         self.begin("replica", "--id", 2)
         self.expect_log("is in use by another process")
         os.kill(pid, signal.SIGKILL)
