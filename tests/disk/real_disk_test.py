@@ -56,7 +56,7 @@ class RealDisk(ClusterTest):
 
     def book_until_paused(self):
         def is_paused():
-            reserve_many(self.cluster, 800, "--desks", 4, "--bundle", 16, "--outstanding", 4)
+            reserve_many(self.cluster, 300, "--desks", 4, "--outstanding", 16)
             return self.status()["role"] == "paused"
         wait_until(is_paused, "the replica has used up the space that its file has reserved")
 
@@ -77,7 +77,7 @@ class RealDisk(ClusterTest):
 
     @mounts
     def test_a_full_disk_pauses_a_replica_until_there_is_space(self):
-        self.move_to_small_disk(self.home / "store", "size=24m")
+        self.move_to_small_disk(self.home / "store", "size=1500k")  # so the store reserves only 1 MiB
         self.start_all()
         self.book()
         fill(self.home / "store")
@@ -95,7 +95,7 @@ class RealDisk(ClusterTest):
         self.start(3)
         wait_until(lambda: self.status()["up"], "it starts on a full disk")
         self.book_until_paused()
-        (self.home / "store/filler").unlink()
+        subprocess.run(["mount", "-o", "remount,size=24m", self.home / "store"], check=True)
         wait_until(lambda: self.status()["role"] != "paused", "it resumes")
         self.book()
         self.expect_safe()
