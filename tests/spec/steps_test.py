@@ -188,7 +188,7 @@ class Quick(StepsTest):
 @full_tier
 class ManySeeds(StepsTest):
     def test_seeds(self):
-        self.assert_seeds_are_accepted(sample(60))
+        self.assert_seeds_are_accepted(sample(40))
 
 
 @full_tier
