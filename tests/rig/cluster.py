@@ -1,4 +1,5 @@
 """A cluster of real processes in a directory of its own. Whatever goes wrong raises AssertionError."""
+import atexit
 import contextlib
 import json
 import os
@@ -37,8 +38,10 @@ class Cluster:
         self.dir = self.tmp / "cluster"
         self.first_port, self.port_lock = reserve_ports()
         self.children = []
+        atexit.register(self.close)  # after Ctrl-C, unittest skips its cleanups
 
     def close(self):
+        atexit.unregister(self.close)
         self.end_children()
         while pids := self.processes():
             for pid in pids:

@@ -16,7 +16,7 @@ class Load:
 
     def start(self):
         self.stopping.clear()
-        self.thread = threading.Thread(target=self.book)
+        self.thread = threading.Thread(target=self.book, daemon=True)
         self.thread.start()
         self.expect_bookings()
 
