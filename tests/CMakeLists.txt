@@ -1,14 +1,15 @@
 find_package(Boost CONFIG REQUIRED COMPONENTS unit_test_framework)
 find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 if(CMAKE_UNITY_BUILD_BATCH_SIZE EQUAL 0)
-  set(CMAKE_UNITY_BUILD_BATCH_SIZE 34)  # more would not fit the memory that scripts/jobs allows
+  set(CMAKE_UNITY_BUILD_BATCH_SIZE 36)  # more would not fit the memory that scripts/jobs allows
 endif()
 # With little optimization and no line numbers, the tests compile and link faster. The preset `debug` has line numbers.
 add_compile_options("$<$<CONFIG:RelWithDebInfo>:-Og;-g0>")
 add_link_options($<$<CONFIG:RelWithDebInfo>:-Wl,--strip-debug>)
 
 breakwater_precompile(bw_precompiled_tests <boost/test/unit_test.hpp> <boost/test/data/test_case.hpp>
-                      <boost/test/data/monomorphic.hpp>)
+                      <boost/test/data/monomorphic.hpp> <fstream> <random> <thread>
+                      [["booking/booking_machine.hpp"]] [["faults/sim/run.hpp"]])
 target_link_libraries(bw_precompiled_tests PUBLIC bw_internal Boost::unit_test_framework)
 add_library(bw_test_main OBJECT support/main.cpp)
 target_link_libraries(bw_test_main PUBLIC bw_internal Boost::unit_test_framework)
@@ -89,4 +90,5 @@ if(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
 endif()
 
 # A new build directory knows no durations. The longest suites must start first all the same.
-set_tests_properties(sim hazards unit PROPERTIES COST 100)
+set_tests_properties(sim hazards unit overload cli_process observability_verdict integration_recipes package_ansible
+                     PROPERTIES COST 100)

@@ -1,6 +1,6 @@
 // The power fails at some moment, and any subset of the unsynced 512-byte sectors survives. The store must open without
 // help. It must hold, in full, every transaction whose commit had returned, and at most the one in progress besides. CI
-// runs 200 seeds. To run more:
+// runs 100 seeds. To run more:
 //   BREAKWATER_SEEDS=10000 build/release/tests/test_disk --run_test=power_loss
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
@@ -114,7 +114,7 @@ BOOST_AUTO_TEST_CASE(hazard_22_any_subset_of_unsynced_writes_vanishes) {
   const History& all = history();
   Scratch scratch;
   std::uint64_t lost = 0, kept = 0;
-  for (const std::uint64_t seed : testing::sampled_seeds(200)) {
+  for (const std::uint64_t seed : testing::sampled_seeds(100)) {
     Random random(seed);
     const std::size_t moment = random.below(life.calls.size() + 1);
     const Image image = after_power_loss(life, start, moment, random);

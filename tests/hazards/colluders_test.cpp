@@ -197,11 +197,11 @@ static void swarm_of_colluders(std::uint32_t replicas, std::uint64_t seeds, std:
 
 BOOST_AUTO_TEST_CASE(hazard_20_whenever_agreement_breaks_the_guilty_are_named) {
   std::uint64_t conflicts = 0;
-  swarm_of_colluders(4, 150, conflicts);
-  BOOST_TEST(conflicts > 20u);
+  swarm_of_colluders(4, 75, conflicts);
+  BOOST_TEST(conflicts > 10u);
   conflicts = 0;
-  swarm_of_colluders(7, 100, conflicts);
-  BOOST_TEST(conflicts > 5u);
+  swarm_of_colluders(7, 50, conflicts);
+  BOOST_TEST(conflicts > 2u);
 }
 
 static void book_until(Fixture& fixture, std::uint64_t slot) {

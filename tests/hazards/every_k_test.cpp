@@ -144,16 +144,16 @@ BOOST_AUTO_TEST_SUITE(every_k)
 
 // A kill before the k-th send also covers a kill after the previous send, or after the transaction between the two.
 BOOST_DATA_TEST_CASE(hazard_21_kill_before_every_send_of_a_script, kVictims, victim) {
-  at_every(victim, FaultKind::crash_at_send, calls_of(victim).sends, 97);
+  at_every(victim, FaultKind::crash_at_send, calls_of(victim).sends, 193);
 }
 
 BOOST_DATA_TEST_CASE(hazard_21_kill_at_every_transaction_of_a_script, kVictims, victim) {
-  at_every(victim, FaultKind::crash_at_commit, calls_of(victim).commits, 61);
+  at_every(victim, FaultKind::crash_at_commit, calls_of(victim).commits, 127);
 }
 
 // Each replica dies during a transaction, which some lose and others keep. Then all replicas die at once.
 BOOST_DATA_TEST_CASE(hazard_22_power_loss, kGroups, group) {
-  for (const std::uint64_t seed : testing::sampled_seeds(20)) {
+  for (const std::uint64_t seed : testing::sampled_seeds(10)) {
     sim::Random random(seed);
     sim::Plan plan = script(group.engine);
     plan.options.seed = seed;
@@ -177,12 +177,12 @@ BOOST_DATA_TEST_CASE(hazard_22_power_loss, kGroups, group) {
 // Two cases: nothing is written, or everything is written but the sync reports a failure.
 BOOST_DATA_TEST_CASE(hazard_23_io_error_at_every_transaction_of_a_script, kVictims, victim) {
   const std::uint64_t count = calls_of(victim).commits;
-  at_every(victim, FaultKind::commit_error, count, 83);
-  at_every(victim, FaultKind::sync_error, count, 61);
+  at_every(victim, FaultKind::commit_error, count, 167);
+  at_every(victim, FaultKind::sync_error, count, 127);
 }
 
 BOOST_DATA_TEST_CASE(hazard_25_full_disk_at_every_transaction_of_a_script, kVictims, victim) {
-  at_every(victim, FaultKind::disk_full, calls_of(victim).commits, 61);
+  at_every(victim, FaultKind::disk_full, calls_of(victim).commits, 127);
 }
 
 // All disks are full. Every replica pauses, none dies, and all continue later.

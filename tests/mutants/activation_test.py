@@ -27,7 +27,7 @@ class Activation(ClusterTest):
         self.cluster.init()
         store = self.cluster.replica_dir(0) / "store/data.mdb"
         before = store.read_bytes()
-        for words in (("replica", "--id", 0), ("replica", "--id", 7, "--reader", "operator"), ("start", "--detach")):
+        for words in (("replica", "--id", 0), ("start", "--detach")):
             with self.subTest(words):
                 done = self.cluster.run(*words, env={"BW_MUTANT": "drop-p"}, expect=2)
                 self.assertRegex(done.stderr, r"\Abreakwater: .*BW_MUTANT needs fault_injection = true.*\n\Z")

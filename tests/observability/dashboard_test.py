@@ -24,7 +24,7 @@ class Live(BrowserTest):
         self.browser.open(self.dashboard)
         self.see("#headline", "^All 4 replicas are up, and replica 0 leads. No suite was sold twice.$")
         self.do("book")
-        self.see("#suites-hint", "[1-9][0-9]* of 200 suites taken")
+        self.see("#suites-hint", "[1-9][0-9]* of 100 suites taken")
         self.see("#slots .what", r"C-\d+ → load-")
         wait_until(lambda: len(self.browser.texts(".slot:last-child .cast")) == 8, "four replicas have voted twice")
         self.see("#slots", "Slot.*" * 5)

@@ -7,7 +7,7 @@ import tempfile
 import unittest
 
 from package.debian import make_package, run
-from rig import ROOT
+from rig import PROGRAM, ROOT
 
 # Exit code 2 needs the operator, so a restart would not help. SIGTERM is a clean stop.
 COMMON = {"Type": "notify", "Restart": "on-failure", "RestartPreventExitStatus": "2", "KillSignal": "SIGTERM",
@@ -42,9 +42,9 @@ class Package(unittest.TestCase):
         return run("dpkg-deb", "-f", self.file, name).strip()
 
     def test_what_it_says_of_itself(self):
-        version = re.search(r"project\(breakwater VERSION ([\d.]+)", (ROOT / "CMakeLists.txt").read_text()).group(1)
+        version = run(PROGRAM, "--version").split()[1]
         self.assertEqual(self.field("Package"), "breakwater")
-        self.assertEqual(self.field("Version"), version)
+        self.assertEqual(self.field("Version"), version.replace("-", "~"))
         self.assertEqual(self.field("Architecture"), run("dpkg", "--print-architecture").strip())
         depends = {entry.split()[0] for entry in self.field("Depends").split(",")}
         for needed in ("libc6", "libstdc++6", "libsodium23", "libzmq5", "liblmdb0", "systemd"):

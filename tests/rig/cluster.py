@@ -40,14 +40,15 @@ class Cluster:
         self.children = []
         atexit.register(self.close)  # after Ctrl-C, unittest skips its cleanups
 
-    def close(self):
+    def close(self, keeps_files=False):
         atexit.unregister(self.close)
         self.end_children()
         while pids := self.processes():
             for pid in pids:
                 kill_process(pid)
         self.port_lock.close()
-        shutil.rmtree(self.tmp)
+        if not keeps_files:
+            shutil.rmtree(self.tmp)
 
     def __enter__(self):
         return self

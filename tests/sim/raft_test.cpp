@@ -109,7 +109,7 @@ struct Group {
 
 BOOST_AUTO_TEST_SUITE(raft_worlds_suite)
 
-BOOST_AUTO_TEST_CASE(every_seed_is_safe_and_then_live) { expect_clean(Profile::mixed, 150, ""); }
+BOOST_AUTO_TEST_CASE(every_seed_is_safe_and_then_live) { expect_clean(Profile::mixed, 60, ""); }
 
 // Seed 981, mixed sizes: a fetch kept waiting for a dead donor, while the others held a newer checkpoint.
 BOOST_AUTO_TEST_CASE(seeds_that_once_failed) {

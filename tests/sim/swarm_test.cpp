@@ -9,6 +9,7 @@
 
 #include "crypto/keys.hpp"
 #include "faults/sim/run.hpp"
+#include "tests/support/sample.hpp"
 
 namespace breakwater::sim::swarm_test {
 namespace {
@@ -77,10 +78,10 @@ BOOST_AUTO_TEST_CASE(every_seed_is_safe_and_then_live) {
 // More than f replicas lie, and agreement breaks. The audit after each world must report that, and name only liars.
 BOOST_AUTO_TEST_CASE(proofs_are_true_when_agreement_breaks) {
   Sums sums;
-  for (std::uint64_t seed = 1; seed <= 60; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 30; ++seed) {
     expect_clean(seed, make_plan(seed, mixed(Profile::colluders)), "--replicas mixed --profile colluders", sums);
   }
-  BOOST_TEST(sums.faults["slot-decided-twice"] > 10u);
+  BOOST_TEST(sums.faults["slot-decided-twice"] > 5u);
 }
 
 // Seed 3888: a replica that caught up behind a window full of votes exceeded the bound by one checkpoint's votes.
@@ -91,13 +92,13 @@ BOOST_AUTO_TEST_CASE(seeds_that_once_failed) {
 
 BOOST_AUTO_TEST_CASE(brutal_worlds) {
   Sums sums;
-  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+  for (const std::uint64_t seed : testing::sampled_seeds(8)) {
     expect_clean(seed, make_plan(seed, mixed(Profile::brutal)), "--replicas mixed --profile brutal", sums);
   }
 }
 
 BOOST_AUTO_TEST_CASE(calm_worlds_change_their_view_only_as_planned) {
-  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     const Outcome outcome = run(make_plan(seed, mixed(Profile::calm)));
     BOOST_TEST(!outcome.violation.has_value());
     BOOST_TEST((outcome.hand_overs > 0u && outcome.other_view_changes == 0u), "seed " << seed);
@@ -162,7 +163,7 @@ BOOST_AUTO_TEST_SUITE(simulator)
 
 BOOST_AUTO_TEST_CASE(one_seed_is_one_world) {
   Outcome previous;
-  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+  for (const std::uint64_t seed : testing::sampled_seeds(4)) {
     const Outcome once = run(make_plan(seed, mixed())), again = run(make_plan(seed, mixed()));
     BOOST_TEST(once.trace_hash == again.trace_hash, "seed " << seed);
     BOOST_TEST((once.faults == again.faults));

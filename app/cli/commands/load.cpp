@@ -24,7 +24,7 @@ struct LoadArguments {
 // A voyage lasts about two seconds, so that a dashboard has little to draw. Old voyages close, so that the state stays
 // small however long the load runs.
 LoadOptions steady_load(double rate, std::chrono::milliseconds timeout) {
-  constexpr double kMinSuites = 200;
+  constexpr double kMinSuites = 100;
   constexpr std::uint32_t kMaxBookings = 100'000;
   bench::Workload workload = bench::Workload::with_unique_names("load");
   workload.suites = static_cast<std::uint32_t>(std::clamp<double>(2 * rate, kMinSuites, booking::kMaxSuitesPerClass));

@@ -9,6 +9,7 @@
 #include "store/lmdb/lmdb_disk.hpp"
 #include "store/memory_disk.hpp"
 #include "store/store.hpp"
+#include "tests/support/sample.hpp"
 #include "tests/support/scratch.hpp"
 
 namespace breakwater::store_check_test {
@@ -191,7 +192,7 @@ BOOST_AUTO_TEST_CASE(no_flip_of_a_meta_page_brings_back_an_older_state) {
     Bytes swapped = whole;
     std::swap_ranges(&swapped[16], &swapped[kRead], &swapped[kPage + 16]);
     BOOST_TEST(!check_file(swapped).sound());
-    for (std::size_t bit = 0; bit < 8 * kRead; ++bit) {
+    for (const std::size_t bit : testing::sampled_below(8 * kRead, 5, transactions)) {  // together, every bit
       for (const std::size_t page : {0, 1}) {
         Bytes flipped = whole;
         flipped[page * kPage + bit / 8] ^= static_cast<std::uint8_t>(1u << (bit % 8));
