@@ -6,7 +6,7 @@ option(BUILD_TESTING "Build the tests and the micro-benchmarks; needs Boost.Test
 option(BREAKWATER_LIBPQ "Let `changes --to` write to PostgreSQL, if libpq is there" ON)
 option(BREAKWATER_MUTANTS "Compile in the bugs that the simulator and fault injection can switch on" ON)
 option(BREAKWATER_WERROR "Warnings are errors" OFF)
-option(BREAKWATER_FUZZERS "Build the libFuzzer programs: clang only, preset sanitize" OFF)
+option(BREAKWATER_FUZZERS "Build the libFuzzer program: clang only, preset sanitize" OFF)
 list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/scripts/cmake)
 include(compiler)
 

@@ -40,7 +40,7 @@ add_executable(test_overload EXCLUDE_FROM_ALL ${overload})
 target_link_libraries(test_overload PRIVATE bw_internal breakwater::server ${allocator})
 breakwater_optimize(test_overload -O1)  # or the attackers would be too slow
 add_test(NAME overload COMMAND test_overload)
-set_tests_properties(overload PROPERTIES LABELS long)
+set_tests_properties(overload PROPERTIES LABELS long RUN_SERIAL TRUE)  # it takes all processors
 
 # The Python modules: tests/FOLDER/NAME_test.py is the test FOLDER_NAME.
 set(environment BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater> BREAKWATER_HAS_LIBPQ=${has_libpq}
@@ -90,5 +90,5 @@ if(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
 endif()
 
 # A new build directory knows no durations. The longest suites must start first all the same.
-set_tests_properties(sim hazards unit overload cli_process observability_verdict integration_recipes package_ansible
+set_tests_properties(sim hazards unit cli_process observability_verdict integration_recipes package_ansible
                      PROPERTIES COST 100)

@@ -196,13 +196,6 @@ void BenchLoad::count(const Client::Answer& answer, Clock::time_point due) {
   }
 }
 
-bench::Histogram BenchLoad::waiting_us(Clock::time_point now) const {
-  bench::Histogram waiting;
-  for (const auto& [first, due] : in_flight_)
-    waiting.add(static_cast<std::uint64_t>(time_between(due, now).count()), options_.bundle);
-  return waiting;
-}
-
 bench::Window BenchLoad::take_window() {
   const Clock::time_point now = Clock::now();
   bench::Window taken = std::exchange(window_, {});
@@ -223,7 +216,7 @@ std::string BenchLoad::clean_up(std::chrono::milliseconds timeout) {
     before = unclosed_.size();
     close_voyage(*unclosed_.begin());
   }
-  totals_.give_up(in_flight_.size() * options_.bundle);
+  totals_.give_up(waiting_commands());
   return left_behind();
 }
 

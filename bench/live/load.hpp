@@ -60,8 +60,7 @@ class BenchLoad {
   // ended by then count as unknown. It does not throw.
   std::string clean_up(std::chrono::milliseconds timeout);
 
-  // How long the commands that are not answered yet have waited, one value per command.
-  bench::Histogram waiting_us(Clock::time_point now) const;
+  std::uint64_t waiting_commands() const { return in_flight_.size() * options_.bundle; }
   // Returns the clients' part of a window: the commands and latencies since the last call.
   bench::Window take_window();
   const LoadTotals& totals() const { return totals_; }

@@ -18,14 +18,14 @@ inline constexpr std::size_t kMaxWaitingInputBytes = std::size_t{64} << 20;
 // A short input counts as this many bytes. That covers its bookkeeping, and keeps a backlog from growing stale.
 inline constexpr std::size_t kMinInputBytes = 8192;
 
-// All input from peers and clients enters here. A process and the simulator both use it like this:
+// All input from peers and clients enters here. A replica's process uses it like this:
 //
 //   admits(), push()    each input as it arrives, undecoded, so that it costs little before its turn.
 //   take(), charge()    the next input in the fair order, and the time that it took to handle.
 //   drain()             the work for a peer's input that was useless, and for every input of a client.
 //   executed()          each slot and request. Only now is a request known to be useful, so its tokens come back.
 //
-// Times are nanoseconds of the caller's clock, real or modelled. Inputs of one principal keep their order.
+// Times are nanoseconds of the caller's clock. Inputs of one principal keep their order.
 // Deterministic. One thread. `Item` may be move-only.
 template <class Item>
 class AdmissionQueue {

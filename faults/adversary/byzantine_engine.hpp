@@ -98,7 +98,7 @@ class ByzantineEngine : public ForwardingEngine {
 //
 // Wraps `correct` in a lying engine. The liar changes only outgoing messages, and persists what the correct engine
 // persists. It is deterministic. `signer` must outlive it and signs only as this replica. Returns `correct` itself if
-// the strategy lies only to clients.
+// the strategy only lies to clients, or only delays messages.
 std::unique_ptr<Engine> decorate(std::unique_ptr<Engine> correct, const Strategy& strategy, const pbft::Config& config,
                                  Signer& signer);
 // The same for Raft, where nothing is signed. If only a leader can tell the lie, the liar first gets itself elected.

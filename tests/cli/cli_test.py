@@ -4,6 +4,7 @@ import pathlib
 import re
 
 from rig import ClusterTest, run_program
+from rig.refusal import expect_refusal
 
 PARSER_NOISE = r"\b(?:FLOAT|UINT|TEXT|INT|BOOLEAN)\b|\de\+\d|At Most|not in range|not in \{"
 
@@ -16,8 +17,7 @@ def commands_under(*path):
 
 class CommandLine(ClusterTest):
     def expect_refusal(self, done, named):
-        self.assertEqual((done.returncode, done.stdout), (2, ""), done)
-        self.assertRegex(done.stderr, rf"\Abreakwater: .*{re.escape(named)}.*\n\Z")
+        expect_refusal(done, named)
         self.assertNotRegex(done.stderr, PARSER_NOISE)
 
     def test_the_help_groups_every_command_by_use(self):

@@ -5,9 +5,9 @@ import re
 import shlex
 import shutil
 
-from integration.refusal import expect_refusal
 from integration.used_stores import copy
 from rig import ClusterTest
+from rig.refusal import expect_refusal
 from rig.replay import Replay
 
 # For a cluster that has never run: the command, and what its line must contain.
@@ -159,24 +159,9 @@ class BadInput(ClusterTest):
 
 
 class OneReplicaFails(ClusterTest):
-    def expect_three_replicas_serve(self):
-        Replay(self.cluster, 7, 20, "--desks", 2).expect_all_answered()
-        self.assertEqual(sum(replica["up"] for replica in self.cluster.replicas().values()), 3)
-
     def test_a_replica_without_its_key_is_named_and_the_others_continue(self):
         self.cluster.init()
         (self.cluster.replica_dir(2) / "key").unlink()
         self.assertRegex(self.cluster.run("start", "--detach", expect=2).stderr, r"\A.*replica-2/key.*\n\Z")
-        self.expect_three_replicas_serve()
-
-    def test_a_replica_that_lost_its_store_stays_out(self):
-        """The replica may have made promises that it no longer remembers."""
-        self.cluster.launch()
-        self.cluster.kill(3)
-        shutil.rmtree(self.cluster.replica_dir(3) / "store")
-        refused = self.cluster.run("replica", "--id", 3, expect=2)
-        self.assertEqual(refused.stdout, "")
-        self.assertIn("replica-3/store is missing or empty", refused.stderr.splitlines()[-1])  # its log comes before that
-        self.expect_three_replicas_serve()
-        report = self.cluster.ask("audit", expect=3)  # only the lost store could show what that replica decided
-        self.assertEqual((report["verdict"], report["missing_stores"]), ("indeterminate", [3]))
+        Replay(self.cluster, 7, 20, "--desks", 2).expect_all_answered()
+        self.assertEqual(sum(replica["up"] for replica in self.cluster.replicas().values()), 3)

@@ -7,7 +7,7 @@ import os
 import re
 import signal
 
-from integration.refusal import expect_refusal
+from rig.refusal import expect_refusal
 from rig import PROGRAM, ClusterTest, full_tier, wait_until
 from rig.replay import executed
 

@@ -3,7 +3,7 @@ import json
 import os
 import signal
 
-from integration.refusal import expect_refusal
+from rig.refusal import expect_refusal
 from rig import PROGRAM, ClusterTest, full_tier, run_program, wait_until
 
 ENGINES = "raft", "pbft"

@@ -49,7 +49,7 @@ class Crashes(ClusterTest):
         cluster, victims = self.cluster, random.Random(4)
         cluster.init(settings=FREQUENT_CHECKPOINTS)
         cluster.start()
-        replay = None
+        replay, deaths_under_load = None, 0
         for death in range(3):
             if replay is None or replay.has_ended():
                 if replay:
@@ -57,9 +57,11 @@ class Crashes(ClusterTest):
                 replay = Replay(cluster, death, 120, "--desks", 2, "--capacity", "default=5000")
             victim = victims.choice(followers(cluster))
             cluster.kill(victim)
+            deaths_under_load += not replay.has_ended()
             reached = executed(cluster)
             cluster.start()
             # f is 1, so the victim must catch up before the next replica dies.
             wait_until(lambda: replay.has_ended() or executed(cluster, victim) > reached, "the victim takes part again")
+        self.assertGreater(deaths_under_load, 0)
         replay.expect_all_answered()
         expect_one_history(cluster)

@@ -2,7 +2,7 @@
 import time
 
 from integration.live_client import run_live_client
-from integration.refusal import expect_refusal
+from rig.refusal import expect_refusal
 from rig import ClusterTest, SharedClusterTest, wait_until
 
 

@@ -26,6 +26,9 @@ class LostStore(ClusterTest):
         self.assertRegex(refusal(cluster, lost), f"replica-{lost}/store is missing or empty.*breakwater group change --replace {lost}")
         self.assertIn(f"replica {lost} ended", cluster.run("start", "--detach", expect=2).stderr)  # although a quorum answers
         replay.expect_all_answered()
+        if self.engine == "pbft":  # only the lost store could show what that replica decided
+            report = cluster.ask("audit", expect=3)
+            self.assertEqual((report["verdict"], report["missing_stores"]), ("indeterminate", [lost]))
 
     def edit_engine(self, engine):
         """Edits the file as a person would: changes the engine's name, and removes the settings of one engine."""

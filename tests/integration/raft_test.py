@@ -7,24 +7,17 @@ from rig.replay import Replay, count_accepted, slots_of
 class Raft(ClusterTest):
     engine = "raft"
 
-    def expect_a_replay_to_be_answered(self, size, *init):
+    def test_five_replicas_answer_a_replay(self):
         cluster = self.cluster
-        cluster.init(*init, settings=FREQUENT_CHECKPOINTS)
+        cluster.init("--replicas", 5, settings=FREQUENT_CHECKPOINTS)
         cluster.start()
         summary = Replay(cluster, 1, 300, "--desks", 4).expect_all_answered()
         expect_one_history(cluster)
         status = cluster.ask("status", "--wait")
-        self.assertEqual([status[name] for name in ("engine", "n", "f", "quorum", "quorum_healthy")],
-                         ["raft", size, (size - 1) // 2, size // 2 + 1, True])
+        self.assertEqual([status[name] for name in ("engine", "n", "f", "quorum", "quorum_healthy")], ["raft", 5, 2, 3, True])
         self.assertIn("none may lie", status["survives"])
-        for number in range(size):
+        for number in range(5):
             self.assertEqual(count_accepted(slots_of(cluster, number)), summary["accepted"])
-
-    def test_three_replicas_answer_a_replay(self):
-        self.expect_a_replay_to_be_answered(3)
-
-    def test_five_replicas_answer_a_replay(self):
-        self.expect_a_replay_to_be_answered(5, "--replicas", 5)
 
     def test_one_command_and_its_reading(self):
         cluster = self.cluster

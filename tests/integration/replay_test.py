@@ -2,7 +2,7 @@
 import json
 import signal
 
-from integration.refusal import expect_refusal
+from rig.refusal import expect_refusal
 from rig import Cluster, ClusterTest, wait_until
 from rig.replay import Replay, executed, slots_of
 

@@ -4,7 +4,7 @@ import pathlib
 import tempfile
 import unittest
 
-from integration.refusal import expect_refusal
+from rig.refusal import expect_refusal
 from rig import run_program
 
 

@@ -3,7 +3,6 @@ import shutil
 import subprocess
 
 from rig import FREQUENT_CHECKPOINTS, SharedClusterTest
-from rig.cluster import kill_process
 from rig.replay import Replay
 
 
@@ -31,9 +30,7 @@ class UsedStoresTest(SharedClusterTest):
         copy(self.saved, self.cluster.dir)
 
     def tearDown(self):
-        self.cluster.end_children()
-        for pid in self.cluster.processes():
-            kill_process(pid)
+        self.cluster.end_processes()
         shutil.rmtree(self.cluster.dir)
 
     def data_file(self, number):

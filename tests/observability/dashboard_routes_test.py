@@ -29,10 +29,21 @@ class Routes(DashboardTest):
         for headers, status in (({}, 202), ({"Authorization": "Bearer 0"}, 401), ({"Authorization": ""}, 401),
                                 ({"Origin": "http://evil.example"}, 403), ({"Host": "evil.example"}, 403)):
             self.assertEqual(self.play({"action": "heal"}, **headers), status, headers)
-        for body in ([], "kill", {"action": "rm"}, {"action": "kill"}, {"action": "kill", "replica": -1}, {"action": "kill", "replica": 2**32}):
+        for body in ([], "stop", {"action": "rm"}, {"action": "stop"}, {"action": "stop", "replica": -1}, {"action": "stop", "replica": 2**32}):
             self.assertEqual(self.play(body), 400, body)
         self.assertEqual(get(self.gateway.url + "/board/play")[0], 405)
         self.assertEqual(get(self.gateway.url + "/board/events?after=x")[0], 400)
+
+    def test_the_commands_of_the_buttons_end_with_a_killed_gateway(self):
+        self.cluster.launch("--fault-injection")
+        self.start_dashboard()
+        replicas = set(self.cluster.processes()) - {self.gateway.process.pid}
+        self.assertEqual(self.play({"action": "slow", "replica": 3}), 202)
+        wait_until(lambda: self.cluster.replicas()[3]["slowed"] == [0, 1, 2], "the links are slow")
+        self.assertEqual(self.play({"action": "book"}), 202)
+        wait_until(lambda: self.cluster.replicas()[1]["executed"] > 8, "the load books")
+        self.gateway.kill()
+        wait_until(lambda: set(self.cluster.processes()) == replicas, "only the replicas run")
 
     def test_a_page_that_others_can_reach_has_no_token(self):
         self.cluster.init("--fault-injection")

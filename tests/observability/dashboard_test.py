@@ -8,7 +8,7 @@ class Live(BrowserTest):
     def do(self, action, replica=None):
         if replica is not None:
             self.browser.choose("#target", replica)
-        if self.browser.texts("#more[aria-expanded=false]") and action not in ("lie", "kill", "cut", "book"):
+        if self.browser.texts("#more[aria-expanded=false]") and action not in ("lie", "stop", "cut", "book"):
             self.browser.click("#more")
         self.browser.click("#do-" + action)
 
@@ -53,7 +53,7 @@ class Live(BrowserTest):
         self.browser.open(self.dashboard)
         self.see("#headline", "^All 4")
         self.expect_figures_of_status()
-        self.do("kill", 3)
+        self.do("stop", 3)
         self.see("#headline", "^Replica 3 is down, but 3 of 4 are enough")
         self.assertFalse(self.cluster.replicas()[3]["up"])
         self.do("cut", 2)

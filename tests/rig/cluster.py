@@ -42,10 +42,7 @@ class Cluster:
 
     def close(self, keeps_files=False):
         atexit.unregister(self.close)
-        self.end_children()
-        while pids := self.processes():
-            for pid in pids:
-                kill_process(pid)
+        self.end_processes()
         self.port_lock.close()
         if not keeps_files:
             shutil.rmtree(self.tmp)
@@ -87,6 +84,12 @@ class Cluster:
         while self.children[keep:]:
             with self.children.pop() as child:
                 child.kill()
+
+    def end_processes(self):
+        self.end_children()
+        while pids := self.processes():
+            for pid in pids:
+                kill_process(pid)
 
     def processes(self):
         """Returns the ids of all processes that name `tmp` on their command line."""

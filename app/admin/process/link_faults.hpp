@@ -26,11 +26,6 @@ std::set<ReplicaId> send_link_faults(const ClusterDir& cluster, const std::map<R
 // strategy or replica.
 std::set<ReplicaId> set_strategies(const ClusterDir& cluster, const std::set<ReplicaId>& ids,
                                    const std::string& strategy, std::chrono::milliseconds timeout);
-// The same for one replica. Returns whether it has confirmed.
-inline bool set_strategy(const ClusterDir& cluster, ReplicaId id, const std::string& strategy,
-                         std::chrono::milliseconds timeout) {
-  return set_strategies(cluster, {id}, strategy, timeout).empty();
-}
 
 // Throws a UserError that begins with `what`, unless the cluster allows fault injection.
 void expect_fault_injection(const ClusterDir& cluster, std::string_view what);

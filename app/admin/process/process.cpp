@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <poll.h>
 #include <signal.h>
+#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -20,8 +21,10 @@ namespace breakwater {
 
 namespace {
 
-[[noreturn]] void exec_child(const std::vector<std::string>& words, const std::string& log) noexcept {
+[[noreturn]] void exec_child(const std::vector<std::string>& words, const std::string& log,
+                             Lifetime lifetime) noexcept {
   ::setsid();
+  if (lifetime == Lifetime::ends_with_caller) ::prctl(PR_SET_PDEATHSIG, SIGTERM);
   const int in = ::open("/dev/null", O_RDONLY);
   const int out = ::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0600);
   if (in < 0 || out < 0) ::_exit(127);
@@ -87,7 +90,7 @@ std::optional<std::string> host_problem_of(const ClusterDir& cluster, ReplicaId 
   return report && has_host_problem(*report) ? std::optional(printable(report->waiting_for)) : std::nullopt;
 }
 
-pid_t spawn_program(std::vector<std::string> words, const std::filesystem::path& log) {
+pid_t spawn_program(std::vector<std::string> words, const std::filesystem::path& log, Lifetime lifetime) {
   constexpr std::string_view kReplaced = " (deleted)";  // by an upgrade, while this process runs
   std::string program = std::filesystem::read_symlink("/proc/self/exe").string();
   if (program.ends_with(kReplaced)) program.resize(program.size() - kReplaced.size());
@@ -99,7 +102,7 @@ pid_t spawn_program(std::vector<std::string> words, const std::filesystem::path&
   const pid_t pid = ::fork();
   if (pid != 0) ::sigprocmask(SIG_SETMASK, &before, nullptr);
   if (pid < 0) throw UserError("cannot start another process; raise this user's process limit (ulimit -u)");
-  if (pid == 0) exec_child(words, log.string());
+  if (pid == 0) exec_child(words, log.string(), lifetime);
   return pid;
 }
 

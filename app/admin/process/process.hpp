@@ -9,9 +9,12 @@
 
 namespace breakwater {
 
+// `ends_with_caller`: the child gets SIGTERM when the thread that started it ends, also if that is killed.
+enum class Lifetime : std::uint8_t { independent, ends_with_caller };
 // Runs this program in a new session with the arguments `words`. Appends its output to `log`. The child inherits
 // no descriptor. Throws UserError.
-pid_t spawn_program(std::vector<std::string> words, const std::filesystem::path& log);
+pid_t spawn_program(std::vector<std::string> words, const std::filesystem::path& log,
+                    Lifetime lifetime = Lifetime::independent);
 
 // Whether a process holds the lock of that replica's directory, in whichever container, and however it was started.
 bool is_running(const ClusterDir& cluster, ReplicaId id);

@@ -24,7 +24,7 @@ struct LoadArguments {
 // A voyage lasts about two seconds, so that a dashboard has little to draw. Old voyages close, so that the state stays
 // small however long the load runs.
 LoadOptions steady_load(double rate, std::chrono::milliseconds timeout) {
-  constexpr double kMinSuites = 100;
+  constexpr double kMinSuites = 100;  // the dashboard draws so many
   constexpr std::uint32_t kMaxBookings = 100'000;
   bench::Workload workload = bench::Workload::with_unique_names("load");
   workload.suites = static_cast<std::uint32_t>(std::clamp<double>(2 * rate, kMinSuites, booking::kMaxSuitesPerClass));
@@ -47,10 +47,9 @@ void run_load(BenchLoad& load, std::optional<double> seconds, BenchLoad::Clock::
   do {
     load.run_until(std::min(end, Clock::now() + std::chrono::milliseconds(500)));
     const bench::Window last = load.take_window();
-    const std::uint64_t waiting = load.waiting_us(Clock::now()).count();
     progress.show(load.totals().accepted,
                   fmt::format("now {:.0f} a second, p50 {:.1f} ms, {} waiting; Ctrl-C stops", last.throughput_per_s(),
-                              static_cast<double>(last.latency_us.percentile(0.5)) / 1000, waiting));
+                              static_cast<double>(last.latency_us.percentile(0.5)) / 1000, load.waiting_commands()));
   } while (Clock::now() < end);
 }
 

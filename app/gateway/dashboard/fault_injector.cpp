@@ -17,7 +17,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::size_t kMaxRequests = 8;
-const std::set<std::string> kReplicaActions = {"lie", "restart", "kill", "cut", "slow", "remove", "replace"};
+const std::set<std::string> kReplicaActions = {"lie", "restart", "stop", "cut", "slow", "remove", "replace"};
 const std::set<std::string> kGroupActions = {"heal", "book", "rush", "add", "engine"};
 
 using Words = std::vector<std::string>;
@@ -34,7 +34,8 @@ std::string links_of(const ClusterDir& cluster, ReplicaId replica) {
 // Turns each action into commands of this program. A load and a change of the group run in the background.
 class ActionRunner {
  public:
-  ActionRunner(ClusterDir known, EventBuffer& event_buffer) : known_(std::move(known)), event_buffer_(event_buffer) {}
+  ActionRunner(ClusterDir known, EventBuffer& event_buffer, std::stop_token stop)
+      : known_(std::move(known)), event_buffer_(event_buffer), stop_(std::move(stop)) {}
 
   void run(const FaultRequest& request) {
     const ClusterDir cluster = open_again(known_);
@@ -44,7 +45,7 @@ class ActionRunner {
       throw UserError("the group has replicas " + ids_of(cluster.config));
     const std::string links = links_of(cluster, request.replica);
     if (action == "lie") start_lie(cluster, request);
-    else if (action == "kill") run_to_end({"stop", "--id", id});
+    else if (action == "stop") run_to_end({"stop", "--id", id});
     else if (action == "restart") restart(id);
     else if (action == "cut") run_to_end({"links", "--loss", "1", "--between", links});
     else if (action == "slow") run_to_end({"links", "--delay-ms", "100", "--jitter-ms", "20", "--between", links});
@@ -91,7 +92,9 @@ class ActionRunner {
     std::optional<Job> job;
     start(job, std::move(words));
     std::optional<Job::End> end;
-    while (!(end = job->end())) step();
+    for (; !(end = job->end()); step()) {
+      if (stop_.stop_requested()) throw UserError("the gateway stops");
+    }
     if (end->code != 0) throw UserError(end->last_line);
     event_buffer_.note(end->last_line);
   }
@@ -119,7 +122,8 @@ class ActionRunner {
     const SequenceNumber last = executed().plus(kSlotsBeforeBookings);
     start_steady_load();
     const auto deadline = std::chrono::steady_clock::now() + 10s;
-    while (executed() <= last && std::chrono::steady_clock::now() < deadline) std::this_thread::sleep_for(100ms);
+    while (executed() <= last && !stop_.stop_requested() && std::chrono::steady_clock::now() < deadline)
+      std::this_thread::sleep_for(100ms);
   }
 
   void change(const ClusterDir& cluster, const FaultRequest& request) {
@@ -136,6 +140,7 @@ class ActionRunner {
 
   const ClusterDir known_;
   EventBuffer& event_buffer_;
+  const std::stop_token stop_;
   std::optional<Job> change_, load_;
 };
 
@@ -164,7 +169,7 @@ Json strategies_json() {
 
 FaultInjector::FaultInjector(ClusterDir cluster, EventBuffer& event_buffer)
     : thread_([this, known = std::move(cluster), &event_buffer](const std::stop_token& stop) {
-        ActionRunner runner(known, event_buffer);
+        ActionRunner runner(known, event_buffer, stop);
         while (!stop.stop_requested()) {
           try {
             if (const std::optional<FaultRequest> request = next()) runner.run(*request);

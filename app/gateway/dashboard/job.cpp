@@ -10,7 +10,8 @@
 namespace breakwater::gateway {
 
 Job::Job(std::vector<std::string> words)
-    : scratch_(make_temporary_directory("job")), pid_(spawn_program(std::move(words), scratch_.path() / "output")) {}
+    : scratch_(make_temporary_directory("job")),
+      pid_(spawn_program(std::move(words), scratch_.path() / "output", Lifetime::ends_with_caller)) {}
 
 Job::~Job() {
   if (pid_) stop_processes({*pid_}, std::chrono::seconds(30));

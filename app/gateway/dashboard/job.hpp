@@ -11,7 +11,8 @@
 
 namespace breakwater::gateway {
 
-// The destructor interrupts a command that still runs, and waits for it.
+// The destructor interrupts a command that still runs, and waits for it. The command also ends if the gateway is
+// killed.
 class Job {
  public:
   // Throws UserError.
