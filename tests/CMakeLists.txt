@@ -40,7 +40,9 @@ add_executable(test_overload EXCLUDE_FROM_ALL ${overload})
 target_link_libraries(test_overload PRIVATE bw_internal breakwater::server ${allocator})
 breakwater_optimize(test_overload -O1)  # or the attackers would be too slow
 add_test(NAME overload COMMAND test_overload)
-set_tests_properties(overload PROPERTIES LABELS long RUN_SERIAL TRUE)  # it takes all processors
+add_test(NAME overload_build COMMAND ${CMAKE_COMMAND} --build ${PROJECT_BINARY_DIR} --target test_overload)
+set_tests_properties(overload_build PROPERTIES LABELS long FIXTURES_SETUP overload RUN_SERIAL TRUE)
+set_tests_properties(overload PROPERTIES LABELS long FIXTURES_REQUIRED overload RUN_SERIAL TRUE)  # it takes all processors
 
 # The Python modules: tests/FOLDER/NAME_test.py is the test FOLDER_NAME.
 set(environment BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater> BREAKWATER_HAS_LIBPQ=${has_libpq}

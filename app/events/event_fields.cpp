@@ -12,7 +12,11 @@ namespace {
 
 constexpr std::size_t kMaxCommandsShown = 4;
 
-std::string describe_request(const booking::Target& target, const booking::BookingId& id) {
+// Generated ids are long, and differ at their end. The dashboard's suites show them in the same way.
+std::string shortened(const booking::BookingId& id) { return id.size() > 20 ? "…" + id.substr(id.size() - 5) : id; }
+
+std::string describe_request(const booking::Target& target, const booking::BookingId& booking) {
+  const std::string id = shortened(booking);
   const std::string where = target.voyages.size() > 1 ? fmt::format(" on {} voyages", target.voyages.size()) : "";
   if (target.suite) return fmt::format("Booking {} asks for suite {}{}", id, *target.suite, where);
   return fmt::format("Booking {} asks for a suite of class {}{}", id, target.suite_class.value_or(""), where);

@@ -96,7 +96,9 @@ void TableReader::finish() const {
   for (const auto& [key, node] : table_) {
     if (has_word(keys_, key.str())) continue;
     const std::string word(key.str());
-    const std::string fix = nearest(word, keys_) ? suggestion(word, keys_) : "remove it, or " + suggestion(word, keys_);
+    std::string fix = nearest(word, keys_) ? suggestion(word, keys_) : "remove it, or " + suggestion(word, keys_);
+    if (word.ends_with("term") || word.ends_with("index"))
+      fix = "write 'view' for Raft's term, and 'slot' for its index";
     throw FileMistake(key.source(), fmt::format("{} has no key '{}'; {}", name_, word, fix));
   }
 }

@@ -18,6 +18,10 @@ class Activation(ClusterTest):
         self.assertFalse(json.loads(mutated.stdout)["safe"])
         self.assertTrue(json.loads(run_under("", "scenario", "run", ATTACK, "--json").stdout)["safe"])
 
+    def test_the_command_that_repeats_a_failure_names_the_mutant(self):
+        failure = json.loads(run_under("duplicate-signers", "sim", "--seeds", "1..100", "--first", "--json").stdout)["violations"][0]
+        self.assertRegex(failure["rerun"], "^BW_MUTANT=duplicate-signers breakwater sim ")
+
     def test_an_unknown_name_is_refused(self):
         done = run_under("drop-q", "sim", "--seed", 1)
         self.assertEqual(done.returncode, 2)

@@ -14,6 +14,7 @@
 #include "app/cli/output/scenario_output.hpp"
 #include "app/cli/output/sim_trace.hpp"
 #include "app/scenario/steps.hpp"
+#include "core/mutant.hpp"
 #include "core/plural.hpp"
 #include "core/whole_number.hpp"
 #include "faults/scenario/simulate.hpp"
@@ -101,8 +102,9 @@ std::string rerun_command(const SimArguments& a, std::uint64_t seed) {
   const std::string engine = a.engine == "pbft" ? "" : " --engine " + a.engine;
   std::string byzantine_flags;
   for (const std::string& item : a.byzantine) byzantine_flags += " --byzantine " + item;
-  return fmt::format("breakwater sim{} --replicas {} --commands {} --profile {}{} --seed {}", engine, replicas_of(a),
-                     a.commands, a.profile, byzantine_flags, seed);
+  const std::string mutant = is_any_mutant_active() ? fmt::format("BW_MUTANT={} ", requested_mutant()) : "";
+  return fmt::format("{}breakwater sim{} --replicas {} --commands {} --profile {}{} --seed {}", mutant, engine,
+                     replicas_of(a), a.commands, a.profile, byzantine_flags, seed);
 }
 
 // True if --byzantine or the profile gives the group more liars than it survives.

@@ -20,5 +20,5 @@ export function drawSuites(model) {
   show(byId("suites-hint"), `${taken} of ${more > 0 ? "the first " : ""}${counted(suites.length, "suite")} taken, says replica ${inventory.reporter}`,
     more > 0 && ` · ${number(more)} more ${more === 1 ? "is" : "are"} not drawn`);
   show(byId("suites"), suites.map(([name, booking]) =>
-    html("li", { class: booking ? "suite taken" : "suite" }, html("b", {}, name.slice(0, 64)), " ", (booking.length > 20 ? "…" + booking.slice(-8) : booking) || "free")));
+    html("li", { class: booking ? "suite taken" : "suite" }, html("b", {}, name.slice(0, 64)), " ", (booking.length > 20 ? "…" + booking.slice(-5) : booking) || "free")));
 }
