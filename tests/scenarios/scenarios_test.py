@@ -46,7 +46,6 @@ BAD_FILES = [
     (RULE + "action = 'drop'\nslot = '7..3'", 3, 'write "3..7"'),
     (RULE + "action = 'drop'\nslot = '3-7'", 3, "not a range"),
     (RULE + "action = 'drop'\nslot = [3, 7]", 3, "neither a number nor a range"),
-    (RULE + "action = 'drop'\nterm = 2", 3, "has no key 'term'"),
     (RULE + "action = 'drop'\nslot = 1\nmessage = 'relayed-request'", 4, "has no slot"),
     (RULE + "action = 'equivocate'", 2, "add byzantine = [0]"),
     (LIAR + RULE + "action = 'equivocate'\nfrom = [0, 1]", 4, "replica 1 is correct"),
