@@ -5,7 +5,7 @@ import urllib.error
 import urllib.request
 
 from observability.dashboard import DashboardTest
-from rig import NO_PROXY, ROOT, TIMEOUT_S, get, wait_until
+from rig import NO_PROXY, ROOT, TIMEOUT_S, Gateway, get, wait_until
 
 
 class Routes(DashboardTest):
@@ -36,8 +36,9 @@ class Routes(DashboardTest):
 
     def test_the_commands_of_the_buttons_end_with_a_killed_gateway(self):
         self.cluster.launch("--fault-injection")
-        self.start_dashboard()
-        replicas = set(self.cluster.processes()) - {self.gateway.process.pid}
+        replicas = set(self.cluster.processes())
+        self.gateway = Gateway(self.cluster, env={"TMPDIR": self.cluster.tmp})  # a killed gateway leaves files there
+        self.token = self.gateway.told["token"]
         self.assertEqual(self.play({"action": "slow", "replica": 3}), 202)
         wait_until(lambda: self.cluster.replicas()[3]["slowed"] == [0, 1, 2], "the links are slow")
         self.assertEqual(self.play({"action": "book"}), 202)
