@@ -42,7 +42,7 @@ std::string describe_command(ByteView bytes) {
   std::string words(booking::kind_of(*command));
   words[0] = static_cast<char>(std::toupper(words[0]));
   const auto id = booking_of(*command);
-  return id ? fmt::format("{} booking {}", words, *id) : words;
+  return id ? fmt::format("{} booking {}", words, shortened(*id)) : words;
 }
 
 }  // namespace
@@ -79,7 +79,7 @@ std::string describe_outcome(const BookingOutcome& outcome) {
   const auto because = [&](std::string_view what, std::string_view name) {
     std::string reason(name);
     std::ranges::replace(reason, '_', ' ');
-    return fmt::format("{}: {}{}", booking_of(outcome.command).value_or(kind), what, reason);
+    return fmt::format("{}: {}{}", shortened(booking_of(outcome.command).value_or(kind)), what, reason);
   };
   if (outcome.status == CallStatus::repeated || outcome.status == CallStatus::results_dropped)
     return because("repeats an earlier call", "");
@@ -90,7 +90,7 @@ std::string describe_outcome(const BookingOutcome& outcome) {
   const auto* view = std::get_if<booking::BookingView>(&result.view);
   if (view == nullptr) return kind;
   const bool takes = kind == "reserve" || kind == "hold";
-  return fmt::format("{} {}", takes ? view->suite + " →" : kind, view->booking);
+  return fmt::format("{} {}", takes ? view->suite + " →" : kind, shortened(view->booking));
 }
 
 std::optional<std::map<std::string, Value>> suites_of(const booking::BookingMachine& machine, const std::string& voyage,

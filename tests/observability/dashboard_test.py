@@ -25,7 +25,7 @@ class Live(BrowserTest):
         self.see("#headline", "^All 4 replicas are up, and replica 0 leads. No suite was sold twice.$")
         self.do("book")
         self.see("#suites-hint", "[1-9][0-9]* of 100 suites taken")
-        self.see("#slots .what", r"C-\d+ → load-")
+        self.see("#slots .what", r"C-\d+ → …\d{5}")
         wait_until(lambda: len(self.browser.texts(".slot:last-child .cast")) == 8, "four replicas have voted twice")
         self.see("#slots", "Slot.*" * 5)
         self.see("#diagram", r"^.*Slot \d+, view 0.*pre-prepare A.*prepared A.*committed A")

@@ -1,7 +1,7 @@
 // The buttons that act on the real group. They exist only if the cluster allows fault injection.
 import { byId, html, show } from "dashboard/dom.js";
 
-const FIRST = { lie: "Start the attack", stop: "Stop it", cut: "Cut its links", book: "Send bookings" };
+const FIRST = { lie: "Start the attack", stop: "Stop the replica", cut: "Cut its links", book: "Send bookings" };
 const MORE = {
   restart: "Restart it, honest", slow: "Slow its links", replace: "Replace it", remove: "Remove it",
   heal: "Heal all links", rush: "Send a rush", add: "Add a replica", engine: "Change the engine",
