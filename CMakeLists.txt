@@ -90,9 +90,9 @@ breakwater_part(client client -O2 sdk/client)
 breakwater_part(server store -O2 store store/lmdb)
 breakwater_part(server replica -O2 replica replica/membership replica/transfer)
 breakwater_part(server sim -O2 faults/sim faults/sim/cluster faults/sim/crypto faults/sim/oracles faults/sim/plan)
-breakwater_part(server node -O1 app/node app/node/engines app/node/monitoring app/node/os)
+breakwater_part(server node -O2 app/node app/node/engines app/node/monitoring app/node/os)
+breakwater_part(server bench -O2 bench bench/live)
 breakwater_part(server audit -O1 replica/audit replica/audit/models)
-breakwater_part(server bench -O1 bench bench/live)
 breakwater_part(server http -O1 app/gateway/http)
 breakwater_part(server adversary -O1 faults/adversary faults/adversary/pbft faults/adversary/raft)
 breakwater_part(server events -O1 app/events)
@@ -108,6 +108,9 @@ breakwater_part(server parser -Og app/cli/parser)
 set(more_inlining --param=inline-unit-growth=200 --param=max-inline-insns-single=200 --param=max-inline-insns-auto=60)
 target_compile_options(bw_booking PRIVATE "$<$<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:RelWithDebInfo>>:${more_inlining}>")
 set_target_properties(bw_booking PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)  # or GCC would ignore these limits
+if(CMAKE_UNITY_BUILD_BATCH_SIZE GREATER 0)  # the preset `dev`; the engines are edited most
+  set_target_properties(bw_pbft bw_raft PROPERTIES UNITY_BUILD OFF)
+endif()
 target_compile_definitions(bw_http PRIVATE BOOST_DISABLE_ASSERTS)  # no build may assert on what a caller has sent
 target_compile_definitions(bw_feed PRIVATE BREAKWATER_HAS_LIBPQ=${has_libpq})
 # The codecs use the same names for different schemas.

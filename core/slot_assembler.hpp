@@ -1,6 +1,8 @@
 // How a learner knows a slot as early as the members do (docs/adr/0027-learners-count-commits.md).
 #pragma once
 
+#include <expected>
+
 #include "core/engine_status.hpp"
 #include "core/message.hpp"
 #include "core/reject_reason.hpp"

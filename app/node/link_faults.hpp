@@ -9,6 +9,7 @@
 
 #include "core/random.hpp"
 #include "net/codec/client.hpp"
+#include "net/transport/transport.hpp"
 
 namespace breakwater {
 

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/ready.hpp"
 #include "replica/transfer/state_source.hpp"
 
 namespace breakwater {

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "core/assert.hpp"
-#include "core/engine_status.hpp"
 #include "replica/leaf_keys.hpp"
 
 namespace breakwater {

@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 
+#include "core/engine_status.hpp"
 #include "core/reject_reason.hpp"
 #include "core/transfer_messages.hpp"
 #include "crypto/merkle.hpp"
