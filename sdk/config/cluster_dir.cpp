@@ -22,7 +22,7 @@ std::set<ReplicaId> ClusterDir::data_dir_ids() const {
   for (const auto& entry : std::filesystem::directory_iterator(dir, unreadable)) {
     const std::string name = entry.path().filename().string();
     ReplicaId id;
-    std::from_chars(name.data() + name.find('-') + 1, name.data() + name.size(), id.value);
+    std::from_chars(name.data() + (name.find('-') + 1), name.data() + name.size(), id.value);
     if (replica_dir(id) == entry.path()) ids.insert(id);
   }
   return ids;

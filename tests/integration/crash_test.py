@@ -9,10 +9,10 @@ from rig.replay import Replay, count_accepted, executed, slots_of
 @for_each_engine
 class Crashes(ClusterTest):
     def start_replay(self, **how):
-        """Returns a replay that is under way. Its links are slow, so that it lasts without much work."""
+        """Returns a replay that is under way. Its links are slow, so that it lasts until they are healed, or the replicas restart."""
         self.cluster.init("--fault-injection", settings=FREQUENT_CHECKPOINTS, **how)
         self.cluster.start()
-        self.cluster.run("links", "--delay-ms", 10, "--between", "clients:" + ",".join(map(str, self.cluster.replicas())))
+        self.cluster.run("links", "--delay-ms", 100, "--between", "clients:" + ",".join(map(str, self.cluster.replicas())))
         replay = Replay(self.cluster, 4, 150, "--desks", 2)
         wait_until(lambda: executed(self.cluster) >= 10, "the replay is under way")
         return replay
@@ -26,6 +26,7 @@ class Crashes(ClusterTest):
         dead = leader(cluster)
         cluster.kill(dead)
         self.assertFalse(replay.has_ended())
+        cluster.run("links", "--timeout", 2, expect=None)  # the dead replica cannot confirm
         summary = replay.expect_all_answered()
         self.assertNotEqual(leader(cluster), dead)
         self.assertTrue(cluster.ask("status")["quorum_healthy"])
