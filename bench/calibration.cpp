@@ -12,8 +12,8 @@
 #include "crypto/digest.hpp"
 #include "crypto/keys.hpp"
 #include "crypto/statement.hpp"
-#include "store/lmdb/lmdb_disk.hpp"
 #include "store/store.hpp"
+#include "store/wal/wal_disk.hpp"
 
 namespace breakwater::bench {
 
@@ -119,8 +119,9 @@ struct CommitTimes {
 
 std::expected<CommitTimes, std::string> commit_for_a_while(const std::filesystem::path& directory) {
   std::filesystem::create_directories(directory);
-  auto disk = LmdbDisk::open(directory, OpenMode::read_write);
+  auto disk = WalDisk::open(directory, OpenMode::read_write);
   if (!disk) return std::unexpected(disk.error().message);
+  if (auto started = (*disk)->start_log(); !started) return std::unexpected(started.error().message);
   auto store = Store::open(**disk, {Digest{{1}}, ReplicaId(0)});
   if (!store) return std::unexpected(store.error().message);
   if (auto claimed = store->claim(); !claimed) return std::unexpected(claimed.error().message);

@@ -1,5 +1,5 @@
-// The interface of a durable disk: ordered tables and synced transactions. Production uses LMDB
-// (store/lmdb/lmdb_disk.hpp); the simulator uses memory.
+// The interface of a durable disk: ordered tables and synced transactions. Production uses a write-ahead log and
+// LMDB (store/wal/wal_disk.hpp); the simulator uses memory.
 #pragma once
 
 #include <expected>
@@ -28,14 +28,18 @@ struct StoreError {
   static StoreError transient(std::string line) { return {std::move(line), false, false, true}; }
 };
 
+enum class OpenMode { read_write, read_only };
+
+// Returns false to stop a scan. The views are valid only during the call.
+using RecordVisitor = std::function<bool(ByteView key, ByteView value)>;
+
 // A snapshot of a table, which can be read piece by piece while commits continue. Holding many snapshots, or one for a
 // long time, makes the disk keep the data that later commits replace.
 class FrozenTable {
  public:
   virtual ~FrozenTable() = default;
   // Like Disk::scan. Returns false if the snapshot is lost, because the disk grew after the table had changed.
-  virtual std::expected<bool, StoreError> scan(
-      ByteView from, const std::function<bool(ByteView key, ByteView value)>& visit) const = 0;
+  virtual std::expected<bool, StoreError> scan(ByteView from, const RecordVisitor& visit) const = 0;
 };
 
 // Raw key-value tables. One writer thread. Keys order as bytes. Values are opaque here; store/layout.hpp seals them.
@@ -52,10 +56,8 @@ class Disk {
   // this before it returns; an idle caller should do so regularly.
   virtual std::expected<void, StoreError> check_in_place() const { return {}; }
   virtual std::expected<std::optional<Bytes>, StoreError> get(Table table, ByteView key) const = 0;
-  // Visits records in key order, starting at `from`. `visit` returns false to stop. The views are valid only during the
-  // call.
-  virtual std::expected<void, StoreError> scan(
-      Table table, ByteView from, const std::function<bool(ByteView key, ByteView value)>& visit) const = 0;
+  // Visits records in key order, starting at `from`.
+  virtual std::expected<void, StoreError> scan(Table table, ByteView from, const RecordVisitor& visit) const = 0;
   // Finds the values that a commit of `records` would replace or erase, and passes on each one with its record. The
   // caller guarantees that `records` is sorted by table and key.
   virtual std::expected<void, StoreError> find_replaced(

@@ -2,8 +2,7 @@
 
 namespace breakwater {
 
-void MemoryDisk::visit_rows(const Rows& rows, ByteView from,
-                            const std::function<bool(ByteView key, ByteView value)>& visit) {
+void MemoryDisk::visit_rows(const Rows& rows, ByteView from, const RecordVisitor& visit) {
   for (auto it = rows.lower_bound(Bytes(from.begin(), from.end())); it != rows.end(); ++it) {
     if (!visit(it->first, *it->second)) return;
   }
@@ -22,8 +21,7 @@ MemoryDisk::Rows& MemoryDisk::rows(Table table) {
 class MemoryDisk::Frozen final : public FrozenTable {
  public:
   explicit Frozen(std::shared_ptr<const Rows> rows) : rows_(std::move(rows)) {}
-  std::expected<bool, StoreError> scan(ByteView from,
-                                       const std::function<bool(ByteView key, ByteView value)>& visit) const override {
+  std::expected<bool, StoreError> scan(ByteView from, const RecordVisitor& visit) const override {
     visit_rows(*rows_, from, visit);
     return true;
   }
@@ -63,8 +61,7 @@ std::expected<std::optional<Bytes>, StoreError> MemoryDisk::get(Table table, Byt
   return it == rows(table).end() ? std::optional<Bytes>{} : std::optional<Bytes>(*it->second);
 }
 
-std::expected<void, StoreError> MemoryDisk::scan(Table table, ByteView from,
-                                                 const std::function<bool(ByteView key, ByteView value)>& visit) const {
+std::expected<void, StoreError> MemoryDisk::scan(Table table, ByteView from, const RecordVisitor& visit) const {
   visit_rows(rows(table), from, visit);
   return {};
 }

@@ -16,8 +16,7 @@ class MemoryDisk final : public Disk {
   std::expected<void, StoreError> commit(std::span<const Record> records) override;
   bool may_have_space() override { return !full_; }
   std::expected<std::optional<Bytes>, StoreError> get(Table table, ByteView key) const override;
-  std::expected<void, StoreError> scan(Table table, ByteView from,
-                                       const std::function<bool(ByteView key, ByteView value)>& visit) const override;
+  std::expected<void, StoreError> scan(Table table, ByteView from, const RecordVisitor& visit) const override;
   std::expected<void, StoreError> find_replaced(
       std::span<const Record> records,
       const std::function<void(const Record& record, ByteView before)>& visit) const override;
@@ -48,8 +47,7 @@ class MemoryDisk final : public Disk {
   class Frozen;
   const Rows& rows(Table table) const { return *tables_[static_cast<std::size_t>(table)]; }
   Rows& rows(Table table);
-  static void visit_rows(const Rows& rows, ByteView from,
-                         const std::function<bool(ByteView key, ByteView value)>& visit);
+  static void visit_rows(const Rows& rows, ByteView from, const RecordVisitor& visit);
   std::array<std::shared_ptr<Rows>, kTableCount> tables_;  // shared with snapshots until the next write
   std::optional<std::uint64_t> commits_left_;
   bool full_ = false, low_on_space_ = false;

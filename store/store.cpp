@@ -26,7 +26,7 @@ StoreError damaged(const std::string& where, Table table, ByteView key) {
 struct Unsealing {
   const std::string where;
   Table table;
-  const std::function<bool(ByteView key, ByteView value)>& visit;
+  const RecordVisitor& visit;
   std::optional<StoreError> damage;
 
   bool operator()(ByteView key, ByteView sealed) {
@@ -234,8 +234,7 @@ std::expected<std::optional<Bytes>, StoreError> Store::get(Table table, ByteView
   return std::optional<Bytes>(Bytes(value->begin(), value->end()));
 }
 
-std::expected<void, StoreError> Store::scan(Table table, ByteView from,
-                                            const std::function<bool(ByteView key, ByteView value)>& visit) const {
+std::expected<void, StoreError> Store::scan(Table table, ByteView from, const RecordVisitor& visit) const {
   Unsealing unsealing{where(), table, visit, {}};
   auto done = disk_->scan(table, from, std::ref(unsealing));
   if (!done) return done;
@@ -243,8 +242,7 @@ std::expected<void, StoreError> Store::scan(Table table, ByteView from,
   return {};
 }
 
-std::expected<bool, StoreError> FrozenRecords::scan(
-    ByteView from, const std::function<bool(ByteView key, ByteView value)>& visit) const {
+std::expected<bool, StoreError> FrozenRecords::scan(ByteView from, const RecordVisitor& visit) const {
   Unsealing unsealing{where_, table_, visit, {}};
   auto done = frozen_->scan(from, std::ref(unsealing));
   if (done && unsealing.damage) return std::unexpected(*unsealing.damage);

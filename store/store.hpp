@@ -30,8 +30,7 @@ class FrozenRecords {
   FrozenRecords(std::unique_ptr<FrozenTable> frozen, Table table, std::string where)
       : frozen_(std::move(frozen)), table_(table), where_(std::move(where)) {}
   // Like Store::scan. FrozenTable explains when it returns false.
-  std::expected<bool, StoreError> scan(ByteView from,
-                                       const std::function<bool(ByteView key, ByteView value)>& visit) const;
+  std::expected<bool, StoreError> scan(ByteView from, const RecordVisitor& visit) const;
 
  private:
   std::unique_ptr<FrozenTable> frozen_;
@@ -75,8 +74,7 @@ class Store {
   bool is_low_on_space() const { return disk_->is_low_on_space(); }
   // A damaged value is an error that names table and key.
   std::expected<std::optional<Bytes>, StoreError> get(Table table, ByteView key) const;
-  std::expected<void, StoreError> scan(Table table, ByteView from,
-                                       const std::function<bool(ByteView key, ByteView value)>& visit) const;
+  std::expected<void, StoreError> scan(Table table, ByteView from, const RecordVisitor& visit) const;
   // Visits only the keys, including those of damaged values.
   std::expected<void, StoreError> scan_keys(Table table, const std::function<bool(ByteView key)>& visit) const {
     return disk_->scan(table, {}, [&](ByteView key, ByteView) { return visit(key); });

@@ -18,7 +18,7 @@
 #include "sdk/config/key_files.hpp"
 #include "store/files/durable_file.hpp"
 #include "store/files/system_errors.hpp"
-#include "store/lmdb/store_guard.hpp"
+#include "store/wal/store_guard.hpp"
 
 namespace breakwater::feed {
 
@@ -237,9 +237,10 @@ class EmbeddedLearner::Inner {
     disk_.reset();
     std::filesystem::remove_all(data_dir_ / "store");
     journal_->clear(next_.span);
-    auto disk = LmdbDisk::open(data_dir_ / "store", OpenMode::read_write);
+    auto disk = WalDisk::open(data_dir_ / "store", OpenMode::read_write);
     if (!disk) throw UserError(disk.error().message);
     disk_ = std::move(*disk);
+    if (const auto started = disk_->start_log(); !started) throw UserError(started.error().message);
     auto store = Store::open(*disk_, store_identity(cluster_.config, kSelf));
     if (!store) throw UserError(store.error().message);
     store_.emplace(*store);
@@ -480,7 +481,7 @@ class EmbeddedLearner::Inner {
   std::filesystem::path data_dir_;
   std::optional<FileLock> lock_;
   std::optional<Journal> journal_;
-  std::unique_ptr<LmdbDisk> disk_;
+  std::unique_ptr<WalDisk> disk_;
   std::optional<Store> store_;  // nothing if it cannot be trusted
   LockedMachine booking_state_;
   std::vector<PendingEvent> events_;

@@ -23,8 +23,8 @@
 #include "store/files/system_errors.hpp"
 #include "store/layout.hpp"
 #include "store/lmdb/blank_store.hpp"
-#include "store/lmdb/store_guard.hpp"
 #include "store/memory_disk.hpp"
+#include "store/wal/store_guard.hpp"
 
 namespace breakwater {
 
@@ -186,7 +186,7 @@ RunResult run_on_disk(const Inputs& in, const HostParts& parts) {
   Metrics metrics(options.clocks);
   auto opened = open_trusted(in.data_dir / "store", identity);
   if (!opened) return fault(opened.error());
-  opened->disk->use_path(in.lasting_data_dir() / "store");
+  opened->disk->lmdb().use_path(in.lasting_data_dir() / "store");
   if (!options.reader && opened->store.is_empty() && !opened->store.was_blank()) return lost_store(in);
   if (const auto same = refuse_replaced_store(in.lasting_data_dir(), opened->store); !same) return fault(same.error());
   for (const std::string& line : opened->fixed) log.warn("{}", line);

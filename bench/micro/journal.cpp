@@ -3,9 +3,9 @@
 
 #include "bench/micro/scratch.hpp"
 #include "core/assert.hpp"
-#include "store/lmdb/lmdb_disk.hpp"
 #include "store/memory_disk.hpp"
 #include "store/store.hpp"
+#include "store/wal/wal_disk.hpp"
 
 namespace breakwater::bench {
 namespace {
@@ -35,8 +35,8 @@ BENCHMARK(journal_in_memory)->Arg(3)->Arg(16);
 
 void journal_on_disk(benchmark::State& state) {
   const Scratch scratch;
-  auto disk = LmdbDisk::open(scratch.path(), OpenMode::read_write);
-  BW_ASSERT(disk);
+  auto disk = WalDisk::open(scratch.path(), OpenMode::read_write);
+  BW_ASSERT(disk && (*disk)->start_log());
   append(state, **disk);
 }
 BENCHMARK(journal_on_disk)->Arg(3)->Arg(16)->UseRealTime()->Unit(benchmark::kMicrosecond);

@@ -11,6 +11,8 @@ inline bool is_transient_errno(int error) {
          error == EAGAIN || error == EADDRINUSE || error == EADDRNOTAVAIL;
 }
 
+inline bool is_no_space_errno(int error) { return error == ENOSPC || error == EDQUOT || error == EFBIG; }
+
 // Returns the fix for an errno, or `otherwise`. A limit of the process looks like a fault of the disk or the machine.
 inline const char* fix_for_errno(int error, const char* otherwise = "check the disk and its permissions") {
   switch (error) {

@@ -21,8 +21,8 @@ constexpr std::uint16_t kMadeAsFile = 0x4000;
 
 class TreeWalker {
  public:
-  TreeWalker(const PageFile& file, const Meta& meta, FileCheck& check)
-      : file_(file), meta_(meta), check_(check), used_(meta.last_page + 1, false) {
+  TreeWalker(const PageFile& file, const Meta& meta, const Memtable& log, FileCheck& check)
+      : file_(file), meta_(meta), log_(log), check_(check), used_(meta.last_page + 1, false) {
     used_[0] = used_[1] = true;
   }
 
@@ -37,7 +37,12 @@ class TreeWalker {
     }
     return std::nullopt;
   }
-  ContentCheck content() { return content_.finish(); }
+  ContentCheck content() {
+    for (const RecordPtr& record : log_) {
+      if (record->value) content_.add(record->table, record->key, *record->value);
+    }
+    return content_.finish();
+  }
 
  private:
   enum Keys { kFlat, kNumbers };  // ordered as bytes, or as numbers of 8 bytes
@@ -145,7 +150,7 @@ class TreeWalker {
       if ((record.flags & Node::kIsTree) != 0) return fmt::format("a record of {} is a tree", name);
       const auto value = file_.value(meta_, record);
       if (!value) return value.error();
-      content_.add(*table, record.key, *value);
+      if (!log_.contains(ByTableAndKey::Key(*table, as_text(record.key)))) content_.add(*table, record.key, *value);
       return std::nullopt;
     });
   }
@@ -172,33 +177,38 @@ class TreeWalker {
 
   const PageFile& file_;
   const Meta& meta_;
+  const Memtable& log_;
   FileCheck& check_;
   std::vector<bool> used_;
   ContentChecker content_;
 };
 
-// Returns the head from the tree of a meta page, or nothing if no head exists yet.
-std::expected<std::optional<StoreHead>, Damage> head_of(const PageFile& file, const Meta& meta) {
+// Returns a sealed value of Table::meta from the tree of a meta page, or nothing if it has no such key.
+std::expected<std::optional<ByteView>, Damage> meta_value(const PageFile& file, const Meta& meta, ByteView key) {
   const auto table = file.find(meta, meta.main, as_bytes(name_of(Table::meta)));
   if (!table) return std::unexpected(table.error());
-  if (!*table) return std::optional<StoreHead>{};
+  if (!*table) return std::nullopt;
   Reader in((*table)->data);
   const Tree tree = read_tree(in);
   if ((*table)->flags != Node::kIsTree || !in.finished()) return std::unexpected("table meta has no tree");
-  const auto record = file.find(meta, tree, head_key());
+  const auto record = file.find(meta, tree, key);
   if (!record) return std::unexpected(record.error());
-  if (!*record) return std::optional<StoreHead>{};
-  const auto sealed = file.value(meta, **record);
+  if (!*record) return std::nullopt;
+  return file.value(meta, **record);
+}
+
+std::expected<std::optional<StoreHead>, Damage> head_of(const PageFile& file, const Meta& meta) {
+  const auto sealed = meta_value(file, meta, head_key());
   if (!sealed) return std::unexpected(sealed.error());
-  const auto value = unseal_value(Table::meta, head_key(), *sealed);
+  if (!*sealed) return std::nullopt;
+  const auto value = unseal_value(Table::meta, head_key(), **sealed);
   const auto head = value ? decode_head(*value) : std::nullopt;
   if (!head) return std::unexpected("its head is damaged");
   return head;
 }
 
 // LMDB always continues from the meta page with the higher transaction number.
-std::optional<Damage> check_meta_pages(const PageFile& file, const ContentCheck& content,
-                                       std::optional<std::uint64_t> last_good) {
+std::optional<Damage> check_meta_pages(const PageFile& file, std::optional<std::uint64_t> last_good) {
   const Meta& newest = file.newest();
   const Meta& older = file.older();
   if (newest.transaction == 0 && older.transaction == 0) return std::nullopt;  // a new, empty LMDB file
@@ -213,20 +223,21 @@ std::optional<Damage> check_meta_pages(const PageFile& file, const ContentCheck&
   const auto before = head_of(file, older);
   if (!before) return fmt::format("the state before the last transaction: {}", before.error());
   if (!*before) return std::nullopt;  // so it is not a later state; LMDB's tools leave such a page
-  if (!content.head) return "the last transaction left no head";
+  const std::optional<StoreHead> head = head_of(file, newest).value_or(std::nullopt);
+  if (!head) return "the last transaction left no head";
   // The heads are equal after a transaction that changed no record (store/lmdb/lmdb_disk.cpp).
   const std::uint64_t earlier = (*before)->transactions;
-  if (content.head->transactions != earlier + 1 && content.head != *before) {
+  if (head->transactions <= earlier && head != *before) {
     return fmt::format(
         "the newest meta page has transaction {} of this store, the other one {}: it is not known which is the last",
-        content.head->transactions, earlier);
+        head->transactions, earlier);
   }
   return std::nullopt;
 }
 
 }  // namespace
 
-FileCheck check_file(ByteView bytes, std::optional<std::uint64_t> last_good) {
+FileCheck check_file(ByteView bytes, std::optional<std::uint64_t> last_good, const LogReplay& replay) {
   FileCheck check;
   const auto file = PageFile::open(bytes);
   if (!file) {
@@ -241,11 +252,21 @@ FileCheck check_file(ByteView bytes, std::optional<std::uint64_t> last_good) {
     check.fault = "the file ends before its last page";
     return check;
   }
-  TreeWalker walk(*file, meta, check);
+  std::expected<Memtable, Damage> log;
+  // If the manifest cannot be looked up, the walk finds the damage.
+  if (const auto manifest = meta_value(*file, meta, erased_manifest()->key); manifest && *manifest && replay) {
+    log = replay(**manifest);
+    if (!log) {
+      check.fault = log.error();
+      return check;
+    }
+    log->insert(erased_manifest());
+  }
+  TreeWalker walk(*file, meta, *log, check);
   check.fault = walk.run();
   check.content = walk.content();
   // After a fault, the unread records do not count as missing. Only the fault is reported.
-  if (!check.fault) check.fault = check_meta_pages(*file, check.content, last_good);
+  if (!check.fault) check.fault = check_meta_pages(*file, last_good);
   return check;
 }
 

@@ -3,6 +3,7 @@
 
 #include "store/content_check.hpp"
 #include "store/lmdb/lmdb_pages.hpp"
+#include "store/memtable.hpp"
 
 namespace breakwater {
 
@@ -30,7 +31,12 @@ struct FileCheck {
 // `last_good` is the last transaction before a write that is known to have failed (store/lmdb/salvage.hpp). If the
 // write of a meta page fails, LMDB restores the old number in that page, so that nobody reads its new trees. So if the
 // newest transaction is still that one, only the number of the other meta page is checked.
-FileCheck check_file(ByteView file, std::optional<std::uint64_t> last_good = std::nullopt);
+//
+// If the file has the manifest of a write-ahead log, `replay` returns that log's memtable, or says how it is damaged.
+// The content is then that of both.
+using LogReplay = std::function<std::expected<Memtable, std::string>(ByteView manifest)>;
+FileCheck check_file(ByteView file, std::optional<std::uint64_t> last_good = std::nullopt,
+                     const LogReplay& replay = {});
 
 void encode(Writer& out, const FileCheck& check);
 FileCheck decode_file_check(Reader& in);

@@ -32,13 +32,11 @@ namespace {
 
 bool reaps_dead_readers() { return !mutant(Mutant::dead_readers_stay); }
 
-// The file keeps at least this much space after LMDB's last page. A commit that overwrites costs the file system half
-// as much as one that extends the file.
+// The file keeps at least this much space after LMDB's last page.
 constexpr std::size_t kPreallocatedBytes = std::size_t{4} << 20;
 
 // How much of its store a process keeps mapped (store/lmdb/mapped_pages.hpp), and how often it checks this.
 constexpr std::size_t kMaxMappedBytes = std::size_t{32} << 20;
-constexpr std::size_t kCommitsBetweenCleanups = 64;
 // An idle replica may be read by a peer without end. The kernel maps whole groups of pages, however little is read.
 constexpr std::size_t kReadBetweenCleanups = std::size_t{8} << 20, kMinRead = std::size_t{64} << 10;
 
@@ -59,8 +57,6 @@ struct LmdbDisk::Environment {
   std::array<MDB_dbi, kTableCount> tables{};
   std::array<bool, kTableCount> present{};  // a reader may find that a table does not exist yet
   std::size_t map_bytes = 0;
-  std::size_t commits = 0;
-  std::size_t grew_at = 0;  // `commits` when the file last grew
   mutable std::size_t read_since_cleanup = 0;
   std::array<std::uint64_t, kTableCount> changes{};  // committed changes, per table
   StoreSize size;
@@ -79,10 +75,8 @@ struct LmdbDisk::Environment {
       if (fd >= 0) ::close(fd);
     }
   }
-  std::expected<void, StoreError> scan(MDB_txn* txn, Table table, ByteView from,
-                                       const std::function<bool(ByteView key, ByteView value)>& visit) const;
-  std::expected<void, StoreError> scan_at_once(Table table, ByteView from,
-                                               const std::function<bool(ByteView key, ByteView value)>& visit) const;
+  std::expected<void, StoreError> scan(MDB_txn* txn, Table table, ByteView from, const RecordVisitor& visit) const;
+  std::expected<void, StoreError> scan_at_once(Table table, ByteView from, const RecordVisitor& visit) const;
   bool lock_directory(int& fd, int kind) const;
   // Opens LMDB's files, and the tables in them.
   int open_environment(bool writes, unsigned flags);
@@ -94,10 +88,9 @@ struct LmdbDisk::Environment {
   int set_map(std::size_t bytes);
   int reserve_space(std::size_t bytes);
   int grow();
-  int write(std::span<const Record> records);
+  int write(std::span<const Record* const> records);
   int write_nothing();
   int reap_readers() const;
-  void clean_up() const;
   void note_read(std::size_t bytes) const;
 
   StoreError error(const std::string& doing, int status) const {
@@ -142,8 +135,7 @@ class LmdbDisk::Frozen final : public FrozenTable {
     return status;
   }
   void release() { txn_.reset(); }
-  std::expected<bool, StoreError> scan(ByteView from,
-                                       const std::function<bool(ByteView key, ByteView value)>& visit) const override {
+  std::expected<bool, StoreError> scan(ByteView from, const RecordVisitor& visit) const override {
     if (txn_ == nullptr && changes_ != changes()) return false;
     const auto done = txn_ != nullptr ? environment_.scan(txn_->get(), table_, from, visit)
                                       : environment_.scan_at_once(table_, from, visit);
@@ -169,14 +161,7 @@ int LmdbDisk::Environment::set_map(std::size_t bytes) {
 
 // Reserves `bytes` after the used space, or as much as is available. Returns an LMDB or system error code.
 int LmdbDisk::Environment::reserve_space(std::size_t bytes) {
-  const std::size_t used = used_bytes(env);
-  // Zeros only pay if many small transactions follow. Under large ones, everything would be written twice.
-  constexpr std::size_t kManyCommitsPerStep = 128;
-  const bool grows_fast = commits > 0 && commits < grew_at + kManyCommitsPerStep;
-  const std::size_t had = preallocator.bytes();
-  const auto there =
-      preallocator.grow_to(std::min(used + bytes, size.max_map_bytes), grows_fast ? 0 : used + kPreallocatedBytes);
-  if (preallocator.bytes() > had) grew_at = commits;
+  const auto there = preallocator.grow_to(std::min(used_bytes(env) + bytes, size.max_map_bytes));
   if (!there) return there.error();
   is_disk_full = !*there;
   return is_disk_full && map_bytes > allocated_bytes() ? set_map(allocated_bytes()) : 0;
@@ -189,7 +174,7 @@ int LmdbDisk::Environment::grow() {
   return map_bytes >= limit ? MDB_MAP_FULL : set_map(std::min(2 * map_bytes, limit));
 }
 
-int LmdbDisk::Environment::write(std::span<const Record> records) {
+int LmdbDisk::Environment::write(std::span<const Record* const> records) {
   for (Frozen* reader : frozen) {
     if (std::ranges::find(records, reader->table(), &Record::table) != records.end()) reader->pin();
   }
@@ -197,7 +182,7 @@ int LmdbDisk::Environment::write(std::span<const Record> records) {
   int status = txn.status();
   TableCursor cursor(txn.get(), tables);
   for (std::size_t i = 0; i < records.size() && status == 0; ++i) {
-    const Record& record = records[i];
+    const Record& record = *records[i];
     MDB_val key = view_of(record.key);
     if (record.value) {
       MDB_val value = view_of(*record.value);
@@ -212,7 +197,7 @@ int LmdbDisk::Environment::write(std::span<const Record> records) {
   cursor.close();  // before its transaction ends
   if (status == 0) status = txn.commit();
   if (status != 0) return status;
-  for (const Record& record : records) ++changes[static_cast<std::size_t>(record.table)];
+  for (const Record* record : records) ++changes[static_cast<std::size_t>(record->table)];
   return 0;
 }
 
@@ -233,11 +218,6 @@ int LmdbDisk::Environment::reap_readers() const {
   int dead = 0;
   if (reaps_dead_readers()) mdb_reader_check(env, &dead);
   return dead;
-}
-
-void LmdbDisk::Environment::clean_up() const {
-  reap_readers();
-  note_read(kReadBetweenCleanups);
 }
 
 void LmdbDisk::Environment::note_read(std::size_t bytes) const {
@@ -269,6 +249,7 @@ bool LmdbDisk::is_low_on_space() const {
 std::string LmdbDisk::where() const { return environment_->directory.string(); }
 
 void LmdbDisk::use_path(const std::filesystem::path& directory) { environment_->path = directory; }
+const std::filesystem::path& LmdbDisk::path() const { return environment_->path; }
 
 // A file that was overwritten keeps its inode. It is then too short to be read, or shows another transaction.
 std::expected<void, StoreError> LmdbDisk::check_in_place() const {
@@ -423,12 +404,17 @@ std::expected<void, StoreError> LmdbDisk::Environment::open_tables(bool writes) 
 }
 
 std::expected<void, StoreError> LmdbDisk::commit(std::span<const Record> records) {
+  std::vector<const Record*> all;
+  for (const Record& record : records) all.push_back(&record);
+  return commit_all(all);
+}
+
+std::expected<void, StoreError> LmdbDisk::commit_all(std::span<const Record* const> records) {
   Environment& e = *environment_;
   if (e.failed)
     return std::unexpected(
         StoreError{fmt::format("{}: an earlier transaction failed; this replica must stop", where())});
   if (!may_have_space()) return std::unexpected(e.no_space());
-  const auto begun = std::chrono::steady_clock::now();
   const std::uint64_t last_good = last_transaction(e.env);
   if (e.identity && last_good != e.transaction) return check_in_place();
   e.wanted = std::max(kPreallocatedBytes, max_bytes_of(e.env, e.tables, records));
@@ -450,8 +436,8 @@ std::expected<void, StoreError> LmdbDisk::commit(std::span<const Record> records
     if (auto in_place = check_in_place(); !in_place) return in_place;  // after the sync, so that no moment is missed
     // While the mark exists, the check accepts the loss of this transaction. So remove it before anybody relies on it.
     if (std::exchange(e.is_marked, false)) clear_write_failure(e.path);
-    if (++e.commits % kCommitsBetweenCleanups == 0) e.clean_up();
-    if (on_commit) on_commit(std::chrono::steady_clock::now() - begun);
+    e.reap_readers();
+    e.note_read(kReadBetweenCleanups);
     return {};
   }
   if (e.is_out_of_space) return std::unexpected(e.no_space());
@@ -487,8 +473,7 @@ std::expected<std::optional<Bytes>, StoreError> LmdbDisk::get(Table table, ByteV
   return found;
 }
 
-std::expected<void, StoreError> LmdbDisk::scan(Table table, ByteView from,
-                                               const std::function<bool(ByteView key, ByteView value)>& visit) const {
+std::expected<void, StoreError> LmdbDisk::scan(Table table, ByteView from, const RecordVisitor& visit) const {
   if (environment_->lock_fd >= 0) return environment_->scan_at_once(table, from, visit);
   std::vector<std::pair<Bytes, Bytes>> piece;
   std::optional<Bytes> last;  // the last key of the previous piece
@@ -524,16 +509,16 @@ std::expected<void, StoreError> LmdbDisk::scan(Table table, ByteView from,
   }
 }
 
-std::expected<void, StoreError> LmdbDisk::Environment::scan_at_once(
-    Table table, ByteView from, const std::function<bool(ByteView key, ByteView value)>& visit) const {
+std::expected<void, StoreError> LmdbDisk::Environment::scan_at_once(Table table, ByteView from,
+                                                                    const RecordVisitor& visit) const {
   if (!present[static_cast<std::size_t>(table)]) return {};
   const auto txn = begin_reading(env);
   if (txn->status() != 0) return std::unexpected(error("cannot read", txn->status()));
   return scan(txn->get(), table, from, visit);
 }
 
-std::expected<void, StoreError> LmdbDisk::Environment::scan(
-    MDB_txn* txn, Table table, ByteView from, const std::function<bool(ByteView key, ByteView value)>& visit) const {
+std::expected<void, StoreError> LmdbDisk::Environment::scan(MDB_txn* txn, Table table, ByteView from,
+                                                            const RecordVisitor& visit) const {
   Cursor cursor(txn, tables[static_cast<std::size_t>(table)]);
   if (cursor.status() != 0) return std::unexpected(error("cannot read", cursor.status()));
   MDB_val key = view_of(from);

@@ -1,17 +1,15 @@
-// LMDB behind the Disk interface.
+// LMDB behind the Disk interface. A replica's store also has a write-ahead log, so open that as a WalDisk.
 #pragma once
 
-#include <chrono>
 #include <filesystem>
 #include <functional>
 #include <memory>
 
 #include "store/disk.hpp"
+#include "store/lmdb/lmdb_files.hpp"
 #include "store/lmdb/salvage.hpp"
 
 namespace breakwater {
-
-enum class OpenMode { read_write, read_only };
 
 // The initial and the maximum size of a store.
 struct StoreSize {
@@ -45,16 +43,18 @@ class LmdbDisk final : public Disk {
   ~LmdbDisk() override;
 
   std::expected<void, StoreError> commit(std::span<const Record> records) override;
+  // Like commit(), for records that lie apart.
+  std::expected<void, StoreError> commit_all(std::span<const Record* const> records);
   bool may_have_space() override;
   std::expected<void, StoreError> check_in_place() const override;
   // From now on, the store must stay at this path instead of the one that opened it. With a path relative to the
   // working directory, that directory may be moved.
   void use_path(const std::filesystem::path& directory);
+  const std::filesystem::path& path() const;
   std::expected<std::optional<Bytes>, StoreError> get(Table table, ByteView key) const override;
   // A read-only disk also returns an error if the record at which the scan would resume is gone. In that case the
   // writer has overtaken the caller.
-  std::expected<void, StoreError> scan(Table table, ByteView from,
-                                       const std::function<bool(ByteView key, ByteView value)>& visit) const override;
+  std::expected<void, StoreError> scan(Table table, ByteView from, const RecordVisitor& visit) const override;
   std::expected<void, StoreError> find_replaced(
       std::span<const Record> records,
       const std::function<void(const Record& record, ByteView before)>& visit) const override;
@@ -70,8 +70,6 @@ class LmdbDisk final : public Disk {
   std::expected<void, StoreError> copy_compacted_to(const std::filesystem::path& file) const;
   // Describes the copy that was made at opening, if a sync had failed.
   const std::optional<Salvaged>& salvaged() const;
-  // Gets the duration of each commit that succeeded.
-  std::function<void(std::chrono::nanoseconds)> on_commit;
 
  private:
   struct Environment;

@@ -22,16 +22,11 @@ class Preallocator {
   // all of the unallocated length. Returns 0 or an errno.
   int cut_at_hole(std::size_t used);
   // Makes the file at least this long, a step at a time. Returns false if the disk or the user's quota is full; some
-  // steps may have succeeded. For any other failure, the error is the errno. New space below `filled_bytes` is
-  // also filled with zeros, because a small write into space that is only reserved costs as much as extending the file.
-  std::expected<bool, int> grow_to(std::size_t bytes, std::size_t filled_bytes = SIZE_MAX);
+  // steps may have succeeded. For any other failure, the error is the errno.
+  std::expected<bool, int> grow_to(std::size_t bytes);
 
  private:
-  std::expected<bool, int> take(std::size_t from, std::size_t bytes);
-  std::expected<bool, int> take_step(bool fills);
-
   int file_ = -1;
-  bool can_reserve_ = true;  // false if the file system lacks fallocate()
   std::size_t bytes_ = 0;
   std::size_t without_holes_ = 0;  // allocated up to here; a sparse copy may have holes after that
 };

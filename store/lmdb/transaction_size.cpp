@@ -22,22 +22,22 @@ std::size_t used_bytes(MDB_env* env) {
 // - the overflow pages of values that are too large for one page;
 // - a new copy of the list of free pages.
 std::size_t max_bytes_of(MDB_env* env, const std::array<MDB_dbi, kTableCount>& tables,
-                         std::span<const Record> records) {
+                         std::span<const Record* const> records) {
   struct Tree {
     std::size_t touches = 0, puts = 0, bytes = 0;
   };
   const std::size_t page = page_bytes(env);
   std::array<Tree, kTableCount> trees{};
   std::size_t pages = 64 + used_bytes(env) / page / (page / sizeof(std::size_t));
-  for (const Record& record : records) {
-    Tree& tree = trees[static_cast<std::size_t>(record.table)];
-    tree.touches += record.value ? 1 : 2;  // erasing a key may merge its page with a neighbor
-    if (!record.value) continue;
+  for (const Record* record : records) {
+    Tree& tree = trees[static_cast<std::size_t>(record->table)];
+    tree.touches += record->value ? 1 : 2;  // erasing a key may merge its page with a neighbor
+    if (!record->value) continue;
     ++tree.puts;
-    const std::size_t value = record.value->size();
-    const bool apart = value + record.key.size() > page / 4;
+    const std::size_t value = record->value->size();
+    const bool apart = value + record->key.size() > page / 4;
     if (apart) pages += (value + 2 * page) / page;
-    tree.bytes += record.key.size() + 32 + (apart ? 0 : value);
+    tree.bytes += record->key.size() + 32 + (apart ? 0 : value);
   }
   Transaction txn(env, MDB_RDONLY);
   for (std::size_t t = 0; t < kTableCount; ++t) {

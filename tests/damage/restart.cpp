@@ -11,8 +11,8 @@
 #include "crypto/digest.hpp"
 #include "replica/replica.hpp"
 #include "store/lmdb/lmdb_disk.hpp"
-#include "store/lmdb/store_guard.hpp"
 #include "store/repair.hpp"
+#include "store/wal/store_guard.hpp"
 
 namespace breakwater::damage {
 

@@ -5,10 +5,9 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-#include <array>
 #include <cerrno>
+#include <filesystem>
 #include <string>
-#include <string_view>
 
 namespace breakwater::disk_tests {
 
@@ -16,16 +15,12 @@ std::function<int(DiskCall call)> on_disk_call;
 
 namespace {
 
-bool is_watched(int fd) {
-  if (!on_disk_call) return false;
-  std::array<char, 4096> path{};
-  const ssize_t size = ::readlink(("/proc/self/fd/" + std::to_string(fd)).c_str(), path.data(), path.size());
-  return size > 0 && std::string_view(path.data(), static_cast<std::size_t>(size)).ends_with("/data.mdb");
-}
-
 // True if the call must fail.
 bool fails(int fd, DiskCall call) {
-  if (!is_watched(fd)) return false;
+  if (!on_disk_call) return false;
+  const auto name = std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(fd)).filename();
+  call.is_in_log = name == "wal";
+  if (!call.is_in_log && name != "data.mdb") return false;
   call.is_synced = (::fcntl(fd, F_GETFL) & O_DSYNC) != 0;
   const int error = on_disk_call(std::move(call));
   if (error != 0) errno = error;
@@ -67,9 +62,9 @@ int fsync(int fd) {
   return static_cast<int>(::syscall(SYS_fsync, fd));
 }
 
-int fallocate(int fd, int mode, off_t offset, off_t size) {
+int posix_fallocate(int fd, off_t offset, off_t size) {
   if (fails(fd, {DiskCall::Kind::allocate, static_cast<std::uint64_t>(offset), static_cast<std::uint64_t>(size), {}}))
-    return -1;
-  return static_cast<int>(::syscall(SYS_fallocate, fd, mode, offset, size));
+    return errno;
+  return ::syscall(SYS_fallocate, fd, 0, offset, size) == 0 ? 0 : errno;
 }
 }

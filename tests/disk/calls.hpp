@@ -1,5 +1,6 @@
-// Records every call that changes or syncs a data.mdb, from LMDB or from our code, and makes it fail on demand. This
-// program's pwrite(), writev(), fdatasync(), fsync() and fallocate() override the C library's, in liblmdb too.
+// Records every call that changes or syncs a store's files, from LMDB or from our code, and makes it fail on demand.
+// This program's pwrite(), writev(), fdatasync(), fsync() and posix_fallocate() override the C library's, in liblmdb
+// too.
 #pragma once
 
 #include <cstdint>
@@ -13,6 +14,7 @@ struct DiskCall {
   std::uint64_t offset = 0, length = 0;
   std::vector<std::uint8_t> data;  // the bytes of a write
   bool is_synced = false;          // a write through O_DSYNC: on the disk when it returns
+  bool is_in_log = false;          // otherwise in data.mdb
 };
 
 // Called before each disk call. Returns 0 to allow the call, or an errno to fail it without any effect. If null, every

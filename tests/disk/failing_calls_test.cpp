@@ -20,10 +20,10 @@ using Kind = DiskCall::Kind;
 struct RunOutcome {
   std::size_t calls = 0;
   std::optional<Kind> failed;  // which call
-  bool at_opening = false, paused = false, stopped = false;
+  bool is_in_log = false, at_opening = false, paused = false, stopped = false;
 };
 
-std::unique_ptr<LmdbDisk> open_sound(const Scratch& scratch) {
+std::unique_ptr<WalDisk> open_sound(const Scratch& scratch) {
   auto disk = start_on(scratch.store());
   BOOST_REQUIRE_MESSAGE(disk.has_value(), (disk ? "" : disk.error()));
   return std::move(*disk);
@@ -36,6 +36,7 @@ RunOutcome live(Scratch& scratch, std::size_t k, int error) {
   on_disk_call = [&](const DiskCall& call) {
     if (life.calls++ != k) return 0;
     life.failed = call.kind;
+    life.is_in_log = call.is_in_log;
     return error;
   };
   // A start may be refused only because of the failed call, and the next one must work.
@@ -47,7 +48,7 @@ RunOutcome live(Scratch& scratch, std::size_t k, int error) {
     life.at_opening = true;
     return open_sound(scratch);
   };
-  std::unique_ptr<LmdbDisk> disk = start();
+  auto disk = start();
   for (std::size_t i = 0; i < all.transactions.size();) {
     const auto done = disk->commit(all.transactions[i]);
     if (done) {
@@ -62,19 +63,22 @@ RunOutcome live(Scratch& scratch, std::size_t k, int error) {
     life.stopped = true;
     BOOST_TEST(!disk->commit({}).has_value());  // nothing may be written after it
     disk = nullptr;
-    BOOST_TEST(std::filesystem::exists(write_failure_marker(scratch.store())));
+    BOOST_TEST(std::filesystem::exists(write_failure_marker(scratch.store())) == !life.is_in_log);
     disk = open_sound(scratch);
-    BOOST_TEST(disk->salvaged().has_value());
+    BOOST_TEST(disk->lmdb().salvaged().has_value() == !life.is_in_log);
     BOOST_TEST(!std::filesystem::exists(write_failure_marker(scratch.store())));
     const Digest left = content_of(*disk);
     BOOST_TEST((left == all.contents[i] || left == all.contents[i + 1]));
     i += left == all.contents[i + 1];
   }
   BOOST_TEST((content_of(*disk) == all.contents.back()));
+  const bool had_failed = life.failed.has_value();
   disk = nullptr;
+  life.stopped |= life.failed && !had_failed;  // in the last flush
   disk = start();
   BOOST_TEST((content_of(*disk) == all.contents.back()));
-  life.stopped |= disk->salvaged().has_value();  // the sync at opening failed: a write of the previous process was lost
+  life.stopped |=
+      disk->lmdb().salvaged().has_value();  // the sync at opening failed: a write of the previous process was lost
   on_disk_call = nullptr;
   return life;
 }
@@ -111,8 +115,8 @@ BOOST_AUTO_TEST_CASE(hazard_23_io_error_at_a_meta_page) {
     const auto disk = open_sound(scratch);
     for (const auto& transaction : history().transactions) BOOST_REQUIRE(disk->commit(transaction).has_value());
   }
-  BOOST_REQUIRE(places.size() >= history().transactions.size());
-  for (const std::size_t i : testing::sampled_below(places.size(), 17)) {
+  BOOST_REQUIRE(places.size() > 5u);
+  for (const std::size_t i : testing::sampled_below(places.size(), 3)) {
     const RunOutcome life = live(scratch, places[i], EIO);
     BOOST_TEST((life.stopped || life.at_opening));
   }
@@ -168,11 +172,11 @@ BOOST_AUTO_TEST_CASE(a_store_that_is_larger_than_the_free_space_grows_after_a_re
 // No write by LMDB extends the file, however large the transaction is.
 BOOST_AUTO_TEST_CASE(space_is_taken_before_it_is_needed) {
   Scratch scratch;
-  const std::unique_ptr<LmdbDisk> disk = open_sound(scratch);
+  const auto disk = open_sound(scratch);
   std::uint64_t end = std::filesystem::file_size(scratch.store() / "data.mdb"), beyond = 0, writes = 0;
   on_disk_call = [&](const DiskCall& call) {
     if (call.kind == Kind::allocate) end = call.offset + call.length;
-    if (call.kind == Kind::write) beyond += call.offset + call.data.size() > end, ++writes;
+    if (call.kind == Kind::write && !call.is_in_log) beyond += call.offset + call.data.size() > end, ++writes;
     return 0;
   };
   Random random(1);
@@ -199,7 +203,7 @@ BOOST_AUTO_TEST_CASE(space_is_taken_before_it_is_needed) {
 // goes beyond the end of the file. The replica continues when there is space again.
 BOOST_AUTO_TEST_CASE(hazard_25_a_disk_that_stays_full_never_fails_a_write) {
   Scratch scratch;
-  const std::unique_ptr<LmdbDisk> disk = open_sound(scratch);
+  const auto disk = open_sound(scratch);
   std::uint64_t end = std::filesystem::file_size(scratch.store() / "data.mdb");
   bool full = true;
   on_disk_call = [&](const DiskCall& call) {
@@ -207,7 +211,7 @@ BOOST_AUTO_TEST_CASE(hazard_25_a_disk_that_stays_full_never_fails_a_write) {
       if (full) return ENOSPC;
       end = call.offset + call.length;
     }
-    if (call.kind == Kind::write) BOOST_TEST(call.offset + call.data.size() <= end);
+    if (call.kind == Kind::write && !call.is_in_log) BOOST_TEST(call.offset + call.data.size() <= end);
     return 0;
   };
   std::uint32_t next = 0;

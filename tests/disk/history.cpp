@@ -74,7 +74,7 @@ const History& history() {
   return made;
 }
 
-std::expected<std::unique_ptr<LmdbDisk>, std::string> start_on(const std::filesystem::path& store) {
+std::expected<std::unique_ptr<WalDisk>, std::string> start_on(const std::filesystem::path& store) {
   sim::Cluster world(script().options);
   auto trusted = open_trusted(store, world.store(0).identity());
   if (!trusted) return std::unexpected(trusted.error().message);

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "store/lmdb/store_guard.hpp"
+#include "store/wal/store_guard.hpp"
 
 namespace breakwater::disk_tests {
 
@@ -21,7 +21,7 @@ const History& history();
 
 // Does what the first primary does before it votes: open_trusted(), then the replica's recovery on a copy of the disk's
 // content. The error tells why the replica does not start.
-std::expected<std::unique_ptr<LmdbDisk>, std::string> start_on(const std::filesystem::path& store);
+std::expected<std::unique_ptr<WalDisk>, std::string> start_on(const std::filesystem::path& store);
 
 // A digest of everything that a disk holds.
 Digest content_of(const Disk& disk);

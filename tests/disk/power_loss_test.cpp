@@ -4,12 +4,12 @@
 //   BREAKWATER_SEEDS=10000 build/release/tests/test_disk --run_test=power_loss
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
-#include <fstream>
 
 #include "core/random.hpp"
 #include "tests/disk/calls.hpp"
 #include "tests/disk/history.hpp"
 #include "tests/support/sample.hpp"
+#include "tests/support/scratch.hpp"
 
 namespace breakwater::disk_tests {
 namespace {
@@ -17,8 +17,11 @@ namespace {
 using Kind = DiskCall::Kind;
 constexpr std::size_t kSector = 512;
 
+using Image = Bytes;
+
 // The life of a store: its calls, and how many commits had returned before each.
 struct Recording {
+  Image created;  // data.mdb before the first call; it is made under another name, and synced
   std::vector<DiskCall> calls;
   std::vector<std::size_t> returned;
 };
@@ -28,21 +31,21 @@ Recording record() {
   Scratch scratch;
   std::size_t returned = 0;
   on_disk_call = [&](DiskCall call) {
+    if (made.calls.empty()) made.created = testing::content_of_file(scratch.store() / "data.mdb");
     made.calls.push_back(std::move(call));
     made.returned.push_back(returned);
     return 0;
   };
-  auto disk = LmdbDisk::open(scratch.store(), OpenMode::read_write);
-  BOOST_REQUIRE(disk.has_value());
+  auto disk = WalDisk::open(scratch.store(), OpenMode::read_write).value();
+  BOOST_REQUIRE(disk->start_log().has_value());
   for (const std::vector<Record>& transaction : history().transactions) {
-    BOOST_REQUIRE((*disk)->commit(transaction).has_value());
+    BOOST_REQUIRE(disk->commit(transaction).has_value());
     ++returned;
   }
+  disk = nullptr;
   on_disk_call = nullptr;
   return made;
 }
-
-using Image = std::vector<std::uint8_t>;
 
 void put(Image& image, std::uint64_t offset, const std::uint8_t* data, std::size_t size) {
   if (image.size() < offset + size) image.resize(offset + size);
@@ -65,14 +68,15 @@ void keep_some(Image& image, const DiskCall& call, Random& random, std::uint32_t
   }
 }
 
-// What the disk holds when the power fails before call `moment` has returned.
-Image after_power_loss(const Recording& life, const Image& created, std::size_t moment, Random& random) {
+// What the log or data.mdb holds when the power fails before call `moment` has returned.
+Image after_power_loss(const Recording& life, bool is_log, std::size_t moment, Random& random) {
   constexpr std::uint32_t kChances[] = {0, 10, 50, 90, 100};
   const std::uint32_t calls = kChances[random.below(5)], sectors = kChances[1 + random.below(4)];
-  Image image = created;
+  Image image = is_log ? Image() : life.created;
   std::vector<const DiskCall*> unsynced;
   for (std::size_t i = 0; i < moment; ++i) {
     const DiskCall& call = life.calls[i];
+    if (call.is_in_log != is_log) continue;
     if (call.kind == Kind::sync) {
       for (const DiskCall* done : unsynced) keep_all(image, *done);
       unsynced.clear();
@@ -82,34 +86,23 @@ Image after_power_loss(const Recording& life, const Image& created, std::size_t 
       unsynced.push_back(&call);
     }
   }
-  if (moment < life.calls.size() && life.calls[moment].kind != Kind::sync) unsynced.push_back(&life.calls[moment]);
+  if (moment < life.calls.size() && life.calls[moment].is_in_log == is_log) unsynced.push_back(&life.calls[moment]);
   for (const DiskCall* call : unsynced) keep_some(image, *call, random, calls, sectors);
   image.resize((image.size() + 4095) / 4096 * 4096);  // file systems allocate blocks
   return image;
 }
 
-// The store's file before the first recorded call. It is created under another name, and synced.
-Image created() {
-  Scratch scratch;
-  Image image;
-  on_disk_call = [&](const DiskCall&) {
-    if (image.empty()) {
-      std::ifstream in(scratch.store() / "data.mdb", std::ios::binary);
-      image.assign(std::istreambuf_iterator<char>(in), {});
-    }
-    return 0;
-  };
-  BOOST_REQUIRE(LmdbDisk::open(scratch.store(), OpenMode::read_write).has_value());
-  on_disk_call = nullptr;
-  return image;
+void lose_power(Scratch& scratch, const Recording& life, std::size_t moment, Random& random) {
+  scratch.clear();
+  std::filesystem::create_directory(scratch.store());
+  testing::write_to_file(scratch.store() / "data.mdb", after_power_loss(life, false, moment, random));
+  testing::write_to_file(scratch.store() / "wal", after_power_loss(life, true, moment, random));
 }
 
 BOOST_AUTO_TEST_SUITE(power_loss)
 
 BOOST_AUTO_TEST_CASE(hazard_22_any_subset_of_unsynced_writes_vanishes) {
   const Recording life = record();
-  const Image start = created();
-  BOOST_REQUIRE(!start.empty());
   BOOST_REQUIRE(std::ranges::count(life.calls, Kind::sync, &DiskCall::kind) > 100);
   const History& all = history();
   Scratch scratch;
@@ -117,12 +110,8 @@ BOOST_AUTO_TEST_CASE(hazard_22_any_subset_of_unsynced_writes_vanishes) {
   for (const std::uint64_t seed : testing::sampled_seeds(100)) {
     Random random(seed);
     const std::size_t moment = random.below(life.calls.size() + 1);
-    const Image image = after_power_loss(life, start, moment, random);
+    lose_power(scratch, life, moment, random);
     const std::size_t returned = moment < life.calls.size() ? life.returned[moment] : all.transactions.size();
-    scratch.clear();
-    std::filesystem::create_directory(scratch.store());
-    std::ofstream(scratch.store() / "data.mdb", std::ios::binary)
-        .write(reinterpret_cast<const char*>(image.data()), static_cast<std::streamsize>(image.size()));
     auto disk = start_on(scratch.store());
     BOOST_REQUIRE_MESSAGE(disk.has_value(), "seed " << seed << ": " << (disk ? "" : disk.error()));
     const Digest content = content_of(**disk);
@@ -142,31 +131,27 @@ BOOST_AUTO_TEST_CASE(hazard_22_any_subset_of_unsynced_writes_vanishes) {
   BOOST_TEST(kept > 0u);
 }
 
-// Without the syncs, promises or the whole store are lost. The test must detect that.
+// Without the syncs of either file, promises or the whole store are lost. The test must detect that.
 BOOST_AUTO_TEST_CASE(hazard_22_bites_when_nothing_is_synced) {
-  Recording life = record();
-  for (DiskCall& call : life.calls) {
-    call.is_synced = false;
-    if (call.kind == Kind::sync) call = {Kind::allocate, 0, 0, {}};
+  for (const bool is_log : {false, true}) {
+    Recording life = record();
+    for (DiskCall& call : std::span(life.calls).subspan(life.calls.size() / 2)) {
+      if (call.is_in_log != is_log) continue;
+      call.is_synced = false;
+      if (call.kind == Kind::sync) call = {Kind::allocate, 0, 0, {}};
+    }
+    Scratch scratch;
+    bool bites = false;
+    for (std::uint64_t seed = 1; seed <= 50 && !bites; ++seed) {
+      Random random(seed);
+      const std::size_t moment = life.calls.size() / 2 + random.below(life.calls.size() / 2);
+      lose_power(scratch, life, moment, random);
+      const auto disk = start_on(scratch.store());
+      const auto allowed = std::span(history().contents).subspan(life.returned[moment]);
+      bites = !disk || std::ranges::count(allowed, content_of(**disk)) == 0;
+    }
+    BOOST_TEST(bites);
   }
-  const Image start = created();
-  const History& all = history();
-  Scratch scratch;
-  bool bites = false;
-  for (std::uint64_t seed = 1; seed <= 50 && !bites; ++seed) {
-    Random random(seed);
-    const std::size_t moment = life.calls.size() / 2 + random.below(life.calls.size() / 2);
-    const Image image = after_power_loss(life, start, moment, random);
-    scratch.clear();
-    std::filesystem::create_directory(scratch.store());
-    std::ofstream(scratch.store() / "data.mdb", std::ios::binary)
-        .write(reinterpret_cast<const char*>(image.data()), static_cast<std::streamsize>(image.size()));
-    // Only a store that opens is safe to inspect: a torn tree may point anywhere.
-    if (!std::ranges::equal(ByteView(image).first(start.size()), start)) continue;
-    auto disk = LmdbDisk::open(scratch.store(), OpenMode::read_write);
-    bites = !disk || content_of(**disk) != all.contents[life.returned[moment]];
-  }
-  BOOST_TEST(bites);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

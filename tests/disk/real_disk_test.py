@@ -133,19 +133,25 @@ class RealDisk(ClusterTest):
         self.book()
         self.expect_safe()
 
-    def test_a_failed_sync_stops_a_replica_which_then_copies_its_store(self):
-        self.start_all(env=preload("failing_sync") | {"BW_FAILING_SYNC": "40"})
+    def restart_after_failed_sync(self, file, number):
+        self.start_all(env=preload("failing_sync") | {"BW_FAILING_FILE": file, "BW_FAILING_SYNC": str(number)})
         wait_until(lambda: self.book() or self.running[3].poll() is not None, "a sync fails")
         log, mark = self.cluster.log(3), self.home / "store.doubtful"
-        self.assertEqual((self.running[3].returncode, mark.exists()), (2, True), log)
+        self.assertEqual((self.running[3].returncode, mark.exists()), (2, file == "data.mdb"), log)
         self.assertIn("Input/output error", log)
         self.assertIn("must not vote on a store that it cannot trust", log)
         self.book()
         self.start(3)
         self.cluster.wait_for_agreement()
         self.assertFalse(mark.exists())
-        self.assertIn("an earlier write or sync of the store failed: copied", self.cluster.log(3))
         self.expect_safe()
+
+    def test_a_failed_sync_of_a_vote_stops_a_replica(self):
+        self.restart_after_failed_sync("wal", 30)
+
+    def test_a_failed_sync_of_a_checkpoint_stops_a_replica_which_then_copies_its_store(self):
+        self.restart_after_failed_sync("data.mdb", 3)
+        self.assertIn("an earlier write or sync of the store failed: copied", self.cluster.log(3))
 
     def test_the_death_of_the_child_that_first_reads_a_store_counts_as_damage(self):
         self.start_all()

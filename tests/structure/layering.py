@@ -19,6 +19,7 @@ ALLOWED = {
     "store/files": BASE,
     "store": BASE,
     "store/lmdb": BASE | {"store", "store/files"},
+    "store/wal": BASE | {"store", "store/files", "store/lmdb"},
     "replica/reconfig": BASE | {"core/admission"},
     "replica": BASE | REPLICA,
     "replica/audit": BASE | REPLICA | ENGINES | {"booking", "sdk/verify"},
@@ -35,7 +36,7 @@ ALLOWED = {
     "app/events": BASE | REPLICA | ENGINES | {"booking", "store/files", "faults/adversary"},
 }
 ALLOWED["faults/scenario"] = ALLOWED["faults/sim"] | {"faults/sim"}
-RUNTIME = BASE | REPLICA | ENGINES | NET | {"booking", "store/files", "store/lmdb", "sdk/config", "sdk/verify"}
+RUNTIME = BASE | REPLICA | ENGINES | NET | {"booking", "store/files", "store/lmdb", "store/wal", "sdk/config", "sdk/verify"}
 ALLOWED["app/node"] = RUNTIME | {"app/events", "faults/adversary", "faults/scenario"}
 ALLOWED["app/admin"] = RUNTIME | {"app/node", "replica/audit", "sdk/client"}
 ALLOWED["app/feed"] = RUNTIME | {"app/node", "app/admin", "sdk/client"}

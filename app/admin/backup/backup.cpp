@@ -16,7 +16,7 @@
 #include "app/node/engines/engine_config.hpp"
 #include "app/node/old_copy.hpp"
 #include "store/lmdb/salvage.hpp"
-#include "store/lmdb/store_guard.hpp"
+#include "store/wal/store_guard.hpp"
 
 namespace breakwater {
 

@@ -21,7 +21,7 @@
 #include "replica/audit/store_report.hpp"
 #include "sdk/config/key_files.hpp"
 #include "store/files/durable_file.hpp"
-#include "store/lmdb/store_guard.hpp"
+#include "store/wal/store_guard.hpp"
 
 namespace breakwater {
 

@@ -22,8 +22,8 @@
 #include "store/files/durable_file.hpp"
 #include "store/files/system_errors.hpp"
 #include "store/lmdb/blank_store.hpp"
-#include "store/lmdb/lmdb_disk.hpp"
 #include "store/lmdb/salvage.hpp"
+#include "store/wal/wal_disk.hpp"
 
 namespace breakwater {
 
@@ -34,21 +34,25 @@ KeyFiles keys_to_change(const ClusterDir& cluster, const std::filesystem::path& 
   return KeyFiles(directory);
 }
 
-// Gives the store's file a second, synced name in `place`. The store's directory may be a volume or a link to one, so
+// Gives the store's files second, synced names in `place`. The store's directory may be a volume or a link to one, so
 // it stays.
-void keep_store_in(const std::filesystem::path& place, const std::filesystem::path& data) {
+void keep_store_in(const std::filesystem::path& place, const std::filesystem::path& store) {
   std::error_code error;
-  std::filesystem::create_directory(place, data.parent_path(), error);
-  if (!error) std::filesystem::create_hard_link(std::filesystem::canonical(data), place / "data.mdb", error);
-  if (error) std::filesystem::copy_file(data, place / "data.mdb", error);
-  const Descriptor kept(::open((place / "data.mdb").c_str(), O_RDONLY | O_CLOEXEC));
-  if (!error && kept.is_open() && ::fsync(kept.get()) == 0 && sync_directory(place) &&
+  const auto keep = [&](const char* name) {
+    if (!std::filesystem::exists(store / name)) return true;
+    std::filesystem::create_hard_link(std::filesystem::canonical(store / name), place / name, error);
+    if (error) std::filesystem::copy_file(store / name, place / name, error);
+    const Descriptor kept(::open((place / name).c_str(), O_RDONLY | O_CLOEXEC));
+    return !error && kept.is_open() && ::fsync(kept.get()) == 0;
+  };
+  std::filesystem::create_directory(place, store, error);
+  if (!error && keep(WalFile::kName) && keep("data.mdb") && sync_directory(place) &&
       sync_directory(place.parent_path()))
     return;
   const std::string why = error ? error.message() : std::strerror(errno);
   std::filesystem::remove_all(place, error);
   throw UserError(fmt::format("{} cannot be kept as {}: {}; nothing was erased. Move it away, and run this again",
-                              data.string(), place.string(), why));
+                              store.string(), place.string(), why));
 }
 }  // namespace
 
@@ -92,7 +96,7 @@ PublicKeys newcomer_keys(const ClusterDir& cluster, ReplicaId id) {
 void expect_blank_store(const ClusterDir& cluster, ReplicaId id) {
   const std::filesystem::path directory = cluster.replica_dir(id) / "store";
   if (has_store_file(directory)) {
-    const auto disk = LmdbDisk::open(directory, OpenMode::read_only);
+    const auto disk = WalDisk::open(directory, OpenMode::read_only);
     if (!disk) throw UserError(disk.error().message);
     if (const auto store = Store::open(**disk, {{}, id}); store && store->was_blank()) return;
   }
@@ -118,12 +122,12 @@ std::optional<std::filesystem::path> clear_data_dir(const ClusterDir& cluster, R
   stop_replica(cluster, id);
   const auto place =
       std::filesystem::exists(store / "data.mdb") ? std::optional(path_for_former_store(data_dir)) : std::nullopt;
-  if (place) keep_store_in(*place, store / "data.mdb");
+  if (place) keep_store_in(*place, store);
   for (const SecretKeys& spare : keys.spares()) {
     if (const auto erased = keys.erase(spare); !erased) throw UserError(erased.error());
   }
   if (const auto erased = keys.erase_current(); !erased) throw UserError(erased.error());
-  for (const char* const file : {"data.mdb", "lock.mdb"}) std::filesystem::remove(store / file);
+  for (const char* const file : {"data.mdb", "lock.mdb", WalFile::kName}) std::filesystem::remove(store / file);
   static_cast<void>(sync_directory(store));
   clear_write_failure(store);
   return place;

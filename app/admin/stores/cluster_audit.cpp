@@ -14,7 +14,7 @@
 #include "crypto/digest.hpp"
 #include "replica/membership/membership_record.hpp"
 #include "replica/reconfig/proof_envelope.hpp"
-#include "store/lmdb/store_guard.hpp"
+#include "store/wal/store_guard.hpp"
 
 namespace breakwater {
 

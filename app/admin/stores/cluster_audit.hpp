@@ -8,7 +8,7 @@
 namespace breakwater {
 
 // Works while the replicas run. The store of a stopped replica may be damaged in any way, so a child process checks it
-// first (store/lmdb/store_guard.hpp). A problem in one store becomes a finding and does not stop the audit of the
+// first (store/wal/store_guard.hpp). A problem in one store becomes a finding and does not stop the audit of the
 // others. Calls `progress` as audit::run_audit() does. Throws UserError if there is no store at all. No store may be
 // open in this process.
 audit::Report audit_stores(const ClusterDir& cluster, const audit::OnProgress& progress,

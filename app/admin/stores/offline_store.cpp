@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "app/admin/process/process.hpp"
-#include "store/lmdb/store_guard.hpp"
+#include "store/wal/store_guard.hpp"
 
 namespace breakwater {
 

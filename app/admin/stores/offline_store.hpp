@@ -15,7 +15,7 @@ void expect_stopped(const ClusterDir& cluster, ReplicaId id);
 // Throws UserError for a replica that the cluster does not have, or that runs.
 ReplicaId stopped_replica(const ClusterDir& cluster, std::uint32_t id);
 
-// Checks the store's pages and values (store/lmdb/store_guard.hpp). Throws UserError if there is no store.
+// Checks the store's pages and values (store/wal/store_guard.hpp). Throws UserError if there is no store.
 FileCheck check_offline(const ClusterDir& cluster, ReplicaId id);
 
 }  // namespace breakwater

@@ -1,25 +1,48 @@
 #include "app/admin/stores/store_copy.hpp"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 
 #include "app/admin/stores/former_stores.hpp"
 #include "app/node/old_copy.hpp"
-#include "store/lmdb/lmdb_disk.hpp"
+#include "store/wal/store_guard.hpp"
 
 namespace breakwater {
 
 namespace {
 
+constexpr int kCopyAttempts = 4;
+
+bool is_plain_file(const std::filesystem::path& file) {
+  return std::filesystem::is_regular_file(std::filesystem::symlink_status(file));
+}
+
 // Nobody writes to a former store. It is copied byte by byte, so that the audit also sees its damage.
-void copy_one_store(const std::filesystem::path& from, const std::filesystem::path& to, bool is_in_use) {
-  const std::filesystem::path file = from / "data.mdb";
-  if (!std::filesystem::is_regular_file(std::filesystem::symlink_status(file))) return;
-  std::filesystem::create_directory(to);
-  mark_old_copy(to);
-  if (!is_in_use) return static_cast<void>(std::filesystem::copy_file(file, to / "data.mdb"));
+void copy_files(const std::filesystem::path& from, const std::filesystem::path& to, bool is_in_use) {
+  if (const std::filesystem::path log = from / WalFile::kName; is_plain_file(log)) {
+    std::filesystem::copy_file(log, to / WalFile::kName);
+    // The copy must hold no vote that a power loss could still take back, or it might convict an honest replica.
+    static_cast<void>(::fdatasync(Descriptor(::open(log.c_str(), O_RDONLY | O_CLOEXEC)).get()));
+  }
+  if (!is_in_use) return static_cast<void>(std::filesystem::copy_file(from / "data.mdb", to / "data.mdb"));
   const auto disk = LmdbDisk::open(from, OpenMode::read_only);
   if (!disk) throw UserError(disk.error().message);
   if (const auto copied = (*disk)->copy_to(to); !copied) throw UserError(copied.error().message);
+}
+
+// The two files do not match if their replica has flushed in between. A fault that every attempt shows is real damage.
+void copy_one_store(const std::filesystem::path& from, const std::filesystem::path& to, bool is_in_use) {
+  if (!is_plain_file(from / "data.mdb")) return;
+  for (int attempt = 0; attempt < kCopyAttempts; ++attempt) {
+    std::filesystem::remove_all(to);
+    std::filesystem::create_directory(to);
+    mark_old_copy(to);
+    copy_files(from, to, is_in_use);
+    if (!is_in_use) return;
+    const auto copy = check_in_child(to);
+    if (!copy) throw UserError(copy.error().message);
+    if (!copy->check.fault) return;
+  }
 }
 
 }  // namespace

@@ -16,7 +16,7 @@ std::unique_ptr<StoreFile> StoreFile::open(const ClusterDir& cluster, ReplicaId 
                                            const std::filesystem::path& directory) {
   if (!std::filesystem::exists(directory / "data.mdb")) return nullptr;
   const bool had_lock_file = std::filesystem::exists(std::filesystem::symlink_status(directory / "lock.mdb"));
-  auto disk = LmdbDisk::open(directory, OpenMode::read_only);
+  auto disk = WalDisk::open(directory, OpenMode::read_only);
   // LMDB creates a missing lock file, which then belongs to the user of this process.
   if (!had_lock_file) static_cast<void>(chown_like(directory, directory / "lock.mdb"));
   if (!disk) throw UnreadableStore(disk.error().message);

@@ -4,8 +4,8 @@
 #include "app/node/program.hpp"
 #include "replica/audit/audited_group.hpp"
 #include "sdk/config/cluster_dir.hpp"
-#include "store/lmdb/lmdb_disk.hpp"
 #include "store/store.hpp"
+#include "store/wal/wal_disk.hpp"
 
 namespace breakwater {
 
@@ -33,7 +33,7 @@ class StoreFile {
 
  private:
   StoreFile() = default;
-  std::unique_ptr<LmdbDisk> disk_;
+  std::unique_ptr<WalDisk> disk_;
   std::optional<Store> store_;
 };
 

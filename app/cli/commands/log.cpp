@@ -12,7 +12,7 @@
 #include "app/cli/output/request_name.hpp"
 #include "replica/audit/history.hpp"
 #include "sdk/verify/proofs.hpp"
-#include "store/lmdb/store_guard.hpp"
+#include "store/wal/store_guard.hpp"
 
 namespace breakwater::cli {
 

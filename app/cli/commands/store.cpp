@@ -15,8 +15,8 @@
 #include "core/printable.hpp"
 #include "replica/audit/store_report.hpp"
 #include "store/lmdb/blank_store.hpp"
-#include "store/lmdb/store_guard.hpp"
 #include "store/repair.hpp"
+#include "store/wal/store_guard.hpp"
 
 namespace breakwater::cli {
 

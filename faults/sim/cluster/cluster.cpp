@@ -228,7 +228,7 @@ void Cluster::revive(Node& node) {
   if (!node.disk->is_full()) stop(node, node.refusal);
 }
 
-// Checks the simulated disk as a real process checks its store at startup (store/lmdb/store_guard.hpp).
+// Checks the simulated disk as a real process checks its store at startup (store/wal/store_guard.hpp).
 std::expected<Store, StoreError> Cluster::open_checked(Node& node) {
   const auto check = check_content(*node.disk);
   if (!check) return std::unexpected(check.error());

@@ -1,4 +1,4 @@
-// For LD_PRELOAD: sync number BW_FAILING_SYNC of a data.mdb fails once with EIO, as on a disk that lost a write.
+// For LD_PRELOAD: sync number BW_FAILING_SYNC of the file BW_FAILING_FILE fails once with EIO.
 #include <dlfcn.h>
 #include <unistd.h>
 
@@ -12,7 +12,7 @@ namespace {
 bool is_store(int fd) {
   char path[4096];
   const ssize_t size = ::readlink(("/proc/self/fd/" + std::to_string(fd)).c_str(), path, sizeof(path));
-  return size > 0 && std::string_view(path, static_cast<std::size_t>(size)).ends_with("/data.mdb");
+  return size > 0 && std::string_view(path, static_cast<std::size_t>(size)).ends_with(std::getenv("BW_FAILING_FILE"));
 }
 
 }  // namespace

@@ -7,7 +7,6 @@
 
 #include <boost/test/unit_test.hpp>
 #include <cstdio>
-#include <fstream>
 #include <memory>
 #include <string>
 
@@ -20,32 +19,7 @@ std::size_t taken(int file) {
   return static_cast<std::size_t>(found.st_blocks) * 512;
 }
 
-std::size_t bytes_written_by_this_thread() {
-  std::ifstream in("/proc/thread-self/io");
-  std::size_t bytes = 0;
-  for (std::string name; in >> name >> bytes && name != "wchar:";) {
-  }
-  return bytes;
-}
-
 BOOST_AUTO_TEST_SUITE(preallocation)
-
-BOOST_AUTO_TEST_CASE(only_the_space_below_the_limit_is_filled_with_zeros) {
-  const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::tmpfile(), std::fclose);
-  BOOST_REQUIRE(file != nullptr);
-  const int fd = ::fileno(file.get());
-  if (::fallocate(fd, 0, 0, Preallocator::kStep) != 0 || !std::ifstream("/proc/thread-self/io")) {
-    std::puts("skipped: space without zeros, because this system cannot reserve space or count writes");
-    return;
-  }
-  Preallocator preallocator(fd);
-  const std::size_t before = bytes_written_by_this_thread();
-  const auto has_grown = preallocator.grow_to(5 * Preallocator::kStep, 3 * Preallocator::kStep);
-  const std::size_t written = bytes_written_by_this_thread() - before;
-  BOOST_TEST(has_grown.value());
-  BOOST_TEST(written / Preallocator::kStep == 2u);
-  BOOST_TEST(taken(fd) >= 5 * Preallocator::kStep);
-}
 
 // `cp --sparse`, `tar -S` and `rsync -S` leave out zeros.
 BOOST_AUTO_TEST_CASE(the_holes_of_a_copy_are_filled) {

@@ -7,7 +7,7 @@
 
 #include "store/lmdb/lmdb_disk.hpp"
 #include "store/lmdb/sparse_file.hpp"
-#include "store/lmdb/store_guard.hpp"
+#include "store/wal/store_guard.hpp"
 #include "tests/support/scratch.hpp"
 
 namespace breakwater::read_only_store_test {

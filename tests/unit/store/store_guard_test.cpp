@@ -1,5 +1,5 @@
 // A separate process checks a store before it is trusted. Also tests which parts of a damaged store may be dropped.
-#include "store/lmdb/store_guard.hpp"
+#include "store/wal/store_guard.hpp"
 
 #include <pthread.h>
 #include <signal.h>

@@ -1,4 +1,4 @@
-#include "store/lmdb/store_guard.hpp"
+#include "store/wal/store_guard.hpp"
 
 #include <fcntl.h>
 #include <signal.h>
@@ -72,7 +72,15 @@ std::expected<GuardVerdict, StoreError> check_locked(const std::filesystem::path
   if (::fstat(file.get(), &status) != 0) return cannot("read");
   const Mapped bytes(file.get(), static_cast<std::size_t>(status.st_size));
   if (!bytes.good()) return cannot("read");
-  verdict.check = check_file(bytes.view(), last_good_transaction(path.parent_path()));
+  std::expected<void, StoreError> replayed;
+  const auto replay = [&](ByteView manifest) -> std::expected<Memtable, std::string> {
+    const auto log = Wal::replay(path.parent_path(), manifest, OpenMode::read_only);
+    replayed = log ? log->check_end() : std::unexpected(log.error());
+    if (!replayed) return std::unexpected(replayed.error().message);
+    return log->memtable();
+  };
+  verdict.check = check_file(bytes.view(), last_good_transaction(path.parent_path()), replay);
+  if (!replayed && replayed.error().store_is_sound) return std::unexpected(replayed.error());
   return verdict;
 }
 
@@ -167,7 +175,7 @@ std::expected<GuardVerdict, StoreError> run_in_child(Check check, const std::fil
 // Tests only whether the store can be read. The caller finds any other problems.
 std::expected<GuardVerdict, StoreError> read_as_a_reader(const std::filesystem::path& directory) {
   if (is_own_pid_taken(directory)) return run_in_child(read_as_a_reader, directory);
-  if (const auto disk = LmdbDisk::open(directory, OpenMode::read_only)) {
+  if (const auto disk = WalDisk::open(directory, OpenMode::read_only)) {
     for (std::size_t t = 0; t < kTableCount; ++t) {
       static_cast<void>((*disk)->scan(static_cast<Table>(t), {}, [](ByteView, ByteView) { return true; }));
     }
@@ -229,7 +237,7 @@ std::expected<void, StoreError> try_reading(const std::filesystem::path& directo
 
 std::expected<CheckedDisk, StoreError> open_checked(const std::filesystem::path& directory, const std::string& advice) {
   FileCheck found;
-  auto disk = LmdbDisk::open(directory, OpenMode::read_write, {}, [&]() -> std::expected<void, StoreError> {
+  auto disk = WalDisk::open(directory, OpenMode::read_write, [&]() -> std::expected<void, StoreError> {
     auto checked = run_in_child(check_locked, directory / "data.mdb");
     if (!checked) return std::unexpected(std::move(checked.error()));
     found = std::move(checked->check);
@@ -248,15 +256,17 @@ std::expected<TrustedStore, StoreError> open_trusted(const std::filesystem::path
   auto store = Store::open(*disk, identity);
   if (!store) return std::unexpected(std::move(store.error()));
   TrustedStore trusted{std::move(disk), *store, {}};
-  if (const auto& salvaged = trusted.disk->salvaged()) {
+  if (const auto& salvaged = trusted.disk->lmdb().salvaged()) {
     trusted.fixed.push_back(
         fmt::format("an earlier write or sync of the store failed: copied what the disk holds to a fresh file ({} MiB)",
                     salvaged->bytes >> 20));
   }
-  if (found.sound()) return trusted;
-  auto fixed = repair(trusted.store, found);
-  if (!fixed) return std::unexpected(std::move(fixed.error()));
-  trusted.fixed.push_back(std::move(*fixed));
+  if (!found.sound()) {
+    auto fixed = repair(trusted.store, found);
+    if (!fixed) return std::unexpected(std::move(fixed.error()));
+    trusted.fixed.push_back(std::move(*fixed));
+  }
+  if (auto started = trusted.disk->start_log(); !started) return std::unexpected(std::move(started.error()));
   return trusted;
 }
 
@@ -268,7 +278,7 @@ std::expected<Compacted, StoreError> compact_store(const std::filesystem::path& 
   if (!opened) return std::unexpected(opened.error());
   if (!opened->check.sound()) return std::unexpected(StoreError{damage_report(directory, opened->check) + advice});
   const auto replace = [&]() -> std::expected<Compacted, StoreError> {
-    if (auto copied = opened->disk->copy_compacted_to(fresh); !copied) return std::unexpected(copied.error());
+    if (auto copied = opened->disk->lmdb().copy_compacted_to(fresh); !copied) return std::unexpected(copied.error());
     const auto copy = run_in_child(check_locked, fresh);
     if (!copy) return std::unexpected(copy.error());
     if (!copy->check.sound() || copy->check.content.head != opened->check.content.head)

@@ -5,8 +5,8 @@
 #include <memory>
 
 #include "store/lmdb/lmdb_check.hpp"
-#include "store/lmdb/lmdb_disk.hpp"
 #include "store/store.hpp"
+#include "store/wal/wal_disk.hpp"
 
 namespace breakwater {
 
@@ -15,7 +15,7 @@ struct GuardVerdict {
   bool exists = false;  // the store's file exists
 };
 
-// Checks the store's file in `directory` (store/lmdb/lmdb_check.hpp) in a child process. A crash, even from an
+// Checks the store's files in `directory` (store/lmdb/lmdb_check.hpp) in a child process. A crash, even from an
 // unreadable sector, ends only the child and counts as damage. Refuses a store that a process has open, and locks
 // others out while it reads. The function forks, so this process must have no LMDB environment open, and no thread
 // but that of its log. The child ends with this process.
@@ -29,7 +29,7 @@ std::expected<void, StoreError> try_reading(const std::filesystem::path& directo
 std::expected<GuardVerdict, StoreError> check_in_process(const std::filesystem::path& directory);
 
 struct CheckedDisk {
-  std::unique_ptr<LmdbDisk> disk;
+  std::unique_ptr<WalDisk> disk;
   FileCheck check;  // it may still name damaged records
 };
 // Opens the file for writing, but only after a check like check_in_child(): the first write could erase the sign of a
@@ -38,14 +38,15 @@ std::expected<CheckedDisk, StoreError> open_checked(const std::filesystem::path&
 
 // A store that its replica may start from. Do not copy it: `store` refers to `disk`.
 struct TrustedStore {
-  std::unique_ptr<LmdbDisk> disk;
+  std::unique_ptr<WalDisk> disk;
   Store store;
   std::vector<std::string> fixed;  // one log line per repair
 };
 
 // Prepares a store for its replica. First, if a write had failed, it copies what the disk really holds. Then it checks
 // the file like check_in_child() and opens it as the store of `identity`. Last, it drops
-// damaged data that the replica need not remember (store/repair.hpp). Other damage is an error.
+// damaged data that the replica need not remember (store/repair.hpp). Other damage is an error. The disk has started
+// its log.
 std::expected<TrustedStore, StoreError> open_trusted(const std::filesystem::path& directory,
                                                      const StoreIdentity& identity);
 

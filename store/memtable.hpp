@@ -1,0 +1,33 @@
+// The records that are in the write-ahead log, but not yet in LMDB.
+#pragma once
+
+#include <memory>
+#include <set>
+
+#include "core/record.hpp"
+
+namespace breakwater {
+
+using RecordPtr = std::shared_ptr<const Record>;
+
+// Orders records as a disk does.
+struct ByTableAndKey {
+  using is_transparent = void;
+  using Key = std::pair<Table, std::string_view>;
+  static Key key_of(const Key& key) { return key; }
+  static Key key_of(const Record& record) { return {record.table, as_text(record.key)}; }
+  static Key key_of(const RecordPtr& record) { return key_of(*record); }
+  bool operator()(const auto& a, const auto& b) const { return key_of(a) < key_of(b); }
+};
+
+// The last write of each key. A record without a value hides the one in LMDB.
+using Memtable = std::set<RecordPtr, ByTableAndKey>;
+
+// The key of the log's manifest in Table::meta of LMDB. The store's head does not count it, so a program that knows no
+// log refuses the store. Without a manifest, LMDB holds the whole store.
+inline constexpr std::string_view kWalManifestKey = "wal";
+inline RecordPtr erased_manifest() {
+  return std::make_shared<Record>(Record{Table::meta, to_bytes(kWalManifestKey), std::nullopt});
+}
+
+}  // namespace breakwater

@@ -1,0 +1,160 @@
+// A manifest: the log's key 16 | the previous generation u64, and its blocks u32 | the retained keys of the journal,
+// each as a blob.
+// A transaction, for each record: table u8 | key blob | has a value u8 | the value's beginning, as a blob | the length
+// u32 of the end that it shares with a value of the journal | if that is not 0, their last kTailBytes.
+#include "store/wal/wal.hpp"
+
+#include <algorithm>
+
+#include "core/assert.hpp"
+#include "store/layout.hpp"
+
+namespace breakwater {
+
+namespace {
+
+constexpr std::size_t kTailBytes = 128;  // with the signature of a batch's last request
+constexpr std::size_t kRecordOverheadBytes = 14;
+
+std::string_view tail_of(const Bytes& value) {
+  return value.size() < kTailBytes ? std::string_view() : as_text(ByteView(value).last(kTailBytes));
+}
+
+}  // namespace
+
+std::expected<Wal, StoreError> Wal::create(const std::filesystem::path& directory) {
+  const ShortHashKey key = random_short_hash_key();
+  auto file = WalFile::create(directory, key);
+  if (!file) return std::unexpected(file.error());
+  return Wal(std::move(*file), key);
+}
+
+std::expected<Wal, StoreError> Wal::replay(const std::filesystem::path& directory, ByteView manifest, OpenMode mode) {
+  Reader in(unseal_value(Table::meta, as_bytes(kWalManifestKey), manifest).value_or(ByteView()));
+  const auto key = in.fixed<ShortHashKey>();
+  const WalPosition flushed{in.u64(), in.u32()};
+  if (in.failed()) return std::unexpected(StoreError{"the manifest in " + directory.string() + " is damaged"});
+  auto file = WalFile::open(directory, key, mode);
+  if (!file) return std::unexpected(file.error());
+  Wal log(std::move(*file), key);
+  log.end_ = {flushed.generation, 0};
+  auto done = in.finished() ? std::expected<void, StoreError>() : log.catch_up();
+  Memtable retained;
+  while (done && !in.finished()) {
+    const auto vote = log.memtable_.find(ByTableAndKey::Key(Table::journal, as_text(in.blob(kMaxValueBytes))));
+    if (in.failed() || log.end_ != flushed || vote == log.memtable_.end())
+      return std::unexpected(log.file_.damage(log.end_, "is missing"));
+    retained.insert(*vote);
+  }
+  log.begin_generation(std::move(retained));
+  if (done) done = log.catch_up();
+  if (done && mode == OpenMode::read_write) done = log.check_end();
+  if (done && mode == OpenMode::read_write && log.last_) {  // its sync may have failed, or never begun
+    const auto last = log.file_.read(*log.last_);
+    if (!last || !*last) return std::unexpected(log.file_.damage(*log.last_, "cannot be read again"));
+    done = log.file_.write(*log.last_, **last);
+  }
+  if (!done) return std::unexpected(done.error());
+  return log;
+}
+
+std::expected<void, StoreError> Wal::catch_up() {
+  for (;;) {
+    const auto transaction = file_.read(end_);
+    if (!transaction) return std::unexpected(transaction.error());
+    if (!*transaction) return {};
+    if (!apply(**transaction)) return std::unexpected(file_.damage(end_, "does not decode"));
+  }
+}
+
+bool Wal::has_room_for(std::span<const Record> records) const {
+  std::size_t bytes = 0;
+  for (const Record& r : records) bytes += kRecordOverheadBytes + r.key.size() + (r.value ? r.value->size() : 0);
+  return end_.generation > 0 && WalFile::after(end_, bytes);
+}
+
+// The memtable gets what a replay would give it.
+std::expected<void, StoreError> Wal::append(std::span<const Record> records) {
+  if (records.empty()) return {};
+  const Bytes transaction = encode(records);
+  if (auto written = file_.write(end_, transaction); !written) return written;
+  const bool decodes = apply(transaction);
+  BW_ASSERT(decodes);
+  return {};
+}
+
+Bytes Wal::encode(std::span<const Record> records) const {
+  Writer out;
+  std::set<std::string_view> used;
+  for (const Record& record : records) {
+    out.u8(static_cast<std::uint8_t>(record.table)).blob(record.key).u8(record.value.has_value());
+    if (!record.value) continue;
+    const Bytes& value = *record.value;
+    const auto batch = record.table == Table::archive ? batches_.find(tail_of(value)) : batches_.end();
+    if (batch == batches_.end() || !used.insert(batch->first).second) {
+      out.blob(value).u32(0);
+      continue;
+    }
+    const Bytes& earlier = *batch->second->value;
+    const auto shared = std::mismatch(value.rbegin(), value.rend(), earlier.rbegin(), earlier.rend()).first.base();
+    out.blob({value.begin(), shared}).u32(static_cast<std::uint32_t>(value.end() - shared)).raw(as_bytes(batch->first));
+  }
+  return out.take();
+}
+
+bool Wal::apply(ByteView transaction) {
+  for (Reader in(transaction); !in.finished();) {
+    const std::uint8_t table = in.u8();
+    const ByteView key = in.blob(transaction.size());
+    auto record = std::make_shared<Record>(Record{static_cast<Table>(table), Bytes(key.begin(), key.end()), {}});
+    if (in.flag()) {
+      const ByteView beginning = in.blob(transaction.size());
+      Bytes& value = record->value.emplace(beginning.begin(), beginning.end());
+      if (const std::uint32_t shared = in.u32(); shared > 0) {
+        const auto batch = batches_.extract(as_text(in.raw(kTailBytes)));
+        if (!batch || shared > batch.mapped()->value->size()) return false;
+        value.insert(value.end(), batch.mapped()->value->end() - shared, batch.mapped()->value->end());
+      } else if (record->table == Table::journal && value.size() >= kTailBytes) {
+        batches_.emplace(tail_of(value), record);
+      }
+    }
+    if (in.failed() || table >= kTableCount) return false;
+    memtable_.erase(record);
+    memtable_.insert(std::move(record));
+  }
+  last_ = std::exchange(end_, WalFile::after(end_, transaction.size()).value());
+  return true;
+}
+
+// The next generation overwrites the previous one, so no vote is retained twice.
+Memtable Wal::votes_to_retain(std::span<const Record> records) const {
+  Memtable votes;
+  for (const RecordPtr& record : memtable_) {
+    if (record->table == Table::journal && record->value && !retained_.contains(record)) votes.insert(record);
+  }
+  for (const Record& record : records) {
+    if (const auto replaced = votes.find(record); replaced != votes.end()) votes.erase(replaced);
+  }
+  return votes;
+}
+
+Record Wal::next_manifest(const Memtable& retained) const {
+  Writer out;
+  out.fixed(key_).u64(end_.generation).u32(end_.block);
+  for (const RecordPtr& vote : retained) out.blob(vote->key);
+  return sealed({Table::meta, to_bytes(kWalManifestKey), out.take()});
+}
+
+void Wal::begin_generation(Memtable retained) {
+  memtable_ = retained_ = std::move(retained);
+  end_ = {end_.generation + 1, 0};
+  last_ = to_read_back_ = std::nullopt;
+  batches_.clear();
+}
+
+bool Wal::has_recent_record() {
+  const std::optional<WalPosition> recent = std::exchange(to_read_back_, last_);
+  return !recent || file_.read(*recent).value_or(std::nullopt).has_value();
+}
+
+}  // namespace breakwater

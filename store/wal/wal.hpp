@@ -1,0 +1,56 @@
+// The write-ahead log: the transactions since the last flush, in its file and in a memtable (docs/disk.md).
+#pragma once
+
+#include <map>
+
+#include "store/memtable.hpp"
+#include "store/wal/wal_file.hpp"
+
+namespace breakwater {
+
+// One thread. The errors are those of WalFile.
+class Wal {
+ public:
+  // Makes an empty log with a new key. It takes no transaction before its first generation begins.
+  static std::expected<Wal, StoreError> create(const std::filesystem::path& directory);
+  // Replays the log that the sealed `manifest` names. It takes no further transaction, because its last generation
+  // may end in a torn record. For a writer, it also checks the end, and makes sure that the last record is durable.
+  static std::expected<Wal, StoreError> replay(const std::filesystem::path& directory, ByteView manifest,
+                                               OpenMode mode);
+  // Replays what another process has appended since.
+  std::expected<void, StoreError> catch_up();
+  // Fails if the file shows that a synced write was lost. Nobody may write meanwhile.
+  std::expected<void, StoreError> check_end() const { return file_.check_nothing_follows(end_); }
+
+  bool has_room_for(std::span<const Record> records) const;
+  // Writes and syncs one transaction, for which there must be room. After an error, the memtable is unchanged.
+  std::expected<void, StoreError> append(std::span<const Record> records);
+
+  // A flush takes three steps. The first chooses the votes that stay in the log, if the flush also commits `records`.
+  Memtable votes_to_retain(std::span<const Record> records) const;
+  // The second commits this record to LMDB, together with the rest of the memtable.
+  Record next_manifest(const Memtable& retained) const;
+  // The third follows once that is durable.
+  void begin_generation(Memtable retained);
+
+  // Reads back the record that was the last one at the previous call. Returns false if the file has lost it.
+  bool has_recent_record();
+  const Memtable& memtable() const { return memtable_; }
+  int descriptor() const { return file_.descriptor(); }
+
+ private:
+  Wal(WalFile file, const ShortHashKey& key) : file_(std::move(file)), key_(key) {}
+  Bytes encode(std::span<const Record> records) const;
+  bool apply(ByteView transaction);
+
+  WalFile file_;
+  ShortHashKey key_;
+  WalPosition end_;
+  std::optional<WalPosition> last_, to_read_back_;  // records of this generation
+  Memtable memtable_;
+  Memtable retained_;  // what the last flush left in the previous generation
+  // This generation's long values of the journal, by their last bytes. One decided slot may refer to each.
+  std::map<std::string_view, RecordPtr> batches_;
+};
+
+}  // namespace breakwater

@@ -1,0 +1,227 @@
+#include "store/wal/wal_disk.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <thread>
+
+#include "core/assert.hpp"
+
+namespace breakwater {
+
+namespace {
+
+constexpr std::uint64_t kChecksPerReadBack = 32;
+// A reader may meet a sector that is being written, or a generation that has just ended.
+constexpr int kReplayAttempts = 8;
+constexpr std::chrono::milliseconds kReplayPause(5);
+
+bool holds_state(Table table) { return table == Table::leaves || table == Table::roots || table == Table::staging; }
+
+}  // namespace
+
+std::expected<std::unique_ptr<WalDisk>, StoreError> WalDisk::open(const std::filesystem::path& directory, OpenMode mode,
+                                                                  const LmdbDisk::FileVerifier& verify) {
+  auto lmdb = LmdbDisk::open(directory, mode, {}, verify);
+  if (!lmdb) return std::unexpected(lmdb.error());
+  std::unique_ptr<WalDisk> disk(new WalDisk(std::move(*lmdb), mode));
+  if (mode == OpenMode::read_only) return disk;
+  if (auto replayed = disk->replay_log(); !replayed) return std::unexpected(replayed.error());
+  return disk;
+}
+
+// This also saves the votes of a log that was deleted or replaced meanwhile.
+WalDisk::~WalDisk() {
+  if (std::exchange(own_log_, std::nullopt) && lmdb_->check_in_place()) static_cast<void>(flush({}));
+}
+
+// --- writing
+
+std::expected<void, StoreError> WalDisk::start_log() {
+  wants_log_ = true;
+  if (log_) {
+    if (auto flushed = flush({}); !flushed && !flushed.error().no_space) return flushed;
+    if (log_) return {};
+  }
+  auto log = Wal::create(lmdb_->path());
+  if (!log && log.error().no_space) return {};
+  if (!log) return std::unexpected(log.error());
+  own_log_ = identity_of(log_.emplace(std::move(*log)).descriptor(), "");
+  return {};
+}
+
+std::expected<void, StoreError> WalDisk::commit(std::span<const Record> records) {
+  if (has_failed_)
+    return std::unexpected(StoreError{where() + ": an earlier transaction failed; this replica must stop"});
+  const auto begun = std::chrono::steady_clock::now();
+  auto done = write(records);
+  if (done) done = check_files();  // after the sync, so that no moment is missed
+  has_failed_ = !done && !done.error().no_space;
+  if (done && on_commit) on_commit(std::chrono::steady_clock::now() - begun);
+  return done;
+}
+
+std::expected<void, StoreError> WalDisk::write(std::span<const Record> records) {
+  const bool is_checkpoint = std::ranges::any_of(records, holds_state, &Record::table);
+  if (own_log_ && !is_checkpoint && log_->has_room_for(records)) return log_->append(records);
+  auto flushed = flush(records);
+  return flushed && is_checkpoint && wants_log_ && !log_ ? start_log() : flushed;
+}
+
+// Commits the memtable and `records` to LMDB. Our own log then begins a generation, and any other log is deleted.
+std::expected<void, StoreError> WalDisk::flush(std::span<const Record> records) {
+  if (!log_) return lmdb_->commit(records);
+  Memtable retained = own_log_ ? log_->votes_to_retain(records) : Memtable();
+  const Record manifest = own_log_ ? log_->next_manifest(retained) : *erased_manifest();
+  std::vector<const Record*> all{&manifest};
+  for (const RecordPtr& record : log_->memtable()) {
+    if (!retained.contains(record)) all.push_back(record.get());
+  }
+  for (const Record& record : records) all.push_back(&record);
+  if (auto done = lmdb_->commit_all(all); !done) {
+    if (!done.error().no_space) own_log_.reset();  // LMDB may be ahead of the memtable now, so never flush again
+    return done;
+  }
+  if (own_log_) {
+    log_->begin_generation(std::move(retained));
+  } else {
+    log_.reset();
+    ::unlink((lmdb_->path() / WalFile::kName).c_str());
+  }
+  return {};
+}
+
+// A file that was overwritten keeps its inode, so only its content tells.
+std::expected<void, StoreError> WalDisk::check_in_place() const {
+  if (own_log_ && ++checks_ % kChecksPerReadBack == 0 && !log_->has_recent_record()) is_log_overwritten_ = true;
+  return check_files();
+}
+
+std::expected<void, StoreError> WalDisk::check_files() const {
+  if (auto in_place = lmdb_->check_in_place(); !in_place || !own_log_) return in_place;
+  const std::optional<FileIdentity> found = identity_of(AT_FDCWD, lmdb_->path() / WalFile::kName);
+  if (found && found->is_same_file(*own_log_) && found->bytes == own_log_->bytes && !is_log_overwritten_) return {};
+  return std::unexpected(StoreError{
+      fmt::format("{}/{} was {} while it was in use", where(), WalFile::kName, found ? "replaced" : "deleted")});
+}
+
+// --- reading
+
+std::expected<void, StoreError> WalDisk::replay_log() const {
+  auto manifest = lmdb_->get(Table::meta, as_bytes(kWalManifestKey));
+  if (!manifest) return std::unexpected(manifest.error());
+  if (log_ && *manifest == manifest_) return log_->catch_up();
+  log_.reset();
+  manifest_ = std::move(*manifest);
+  if (!manifest_) return {};
+  auto log = Wal::replay(lmdb_->path(), *manifest_, mode_);
+  if (!log) return std::unexpected(log.error());
+  log_.emplace(std::move(*log));
+  return {};
+}
+
+std::expected<void, StoreError> WalDisk::follow_writer(Table table) const {
+  if (mode_ == OpenMode::read_write || holds_state(table)) return {};
+  for (int attempt = 1;; ++attempt) {
+    auto replayed = replay_log();
+    if (replayed) return {};
+    log_.reset();
+    if (attempt == kReplayAttempts) return replayed;
+    std::this_thread::sleep_for(kReplayPause);
+  }
+}
+
+bool WalDisk::has_writer_flushed() const {
+  return mode_ == OpenMode::read_only &&
+         lmdb_->get(Table::meta, as_bytes(kWalManifestKey)).value_or(manifest_) != manifest_;
+}
+
+const Record* WalDisk::logged(Table table, ByteView key) const {
+  if (!log_ || holds_state(table)) return nullptr;
+  const auto found = log_->memtable().find(ByTableAndKey::Key(table, as_text(key)));
+  return found == log_->memtable().end() ? nullptr : found->get();
+}
+
+// It returns a copy, because a reader's memtable changes with each read. The manifest is hidden from callers.
+std::vector<RecordPtr> WalDisk::logged_from(Table table, ByteView from) const {
+  std::vector<RecordPtr> records;
+  if (!log_ || holds_state(table)) return records;
+  const Memtable& all = log_->memtable();
+  for (auto at = all.lower_bound(ByTableAndKey::Key(table, as_text(from))); at != all.end() && (*at)->table == table;)
+    records.push_back(*at++);
+  if (table == Table::meta)
+    records.insert(std::ranges::lower_bound(records, erased_manifest(), ByTableAndKey()), erased_manifest());
+  return records;
+}
+
+std::expected<std::optional<Bytes>, StoreError> WalDisk::get(Table table, ByteView key) const {
+  for (int attempt = 1;; ++attempt) {
+    if (auto current = follow_writer(table); !current) return std::unexpected(current.error());
+    if (const Record* const record = logged(table, key)) return record->value;
+    auto value = lmdb_->get(table, key);
+    if (holds_state(table) || attempt == kReplayAttempts || !has_writer_flushed()) return value;
+  }
+}
+
+// A reader begins again if LMDB's first piece is of another generation than its memtable.
+std::expected<void, StoreError> WalDisk::scan(Table table, ByteView from, const RecordVisitor& visit) const {
+  if (holds_state(table)) return lmdb_->scan(table, from, visit);
+  for (int attempt = 1;; ++attempt) {
+    if (auto current = follow_writer(table); !current) return current;
+    const std::vector<RecordPtr> newer = logged_from(table, from);
+    auto next = newer.begin();
+    bool goes_on = true;
+    const auto visit_next = [&] {
+      const Record& record = **next++;
+      if (record.value) goes_on = visit(record.key, *record.value);
+    };
+    std::optional<bool> is_stale;
+    const auto must_repeat = [&] {
+      if (!is_stale) is_stale = attempt < kReplayAttempts && has_writer_flushed();
+      return *is_stale;
+    };
+    auto done = lmdb_->scan(table, from, [&](ByteView key, ByteView value) {
+      if (must_repeat()) return false;
+      while (goes_on && next != newer.end() && as_text((*next)->key) < as_text(key)) visit_next();
+      if (goes_on && (next == newer.end() || as_text((*next)->key) != as_text(key))) goes_on = visit(key, value);
+      return goes_on;
+    });
+    if (done && must_repeat()) continue;
+    while (done && goes_on && next != newer.end()) visit_next();
+    return done;
+  }
+}
+
+std::expected<void, StoreError> WalDisk::find_replaced(
+    std::span<const Record> records, const std::function<void(const Record& record, ByteView before)>& visit) const {
+  for (const Record& record : records) {
+    if (const Record* const before = logged(record.table, record.key); before != nullptr && before->value)
+      visit(record, *before->value);
+  }
+  return lmdb_->find_replaced(records, [&](const Record& record, ByteView before) {
+    if (logged(record.table, record.key) == nullptr) visit(record, before);
+  });
+}
+
+// It scans from LMDB's last key. Only if the log has erased that key, it must scan the whole table.
+std::expected<std::optional<Bytes>, StoreError> WalDisk::last_key(Table table) const {
+  auto flushed = lmdb_->last_key(table);
+  if (!flushed || holds_state(table)) return flushed;
+  std::optional<Bytes> last;
+  const auto note = [&](ByteView key, ByteView) {
+    last.emplace(key.begin(), key.end());
+    return true;
+  };
+  auto done = scan(table, flushed->value_or(Bytes()), note);
+  if (done && !last) done = scan(table, {}, note);
+  if (!done) return std::unexpected(done.error());
+  return last;
+}
+
+std::expected<std::unique_ptr<FrozenTable>, StoreError> WalDisk::freeze(Table table) {
+  BW_ASSERT(holds_state(table));
+  return lmdb_->freeze(table);
+}
+
+}  // namespace breakwater

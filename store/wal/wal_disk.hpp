@@ -1,0 +1,64 @@
+// The disk of a replica: votes go to a write-ahead log, and checkpoints to LMDB (docs/disk.md).
+#pragma once
+
+#include <chrono>
+
+#include "store/lmdb/lmdb_disk.hpp"
+#include "store/wal/wal.hpp"
+
+namespace breakwater {
+
+// Reads see the log's memtable over LMDB. A read-only disk follows the log of a running writer, so each read shows
+// what was committed before it began. The rules of LmdbDisk apply.
+class WalDisk final : public Disk {
+ public:
+  // Opens LMDB, and replays the log that its manifest names. Until start_log(), every commit goes to LMDB.
+  static std::expected<std::unique_ptr<WalDisk>, StoreError> open(const std::filesystem::path& directory, OpenMode mode,
+                                                                  const LmdbDisk::FileVerifier& verify = {});
+  // Flushes and deletes the log that it has started. If that fails, the next opening replays the log.
+  ~WalDisk() override;
+  // Flushes a replayed log, and creates a new one. A lack of space is no error: each checkpoint then tries again.
+  std::expected<void, StoreError> start_log();
+
+  std::expected<void, StoreError> commit(std::span<const Record> records) override;
+  bool may_have_space() override { return lmdb_->may_have_space(); }
+  std::expected<void, StoreError> check_in_place() const override;
+  std::expected<std::optional<Bytes>, StoreError> get(Table table, ByteView key) const override;
+  std::expected<void, StoreError> scan(Table table, ByteView from, const RecordVisitor& visit) const override;
+  std::expected<void, StoreError> find_replaced(
+      std::span<const Record> records,
+      const std::function<void(const Record& record, ByteView before)>& visit) const override;
+  std::expected<std::optional<Bytes>, StoreError> last_key(Table table) const override;
+  std::uint64_t bytes_in(Table table) const override { return lmdb_->bytes_in(table); }
+  bool is_low_on_space() const override { return lmdb_->is_low_on_space(); }
+  // Only for the tables of a checkpoint, which never go to the log.
+  std::expected<std::unique_ptr<FrozenTable>, StoreError> freeze(Table table) override;
+  std::string where() const override { return lmdb_->where(); }
+
+  LmdbDisk& lmdb() { return *lmdb_; }
+  // Gets the duration of each commit that succeeded.
+  std::function<void(std::chrono::nanoseconds)> on_commit;
+
+ private:
+  WalDisk(std::unique_ptr<LmdbDisk> lmdb, OpenMode mode) : lmdb_(std::move(lmdb)), mode_(mode) {}
+  std::expected<void, StoreError> write(std::span<const Record> records);
+  std::expected<void, StoreError> flush(std::span<const Record> records);
+  std::expected<void, StoreError> check_files() const;
+  std::expected<void, StoreError> replay_log() const;
+  std::expected<void, StoreError> follow_writer(Table table) const;
+  bool has_writer_flushed() const;
+  const Record* logged(Table table, ByteView key) const;
+  std::vector<RecordPtr> logged_from(Table table, ByteView from) const;
+
+  std::unique_ptr<LmdbDisk> lmdb_;
+  OpenMode mode_;
+  mutable std::optional<Wal> log_;
+  mutable std::optional<Bytes> manifest_;  // from which `log_` was replayed
+  bool wants_log_ = false;
+  std::optional<FileIdentity> own_log_;  // set if this process has created `log_`, and so may append to it
+  bool has_failed_ = false;
+  mutable std::uint64_t checks_ = 0;
+  mutable bool is_log_overwritten_ = false;
+};
+
+}  // namespace breakwater

@@ -1,0 +1,63 @@
+// The file of the write-ahead log: records in checksummed sectors. docs/disk.md argues why damage never passes for a
+// torn end.
+#pragma once
+
+#include <filesystem>
+
+#include "crypto/short_hash.hpp"
+#include "store/disk.hpp"
+#include "store/files/descriptor.hpp"
+
+namespace breakwater {
+
+// Where a record begins. Generations count from 1, and take turns in the two halves of the file.
+struct WalPosition {
+  std::uint64_t generation = 0;
+  std::uint32_t block = 0;  // within the generation's half
+  auto operator<=>(const WalPosition&) const = default;
+};
+
+// One thread. It bypasses the page cache where the file system allows that. An error has `store_is_sound` unless the
+// file is missing or damaged, and `no_space` if the disk is full.
+//
+// A sector: checksum u64 | its record's generation u64, first block u32 and length in bytes u32 | a part of the record.
+class WalFile {
+ public:
+  static constexpr const char* kName = "wal";  // in the store's directory
+  static constexpr std::size_t kSectorBytes = 512, kBlockBytes = 4096, kBlocksPerHalf = 1024;
+  static constexpr std::size_t kFileBytes = 2 * kBlocksPerHalf * kBlockBytes;
+
+  // Replaces the directory's log by an empty one, and syncs both. After an error, no log is left.
+  static std::expected<WalFile, StoreError> create(const std::filesystem::path& directory, const ShortHashKey& key);
+  static std::expected<WalFile, StoreError> open(const std::filesystem::path& directory, const ShortHashKey& key,
+                                                 OpenMode mode);
+  // Returns where the record after one of `bytes` begins, or nothing if that one does not fit into its half.
+  static std::optional<WalPosition> after(WalPosition at, std::size_t bytes);
+
+  // Writes a record that fits and is not empty, and syncs it.
+  std::expected<void, StoreError> write(WalPosition at, ByteView record);
+  // Returns nothing if the file proves that no record was ever synced at this position.
+  std::expected<std::optional<Bytes>, StoreError> read(WalPosition at) const;
+  // Reads the whole file, and fails if a record begins after `end`.
+  std::expected<void, StoreError> check_nothing_follows(WalPosition end) const;
+  StoreError damage(WalPosition at, std::string_view what) const;
+  int descriptor() const { return file_.get(); }
+
+ private:
+  struct alignas(kBlockBytes) Block {
+    std::array<std::uint8_t, kBlockBytes> bytes;
+  };
+  struct Sector;
+  WalFile(const std::filesystem::path& directory, const ShortHashKey& key, int flags);
+  std::uint64_t checksum_of(ByteView sector, std::size_t offset) const;
+  bool write_blocks(std::size_t offset, std::size_t count, WalPosition at, ByteView record);
+  std::expected<void, StoreError> read_blocks(std::size_t offset, std::size_t count,
+                                              const std::function<void(const Sector&)>& visit_intact) const;
+  StoreError failed_call(std::string_view doing) const;
+
+  std::filesystem::path path_;
+  ShortHashKey key_;
+  Descriptor file_;
+};
+
+}  // namespace breakwater
