@@ -17,7 +17,7 @@ struct Calibration {
   double sign_busy_us = 0, verify_busy_us = 0;
   // BLAKE2b-256: the time for an empty input, and the extra time per KiB.
   double hash_us = 0, hash_kib_us = 0;
-  // The time until a synced LMDB transaction of one small record is durable, by the number of stores writing at once.
+  // The time until a transaction of one small record is durable, by the number of stores writing at once.
   std::map<std::uint32_t, double> commit_us;
   double commit_cpu_us = 0;  // the processor time of one transaction, with a single writer
 
