@@ -30,12 +30,6 @@ bool glob_matches(std::string_view pattern, std::string_view text) {
   return false;
 }
 
-BenchCase with(const BenchCase& bench_case, auto change) {
-  BenchCase changed = bench_case;
-  change(changed);
-  return changed;
-}
-
 // If the benchmark suite has no kind of a chosen size, uses the product's kind (or unsigned Raft) at that size.
 std::vector<Kind> chosen_kinds(const Choice& choice) {
   if (!choice.protocol && choice.replicas.empty()) return {product().kind};
@@ -104,11 +98,9 @@ std::vector<BenchCase> custom_cases(const Choice& choice) {
   return cases;
 }
 
-// Each engine without and with signed requests, where no two commands share a signature.
+// Independent clients: no two commands share a signature.
 std::vector<BenchCase> unbundled_cases() {
-  std::vector<BenchCase> cases =
-      combine({kUnsignedRaft, {Protocol::raft, 3, false, true}, {Protocol::pbft, 4, true, false}, product().kind},
-              {true}, {1}, {64}, {kPayloads[0]});
+  std::vector<BenchCase> cases = combine({kUnsignedRaft, product().kind}, {true}, {1}, {64, 256}, {kPayloads[0]});
   for (BenchCase& bench_case : cases) bench_case.bundling = false;
   return cases;
 }
@@ -173,12 +165,7 @@ const BenchCase& product() {
 
 std::vector<BenchCase> default_cases() {
   std::vector<BenchCase> cases;
-  const auto add = [&](const Kind& kind, auto change) {
-    cases.push_back(with(product(), [&](BenchCase& r) {
-      r.kind = kind;
-      change(r);
-    }));
-  };
+  const auto add = [&](const Kind& kind, auto change) { change(cases.emplace_back(BenchCase{kind})); };
   for (const Kind& kind : kKinds) add(kind, [](BenchCase&) {});
   for (const Kind& kind : {kUnsignedRaft, product().kind}) add(kind, [](BenchCase& r) { r.durable = false; });
   for (const Kind& kind : {kUnsignedRaft, product().kind}) {

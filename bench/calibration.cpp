@@ -22,7 +22,6 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 constexpr auto kSignatureTime = std::chrono::milliseconds(100);
-constexpr auto kHashTime = std::chrono::milliseconds(25);
 constexpr auto kCommitTime = std::chrono::milliseconds(200);
 constexpr std::size_t kRecordBytes = 256;  // a vote and its related data
 constexpr std::size_t kMinCommits = 8;
@@ -107,15 +106,7 @@ std::function<void()> verifying() {
   return [s = std::make_shared<Signatures>()] { s->verify(); };
 }
 
-double digest_time(std::size_t bytes) {
-  const Bytes content(bytes, 0x5a);
-  return time_of([&] { static_cast<void>(hash("calibration", content)); }, kHashTime);
-}
-
-struct CommitTimes {
-  std::vector<double> us;  // the duration of each transaction
-  double cpu_us = 0;       // the mean per transaction
-};
+using CommitTimes = std::vector<double>;  // the duration of each transaction, in microseconds
 
 std::expected<CommitTimes, std::string> commit_for_a_while(const std::filesystem::path& directory) {
   std::filesystem::create_directories(directory);
@@ -125,15 +116,13 @@ std::expected<CommitTimes, std::string> commit_for_a_while(const std::filesystem
   if (!store) return std::unexpected(store.error().message);
   if (auto claimed = store->claim(); !claimed) return std::unexpected(claimed.error().message);
   CommitTimes times;
-  const double cpu_before = thread_cpu_us();
   const auto from = Clock::now();
-  while (Clock::now() - from < kCommitTime || times.us.size() < kMinCommits) {
-    const Record record{Table::journal, Writer().ordered_u64(times.us.size()).take(), Bytes(kRecordBytes, 0x5a)};
+  while (Clock::now() - from < kCommitTime || times.size() < kMinCommits) {
+    const Record record{Table::journal, Writer().ordered_u64(times.size()).take(), Bytes(kRecordBytes, 0x5a)};
     const auto begun = Clock::now();
     if (auto done = store->commit({&record, 1}); !done) return std::unexpected(done.error().message);
-    times.us.push_back(us_since(begun));
+    times.push_back(us_since(begun));
   }
-  times.cpu_us = (thread_cpu_us() - cpu_before) / static_cast<double>(times.us.size());
   return times;
 }
 
@@ -153,8 +142,7 @@ std::expected<CommitTimes, std::string> commit_side_by_side(const std::filesyste
   CommitTimes all;
   for (auto& times : each) {
     if (!times) return std::unexpected(times.error());
-    all.us.insert(all.us.end(), times->us.begin(), times->us.end());
-    all.cpu_us += times->cpu_us / writers;
+    all.insert(all.end(), times->begin(), times->end());
   }
   return all;
 }
@@ -163,8 +151,7 @@ std::expected<CommitTimes, std::string> commit_side_by_side(const std::filesyste
 
 void Calibration::improve(const Calibration& other) {
   for (double Calibration::* figure :
-       {&Calibration::sign_us, &Calibration::verify_us, &Calibration::sign_busy_us, &Calibration::verify_busy_us,
-        &Calibration::hash_us, &Calibration::hash_kib_us, &Calibration::commit_cpu_us}) {
+       {&Calibration::sign_us, &Calibration::verify_us, &Calibration::sign_busy_us, &Calibration::verify_busy_us}) {
     this->*figure = std::min(this->*figure, other.*figure);
   }
   for (auto& [writers, us] : commit_us) {
@@ -181,17 +168,13 @@ std::expected<Calibration, std::string> calibrate(const std::filesystem::path& d
   c.verify_us = time_of(verifying(), kSignatureTime);
   c.sign_busy_us = busy_time_of(c.cores, signing);
   c.verify_busy_us = busy_time_of(c.cores, verifying);
-  constexpr std::size_t kManyKib = 16;
-  c.hash_us = digest_time(0);
-  c.hash_kib_us = (digest_time(kManyKib << 10) - c.hash_us) / kManyKib;
   std::vector<std::uint32_t> counts = writers;
   counts.push_back(1);
   for (const std::uint32_t count : counts) {
     if (c.commit_us.contains(count)) continue;
     const auto times = commit_side_by_side(directory, count);
     if (!times) return std::unexpected(times.error());
-    c.commit_us[count] = spread_of(times->us).median;
-    if (count == 1) c.commit_cpu_us = times->cpu_us;
+    c.commit_us[count] = spread_of(*times).median;
   }
   return c;
 }

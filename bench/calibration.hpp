@@ -15,11 +15,8 @@ struct Calibration {
   // share hardware with each other or with other machines are slower when all are busy. Floors use the busy figures.
   double sign_us = 0, verify_us = 0;
   double sign_busy_us = 0, verify_busy_us = 0;
-  // BLAKE2b-256: the time for an empty input, and the extra time per KiB.
-  double hash_us = 0, hash_kib_us = 0;
   // The time until a synced LMDB transaction of one small record is durable, by the number of stores writing at once.
   std::map<std::uint32_t, double> commit_us;
-  double commit_cpu_us = 0;  // the processor time of one transaction, with a single writer
 
   // For a group of `replicas`. The caller guarantees that this number of writers was measured.
   UnitCosts unit_costs(std::uint32_t replicas) const { return {sign_busy_us, verify_busy_us, commit_us.at(replicas)}; }

@@ -9,19 +9,6 @@
 
 namespace breakwater::bench {
 
-// A breakdown of one command's processor time at all replicas and clients, in microseconds. Signatures, digests and
-// transactions are counted, and priced by the calibration. The threads' times are measured. `rest` is the remainder.
-struct CpuParts {
-  double verify = 0, sign = 0;
-  double hash = 0;     // the digests that the protocol needs at the observed batch size: counted, not observed
-  double store = 0;    // transactions, without the wait for the disk
-  double network = 0;  // ZeroMQ's own threads, of replicas and clients: sockets
-  double client = 0;   // the clients' thread, without its signatures
-  double rest = 0;     // codec, engine, applying, and the kernel's part in the replicas' own threads
-
-  double sum() const { return verify + sign + hash + store + network + client + rest; }
-};
-
 struct CheckedWindow {
   Window window;
   std::optional<std::string> invalid;  // why the window is invalid
@@ -63,8 +50,7 @@ struct CaseResult : Measurement {
   Spread bytes_per_command;                                   // sent by the replicas, to each other and to clients
   double idle_share = 0, stolen_share = 0, others_share = 0;  // as in Window
   double commands_per_request = 0;                            // a client signs the calls that wait together as one
-  CpuParts cpu;                                               // zero without a group of its own, as is `floor`
-  Floor floor;
+  Floor floor;                                                // zero without a group of its own
 
   // The throughput as a share of the limit that signatures set. Returns nothing if there is no such limit.
   std::optional<double> share_of_floor() const;
@@ -82,34 +68,23 @@ struct Provenance {
 };
 Provenance provenance_now();
 
-// One fresh Raft group and one fresh PBFT group, measured one directly after the other.
-struct Pair {
-  double raft_per_s = 0, pbft_per_s = 0;            // commands, with Headline::outstanding in flight
-  double raft_latency_us = 0, pbft_latency_us = 0;  // the median, with one in flight
+// What Byzantine tolerance costs under one load. A ratio is above 1 if PBFT, or the step towards it, is slower.
+struct Cost {
+  std::vector<double> raft, pbft;  // for each round: commands a second, or the median latency in microseconds
+  Estimate ratio;
+  std::vector<Estimate> steps;  // one for each of kStepNames; they multiply to `ratio`
 };
 
-// What Byzantine tolerance costs: Raft with three replicas against PBFT with four.
+// Raft with three replicas against PBFT with four.
 struct Headline {
-  std::vector<Pair> pairs;               // in the order of measurement
+  std::vector<Cost> costs;               // one for each of kHeadlineLoads
+  std::size_t pairs = 0;                 // the rounds that count
   std::size_t rounds_left_out = 0;       // because of an invalid window
-  double commands_per_request = 0;       // of PBFT: how many shared a client's signature
-  std::uint32_t outstanding = 0;         // the commands in flight at which throughput is compared
-  Pair mean;                             // the geometric means of the pairs
-  Estimate ratio;                        // Raft's throughput divided by PBFT's
-  Estimate latency_ratio;                // PBFT's latency divided by Raft's
   std::optional<std::string> too_noisy;  // why the figures cannot be trusted, as a clause without a full stop
 
-  // The answer in one sentence, with the intervals. If the machine was too noisy, the sentence begins with that.
   std::string sentence() const;
-  // What a reader of that sentence must also know, in paragraphs.
+  // Warnings about the run, in whole sentences.
   std::vector<std::string> notes() const;
-};
-
-// One step from Raft to PBFT. Each ratio is above 1 if the step costs something. The ratios of all steps multiply to
-// those of the headline.
-struct CostPart {
-  std::string what;  // "the fourth replica", "the third phase", "signed votes", "signed requests"
-  Estimate ratio, latency_ratio;
 };
 
 // A point of the curve of latency against throughput. Each sample comes from another group, or from another window of a
@@ -126,7 +101,6 @@ struct Result {
   Provenance provenance;
   Calibration calibration;
   std::optional<Headline> headline;  // only from `bench` alone
-  std::vector<CostPart> costs;       // only with a headline
   std::vector<CurvePoint> curve;     // by engine, then by rising `outstanding`; with a headline or a running group
   std::vector<CaseResult> cases;     // with a headline, each window of a case comes from another group
   std::string dir;          // of the running group that was measured; empty if the benchmark made its own groups

@@ -25,13 +25,12 @@ struct Window {
 
   double intended_commands = 0;  // open loop: the commands that were due in this window
 
-  // The processor time of all replicas and clients, in microseconds. Zero for replicas that others have started.
-  double replica_cpu_us = 0, client_cpu_us = 0;
-  double replica_io_cpu_us = 0, client_io_cpu_us = 0;  // the part spent in ZeroMQ's threads
+  // The processor time of all replicas and clients, in microseconds. It omits replicas that others have started.
+  double cpu_us = 0;
   // Shares of the machine's processors: idle, taken by other machines on the host, and taken by other local processes.
   double idle_share = 0, stolen_share = 0, others_share = 0;
   // Totals over all replicas.
-  std::uint64_t signatures = 0, verifications = 0, transactions = 0, bytes_sent = 0;
+  std::uint64_t verifications = 0, bytes_sent = 0;
 
   double throughput_per_s() const { return seconds > 0 ? static_cast<double>(commands) / seconds : 0; }
   // Zero when nothing was executed.

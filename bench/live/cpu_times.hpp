@@ -7,15 +7,8 @@
 
 namespace breakwater {
 
-// The processor time of one process since its start, in microseconds. Both fields are zero if the process is gone.
-struct CpuTime {
-  double all_us = 0;
-  double io_us = 0;  // the part spent in ZeroMQ's own threads, on sockets
-
-  CpuTime& operator+=(const CpuTime& other);
-  CpuTime operator-(const CpuTime& other) const { return {all_us - other.all_us, io_us - other.io_us}; }
-};
-CpuTime cpu_time_of(pid_t pid);
+// The processor time of one process since its start, in microseconds. Zero if the process is gone.
+double cpu_time_us(pid_t pid);
 
 // The time of all the machine's processors together, in kernel ticks since boot.
 struct MachineTime {

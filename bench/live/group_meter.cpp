@@ -15,13 +15,13 @@ constexpr auto kReportTimeout = std::chrono::seconds(2);
 constexpr auto kMeterStep = std::chrono::milliseconds(2);  // between two checks of a condition
 
 struct ProcessorTimes {
-  CpuTime replicas, client;
+  double own_us = 0;  // of the replicas and the clients
   MachineTime machine;
 };
 
 ProcessorTimes processor_times(const std::map<ReplicaId, pid_t>& processes) {
-  ProcessorTimes times{{}, cpu_time_of(::getpid()), machine_time()};
-  for (const auto& [id, pid] : processes) times.replicas += cpu_time_of(pid);
+  ProcessorTimes times{cpu_time_us(::getpid()), machine_time()};
+  for (const auto& [id, pid] : processes) times.own_us += cpu_time_us(pid);
   return times;
 }
 
@@ -47,25 +47,19 @@ void add_reports(bench::Window& window, const StatusSampler::Reports& before, co
         std::max(window.unplanned_view_changes, is.unplanned - std::min(is.unplanned, was.unplanned));
     window.slots = std::max(window.slots, counted(then, report, &StatusReport::slots));
     window.requests = std::max(window.requests, counted(then, report, &StatusReport::requests));
-    window.signatures += counted(then, report, &StatusReport::signatures_made);
     window.verifications += counted(then, report, &StatusReport::verifications_done);
-    window.transactions += counted(then, report, &StatusReport::transactions);
     window.bytes_sent += counted(then, report, &StatusReport::bytes_out);
   }
   window.lag_slots = after.empty() ? 0 : highest - lowest;
 }
 
 void add_times(bench::Window& window, const ProcessorTimes& before, const ProcessorTimes& after) {
-  const CpuTime replicas = after.replicas - before.replicas, client = after.client - before.client;
-  window.replica_cpu_us = replicas.all_us;
-  window.replica_io_cpu_us = replicas.io_us;
-  window.client_cpu_us = client.all_us;
-  window.client_io_cpu_us = client.io_us;
+  window.cpu_us = after.own_us - before.own_us;
   const auto all = static_cast<double>(after.machine.all - before.machine.all);
   if (all <= 0) return;
   window.idle_share = static_cast<double>(after.machine.idle - before.machine.idle) / all;
   window.stolen_share = static_cast<double>(after.machine.stolen - before.machine.stolen) / all;
-  const double own = (replicas.all_us + client.all_us) / (1e6 * all / static_cast<double>(::sysconf(_SC_CLK_TCK)));
+  const double own = window.cpu_us / (1e6 * all / static_cast<double>(::sysconf(_SC_CLK_TCK)));
   window.others_share = std::max(0.0, 1 - window.idle_share - window.stolen_share - own);
 }
 
@@ -76,7 +70,7 @@ LoadOptions load_options(const bench::BenchCase& bench_case, const BenchTiming& 
   return {.workload = {bench_case.payload_bytes},
           .bundle = bench_case.bundle,
           .bundling = bench_case.bundling,
-          .clients = bench_case.bundling ? BenchLoad::kClients : BenchLoad::kUnbundledClients,
+          .clients = bench_case.bundling ? BenchLoad::kClients : bench_case.outstanding / BenchLoad::kUnbundledCalls,
           .open_loop_per_s = timing.open_loop_per_s,
           .timeout = timing.timeout,
           .ramp_up = std::chrono::milliseconds(8 * bench_case.round_trip_ms),

@@ -24,8 +24,16 @@ struct GroupInRound {
   }
   void take_turn(bench::Measurement& measured, const BenchTiming& timing) {
     signal_all(SIGCONT);
-    meter.measure(measured, timing);
+    if (measured.bench_case.bundling) meter.measure(measured, timing);
+    else measure_independent_clients(measured, timing);
     signal_all(SIGSTOP);
+  }
+  // They connect only now, so that their connections cost the other loads nothing.
+  void measure_independent_clients(bench::Measurement& measured, const BenchTiming& timing) const {
+    LoadOptions options = load_options(measured.bench_case, timing);
+    options.workload.prefix = "I";
+    BenchLoad independent(group.cluster(), options);
+    GroupMeter(group.cluster(), independent, group.processes()).measure(measured, timing);
   }
   void signal_all(int number) const {
     for (const auto& [id, pid] : group.processes()) ::kill(pid, number);
@@ -38,27 +46,34 @@ struct GroupInRound {
 
 // The order of the turns, by index in kRaftToPbft. Raft and PBFT are neighbours, and so are most steps between them.
 constexpr std::array<std::size_t, bench::kRaftToPbft.size()> kTurnOrder = {1, 0, 4, 3, 2};
+
 // Every group has the same history when its throughput is measured. The loads that only the curve needs come last.
-constexpr std::array kLoadOrder = {bench::kLightLoad, bench::kFullLoad, bench::kCurveLoads[2], bench::kCurveLoads[1]};
+std::vector<bench::BenchCase> turns_of(const bench::Kind& kind) {
+  std::vector turns = {bench::kSingleCall.on(kind), bench::kBusyLoad.on(kind), bench::kIndependentLoad.on(kind)};
+  if (kind != bench::kRaftToPbft.front() && kind != bench::kRaftToPbft.back()) return turns;
+  for (const std::uint32_t load : bench::kCurveLoads) {
+    if (const bench::BenchCase point{.kind = kind, .outstanding = load}; !is_compared(point)) turns.push_back(point);
+  }
+  return turns;
+}
 
 std::vector<bench::Measurement> headline_cases() {
   std::vector<bench::Measurement> cases;
   for (const bench::Kind& kind : bench::kRaftToPbft) {
-    const bool has_curve = kind == bench::kRaftToPbft.front() || kind == bench::kRaftToPbft.back();
-    for (const std::uint32_t load : bench::kCurveLoads) {
-      if (has_curve || load == bench::kLightLoad || load == bench::kFullLoad)
-        cases.emplace_back().bench_case = {.kind = kind, .outstanding = load};
-    }
+    std::vector<bench::BenchCase> turns = turns_of(kind);
+    std::ranges::sort(turns, {}, [](const bench::BenchCase& c) { return std::pair(c.bundling, c.outstanding); });
+    for (const bench::BenchCase& turn : turns) cases.emplace_back().bench_case = turn;
   }
   return cases;
 }
 
 // The groups start side by side, because a Raft group waits a second for its first election.
 std::vector<std::unique_ptr<GroupInRound>> start_groups(const std::filesystem::path& dir, const BenchTiming& timing) {
+  const std::uint32_t desks = load_options(bench::kIndependentLoad.on({}), timing).clients;
   std::vector<ClusterDir> clusters;
   clusters.reserve(bench::kRaftToPbft.size());
   for (const bench::Kind& kind : bench::kRaftToPbft)
-    clusters.push_back(make_bench_cluster({kind}, {BenchLoad::kClients}, dir / kind.name()));
+    clusters.push_back(make_bench_cluster({kind}, {desks}, dir / kind.name()));
   std::vector<std::future<std::unique_ptr<GroupInRound>>> starting;
   starting.reserve(clusters.size());
   for (const ClusterDir& cluster : clusters)
@@ -79,15 +94,16 @@ std::vector<bench::Measurement> with_round(std::vector<bench::Measurement> cases
   const auto groups = start_groups(dir, timing);
   auto order = kTurnOrder;
   if (is_reversed) std::ranges::reverse(order);
-  for (const std::uint32_t load : kLoadOrder) {
+  for (bench::BenchCase wanted : turns_of(bench::kRaftToPbft.front())) {
     BenchTiming turn = timing;
     turn.windows = 1;
-    if (load != bench::kFullLoad) turn.window /= 3, turn.warm_up /= 2;
+    if (wanted.outstanding == 1) turn.window /= 2, turn.warm_up /= 2;
+    if (!is_compared(wanted)) turn.window /= 3, turn.warm_up /= 2;
     for (const std::size_t i : order) {
-      const bench::BenchCase wanted{.kind = bench::kRaftToPbft[i], .outstanding = load};
+      wanted.kind = bench::kRaftToPbft[i];
       const auto measured = std::ranges::find(cases, wanted, &bench::Measurement::bench_case);
       if (measured == cases.end()) continue;
-      progress(fmt::format("{} with {} in flight", wanted.kind.name(), load));
+      progress(wanted.name());
       groups[i]->take_turn(*measured, turn);
     }
   }

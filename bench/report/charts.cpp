@@ -29,12 +29,6 @@ double draw_legend(Svg& svg, const std::vector<Series>& legend) {
   return legend.empty() ? 0 : y + 6;
 }
 
-double length_of(const Bar& bar) {
-  double length = 0;
-  for (const BarPart& part : bar.parts) length += std::max(0.0, part.value);
-  return length;
-}
-
 // A logarithmic axis with ticks at 1, 2 and 5 times the powers of ten.
 class LogAxis {
  public:
@@ -75,28 +69,17 @@ std::string tick_text(double value) { return value < 1 ? fmt::format("{:g}", val
 
 }  // namespace
 
-Svg bar_chart(const std::string& title, const std::vector<Bar>& bars, const std::vector<Series>& legend) {
-  constexpr double kMaxBeyond = 2;  // the farthest mark that is drawn, as a multiple of the longest bar
+Svg bar_chart(const std::string& title, const std::vector<Bar>& bars) {
   constexpr double kBarHeight = 14, kBarGap = 8;
-  double longest = 0;
-  for (const Bar& bar : bars) longest = std::max(longest, length_of(bar));
-  double limit = longest;
-  for (const Bar& bar : bars) {
-    if (bar.mark && *bar.mark <= kMaxBeyond * longest) limit = std::max(limit, *bar.mark);
-  }
-  const auto scaled = [&](double value) { return limit > 0 ? std::max(0.0, value) / limit : 0; };
+  double limit = 0, y = 0;
+  for (const Bar& bar : bars) limit = std::max({limit, bar.value, bar.mark});
+  const auto scaled = [&](double value) { return value > 0 ? value / limit : 0; };
   Svg svg(title);
-  double y = draw_legend(svg, legend);
   for (const Bar& bar : bars) {
     y += kTextLine;
     svg.label(y - 5, bar.label);
-    double x = 0;
-    for (const BarPart& part : bar.parts) {
-      svg.rect(x, y, scaled(part.value), kBarHeight, part.css, part.hint);
-      x += scaled(part.value);
-    }
-    if (bar.mark && *bar.mark <= limit)
-      svg.line(scaled(*bar.mark), y - 2, scaled(*bar.mark), y + kBarHeight + 2, "thick");
+    svg.rect(0, y, scaled(bar.value), kBarHeight, bar.css, bar.hint);
+    svg.line(scaled(bar.mark), y - 2, scaled(bar.mark), y + kBarHeight + 2, "thick");
     y += kBarHeight + kBarGap;
   }
   return svg;

@@ -1,7 +1,6 @@
 // The charts of a report.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,17 +18,14 @@ struct Series {
   std::string name, css;
 };
 
-struct BarPart {
+struct Bar {
+  std::string label;  // above the bar; about 50 characters fit on a phone
   double value = 0;
   std::string css, hint;
+  double mark = 0;  // a line across it
 };
-struct Bar {
-  std::string label;                // above the bar; about 50 characters fit on a phone
-  std::vector<BarPart> parts;       // side by side; negative ones count as zero
-  std::optional<double> mark = {};  // a line across it
-};
-// Draws horizontal bars on one scale that starts at zero. Marks far beyond the longest bar are left out.
-Svg bar_chart(const std::string& title, const std::vector<Bar>& bars, const std::vector<Series>& legend = {});
+// Draws horizontal bars on one scale that starts at zero.
+Svg bar_chart(const std::string& title, const std::vector<Bar>& bars);
 
 struct Point {
   Range x, y;

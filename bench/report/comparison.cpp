@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "bench/estimate.hpp"
+#include "bench/headline.hpp"
 #include "bench/report/figure.hpp"
 #include "core/plural.hpp"
 
@@ -37,13 +37,14 @@ std::optional<double> noise_of(const Json& samples, std::string_view path) {
 std::vector<ComparedFigure> figures_of(const Json& result) {
   std::vector<ComparedFigure> figures;
   const Json& headline = field_at(result, "headline");
-  for (const std::string name : {"ratio", "latency_ratio"}) {
+  for (const HeadlineLoad& load : kHeadlineLoads) {
+    const std::string name = load.ratio_key;
     figures.push_back({"headline", name, number_at(headline, name),
                        noise_between(number_at(headline, name + "_low"), number_at(headline, name + "_high"))});
     if (field_at(headline, "pairs") == 1) figures.back().noise.reset();
+    for (const char* key : {load.raft_key, load.pbft_key})
+      figures.push_back({"headline", key, number_at(headline, key), noise_of(field_at(headline, "samples"), key)});
   }
-  for (const char* name : {"raft_per_s", "pbft_per_s", "raft_latency_us", "pbft_latency_us"})
-    figures.push_back({"headline", name, number_at(headline, name), noise_of(field_at(headline, "samples"), name)});
   for (const Json& c : field_at(result, "cases")) {
     const Json& windows = field_at(c, "windows");
     const std::string name = text_at(c, "name");

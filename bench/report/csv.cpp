@@ -20,6 +20,7 @@ constexpr CsvColumn kRunColumns[] = {{"version"},
                                      {"headline_ratio", "headline/ratio"},
                                      {"headline_ratio_low", "headline/ratio_low"},
                                      {"headline_ratio_high", "headline/ratio_high"},
+                                     {"headline_independent_ratio", "headline/independent_ratio"},
                                      {"headline_too_noisy", "headline/too_noisy"}};
 constexpr CsvColumn kRowColumns[] = {{"name"},
                                      {"engine"},

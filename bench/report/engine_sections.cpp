@@ -1,13 +1,11 @@
-// The sections that compare Raft with PBFT.
+// The charts of latency: against throughput, and by region.
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cmath>
 
 #include "bench/report/charts.hpp"
 #include "bench/report/figure.hpp"
 #include "bench/report/sections.hpp"
-#include "core/plural.hpp"
 
 namespace breakwater::bench {
 
@@ -82,11 +80,6 @@ void colour_curves(std::vector<Curve>& curves) {
   }
 }
 
-std::string factor_cell(const Json& json, const std::string& name, double pairs) {
-  return fmt::format("{} {}\n{}", name == "ratio" ? "÷" : "×", factor(number_at(json, name)),
-                     factor_interval(number_at(json, name + "_low"), number_at(json, name + "_high"), pairs));
-}
-
 }  // namespace
 
 ReportSection curve_section(const Json& result, bool is_far) {
@@ -107,32 +100,8 @@ ReportSection curve_section(const Json& result, bool is_far) {
                         : " Points without a valid window are left out.";
   }
   if (is_far) section.text += " Every link has the same round trip. PBFT needs two and a half of them, and Raft two.";
-  section.charts = {curve_chart(section.heading, "commands a second", "median latency, ms", curves)};
+  section.chart = curve_chart(section.heading, "commands a second", "median latency, ms", curves);
   return section;
-}
-
-ReportSection cost_section(const Json& result) {
-  const Json& headline = field_at(result, "headline");
-  if (!headline.is_object()) return {};
-  const auto engine = [&](const std::string& title, const std::string& name) {
-    return Cells{title, whole(number_at(headline, name + "_per_s")) + "/s",
-                 ms(number_at(headline, name + "_latency_us")) + " ms"};
-  };
-  const double pairs = number_at(headline, "pairs");
-  const auto factors = [&](const std::string& title, const Json& json) {
-    return Cells{title, factor_cell(json, "ratio", pairs), factor_cell(json, "latency_ratio", pairs)};
-  };
-  std::vector<Cells> rows = {engine("Raft, 3 replicas", "raft")};
-  for (const Json& cost : field_at(result, "costs")) rows.push_back(factors("+ " + text_at(cost, "what"), cost));
-  rows.push_back(engine("PBFT, 4 replicas", "pbft"));
-  rows.push_back(factors("the whole cost", headline));
-  return {"Where the cost comes from",
-          fmt::format("Each part divides the throughput and multiplies the latency by a factor. Below each factor is "
-                      "its 95 % interval, from {} of fresh groups. A part whose interval holds 1 may cost nothing.",
-                      plural(std::llround(pairs), "pair")),
-          {},
-          table({"", fmt::format("throughput\n{} in flight", text_at(headline, "outstanding")), "latency\n1 in flight"},
-                rows)};
 }
 
 ReportSection region_section(const Json& result) {
@@ -150,11 +119,10 @@ ReportSection region_section(const Json& result) {
       if (text_at(c, "leader_region") != region) continue;
       const bool is_raft = text_at(c, "engine") == "raft", is_valid = text_at(c, "invalid_reason").empty();
       const double p50 = number_at(c, "latency_us/p50"), bound = number_at(c, "lower_bound_us");
-      bars.push_back(
-          {fmt::format("{}, {}: {} (bound {}){}", region, is_raft ? "Raft" : "PBFT",
-                       p50 > 0 ? ms(p50) + " ms" : "not measured", ms(bound), is_valid ? "" : ", invalid"),
-           {{p50, fmt::format("c{:d}{}", is_raft, is_valid ? "" : " pale"), "replicas in " + text_at(c, "place")}},
-           bound});
+      bars.push_back({fmt::format("{}, {}: {} (bound {}){}", region, is_raft ? "Raft" : "PBFT",
+                                  p50 > 0 ? ms(p50) + " ms" : "not measured", ms(bound), is_valid ? "" : ", invalid"),
+                      p50, fmt::format("c{:d}{}", is_raft, is_valid ? "" : " pale"),
+                      "replicas in " + text_at(c, "place"), bound});
     }
   }
   const std::string heading = "Latency by the leader’s region";
@@ -162,7 +130,7 @@ ReportSection region_section(const Json& result) {
           fmt::format("The clients are in {}. A bar is the median latency. The line across it is the lower bound that "
                       "the round trips between the regions give.",
                       client),
-          {bar_chart(heading, bars)}};
+          bar_chart(heading, bars)};
 }
 
 }  // namespace breakwater::bench

@@ -1,6 +1,7 @@
 // What the sections of a report are made of.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -12,11 +13,11 @@ namespace breakwater::bench {
 std::string whole(double value);
 std::string ms(double us);
 
-// A section without charts and HTML is left out.
+// A section without a chart and HTML is left out.
 struct ReportSection {
   std::string heading, text;  // plain text
-  std::vector<Svg> charts = {};
-  std::string html = {};  // follows the charts
+  std::optional<Svg> chart = {};
+  std::string html = {};  // follows the chart
 };
 
 using Cells = std::vector<std::string>;

@@ -24,7 +24,6 @@ ReportSection provenance_section(const Json& result) {
        fmt::format("{} alone, {} with all cores busy", us("ed25519_sign_us"), us("ed25519_sign_all_busy_us"))},
       {"Ed25519 verify",
        fmt::format("{} alone, {} with all cores busy", us("ed25519_verify_us"), us("ed25519_verify_all_busy_us"))},
-      {"BLAKE2b-256", fmt::format("{}, and {} more for each KiB", us("blake2b_us"), us("blake2b_kib_us"))},
       {"synced transaction",
        fmt::format("{} alone, {} with all stores writing", us("commit_us"), us("commit_us_all_writing"))}};
   std::string list;
@@ -43,10 +42,10 @@ ReportSection provenance_section(const Json& result) {
 }
 
 std::vector<ReportSection> sections_of(const Json& result) {
-  std::vector<ReportSection> sections = {
-      curve_section(result, false), cost_section(result),        region_section(result), suite_section(result),
-      processor_section(result),    curve_section(result, true), case_section(result),   provenance_section(result)};
-  std::erase_if(sections, [](const ReportSection& s) { return s.charts.empty() && s.html.empty(); });
+  std::vector<ReportSection> sections = {cost_section(result),   curve_section(result, false),
+                                         region_section(result), curve_section(result, true),
+                                         case_section(result),   provenance_section(result)};
+  std::erase_if(sections, [](const ReportSection& s) { return !s.chart && s.html.empty(); });
   return sections;
 }
 
@@ -75,13 +74,13 @@ std::string report_page(const Json& result) {
 )",
                                  sentence.empty() ? "Breakwater benchmark" : "What Byzantine tolerance costs",
                                  kChartStyle, kPageStyle);
-  page += paragraph(field_at(result, "headline/too_noisy") == true ? "answer warning" : "answer", sentence);
-  for (const Json& note : field_at(result, "headline/notes")) page += paragraph("", text_at(note, ""));
+  page += headline_numbers(result) + paragraph("answer", sentence);
+  for (const Json& note : field_at(result, "headline/notes")) page += paragraph("warning", text_at(note, ""));
   if (!ended.empty()) page += paragraph("warning", fmt::format("This run ended early: {}.", ended));
   page += paragraph("note", origin_of(result) + " · " + machine_of(result));
   for (const ReportSection& section : sections_of(result)) {
     page += fmt::format("<section><h2>{}</h2>{}", escaped(section.heading), paragraph("note", section.text));
-    for (const Svg& chart : section.charts) page += chart.element();
+    if (section.chart) page += section.chart->element();
     page += section.html + "</section>\n";
   }
   return page + "</main></body></html>\n";
@@ -89,13 +88,13 @@ std::string report_page(const Json& result) {
 
 std::optional<std::string> report_chart(const Json& result) {
   for (const ReportSection& section : sections_of(result)) {
-    if (section.charts.empty()) continue;
+    if (!section.chart) continue;
     std::vector<std::string> caption;
     add_caption_lines(caption, text_at(result, "headline/sentence"));
     for (const Json& note : field_at(result, "headline/notes")) add_caption_lines(caption, text_at(note, ""));
     for (const std::string& text : {section.text, origin_of(result), machine_of(result)})
       add_caption_lines(caption, text);
-    return section.charts.front().document(caption);
+    return section.chart->document(caption);
   }
   return std::nullopt;
 }

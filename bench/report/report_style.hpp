@@ -24,6 +24,10 @@ inline constexpr const char* kPageStyle = R"(
 body { background: var(--back); color: var(--ink); font: 16px/1.5 system-ui, sans-serif; margin: 0; }
 main { max-width: 960px; margin: 0 auto; padding: 1rem; overflow-wrap: break-word; }
 h1 { margin: 0.5rem 0; line-height: 1.2; } h2 { margin: 2.2rem 0 0; line-height: 1.25; }
+.numbers { display: grid; grid-template-columns: repeat(auto-fit, minmax(14rem, 1fr)); gap: 0.8rem; margin: 1.2rem 0; }
+.numbers div { border: 1px solid var(--line); border-radius: 8px; padding: 0.7rem 1rem; }
+.numbers strong { display: block; font-size: 3.2rem; line-height: 1.15; color: var(--c0); }
+.numbers small { font-size: 13px; margin-top: 0.3rem; }
 .answer { font-size: 1.3rem; line-height: 1.35; margin: 0.8rem 0; }
 .warning { border-left: 4px solid var(--c4); padding-left: 0.8rem; } p.note { font-size: 14px; }
 figure { margin: 1rem 0; } svg { display: block; overflow: visible; } ul { padding-left: 1.2rem; }

@@ -8,12 +8,10 @@ namespace breakwater::bench {
 
 // Latency against throughput, on loopback or with an added round trip.
 ReportSection curve_section(const Json& result, bool is_far);
-// The headline's parts.
+// The headline's numbers as HTML, and its steps from Raft to PBFT.
+std::string headline_numbers(const Json& result);
 ReportSection cost_section(const Json& result);
 ReportSection region_section(const Json& result);
-// The cases that differ only in the kind of group.
-ReportSection suite_section(const Json& result);
-ReportSection processor_section(const Json& result);
 ReportSection case_section(const Json& result);
 
 }  // namespace breakwater::bench

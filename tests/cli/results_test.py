@@ -32,8 +32,10 @@ def result(pbft_per_s=4000):
     return {"version": "1.2.3", "commit": "abc123", "date": "2030-01-31T12:00:00Z",
             "machine": {"host": "lab", "processor": 'Chip "X", <fast>', "cores": 8},
             "headline": {"raft_per_s": 12000, "pbft_per_s": pbft_per_s, "ratio": ratio, "ratio_low": ratio / 1.1,
-                         "ratio_high": ratio * 1.1, "pairs": 8, "sentence": "It costs this & that."},
-            "costs": [{"what": "signed votes", "ratio": 1.25}],
+                         "ratio_high": ratio * 1.1, "pairs": 8, "sentence": "It costs this & that.",
+                         "raft_independent_per_s": 5000, "pbft_independent_per_s": 1000, "independent_ratio": 5},
+            "costs": [{"what": "signed votes", "ratio": 1.25, "independent_ratio": 2},
+                      {"what": "signed requests", "ratio": ratio / 1.25, "independent_ratio": 2.5}],
             "curve": [{**c, "throughput_per_s": estimate(c["throughput_per_s"]), "p50_us": estimate(c["latency_us"]["p50"])}
                       for c in cases],
             "cases": cases}
@@ -74,15 +76,21 @@ class Results(ClusterTest):
 
     def test_the_page_begins_with_the_answer_and_needs_nothing_else(self):
         page = self.page_of(result())
-        places = [page.index(part) for part in ["It costs this &amp; that.", "<svg", "PBFT, 4 replicas, 256 in flight: 4,000",
-                                                "signed votes", "÷ 1.25", "pbft-4 durable b1 o256 16B", "<dt>machine"]]
+        places = [page.index(part) for part in ["<strong>÷ 3.00", "<strong>÷ 5.00", "It costs this &amp; that.", "<svg", "÷ 1.25",
+                                                "PBFT, 4 replicas, 256 in flight: 4,000", "pbft-4 durable b1 o256 16B", "<dt>machine"]]
         self.assertEqual(places, sorted(places))
         for part in ["abc123", "2030-01-31", "&quot;X&quot;, &lt;fast&gt;", "prefers-color-scheme: dark"]:
             self.assertIn(part, page)
         self.assertNotRegex(page, r"https?://|<script|<link|src=|@import|url\(")
 
-    def test_the_chart_alone_is_an_svg_file_with_error_bars(self):
-        self.output("bench", "export", self.save("a.json", result()), "--report", "a.svg")
+    def test_each_step_begins_where_the_bar_above_it_ends(self):
+        self.output("bench", "export", self.save("a.json", result(pbft_per_s=6000)), "--report", "a.svg")
+        bars = ElementTree.fromstring(self.read("a.svg")).findall("{*}svg/{*}rect")
+        self.assertEqual([(float(bar.get("x")[:-1]), float(bar.get("width")[:-1])) for bar in bars],
+                         [(0, 100), (80, 20), (50, 30), (0, 50), (0, 100), (50, 50), (20, 30), (0, 20)])
+
+    def test_the_curve_has_error_bars(self):
+        self.output("bench", "export", self.save("a.json", {**result(), "headline": None}), "--report", "a.svg")
         chart = ElementTree.fromstring(self.read("a.svg"))
         lines = [line.attrib for line in chart.findall(".//{*}line")]
         points = chart.findall(".//{*}circle")

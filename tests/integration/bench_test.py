@@ -3,6 +3,7 @@
 These tests check that the figures exist, not how good they are.
 """
 import json
+import math
 import os
 import re
 import signal
@@ -65,9 +66,12 @@ class OwnGroups(ClusterTest):
         self.expect_positive(output["machine"], "cores", "ed25519_verify_us", "ed25519_sign_us", "commit_us", "commit_us_all_writing")
         headline = output["headline"]
         self.assertEqual(headline["pairs"] + headline["rounds_left_out"], 2)
-        self.assertTrue(headline["ratio_low"] <= headline["ratio"] <= headline["ratio_high"], headline)
-        self.assertAlmostEqual(headline["raft_per_s"] / headline["pbft_per_s"] / headline["ratio"], 1, delta=0.05)
-        self.assertEqual([len(output[part]) for part in ("costs", "curve", "cases")], [4, 8, 14])
+        for load in ("", "independent_"):
+            ratio = headline[f"{load}ratio"]
+            self.assertTrue(headline[f"{load}ratio_low"] <= ratio <= headline[f"{load}ratio_high"], headline)
+            self.assertAlmostEqual(headline[f"raft_{load}per_s"] / headline[f"pbft_{load}per_s"] / ratio, 1, delta=0.05)
+            self.assertAlmostEqual(math.prod(step[f"{load}ratio"] for step in output["costs"]) / ratio, 1, delta=0.05)
+        self.assertEqual([len(output[part]) for part in ("costs", "curve", "cases")], [4, 8, 19])
         for case in output["cases"]:
             self.expect_shape(case)
         last = output["cases"][-1]
@@ -76,7 +80,7 @@ class OwnGroups(ClusterTest):
         expected = {"name": "pbft-4 durable b1 o256 16B", "engine": "pbft", "n": 4, "f": 1, "signed_requests": True,
                     "signed_votes": True, "durable": True, "bundle": 1, "outstanding": 256, "payload_bytes": 16}
         self.assertEqual({name: last[name] for name in expected}, expected)
-        self.assertRegex(page.read_text(), r"(?s)bench --only unbundled.*</html>\n\Z")
+        self.assertRegex(page.read_text(), r"(?s)Many independent clients.*</html>\n\Z")
         page.unlink()
         self.expect_nothing_left()
 

@@ -116,8 +116,8 @@ using BenchRun = std::function<bench::Result()>;
 BenchRun headline_run(const BenchArguments& a) {
   using namespace std::chrono_literals;
   if (a.windows == 1u) throw UserError("--windows 1: an interval needs at least 2 pairs; give more, or use --suite");
-  BenchTiming timing = timing_of(a, {.windows = 8, .window = 600ms, .warm_up = 100ms});
-  if (!a.windows && !a.window_ms && !a.warm_up_ms) timing.deadline = std::chrono::steady_clock::now() + 80s;
+  BenchTiming timing = timing_of(a, {.windows = 8, .window = 450ms, .warm_up = 100ms});
+  if (!a.windows && !a.window_ms && !a.warm_up_ms) timing.deadline = std::chrono::steady_clock::now() + 85s;
   return [timing] { return measure_headline(timing, show_progress); };
 }
 
@@ -265,7 +265,7 @@ void add_bench_command(Subcommand app, const GlobalOptions& options) {
       .show_default("5; 8 for bench alone");
   command.add_option("--window-ms", a->window_ms, "the length of a window")
       .range(50, 600000)
-      .show_default("1000; 600 for bench alone, 800 with --dir");
+      .show_default("1000; 450 for bench alone, 800 with --dir");
   command.add_option("--warm-up-ms", a->warm_up_ms, "how long the load runs before it is measured")
       .range(0, 600000)
       .show_default("1000; 100 for bench alone, 200 with --dir");

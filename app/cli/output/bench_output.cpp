@@ -29,40 +29,41 @@ Json estimate_json(const Estimate& e) {
   return {{"value", rounded(e.value)}, {"low", end(e.low)}, {"high", end(e.high)}, {"samples", e.samples}};
 }
 
-Json pair_json(const bench::Pair& pair) {
-  return {{"raft_per_s", rounded(pair.raft_per_s)},
-          {"pbft_per_s", rounded(pair.pbft_per_s)},
-          {"raft_latency_us", rounded(pair.raft_latency_us)},
-          {"pbft_latency_us", rounded(pair.pbft_latency_us)}};
-}
-
-Json ratios_json(const Estimate& ratio, const Estimate& latency_ratio) {
-  return {{"ratio", rounded(ratio.value)},
-          {"ratio_low", rounded(ratio.low)},
-          {"ratio_high", rounded(ratio.high)},
-          {"latency_ratio", rounded(latency_ratio.value)},
-          {"latency_ratio_low", rounded(latency_ratio.low)},
-          {"latency_ratio_high", rounded(latency_ratio.high)}};
+void add_ratio(Json& json, const std::string& key, const Estimate& ratio) {
+  json[key] = rounded(ratio.value);
+  json[key + "_low"] = rounded(ratio.low);
+  json[key + "_high"] = rounded(ratio.high);
 }
 
 Json headline_json(const bench::Headline& headline) {
-  Json json = pair_json(headline.mean);
-  json.update(ratios_json(headline.ratio, headline.latency_ratio));
-  json.update({{"pairs", headline.pairs.size()},
+  Json json, samples = Json::array();
+  for (std::size_t i = 0; i < bench::kHeadlineLoads.size(); ++i) {
+    const bench::HeadlineLoad& load = bench::kHeadlineLoads[i];
+    const bench::Cost& cost = headline.costs[i];
+    for (const auto& [key, rounds] : {std::pair(load.raft_key, cost.raft), std::pair(load.pbft_key, cost.pbft)}) {
+      json[key] = rounded(bench::estimate_of(rounds).value);
+      for (std::size_t round = 0; round < rounds.size(); ++round) samples[round][key] = rounded(rounds[round]);
+    }
+    add_ratio(json, load.ratio_key, cost.ratio);
+  }
+  json.update({{"pairs", headline.pairs},
                {"rounds_left_out", headline.rounds_left_out},
-               {"outstanding", headline.outstanding},
+               {"outstanding", bench::kBusyLoad.outstanding},
                {"too_noisy", headline.too_noisy.has_value()},
                {"sentence", headline.sentence()},
                {"notes", headline.notes()},
-               {"samples", Json::array()}});
-  for (const bench::Pair& pair : headline.pairs) json["samples"].push_back(pair_json(pair));
+               {"samples", samples}});
   return json;
 }
 
-Json cost_json(const bench::CostPart& cost) {
-  Json json = {{"what", cost.what}};
-  json.update(ratios_json(cost.ratio, cost.latency_ratio));
-  return json;
+Json steps_json(const bench::Headline& headline) {
+  Json steps = Json::array();
+  for (std::size_t step = 0; step < bench::kStepNames.size(); ++step) {
+    steps[step]["what"] = bench::kStepNames[step];
+    for (std::size_t i = 0; i < bench::kHeadlineLoads.size(); ++i)
+      add_ratio(steps[step], bench::kHeadlineLoads[i].ratio_key, headline.costs[i].steps[step]);
+  }
+  return steps;
 }
 
 Json curve_point_json(const bench::CurvePoint& point) {
@@ -85,12 +86,9 @@ Json machine_json(const bench::Provenance& provenance, const Calibration& c) {
           {"ed25519_sign_us", rounded(c.sign_us)},
           {"ed25519_verify_all_busy_us", rounded(c.verify_busy_us)},
           {"ed25519_sign_all_busy_us", rounded(c.sign_busy_us)},
-          {"blake2b_us", rounded(c.hash_us)},
-          {"blake2b_kib_us", rounded(c.hash_kib_us)},
           {"commit_us", rounded(c.commit_us.at(1))},
           {"commit_us_all_writing", rounded(c.commit_us.rbegin()->second)},
-          {"commit_us_by_writers", std::move(writers)},
-          {"commit_cpu_us", rounded(c.commit_cpu_us)}};
+          {"commit_us_by_writers", std::move(writers)}};
 }
 
 Json windows_json(const CaseResult& result) {
@@ -103,12 +101,6 @@ Json windows_json(const CaseResult& result) {
                        {"invalid_reason", w.invalid ? Json(*w.invalid) : Json(nullptr)}});
   }
   return windows;
-}
-
-Json cpu_json(const bench::CpuParts& cpu) {
-  return {{"verify", rounded(cpu.verify)}, {"sign", rounded(cpu.sign)},       {"hash", rounded(cpu.hash)},
-          {"store", rounded(cpu.store)},   {"network", rounded(cpu.network)}, {"client", rounded(cpu.client)},
-          {"rest", rounded(cpu.rest)}};
 }
 
 // `average` is the median or the mean of the windows.
@@ -167,7 +159,6 @@ Json case_json(const CaseResult& r, double Spread::* average) {
          {"max", rounded(r.max_us.high)}}},
        {"p50_spread_us", spread_json(r.p50_us)},
        {"cpu_us_per_command", rounded(r.cpu_us_per_command.median)},
-       {"cpu_parts_us_per_command", cpu_json(r.cpu)},
        {"requests_per_slot", rounded(r.requests_per_slot.median)},
        {"commands_per_request", rounded(r.commands_per_request)},
        {"verifications_per_request", rounded(r.verifications_per_request())},
@@ -183,8 +174,8 @@ Json case_json(const CaseResult& r, double Spread::* average) {
        {"invalid_windows", r.windows.size() - r.valid_windows()},
        {"windows", windows_json(r)}});
   if (r.has_own_group) return json;
-  for (const char* figure : {"cpu_us_per_command", "cpu_parts_us_per_command", "signature_floor_us_per_command",
-                             "latency_floor_us", "machine_others_share"}) {
+  for (const char* figure :
+       {"cpu_us_per_command", "signature_floor_us_per_command", "latency_floor_us", "machine_others_share"}) {
     json[figure] = nullptr;
   }
   return json;
@@ -193,13 +184,12 @@ Json case_json(const CaseResult& r, double Spread::* average) {
 void print_machine(const Calibration& c) {
   std::cout << "Ed25519 sign " << figure(c.sign_us) << " us alone, " << figure(c.sign_busy_us)
             << " with all cores busy; verify " << figure(c.verify_us) << ", " << figure(c.verify_busy_us)
-            << ". BLAKE2b " << figure(c.hash_us) << " us and " << figure(c.hash_kib_us)
-            << " a KiB.\nSynced transaction";
+            << ".\nSynced transaction";
   for (const auto& [writers, us] : c.commit_us) {
     std::cout << (writers == 1 ? " " : ", ") << figure(us) << " us "
               << (writers == 1 ? std::string("alone") : fmt::format("with {} stores writing", writers));
   }
-  std::cout << "; processor time per transaction " << figure(c.commit_cpu_us) << " us.\n\n";
+  std::cout << ".\n\n";
 }
 
 constexpr int kNameWidth = 46;
@@ -261,30 +251,34 @@ batch: requests in a slot. INSECURE cases only show where the cost comes from.
 }
 
 // "÷ 1.52 (1.31 to 1.76)"
-std::string factor_text(std::string_view sign, const Estimate& e) {
-  return fmt::format("{} {} ({})", sign, bench::factor(e.value),
+std::string factor_text(const bench::HeadlineLoad& load, const Estimate& e) {
+  return fmt::format("{} {} ({})", load.compares_latency() ? "×" : "÷", bench::factor(e.value),
                      bench::factor_interval(e.low, e.high, static_cast<double>(e.samples)));
 }
 
-void print_headline(const bench::Headline& headline, const std::vector<bench::CostPart>& costs) {
-  const bench::Pair& mean = headline.mean;
-  const auto row = [](std::string_view name, std::string_view throughput, std::string_view latency) {
-    std::cout << fmt::format("  {:<24}{:<28}{}\n", name, throughput, latency);
-  };
-  const auto engine = [&](std::string_view name, double per_s, double latency_us) {
-    row(name, fmt::format("{} bookings a second", std::llround(per_s)), figure(latency_us / 1000) + " ms");
+std::string mean_text(const bench::HeadlineLoad& load, const std::vector<double>& rounds) {
+  const double mean = bench::estimate_of(rounds).value;
+  return load.compares_latency() ? figure(mean / 1000) + " ms" : fmt::format("{:.0f} bookings a second", mean);
+}
+
+void print_headline(const bench::Headline& headline) {
+  const auto row = [&](std::string_view name, auto cell) {
+    const auto under = [&](std::size_t i) { return cell(bench::kHeadlineLoads[i], headline.costs[i]); };
+    std::cout << fmt::format("  {:<22}{:<27}{:<27}{}\n", name, under(0), under(1), under(2));
   };
   std::cout << headline.sentence() << "\n\n";
   for (const std::string& note : headline.notes()) std::cout << note << "\n\n";
-  row("", fmt::format("throughput, {} in flight", headline.outstanding), "latency, 1 in flight");
-  engine("Raft, 3 replicas", mean.raft_per_s, mean.raft_latency_us);
-  engine("PBFT, 4 replicas", mean.pbft_per_s, mean.pbft_latency_us);
-  std::cout << "\nFour parts divide the throughput and multiply the latency. A part whose interval holds 1 may cost "
-               "nothing.\n";
-  for (const bench::CostPart& cost : costs)
-    row(cost.what, factor_text("÷", cost.ratio), factor_text("×", cost.latency_ratio));
-  std::cout << "\nThe figures come from " << plural(headline.pairs.size(), "pair")
-            << " of fresh groups, measured through the public client, with bookings that stay.\n";
+  row("", [](auto& load, auto&) { return load.title; });
+  row("Raft, 3 replicas", [](auto& load, auto& cost) { return mean_text(load, cost.raft); });
+  for (std::size_t step = 0; step < bench::kStepNames.size(); ++step) {
+    row(fmt::format("+ {}", bench::kStepNames[step]),
+        [&](auto& load, auto& cost) { return factor_text(load, cost.steps[step]); });
+  }
+  row("PBFT, 4 replicas", [](auto& load, auto& cost) { return mean_text(load, cost.pbft); });
+  row("the whole cost", [](auto& load, auto& cost) { return factor_text(load, cost.ratio); });
+  for (const auto& load : bench::kHeadlineLoads) std::cout << "\n" << load.title << ": " << load.description;
+  std::cout << "\nEach factor has its 95 % interval, from " << plural(headline.pairs, "round")
+            << " of fresh groups.\nIf an interval includes 1, this run could not tell that cost from noise.\n";
 }
 
 // "1520 (1310 to 1760)"
@@ -338,7 +332,7 @@ Json bench_json(const bench::Result& result) {
           {"date", result.provenance.date},
           {"machine", machine_json(result.provenance, result.calibration)},
           {"headline", result.headline ? headline_json(*result.headline) : Json(nullptr)},
-          {"costs", all(result.costs, cost_json)},
+          {"costs", result.headline ? steps_json(*result.headline) : Json::array()},
           {"curve", all(result.curve, curve_point_json)},
           {"cases", all(result.cases, [&](const CaseResult& r) { return case_json(r, average); })},
           {"dir", or_null(result.dir)},
@@ -348,7 +342,7 @@ Json bench_json(const bench::Result& result) {
 
 void print_bench(const bench::Result& result) {
   if (result.headline) {
-    print_headline(*result.headline, result.costs);
+    print_headline(*result.headline);
     print_invalid_cases(result.cases);
   } else if (!result.cases.empty() && result.cases.front().placement) {
     print_regions(result.cases);

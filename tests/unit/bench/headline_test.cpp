@@ -12,18 +12,19 @@ namespace {
 namespace tt = boost::test_tools;
 
 // In each round, the machine has the speed in `speeds`. Each step from Raft to PBFT halves the throughput, and adds
-// half to the latency.
+// half to the latency. The last step halves the throughput of independent clients twice.
 std::vector<Measurement> rounds_at(const std::vector<double>& speeds) {
   std::vector<Measurement> cases;
   for (std::size_t step = 0; step < kRaftToPbft.size(); ++step) {
-    for (const std::uint32_t load : {kLightLoad, kFullLoad}) {
+    for (const HeadlineLoad& load : {kIndependentLoad, kSingleCall, kBusyLoad}) {
       Measurement& measured = cases.emplace_back();
-      measured.bench_case = {.kind = kRaftToPbft[step], .outstanding = load};
+      measured.bench_case = load.on(kRaftToPbft[step]);
       for (const double speed : speeds) {
         Window& window = measured.windows.emplace_back().window;
         window.seconds = 1;
-        window.commands = static_cast<std::uint64_t>(speed * 64 * load) >> step;
-        window.latency_us.add(static_cast<std::uint64_t>(64 * load * std::pow(1.5, step) / speed));
+        window.commands = static_cast<std::uint64_t>(speed * 64 * load.outstanding) >> step;
+        if (!load.bundling && kRaftToPbft[step].signed_requests) window.commands /= 2;
+        window.latency_us.add(static_cast<std::uint64_t>(64 * load.outstanding * std::pow(1.5, step) / speed));
       }
     }
   }
@@ -35,6 +36,8 @@ Result compared(std::vector<Measurement> rounds) {
   compare_engines(result, std::move(rounds));
   return result;
 }
+
+std::string first_note(std::vector<Measurement> rounds) { return compared(std::move(rounds)).headline->notes().at(0); }
 
 BOOST_AUTO_TEST_SUITE(bench_headline)
 
@@ -69,16 +72,17 @@ BOOST_AUTO_TEST_CASE(intervals_hold_the_truth_under_slow_drift) {
 
 BOOST_AUTO_TEST_CASE(what_slows_both_engines_cancels_out) {
   const Result result = compared(rounds_at({1, 4, 2, 1}));
-  BOOST_TEST(
-      result.headline->sentence() ==
-      "On this machine, Byzantine tolerance costs a factor of 16.00 in throughput (95 % interval 16.00 to 16.00) "
-      "and 5.06 in latency (5.06 to 5.06).");
-  BOOST_TEST(result.headline->pairs.size() == 4u);
+  BOOST_TEST(result.headline->sentence() ==
+             "Byzantine tolerance divides throughput by 16.00 for a few busy clients, and by 32.00 for many "
+             "independent ones.");
+  BOOST_TEST(result.headline->pairs == 4u);
   BOOST_TEST(result.curve.size() == 4u);
-  BOOST_TEST_REQUIRE(result.costs.size() == 4u);
-  for (const CostPart& cost : result.costs) {
-    BOOST_TEST(cost.ratio.value == 2, tt::tolerance(1e-9));
-    BOOST_TEST(cost.latency_ratio.value == 1.5, tt::tolerance(1e-9));
+  BOOST_TEST(result.headline->notes().empty());
+  const std::vector<Cost>& costs = result.headline->costs;
+  for (std::size_t step = 0; step < 4; ++step) {
+    BOOST_TEST(costs[0].steps.at(step).low == 2, tt::tolerance(1e-9));
+    BOOST_TEST(costs[1].steps.at(step).high == (step == 3 ? 4 : 2), tt::tolerance(1e-9));
+    BOOST_TEST(costs[2].steps.at(step).value == 1.5, tt::tolerance(1e-9));
   }
 }
 
@@ -86,8 +90,8 @@ BOOST_AUTO_TEST_CASE(a_noisy_machine_is_named) {
   std::vector<Measurement> scattered = rounds_at({1, 1, 1, 1}), shared = scattered;
   scattered.back().windows.front().window.commands /= 3;
   for (Measurement& measured : shared) measured.windows.front().window.others_share = 0.9;
-  BOOST_TEST(compared(scattered).headline->sentence().contains("too noisy for a reliable answer, because its 4 pairs"));
-  BOOST_TEST(compared(shared).headline->sentence().contains("reliable answer, because other programs took 2"));
+  BOOST_TEST(first_note(scattered).contains("too noisy for a reliable answer, because its 4 pairs"));
+  BOOST_TEST(first_note(shared).contains("reliable answer, because other programs took 2"));
 }
 
 BOOST_AUTO_TEST_CASE(a_round_with_an_invalid_window_is_left_out_everywhere) {
@@ -98,25 +102,24 @@ BOOST_AUTO_TEST_CASE(a_round_with_an_invalid_window_is_left_out_everywhere) {
   };
   stall(0);
   const Result result = compared(rounds);
-  BOOST_TEST((result.headline->pairs.size() == 3u && !result.headline->too_noisy));
+  BOOST_TEST((result.headline->pairs == 3u && !result.headline->too_noisy));
   BOOST_TEST(result.headline->notes().back().contains("leave out 1 of 4 rounds"));
-  for (const double raft : {result.headline->mean.raft_per_s, result.curve[1].throughput_per_s.value,
-                            result.cases[1].throughput_per_s.mean})
+  for (const double raft : {estimate_of(result.headline->costs[0].raft).value, result.curve[1].throughput_per_s.value,
+                            result.cases[2].throughput_per_s.mean})
     BOOST_TEST(raft == 2.0 * 64 * 256, tt::tolerance(1e-9));
-  for (const double pbft : {result.headline->mean.pbft_per_s, result.curve.back().throughput_per_s.value,
-                            result.cases.back().throughput_per_s.mean})
+  for (const double pbft : {estimate_of(result.headline->costs[0].pbft).value,
+                            result.curve.back().throughput_per_s.value, result.cases.back().throughput_per_s.mean})
     BOOST_TEST(pbft == 2.0 * 64 * 256 / 16, tt::tolerance(1e-9));
 
   for (std::size_t round = 1; round < 4; ++round) {
     stall(round);
     const std::string why = "because " + std::to_string(round + 1) + " of 4 rounds had an invalid window (4 replicas";
-    BOOST_TEST(compared(rounds).headline->sentence().contains(why));
+    BOOST_TEST(first_note(rounds).contains(why));
   }
 }
 
 BOOST_AUTO_TEST_CASE(one_round_gives_no_interval) {
-  const std::string sentence = compared(rounds_at({1})).headline->sentence();
-  BOOST_TEST((sentence.contains("too noisy") && sentence.contains("(95 % interval too wide to tell)")), sentence);
+  BOOST_TEST(first_note(rounds_at({1})).contains("only one round"));
   BOOST_TEST(!compared(rounds_at({})).headline.has_value());
 }
 

@@ -78,7 +78,6 @@ Calibration calibration() {
   c.sign_busy_us = 10;
   c.verify_busy_us = 50;
   c.commit_us = {{1, 200}, {4, 500}};
-  c.commit_cpu_us = 80;
   return c;
 }
 
@@ -131,25 +130,6 @@ BOOST_AUTO_TEST_CASE(calls_that_share_a_signature_share_its_cost) {
   const CaseResult one = summary_of({{alone, std::nullopt}}), ten = summary_of({{together, std::nullopt}});
   BOOST_TEST(ten.commands_per_request == 10);
   BOOST_TEST(10 * ten.floor.cpu_us_per_command == one.floor.cpu_us_per_command, boost::test_tools::tolerance(1e-9));
-}
-
-// Processor time has a counted part, a measured part, and a remainder.
-BOOST_AUTO_TEST_CASE(processor_time_adds_up) {
-  Window w = sound();
-  w.replica_cpu_us = 500'000;
-  w.client_cpu_us = 60'000;
-  w.replica_io_cpu_us = 90'000;
-  w.client_io_cpu_us = 10'000;
-  w.verifications = 4000;
-  w.signatures = 240;
-  w.transactions = 200;
-  const CaseResult result = summary_of({{w, std::nullopt}});
-  BOOST_TEST(result.cpu.verify == 200, boost::test_tools::tolerance(1e-9));
-  BOOST_TEST(result.cpu.sign == 2.4 + 10, boost::test_tools::tolerance(1e-9));
-  BOOST_TEST(result.cpu.store == 16, boost::test_tools::tolerance(1e-9));
-  BOOST_TEST(result.cpu.network == 100, boost::test_tools::tolerance(1e-9));
-  BOOST_TEST(result.cpu.client == 40, boost::test_tools::tolerance(1e-9));
-  BOOST_TEST(result.cpu.sum() == result.cpu_us_per_command.median, boost::test_tools::tolerance(1e-9));
 }
 
 BOOST_AUTO_TEST_SUITE_END()
