@@ -90,29 +90,35 @@ void Node::on_flood(const Principal& principal, std::chrono::nanoseconds time) {
 
 void Node::on_frame(const Principal& principal, const Input& input) {
   const std::uint64_t answered = parts_.host.message_sender().answer_bytes();
-  was_submitted_ = false;
-  if (principal.is_replica) on_replica_frame(ReplicaId(principal.id), input.frame);
-  else on_client_frame({ClientId(principal.id), input.route}, input.frame);
-  if (!was_submitted_)
-    account(principal, {input.frame.size(), 0, parts_.host.message_sender().answer_bytes() - answered}, false);
+  const auto [signatures, was_useful] = principal.is_replica
+                                            ? on_replica_frame(ReplicaId(principal.id), input.frame)
+                                            : on_client_frame({ClientId(principal.id), input.route}, input.frame);
+  account(principal, {input.frame.size(), signatures, parts_.host.message_sender().answer_bytes() - answered},
+          was_useful);
 }
 
-void Node::on_replica_frame(ReplicaId from, ByteView frame) {
-  if (parts_.host.links().is_cut(from)) {
-    return replica_.count_rejected(RejectReason::partitioned);
-  }
+Node::Handled Node::reject(RejectReason reason) {
+  replica_.count_rejected(reason);
+  return {};
+}
+
+Node::Handled Node::on_replica_frame(ReplicaId from, ByteView frame) {
+  if (parts_.host.links().is_cut(from)) return reject(RejectReason::partitioned);
   last_heard_[from] = parts_.clocks.steady();
   const std::expected<MessagePtr, RejectReason> message = parts_.host.adapter().decode(frame, from);
-  if (!message) return replica_.count_rejected(message.error());
+  if (!message) return reject(message.error());
   // A liar's own lies come back to it. They are not in its store, but that does not make the store an old copy.
   const bool is_own = (*message)->sender() == parts_.self;
-  if (is_own && votes() && parts_.host.may_have_lied()) return replica_.count_rejected(RejectReason::from_self);
-  if (handle_chain_frame(from, **message)) return;
+  if (is_own && votes() && parts_.host.may_have_lied()) return reject(RejectReason::from_self);
+  if (handle_chain_frame(from, **message)) return {};
   parts_.metrics.note_vote(from, **message);  // the engine admits no vote that comes after the decision
   const std::expected<MessagePtr, RejectReason> admitted = replica_.admit(*message, from);
-  if (!admitted) return replica_.count_rejected(admitted.error());
+  if (!admitted) return reject(admitted.error());
   if ((*message)->sender() == from) parts_.metrics.note_proposal(**message);
-  submit({Principal::of(from), *admitted, frame.size()});
+  Authenticated checked = parts_.host.adapter().authenticator().authenticate(*admitted, from);
+  peer_was_heard_ |= checked.good && (**checked.good)->relayed_client_request() == nullptr;
+  const std::size_t signatures = checked.signatures;
+  return {signatures, replica_.step(std::move(checked))};
 }
 
 bool Node::handle_chain_frame(ReplicaId from, const Message& message) {
@@ -125,15 +131,19 @@ bool Node::handle_chain_frame(ReplicaId from, const Message& message) {
   return true;
 }
 
-void Node::on_client_frame(const FromClient& from, ByteView frame) {
-  if (chain_service_.take(from, frame)) return;
+Node::Handled Node::on_client_frame(const FromClient& from, ByteView frame) {
+  if (chain_service_.take(from, frame)) return {};
   std::expected<ClientFrame, RejectReason> decoded =
       decode_client_frame(frame, [&](const RequestHead& request) { return refusal_of(from, request); });
-  if (!decoded) return replica_.count_rejected(decoded.error());
-  if (const auto* query = std::get_if<StatusQuery>(&*decoded)) return on_status_query(from, *query);
-  if (const auto* faults = std::get_if<SetLinkFaults>(&*decoded)) return on_set_link_faults(from, *faults);
-  if (const auto* faults = std::get_if<SetFaults>(&*decoded)) return on_set_faults(from, *faults);
-  submit({Principal::of(from.client), std::move(std::get<RequestPtr>(*decoded)), frame.size()});
+  if (!decoded) return reject(decoded.error());
+  if (const auto* query = std::get_if<StatusQuery>(&*decoded)) on_status_query(from, *query);
+  if (const auto* faults = std::get_if<SetLinkFaults>(&*decoded)) on_set_link_faults(from, *faults);
+  if (const auto* faults = std::get_if<SetFaults>(&*decoded)) on_set_faults(from, *faults);
+  RequestPtr* const request = std::get_if<RequestPtr>(&*decoded);
+  if (request == nullptr) return {};
+  auto checked = parts_.host.adapter().authenticator().authenticate(std::move(*request));
+  if (!checked) replica_.count_rejected(checked.error());
+  return {1, checked && replica_.request(std::move(*checked))};
 }
 
 std::optional<RejectReason> Node::refusal_of(const FromClient& from, const RequestHead& request) {
@@ -142,44 +152,6 @@ std::optional<RejectReason> Node::refusal_of(const FromClient& from, const Reque
   parts_.host.routes().asked(from.client, request.number, from.route);
   if (awaits_faults_) return RejectReason::overloaded;  // the client asks again
   return replica_.admit(request);
-}
-
-// Threads check only requests and proposals, which have nearly all signatures. Any other message may come from several
-// peers at once. If it waited for a thread, its copies would be admitted too, and correct peers would be charged.
-// A proposal takes only a free thread, so that a liar cannot pile up copies that were all admitted.
-void Node::submit(VerificationPool::Job job) {
-  constexpr std::size_t kRequestsPerThread = 32;
-  was_submitted_ = true;
-  const auto* message = std::get_if<MessagePtr>(&job.input);
-  const std::size_t per_thread = message == nullptr                               ? kRequestsPerThread
-                                 : (*message)->kind() == MessageKind::pre_prepare ? 1
-                                                                                  : 0;
-  if (pool_->pending() >= per_thread * pool_->threads()) return on_checked(pool_->check(std::move(job)));
-  charge(job.principal);
-  pool_->submit(std::move(job));
-}
-
-void Node::on_checked(VerificationPool::Done done) {
-  const auto* message = std::get_if<Authenticated>(&done.result);
-  // While a thread checks a correct primary's proposal, a liar's copy may overtake it. The primary is not to blame.
-  const bool is_late = pool_->threads() > 0 && message != nullptr && message->good &&
-                       !replica_.admit(**message->good, ReplicaId(done.principal.id));
-  const std::size_t signatures = is_late ? 0 : message != nullptr ? message->signatures : 1;
-  const std::uint64_t answered = parts_.host.message_sender().answer_bytes();
-  const bool was_useful = step(std::move(done.result));
-  account(done.principal, {done.bytes, signatures, parts_.host.message_sender().answer_bytes() - answered}, was_useful);
-}
-
-// Returns whether the input was useful.
-bool Node::step(VerificationPool::Result result) {
-  if (auto* message = std::get_if<Authenticated>(&result)) {
-    peer_was_heard_ |= message->good && (**message->good)->relayed_client_request() == nullptr;
-    return replica_.step(std::move(*message));
-  }
-  auto& request = std::get<VerificationPool::RequestResult>(result);
-  if (request) return replica_.request(std::move(*request));
-  replica_.count_rejected(request.error());
-  return false;
 }
 
 bool Node::may_inject_faults(ClientId client) const {

@@ -56,8 +56,6 @@ Node::Node(NodeParts parts)
       events_(parts_.log),
       trace_buffer_(parts_.self, parts_.clocks, parts_.machine, trace_file_of(parts_)) {
   parts_.host.before_reconfigure = [this] {
-    transport().watch(-1);
-    pool_.reset();
     // An id may belong to other keys next.
     for (ReplicaId id; id.value < kMaxReplicas; id = id.next()) admission_queue_.forget(Principal::of(id));
   };
@@ -98,8 +96,6 @@ void Node::enter_configuration() {
   const ProtocolSettings& protocol = parts_.host.latest().protocol;
   quorums_ = parts_.host.latest().quorums();
   tick_length_ = std::chrono::milliseconds(protocol.tick_ms);
-  pool_.emplace(parts_.host.adapter().authenticator(), protocol.verify_threads);
-  transport().watch(pool_->wake_fd());
   configuration_since_ = parts_.clocks.steady();
   last_heard_.clear();
   report_.reset();
@@ -205,12 +201,11 @@ bool Node::take_input() {
   const Clock::time_point end = parts_.clocks.steady() + kMaxRoundTime;
   for (;;) {
     charged_to_ = parts_.clocks.steady();
-    for (VerificationPool::Done& done : pool_->collect()) on_checked(std::move(done));
     if (!serve(end) || peer_was_heard_) break;
     taken = read_sockets(false);  // requests that arrived meanwhile join the same batch
     if (admission_queue_.empty()) break;
   }
-  return taken < kMaxFramesAtOnce && admission_queue_.empty() && pool_->pending() == 0;
+  return taken < kMaxFramesAtOnce && admission_queue_.empty();
 }
 
 // With `may_wait`, waits for input if there is nothing else to do before the next tick.
@@ -243,18 +238,13 @@ bool Node::serve(Clock::time_point end) {
   return false;
 }
 
-// Charges the sender for the time that its input takes: first to receive it, and later to handle it once it is checked.
-// On a busy host this includes time used by other processes. That affects all senders alike, and reading the CPU clock
-// would take longer than receiving a vote.
-Node::Clock::duration Node::charge(const Principal& principal) {
-  const Clock::time_point now = parts_.clocks.steady();
-  admission_queue_.charge(principal, nanoseconds(now - charged_to_));
-  return now - std::exchange(charged_to_, now);
-}
-
+// Charges the sender for the time that its input took. On a busy host this includes time used by other processes. That
+// affects all senders alike, and reading the CPU clock would take longer than receiving a vote.
 // A client gets its tokens back when its request executes.
 void Node::account(const Principal& principal, const InputWork& work, bool was_useful) {
-  const Clock::duration took = charge(principal);
+  const Clock::duration took = parts_.clocks.steady() - charged_to_;
+  charged_to_ += took;
+  admission_queue_.charge(principal, nanoseconds(took));
   if (!was_useful) wasted_ += took;
   if (!was_useful || !principal.is_replica)
     admission_queue_.drain(principal, work, nanoseconds(charged_to_.time_since_epoch()));

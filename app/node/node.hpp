@@ -15,7 +15,6 @@
 #include "app/node/monitoring/status_report.hpp"
 #include "app/node/monitoring/trace_buffer.hpp"
 #include "app/node/timing_estimator.hpp"
-#include "app/node/verification_pool.hpp"
 #include "core/admission/admission_queue.hpp"
 #include "net/codec/reconfig.hpp"
 
@@ -41,7 +40,7 @@ struct NodeParts {
 // with the sender that was served least. It checks each input cheaply, authenticates it and passes it to the replica.
 // Then it performs all effects of the round at once, so that a burst of requests forms one batch and one transaction.
 // Last, it ticks if a tick is due. A round stops reading after a peer's message, because others wait for this replica's
-// response. It also ends once it has wasted some time on useless input. One thread, apart from the verification pool.
+// response. It also ends once it has wasted some time on useless input. One thread.
 class Node {
  public:
   static constexpr int kOpenStoreAgain = 75;  // as EX_TEMPFAIL in sysexits(3)
@@ -69,15 +68,22 @@ class Node {
     ClientRoute route;  // of a client
   };
 
+  // What an input has cost, and whether it was worth that.
+  struct Handled {
+    std::size_t signatures = 0;
+    bool was_useful = false;
+  };
+
   // The gate. A frame may be hostile, but the identity of its channel can be trusted.
   void on_client_link(const FromClient& from, ByteView frame);
   void on_hint(const Principal& principal, const Hint& hint, const ClientRoute& route);
   void on_arrival(const Principal& principal, ByteView frame, ClientRoute route);
   void on_flood(const Principal& principal, std::chrono::nanoseconds time);
   void on_frame(const Principal& principal, const Input& input);
-  void on_replica_frame(ReplicaId from, ByteView frame);
+  Handled on_replica_frame(ReplicaId from, ByteView frame);
   bool handle_chain_frame(ReplicaId from, const Message& message);
-  void on_client_frame(const FromClient& from, ByteView frame);
+  Handled reject(RejectReason reason);
+  Handled on_client_frame(const FromClient& from, ByteView frame);
   std::optional<RejectReason> refusal_of(const FromClient& from, const RequestHead& request);
   bool may_inject_faults(ClientId client) const;
   void on_set_link_faults(const FromClient& from, const SetLinkFaults& faults);
@@ -85,9 +91,6 @@ class Node {
   void on_status_query(const FromClient& from, const StatusQuery& query);
   StatusReport& report_of_this_tick(bool with_state_digest);
   StatusReport& recent_report_with_digest();
-  void on_checked(VerificationPool::Done done);
-  bool step(VerificationPool::Result result);
-  void submit(VerificationPool::Job job);
 
   std::set<ReplicaId> unheard() const;
   void report_health();
@@ -104,7 +107,6 @@ class Node {
   bool take_input();
   std::size_t read_sockets(bool may_wait);
   bool serve(Clock::time_point end);
-  Clock::duration charge(const Principal& principal);
   void account(const Principal& principal, const InputWork& work, bool was_useful);
   bool tick_is_due(bool drained);
   std::expected<void, StoreError> tick();
@@ -139,9 +141,7 @@ class Node {
   Clock::time_point charged_to_;  // the time before this is already charged, or is free
   Clock::duration wasted_{};      // on useless input in this round
   TimingEstimator timing_estimator_;
-  bool peer_was_heard_ = false;           // in this round, a peer sent something that may have effects
-  bool was_submitted_ = false;            // the input that is being served passed the cheap checks
-  std::optional<VerificationPool> pool_;  // empty only while the member's role changes
+  bool peer_was_heard_ = false;  // in this round, a peer sent something that may have effects
 };
 
 }  // namespace breakwater

@@ -214,7 +214,7 @@ RunResult run_in_memory(const Inputs& in, const HostParts& parts) {
 }
 
 RunResult attempt(const Inputs& in, const HostParts& parts) try {
-  expect_resources(4 + in.cluster.protocol.verify_threads);  // ZeroMQ has three, and one looks up names
+  expect_resources(4);  // ZeroMQ has three, and one looks up names
   if (const auto lack = check_keys(in.options, in.cluster, in.data_dir)) return fault(lack->message);
   return in.cluster.bench.in_memory ? run_in_memory(in, parts) : run_on_disk(in, parts);
 } catch (const std::system_error& error) {

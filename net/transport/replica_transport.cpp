@@ -87,7 +87,6 @@ class ZmqReplicaTransport final : public ReplicaTransport {
   }
   std::size_t poll(std::chrono::microseconds timeout, std::size_t max_frames, const ReplicaHandler& on_replica,
                    const ClientHandler& on_client) override;
-  void watch(int wake_fd) override { wake_fd_ = wake_fd; }
   const TransportCounters& counters() const override { return counters_; }
   std::optional<TransportError> renew(ReplicaTransportConfig config, ByteView final_frame) override;
   void admit_clients(const std::map<ClientId, TransportPublicKey>& clients) override {
@@ -136,7 +135,6 @@ class ZmqReplicaTransport final : public ReplicaTransport {
   std::map<ReplicaId, std::unique_ptr<Link>> links_;
   std::multimap<Clock::time_point, std::unique_ptr<Link>> retired_;  // by their end; they only finish writing
   bool listens_ = false;
-  int wake_fd_ = -1;
   Clock::time_point next_reservation_;
   std::set<ReplicaId> under_other_rules_;
 };
@@ -282,7 +280,7 @@ std::size_t ZmqReplicaTransport::deliver_answers(std::size_t max_frames, const R
 }
 
 // Polls the descriptors every time. Clients can keep their listener busy forever, and the replicas' listener must still
-// be read. Returns true if the caller's descriptor or a signal ended the wait.
+// be read. Returns true if a signal ended the wait.
 bool ZmqReplicaTransport::wait_until(Clock::time_point deadline) {
   std::vector<StreamSocket::Signal*> signals;
   signals.reserve(2 + 2 * links_.size());
@@ -294,7 +292,7 @@ bool ZmqReplicaTransport::wait_until(Clock::time_point deadline) {
     if (link->is_read()) signals.push_back(&link->socket().input_signal());
     end = std::min(end, link->has_work() ? Clock::time_point() : link->due());
   }
-  std::vector<pollfd> watched(signals.size() + 1, {wake_fd_, POLLIN, 0});
+  std::vector<pollfd> watched(signals.size(), {-1, POLLIN, 0});
   for (std::size_t i = 0; i < signals.size(); ++i) watched[i].fd = signals[i]->descriptor;
   const std::chrono::nanoseconds left = std::max(end - Clock::now(), {});
   const timespec wait{left.count() / std::nano::den, left.count() % std::nano::den};
@@ -302,7 +300,7 @@ bool ZmqReplicaTransport::wait_until(Clock::time_point deadline) {
   for (std::size_t i = 0; i < signals.size(); ++i) {
     if (watched[i].revents != 0) signals[i]->is_set = true;
   }
-  return watched.back().revents != 0;
+  return false;
 }
 
 std::size_t ZmqReplicaTransport::poll(std::chrono::microseconds timeout, std::size_t max_frames,
@@ -317,13 +315,13 @@ std::size_t ZmqReplicaTransport::poll(std::chrono::microseconds timeout, std::si
   };
   for (;;) {
     flush();  // also what has waited for a link to open
-    const bool is_woken = wait_until(deadline);
+    const bool is_interrupted = wait_until(deadline);
     std::size_t frames = deliver_frames(replica_listener_, max_frames, from_replica);
     frames += deliver_answers(max_frames, on_replica);
     frames += deliver_frames(client_listener_, max_frames, from_client);
     const Clock::time_point now = Clock::now();
     maintain(now);
-    if (frames > 0 || is_woken || now >= deadline) return frames;
+    if (frames > 0 || is_interrupted || now >= deadline) return frames;
   }
 }
 

@@ -153,13 +153,11 @@ class ReplicaTransport {
   // bytes and valid only during the call. A handler may call any function here except poll().
   using ReplicaHandler = std::function<void(FromReplica, ByteView frame)>;
   using ClientHandler = std::function<void(const FromClient&, ByteView frame)>;
-  // Flushes, and waits until input arrives, the descriptor of watch() is readable, a signal comes or `timeout` passes.
+  // Flushes, and waits until input arrives, a signal comes or `timeout` passes.
   // A `timeout` of zero never waits. Then it reads up to `max_frames` from each socket, replicas first. Returns the
   // number of frames that it read.
   virtual std::size_t poll(std::chrono::microseconds timeout, std::size_t max_frames, const ReplicaHandler& on_replica,
                            const ClientHandler& on_client) = 0;
-  // Sets a descriptor that also wakes poll(), or -1 for none. The caller owns it, reads it, and keeps it open.
-  virtual void watch(int wake_fd) = 0;
   // The reference is valid as long as the transport, and shows the current counts.
   virtual const TransportCounters& counters() const = 0;
   // Moves to the next configuration; `limits`, `rules` and `anonymous` stay as they are. It flushes, and then sends

@@ -28,7 +28,7 @@ struct ProtocolSettings {
   std::uint32_t view_change_timeout_ms = 2000;
   std::uint32_t view_change_timeout_cap_ms = 30000;
   std::uint32_t primary_term_ms = 20000;  // only time with work counts
-  std::uint32_t verify_threads = 0;       // 0: inline
+  std::uint32_t verify_threads = 0;       // has no effect, but is part of the configurations that groups have signed
   // Raft only
   std::uint32_t election_timeout_ms = 1000;
   std::uint32_t heartbeat_ms = 100;
@@ -49,6 +49,7 @@ struct Setting {
   void (*set)(ProtocolSettings&, std::uint64_t);  // the caller guarantees the range
 
   bool is_for(std::string_view engine_name) const { return engine.empty() || engine == engine_name; }
+  bool has_effect_in(std::string_view engine_name) const { return is_for(engine_name) && name != "verify_threads"; }
   std::string range() const;  // "must be a whole number from ... to ..."
 };
 // The order is part of a configuration's encoding.

@@ -377,9 +377,9 @@ void write_protocol(std::string& out, const ProtocolSettings& p, const std::stri
     out += fmt::format(
         "view_change_timeout_ms = {}\n"
         "view_change_timeout_cap_ms = {}\n"
-        "primary_term_ms = {}  # a primary hands over to the next replica after this much time with work\n"
-        "verify_threads = {}  # 0: signatures are checked on the event loop\n",
-        p.view_change_timeout_ms, p.view_change_timeout_cap_ms, p.primary_term_ms, p.verify_threads);
+        "primary_term_ms = {}  # a primary hands over to the next replica after this much time with work\n",
+        p.view_change_timeout_ms, p.view_change_timeout_cap_ms, p.primary_term_ms);
+    if (p.verify_threads != 0) out += fmt::format("verify_threads = {}  # has no effect\n", p.verify_threads);
   }
 }
 

@@ -103,7 +103,7 @@ Json member_json(const Member& member, std::string_view role) {
 Json configuration_json(const Configuration& c) {
   Json settings = Json::object();
   for (const Setting& setting : all_settings()) {
-    if (setting.is_for(c.engine)) settings[std::string(setting.name)] = setting.get(c.protocol);
+    if (setting.has_effect_in(c.engine)) settings[std::string(setting.name)] = setting.get(c.protocol);
   }
   return {{"number", c.number},
           {"engine", c.engine},

@@ -10,7 +10,7 @@
 
 namespace breakwater {
 
-// One engine's parts for one replica. One thread, apart from the authenticator, which any thread may use.
+// One engine's parts for one replica. One thread.
 class EngineAdapter {
  public:
   virtual ~EngineAdapter() = default;

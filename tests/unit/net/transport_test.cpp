@@ -1,7 +1,6 @@
 // The ZeroMQ transport over 127.0.0.1: who is let in, who a frame is from, and what hostile peers cannot do.
 #include "net/transport/transport.hpp"
 
-#include <sys/eventfd.h>
 #include <sys/resource.h>
 
 #include <boost/test/unit_test.hpp>
@@ -433,20 +432,6 @@ BOOST_AUTO_TEST_CASE(a_vote_is_heard_while_clients_flood) {
     zero.poll(5ms, 1);
   }
   BOOST_TEST(zero.heard_replica("vote"));
-}
-
-BOOST_AUTO_TEST_CASE(a_watched_descriptor_wakes_poll) {
-  Group group;
-  const int wake = ::eventfd(0, EFD_CLOEXEC);
-  BOOST_REQUIRE(wake >= 0);
-  group.nodes[0].transport->watch(wake);
-  const std::uint64_t one = 1;
-  BOOST_REQUIRE(::write(wake, &one, sizeof(one)) == sizeof(one));
-  const auto before = Clock::now();
-  BOOST_TEST(group.nodes[0].poll(2 * kTimeout) == 0u);
-  BOOST_TEST((Clock::now() - before < kTimeout));  // it returned before its timeout
-  group.nodes[0].transport->watch(-1);
-  ::close(wake);
 }
 
 BOOST_AUTO_TEST_CASE(a_port_in_use_is_named_with_the_fix) {
