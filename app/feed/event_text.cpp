@@ -5,6 +5,7 @@
 
 #include <array>
 #include <ctime>
+#include <utility>
 
 namespace breakwater::feed {
 
@@ -18,7 +19,7 @@ static_assert(kTypeNames.size() == static_cast<std::size_t>(booking::Event::Type
 JsonObject& JsonObject::text(std::string_view key, std::string_view value) { return raw(key, json_text(value)); }
 
 JsonObject& JsonObject::raw(std::string_view key, std::string_view json) {
-  constexpr std::size_t kUsualBytes = 200;
+  constexpr std::size_t kUsualBytes = 255;
   if (out_.empty()) out_.reserve(kUsualBytes);
   out_.append(out_.empty() ? "{\"" : ",\"").append(key).append("\":").append(json);
   return *this;
@@ -39,16 +40,19 @@ JsonObject& JsonObject::texts(std::string_view key, std::span<const std::string>
   return raw(key, array += ']');
 }
 
+// All events of a slot have one time, so it keeps the last result.
 std::string iso_time(std::uint64_t us) {
+  thread_local std::pair<std::optional<std::uint64_t>, std::string> last;
+  if (std::exchange(last.first, us) == us) return last.second;
   const auto seconds = static_cast<std::time_t>(us / 1'000'000);
   std::tm parts{};
   ::gmtime_r(&seconds, &parts);
   std::array<char, 64> text{};
   const std::size_t size = std::strftime(text.data(), text.size(), "%FT%T.", &parts);
-  return fmt::format("{}{:06}Z", std::string_view(text.data(), size), us % 1'000'000);
+  return last.second = fmt::format("{}{:06}Z", std::string_view(text.data(), size), us % 1'000'000);
 }
 
-std::string EventId::text() const { return fmt::format("{}/{}", slot, index); }
+std::string EventId::text() const { return std::to_string(slot) + '/' + std::to_string(index); }
 
 std::optional<EventId> EventId::parse(std::string_view text) {
   const std::size_t slash = text.find('/');

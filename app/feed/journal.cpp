@@ -105,11 +105,10 @@ void Journal::append(const std::vector<Line>& lines, const Span& before, const S
     const Head kept = head();
     if (kept.span != before) throw UserError("a follower's journal was replaced by another copy; it is filled again");
     EventId newest = kept.newest;
-    for (const auto& [id, json] : lines) {
-      database_->run("INSERT INTO events VALUES ($1, $2, $3, $4, $5)",
-                     values_of({id.slot, id.index, json, std::exchange(newest, id)}));
-    }
-    database_->run("DELETE FROM events WHERE slot <= $1", {std::to_string(now.pruned_to)});
+    const std::string insert = "INSERT INTO events VALUES ($1, $2, $3, $4, $5)";
+    for (const auto& [id, json] : lines)
+      database_->run(insert, values_of({id.slot, id.index, json, std::exchange(newest, id)}));
+    if (now.pruned_to > 0) database_->run("DELETE FROM events WHERE slot <= $1", {std::to_string(now.pruned_to)});
     save(now, newest);
   });
 }

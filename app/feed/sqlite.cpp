@@ -17,7 +17,8 @@ class Sqlite final : public Database {
   explicit Sqlite(const std::filesystem::path& file) : file_(file.string()) {
     constexpr int kBusyTimeoutMs = 30'000;
     sqlite3* opened = nullptr;
-    const int code = sqlite3_open(file_.c_str(), &opened);
+    const int code = sqlite3_open_v2(file_.c_str(), &opened,
+                                     SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX, nullptr);
     connection_.reset(opened);
     if (code != SQLITE_OK) throw failure();
     sqlite3_busy_timeout(opened, kBusyTimeoutMs);

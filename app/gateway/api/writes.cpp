@@ -32,7 +32,7 @@ void expect_no_body(const RouteCall& call) { const Body empty(call.request.body,
 booking::Command put_booking(const RouteCall& call) {
   const booking::BookingId id = checked_id(call.words[0]);
   const Body body(call.request.body, {"voyage", "voyages", "class", "suite", "hold_s", "wait"});
-  const booking::Target target{voyages_in(body), body.name("suite"), body.name("class")};
+  booking::Target target{voyages_in(body), body.name("suite"), body.name("class")};
   const std::optional<std::uint64_t> ttl = body.number("hold_s", booking::kMaxTtlSeconds);
   const booking::Guard guard = guard_of_new_booking(call);
   if (target.voyages.empty()) throw BadRequest("give voyage or voyages");
@@ -42,8 +42,8 @@ booking::Command put_booking(const RouteCall& call) {
       throw BadRequest("wait goes with one voyage and a class, and without hold_s");
     return booking::Wait{target.voyages[0], *target.suite_class, id, guard};
   }
-  if (ttl) return booking::Hold{target, id, *ttl, guard};
-  return booking::Reserve{target, id, guard};
+  if (ttl) return booking::Hold{std::move(target), id, *ttl, guard};
+  return booking::Reserve{std::move(target), id, guard};
 }
 
 booking::Command post_party(const RouteCall& call) {
@@ -168,7 +168,10 @@ class WriteHandler {
   }
   void send(Write write, Bytes command, Step then) const {
     const auto shared = std::make_shared<Write>(std::move(write));
-    shared->sender->send({std::move(command)}, shared->identity,
+    std::vector<Bytes> commands;
+    commands.reserve(2);  // the client adds a header
+    commands.push_back(std::move(command));
+    shared->sender->send(std::move(commands), shared->identity,
                          [this, &server = context_.server, shared, then](auto answer) {
                            server.post([this, shared, then, known = std::move(answer)] {
                              shared->outcome = context_.monitor.note_call(known, shared->sender == &context_.writer);

@@ -3,10 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/beast/core/buffers_to_string.hpp>
-#include <boost/beast/http/chunk_encode.hpp>
-#include <boost/beast/http/empty_body.hpp>
-#include <boost/beast/http/serializer.hpp>
 
 namespace breakwater::gateway {
 
@@ -70,15 +66,6 @@ bool take_target(std::string_view target, HttpRequest& request) {
   request.path = mark == 0 ? "/" : target.substr(0, mark);
   request.query = target.substr(std::min(mark + 1, target.size()));
   return true;
-}
-
-std::string header_bytes(const http::response<http::empty_body>& message) {
-  http::response_serializer<http::empty_body> serializer(message);
-  serializer.split(true);
-  std::string bytes;
-  beast::error_code never;
-  serializer.next(never, [&](beast::error_code&, const auto& buffers) { bytes = beast::buffers_to_string(buffers); });
-  return bytes;
 }
 
 }  // namespace
@@ -177,30 +164,34 @@ std::string_view title_of(unsigned status) {
 
 std::string response_bytes(const HttpResponse& response, const Framing& framing, std::uint64_t slot,
                            const std::string& date) {
-  http::response<http::empty_body> message;
-  message.result(response.status);
-  if (!response.type.empty()) message.insert(http::field::content_type, response.type);
-  message.insert(http::field::date, date);
-  message.insert(http::field::cache_control, "no-store");
-  message.insert("X-Content-Type-Options", "nosniff");
-  message.insert("Breakwater-Slot", std::to_string(slot));
-  for (const auto& [name, value] : response.headers) message.insert(name, value);
-  if (!framing.keeps_alive || !framing.is_chunked)
-    message.insert(http::field::connection, framing.keeps_alive ? "keep-alive" : "close");
-  if (response.status == 204 || response.status == 304) return header_bytes(message);
-  if (!response.more) message.insert(http::field::content_length, std::to_string(response.body.size()));
-  else if (framing.is_chunked) message.chunked(true);
-  if (framing.is_head || response.body.empty()) return header_bytes(message);
-  return response.more ? header_bytes(message) + stream_bytes(response.body, framing)
-                       : header_bytes(message) + response.body;
+  constexpr std::size_t kUsualHeaderBytes = 256;
+  std::string out;
+  out.reserve(kUsualHeaderBytes + (framing.is_head ? 0 : response.body.size()));
+  out.append("HTTP/1.1 ").append(std::to_string(response.status)).append(" ").append(title_of(response.status));
+  const auto add = [&](std::string_view name, std::string_view value) {
+    out.append("\r\n").append(name).append(": ").append(value);
+  };
+  if (!response.type.empty()) add("Content-Type", response.type);
+  add("Date", date);
+  add("Cache-Control", "no-store");
+  add("X-Content-Type-Options", "nosniff");
+  add("Breakwater-Slot", std::to_string(slot));
+  for (const auto& [name, value] : response.headers) add(name, value);
+  if (!framing.keeps_alive || !framing.is_chunked) add("Connection", framing.keeps_alive ? "keep-alive" : "close");
+  const bool has_body = response.status != 204 && response.status != 304;
+  if (has_body && !response.more) add("Content-Length", std::to_string(response.body.size()));
+  else if (has_body && framing.is_chunked) add("Transfer-Encoding", "chunked");
+  out += "\r\n\r\n";
+  if (!has_body || framing.is_head || response.body.empty()) return out;
+  return response.more ? std::move(out) + stream_bytes(response.body, framing) : std::move(out) + response.body;
 }
 
-std::string continue_bytes() { return header_bytes({http::status::continue_, 11}); }
+std::string continue_bytes() { return "HTTP/1.1 100 Continue\r\n\r\n"; }
 
+// RFC 9112, §7.1.
 std::string stream_bytes(std::optional<std::string> text, const Framing& framing) {
   if (!framing.is_chunked) return std::move(text).value_or("");
-  return text ? beast::buffers_to_string(http::make_chunk(boost::asio::buffer(*text)))
-              : beast::buffers_to_string(http::make_chunk_last());
+  return text ? fmt::format("{:x}\r\n{}\r\n", text->size(), *text) : "0\r\n\r\n";
 }
 
 }  // namespace breakwater::gateway
