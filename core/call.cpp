@@ -20,9 +20,7 @@ constexpr std::array<std::string_view, 9> kCallStatuses = {"executed",
 }  // namespace
 
 Bytes encode(const CallHeader& header) {
-  Writer out;
-  out.reserve(1 + 2 + 8 + 4 + header.key.size());
-  return out.u8(kCallHeader).u16(header.commands).u64(header.deadline.value).text(header.key).take();
+  return Writer().u8(kCallHeader).u16(header.commands).u64(header.deadline.value).text(header.key).take();
 }
 
 std::optional<CallHeader> decode_call_header(ByteView command) {
@@ -36,10 +34,18 @@ std::optional<CallHeader> decode_call_header(ByteView command) {
 std::string_view name_of(CallStatus status) { return kCallStatuses[static_cast<std::size_t>(status)]; }
 
 Bytes encode(const CallResult& result) {
-  Writer out;
-  out.u8(static_cast<std::uint8_t>(result.status));
-  if (result.status != CallStatus::repeated) return out.take();
-  return out.u64(result.slot.value).raw(Results(result.results).encoded()).take();
+  if (result.status != CallStatus::repeated) return {static_cast<std::uint8_t>(result.status)};
+  Writer out, blobs;
+  for (const Bytes& one : result.results) blobs.blob(one);
+  write_repeated(out, result.slot, result.results.size(), blobs.bytes());
+  return out.take();
+}
+
+void write_repeated(Writer& out, SequenceNumber slot, std::size_t count, ByteView blobs) {
+  out.u8(static_cast<std::uint8_t>(CallStatus::repeated))
+      .u64(slot.value)
+      .u32(static_cast<std::uint32_t>(count))
+      .raw(blobs);
 }
 
 std::optional<CallResult> decode_call_result(ByteView bytes) {

@@ -48,6 +48,8 @@ struct CallResult {
   bool operator==(const CallResult&) const = default;
 };
 Bytes encode(const CallResult& result);
+// Writes the result `repeated` from `count` results that are blobs already.
+void write_repeated(Writer& out, SequenceNumber slot, std::size_t count, ByteView blobs);
 std::optional<CallResult> decode_call_result(ByteView bytes);
 
 // Returns the header at the start of `commands`, if all the commands of its call follow. Anything else is an ordinary

@@ -9,13 +9,20 @@ ExpiringTable::Record ExpiringTable::read_record(Reader& in) {
   return {in.fixed<Key>(), ClientId(in.u32()), AgreedTime(in.u64()), in.blob(in.remaining())};
 }
 
+ExpiringTable::Record ExpiringTable::record_at(const Place& place) const {
+  Reader in(ByteView(pages_.at(place.page()).records).subspan(place.offset));
+  return read_record(in);
+}
+
+ExpiringTable::Lookup ExpiringTable::look_up(const Key& key) const {
+  const std::uint64_t hash = hash_of_(as_text(key.view()));
+  return {hash, index_.find(hash, [&](const Place& place) { return record_at(place).key == key; })};
+}
+
 std::optional<ExpiringTable::Entry> ExpiringTable::find(const Digest& key, AgreedTime now) const {
-  const auto& shard = index_[shard_of(key_of(key))];
-  const auto found = shard.find(key_of(key));
-  if (found == shard.end()) return std::nullopt;
-  const auto [number, offset] = found->second;
-  Reader in(ByteView(pages_.at(number).records).subspan(offset));
-  const Record record = read_record(in);
+  const std::optional<Place> place = pages_.empty() ? std::nullopt : look_up(key_of(key)).newest;
+  if (!place) return std::nullopt;
+  const Record record = record_at(*place);
   return now <= record.expiry ? std::optional(Entry{record.value, record.expiry}) : std::nullopt;
 }
 
@@ -44,15 +51,14 @@ double ExpiringTable::usage(std::uint64_t capacity, AgreedTime now) const {
   return std::min(most, static_cast<double>(demand()) / static_cast<double>(capacity));
 }
 
-std::uint64_t ExpiringTable::page_for(const Record& record, const CommandContext& context) {
+std::uint64_t ExpiringTable::page_for(AgreedTime expiry, const Lookup& older, const CommandContext& context) {
   std::uint64_t first = 0, span = UINT64_MAX;  // the numbers to choose from
   if (context.rules_version >= kRulesOfRelease2) {
     constexpr std::uint64_t kSpansPerWindow = 16;
     span = idempotency_window_us(context.settings) / kSpansPerWindow + 1;
-    first = (record.expiry.value / span + 1) * span;
+    first = (expiry.value / span + 1) * span;
     // The index takes the last record of a key for the newest.
-    const auto& shard = index_[shard_of(record.key)];
-    if (const auto older = shard.find(record.key); older != shard.end()) first = std::max(first, older->second.first);
+    if (older.newest) first = std::max(first, older.newest->page());
   }
   auto page = pages_.lower_bound(first + span);
   if (page == pages_.begin() || std::prev(page)->first < first) return first;
@@ -64,37 +70,39 @@ std::uint64_t ExpiringTable::page_for(const Record& record, const CommandContext
 
 void ExpiringTable::add(const Digest& key, ByteView value, AgreedTime expiry, const CommandContext& context) {
   const Record record{key_of(key), context.client, expiry, value};
-  const std::uint64_t number = page_for(record, context);
+  const Lookup older = look_up(record.key);
+  const std::uint64_t number = page_for(expiry, older, context);
   Page& page = pages_[number];
-  index(record, {number, page.records.size()}, page);
-  Writer out;
-  out.reserve(record.memory());
-  out.fixed(record.key).u32(record.owner.value).u64(expiry.value).blob(value);
-  page.records.insert(page.records.end(), out.bytes().begin(), out.bytes().end());
+  page.expiry = std::max(page.expiry, expiry);
+  index(record, older, number, page.records.size());
+  Writer head;
+  head.fixed(record.key).u32(record.owner.value).u64(expiry.value).u32(static_cast<std::uint32_t>(value.size()));
+  for (const ByteView part : {head.bytes(), value}) page.records.insert(page.records.end(), part.begin(), part.end());
   changed_.insert(number);
 }
 
 // Pages load in any order, so a newer record of the key may be known already.
-void ExpiringTable::index(const Record& record, const Place& place, Page& page) {
-  Place& newest = index_[shard_of(record.key)][record.key];
-  newest = std::max(newest, place);
-  page.expiry = std::max(page.expiry, record.expiry);
+void ExpiringTable::index(const Record& record, const Lookup& known, std::uint64_t page, std::size_t offset) {
+  const Place place{static_cast<std::uint32_t>(page >> 32), static_cast<std::uint32_t>(page),
+                    static_cast<std::uint32_t>(offset)};
+  if (known.newest) index_.erase(known.hash, *known.newest);
+  index_.insert(known.hash, std::max(known.newest.value_or(place), place));
   memory_of_[record.owner] += record.memory();
   memory_ += record.memory();
 }
 
 bool ExpiringTable::drop_expired_page(AgreedTime now) {
   if (pages_.empty() || now <= pages_.begin()->second.expiry) return false;
-  const auto page = pages_.extract(pages_.begin());
-  for (Reader in(page.mapped().records); in.remaining() > 0;) {
+  const auto& [number, page] = *pages_.begin();
+  for (Reader in(page.records); in.remaining() > 0;) {
     const Record record = read_record(in);
-    auto& shard = index_[shard_of(record.key)];
-    const auto newest = shard.find(record.key);
-    if (newest != shard.end() && newest->second.first == page.key()) shard.erase(newest);
+    if (const auto [hash, newest] = look_up(record.key); newest && newest->page() == number)
+      index_.erase(hash, *newest);
     memory_of_[record.owner] -= record.memory();
     memory_ -= record.memory();
   }
-  changed_.insert(page.key());
+  changed_.insert(number);
+  pages_.erase(pages_.begin());
   return true;
 }
 
@@ -127,8 +135,10 @@ bool ExpiringTable::load_leaf(ByteView key, ByteView value) {
   Page& page = pages_[*number];
   page.records.assign(value.begin(), value.end());
   for (Reader in(value); in.remaining() > 0;) {
-    const Place place{*number, value.size() - in.remaining()};
-    index(read_record(in), place, page);
+    const std::size_t offset = value.size() - in.remaining();
+    const Record record = read_record(in);
+    page.expiry = std::max(page.expiry, record.expiry);
+    index(record, look_up(record.key), *number, offset);
   }
   return true;
 }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "breakwater/state_machine.hpp"
+#include "breakwater/state_table.hpp"
 #include "core/bytes.hpp"
 #include "core/ids.hpp"
 
@@ -26,7 +27,7 @@ inline std::uint64_t idempotency_window_us(const ServiceSettings& settings) {
 class ExpiringTable {
  public:
   static constexpr std::size_t kPageBytes = 16'000;  // a page takes records until it has this size
-  static constexpr std::size_t kIndexBytes = 80;     // the memory that a record needs besides its bytes
+  static constexpr std::size_t kIndexBytes = 80;     // the memory that a record is charged besides its bytes
 
   // `prefix` begins the keys of its leaves, and must have static storage.
   explicit ExpiringTable(std::string_view prefix) : prefix_(prefix) {}
@@ -71,20 +72,29 @@ class ExpiringTable {
     Bytes records;
     AgreedTime expiry;  // the latest of its records
   };
-  using Place = std::pair<std::uint64_t, std::size_t>;  // a page's number, and an offset in it
+  // A page's number, in halves so that an entry of the index has no padding, and an offset in that page.
+  struct Place {
+    std::uint32_t high, low, offset;
+    std::uint64_t page() const { return std::uint64_t{high} << 32 | low; }
+    auto operator<=>(const Place&) const = default;
+  };
+  struct Lookup {
+    std::uint64_t hash;
+    std::optional<Place> newest;
+  };
 
   static Key key_of(const Digest& digest) { return *Key::from(digest.view().first(Key::kSize)); }
-  std::size_t shard_of(const Key& key) const { return Reader(key.view()).u32() % index_.size(); }
+  Lookup look_up(const Key& key) const;
+  Record record_at(const Place& place) const;
   static Record read_record(Reader& in);
   std::optional<std::uint64_t> page_number(ByteView key) const;
-  std::uint64_t page_for(const Record& record, const CommandContext& context);
-  void index(const Record& record, const Place& place, Page& page);
+  std::uint64_t page_for(AgreedTime expiry, const Lookup& older, const CommandContext& context);
+  void index(const Record& record, const Lookup& known, std::uint64_t page, std::size_t offset);
 
   std::string_view prefix_;
   std::map<std::uint64_t, Page> pages_;
-  // The newest record of each key. Keys are digests, so a look-up meets a small tree and few cache misses. Chosen keys
-  // can only make one tree large.
-  std::vector<std::map<Key, Place>> index_{std::size_t{1} << 12};
+  KeyedHash hash_of_;
+  detail::HashIndex<Place> index_;  // the newest record of each key
   std::map<ClientId, std::uint64_t> memory_of_;
   std::uint64_t memory_ = 0;
   std::set<std::uint64_t> changed_;

@@ -129,56 +129,23 @@ void StateTable::compact(std::size_t obsolete_bytes) {
   is_credit_changed_ |= credit_ != credit_before;
 }
 
-// --- the index: hash tables with linear probing. There are many, so that none takes long to grow.
-
-void StateTable::prefetch(std::uint64_t hash) const {
-  const std::vector<IndexEntry>& entries = shards_[shard_of(hash)].entries;
-  if (!entries.empty()) __builtin_prefetch(&entries[hash & (entries.size() - 1)]);
-}
+// --- the index
 
 StateTable::Row StateTable::find(std::string_view wanted, std::uint64_t hash) const {
-  const std::vector<IndexEntry>& entries = shards_[shard_of(hash)].entries;
-  for (std::size_t at = hash; !entries.empty(); ++at) {
-    const IndexEntry& entry = entries[at & (entries.size() - 1)];
-    if (entry.row == kNoRow || (entry.hash == static_cast<std::uint32_t>(hash) && key(entry.row) == wanted))
-      return entry.row;
-  }
-  return kNoRow;
+  return index_.find(hash, [&](Row row) { return key(row) == wanted; }).value_or(kNoRow);
 }
 
 // The caller sets the position.
 StateTable::Row StateTable::add_row(std::uint64_t hash) {
-  Shard& shard = shards_[shard_of(hash)];
-  const auto insert = [&entries = shard.entries](const IndexEntry& entry) {
-    std::size_t at = entry.hash;
-    while (entries[at & (entries.size() - 1)].row != kNoRow) ++at;
-    entries[at & (entries.size() - 1)] = entry;
-  };
-  if (4 * ++shard.used > 3 * shard.entries.size()) {
-    const std::size_t size = std::max<std::size_t>(4, 2 * shard.entries.size());
-    for (const IndexEntry& entry : std::exchange(shard.entries, std::vector<IndexEntry>(size))) {
-      if (entry.row != kNoRow) insert(entry);
-    }
-  }
   const Row row = unused_rows_.empty() ? static_cast<Row>(positions_.size()) : unused_rows_.back();
   if (unused_rows_.empty()) positions_.push_back(kUnusedRow);
   else unused_rows_.pop_back();
-  insert({static_cast<std::uint32_t>(hash), row});
+  index_.insert(hash, row);
   return row;
 }
 
-// Later entries move into the gap, unless it lies before their first choice (Knuth, TAOCP §6.4, Algorithm R).
 void StateTable::remove_row(Row row, std::uint64_t hash) {
-  Shard& shard = shards_[shard_of(hash)];
-  const std::size_t mask = shard.entries.size() - 1;
-  std::size_t gap = hash & mask;
-  while (shard.entries[gap].row != row) gap = (gap + 1) & mask;
-  for (std::size_t at = (gap + 1) & mask; shard.entries[at].row != kNoRow; at = (at + 1) & mask) {
-    if (((at - shard.entries[at].hash) & mask) >= ((at - gap) & mask))
-      shard.entries[std::exchange(gap, at)] = shard.entries[at];
-  }
-  shard.entries[gap] = {};
-  --shard.used;
+  index_.erase(hash, row);
   positions_[row] = kUnusedRow;
   unused_rows_.push_back(row);
 }
@@ -233,7 +200,7 @@ bool StateTable::finish_loading() {
     records.clear();
     for (std::size_t offset = 0; offset < page.size(); offset += records.back().first.bytes) {
       const Record record = record_in(page, offset);
-      prefetch(records.emplace_back(record, hash_of_(record.key)).second);
+      index_.prefetch(records.emplace_back(record, hash_of_(record.key)).second);
     }
     for (std::size_t offset = 0; const auto& [record, hash] : records) {
       const Row row = find(record.key, hash);

@@ -21,16 +21,27 @@ const Bytes kTimeKey = to_bytes("t");
 
 // The commands of one request run in order, all within one budget.
 struct Application::Execution {
+  Execution(const CommandContext& of_request, SequenceNumber in_slot, std::size_t commands)
+      : context(of_request), slot(in_slot) {
+    results.u32(static_cast<std::uint32_t>(commands));
+  }
+  void charge(std::uint64_t extra_work) {
+    BW_ASSERT(extra_work <= context.extra_work_left);
+    context.extra_work_left -= extra_work;
+    work += kWorkPerCommand + extra_work;
+    ++charged;
+  }
+  void add(const Applied& applied) {
+    charge(applied.extra_work);
+    results.blob(applied.result);
+  }
+  Done finish() const { return {Results::decode(results.bytes()).value(), work}; }
+
   CommandContext context;
   SequenceNumber slot;
-  Done done = {};
-
-  void add(Applied applied) {
-    BW_ASSERT(applied.extra_work <= context.extra_work_left);
-    context.extra_work_left -= applied.extra_work;
-    done.work += kWorkPerCommand + applied.extra_work;
-    done.results.push_back(std::move(applied.result));
-  }
+  Writer results;           // in the layout of Results
+  std::size_t charged = 0;  // commands, with the headers
+  std::uint64_t work = 0;
 };
 
 std::vector<Application::Answer> Application::apply(const Committed& slot) {
@@ -61,13 +72,12 @@ std::vector<Application::Answer> Application::apply(const Committed& slot) {
     if (context.role != ClientRole::operator_role && has_one_budget_per_slot()) {
       context.extra_work_left -= extra_work_[request->client];
     }
-    Done done = execute(*request, context, slot.sequence);
+    const Done done = execute(*request, context, slot.sequence);
     extra_work_[request->client] += done.work - kWorkPerCommand * done.results.size();
     unhashed_work_ += done.work;
-    const Results results(done.results);
     for (const RequestNumber number : acknowledged_by(*request)) sessions_.acknowledge(request->client, number);
-    remember(*request, results, slot.sequence);
-    answers.push_back({request, SessionVerdict::fresh, slot.sequence, results, done.work});
+    remember(*request, done.results, slot.sequence);
+    answers.push_back({request, SessionVerdict::fresh, slot.sequence, done.results, done.work});
   }
   if (unhashed_work_ >= kWorkBetweenHashes) refresh_tables();
   return answers;
@@ -76,58 +86,51 @@ std::vector<Application::Answer> Application::apply(const Committed& slot) {
 Application::Done Application::execute(const Request& request, const CommandContext& context, SequenceNumber slot) {
   const auto commands = decode_commands(request.body);
   BW_ASSERT(commands);  // the gate and decode_batch refuse a body that is not a list of commands
-  Execution execution{context, slot};
-  execution.done.results.reserve(commands->size());
+  Execution execution(context, slot, commands->size());
   if (commands->size() > (call_at(*commands) ? 2 : 1)) machine_.prefetch(*commands);
-  while (execution.done.results.size() < commands->size()) {
-    const auto rest = std::span(*commands).subspan(execution.done.results.size());
+  while (execution.charged < commands->size()) {
+    const auto rest = std::span(*commands).subspan(execution.charged);
     if (const std::optional<CallHeader> header = call_at(rest))
       execute_call(*header, rest.subspan(1, header->commands), execution);
     else execution.add(execute_command(rest.front(), execution));
   }
-  return std::move(execution.done);
+  return execution.finish();
 }
 
 // Adds a result for the header, and one for each command.
 void Application::execute_call(const CallHeader& header, std::span<const ByteView> commands, Execution& execution) {
-  std::vector<Bytes>& results = execution.done.results;
-  const std::size_t at = results.size();
-  const auto skip_the_rest = [&] {
-    while (results.size() <= at + commands.size()) execution.add({});
+  static const Bytes kExecuted = encode(CallResult{CallStatus::executed}), kBusy = encode(CallResult{CallStatus::busy});
+  const auto skip_with = [&](const Applied& answer) {
+    execution.add(answer);
+    for (std::size_t i = 0; i < commands.size(); ++i) execution.add({});
   };
   const CallTable::Attempt attempt(header, commands, execution.context);
-  if (std::optional<Applied> answer = calls_.admit(attempt, machine_, execution.context)) {
-    execution.add(std::move(*answer));
-    return skip_the_rest();
-  }
+  if (const std::optional<Applied> answer = calls_.admit(attempt, machine_, execution.context))
+    return skip_with(*answer);
   // A call must not fail for good because other calls of its client came first in this slot. One command can simply
   // try. Several cannot be undone, so they begin only with half of the budget to spare.
   const bool shares_budget = execution.context.extra_work_left < kMaxExtraWork;
   if (shares_budget && commands.size() > 1) {
     std::uint64_t work = kMaxExtraWork / 2;
     for (const ByteView command : commands) work += machine_.extra_work(command, execution.context);
-    if (work > execution.context.extra_work_left) {
-      execution.add({encode(CallResult{CallStatus::busy})});
-      return skip_the_rest();
-    }
+    if (work > execution.context.extra_work_left) return skip_with({kBusy});
   }
-  execution.add({encode(CallResult{CallStatus::executed})});
-  for (const ByteView command : commands) {
-    Applied applied = execute_command(command, execution);
-    if (applied.is_over_budget && shares_budget && commands.size() == 1) {
-      results[at] = encode(CallResult{CallStatus::busy});
-      return execution.add({{}, applied.extra_work});
-    }
-    execution.add(std::move(applied));
-  }
+  execution.charge(0);  // the header; its result depends on the first command
+  const Applied first = execute_command(commands.front(), execution);
+  const bool is_busy = first.is_over_budget && shares_budget && commands.size() == 1;
+  const std::size_t own = execution.results.blob(is_busy ? kBusy : kExecuted).size();
+  if (is_busy) return execution.add({{}, first.extra_work});
+  execution.add(first);
+  for (const ByteView command : commands.subspan(1)) execution.add(execute_command(command, execution));
   if (!attempt.key) return;
-  const auto own = std::span(results).subspan(at + 1);
-  calls_.remember(attempt, execution.context, {CallStatus::repeated, execution.slot, {own.begin(), own.end()}});
+  Writer repeated;
+  write_repeated(repeated, execution.slot, commands.size(), execution.results.bytes().subspan(own));
+  calls_.remember(attempt, execution.context, repeated.bytes());
 }
 
 Applied Application::execute_command(ByteView command, const Execution& execution) try {
   if (!is_group_command(command)) return machine_.apply(command, execution.context);
-  return {encode(group_.apply(command, execution.context, execution.slot, execution.done.results.empty()))};
+  return {encode(group_.apply(command, execution.context, execution.slot, execution.charged == 0))};
 } catch (const std::bad_alloc&) {
   throw CommandFailure(execution.slot, execution.context.client, command, "out of memory", true);
 } catch (const std::exception& error) {
@@ -196,10 +199,10 @@ Application::Done Application::read(const Request& request) const { return read(
 Application::Done Application::read(const Request& request, AgreedTime time) const {
   const auto commands = decode_commands(request.body);
   BW_ASSERT(commands);
-  Execution execution{context_of(request.client), SequenceNumber(0)};
+  Execution execution(context_of(request.client), SequenceNumber(0), commands->size());
   execution.context.now = time;
   for (const ByteView command : *commands) execution.add(machine_.read(command, execution.context));
-  return std::move(execution.done);
+  return execution.finish();
 }
 
 std::optional<Application::Answer> Application::cached_answer(const RequestPtr& request) const {

@@ -69,7 +69,7 @@ class Application {
   bool reads_same_at(const Request& request, AgreedTime later) const;
   // The current results of a read-only request. Reading changes nothing, and does not spend the request number.
   struct Done {
-    std::vector<Bytes> results;  // one per command
+    Results results;
     std::uint64_t work = 0;
   };
   Done read(const Request& request) const;

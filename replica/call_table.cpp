@@ -68,7 +68,8 @@ std::optional<Applied> CallTable::admit(const Attempt& attempt, const StateMachi
   }
   if (!is_late(attempt.deadline, context.now) || mutant(Mutant::deadline_ignored)) return std::nullopt;
   // Another attempt may have a later deadline. It must not execute after this one was refused.
-  if (attempt.key && !mutant(Mutant::refusal_forgotten)) remember(attempt, context, {CallStatus::deadline_passed});
+  if (attempt.key && !mutant(Mutant::refusal_forgotten))
+    remember(attempt, context, encode(CallResult{CallStatus::deadline_passed}));
   return turned_away(CallStatus::deadline_passed);
 }
 
@@ -120,14 +121,13 @@ bool CallTable::make_room(const Attempt& attempt, const StateMachine& service, c
   return reserve_.make_room(context.client, least == FollowUp::finishes ? capacity : capacity / 2, context.now);
 }
 
-void CallTable::remember(const Attempt& attempt, const CommandContext& context, const CallResult& for_later_attempts) {
+void CallTable::remember(const Attempt& attempt, const CommandContext& context, ByteView result) {
   const bool is_full = !records_.has_room(context.client, capacity_of(context));
   if (is_full && mutant(Mutant::full_table_forgets)) return;
-  Bytes result = encode(for_later_attempts);
-  if (result.size() > kMaxResultBytes) result = encode(CallResult{CallStatus::results_dropped});
   Writer record;
-  record.reserve(kFingerprintBytes + result.size());
-  record.raw(attempt.fingerprint.view().first(kFingerprintBytes)).raw(result);
+  record.raw(attempt.fingerprint.view().first(kFingerprintBytes));
+  if (result.size() > kMaxResultBytes) record.raw(encode(CallResult{CallStatus::results_dropped}));
+  else record.raw(result);
   (is_full ? reserve_ : records_).add(*attempt.key, record.bytes(), expiry_for(attempt.deadline, context), context);
 }
 

@@ -29,7 +29,8 @@ class CallTable {
   // Returns the result of the attempt's header if its commands must not run. Otherwise the caller runs them, and then
   // calls remember() if the attempt has a key and does not turn out to be `busy`.
   std::optional<Applied> admit(const Attempt& attempt, const StateMachine& service, const CommandContext& context);
-  void remember(const Attempt& attempt, const CommandContext& context, const CallResult& for_later_attempts);
+  // `result` is the encoded CallResult for later attempts.
+  void remember(const Attempt& attempt, const CommandContext& context, ByteView result);
 
   // How near the busiest client is to its limit: 0 in an empty table, and 1 when only its follow-ups still run.
   double usage(const ServiceSettings& settings, AgreedTime now) const;

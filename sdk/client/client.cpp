@@ -10,6 +10,7 @@
 #include <thread>
 
 #include "booking/command_kind.hpp"
+#include "booking/peek.hpp"
 #include "booking/results.hpp"
 #include "core/call.hpp"
 #include "crypto/transport_key.hpp"
@@ -25,6 +26,7 @@ static_assert(Call::kMaxKeyBytes == kMaxIdempotencyKeyBytes);
 namespace {
 
 bool is_booking_read(const Bytes& bytes) {
+  if (!booking::peek_names(bytes).booking.empty()) return false;  // the usual writes need no decoding
   const std::optional<booking::Command> command = booking::decode_command(bytes);
   return command && booking::describe_kind(*command).effect == booking::Effect::reads;
 }
@@ -37,6 +39,25 @@ Bytes header_of(const Call& call, std::size_t commands) {
   }
   return encode(header);
 }
+
+// Random idempotency keys of 90 bits. They are short enough for a string without an allocation, and one system call
+// gives many. Any thread.
+class RandomKeys {
+ public:
+  std::string next() {
+    constexpr std::string_view kDigits = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz._";
+    constexpr std::size_t kLength = 15, kKeysAtOnce = 64;
+    const std::lock_guard lock(mutex_);
+    if (unused_.empty()) unused_ = random_bytes(kLength * kKeysAtOnce);
+    std::string key;
+    for (; key.size() < kLength; unused_.pop_back()) key += kDigits[unused_.back() % kDigits.size()];
+    return key;
+  }
+
+ private:
+  std::mutex mutex_;
+  Bytes unused_;
+};
 
 // `answer` has the results of a header and its commands. Returns nothing if the call must be sent again.
 std::optional<Client::Answer> without_header(Client::Answer answer) {
@@ -85,8 +106,8 @@ class Client::Inner {
 
   std::chrono::milliseconds timeout() const { return options_.timeout; }
 
-  Call new_call(std::chrono::milliseconds timeout) const {
-    return {to_hex(random_bytes(16)), std::chrono::system_clock::now() + std::min(timeout, longest_deadline_.load())};
+  Call new_call(std::chrono::milliseconds timeout) {
+    return {random_keys_.next(), std::chrono::system_clock::now() + std::min(timeout, longest_deadline_.load())};
   }
 
   // A receipt proves the result of one request, so it is for one page.
@@ -278,14 +299,15 @@ class Client::Inner {
     last_sent_ = Clock::now();
     const Clock::duration left = bundle.back().since + options_.timeout - last_sent_;
     const auto place = in_flight_.insert(in_flight_.end(), std::move(bundle));
-    client_->submit(std::move(commands), left, [this, place](const Outcome& outcome) {
+    client_->submit(std::move(commands), left, [this, place](Outcome outcome) {
       answer(*place, outcome);
       in_flight_.erase(place);
     });
     return true;
   }
 
-  void answer(const Bundle& bundle, const Outcome& outcome) {
+  // Takes the results out of `outcome`.
+  void answer(const Bundle& bundle, Outcome& outcome) {
     std::size_t commands = 0;
     for (const Attempt& attempt : bundle) commands += attempt.commands.size();
     if (outcome.status == ReplyStatus::key_refused) return complete_all(bundle, {Status::not_sent, ErrorCode::no_key});
@@ -296,7 +318,7 @@ class Client::Inner {
     const Bytes receipt = outcome.receipt
                               ? with_reconfigurations(chain, chain.of_slot(outcome.sequence), encode(*outcome.receipt))
                               : Bytes();
-    auto next = outcome.results.begin();
+    auto next = std::make_move_iterator(outcome.results.begin());
     Bundle busy;
     for (const Attempt& attempt : bundle) {
       const auto first = std::exchange(next, next + std::ssize(attempt.commands));
@@ -340,6 +362,7 @@ class Client::Inner {
   ClusterDir cluster_;
   const bool books_;  // the cluster runs the booking service
   ClientId id_;
+  RandomKeys random_keys_;
   std::atomic<std::chrono::milliseconds> longest_deadline_;
   std::mutex mutex_;  // guards the next four
   std::deque<Attempt> waiting_;

@@ -273,7 +273,7 @@ void Cluster::start_observing(Node& node) {
 
 void Cluster::attach_observer(Node& node) {
   node.replica->on_read = [this, &node](const Request& request, const Application::Done& done) {
-    observer_->has_read(node.id, node.replica->executed(), request, done.results);
+    observer_->has_read(node.id, node.replica->executed(), request, done.results.list());
   };
   if (is_byzantine(node.id.value)) return;
   observer_->started(node.id, node.replica->executed());

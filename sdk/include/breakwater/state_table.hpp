@@ -11,6 +11,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "breakwater/types.hpp"
@@ -27,6 +28,75 @@ class KeyedHash {
  private:
   std::array<std::uint8_t, 16> key_;
 };
+
+namespace detail {
+
+// Finds small values by the KeyedHash of a key that is stored elsewhere. It has many hash tables with linear probing,
+// so that none takes long to grow.
+template <class Value>
+class HashIndex {
+ public:
+  // Returns the value with this hash for which `has_key(value)` is true.
+  std::optional<Value> find(std::uint64_t hash, const auto& has_key) const {
+    const std::vector<Entry>& entries = shards_[shard_of(hash)].entries;
+    for (std::size_t at = tag_of(hash); !entries.empty(); ++at) {
+      const Entry& entry = entries[at & (entries.size() - 1)];
+      if (entry.tag == 0) break;
+      if (entry.tag == tag_of(hash) && has_key(entry.value)) return entry.value;
+    }
+    return std::nullopt;
+  }
+  // Begins to load what find() will need.
+  void prefetch(std::uint64_t hash) const {
+    const std::vector<Entry>& entries = shards_[shard_of(hash)].entries;
+    if (!entries.empty()) __builtin_prefetch(&entries[tag_of(hash) & (entries.size() - 1)]);
+  }
+  // The caller guarantees that the value is absent.
+  void insert(std::uint64_t hash, const Value& value) {
+    Shard& shard = shards_[shard_of(hash)];
+    if (const std::size_t size = shard.entries.size(); 4 * ++shard.used > 3 * size) {
+      for (const Entry& entry : std::exchange(shard.entries, std::vector<Entry>(size == 0 ? 4 : 2 * size))) {
+        if (entry.tag != 0) shard.insert(entry);
+      }
+    }
+    shard.insert({tag_of(hash), value});
+  }
+  // The caller guarantees that the value is present. Later entries move into the gap, unless it lies before their first
+  // choice (Knuth, TAOCP §6.4, Algorithm R).
+  void erase(std::uint64_t hash, const Value& value) {
+    auto& [entries, used] = shards_[shard_of(hash)];
+    const std::size_t mask = entries.size() - 1;
+    std::size_t gap = tag_of(hash) & mask;
+    while (entries[gap].value != value) gap = (gap + 1) & mask;
+    for (std::size_t at = (gap + 1) & mask; entries[at].tag != 0; at = (at + 1) & mask) {
+      if (((at - entries[at].tag) & mask) >= ((at - gap) & mask)) entries[std::exchange(gap, at)] = entries[at];
+    }
+    entries[gap] = {};
+    --used;
+  }
+
+ private:
+  struct Entry {
+    std::uint32_t tag = 0;  // 0 if the entry is free
+    Value value = {};
+  };
+  struct Shard {
+    std::vector<Entry> entries;  // none, or a power of two
+    std::size_t used = 0;
+    void insert(const Entry& entry) {
+      std::size_t at = entry.tag;
+      while (entries[at & (entries.size() - 1)].tag != 0) ++at;
+      entries[at & (entries.size() - 1)] = entry;
+    }
+  };
+  static constexpr std::size_t kShards = 256;
+  static std::size_t shard_of(std::uint64_t hash) { return (hash >> 32) % kShards; }
+  static std::uint32_t tag_of(std::uint64_t hash) { return static_cast<std::uint32_t>(hash) | 0x8000'0000; }
+
+  std::vector<Shard> shards_ = std::vector<Shard>(kShards);
+};
+
+}  // namespace detail
 
 // The table is a log of records, packed into pages, and each page is one leaf of the state. A change appends a record.
 // Once half of the log is obsolete, each change also moves some records from the oldest page to the end, so that this
@@ -50,7 +120,7 @@ class StateTable {
   // Returns the row of `key`, or nothing if the key is absent.
   std::optional<Row> find(std::string_view key) const;
   // Begins to load what find() will need for `key`, and does not wait for it.
-  void prefetch(std::string_view key) const { prefetch(hash_of_(key)); }
+  void prefetch(std::string_view key) const { index_.prefetch(hash_of_(key)); }
   // The key and the value of a row. The caller guarantees that the row's key is present.
   std::string_view key(Row row) const { return record_at(positions_[row]).key; }
   ByteView value(Row row) const { return *record_at(positions_[row]).value; }
@@ -77,14 +147,6 @@ class StateTable {
     std::optional<ByteView> value;  // nothing: the key was erased
     std::size_t bytes;              // in its page; 0 if it does not decode
   };
-  struct IndexEntry {
-    std::uint32_t hash = 0;
-    Row row = kNoRow;
-  };
-  struct Shard {
-    std::vector<IndexEntry> entries;  // none, or a power of two
-    std::size_t used = 0;
-  };
 
   static Record record_in(ByteView page, std::size_t offset);
   Record record_at(Position position) const;
@@ -92,9 +154,6 @@ class StateTable {
   void compact(std::size_t obsolete_bytes);
   Bytes page_key(std::uint64_t number) const;
 
-  void prefetch(std::uint64_t hash) const;
-  static constexpr std::size_t kShards = 256;
-  static std::size_t shard_of(std::uint64_t hash) { return (hash >> 32) % kShards; }
   Row find(std::string_view key, std::uint64_t hash) const;
   Row add_row(std::uint64_t hash);
   void remove_row(Row row, std::uint64_t hash);
@@ -109,7 +168,7 @@ class StateTable {
   std::map<std::uint64_t, Bytes> loaded_pages_;
 
   KeyedHash hash_of_;
-  std::vector<Shard> shards_{kShards};
+  detail::HashIndex<Row> index_;
   std::deque<Position> positions_;  // by row: of the key's newest record
   std::deque<Row> unused_rows_;
 };

@@ -169,7 +169,7 @@ void add_calls(std::vector<Seed>& out) {
                  encode_commands({encode(CallHeader{2}), encode(header), confirm, confirm, encode(header)})});
   CallTable table;
   const CommandContext context{ClientId(7), ClientRole::writer, AgreedTime(1)};
-  for (const char* key : {"one", "other"}) table.remember({{.key = key}, {}, context}, context, repeated);
+  for (const char* key : {"one", "other"}) table.remember({{.key = key}, {}, context}, context, encode(repeated));
   const Bytes page = *table.leaf(table.take_changed().at(0));
   out.push_back({"call_leaf", "two_calls", page});
   out.push_back({"call_leaf", "truncated", Bytes(page.begin(), page.end() - 1), true});

@@ -3,6 +3,7 @@
 
 #include <boost/test/unit_test.hpp>
 
+#include "core/random.hpp"
 #include "crypto/batch.hpp"
 #include "replica/application.hpp"
 #include "replica/leaf_keys.hpp"
@@ -276,6 +277,29 @@ BOOST_AUTO_TEST_CASE(golden_bytes) {
   BOOST_TEST(to_hex(encode(CallHeader{2, AgreedTime(0x0a), "k"})) == "8502000a00000000000000010000006b");
   BOOST_TEST(to_hex(encode(CallResult{CallStatus::repeated, SequenceNumber(7), {{0xff}}})) ==
              "0107000000000000000100000001000000ff");
+}
+
+BOOST_AUTO_TEST_CASE(the_index_finds_the_newest_record_while_pages_expire_and_after_loading) {
+  constexpr std::uint64_t kKeys = 3000, kRecords = 20'000, kStepUs = 1'000'000, kLifeUs = 4000 * kStepUs;
+  const auto key_of = [](std::uint64_t n) { return hash("key", Writer().u64(n).bytes()); };
+  ExpiringTable table("c"), loaded("c");
+  std::map<std::uint64_t, AgreedTime> expiries;
+  Random random(1);
+  for (std::uint64_t i = 0; i < kRecords; ++i, now = now.plus(kStepUs)) {
+    const std::uint64_t n = random.below(kKeys);
+    table.add(key_of(n), {}, expiries[n] = now.plus(kLifeUs), {kOne, ClientRole::writer, now});
+    table.drop_expired_page(now);
+  }
+  const std::vector<Bytes> pages = table.take_changed();
+  BOOST_TEST(!table.leaf(pages.front()).has_value());
+  for (auto page = pages.rbegin(); page != pages.rend() && table.leaf(*page); ++page)
+    BOOST_REQUIRE(loaded.load_leaf(*page, *table.leaf(*page)));
+  for (const ExpiringTable* each : {&table, &loaded}) {
+    for (const auto& [n, expiry] : expiries) {
+      const auto found = each->find(key_of(n), now);
+      BOOST_REQUIRE(found ? found->expiry == expiry : expiry < now);
+    }
+  }
 }
 
 BOOST_AUTO_TEST_CASE(pages_that_do_not_decode_are_refused) {
