@@ -99,6 +99,8 @@ class Engine {
   // Whether a submitted request went on to EngineStatus::redirect, and waits for its slot or its read index. This
   // replica must answer it, even if EngineStatus::answers is false.
   virtual bool has_relayed(const RequestKey&) const { return false; }
+  // The Timing::now at which a lingering primary needs another round, even without input; 0 if it needs none.
+  virtual std::uint64_t wake_time() const { return 0; }
 };
 
 // What the store held when the process started. Every slot from `archived_from` to `delivered` is in the archive;

@@ -62,7 +62,6 @@ void PbftEngine::dispatch(const MessagePtr& verified) {
 
 void PbftEngine::tick(AgreedTime wall_clock) {
   ++ticks_;
-  batcher_.tick();
   const std::uint64_t last = wall_clock_ == AgreedTime(0) ? wall_clock.value : wall_clock_.value;
   const std::uint64_t passed_us = wall_clock.value - std::min(wall_clock.value, last);
   wall_clock_ = wall_clock;

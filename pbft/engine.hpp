@@ -37,6 +37,7 @@ class PbftEngine final : public Engine {
   bool add_request_auth(ClientId client, KeyVersion key, const RequestAuth& request_auth) override {
     return request_auths_.add(client, key, request_auth);
   }
+  std::uint64_t wake_time() const override { return batcher_.wake_time(timing_); }
   void set_timing(const Timing& timing) override;
   bool step(Verified<MessagePtr> message) override;
   void on_fault(Verified<Fault> fault) override;
@@ -58,7 +59,9 @@ class PbftEngine final : public Engine {
 
  private:
   PbftEngine(Config config, Signer& signer)
-      : config_(std::move(config)), signer_(signer), batcher_(config_.max_batch_requests, config_.pipeline) {}
+      : config_(std::move(config)),
+        signer_(signer),
+        batcher_(config_.max_batch_requests, config_.pipeline, config_.tick_us) {}
 
   // --- admission.cpp: cheap checks, one per kind
   MessagePtr part_to_verify(MessagePtr message) const;
@@ -93,7 +96,7 @@ class PbftEngine final : public Engine {
   void tick_requests();
 
   // --- normal_case.cpp (section 4.2)
-  std::uint64_t max_open() const { return batcher_.max_open(timing_.round_trip_ticks(config_.tick_us)); }
+  std::uint64_t max_open() const { return batcher_.max_open(timing_); }
   bool may_vote_on(SequenceNumber n) const;
   bool is_repeated(const SignedStatement& proposal) const;
   bool has_stopped_voting() const;

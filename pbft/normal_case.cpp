@@ -17,8 +17,7 @@ void PbftEngine::propose_batches() {
   while (next_sequence_ <= last && in_window(next_sequence_)) {
     const SequenceNumber n = next_sequence_;
     const std::uint64_t open = n.value - 1 - std::min(delivered_.value, n.value - 1);
-    std::vector<RequestPtr> requests =
-        batcher_.next_requests(requests_, open, timing_.round_trip_ticks(config_.tick_us));
+    std::vector<RequestPtr> requests = batcher_.next_requests(requests_, open, timing_);
     if (requests.empty()) return;
     // Propose the clock's reading even if it is below an earlier proposal. Agreed time takes the larger value when the
     // slot is applied, and a clock that was once ahead must not spoil every later proposal.

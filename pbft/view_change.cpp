@@ -268,6 +268,7 @@ void PbftEngine::enter_view(std::shared_ptr<const NewView> m) {
   new_view_deadline_.reset();
   early_.clear();
   requests_.forget_proposals();
+  batcher_.forget_proposals();
   proposed_ = delivered_;
 
   const NewViewPlan plan = plan_new_view(m->body.view_changes);

@@ -39,6 +39,7 @@ bool RaftEngine::is_up_to_date(const RequestVote& m) const {
 void RaftEngine::set_leader(std::optional<ReplicaId> leader) {
   leader_ = leader;
   requests_.clear();
+  batcher_.forget_proposals();
   drop_reads();
 }
 

@@ -92,7 +92,6 @@ void RaftEngine::dispatch(const MessagePtr& verified) {
 
 void RaftEngine::tick(AgreedTime wall_clock) {
   ++ticks_;
-  batcher_.tick();
   read_own_clock(wall_clock);
   if (role_ == Role::leader) check_quorum();
   else expire_relayed_requests();

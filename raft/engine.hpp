@@ -45,6 +45,7 @@ class RaftEngine final : public Engine {
   bool step_read(Verified<MessagePtr> relayed) override;
   void submit(Verified<RequestPtr> request, bool is_read) override;
   void tick(AgreedTime wall_clock) override;
+  std::uint64_t wake_time() const override { return batcher_.wake_time(timing_); }
   void set_timing(const Timing& timing) override { timing_ = timing; }
   void persisted(const Persisted& transaction) override;
   void executed(const Committed& slot, const Execution& execution) override;
@@ -75,7 +76,8 @@ class RaftEngine final : public Engine {
     bool is_far_behind() const { return state == State::archive || state == State::snapshot; }
   };
 
-  explicit RaftEngine(const Config& config) : config_(config), batcher_(config.max_batch_requests, config.pipeline) {}
+  explicit RaftEngine(const Config& config)
+      : config_(config), batcher_(config.max_batch_requests, config.pipeline, config.tick_us) {}
 
   // --- election.cpp
   void on_request_vote(const RequestVote& m);

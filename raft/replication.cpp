@@ -124,8 +124,7 @@ void RaftEngine::propose_batches() {
   for (;;) {
     const std::uint64_t open = log_.last().value - commit_.value;
     if (open >= max_uncommitted_entries(ViewNumber(0)) / 2) return;  // whatever the settings and the distance
-    std::vector<RequestPtr> requests =
-        batcher_.next_requests(requests_, open, timing_.round_trip_ticks(config_.tick_us));
+    std::vector<RequestPtr> requests = batcher_.next_requests(requests_, open, timing_);
     if (requests.empty()) return;
     append_own({term_, make_batch(wall_clock_, std::move(requests))});
   }

@@ -95,6 +95,7 @@ class Replica final : private EffectHandler {
   void verify_deferred(const GateAuthenticator& gate);
   void tick(AgreedTime wall_clock);
   void set_timing(const Timing& timing) { engine_->set_timing(timing); }
+  std::uint64_t wake_time() const { return engine_->wake_time(); }
   // Counts a rejection at the gate together with the engine's rejections.
   void count_rejected(RejectReason reason) { ++counters_.rejected[static_cast<std::size_t>(reason)]; }
 

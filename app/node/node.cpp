@@ -223,14 +223,15 @@ std::size_t Node::read_sockets(bool may_wait) {
   };
   links.release(LinkFaults::Direction::from_clients, now, arrive);
   links.delayed_requests.release(now, arrive);
-  const auto left = std::chrono::ceil<std::chrono::microseconds>(std::min(next_tick_, links.due()) - now);
+  const std::chrono::microseconds wake_time(replica_.wake_time());
+  const Clock::time_point wake = wake_time.count() > 0 ? Clock::time_point(wake_time) : next_tick_;
+  const auto left = std::chrono::ceil<std::chrono::microseconds>(std::min({next_tick_, links.due(), wake}) - now);
   const std::chrono::microseconds none(0);
   const bool waits = may_wait && admission_queue_.empty();
-  const std::size_t frames = transport().poll(
+  return transport().poll(
       waits ? std::max(left, none) : none, kMaxFramesAtOnce,
       [this](FromReplica from, ByteView frame) { on_arrival(Principal::of(from.replica), frame, {}); },
       [this](const FromClient& from, ByteView frame) { on_client_link(from, frame); });
-  return frames;
 }
 
 // Returns true if the round may go on.
@@ -261,7 +262,8 @@ void Node::account(const Principal& principal, const InputWork& work, bool was_u
 }
 
 std::expected<void, StoreError> Node::perform() {
-  replica_.set_timing({timing_estimator_.round_trip_us(), parts_.metrics.disk().is_slow()});
+  const auto now_us = static_cast<std::uint64_t>(nanoseconds(parts_.clocks.steady().time_since_epoch()) / 1000);
+  replica_.set_timing({timing_estimator_.round_trip_us(), parts_.metrics.disk().is_slow(), now_us});
   auto done = parts_.reconfigurator.run();
   const auto admitted = done ? parts_.host.admit(replica_.group()) : std::expected<void, std::string>();
   if (!admitted) return std::unexpected(StoreError::not_of_the_store(admitted.error()));

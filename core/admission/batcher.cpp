@@ -14,25 +14,72 @@ std::optional<std::uint64_t> Batcher::quantum_for(const RequestQueue& requests) 
   return std::ranges::count_if(active_, is_light) >= 2 ? std::optional(quantum) : std::nullopt;
 }
 
-std::vector<RequestPtr> Batcher::next_requests(RequestQueue& requests, std::uint64_t open,
-                                               std::uint64_t round_trip_ticks) {
+// A slot executes after the round that decides it. So only the next round can tell when its answers have left.
+void Batcher::end_slots(const RequestQueue& requests, std::uint64_t open, std::uint64_t now) {
+  if (executing_ && now > ended_at_) {
+    slot_time_ = (3 * slot_time_ + std::min(now - *executing_, 4 * tick_us_)) / 4;
+    executing_.reset();
+    ended_at_ = now;
+  }
+  for (; open_.size() > open; open_.pop_front()) {
+    const auto& [opened_at, clients] = open_.front();
+    if (now == opened_at) continue;
+    // Slots that were open together end one after the other, and the clients of all are expected.
+    expected_ = std::max(requests.unproposed(), open_.back().opened_at < ended_at_ ? expected_ : 0);
+    executing_ = opened_at;
+    ended_at_ = now;
+    // The backups may answer first, so the one request that waits may be the next of a lone caller.
+    if (clients.size() == 1 && requests.unproposed() <= 1) continue;
+    for (auto client = clients.begin(); client != clients.end(); client = clients.upper_bound(*client))
+      expected_ += clients.count(*client) - std::min(clients.count(*client), requests.unproposed_of(*client));
+  }
+  if (open == 0 && !lingers_since_ && now > ended_at_ + slot_time_) expected_ = 0;
+}
+
+// Returns how long the requests should wait for others, or nothing if they wait for an open slot.
+std::optional<std::uint64_t> Batcher::linger_time(const RequestQueue& requests, std::uint64_t open,
+                                                  const Timing& timing) const {
   const std::size_t waiting = requests.unproposed(), in_flight = requests.size() - waiting;
-  if (waiting == 0 || open >= max_open(round_trip_ticks)) return {};
-  const std::optional<std::uint64_t> quantum = quantum_for(requests);
+  const auto has = [&](std::size_t wanted) { return waiting >= std::min(wanted, max_batch_requests_); };
+  const bool is_far = timing.round_trip_ticks(tick_us_) > 0, is_complete = is_far || has(expected_);
+  if (open == 0) return is_complete ? 0 : std::min(slot_time_ / 2, tick_us_);
   // A backlog would keep every slot open with its quantum alone, and the light clients would wait behind all of them.
   const auto has_backlog = [&](const auto& client) {
     return requests.unproposed_work_of(client.first) >= max_batch_requests_ * kMinRequestWork;
   };
+  const std::optional<std::uint64_t> quantum = quantum_for(requests);
   const bool is_held_back =
       quantum && (requests.least_debt() >= *quantum ||
                   (active_.size() < max_batch_requests_ && std::ranges::any_of(active_, has_backlog)));
-  const bool is_worth_a_slot = waiting >= std::min(max_batch_requests_, in_flight) && !is_held_back;
-  const bool is_due = open == 0 || is_worth_a_slot || (round_trip_ticks > 0 && !opened_in_this_tick_);
-  if (!is_due) return {};
-  opened_in_this_tick_ = true;
-  std::vector<RequestPtr> batch = requests.take_batch(max_batch_requests_, quantum);
+  if (is_complete && has(in_flight) && !is_held_back) return 0;
+  if (!is_far) return std::nullopt;
+  // Far clients come back several slots later, so all recent ones are expected, unless the load is too light for them
+  // to share slots. Half of the pipeline is kept for the requests that have waited.
+  const auto is_back = [&](const auto& client) { return requests.unproposed_of(client.first) > 0; };
+  const bool are_all_back = in_flight <= open || std::ranges::all_of(active_, is_back);
+  return are_all_back && !is_held_back && open < max_open(timing) / 2 ? 0 : tick_us_;
+}
+
+std::vector<RequestPtr> Batcher::next_requests(RequestQueue& requests, std::uint64_t open, const Timing& timing) {
+  const std::uint64_t now = timing.now;
+  end_slots(requests, open, now);
+  wake_time_ = executing_ ? now + 1 : 0;
+  const auto linger = requests.unproposed() > 0 ? linger_time(requests, open, timing) : std::nullopt;
+  if (!linger) lingers_since_.reset();
+  else if (!lingers_since_ && (open > 0 || !executing_)) lingers_since_ = now;
+  if (!linger || open >= max_open(timing)) return {};
+  if (const std::uint64_t due = lingers_since_.value_or(now) + *linger; now < due) {
+    if (!executing_) wake_time_ = due;
+    return {};
+  }
+  lingers_since_.reset();
+  std::vector<RequestPtr> batch = requests.take_batch(max_batch_requests_, quantum_for(requests));
+  open_.push_back({now, {}});
   ++batches_;
-  for (const RequestPtr& request : batch) active_[request->client] = batches_;
+  for (const RequestPtr& request : batch) {
+    active_[request->client] = batches_;
+    if (requests.unproposed() == 0) open_.back().clients.insert(request->client);
+  }
   std::erase_if(active_, [&](const auto& client) { return client.second + 4 * pipeline_ <= batches_; });
   return batch;
 }

@@ -1,38 +1,51 @@
 // When a primary or a leader opens its next slot.
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "core/admission/request_queue.hpp"
+#include "core/timing.hpp"
 
 namespace breakwater {
 
-// Every slot costs a round of votes. So while slots are open, another opens only for a full batch, or for as many
-// requests as are in flight. If the round trip takes a tick or more, one also opens in each tick, so that no request
-// waits for a round trip. The clients of the latest batches each get the same part of a batch, the quantum. A client
-// whose debt exceeds it, or that has a whole batch waiting, then opens no slot beside others. Both engines use it. One
-// thread.
+// Every slot costs a round of votes, so a primary lingers for the clients that it has just answered: for at most half
+// of a slot's time, and never for more than a tick (docs/protocol.md, "Lingering"). The clients of the latest batches
+// each get the same part of a batch, the quantum. Both engines use it. Times are values of Timing::now. One thread.
 class Batcher {
  public:
-  Batcher(std::size_t max_batch_requests, std::uint64_t pipeline)
-      : max_batch_requests_(max_batch_requests), pipeline_(pipeline) {}
+  Batcher(std::size_t max_batch_requests, std::uint64_t pipeline, std::uint64_t tick_us)
+      : max_batch_requests_(max_batch_requests), pipeline_(pipeline), tick_us_(tick_us) {}
 
   // How many slots may be proposed and not decided. A client's turn comes only after these, so they are few.
-  std::uint64_t max_open(std::uint64_t round_trip_ticks) const { return pipeline_ * (1 + round_trip_ticks); }
+  std::uint64_t max_open(const Timing& timing) const { return pipeline_ * (1 + timing.round_trip_ticks(tick_us_)); }
   // Returns the requests for the next slot, or none if it should not open yet. `open` slots are not decided.
-  std::vector<RequestPtr> next_requests(RequestQueue& requests, std::uint64_t open, std::uint64_t round_trip_ticks);
-  void tick() { opened_in_this_tick_ = false; }
+  std::vector<RequestPtr> next_requests(RequestQueue& requests, std::uint64_t open, const Timing& timing);
+  // When to ask again; 0 if only an input can change the answer.
+  std::uint64_t wake_time(const Timing& timing) const { return wake_time_ > timing.now ? wake_time_ : 0; }
+  void forget_proposals() { open_.clear(); }  // on leaving a view
 
  private:
+  struct OpenSlot {
+    std::uint64_t opened_at;
+    std::multiset<ClientId> clients;  // one for each request; none if the batch had no room for more
+  };
   std::optional<std::uint64_t> quantum_for(const RequestQueue& requests) const;
+  void end_slots(const RequestQueue& requests, std::uint64_t open, std::uint64_t now);
+  std::optional<std::uint64_t> linger_time(const RequestQueue& requests, std::uint64_t open,
+                                           const Timing& timing) const;
 
   std::size_t max_batch_requests_;
-  std::uint64_t pipeline_;
-  bool opened_in_this_tick_ = false;
+  std::uint64_t pipeline_, tick_us_;
+  std::deque<OpenSlot> open_;
+  std::uint64_t wake_time_ = 0, ended_at_ = 0;
+  std::uint64_t slot_time_ = 0;             // from proposal to execution; a moving average
+  std::optional<std::uint64_t> executing_;  // when the slot opened that was decided in this round
+  std::optional<std::uint64_t> lingers_since_;
+  std::size_t expected_ = 0;  // how many requests wait once the answered clients are back
   std::uint64_t batches_ = 0;
   std::map<ClientId, std::uint64_t> active_;  // the clients of the latest batches, and the last batch of each
 };

@@ -14,6 +14,10 @@ RequestKey first_of_session(const RequestKey& key) { return {key.first, number_i
 RequestKey last_of_session(const RequestKey& key) { return {key.first, end_of_session(key.second)}; }
 }  // namespace
 
+std::size_t RequestQueue::unproposed_of(ClientId client) const {
+  return backlogs_.contains(client) ? backlogs_.at(client).by_arrival.size() : 0;
+}
+
 std::uint64_t RequestQueue::unproposed_work_of(ClientId client) const {
   const auto backlog = backlogs_.find(client);
   return backlog == backlogs_.end() ? 0 : backlog->second.work;

@@ -63,6 +63,7 @@ class RequestQueue {
   std::vector<ClientId> waiting_clients() const;  // those with such a request, ascending
   std::size_t size() const { return waiting_.size(); }
   std::size_t unproposed() const { return unproposed_; }
+  std::size_t unproposed_of(ClientId client) const;
   std::uint64_t unproposed_work_of(ClientId client) const;
   std::uint64_t work() const { return work_; }  // of all requests, in units of work_of()
   void clear() { *this = RequestQueue(); }

@@ -28,6 +28,7 @@ class ForwardingEngine : public Engine {
   }
   void tick(AgreedTime wall_clock) override { correct_->tick(wall_clock); }
   void set_timing(const Timing& timing) override { correct_->set_timing(timing); }
+  std::uint64_t wake_time() const override { return correct_->wake_time(); }
   void end_at(SequenceNumber last) override { correct_->end_at(last); }
   void persisted(const Persisted& transaction) override { correct_->persisted(transaction); }
   void executed(const Committed& slot, const Execution& execution) override { correct_->executed(slot, execution); }

@@ -16,6 +16,7 @@
 #include "net/transport/client_io.hpp"
 #include "replica/reconfig/proof_envelope.hpp"
 #include "sdk/client/cluster_client.hpp"
+#include "sdk/client/linger.hpp"
 #include "sdk/client/private_numbers.hpp"
 
 namespace breakwater {
@@ -120,8 +121,9 @@ class Client::Inner {
       lock.unlock();
       return attempt.complete({Status::not_sent, error});
     }
+    const Clock::time_point was_due = bundle_due();
     waiting_.push_back(std::move(attempt));
-    if (waiting_.size() > 1) return;  // the thread knows of the others, and takes this one with them
+    if (waiting_.size() > 1 && bundle_due() == was_due) return;  // the thread takes this call with the others
     // The thread waits for work if nothing is in flight, and otherwise for its sockets.
     if (io_ && !is_idle_) interrupt_wait(*io_);
     lock.unlock();
@@ -152,10 +154,10 @@ class Client::Inner {
     }
   };
   using Bundle = std::vector<Attempt>;
-  static constexpr std::chrono::milliseconds kBundleDelay{20}, kIdlePause{50}, kOpenLinks{100}, kProbeInterval{500};
+  static constexpr std::chrono::milliseconds kMaxSleep{10}, kIdlePause{50}, kOpenLinks{100}, kProbeInterval{500};
   static constexpr std::chrono::seconds kReconnect{3};
   static constexpr std::size_t kBundleBytes = std::size_t{32} * 1024;
-  static constexpr std::size_t kMaxBundlesInFlight = 16;
+  static constexpr std::size_t kMaxBundlesInFlight = 128, kMaxCommandsInFlight = 16 * kMaxCommandsPerRequest;
 
   // The other half of the window is left for a difference between the clocks.
   void note_window(const Configuration& latest) {
@@ -166,7 +168,7 @@ class Client::Inner {
     while (await_work()) {
       try {
         if (!client_) connect();
-        pump({&*client_}, std::chrono::milliseconds(in_flight_.empty() && has_quorum() ? 0 : 1));
+        pump({&*client_}, sleep_time());
         for (const OwnExecution& execution : take_executions()) client_->client().on_execution(execution, Clock::now());
         note_window(client_->chain().latest().configuration);
         if (has_quorum()) had_quorum_at_ = Clock::now();
@@ -249,21 +251,43 @@ class Client::Inner {
     });
   }
 
-  // Two bundles are in flight, so that one is prepared while the other is decided. More go out only when requests have
-  // waited, as they do over a long distance.
+  bool bundles() const { return options_.bundling && !options_.wants_receipts; }
+
+  // Estimates the bundle's size from its first call. The caller holds the mutex.
+  Clock::time_point bundle_due() const {
+    if (waiting_.empty()) return Clock::time_point::max();
+    const Attempt& first = waiting_.front();
+    const bool is_full = !bundles() || waiting_.size() * first.commands.size() >= kMaxCommandsPerRequest;
+    return is_full ? first.since : linger_.due(waiting_.size(), first.since);
+  }
+
+  // A sleep counts whole milliseconds. The caller holds the mutex.
+  std::chrono::milliseconds time_to_bundle() const {
+    const bool has_room =
+        in_flight_.size() < (bundles() ? kMaxBundlesInFlight : 4) && commands_in_flight_ < kMaxCommandsInFlight;
+    return has_room && !waiting_.empty() ? std::chrono::round<std::chrono::milliseconds>(bundle_due() - Clock::now())
+                                         : kMaxSleep;
+  }
+
+  // Input and send() end the sleep. A client without calls sleeps in await_work() instead.
+  std::chrono::milliseconds sleep_time() {
+    if (!has_quorum()) return std::chrono::milliseconds(1);
+    const std::lock_guard lock(mutex_);
+    if (waiting_.empty() && in_flight_.empty()) return {};
+    return std::clamp(time_to_bundle(), {}, kMaxSleep);
+  }
+
   Bundle take_bundle() {
     const std::lock_guard lock(mutex_);
-    const bool bundles = options_.bundling && !options_.wants_receipts;
-    if (waiting_.empty() || in_flight_.size() >= (bundles ? kMaxBundlesInFlight : 4)) return {};
-    if (bundles && in_flight_.size() >= 2 && Clock::now() < std::max(waiting_.front().since, last_sent_) + kBundleDelay)
-      return {};
+    if (time_to_bundle().count() > 0) return {};
     Bundle bundle;
     for (std::size_t commands = 0, bytes = 0; !waiting_.empty() && bytes < kBundleBytes; waiting_.pop_front()) {
       commands += waiting_.front().commands.size();
-      if (!bundle.empty() && (!bundles || commands > kMaxCommandsPerRequest)) break;
+      if (!bundle.empty() && (!bundles() || commands > kMaxCommandsPerRequest)) break;
       for (const Bytes& command : waiting_.front().commands) bytes += command.size();
       bundle.push_back(std::move(waiting_.front()));
     }
+    linger_.sent(bundle.size());
     return bundle;
   }
 
@@ -273,6 +297,7 @@ class Client::Inner {
     std::vector<Bytes> commands;
     for (const Attempt& attempt : bundle)
       commands.insert(commands.end(), attempt.commands.begin(), attempt.commands.end());
+    commands_in_flight_ += commands.size();
     // The group may have evicted an idle session meanwhile.
     if (in_flight_.empty() && Clock::now() > last_sent_ + std::chrono::seconds(1)) client_->forget_spent();
     last_sent_ = Clock::now();
@@ -288,6 +313,10 @@ class Client::Inner {
   void answer(const Bundle& bundle, const Outcome& outcome) {
     std::size_t commands = 0;
     for (const Attempt& attempt : bundle) commands += attempt.commands.size();
+    commands_in_flight_ -= commands;
+    std::unique_lock lock(mutex_);
+    linger_.answered(bundle.size(), outcome.latency, Clock::now());
+    lock.unlock();
     if (outcome.status == ReplyStatus::key_refused) return complete_all(bundle, {Status::not_sent, ErrorCode::no_key});
     if (outcome.status != ReplyStatus::executed || outcome.results.size() != commands)
       return complete_all(bundle,
@@ -305,7 +334,7 @@ class Client::Inner {
       if (own) attempt.complete(std::move(*own));
       else busy.push_back(attempt);
     }
-    const std::lock_guard lock(mutex_);
+    lock.lock();
     waiting_.insert(waiting_.begin(), busy.begin(), busy.end());
   }
 
@@ -326,8 +355,11 @@ class Client::Inner {
   void disconnect(ErrorCode why) {
     client_.reset();
     numbers_->release_all();
-    take_executions();
     for (const Bundle& bundle : std::exchange(in_flight_, {})) complete_all(bundle, {Status::unknown, why});
+    commands_in_flight_ = 0;
+    const std::lock_guard lock(mutex_);
+    executions_.clear();
+    linger_ = {};
   }
 
   void end_all(ErrorCode why) {
@@ -341,13 +373,15 @@ class Client::Inner {
   const bool books_;  // the cluster runs the booking service
   ClientId id_;
   std::atomic<std::chrono::milliseconds> longest_deadline_;
-  std::mutex mutex_;  // guards the next four
+  std::mutex mutex_;  // guards the next five
   std::deque<Attempt> waiting_;
+  Linger linger_;
   std::vector<OwnExecution> executions_;
   bool is_stopping_ = false, is_idle_ = false;
   std::shared_ptr<ClientIo> io_;  // of `client_`
   std::condition_variable wake_;
   std::list<Bundle> in_flight_;
+  std::size_t commands_in_flight_ = 0;
   // The session outlives `client_`. Otherwise each outage would leave one more session in the state of every replica.
   const std::shared_ptr<PrivateNumbers> numbers_ = std::make_shared<PrivateNumbers>(random_u64);
   std::optional<ClusterClient> client_;

@@ -295,6 +295,7 @@ void Cluster::run_effects(Node& node) {
   Timing timing{.has_slow_disk = node.disk_detector && node.disk_detector->is_slow()};
   if (options_.measures_distance) {
     timing.round_trip = std::min(1000 * (options_.min_delay_ms + options_.max_delay_ms), RoundTripEstimator::kLongest);
+    timing.now = 1000 * now_ms_;
   }
   node.replica->set_timing(timing);
   const std::uint64_t commits = node.commits;
@@ -303,6 +304,8 @@ void Cluster::run_effects(Node& node) {
   else if (!done) stop(node, done.error().message);
   else if (node.reconfigurator->is_released()) stop(node, "it is released");
   else wait_for_syncs(node, node.commits - commits);
+  if (node.replica != nullptr && node.replica->wake_time() > 0)
+    at((node.replica->wake_time() + 999) / 1000, [] {});  // end_round() then wakes it
 }
 
 void Cluster::transmit(std::uint32_t from, std::uint32_t to, const MessagePtr& message) {
@@ -405,7 +408,9 @@ void Cluster::took_input(Node& node) {
 
 void Cluster::end_round() {
   for (Node& node : nodes_) {
-    if (node.has_input) run_effects(node);
+    const std::uint64_t wake_time =
+        node.replica == nullptr || node.paused_until_ms > now_ms_ ? 0 : node.replica->wake_time();
+    if (node.has_input || (wake_time > 0 && wake_time <= 1000 * now_ms_)) run_effects(node);
   }
 }
 

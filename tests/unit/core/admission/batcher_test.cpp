@@ -4,13 +4,14 @@
 #include <boost/test/unit_test.hpp>
 #include <deque>
 
+#include "core/random.hpp"
 #include "crypto/batch.hpp"
 
 namespace breakwater::batcher_test {
 namespace {
 
 constexpr std::size_t kBatch = 64;
-constexpr std::uint64_t kPipeline = 3;
+constexpr std::uint64_t kPipeline = 3, kTick = 10'000;
 
 struct Primary {
   void ask(ClientId client, std::size_t requests, std::size_t bytes = 10) {
@@ -19,11 +20,31 @@ struct Primary {
   }
   // Returns how many slots the primary opens now.
   std::size_t propose(std::uint64_t round_trip_ticks = 0) {
+    timing.round_trip = round_trip_ticks * kTick;
     for (std::size_t opened = 0;; ++opened) {
-      std::vector<RequestPtr> requests = batcher.next_requests(queue, open.size(), round_trip_ticks);
+      std::vector<RequestPtr> requests = batcher.next_requests(queue, open.size(), timing);
       if (requests.empty()) return opened;
       open.push_back(make_batch(AgreedTime(1), std::move(requests)));
     }
+  }
+  // Decides the oldest slot after that many microseconds. Its execution takes one more.
+  void end_slot(std::uint64_t after) {
+    timing.now += after;
+    const BatchPtr decided = open.front();
+    open.pop_front();
+    propose();
+    queue.executed(decided, {});
+    ++timing.now;
+    propose();
+  }
+  // Sleeps as a node does until all requests are proposed, and returns for how long.
+  std::uint64_t linger(std::uint64_t round_trip_ticks = 0) {
+    const std::uint64_t begun = timing.now;
+    for (propose(round_trip_ticks); queue.unproposed() > 0; propose(round_trip_ticks)) {
+      timing.now = batcher.wake_time(timing);
+      BOOST_REQUIRE(timing.now > begun);
+    }
+    return timing.now - begun;
   }
   // Runs that many slots. Every client asks again when it has an answer, but the primary proposes before that request
   // arrives. Returns how many requests each client got.
@@ -44,7 +65,8 @@ struct Primary {
     return served;
   }
 
-  Batcher batcher{kBatch, kPipeline};
+  Batcher batcher{kBatch, kPipeline, kTick};
+  Timing timing;
   RequestQueue queue;
   std::deque<BatchPtr> open;
   std::uint64_t number = 0;
@@ -64,19 +86,73 @@ BOOST_FIXTURE_TEST_CASE(a_slot_beside_others_is_worth_its_votes, Primary) {
   ask(kDesk, 10);
   BOOST_TEST(propose() == 1u);
   ask(kDesk, 9);
-  batcher.tick();
+  timing.now += kTick;
   BOOST_TEST(propose() == 0u);
   ask(kDesk, 1);
   BOOST_TEST(propose() == 1u);
 }
 
-BOOST_FIXTURE_TEST_CASE(over_distance_a_slot_opens_in_each_tick, Primary) {
+BOOST_FIXTURE_TEST_CASE(a_lone_caller_never_waits, Primary) {
   ask(kDesk, 10);
-  for (int tick = 0; tick < 30; ++tick, batcher.tick()) {
+  propose();
+  end_slot(kTick);
+  timing.now += kTick;
+  for (std::uint32_t call = 0; call < 20; ++call) {
+    ask(ClientId(1 + call % 3), 1);      // through several gateways
+    if (!open.empty()) end_slot(kTick);  // the backups have answered before the primary
+    BOOST_TEST(linger() == 0u);
+    if (call % 2 == 0) end_slot(kTick);
+  }
+}
+
+BOOST_AUTO_TEST_CASE(clients_that_come_back_one_by_one_share_a_slot_at_any_speed) {
+  for (const std::uint64_t slot_time : {200u, 8'000u, 50'000u}) {
+    Primary primary;
+    std::vector<ClientId> answered{ClientId(1), ClientId(2), ClientId(3), ClientId(4)};
+    for (int slot = 0; slot < 30; ++slot) {
+      for (const ClientId client : std::exchange(answered, {})) {
+        primary.timing.now += slot_time / 20;
+        primary.ask(client, 1);
+        primary.propose();
+      }
+      if (primary.open.empty()) primary.linger();
+      for (const RequestPtr& request : primary.open.front()->requests) answered.push_back(request->client);
+      if (slot >= 10) BOOST_TEST(answered.size() == 4u);
+      primary.end_slot(slot_time);
+    }
+  }
+}
+
+// It makes the primary expect many requests, and then sends them slowly or not at all.
+BOOST_AUTO_TEST_CASE(a_hostile_client_delays_others_by_at_most_half_a_slot_or_a_tick) {
+  for (const std::uint64_t slot_time : {400u, 8'000u, 5'000'000u}) {
+    Primary primary;
+    Random random(slot_time);
+    const std::uint64_t bound = std::min(slot_time / 2, kTick);
+    std::uint64_t longest = 0;
+    for (int attempt = 0; attempt < 100; ++attempt) {
+      primary.ask(ClientId(99), random.between(1, kBatch));
+      primary.linger();
+      primary.end_slot(slot_time);
+      primary.ask(kDesk, 1);
+      const std::uint64_t asked = primary.timing.now;
+      for (; primary.propose() == 0; primary.timing.now += bound / 20) primary.ask(ClientId(99), random.below(2));
+      longest = std::max(longest, primary.timing.now - asked);
+      primary.end_slot(slot_time);
+    }
+    BOOST_TEST(longest == bound);
+  }
+}
+
+BOOST_FIXTURE_TEST_CASE(over_distance_a_request_waits_for_the_recent_clients_or_for_a_tick, Primary) {
+  ask(ClientId(2), 10);
+  BOOST_TEST(linger(20) == 0u);
+  for (int turn = 0; turn < 10; ++turn) {
     ask(kDesk, 1);
-    BOOST_TEST(propose(20) == 1u);
+    BOOST_TEST(linger(20) == kTick);
     ask(kDesk, 1);
-    BOOST_TEST(propose(20) == 0u);
+    ask(ClientId(2), 1);
+    BOOST_TEST(linger(20) == 0u);
   }
 }
 
