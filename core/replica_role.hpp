@@ -28,12 +28,6 @@ inline constexpr std::array<std::string_view, 11> kReplicaRoleNames = {
     "follower", "candidate", "learner",       "left",        "paused"};
 
 constexpr std::string_view name_of(ReplicaRole role) { return kReplicaRoleNames[static_cast<std::size_t>(role)]; }
-// Returns nothing for a name that no role has.
-constexpr std::optional<ReplicaRole> replica_role_named(std::string_view name) {
-  const auto* const found = std::ranges::find(kReplicaRoleNames, name);
-  if (found == kReplicaRoleNames.end()) return std::nullopt;
-  return static_cast<ReplicaRole>(found - kReplicaRoleNames.begin());
-}
 inline std::ostream& operator<<(std::ostream& out, ReplicaRole role) { return out << name_of(role); }
 
 // Whether the replica orders requests, under either engine.

@@ -5,13 +5,11 @@
 //   prefix                                   the credit for moving records, u64; absent while it is 0
 #include "breakwater/state_table.hpp"
 
-#include <sodium.h>
-
 #include <algorithm>
 #include <utility>
 
 #include "core/bytes.hpp"
-#include "crypto/transport_key.hpp"
+#include "crypto/short_hash.hpp"
 
 namespace breakwater {
 
@@ -24,16 +22,9 @@ constexpr std::uint64_t kUnusedRow = UINT64_MAX;  // as a position
 
 }  // namespace
 
-KeyedHash::KeyedHash() {
-  static_assert(sizeof key_ == crypto_shorthash_KEYBYTES);
-  std::ranges::copy(random_bytes(key_.size()), key_.begin());
-}
+KeyedHash::KeyedHash() : key_(random_short_hash_key().bytes) {}
 
-std::uint64_t KeyedHash::operator()(std::string_view text) const {
-  std::array<std::uint8_t, crypto_shorthash_BYTES> out{};
-  crypto_shorthash(out.data(), as_bytes(text).data(), text.size(), key_.data());
-  return Reader(out).u64();
-}
+std::uint64_t KeyedHash::operator()(std::string_view text) const { return short_hash({key_}, as_bytes(text)); }
 
 std::optional<StateTable::Row> StateTable::find(std::string_view key) const {
   const Row row = find(key, hash_of_(key));

@@ -36,7 +36,6 @@ void add_discarded_events_findings(const std::filesystem::path& cluster_dir, Dia
            "a gateway or feed had a history that the group contradicts, so the group may have lost bookings",
            fmt::format("compare the events in {} with the group's, and then move that file away",
                        printable(file.string()))});
-      if (diagnosis.verdict == Diagnosis::Verdict::healthy) diagnosis.verdict = Diagnosis::Verdict::degraded;
     }
   }
 }

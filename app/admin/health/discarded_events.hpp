@@ -13,7 +13,7 @@ namespace breakwater {
 std::vector<std::filesystem::path> discarded_events_in(const std::filesystem::path& follower);
 std::filesystem::path unused_name_for_discarded_events(const std::filesystem::path& follower);
 
-// With such a finding, the verdict is no longer healthy.
+// Adds one finding for each such file.
 void add_discarded_events_findings(const std::filesystem::path& cluster_dir, Diagnosis& diagnosis);
 
 }  // namespace breakwater

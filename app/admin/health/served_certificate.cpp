@@ -52,7 +52,6 @@ void add_certificate_findings(const std::filesystem::path& cluster_dir, Diagnosi
     if (!(std::ifstream(file) >> end >> chain_file)) continue;
     if (std::optional<Finding> finding = certificate_finding(chain_file, end)) {
       diagnosis.findings.push_back(std::move(*finding));
-      if (diagnosis.verdict == Diagnosis::Verdict::healthy) diagnosis.verdict = Diagnosis::Verdict::degraded;
     }
   }
 }

@@ -22,7 +22,7 @@ class ServedCertificate {
 
 // Returns a finding if the certificate has expired, or ends within 14 days.
 std::optional<Finding> certificate_finding(const std::filesystem::path& chain_file, std::time_t end);
-// Adds those of the gateways that run from this directory. With one, the verdict is no longer healthy.
+// Adds those of the gateways that run from this directory.
 void add_certificate_findings(const std::filesystem::path& cluster_dir, Diagnosis& diagnosis);
 
 }  // namespace breakwater

@@ -115,8 +115,11 @@ int doctor(const GlobalOptions& options, const std::string& report) {
       3e-3 * static_cast<double>(std::max(protocol.view_change_timeout_ms, protocol.election_timeout_ms)), 6.0, 60.0);
   const HealthCheck health_check = run_health_check(options.cluster(), options.timeout_or(timeout_s));
   Diagnosis diagnosis = diagnose(health_check);
+  const std::size_t findings_of_group = diagnosis.findings.size();
   add_certificate_findings(health_check.cluster.dir, diagnosis);
   add_discarded_events_findings(health_check.cluster.dir, diagnosis);
+  if (diagnosis.findings.size() > findings_of_group && diagnosis.verdict == Diagnosis::Verdict::healthy)
+    diagnosis.verdict = Diagnosis::Verdict::degraded;
   if (options.json) print_json(diagnosis_json(health_check, diagnosis));
   else print_diagnosis(health_check, diagnosis);
   if (!report.empty()) write_report(report, health_check, diagnosis);

@@ -27,11 +27,11 @@ struct RaftClientRig : ClientRig {
     out.view = ViewNumber(term);
     hear(out);
   }
-  void hear_status(std::uint32_t from, std::uint64_t term, const std::string& role) {
+  void hear_status(std::uint32_t from, std::uint64_t term, ReplicaRole role) {
     StatusReport report;
     report.replica = ReplicaId(from);
     report.engine = "raft";
-    report.role = replica_role_named(role).value();
+    report.role = role;
     report.view = ViewNumber(term);
     hear(from, encode_frame(report));
   }
@@ -78,15 +78,15 @@ BOOST_AUTO_TEST_CASE(all_are_asked_while_no_leader_is_known) {
 
 BOOST_AUTO_TEST_CASE(the_leader_is_learnt_from_a_status) {
   RaftClientRig rig;
-  rig.hear_status(0, 3, "follower");
-  rig.hear_status(1, 3, "leader");
+  rig.hear_status(0, 3, ReplicaRole::follower);
+  rig.hear_status(1, 3, ReplicaRole::leader);
   rig.submit();
   BOOST_TEST(rig.sent() == "1 ");
 }
 
 BOOST_AUTO_TEST_CASE(a_redirection_is_followed_at_once_and_is_no_outcome) {
   RaftClientRig rig;
-  rig.hear_status(0, 3, "leader");
+  rig.hear_status(0, 3, ReplicaRole::leader);
   rig.submit();
   rig.submit(4);
   BOOST_TEST(rig.sent() == "0 0 ");
@@ -113,7 +113,7 @@ BOOST_AUTO_TEST_CASE(who_answered_last_is_asked_until_more_is_known) {
 
 BOOST_AUTO_TEST_CASE(after_one_timeout_all_are_asked_until_the_leader_replies) {
   RaftClientRig rig;
-  rig.hear_status(0, 3, "leader");
+  rig.hear_status(0, 3, ReplicaRole::leader);
   rig.submit();
   rig.after(600ms);
   rig.hear_executed(1, 3);
@@ -127,8 +127,8 @@ BOOST_AUTO_TEST_CASE(after_one_timeout_all_are_asked_until_the_leader_replies) {
 
 BOOST_AUTO_TEST_CASE(a_later_term_counts_more) {
   RaftClientRig rig;
-  rig.hear_status(0, 5, "leader");
-  rig.hear_status(1, 4, "leader");  // it does not know yet
+  rig.hear_status(0, 5, ReplicaRole::leader);
+  rig.hear_status(1, 4, ReplicaRole::leader);  // it does not know yet
   rig.submit();
   BOOST_TEST(rig.sent() == "0 ");
   rig.hear_redirection(2, 4, 1);
@@ -154,7 +154,7 @@ BOOST_AUTO_TEST_CASE(redirections_cannot_loop) {
 
 BOOST_AUTO_TEST_CASE(a_leader_that_steps_down_and_its_followers_are_none_either) {
   RaftClientRig rig;
-  rig.hear_status(1, 3, "leader");
+  rig.hear_status(1, 3, ReplicaRole::leader);
   rig.submit();
   rig.sent();
   for (int i = 0; i < 100; ++i) {
@@ -162,7 +162,7 @@ BOOST_AUTO_TEST_CASE(a_leader_that_steps_down_and_its_followers_are_none_either)
     rig.hear_redirection(0, 3, 1);  // replica 0 still names the old leader
   }
   BOOST_TEST(rig.sent() == "");
-  rig.hear_status(1, 3, "leader");  // its own word counts
+  rig.hear_status(1, 3, ReplicaRole::leader);  // its own word counts
   BOOST_TEST(rig.sent() == "1 ");
 }
 
@@ -179,9 +179,9 @@ BOOST_AUTO_TEST_CASE(without_a_leader_it_looks_for_one_now_and_then) {
   BOOST_TEST(rig.sent() == "");
   rig.after(60ms);
   BOOST_TEST(rig.sent() == "0? 1? 2? ");
-  rig.hear_status(0, 4, "candidate");
+  rig.hear_status(0, 4, ReplicaRole::candidate);
   BOOST_TEST(rig.sent() == "");
-  rig.hear_status(2, 4, "leader");
+  rig.hear_status(2, 4, ReplicaRole::leader);
   BOOST_TEST(rig.sent() == "2 ");
   rig.after(100ms);
   BOOST_TEST(rig.sent() == "");  // found
@@ -192,7 +192,7 @@ BOOST_AUTO_TEST_CASE(without_a_leader_it_looks_for_one_now_and_then) {
 // The leader died; the others have not noticed and still name it.
 BOOST_AUTO_TEST_CASE(the_client_searches_when_the_leader_does_not_answer) {
   RaftClientRig rig;
-  rig.hear_status(0, 3, "leader");
+  rig.hear_status(0, 3, ReplicaRole::leader);
   rig.submit();
   rig.sent();
   rig.after(600ms);
@@ -201,7 +201,7 @@ BOOST_AUTO_TEST_CASE(the_client_searches_when_the_leader_does_not_answer) {
   BOOST_TEST(rig.sent() == "");
   rig.after(10ms);
   BOOST_TEST(rig.sent() == "0? 1? 2? ");
-  rig.hear_status(1, 4, "leader");
+  rig.hear_status(1, 4, ReplicaRole::leader);
   BOOST_TEST(rig.sent() == "1 ");
 }
 
