@@ -20,6 +20,7 @@
 #include "app/gateway/routes.hpp"
 #include "app/node/monitoring/log_queue.hpp"
 #include "app/node/monitoring/systemd.hpp"
+#include "app/node/os/scheduling.hpp"
 
 namespace breakwater::cli {
 
@@ -109,6 +110,7 @@ std::string token_file_of(const GatewayArguments& a, const ClusterDir& cluster, 
 }
 
 int serve_group(const GlobalOptions& options, GatewayArguments& a) {
+  prefer_throughput();  // each write passes through several threads
   const ClusterDir cluster = open_cluster(options.cluster());
   keys_of_client(cluster, asking_client(cluster));  // report a missing key now, and not to each caller
   expect_files_for(cluster);
