@@ -68,7 +68,7 @@ void ClientProxy::follow(std::unique_ptr<RoutingPolicy> routing_policy, Clock::t
 }
 
 void ClientProxy::sign_and_encode(Pending& pending) {
-  if (routing_policy_->signs_requests()) {
+  if (routing_policy_->signs_requests) {
     pending.request.signature = signer_.sign(request_statement(identity_.cluster, pending.request));
   }
   pending.frame = encode_frame(pending.request);

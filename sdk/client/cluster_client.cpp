@@ -7,11 +7,23 @@
 #include "crypto/transport_key.hpp"
 #include "sdk/client/private_numbers.hpp"
 #include "sdk/client/request_numbers.hpp"
-#include "sdk/client/routing_policies.hpp"
 
 namespace breakwater {
 
 namespace {
+struct RoutingPolicyRow {
+  std::string_view engine;
+  std::unique_ptr<RoutingPolicy> (*make)(const Quorums& quorums);
+};
+constexpr RoutingPolicyRow kRoutingPolicies[] = {{"pbft", pbft_routing_policy}, {"raft", raft_routing_policy}};
+
+// The client signs requests if the engine requires it, unless `bench` overrides that to measure its cost.
+std::unique_ptr<RoutingPolicy> routing_policy_of(const Configuration& configuration, const BenchSettings& bench) {
+  auto policy = row_of_engine(kRoutingPolicies, configuration.engine).make(configuration.quorums());
+  if (bench.insecure_unsigned_requests || bench.signed_requests) policy->signs_requests = bench.signed_requests;
+  return policy;
+}
+
 std::shared_ptr<NumberSource> numbers_from(const std::filesystem::path& client_dir, std::uint64_t at_a_time) {
   // A directory that is mounted as a secret cannot hold a counter.
   if (::access(client_dir.c_str(), W_OK) != 0) return std::make_shared<PrivateNumbers>(random_u64);

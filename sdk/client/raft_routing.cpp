@@ -7,10 +7,8 @@ namespace {
 // A term has at most one leader. News about a later term replaces news about an earlier one.
 class RaftRoutingPolicy final : public RoutingPolicy {
  public:
-  explicit RaftRoutingPolicy(const Quorums& quorums) : quorums_(quorums) {}
+  explicit RaftRoutingPolicy(const Quorums& quorums) : RoutingPolicy(quorums, false) {}
 
-  Quorums quorums() const override { return quorums_; }
-  bool signs_requests() const override { return false; }
   std::optional<ReplicaId> presumed_leader(ViewNumber) const override {
     return reaches_leader_ ? leader_ : std::nullopt;
   }
@@ -38,7 +36,7 @@ class RaftRoutingPolicy final : public RoutingPolicy {
 
   bool redirected(ReplicaId from, const Reply& reply) {
     if (reply.view < term_) return false;
-    if (!reply.leader || *reply.leader == from || !quorums_.has(*reply.leader)) {
+    if (!reply.leader || *reply.leader == from || !quorums().has(*reply.leader)) {
       denied(from, reply.view);
       return false;
     }
@@ -65,7 +63,6 @@ class RaftRoutingPolicy final : public RoutingPolicy {
     return is_another;
   }
 
-  Quorums quorums_;
   ViewNumber term_;
   Known known_ = Known::nothing;
   std::optional<ReplicaId> leader_;

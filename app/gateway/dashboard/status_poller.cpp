@@ -11,7 +11,6 @@
 #include "app/gateway/dashboard/audit_runner.hpp"
 #include "app/gateway/dashboard/report_reader.hpp"
 #include "core/printable.hpp"
-#include "sdk/client/routing_policies.hpp"
 
 namespace breakwater::gateway {
 
