@@ -91,7 +91,7 @@ std::optional<std::string> noise_in(const Headline& headline, const std::vector<
     return fmt::format("other programs took {} of its processors", percent(foreign / seconds));
   for (const Cost& cost : headline.costs) {
     if (cost.ratio.high > kMaxIntervalFactor * cost.ratio.low)
-      return fmt::format("its {} pairs of measurements disagree widely", headline.pairs);
+      return fmt::format("its {} rounds disagree widely", headline.pairs);
   }
   return std::nullopt;
 }

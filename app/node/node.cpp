@@ -55,11 +55,11 @@ Node::Node(NodeParts parts)
           {parts_.reconfigurator, parts_.host, parts_.cluster, parts_.cluster_file, parts_.clocks, parts_.log}),
       events_(parts_.log),
       trace_buffer_(parts_.self, parts_.clocks, parts_.machine, trace_file_of(parts_)) {
-  parts_.host.before_reconfigure = [this] {
-    // An id may belong to other keys next.
+  parts_.host.on_reconfigure = [this] {
+    // An id may belong to other keys now.
     for (ReplicaId id; id.value < kMaxReplicas; id = id.next()) admission_queue_.forget(Principal::of(id));
+    enter_configuration();
   };
-  parts_.host.after_reconfigure = [this] { enter_configuration(); };
   admission_queue_.on_drop = [this](RejectReason reason) { replica_.count_rejected(reason); };
   admission_queue_.on_flood = [this](const Principal& principal, auto time) {
     on_flood(principal, std::chrono::nanoseconds(time));

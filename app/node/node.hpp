@@ -47,7 +47,7 @@ class Node {
 
   explicit Node(NodeParts parts);
   ~Node() {
-    parts_.host.before_reconfigure = parts_.host.after_reconfigure = nullptr;
+    parts_.host.on_reconfigure = nullptr;
     parts_.host.message_sender().on_send = nullptr;
     parts_.host.message_sender().on_transmit = nullptr;
   }

@@ -19,7 +19,6 @@ ProcessHost::ProcessHost(const ClusterConfig& cluster, Options options, spdlog::
       strategy_(options_.byzantine.value_or("")) {}
 
 std::expected<EngineParts, std::string> ProcessHost::make_parts(const Assignment& assignment) {
-  if (before_reconfigure) before_reconfigure();
   // A frame of this configuration must not go out under the next keys.
   sender_.release(LinkFaults::Clock::time_point::max());
   const ChainEntry& latest = assignment.chain.latest();
@@ -54,7 +53,7 @@ std::expected<EngineParts, std::string> ProcessHost::make_parts(const Assignment
   }
 
   announce(assignment, before, has_reconfigured);
-  if (after_reconfigure) after_reconfigure();
+  if (on_reconfigure) on_reconfigure();
   return engine_parts;
 }
 

@@ -67,8 +67,8 @@ class ProcessHost final : public ReplicaHost {
   bool may_have_lied() const { return may_have_lied_; }
   adversary::ReplicaFaults* faults() { return faults_.get(); }  // null without fault injection
 
-  // Called before the adapter is replaced, and after.
-  std::function<void()> before_reconfigure, after_reconfigure;
+  // Called once the adapter and the connections are those of the next configuration.
+  std::function<void()> on_reconfigure;
 
  private:
   ReplicaTransportConfig transport_config() const;

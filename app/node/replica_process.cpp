@@ -197,9 +197,11 @@ RunResult run_on_disk(const Inputs& in, const HostParts& parts) {
     return !noted_stop_signal() && std::filesystem::exists(in.data_dir) ? Node::kOpenStoreAgain : code;
   if (!mark_lost_store(in.lasting_data_dir(), opened->store.head().transactions))
     log.error("{} takes no mark of the lost store; never start this replica on a copy of it", in.data_dir.string());
+  // If only the log is lost, the disk saves its content when it closes.
+  const char* const unless = opened->disk->lmdb().check_in_place() ? "; start it again, and if it refuses, run: "
+                                                                   : "; unless you can put that very file back, run: ";
   if (!code && !code.error().is_transient)
-    code.error().message +=
-        "; unless you can put that very file back, run: " + lost_store_command(in.data_dir / "store", options.id);
+    code.error().message += unless + lost_store_command(in.data_dir / "store", options.id);
   return code;
 }
 

@@ -41,8 +41,8 @@ std::optional<std::uint64_t> Batcher::linger_time(const RequestQueue& requests, 
                                                   const Timing& timing) const {
   const std::size_t waiting = requests.unproposed(), in_flight = requests.size() - waiting;
   const auto has = [&](std::size_t wanted) { return waiting >= std::min(wanted, max_batch_requests_); };
-  // Two equal groups of clients would take turns forever, so a second slot needs one request more. With half a batch,
-  // the votes cost too little to be worth a wait.
+  // Two equal groups of clients would alternate forever and never share a slot, so a second slot needs one more
+  // request. Half a batch is always enough.
   const std::size_t expected = std::min(expected_ + (open > 0 && expected_ > 1 ? 1 : 0), max_batch_requests_ / 2);
   const bool is_far = timing.round_trip_ticks(tick_us_) > 0, is_complete = is_far || has(expected);
   if (open == 0) return is_complete ? 0 : std::min(slot_time_ / 2, tick_us_);

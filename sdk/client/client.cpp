@@ -178,6 +178,7 @@ class Client::Inner {
   static constexpr std::chrono::milliseconds kMaxSleep{10}, kIdlePause{50}, kOpenLinks{100}, kProbeInterval{500};
   static constexpr std::chrono::seconds kReconnect{3};
   static constexpr std::size_t kBundleBytes = std::size_t{32} * 1024;
+  static constexpr std::size_t kMaxUnbundledInFlight = 4;
   static constexpr std::size_t kMaxBundlesInFlight = 128, kMaxCommandsInFlight = 16 * kMaxCommandsPerRequest;
 
   // The other half of the window is left for a difference between the clocks.
@@ -282,10 +283,10 @@ class Client::Inner {
     return is_full ? first.since : linger_.due(waiting_.size(), first.since);
   }
 
-  // A sleep counts whole milliseconds. The caller holds the mutex.
+  // The time until the next bundle is due, or kMaxSleep if none can go. The caller holds the mutex.
   std::chrono::milliseconds time_to_bundle() const {
-    const bool has_room =
-        in_flight_.size() < (bundles() ? kMaxBundlesInFlight : 4) && commands_in_flight_ < kMaxCommandsInFlight;
+    const bool has_room = in_flight_.size() < (bundles() ? kMaxBundlesInFlight : kMaxUnbundledInFlight) &&
+                          commands_in_flight_ < kMaxCommandsInFlight;
     return has_room && !waiting_.empty() ? std::chrono::round<std::chrono::milliseconds>(bundle_due() - Clock::now())
                                          : kMaxSleep;
   }

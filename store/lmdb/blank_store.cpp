@@ -37,7 +37,7 @@ std::expected<void, StoreError> create_blank_store(const std::filesystem::path& 
   if (auto made = Store::make_blank(content, replica, std::move(records)); !made) return made;
   const std::filesystem::path fresh = directory / "data.mdb.fresh";
   std::error_code reported_below;
-  std::filesystem::remove(fresh, reported_below);
+  for (const auto& left : {fresh, directory / "wal"}) std::filesystem::remove(left, reported_below);
   int status = ::mkdir(directory.c_str(), S_IRWXU) == 0 || errno == EEXIST ? 0 : errno;
   MDB_env* env = nullptr;
   if (status == 0) status = mdb_env_create(&env);

@@ -254,10 +254,10 @@ FileCheck check_file(ByteView bytes, std::optional<std::uint64_t> last_good, con
   }
   std::expected<Memtable, Damage> log;
   // If the manifest cannot be looked up, the walk finds the damage.
-  if (const auto manifest = meta_value(*file, meta, erased_manifest()->key); manifest && *manifest && replay) {
+  if (const auto manifest = meta_value(*file, meta, as_bytes(kWalManifestKey)); manifest && *manifest && replay) {
     log = replay(**manifest);
     if (!log) {
-      check.fault = log.error();
+      check.fault = check_meta_pages(*file, last_good).value_or(log.error());  // the manifest may be an old one
       return check;
     }
     log->insert(erased_manifest());

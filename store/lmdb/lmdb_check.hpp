@@ -10,7 +10,7 @@ namespace breakwater {
 struct FileCheck {
   std::uint64_t pages = 0, free_pages = 0;  // up to LMDB's last page
   std::uint64_t transaction = 0;            // LMDB's transaction number
-  std::optional<std::string> fault;         // a fault in the pages; if set, the content was only partly read
+  std::optional<std::string> fault;         // in the pages or the log; if set, the content was only partly read
   ContentCheck content;
   std::uint64_t bytes_read = 0;
 
@@ -23,7 +23,7 @@ struct FileCheck {
 // - each tree has the recorded depth and the recorded number of pages and entries;
 // - each page of the file is in exactly one place: one tree, or the free list;
 // - the content matches the store's head (store/content_check.hpp);
-// - the other meta page belongs to the previous transaction, according to both its number and the head in its tree.
+// - the other meta page has the previous transaction's number, and no later head in its tree.
 //   Otherwise a damaged number could bring back a state from before the last promise. A tree without a head
 //   passes too: it is older than any promise.
 // The check skips bytes that are never read: in free pages, after the last page, and between the nodes of a page.

@@ -338,7 +338,7 @@ std::expected<std::unique_ptr<LmdbDisk>, StoreError> LmdbDisk::open(const std::f
   return std::unique_ptr<LmdbDisk>(new LmdbDisk(std::move(e)));
 }
 
-// We lock the directory itself, so that it contains only LMDB's two files.
+// We lock the directory itself, so that the lock needs no file.
 bool LmdbDisk::Environment::lock_directory(int& fd, int kind) const {
   fd = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   return fd >= 0 && ::flock(fd, kind | LOCK_NB) == 0;

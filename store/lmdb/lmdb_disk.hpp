@@ -6,7 +6,6 @@
 #include <memory>
 
 #include "store/disk.hpp"
-#include "store/lmdb/lmdb_files.hpp"
 #include "store/lmdb/salvage.hpp"
 
 namespace breakwater {
@@ -43,7 +42,7 @@ class LmdbDisk final : public Disk {
   ~LmdbDisk() override;
 
   std::expected<void, StoreError> commit(std::span<const Record> records) override;
-  // Like commit(), for records that lie apart.
+  // Like commit(), but takes pointers, so that a flush need not copy the memtable.
   std::expected<void, StoreError> commit_all(std::span<const Record* const> records);
   bool may_have_space() override;
   std::expected<void, StoreError> check_in_place() const override;

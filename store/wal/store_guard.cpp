@@ -267,6 +267,8 @@ std::expected<TrustedStore, StoreError> open_trusted(const std::filesystem::path
     trusted.fixed.push_back(std::move(*fixed));
   }
   if (auto started = trusted.disk->start_log(); !started) return std::unexpected(std::move(started.error()));
+  if (!trusted.disk->has_log())
+    trusted.fixed.emplace_back("the disk is too full for a write-ahead log, so votes are slower; free space on it");
   return trusted;
 }
 

@@ -18,7 +18,7 @@ struct GuardVerdict {
 // Checks the store's files in `directory` (store/lmdb/lmdb_check.hpp) in a child process. A crash, even from an
 // unreadable sector, ends only the child and counts as damage. Refuses a store that a process has open, and locks
 // others out while it reads. The function forks, so this process must have no LMDB environment open, and no thread
-// but that of its log. The child ends with this process.
+// but the one that logs. The child ends with this process.
 std::expected<GuardVerdict, StoreError> check_in_child(const std::filesystem::path& directory);
 
 // Reads the whole store of a running replica in a child process, before the caller reads it. The replica checked the
@@ -40,13 +40,13 @@ std::expected<CheckedDisk, StoreError> open_checked(const std::filesystem::path&
 struct TrustedStore {
   std::unique_ptr<WalDisk> disk;
   Store store;
-  std::vector<std::string> fixed;  // one log line per repair
+  std::vector<std::string> fixed;  // one warning for each repair, and for a missing log
 };
 
 // Prepares a store for its replica. First, if a write had failed, it copies what the disk really holds. Then it checks
 // the file like check_in_child() and opens it as the store of `identity`. Last, it drops
-// damaged data that the replica need not remember (store/repair.hpp). Other damage is an error. The disk has started
-// its log.
+// damaged data that the replica need not remember (store/repair.hpp). Other damage is an error. Then it starts
+// the write-ahead log, if there is space.
 std::expected<TrustedStore, StoreError> open_trusted(const std::filesystem::path& directory,
                                                      const StoreIdentity& identity);
 

@@ -13,7 +13,8 @@ namespace breakwater {
 
 namespace {
 
-constexpr std::size_t kTailBytes = 128;  // with the signature of a batch's last request
+// A batch is recognized by its last bytes, which include the signature of its last request.
+constexpr std::size_t kTailBytes = 128;
 constexpr std::size_t kRecordOverheadBytes = 14;
 
 std::string_view tail_of(const Bytes& value) {
@@ -22,18 +23,21 @@ std::string_view tail_of(const Bytes& value) {
 
 }  // namespace
 
-std::expected<Wal, StoreError> Wal::create(const std::filesystem::path& directory) {
+std::expected<Wal, StoreError> Wal::create(const std::filesystem::path& directory, std::uint64_t generation) {
   const ShortHashKey key = random_short_hash_key();
   auto file = WalFile::create(directory, key);
   if (!file) return std::unexpected(file.error());
-  return Wal(std::move(*file), key);
+  Wal log(std::move(*file), key);
+  log.end_.generation = generation;
+  return log;
 }
 
 std::expected<Wal, StoreError> Wal::replay(const std::filesystem::path& directory, ByteView manifest, OpenMode mode) {
   Reader in(unseal_value(Table::meta, as_bytes(kWalManifestKey), manifest).value_or(ByteView()));
   const auto key = in.fixed<ShortHashKey>();
   const WalPosition flushed{in.u64(), in.u32()};
-  if (in.failed()) return std::unexpected(StoreError{"the manifest in " + directory.string() + " is damaged"});
+  if (in.failed())
+    return std::unexpected(StoreError{"the manifest of the write-ahead log in " + directory.string() + " is damaged"});
   auto file = WalFile::open(directory, key, mode);
   if (!file) return std::unexpected(file.error());
   Wal log(std::move(*file), key);
@@ -47,6 +51,7 @@ std::expected<Wal, StoreError> Wal::replay(const std::filesystem::path& director
     retained.insert(*vote);
   }
   log.begin_generation(std::move(retained));
+  log.may_append_ = false;
   if (done) done = log.catch_up();
   if (done && mode == OpenMode::read_write) done = log.check_end();
   if (done && mode == OpenMode::read_write && log.last_) {  // its sync may have failed, or never begun
@@ -70,12 +75,11 @@ std::expected<void, StoreError> Wal::catch_up() {
 bool Wal::has_room_for(std::span<const Record> records) const {
   std::size_t bytes = 0;
   for (const Record& r : records) bytes += kRecordOverheadBytes + r.key.size() + (r.value ? r.value->size() : 0);
-  return end_.generation > 0 && WalFile::after(end_, bytes);
+  return may_append_ && WalFile::after(end_, bytes);
 }
 
-// The memtable gets what a replay would give it.
+// It decodes what it has written, so that the memtable is the same as after a replay.
 std::expected<void, StoreError> Wal::append(std::span<const Record> records) {
-  if (records.empty()) return {};
   const Bytes transaction = encode(records);
   if (auto written = file_.write(end_, transaction); !written) return written;
   const bool decodes = apply(transaction);
@@ -126,7 +130,7 @@ bool Wal::apply(ByteView transaction) {
   return true;
 }
 
-// The next generation overwrites the previous one, so no vote is retained twice.
+// A vote can stay for only one flush, because the generation after the next overwrites its half of the file.
 Memtable Wal::votes_to_retain(std::span<const Record> records) const {
   Memtable votes;
   for (const RecordPtr& record : memtable_) {
@@ -148,13 +152,14 @@ Record Wal::next_manifest(const Memtable& retained) const {
 void Wal::begin_generation(Memtable retained) {
   memtable_ = retained_ = std::move(retained);
   end_ = {end_.generation + 1, 0};
-  last_ = to_read_back_ = std::nullopt;
+  last_.reset();
+  may_append_ = true;
   batches_.clear();
 }
 
-bool Wal::has_recent_record() {
-  const std::optional<WalPosition> recent = std::exchange(to_read_back_, last_);
-  return !recent || file_.read(*recent).value_or(std::nullopt).has_value();
+bool Wal::read_back() const {
+  const auto found = file_.read(last_.value_or(end_));
+  return !may_append_ || (found && found->has_value() == last_.has_value());
 }
 
 }  // namespace breakwater

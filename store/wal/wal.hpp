@@ -11,8 +11,8 @@ namespace breakwater {
 // One thread. The errors are those of WalFile.
 class Wal {
  public:
-  // Makes an empty log with a new key. It takes no transaction before its first generation begins.
-  static std::expected<Wal, StoreError> create(const std::filesystem::path& directory);
+  // Makes an empty log with a new key. It takes no transaction until a flush ends `generation`.
+  static std::expected<Wal, StoreError> create(const std::filesystem::path& directory, std::uint64_t generation);
   // Replays the log that the sealed `manifest` names. It takes no further transaction, because its last generation
   // may end in a torn record. For a writer, it also checks the end, and makes sure that the last record is durable.
   static std::expected<Wal, StoreError> replay(const std::filesystem::path& directory, ByteView manifest,
@@ -23,7 +23,8 @@ class Wal {
   std::expected<void, StoreError> check_end() const { return file_.check_nothing_follows(end_); }
 
   bool has_room_for(std::span<const Record> records) const;
-  // Writes and syncs one transaction, for which there must be room. After an error, the memtable is unchanged.
+  // Writes and syncs a transaction that is not empty and has room. After an error, the memtable is unchanged,
+  // and the caller must append no more.
   std::expected<void, StoreError> append(std::span<const Record> records);
 
   // A flush takes three steps. The first chooses the votes that stay in the log, if the flush also commits `records`.
@@ -33,8 +34,8 @@ class Wal {
   // The third follows once that is durable.
   void begin_generation(Memtable retained);
 
-  // Reads back the record that was the last one at the previous call. Returns false if the file has lost it.
-  bool has_recent_record();
+  // Returns false if the file has lost the last transaction, or is another log.
+  bool read_back() const;
   const Memtable& memtable() const { return memtable_; }
   int descriptor() const { return file_.descriptor(); }
 
@@ -46,7 +47,8 @@ class Wal {
   WalFile file_;
   ShortHashKey key_;
   WalPosition end_;
-  std::optional<WalPosition> last_, to_read_back_;  // records of this generation
+  std::optional<WalPosition> last_;  // of this generation's last transaction
+  bool may_append_ = false;
   Memtable memtable_;
   Memtable retained_;  // what the last flush left in the previous generation
   // This generation's long values of the journal, by their last bytes. One decided slot may refer to each.

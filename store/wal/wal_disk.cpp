@@ -7,17 +7,22 @@
 #include <thread>
 
 #include "core/assert.hpp"
+#include "store/files/durable_file.hpp"
+#include "store/head.hpp"
+#include "store/layout.hpp"
 
 namespace breakwater {
 
 namespace {
 
-constexpr std::uint64_t kChecksPerReadBack = 32;
+constexpr std::uintmax_t kMinFreeBytes = 4 * WalFile::kFileBytes;  // a log must not take the space that its flush needs
 // A reader may meet a sector that is being written, or a generation that has just ended.
 constexpr int kReplayAttempts = 8;
 constexpr std::chrono::milliseconds kReplayPause(5);
 
-bool holds_state(Table table) { return table == Table::leaves || table == Table::roots || table == Table::staging; }
+bool is_checkpoint_table(Table table) {
+  return table == Table::leaves || table == Table::roots || table == Table::staging;
+}
 
 }  // namespace
 
@@ -27,8 +32,32 @@ std::expected<std::unique_ptr<WalDisk>, StoreError> WalDisk::open(const std::fil
   if (!lmdb) return std::unexpected(lmdb.error());
   std::unique_ptr<WalDisk> disk(new WalDisk(std::move(*lmdb), mode));
   if (mode == OpenMode::read_only) return disk;
-  if (auto replayed = disk->replay_log(); !replayed) return std::unexpected(replayed.error());
+  auto done = disk->replay_log();
+  if (done && !disk->log_) done = disk->delete_unnamed_log();
+  if (!done) return std::unexpected(done.error());
   return disk;
+}
+
+// A crash may leave a log that no manifest names. But each flush adds a transaction to LMDB, so a generation's number
+// is never above LMDB's count of them. If it is, LMDB has lost the manifest.
+std::expected<void, StoreError> WalDisk::delete_unnamed_log() {
+  const std::uint64_t flushed = flushed_transactions();
+  if (flushed > 0 && WalFile::newest_generation(lmdb_->path()) > flushed) {
+    return std::unexpected(StoreError{fmt::format(
+        "{}/data.mdb is an old copy: its write-ahead log has later votes. Put the newest file back, or bring this "
+        "replica back with 'breakwater group change --replace ID'",
+        where())});
+  }
+  if (::unlink((lmdb_->path() / WalFile::kName).c_str()) == 0) static_cast<void>(sync_directory(lmdb_->path()));
+  return {};
+}
+
+// Returns the count in LMDB's head, or 0 if it has no sound head.
+std::uint64_t WalDisk::flushed_transactions() const {
+  const Bytes sealed = lmdb_->get(Table::meta, head_key()).value_or(std::nullopt).value_or(Bytes());
+  return decode_head(unseal_value(Table::meta, head_key(), sealed).value_or(ByteView()))
+      .value_or(StoreHead())
+      .transactions;
 }
 
 // This also saves the votes of a log that was deleted or replaced meanwhile.
@@ -44,7 +73,9 @@ std::expected<void, StoreError> WalDisk::start_log() {
     if (auto flushed = flush({}); !flushed && !flushed.error().no_space) return flushed;
     if (log_) return {};
   }
-  auto log = Wal::create(lmdb_->path());
+  std::error_code is_unknown;
+  if (std::filesystem::space(lmdb_->path(), is_unknown).available < kMinFreeBytes) return {};
+  auto log = Wal::create(lmdb_->path(), flushed_transactions());
   if (!log && log.error().no_space) return {};
   if (!log) return std::unexpected(log.error());
   own_log_ = identity_of(log_.emplace(std::move(*log)).descriptor(), "");
@@ -56,17 +87,26 @@ std::expected<void, StoreError> WalDisk::commit(std::span<const Record> records)
     return std::unexpected(StoreError{where() + ": an earlier transaction failed; this replica must stop"});
   const auto begun = std::chrono::steady_clock::now();
   auto done = write(records);
-  if (done) done = check_files();  // after the sync, so that no moment is missed
+  if (done) done = check_in_place();  // after the sync, so that no moment is missed
   has_failed_ = !done && !done.error().no_space;
   if (done && on_commit) on_commit(std::chrono::steady_clock::now() - begun);
   return done;
 }
 
 std::expected<void, StoreError> WalDisk::write(std::span<const Record> records) {
-  const bool is_checkpoint = std::ranges::any_of(records, holds_state, &Record::table);
-  if (own_log_ && !is_checkpoint && log_->has_room_for(records)) return log_->append(records);
+  if (records.empty()) return {};
+  const bool is_checkpoint = std::ranges::any_of(records, is_checkpoint_table, &Record::table);
+  is_log_overwritten_ |= own_log_ && note_log_modified() && !log_->read_back();
+  if (is_log_overwritten_) return check_in_place();
+  if (own_log_ && !is_checkpoint && log_->has_room_for(records)) {
+    auto appended = log_->append(records);
+    note_log_modified();
+    if (appended || !appended.error().no_space) return appended;
+    own_log_.reset();  // reserved space can still run out, with copy-on-write or a lowered limit
+  }
   auto flushed = flush(records);
-  return flushed && is_checkpoint && wants_log_ && !log_ ? start_log() : flushed;
+  if (flushed && is_checkpoint && wants_log_ && !log_) static_cast<void>(start_log());  // it works without one
+  return flushed;
 }
 
 // Commits the memtable and `records` to LMDB. Our own log then begins a generation, and any other log is deleted.
@@ -92,14 +132,17 @@ std::expected<void, StoreError> WalDisk::flush(std::span<const Record> records) 
   return {};
 }
 
-// A file that was overwritten keeps its inode, so only its content tells.
-std::expected<void, StoreError> WalDisk::check_in_place() const {
-  if (own_log_ && ++checks_ % kChecksPerReadBack == 0 && !log_->has_recent_record()) is_log_overwritten_ = true;
-  return check_files();
+// Returns whether the log's time of modification has changed since the last call.
+bool WalDisk::note_log_modified() const {
+  std::error_code is_missing;
+  const auto time = std::filesystem::last_write_time(lmdb_->path() / WalFile::kName, is_missing);
+  return std::exchange(log_modified_, time) != time;
 }
 
-std::expected<void, StoreError> WalDisk::check_files() const {
+// A file that was overwritten keeps its inode, so only its content tells.
+std::expected<void, StoreError> WalDisk::check_in_place() const {
   if (auto in_place = lmdb_->check_in_place(); !in_place || !own_log_) return in_place;
+  is_log_overwritten_ |= note_log_modified() && !log_->read_back();
   const std::optional<FileIdentity> found = identity_of(AT_FDCWD, lmdb_->path() / WalFile::kName);
   if (found && found->is_same_file(*own_log_) && found->bytes == own_log_->bytes && !is_log_overwritten_) return {};
   return std::unexpected(StoreError{
@@ -122,7 +165,7 @@ std::expected<void, StoreError> WalDisk::replay_log() const {
 }
 
 std::expected<void, StoreError> WalDisk::follow_writer(Table table) const {
-  if (mode_ == OpenMode::read_write || holds_state(table)) return {};
+  if (mode_ == OpenMode::read_write || is_checkpoint_table(table)) return {};
   for (int attempt = 1;; ++attempt) {
     auto replayed = replay_log();
     if (replayed) return {};
@@ -138,7 +181,7 @@ bool WalDisk::has_writer_flushed() const {
 }
 
 const Record* WalDisk::logged(Table table, ByteView key) const {
-  if (!log_ || holds_state(table)) return nullptr;
+  if (!log_ || is_checkpoint_table(table)) return nullptr;
   const auto found = log_->memtable().find(ByTableAndKey::Key(table, as_text(key)));
   return found == log_->memtable().end() ? nullptr : found->get();
 }
@@ -146,7 +189,7 @@ const Record* WalDisk::logged(Table table, ByteView key) const {
 // It returns a copy, because a reader's memtable changes with each read. The manifest is hidden from callers.
 std::vector<RecordPtr> WalDisk::logged_from(Table table, ByteView from) const {
   std::vector<RecordPtr> records;
-  if (!log_ || holds_state(table)) return records;
+  if (!log_ || is_checkpoint_table(table)) return records;
   const Memtable& all = log_->memtable();
   for (auto at = all.lower_bound(ByTableAndKey::Key(table, as_text(from))); at != all.end() && (*at)->table == table;)
     records.push_back(*at++);
@@ -160,13 +203,13 @@ std::expected<std::optional<Bytes>, StoreError> WalDisk::get(Table table, ByteVi
     if (auto current = follow_writer(table); !current) return std::unexpected(current.error());
     if (const Record* const record = logged(table, key)) return record->value;
     auto value = lmdb_->get(table, key);
-    if (holds_state(table) || attempt == kReplayAttempts || !has_writer_flushed()) return value;
+    if (is_checkpoint_table(table) || attempt == kReplayAttempts || !has_writer_flushed()) return value;
   }
 }
 
-// A reader begins again if LMDB's first piece is of another generation than its memtable.
+// Merges the memtable with LMDB. A reader starts again if the writer flushed before the first read of LMDB.
 std::expected<void, StoreError> WalDisk::scan(Table table, ByteView from, const RecordVisitor& visit) const {
-  if (holds_state(table)) return lmdb_->scan(table, from, visit);
+  if (is_checkpoint_table(table)) return lmdb_->scan(table, from, visit);
   for (int attempt = 1;; ++attempt) {
     if (auto current = follow_writer(table); !current) return current;
     const std::vector<RecordPtr> newer = logged_from(table, from);
@@ -204,10 +247,10 @@ std::expected<void, StoreError> WalDisk::find_replaced(
   });
 }
 
-// It scans from LMDB's last key. Only if the log has erased that key, it must scan the whole table.
+// It scans from LMDB's last key, or the whole table if the log has erased that key.
 std::expected<std::optional<Bytes>, StoreError> WalDisk::last_key(Table table) const {
   auto flushed = lmdb_->last_key(table);
-  if (!flushed || holds_state(table)) return flushed;
+  if (!flushed || is_checkpoint_table(table)) return flushed;
   std::optional<Bytes> last;
   const auto note = [&](ByteView key, ByteView) {
     last.emplace(key.begin(), key.end());
@@ -220,7 +263,7 @@ std::expected<std::optional<Bytes>, StoreError> WalDisk::last_key(Table table) c
 }
 
 std::expected<std::unique_ptr<FrozenTable>, StoreError> WalDisk::freeze(Table table) {
-  BW_ASSERT(holds_state(table));
+  BW_ASSERT(is_checkpoint_table(table));
   return lmdb_->freeze(table);
 }
 

@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "store/lmdb/lmdb_disk.hpp"
+#include "store/lmdb/lmdb_files.hpp"
 #include "store/wal/wal.hpp"
 
 namespace breakwater {
@@ -17,8 +18,9 @@ class WalDisk final : public Disk {
                                                                   const LmdbDisk::FileVerifier& verify = {});
   // Flushes and deletes the log that it has started. If that fails, the next opening replays the log.
   ~WalDisk() override;
-  // Flushes a replayed log, and creates a new one. A lack of space is no error: each checkpoint then tries again.
+  // Flushes a replayed log, and creates a new one. A nearly full disk is no error: each checkpoint then tries again.
   std::expected<void, StoreError> start_log();
+  bool has_log() const { return own_log_.has_value(); }
 
   std::expected<void, StoreError> commit(std::span<const Record> records) override;
   bool may_have_space() override { return lmdb_->may_have_space(); }
@@ -43,7 +45,9 @@ class WalDisk final : public Disk {
   WalDisk(std::unique_ptr<LmdbDisk> lmdb, OpenMode mode) : lmdb_(std::move(lmdb)), mode_(mode) {}
   std::expected<void, StoreError> write(std::span<const Record> records);
   std::expected<void, StoreError> flush(std::span<const Record> records);
-  std::expected<void, StoreError> check_files() const;
+  std::expected<void, StoreError> delete_unnamed_log();
+  std::uint64_t flushed_transactions() const;
+  bool note_log_modified() const;
   std::expected<void, StoreError> replay_log() const;
   std::expected<void, StoreError> follow_writer(Table table) const;
   bool has_writer_flushed() const;
@@ -57,7 +61,7 @@ class WalDisk final : public Disk {
   bool wants_log_ = false;
   std::optional<FileIdentity> own_log_;  // set if this process has created `log_`, and so may append to it
   bool has_failed_ = false;
-  mutable std::uint64_t checks_ = 0;
+  mutable std::filesystem::file_time_type log_modified_;  // after our last write
   mutable bool is_log_overwritten_ = false;
 };
 

@@ -80,7 +80,7 @@ std::optional<WalPosition> WalFile::after(WalPosition at, std::size_t bytes) {
 std::expected<void, StoreError> WalFile::write(WalPosition at, ByteView record) {
   if (write_blocks(offset_of(at), blocks_for(record.size()), at, record) && ::fdatasync(descriptor()) == 0) return {};
   StoreError error = failed_call("write a transaction");
-  error.no_space = error.store_is_sound = false;  // a part of it may be written, so it must not be tried again
+  error.store_is_sound = false;
   return std::unexpected(std::move(error));
 }
 
@@ -116,9 +116,24 @@ std::expected<void, StoreError> WalFile::check_nothing_follows(WalPosition end) 
   return std::unexpected(damage(last, "follows a transaction that the store has lost"));
 }
 
+// Two sectors must agree, so that garbage does not count.
+std::uint64_t WalFile::newest_generation(const std::filesystem::path& directory) {
+  const WalFile log(directory, {}, O_RDONLY);
+  std::uint64_t newest = 0;
+  for (const std::size_t offset : {std::size_t{0}, kFileBytes / 2}) {
+    Block block{};
+    const auto generation_at = [&](std::size_t at) { return Reader(ByteView(block.bytes).subspan(at + 8)).u64(); };
+    if (transfer_all(::pread, log.descriptor(), block.bytes, offset) && generation_at(0) == generation_at(kSectorBytes))
+      newest = std::max(newest, generation_at(0));
+  }
+  return newest;
+}
+
 // The offset counts, so that a write that went to the wrong place is damage.
 std::uint64_t WalFile::checksum_of(ByteView sector, std::size_t offset) const {
-  return short_hash(key_, sector.subspan(sizeof(std::uint64_t))) + offset;
+  ShortHashKey key = key_;
+  for (std::size_t i = 0; i < sizeof offset; ++i) key.bytes[i] ^= static_cast<std::uint8_t>(offset >> (8 * i));
+  return short_hash(key, sector.subspan(sizeof(std::uint64_t)));
 }
 
 bool WalFile::write_blocks(std::size_t offset, std::size_t count, WalPosition at, ByteView record) {

@@ -1,5 +1,5 @@
-// The file of the write-ahead log: records in checksummed sectors. docs/disk.md argues why damage never passes for a
-// torn end.
+// The file of the write-ahead log: one record for each transaction, in checksummed sectors. docs/disk.md argues why
+// damage never passes for a torn end.
 #pragma once
 
 #include <filesystem>
@@ -10,7 +10,7 @@
 
 namespace breakwater {
 
-// Where a record begins. Generations count from 1, and take turns in the two halves of the file.
+// Where a record begins. Generations are above 0, and take turns in the two halves of the file.
 struct WalPosition {
   std::uint64_t generation = 0;
   std::uint32_t block = 0;  // within the generation's half
@@ -31,10 +31,12 @@ class WalFile {
   static std::expected<WalFile, StoreError> create(const std::filesystem::path& directory, const ShortHashKey& key);
   static std::expected<WalFile, StoreError> open(const std::filesystem::path& directory, const ShortHashKey& key,
                                                  OpenMode mode);
+  // Returns the last generation that has a record, or 0, for a log whose key is not known.
+  static std::uint64_t newest_generation(const std::filesystem::path& directory);
   // Returns where the record after one of `bytes` begins, or nothing if that one does not fit into its half.
   static std::optional<WalPosition> after(WalPosition at, std::size_t bytes);
 
-  // Writes a record that fits and is not empty, and syncs it.
+  // Writes a record that fits and is not empty, and syncs it. After an error, any part of it may be written.
   std::expected<void, StoreError> write(WalPosition at, ByteView record);
   // Returns nothing if the file proves that no record was ever synced at this position.
   std::expected<std::optional<Bytes>, StoreError> read(WalPosition at) const;

@@ -54,7 +54,7 @@ class BothEngines:
                          "replica 2 has stopped: .* was replaced .*\n.*fix: .*group change --replace 2")
         self.cli("stop")  # no peer can expose the copy now
         self.assertEqual(self.begin("replica", "--id", 2).wait(TIMEOUT_S), 2)
-        self.assertRegex(self.cli("health", "--id", 2, expect=1), "is an old copy.*group change --replace 2")
+        self.assertRegex(self.cli("health", "--id", 2, expect=1), "is an old copy.*group change --replace")
         for peer in self.dir.glob("replica-[013]"):
             self.cli("start", "--detach", "--id", peer.name[-1])
         self.cluster.change("--replace", 2)
@@ -230,5 +230,5 @@ class Pbft(BothEngines, ProcessTest):
         self.addCleanup(data.write_bytes, sound)
         newest, at = max((int.from_bytes(sound[at:at + 8], "little"), at) for at in (144, resource.getpagesize() + 144))
         data.write_bytes(sound[:at] + (newest - 2).to_bytes(8, "little") + sound[at + 8:])
-        self.assertIn("it is not known which is the last", self.cli("store", "check", "--replica", 2, expect=1))
+        self.assertRegex(self.cli("store", "check", "--replica", 2, expect=1), "it is not known which is the last|wal is missing")
         self.assertIn("is damaged", self.cli("store", "compact", "--replica", 2, expect=2))

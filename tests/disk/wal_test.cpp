@@ -117,14 +117,26 @@ BOOST_AUTO_TEST_CASE(a_deleted_log_stops_the_next_vote_and_loses_no_earlier_one)
   BOOST_TEST((restart(std::nullopt) == content));
 }
 
-BOOST_AUTO_TEST_CASE(an_overwritten_log_is_noticed) {
-  const auto stays_in_place = [&] {
-    for (int tick = 0; tick < 64; ++tick) static_cast<void>(running.disk->check_in_place());
-    return running.disk->check_in_place().has_value();
-  };
-  BOOST_TEST(stays_in_place());
-  write_to_file(scratch.store() / "wal", empty_log);
-  BOOST_TEST(!stays_in_place());
+BOOST_AUTO_TEST_CASE(an_overwritten_log_stops_the_next_vote) {
+  const std::filesystem::path log = scratch.store() / "wal";
+  for (const bool is_same : {true, false}) {
+    write_to_file(log, is_same ? file("wal") : empty_log);
+    std::filesystem::last_write_time(log, std::filesystem::last_write_time(log) + std::chrono::seconds(1));
+    BOOST_TEST(running.store.commit(std::array{Record{Table::journal, Bytes{9}, Bytes{9}}}).has_value() == is_same);
+  }
+}
+
+BOOST_AUTO_TEST_CASE(a_log_without_a_manifest_is_deleted_only_if_it_was_flushed) {
+  const Bytes flushed_log = file("wal");
+  const Digest content = content_of(*running.disk);
+  running.disk = nullptr;
+  const Bytes stopped = file("data.mdb");
+  BOOST_TEST((restart(flushed_log) == content));
+  running = open_trusted(scratch.store(), running.store.identity()).value();
+  for (std::uint8_t n = 0; n < 2; ++n) commit({Table::journal, Bytes{n}, Bytes{n}});
+  write_to_file(copy.store() / "data.mdb", stopped);
+  write_to_file(copy.store() / "wal", file("wal"));
+  BOOST_TEST(!WalDisk::open(copy.store(), OpenMode::read_write).has_value());
 }
 
 BOOST_AUTO_TEST_CASE(a_batch_enters_the_log_once_and_lmdb_once) {

@@ -94,7 +94,7 @@ class Stores(UsedStoresTest):
         flip(self.data_file(1), newest_transaction(self.data_file(1))[0])
         self.assertFalse(self.check(1, expect=1)["sound"])
         self.assertRegex(self.refusal("replica", "--id", 1), "is damaged: the meta pages.*must not vote")
-        self.assertIn("replica-1/store/data.mdb is damaged", self.refusal("log", "--replica", 1))
+        self.assertIn("replica-1/store is damaged", self.refusal("log", "--replica", 1))
         self.refusal("start", "--detach")  # it reports which replica failed, and the others are enough
         Replay(self.cluster, 63, 20, "--desks", 4).expect_all_answered()
 

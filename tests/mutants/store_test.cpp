@@ -102,8 +102,9 @@ BOOST_AUTO_TEST_CASE(failed_write_condemns) {
   const auto store = scratch.path() / "store", file = store / "data.mdb";
   constexpr std::size_t kPage = 4096, kNumber = 16 + 136 - 8;  // offset of a meta page's transaction number
   {
-    TrustedStore trusted = opened(store);
-    static_cast<void>(size_after_work(trusted));
+    opened(store);
+    const auto disk = LmdbDisk::open(store, OpenMode::read_write).value();
+    BOOST_REQUIRE(Store::open(*disk, kOurs)->commit(std::array{Record{Table::leaves, Bytes{1}, Bytes{1}}}).has_value());
   }
   Bytes bytes = content_of_file(file);
   const auto number = [&](std::size_t page) { return Reader(ByteView(bytes).subspan(page * kPage + kNumber)).u64(); };

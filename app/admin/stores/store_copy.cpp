@@ -5,43 +5,64 @@
 
 #include "app/admin/stores/former_stores.hpp"
 #include "app/node/old_copy.hpp"
+#include "store/files/durable_file.hpp"
+#include "store/files/system_errors.hpp"
 #include "store/wal/store_guard.hpp"
 
 namespace breakwater {
 
 namespace {
 
-constexpr int kCopyAttempts = 4;
+constexpr int kCopyAttempts = 6;
+constexpr std::array kStoreFiles{"data.mdb", WalFile::kName};
 
 bool is_plain_file(const std::filesystem::path& file) {
   return std::filesystem::is_regular_file(std::filesystem::symlink_status(file));
 }
 
-// Nobody writes to a former store. It is copied byte by byte, so that the audit also sees its damage.
-void copy_files(const std::filesystem::path& from, const std::filesystem::path& to, bool is_in_use) {
-  if (const std::filesystem::path log = from / WalFile::kName; is_plain_file(log)) {
-    std::filesystem::copy_file(log, to / WalFile::kName);
-    // The copy must hold no vote that a power loss could still take back, or it might convict an honest replica.
-    static_cast<void>(::fdatasync(Descriptor(::open(log.c_str(), O_RDONLY | O_CLOEXEC)).get()));
-  }
-  if (!is_in_use) return static_cast<void>(std::filesystem::copy_file(from / "data.mdb", to / "data.mdb"));
+// Copies a store whose replica may run. LMDB's snapshot begins directly after the log is in memory, because the two
+// do not match if the replica flushes in between. Returns whether it has flushed at all during the copy.
+bool copy_live_files(const std::filesystem::path& from, const std::filesystem::path& to) {
   const auto disk = LmdbDisk::open(from, OpenMode::read_only);
   if (!disk) throw UserError(disk.error().message);
+  const auto manifest = [&] { return (*disk)->get(Table::meta, as_bytes(kWalManifestKey)).value_or(std::nullopt); };
+  const auto failure = [](const std::filesystem::path& store, int error) {
+    return UserError(fmt::format("{}: cannot copy the write-ahead log: {}; {}", store.string(), std::strerror(error),
+                                 fix_for_errno(error)));
+  };
+  Bytes content(WalFile::kFileBytes);
+  const std::optional<Bytes> before = manifest();
+  const Descriptor log(::open((from / WalFile::kName).c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+  const ssize_t bytes = log.is_open() ? ::read(log.get(), content.data(), content.size()) : -1;
+  if (bytes < 0 && errno != ENOENT) throw failure(from, errno);
   if (const auto copied = (*disk)->copy_to(to); !copied) throw UserError(copied.error().message);
+  if (bytes > 0) {
+    // The copy must hold no vote that a power loss could still take back, or it might convict an honest replica.
+    if (::fdatasync(log.get()) != 0 && errno == EIO) throw failure(from, errno);
+    const auto written = write_durably(to / WalFile::kName, ByteView(content).first(static_cast<std::size_t>(bytes)));
+    if (!written) throw failure(to, written.error());
+  }
+  return manifest() != before;
 }
 
-// The two files do not match if their replica has flushed in between. A fault that every attempt shows is real damage.
+// Damage is copied too, so that the audit sees it. Nobody writes to a former store.
 void copy_one_store(const std::filesystem::path& from, const std::filesystem::path& to, bool is_in_use) {
   if (!is_plain_file(from / "data.mdb")) return;
-  for (int attempt = 0; attempt < kCopyAttempts; ++attempt) {
-    std::filesystem::remove_all(to);
-    std::filesystem::create_directory(to);
-    mark_old_copy(to);
-    copy_files(from, to, is_in_use);
-    if (!is_in_use) return;
+  std::filesystem::create_directory(to);
+  mark_old_copy(to);
+  for (const char* const file : kStoreFiles) {
+    if (!is_in_use && is_plain_file(from / file)) std::filesystem::copy_file(from / file, to / file);
+  }
+  for (int attempt = 1; is_in_use && attempt <= kCopyAttempts; ++attempt) {
+    for (const char* const file : kStoreFiles) std::filesystem::remove(to / file);
+    const bool has_flushed = copy_live_files(from, to);
     const auto copy = check_in_child(to);
     if (!copy) throw UserError(copy.error().message);
     if (!copy->check.fault) return;
+    if (has_flushed && attempt == kCopyAttempts) {
+      throw UserError(fmt::format("{} kept changing, and gave no sound copy: {}; try again, or stop its replica first",
+                                  from.string(), *copy->check.fault));
+    }
   }
 }
 

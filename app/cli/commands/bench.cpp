@@ -115,7 +115,7 @@ using BenchRun = std::function<bench::Result()>;
 
 BenchRun headline_run(const BenchArguments& a) {
   using namespace std::chrono_literals;
-  if (a.windows == 1u) throw UserError("--windows 1: an interval needs at least 2 pairs; give more, or use --suite");
+  if (a.windows == 1u) throw UserError("--windows 1: an interval needs at least 2 rounds; give more, or use --suite");
   BenchTiming timing = timing_of(a, {.windows = 8, .window = 450ms, .warm_up = 100ms});
   if (!a.windows && !a.window_ms && !a.warm_up_ms) timing.deadline = std::chrono::steady_clock::now() + 82s;
   return [timing] { return measure_headline(timing, show_progress); };

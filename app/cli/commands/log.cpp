@@ -138,8 +138,8 @@ void print_slot(const Json& slot) {
 }
 
 std::string damaged(const ClusterDir& cluster, ReplicaId id, const std::vector<std::string>& problems) {
-  return fmt::format("{} is damaged: {}; 'breakwater store check' lists the damage", cluster.store_file(id).string(),
-                     problems.front());
+  return fmt::format("{} is damaged: {}; 'breakwater store check' lists the damage",
+                     cluster.store_file(id).parent_path().string(), problems.front());
 }
 
 int log(const GlobalOptions& options, const LogArguments& arguments) {
