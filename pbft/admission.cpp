@@ -216,9 +216,11 @@ void PbftEngine::note_checked(const PrePrepare& m) {
     early->second = std::make_shared<PrePrepare>(m.header, m.batch);
 }
 
-// A busy replica checks one request in each tick. An idle one catches up.
+// A busy replica checks one request every f ticks, so the correct backups together check at least two in each tick. An
+// idle one catches up.
 void PbftEngine::tick_deferred_verification() {
   const bool is_idle = ticks_ - last_proposal_tick_ >= kIdleTicks + 3 * round_trip_ticks();
+  if (!is_idle && ticks_ % std::max<std::uint64_t>(1, config_.quorums.f) != 0) return;
   outbox_.ready().verify = deferred_verification_.take(is_idle ? config_.max_batch_requests : 1);
 }
 

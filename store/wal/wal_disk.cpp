@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <thread>
@@ -134,8 +135,10 @@ std::expected<void, StoreError> WalDisk::flush(std::span<const Record> records) 
 
 // Returns whether the log's time of modification has changed since the last call.
 bool WalDisk::note_log_modified() const {
-  std::error_code is_missing;
-  const auto time = std::filesystem::last_write_time(lmdb_->path() / WalFile::kName, is_missing);
+  struct stat file{};
+  ::fstat(log_->descriptor(), &file);
+  const auto time = std::chrono::seconds(file.st_mtim.tv_sec % (std::int64_t{1} << 32)) +
+                    std::chrono::nanoseconds(file.st_mtim.tv_nsec);
   return std::exchange(log_modified_, time) != time;
 }
 

@@ -61,7 +61,7 @@ class WalDisk final : public Disk {
   bool wants_log_ = false;
   std::optional<FileIdentity> own_log_;  // set if this process has created `log_`, and so may append to it
   bool has_failed_ = false;
-  mutable std::filesystem::file_time_type log_modified_;  // after our last write
+  mutable std::chrono::nanoseconds log_modified_{};  // after our last write
   mutable bool is_log_overwritten_ = false;
 };
 
