@@ -437,7 +437,7 @@ std::expected<void, StoreError> LmdbDisk::commit_all(std::span<const Record* con
     // While the mark exists, the check accepts the loss of this transaction. So remove it before anybody relies on it.
     if (std::exchange(e.is_marked, false)) clear_write_failure(e.path);
     e.reap_readers();
-    e.note_read(kReadBetweenCleanups);
+    limit_mapped_pages(e.data_fd, 0);  // the next checkpoint needs other pages
     return {};
   }
   if (e.is_out_of_space) return std::unexpected(e.no_space());

@@ -123,6 +123,7 @@ bool Wal::apply(ByteView transaction) {
       }
     }
     if (in.failed() || table >= kTableCount) return false;
+    retained_.erase(record);
     memtable_.erase(record);
     memtable_.insert(std::move(record));
   }
