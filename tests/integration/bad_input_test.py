@@ -124,7 +124,7 @@ class BadInput(ClusterTest):
         self.expect_refusals_after([
             (lambda: swap(store, self.cluster.replica_dir(3) / "store"), dict.fromkeys(["replica --id 2", "start --detach"], "replica-2/store")),
             (lambda: (store / "data.mdb").write_text("x" * 65536),
-             {"replica --id 2": "replica-2/store is damaged", "log --replica 2": "replica-2/store/data.mdb"})])
+             {"replica --id 2": "replica-2/store is damaged", "log --replica 2": "replica-2/store is damaged"})])
 
     def test_an_unknown_strategy_where_lies_are_allowed(self):
         self.cluster.init("--fault-injection")
