@@ -25,6 +25,10 @@ bool is_checkpoint_table(Table table) {
   return table == Table::leaves || table == Table::roots || table == Table::staging;
 }
 
+bool is_checkpoint(std::span<const Record> records) {
+  return std::ranges::any_of(records, is_checkpoint_table, &Record::table);
+}
+
 }  // namespace
 
 std::expected<std::unique_ptr<WalDisk>, StoreError> WalDisk::open(const std::filesystem::path& directory, OpenMode mode,
@@ -96,24 +100,25 @@ std::expected<void, StoreError> WalDisk::commit(std::span<const Record> records)
 
 std::expected<void, StoreError> WalDisk::write(std::span<const Record> records) {
   if (records.empty()) return {};
-  const bool is_checkpoint = std::ranges::any_of(records, is_checkpoint_table, &Record::table);
   is_log_overwritten_ |= own_log_ && note_log_modified() && !log_->read_back();
   if (is_log_overwritten_) return check_in_place();
-  if (own_log_ && !is_checkpoint && log_->has_room_for(records)) {
+  if (own_log_ && !is_checkpoint(records) && log_->has_room_for(records)) {
     auto appended = log_->append(records);
     note_log_modified();
     if (appended || !appended.error().no_space) return appended;
     own_log_.reset();  // reserved space can still run out, with copy-on-write or a lowered limit
   }
   auto flushed = flush(records);
-  if (flushed && is_checkpoint && wants_log_ && !log_) static_cast<void>(start_log());  // it works without one
+  if (flushed && is_checkpoint(records) && wants_log_ && !log_) static_cast<void>(start_log());  // it works without one
   return flushed;
 }
 
 // Commits the memtable and `records` to LMDB. Our own log then begins a generation, and any other log is deleted.
 std::expected<void, StoreError> WalDisk::flush(std::span<const Record> records) {
   if (!log_) return lmdb_->commit(records);
-  Memtable retained = own_log_ ? log_->votes_to_retain(records) : Memtable();
+  // Only a checkpoint is followed by the erasure of its votes. Others that stayed would just make that checkpoint
+  // longer.
+  Memtable retained = own_log_ && is_checkpoint(records) ? log_->votes_to_retain(records) : Memtable();
   const Record manifest = own_log_ ? log_->next_manifest(retained) : *erased_manifest();
   std::vector<const Record*> all{&manifest};
   for (const RecordPtr& record : log_->memtable()) {

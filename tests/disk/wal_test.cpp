@@ -167,7 +167,7 @@ BOOST_AUTO_TEST_CASE(reads_and_restarts_agree_with_a_disk_in_memory) {
     std::vector<Record> records;
     for (std::uint64_t count = 1 + random.below(4); count > 0; --count) {
       Record& record =
-          records.emplace_back(Record{random.percent(1) ? Table::leaves : tables[random.below(tables.size())], {}, {}});
+          records.emplace_back(Record{random.percent(2) ? Table::leaves : tables[random.below(tables.size())], {}, {}});
       record.key = {static_cast<std::uint8_t>(random.below(4) * 60)};
       if (random.percent(60))
         record.value = Writer().raw(random_value(random, random.below(3))).raw(values[random.below(4)]).take();
