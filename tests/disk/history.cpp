@@ -103,7 +103,7 @@ Digest content_of(const Disk& disk) {
 Scratch::Scratch() {
   std::error_code none;
   const std::filesystem::path memory = "/dev/shm";
-  const bool fast = std::filesystem::exists(memory, none) && ::access(memory.c_str(), W_OK) == 0;
+  const bool fast = ::access(memory.c_str(), W_OK) == 0 && std::filesystem::space(memory, none).available > (256 << 20);
   std::string name = ((fast ? memory : std::filesystem::temp_directory_path()) / "breakwater-disk-XXXXXX").string();
   BOOST_REQUIRE(::mkdtemp(name.data()) != nullptr);
   path_ = name;
