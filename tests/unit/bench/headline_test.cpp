@@ -90,7 +90,7 @@ BOOST_AUTO_TEST_CASE(a_noisy_machine_is_named) {
   std::vector<Measurement> scattered = rounds_at({1, 1, 1, 1}), shared = scattered;
   scattered.back().windows.front().window.commands /= 3;
   for (Measurement& measured : shared) measured.windows.front().window.others_share = 0.9;
-  BOOST_TEST(first_note(scattered).contains("too noisy for a reliable answer, because its 4 pairs"));
+  BOOST_TEST(first_note(scattered).contains("too noisy for a reliable answer, because its 4 rounds"));
   BOOST_TEST(first_note(shared).contains("reliable answer, because other programs took 2"));
 }
 
