@@ -159,8 +159,9 @@ void Wal::begin_generation(Memtable retained) {
 }
 
 bool Wal::read_back() const {
+  if (!may_append_) return true;
   const auto found = file_.read(last_.value_or(end_));
-  return !may_append_ || (found && found->has_value() == last_.has_value());
+  return found && found->has_value() == last_.has_value();
 }
 
 }  // namespace breakwater

@@ -100,8 +100,7 @@ std::expected<void, StoreError> WalDisk::commit(std::span<const Record> records)
 
 std::expected<void, StoreError> WalDisk::write(std::span<const Record> records) {
   if (records.empty()) return {};
-  is_log_overwritten_ |= own_log_ && note_log_modified() && !log_->read_back();
-  if (is_log_overwritten_) return check_in_place();
+  if (own_log_ && is_log_overwritten()) return check_in_place();
   if (own_log_ && !is_checkpoint(records) && log_->has_room_for(records)) {
     auto appended = log_->append(records);
     note_log_modified();
@@ -148,11 +147,12 @@ bool WalDisk::note_log_modified() const {
 }
 
 // A file that was overwritten keeps its inode, so only its content tells.
+bool WalDisk::is_log_overwritten() const { return is_log_overwritten_ |= note_log_modified() && !log_->read_back(); }
+
 std::expected<void, StoreError> WalDisk::check_in_place() const {
   if (auto in_place = lmdb_->check_in_place(); !in_place || !own_log_) return in_place;
-  is_log_overwritten_ |= note_log_modified() && !log_->read_back();
   const std::optional<FileIdentity> found = identity_of(AT_FDCWD, lmdb_->path() / WalFile::kName);
-  if (found && found->is_same_file(*own_log_) && found->bytes == own_log_->bytes && !is_log_overwritten_) return {};
+  if (found && found->is_same_file(*own_log_) && found->bytes == own_log_->bytes && !is_log_overwritten()) return {};
   return std::unexpected(StoreError{
       fmt::format("{}/{} was {} while it was in use", where(), WalFile::kName, found ? "replaced" : "deleted")});
 }
@@ -197,7 +197,7 @@ const Record* WalDisk::logged(Table table, ByteView key) const {
 // It returns a copy, because a reader's memtable changes with each read. The manifest is hidden from callers.
 std::vector<RecordPtr> WalDisk::logged_from(Table table, ByteView from) const {
   std::vector<RecordPtr> records;
-  if (!log_ || is_checkpoint_table(table)) return records;
+  if (!log_) return records;
   const Memtable& all = log_->memtable();
   for (auto at = all.lower_bound(ByTableAndKey::Key(table, as_text(from))); at != all.end() && (*at)->table == table;)
     records.push_back(*at++);

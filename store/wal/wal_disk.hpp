@@ -48,6 +48,7 @@ class WalDisk final : public Disk {
   std::expected<void, StoreError> delete_unnamed_log();
   std::uint64_t flushed_transactions() const;
   bool note_log_modified() const;
+  bool is_log_overwritten() const;
   std::expected<void, StoreError> replay_log() const;
   std::expected<void, StoreError> follow_writer(Table table) const;
   bool has_writer_flushed() const;

@@ -45,15 +45,25 @@ bool copy_live_files(const std::filesystem::path& from, const std::filesystem::p
   return manifest() != before;
 }
 
-// Damage is copied too, so that the audit sees it. Nobody writes to a former store.
-void copy_one_store(const std::filesystem::path& from, const std::filesystem::path& to, bool is_in_use) {
-  if (!is_plain_file(from / "data.mdb")) return;
+// Creates the directory for a copy. Returns false if there is no store to copy.
+bool prepare_copy(const std::filesystem::path& from, const std::filesystem::path& to) {
+  if (!is_plain_file(from / "data.mdb")) return false;
   std::filesystem::create_directory(to);
   mark_old_copy(to);
+  return true;
+}
+
+void copy_former_store(const std::filesystem::path& from, const std::filesystem::path& to) {
+  if (!prepare_copy(from, to)) return;
   for (const char* const file : kStoreFiles) {
-    if (!is_in_use && is_plain_file(from / file)) std::filesystem::copy_file(from / file, to / file);
+    if (is_plain_file(from / file)) std::filesystem::copy_file(from / file, to / file);
   }
-  for (int attempt = 1; is_in_use && attempt <= kCopyAttempts; ++attempt) {
+}
+
+// Damage is copied too, so that the audit sees it.
+void copy_live_store(const std::filesystem::path& from, const std::filesystem::path& to) {
+  if (!prepare_copy(from, to)) return;
+  for (int attempt = 1; attempt <= kCopyAttempts; ++attempt) {
     for (const char* const file : kStoreFiles) std::filesystem::remove(to / file);
     const bool has_flushed = copy_live_files(from, to);
     const auto copy = check_in_child(to);
@@ -81,8 +91,8 @@ void copy_stores(const ClusterDir& cluster, ReplicaId id, const std::filesystem:
   std::filesystem::create_directories(target);
   try {
     std::filesystem::permissions(target, std::filesystem::perms::owner_all);  // a store holds all bookings
-    copy_one_store(from / "store", target / "store", true);
-    for (const std::filesystem::path& store : former.found) copy_one_store(store, target / store.filename(), false);
+    copy_live_store(from / "store", target / "store");
+    for (const std::filesystem::path& store : former.found) copy_former_store(store, target / store.filename());
     std::filesystem::copy_file(cluster.cluster_file(), copy.cluster_file(),
                                std::filesystem::copy_options::skip_existing);
   } catch (const std::runtime_error&) {   // UserError, or a file
